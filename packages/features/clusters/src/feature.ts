@@ -1,4 +1,5 @@
 import type { Feature, FeatureContext, OpenTunnel } from "@pi-controller/feature";
+import type { DoctorFinding } from "@pi-controller/feature/doctor";
 import type { Problem } from "@pi-controller/feature/problems";
 import type { ClusterAccess } from "@pi-controller/kube";
 import { lacksCapability } from "@pi-controller/procedures";
@@ -30,7 +31,6 @@ import type { FollowingComponents } from "./recovery/follow-addresses.ts";
 import { claimedServers, createRemovalNotices } from "./removal-notices.ts";
 import { k3sActions } from "./root/index.ts";
 import { runningOperation } from "./running-operation.ts";
-import type { DoctorFinding } from "./status/doctor-check.ts";
 import type { MembershipComponents } from "./status/membership-events.ts";
 import { nodeHealth, publishFirstHealth } from "./status/node-health.ts";
 import { recheckDrift } from "./status/recheck-drift.ts";

@@ -1,12 +1,12 @@
 // What other features ask about apps. The code behind it is imported only where there are apps, or where they are allowed.
+import type { DoctorFinding } from "@pi-controller/feature/doctor";
 import { localAccess } from "@pi-controller/hosts";
 import type { AppsComponents } from "../components.ts";
 import { instanceReportsCollection } from "../records.ts";
-import type { AppsFinding } from "./doctor-check.ts";
 
 export interface AppOversight {
   /** For the doctor; undefined on a node that does not allow apps. @throws MeshError if the root helper fails */
-  readonly diagnose: () => Promise<AppsFinding | undefined>;
+  readonly diagnose: () => Promise<DoctorFinding | undefined>;
   /** The images that apps run, as their Compose files name them. */
   readonly images: () => { readonly app: string; readonly image: string }[];
 }

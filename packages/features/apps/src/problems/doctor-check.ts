@@ -1,11 +1,6 @@
+import type { DoctorFinding } from "@pi-controller/feature/doctor";
 import type { InstanceReport } from "../records.ts";
 import type { NodeInspection } from "../root/index.ts";
-
-export interface AppsFinding {
-  readonly status: "ok" | "warning" | "failed";
-  readonly detail: string;
-  readonly fix?: string;
-}
 
 type Report = Pick<InstanceReport, "backupProblem" | "problem">;
 
@@ -17,7 +12,7 @@ type Report = Pick<InstanceReport, "backupProblem" | "problem">;
 export function appsFinding(
   { problem, versions }: Pick<NodeInspection, "problem" | "versions">,
   reports: ReadonlyMap<string, Report>,
-): AppsFinding {
+): DoctorFinding {
   if (problem !== null) return { status: "failed", detail: "This node cannot run apps.", fix: problem };
   const troubled = [...reports].filter(([, report]) => (report.problem ?? report.backupProblem) !== null);
   if (troubled.length === 0)

@@ -1,11 +1,6 @@
+import type { DoctorFinding } from "@pi-controller/feature/doctor";
 import type { ClustersComponents } from "../ports.ts";
 import { kubeHealthCollection } from "../records.ts";
-
-export interface DoctorFinding {
-  readonly status: "ok" | "warning";
-  readonly detail: string;
-  readonly fix?: string;
-}
 
 /** Counts the problems of the last health check. It does not quote them, because the doctor's report must contain no host names. */
 export function checkForDoctor({

@@ -1,7 +1,8 @@
+import type { DoctorFinding } from "@pi-controller/feature/doctor";
 import { zonedTimeText } from "@pi-controller/runtime";
 import type { CertificateNeed, OwnCertificateView } from "@pi-controller/schema";
 import type { Check } from "../contract/index.ts";
-import { checkOf, type Finding, failed, ok, warning } from "./finding.ts";
+import { checkOf, failed, ok, warning } from "./finding.ts";
 
 const RENEW = "Renew it, and check the program that should have done so. The peer needs no restart.";
 
@@ -29,7 +30,7 @@ export function checkOwnCertificates(certificates: readonly OwnCertificateView[]
   );
 }
 
-function findingOf({ problem, served, state }: OwnCertificateView): Finding {
+function findingOf({ problem, served, state }: OwnCertificateView): DoctorFinding {
   if (served === null) {
     return failed(
       problem?.message ?? "Reading its files takes too long.",

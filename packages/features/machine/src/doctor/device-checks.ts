@@ -1,13 +1,14 @@
+import type { DoctorFinding } from "@pi-controller/feature/doctor";
 import { awaitsRestart, headerInterfaces, type InterfaceState } from "../contract/interface-types.ts";
 import type { ExaminedMachine } from "./examined-machine.ts";
-import { type Finding, failed, ok, skipped, warning } from "./finding.ts";
+import { failed, ok, skipped, warning } from "./finding.ts";
 import { outputOf } from "./programs.ts";
 
 const DEVICE_GROUPS = ["gpio", "i2c", "spi", "video"];
 const RESTART_PEER = "sudo systemctl restart pi-controller";
 
 /** Whether the peer's user may open the device files for GPIO, I2C, SPI and PWM. */
-export async function checkDevices(machine: ExaminedMachine): Promise<Finding> {
+export async function checkDevices(machine: ExaminedMachine): Promise<DoctorFinding> {
   const { access, board } = machine;
   if (board.gpioChips.length === 0) {
     return board.family === "generic"
@@ -51,7 +52,7 @@ async function spidevDevices({ access, board }: ExaminedMachine): Promise<readon
   return devices;
 }
 
-export async function checkGroups(machine: ExaminedMachine): Promise<Finding> {
+export async function checkGroups(machine: ExaminedMachine): Promise<DoctorFinding> {
   if (machine.board.gpioChips.length === 0) return skipped("This machine has no GPIO controller.");
   const { groups, name } = await accountOf(machine);
   if (name === "root") return ok("The peer runs as root.");
@@ -63,7 +64,7 @@ export async function checkGroups(machine: ExaminedMachine): Promise<Finding> {
   );
 }
 
-export async function checkModules(machine: ExaminedMachine): Promise<Finding> {
+export async function checkModules(machine: ExaminedMachine): Promise<DoctorFinding> {
   const { access, board, interfaces } = machine;
   if (interfaces.length === 0) return skipped("This machine has no config.txt.");
   // The peer's unit may not read this folder, which is not the same as a missing file.
@@ -91,7 +92,7 @@ export async function checkModules(machine: ExaminedMachine): Promise<Finding> {
   return ok("No module is missing.");
 }
 
-export function checkInterfaces({ interfaces }: ExaminedMachine): Finding {
+export function checkInterfaces({ interfaces }: ExaminedMachine): DoctorFinding {
   if (interfaces.length === 0) return skipped("This machine has no config.txt.");
   const labels = (matches: (state: InterfaceState) => boolean) =>
     interfaces

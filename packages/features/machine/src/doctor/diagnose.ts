@@ -1,8 +1,9 @@
+import type { DoctorFinding } from "@pi-controller/feature/doctor";
 import type { ManualPlace } from "@pi-controller/schema";
 import type { Diagnosis } from "../contract/index.ts";
 import { checkDevices, checkGroups, checkInterfaces, checkModules } from "./device-checks.ts";
 import type { ExaminedMachine } from "./examined-machine.ts";
-import { checkOf, type Finding, notChecked, skipped } from "./finding.ts";
+import { checkOf, notChecked, skipped } from "./finding.ts";
 import { checkMulticast, checkPorts, checkWifiPowerSaving } from "./network-checks.ts";
 import {
   checkBoot,
@@ -18,7 +19,7 @@ import {
 } from "./system-checks.ts";
 import { checkWatchdog } from "./watchdog-check.ts";
 
-type Examination = (machine: ExaminedMachine) => Finding | Promise<Finding>;
+type Examination = (machine: ExaminedMachine) => DoctorFinding | Promise<DoctorFinding>;
 
 const examinations: Readonly<Record<string, Examination>> = {
   Devices: checkDevices,
@@ -66,7 +67,7 @@ const FOR_SIMULATED_BOARDS: readonly Examination[] = [
  */
 export async function diagnose(
   machine: ExaminedMachine,
-  featureChecks: Readonly<Record<string, () => Promise<Finding | undefined>>> = {},
+  featureChecks: Readonly<Record<string, () => Promise<DoctorFinding | undefined>>> = {},
 ): Promise<Diagnosis> {
   const { kernel, model, operatingSystem, simulated } = machine.board;
   const checkingFeatures = Object.entries(featureChecks).map(async ([name, check]) => {
@@ -82,7 +83,7 @@ export async function diagnose(
   return { version: machine.peer.version, model, operatingSystem, kernel, simulated, checks };
 }
 
-async function run(examination: Examination, machine: ExaminedMachine): Promise<Finding> {
+async function run(examination: Examination, machine: ExaminedMachine): Promise<DoctorFinding> {
   if (machine.board.simulated && !FOR_SIMULATED_BOARDS.includes(examination)) {
     return skipped("The board is simulated.");
   }

@@ -1,11 +1,11 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
+import type { DoctorFinding } from "@pi-controller/feature/doctor";
 import type { GuardTrial } from "@pi-controller/hardware";
 import { type CallContext, implement } from "@pi-controller/procedures";
 import { type CertificateNeed, MeshError, type OwnCertificateView } from "@pi-controller/schema";
 import { diagnoseNode, listOwnCertificates, testPins } from "../contract/index.ts";
 import { machineActions } from "../root/index.ts";
 import type { PeerSetup } from "./examine.ts";
-import type { Finding } from "./finding.ts";
 import type { TestPins } from "./jumper-test.ts";
 
 export interface DoctorPorts {
@@ -15,7 +15,7 @@ export interface DoctorPorts {
   /** This node's pins, reserved on behalf of the caller. */
   readonly pins: (context: CallContext) => Promise<TestPins>;
   /** Other features' checks, by name. Each resolves to undefined on a node that does not use its feature. */
-  readonly featureChecks: Readonly<Record<string, () => Promise<Finding | undefined>>>;
+  readonly featureChecks: Readonly<Record<string, () => Promise<DoctorFinding | undefined>>>;
   readonly certificateNeed: () => CertificateNeed | undefined;
   readonly ownCertificates: () => OwnCertificateView[];
   /** Trips the output guard once; undefined on a node without pins. */

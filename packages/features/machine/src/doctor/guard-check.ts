@@ -1,7 +1,8 @@
+import type { DoctorFinding } from "@pi-controller/feature/doctor";
 import type { GuardTrial } from "@pi-controller/hardware";
 import type { RootAccess } from "@pi-controller/hosts";
 import type { Check } from "../contract/index.ts";
-import { checkOf, type Finding, failed, notChecked, ok, skipped, warning } from "./finding.ts";
+import { checkOf, failed, notChecked, ok, skipped, warning } from "./finding.ts";
 
 export const GUARD_CHECK = "Output guard";
 /** What the manual promises. */
@@ -58,7 +59,7 @@ export async function checkGuardWithoutPeer(access: Machine["access"]): Promise<
   return checkOf(GUARD_CHECK, finding, "reference/output-guard");
 }
 
-async function judge({ access, board }: Machine, trial: GuardTrial): Promise<Finding> {
+async function judge({ access, board }: Machine, trial: GuardTrial): Promise<DoctorFinding> {
   const installation = await installationOf(access);
   const fix = FIXES[installation];
   if ("problem" in trial) return failed(`${trial.problem}. Outputs stay on if the peer fails.`, fix.start);

@@ -1,7 +1,8 @@
+import type { DoctorFinding } from "@pi-controller/feature/doctor";
 import type { GpioMode, Level, Pull } from "@pi-controller/hardware/schemas";
 import { fieldError } from "@pi-controller/schema";
 import type { Check, Jumper } from "../contract/index.ts";
-import { checkOf, type Finding, failed, ok, skipped } from "./finding.ts";
+import { checkOf, failed, ok, skipped } from "./finding.ts";
 
 export interface TimedEdge {
   readonly level: Level;
@@ -61,7 +62,7 @@ export async function jumperTest(pins: TestPins, jumper: Jumper): Promise<readon
 }
 
 /** @returns findings in the order of `NAMES`, up to a failure that makes it unsafe to go on */
-async function testPlainPins(pins: TestPins, wire: Wire): Promise<readonly Finding[]> {
+async function testPlainPins(pins: TestPins, wire: Wire): Promise<readonly DoctorFinding[]> {
   const pulled = [...(await pullBothWays(pins, wire)), ...(await pullBothWays(pins, reversed(wire)))];
   const stuck = pulled.find(({ expected, atFrom }) => atFrom !== expected);
   if (stuck !== undefined) {
@@ -84,7 +85,7 @@ async function testPlainPins(pins: TestPins, wire: Wire): Promise<readonly Findi
   ];
 }
 
-async function testPwmPin(pins: TestPins, wire: Wire): Promise<readonly Finding[]> {
+async function testPwmPin(pins: TestPins, wire: Wire): Promise<readonly DoctorFinding[]> {
   const notApplicable = skipped(`GPIO${wire.from} can only do hardware PWM.`);
   const isConnected = await withPins(
     pins,
@@ -112,7 +113,7 @@ async function pullBothWays(pins: TestPins, wire: Wire) {
   return [await pullTo("up", "high"), await pullTo("down", "low")];
 }
 
-async function testLevels(pins: TestPins, wire: Wire): Promise<Finding> {
+async function testLevels(pins: TestPins, wire: Wire): Promise<DoctorFinding> {
   for (const direction of [wire, reversed(wire)]) {
     const missed = await withPins(pins, direction, [OUTPUT, input("none")], async (from, to) => {
       for (const level of ["high", "low"] as const) {
@@ -131,7 +132,7 @@ async function testLevels(pins: TestPins, wire: Wire): Promise<Finding> {
   return ok("Each pin reads the levels that the other drives.");
 }
 
-async function testEdges(pins: TestPins, wire: Wire): Promise<Finding> {
+async function testEdges(pins: TestPins, wire: Wire): Promise<DoctorFinding> {
   const { length } = await withPins(pins, wire, [OUTPUT, input("none", "both")], async (from, to) => {
     for (let edge = 0; edge < 2 * PULSES; edge++) {
       await from.write(edge % 2 === 0 ? "high" : "low");
@@ -147,7 +148,7 @@ async function testEdges(pins: TestPins, wire: Wire): Promise<Finding> {
     : failed(detail, `Check that the jumper is firmly seated. ${TRY_OTHERS}`);
 }
 
-async function testPwm(pins: TestPins, wire: Wire, method: "hardware" | "software"): Promise<Finding> {
+async function testPwm(pins: TestPins, wire: Wire, method: "hardware" | "software"): Promise<DoctorFinding> {
   const modes = [pwmMode(method, PWM.dutyCycle), input("none", "both")] as const;
   const signal = signalOf(
     await withPins(pins, wire, modes, async (_from, to) => {
@@ -209,11 +210,11 @@ async function withPins<Result>(
   }
 }
 
-function connected({ from, to }: Wire): Finding {
+function connected({ from, to }: Wire): DoctorFinding {
   return ok(`GPIO${from} and GPIO${to} are connected.`);
 }
 
-function notConnected({ from, to }: Wire): Finding {
+function notConnected({ from, to }: Wire): DoctorFinding {
   return failed(
     `GPIO${from} and GPIO${to} are not connected.`,
     "Connect them with a jumper wire. GPIO numbers differ from positions on the header: write header:16 for a position.",

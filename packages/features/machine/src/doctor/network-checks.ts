@@ -1,11 +1,12 @@
+import type { DoctorFinding } from "@pi-controller/feature/doctor";
 import { findBusyPorts, type RootAccess } from "@pi-controller/hosts";
 import type { ExaminedMachine } from "./examined-machine.ts";
-import { type Finding, failed, ok, skipped, warning } from "./finding.ts";
+import { failed, ok, skipped, warning } from "./finding.ts";
 import { outputOf, unitState } from "./programs.ts";
 
 const OTHER_FIREWALLS = ["ufw", "firewalld"];
 
-export async function checkWifiPowerSaving({ access }: ExaminedMachine): Promise<Finding> {
+export async function checkWifiPowerSaving({ access }: ExaminedMachine): Promise<DoctorFinding> {
   const adapters = await connectedAdapters(access);
   if (adapters.length === 0) return skipped("Wi-Fi is not in use.");
   for (const adapter of adapters) {
@@ -18,7 +19,7 @@ export async function checkWifiPowerSaving({ access }: ExaminedMachine): Promise
   return ok("Power saving is off.");
 }
 
-export async function checkMulticast({ countMulticastNeighbours }: ExaminedMachine): Promise<Finding> {
+export async function checkMulticast({ countMulticastNeighbours }: ExaminedMachine): Promise<DoctorFinding> {
   if (countMulticastNeighbours === undefined)
     return skipped("The peer does not use multicast on the network.");
   const count = await countMulticastNeighbours();
@@ -30,7 +31,7 @@ export async function checkMulticast({ countMulticastNeighbours }: ExaminedMachi
   );
 }
 
-export async function checkPorts({ access, peer }: ExaminedMachine): Promise<Finding> {
+export async function checkPorts({ access, peer }: ExaminedMachine): Promise<DoctorFinding> {
   const ports = peer.ports.join(" and ");
   if (!peer.isRunning) {
     const [busy] = await findBusyPorts(access, peer.ports);

@@ -1,6 +1,7 @@
+import type { DoctorFinding } from "@pi-controller/feature/doctor";
 import { memoryCgroupState } from "@pi-controller/hosts";
 import type { ExaminedMachine } from "./examined-machine.ts";
-import { type Finding, failed, ok, skipped, warning } from "./finding.ts";
+import { failed, ok, skipped, warning } from "./finding.ts";
 import { outputOf, unitState } from "./programs.ts";
 
 /** A Pi's firmware starts to throttle the processor at this temperature. */
@@ -11,7 +12,7 @@ const LOW_DISK_BYTES = 1e9;
 /** A little under the 200 MB that a peer is tested with, because the kernel rounds limits down. */
 const LOW_MEMORY_BYTES = 199e6;
 
-export function checkPowerSupply({ sample }: ExaminedMachine): Finding {
+export function checkPowerSupply({ sample }: ExaminedMachine): DoctorFinding {
   const isLow = sample?.throttling?.underVoltage ?? sample?.underVoltage;
   const fix =
     "Use the official power supply for this model with a short cable, and give USB disks their own power.";
@@ -22,7 +23,7 @@ export function checkPowerSupply({ sample }: ExaminedMachine): Finding {
   return ok("The voltage is normal.");
 }
 
-export function checkIdentity({ peer }: ExaminedMachine): Finding {
+export function checkIdentity({ peer }: ExaminedMachine): DoctorFinding {
   if (peer.isCopied === undefined) return skipped("Only pictl doctor and the node's page can check this.");
   if (!peer.isCopied) return ok("No other machine is known to run as this node.");
   return failed(
@@ -31,14 +32,14 @@ export function checkIdentity({ peer }: ExaminedMachine): Finding {
   );
 }
 
-export function checkTemperature({ sample }: ExaminedMachine): Finding {
+export function checkTemperature({ sample }: ExaminedMachine): DoctorFinding {
   const celsius = sample?.temperatureCelsius ?? null;
   if (celsius === null) return skipped("This machine does not report its temperature.");
   const detail = `The processor is at ${Math.round(celsius)} °C.`;
   return celsius < HOT_CELSIUS ? ok(detail) : warning(detail, "Add a heat sink or a fan, or open the case.");
 }
 
-export async function checkClock({ access, nowMs, peer }: ExaminedMachine): Promise<Finding> {
+export async function checkClock({ access, nowMs, peer }: ExaminedMachine): Promise<DoctorFinding> {
   const fix =
     "Run: sudo timedatectl set-ntp true. Without internet access, set time-server in pi-controller.yaml on the card.";
   if (nowMs < peer.buildDateMs) {
@@ -51,7 +52,7 @@ export async function checkClock({ access, nowMs, peer }: ExaminedMachine): Prom
     : warning("The clock is not synchronized with a time server.", fix);
 }
 
-export async function checkDisk({ access, peer }: ExaminedMachine): Promise<Finding> {
+export async function checkDisk({ access, peer }: ExaminedMachine): Promise<DoctorFinding> {
   const path = (await access.exists(peer.dataDirectory)) ? peer.dataDirectory : "/var/lib";
   const columns = ["--noheadings", "--bytes", "--output=AVAIL,FS-OPTIONS"];
   const mounts = await outputOf(access, "findmnt", ...columns, "--target", path);
@@ -70,7 +71,7 @@ export async function checkDisk({ access, peer }: ExaminedMachine): Promise<Find
   return freeBytes < LOW_DISK_BYTES ? warning(detail, fix) : ok(detail);
 }
 
-export function checkMemory({ peer }: ExaminedMachine): Finding {
+export function checkMemory({ peer }: ExaminedMachine): DoctorFinding {
   const { limitBytes, name } = peer.memory;
   const settings = name === "small" ? "the settings for a small machine" : "the normal settings";
   const detail = `The peer may use ${Math.round(limitBytes / 1e6)} MB, and runs with ${settings}.`;
@@ -78,7 +79,7 @@ export function checkMemory({ peer }: ExaminedMachine): Finding {
   return warning(detail, "Raise the memory limit of its service or container to 200 MB or more.");
 }
 
-export async function checkCgroups({ access }: ExaminedMachine): Promise<Finding> {
+export async function checkCgroups({ access }: ExaminedMachine): Promise<DoctorFinding> {
   const { memoryCgroup, cgroupVersion } = await memoryCgroupState(access);
   if (memoryCgroup === "on") return ok(`The memory cgroup is on (cgroups v${cgroupVersion}).`);
   return warning(
@@ -89,7 +90,7 @@ export async function checkCgroups({ access }: ExaminedMachine): Promise<Finding
   );
 }
 
-export async function checkBoot({ access }: ExaminedMachine): Promise<Finding> {
+export async function checkBoot({ access }: ExaminedMachine): Promise<DoctorFinding> {
   if ((await unitState(access, "userconfig.service")) !== "activating") {
     return ok("No user dialog is blocking the boot.");
   }
@@ -99,7 +100,7 @@ export async function checkBoot({ access }: ExaminedMachine): Promise<Finding> {
   );
 }
 
-export async function checkJournal({ access }: ExaminedMachine): Promise<Finding> {
+export async function checkJournal({ access }: ExaminedMachine): Promise<DoctorFinding> {
   const settings = await outputOf(access, "systemd-analyze", "cat-config", "systemd/journald.conf");
   const storage = [...settings.matchAll(/^\s*Storage\s*=\s*(\w+)/gm)].at(-1)?.[1] ?? "auto";
   if (storage === "persistent" || (storage === "auto" && (await access.exists("/var/log/journal")))) {
@@ -111,7 +112,7 @@ export async function checkJournal({ access }: ExaminedMachine): Promise<Finding
   );
 }
 
-export function checkRootHelper({ hasRootHelper }: ExaminedMachine): Finding {
+export function checkRootHelper({ hasRootHelper }: ExaminedMachine): DoctorFinding {
   if (hasRootHelper) return ok("The root helper is available.");
   return warning(
     "The root helper is not available. Interfaces, upgrades and Kubernetes need it.",

@@ -1,6 +1,7 @@
+import type { DoctorFinding } from "@pi-controller/feature/doctor";
 import type { RootAccess } from "@pi-controller/hosts";
 import type { ExaminedMachine } from "./examined-machine.ts";
-import { type Finding, ok, skipped, warning } from "./finding.ts";
+import { ok, skipped, warning } from "./finding.ts";
 import { outputOf, unitState } from "./programs.ts";
 
 const WATCHDOG = "/sys/class/watchdog/watchdog0";
@@ -14,7 +15,7 @@ const MIN_REMAINDER_SECONDS = 10;
 const SAFE_TIMES = "10s, 30s, 1min or 5min";
 
 /** The setting alone proves nothing: systemd carries on without a watchdog if the driver refuses its timeout. */
-export async function checkWatchdog(machine: ExaminedMachine): Promise<Finding> {
+export async function checkWatchdog(machine: ExaminedMachine): Promise<DoctorFinding> {
   const { access } = machine;
   if (!(await access.exists(WATCHDOG))) return skipped("This machine has no hardware watchdog.");
   // A container sees the host's watchdog, but not its systemd.
@@ -47,7 +48,7 @@ async function isActive(access: RootAccess): Promise<boolean> {
   return (await unitState(access, "watchdog.service")) === "active";
 }
 
-async function checkActive(machine: ExaminedMachine, setting: string | undefined): Promise<Finding> {
+async function checkActive(machine: ExaminedMachine, setting: string | undefined): Promise<DoctorFinding> {
   const detail = "The hardware watchdog is on.";
   const inMainConfig = timeoutIn((await machine.access.read(MAIN_CONFIG)) ?? "");
   if (inMainConfig === undefined || setting === undefined || inMainConfig === setting) return ok(detail);

@@ -6,7 +6,7 @@ import {
   restoreApp,
 } from "@pi-controller/apps/contract";
 import type { Handover, HandoverRequest, Task } from "@pi-controller/nodes";
-import type { HandoverComponents } from "./feature.ts";
+import type { HandoverComponents } from "./components.ts";
 import { signedObjects } from "./signatures.ts";
 
 /** Restores the old node's Compose apps from their backups. Their records outlast the revocation, so nothing is saved. */

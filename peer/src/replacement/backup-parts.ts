@@ -1,6 +1,6 @@
 import type { Handover, Task } from "@pi-controller/nodes";
 import * as z from "zod";
-import type { HandoverComponents } from "./feature.ts";
+import type { HandoverComponents } from "./components.ts";
 import { signedObjects } from "./signatures.ts";
 
 interface Options {

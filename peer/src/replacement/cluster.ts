@@ -7,7 +7,7 @@ import {
 import type { Handover, HandoverRequest, Task } from "@pi-controller/nodes";
 import { MeshError, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import type { HandoverComponents } from "./feature.ts";
+import type { HandoverComponents } from "./components.ts";
 
 const placeSchema = z.object({
   cluster: z.object({ id: z.string(), uid: z.string() }),

@@ -1,24 +1,9 @@
-import { type Gateway, readClaims } from "@pi-controller/access";
+import { readClaims } from "@pi-controller/access";
 import { revokeNode } from "@pi-controller/access/contract";
-import type { Clusters } from "@pi-controller/clusters";
-import type { Feature, FeatureContext } from "@pi-controller/feature";
-import { type ReplacementContext, type ReplacementFeature, replacementFeature } from "@pi-controller/nodes";
+import { type ReplacementFeature, replacementFeature } from "@pi-controller/nodes";
 import { type Implementation, implement } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
-
-interface Ports {
-  /** Calls through the gateway, so that each change is authorized and audited. */
-  readonly calls: FeatureContext["calls"];
-  readonly clusters: Pick<Clusters, "find" | "recordOf">;
-  readonly gateway: Pick<Gateway, "authenticate" | "contextOf">;
-  readonly features: () => readonly Feature[];
-}
-
-type Context = ReplacementContext & Pick<FeatureContext, "boardOf">;
-
-export interface HandoverComponents extends Context, Ports {
-  readonly isSignedThrough: (signature: string, node: NodeId) => boolean;
-}
+import type { Context, Ports } from "./components.ts";
 
 /** Connects the replacement of nodes to the features whose objects it moves. */
 export function createReplacement(context: Context, ports: Ports): ReplacementFeature {

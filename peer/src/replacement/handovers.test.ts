@@ -5,7 +5,7 @@ import * as z from "zod";
 import { appsHandover } from "./apps.ts";
 import { backupPartHandover } from "./backup-parts.ts";
 import { clusterHandover } from "./cluster.ts";
-import type { HandoverComponents } from "./feature.ts";
+import type { HandoverComponents } from "./components.ts";
 import { interfacesHandover } from "./machine.ts";
 
 const [OLD, NEW, OTHER] = ["node-id-old", "node-id-new", "node-id-other"];

@@ -2,7 +2,7 @@ import type { Handover } from "@pi-controller/nodes";
 import { appsHandover } from "./apps.ts";
 import { backupPartHandover } from "./backup-parts.ts";
 import { clusterHandover } from "./cluster.ts";
-import type { HandoverComponents } from "./feature.ts";
+import type { HandoverComponents } from "./components.ts";
 import { interfacesHandover, nameHandover, votersHandover } from "./machine.ts";
 import { signaturesHandover } from "./signatures.ts";
 

@@ -7,7 +7,7 @@ import { updateNode } from "@pi-controller/nodes/contract";
 import { POWER_SUBJECT, restartNodes } from "@pi-controller/power/contract";
 import { boardSchema, type Labels, MeshError, type NodeView } from "@pi-controller/schema";
 import type * as z from "zod";
-import type { HandoverComponents } from "./feature.ts";
+import type { HandoverComponents } from "./components.ts";
 
 const namesSchema = savedNodeSchema.pick({ displayName: true, labels: true });
 

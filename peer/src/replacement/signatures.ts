@@ -5,7 +5,7 @@ import { MeshError } from "@pi-controller/schema";
 import { listSignatures, renewSignatures, type SignatureView } from "@pi-controller/signatures/contract";
 import { signedRecordId } from "@pi-controller/signatures/list";
 import * as z from "zod";
-import type { HandoverComponents } from "./feature.ts";
+import type { HandoverComponents } from "./components.ts";
 
 /** The gateway refuses a scoped token any change that names no right. Each record's own rights are checked in addition. */
 const scopedRenewal = { ...renewSignatures, right: REPLACE_NODES };

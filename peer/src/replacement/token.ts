@@ -4,7 +4,7 @@ import type { CallContext } from "@pi-controller/procedures";
 import { sleep } from "@pi-controller/runtime";
 import { MeshError, type NewApiToken } from "@pi-controller/schema";
 import { parseApiToken } from "@pi-controller/trust";
-import type { HandoverComponents } from "./feature.ts";
+import type { HandoverComponents } from "./components.ts";
 
 /** No step needs these. Renewing a signature, or moving a job with a role, can need almost any other right. */
 const UNNEEDED_RESOURCES: readonly string[] = [

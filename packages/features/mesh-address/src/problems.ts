@@ -1,4 +1,4 @@
-import { type Finding, finding, nodeProblemKey } from "@pi-controller/feature/problems";
+import { type Finding, finding, nodeProblemKey, type Problem } from "@pi-controller/feature/problems";
 import { asSentence } from "@pi-controller/feature/sentence";
 import type { Clock } from "@pi-controller/runtime";
 import type { MeshAddress } from "./contract/index.ts";
@@ -9,11 +9,9 @@ const KEY = "virtual address";
 /** Enough for keepalived to start and elect a holder, and for that news to arrive. */
 const TAKEOVER_MS = 30_000;
 const COMMON = {
-  severity: "warning",
   page: "mesh",
   manual: "guides/names#a-virtual-address",
   right: { verb: "get", resource: "mesh" },
-  alert: { topic: "nodes" },
 } as const;
 
 /** Reports a virtual address that no node holds. */
@@ -39,14 +37,16 @@ export class VacancyWatch {
     if (this.#latest === undefined) return [{ undecided: KEY }];
     const { address, nodes } = this.#latest;
     if (address === null) return [];
-    const problem = {
+    const problem: Problem = {
       ...COMMON,
       key: KEY,
+      severity: "warning",
       title: `No node answers at the virtual address ${address}`,
       remedy:
         "The Mesh page shows why each node does not hold it. If your network has changed, choose a new address.",
       causes: causesOf(nodes),
       isMeshWide: true,
+      alert: { topic: "nodes" },
     };
     return [finding(this.#isOverdue(), problem, `The virtual address ${address} answers again`)];
   }
@@ -69,7 +69,11 @@ function causesOf(nodes: readonly AddressNode[]): string[] {
   return nodes.filter(({ state }) => state === "unknown").map(({ id }) => nodeProblemKey(id));
 }
 
-/** @param failure see `VirtualAddressReconciler.failure` */
+/**
+ * Only advice, because users leave a node out by not installing keepalived on it.
+ *
+ * @param failure see `VirtualAddressReconciler.failure`
+ */
 export function keepalivedFinding(nodeName: string, failure: string | null | undefined): Finding {
   const key = "keepalived";
   if (failure === undefined) return { undecided: key };
@@ -77,9 +81,10 @@ export function keepalivedFinding(nodeName: string, failure: string | null | und
   return {
     ...COMMON,
     key,
+    severity: "info",
     title: `${nodeName} cannot apply the virtual address setting`,
     text: asSentence(failure),
-    remedy: "Fix that on the node. It tries again every half minute.",
+    remedy: "If this node should take part, fix that there. It tries again every half minute.",
     causes: ["storage", KEY],
   };
 }

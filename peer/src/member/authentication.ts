@@ -64,7 +64,7 @@ const failoverSessions = defineCollection({
   name: "failover-sessions",
   schema: z.object({
     id: z.string(),
-    /** Lets users find and end the session while its node is off. Earlier releases omit it. */
+    /** Lets users find and end the session while its node is off. Releases before 0.3.0 omit it. */
     view: sessionViewSchema.extend({ logoutVersion: z.int() }).optional(),
   }),
 });

@@ -39,7 +39,7 @@ export function deferredJobRuns(jobRuns: () => JobRuns): JobRuns {
 export function callAudit({ audit }: Pick<SecurityUseCases, "audit">): CallAudit {
   return {
     record({ code, correlationId, from, outcome, procedure, requester, target }) {
-      // Refused reads of the audit log keep the record format of earlier releases.
+      // Refused reads of the audit log keep the record format of release 0.1.0.
       const refused = procedure === listAuditRecords.name && {
         action: earlierAuditMethod.name,
         target: "audit log",

@@ -44,7 +44,7 @@ async function requireSecondCopy(
   try {
     if ((await calls.call(inspectReplacement, { node, oldNode }, call)).stored !== null) return;
   } catch (error) {
-    // An earlier release stores the record too, but cannot confirm that.
+    // A node of 0.2.0 or earlier stores the record too, but cannot confirm that.
     if (error instanceof MeshError && error.code === "UNIMPLEMENTED") return;
     throw error;
   }

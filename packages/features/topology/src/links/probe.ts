@@ -58,7 +58,7 @@ export async function measureRoundTrip(
     await network
       .request(peer, PING_METHOD, new Uint8Array(), { timeoutMs: PING_TIMEOUT_MS })
       .catch((error: unknown) => {
-        // An older peer's refusal makes the same round trip.
+        // The first builds of 0.1.0 lack this method, but their refusal makes the same round trip.
         if (!(error instanceof MeshError && error.code === "UNIMPLEMENTED")) throw error;
       });
     samples.push(Math.round((clock.monotonic() - sentMs) * 100) / 100);

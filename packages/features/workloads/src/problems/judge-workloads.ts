@@ -67,7 +67,15 @@ export function judgeWorkloads(objects: Omit<ClusterObjects, "cluster">): Judgem
   // The last one wins, and a pod has the more precise reason.
   const failing = new Map([...ofControllers, ...ofPods].map((each) => [objectLabel(each), each]));
   const unsettled = [...pods.map(workloadOfPod), ...controllers.filter(lacksPods).map(workloadOf)];
-  return { failing: [...failing.values()], unsettled: new Set(unsettled.map(objectLabel)) };
+  return {
+    failing: [...failing.values()].filter((each) => !isOneOffJob(each)),
+    unsettled: new Set(unsettled.map(objectLabel)),
+  };
+}
+
+/** Whoever submits a single run through the mesh gets its result there. Nobody watches a schedule. */
+function isOneOffJob({ kind, labels }: FailingWorkload): boolean {
+  return kind === "Job" && labels?.["pi-controller.io/job"] !== undefined;
 }
 
 /** A container has recovered once it has run for twice as long as before its last exit. */

@@ -16,8 +16,6 @@ import {
 } from "./judge-workloads.ts";
 
 export const PAGE_SIZE = 200;
-/** The jobs feature reports its own. */
-const NOT_MESH_JOBS = { labelSelector: "!pi-controller.io/job" };
 
 export interface Scan extends Judgement {
   readonly objectsRead: number;
@@ -48,11 +46,11 @@ export async function scanWorkloads(kube: Pick<KubeApi, "get">, nowMs: number): 
     return wanted;
   }
 
-  const podSelectors = { ...NOT_MESH_JOBS, fieldSelector: "status.phase!=Succeeded" };
+  const podSelectors = { fieldSelector: "status.phase!=Succeeded" };
   const pods = await list<KubePod>("/api/v1/pods", podSelectors, (pod) => isSuspectPod(pod, nowMs));
   const controllers: Controller[] = [];
   for (const { api, kind, plural } of CONTROLLERS) {
-    const items = await list<KubeController>(`${api}/${plural}`, NOT_MESH_JOBS, (item) =>
+    const items = await list<KubeController>(`${api}/${plural}`, {}, (item) =>
       isSuspectController({ ...item, kind }),
     );
     controllers.push(...items.map((item) => ({ ...item, kind })));

@@ -193,3 +193,11 @@ it("finds the last of 3,000 pods, and reads about ten objects a second at most",
   expect(await after(600)).toHaveLength(1);
   expect(cluster.objectsRead).toBeLessThanOrEqual(6_000);
 });
+
+it("lists a failed schedule of the mesh's own jobs, but no single run", async () => {
+  const labels = { "pi-controller.io/job": "1" };
+  const jobs = ["CronJob", undefined].map((owner, index) =>
+    object(`run-${index}`, condition("Failed"), owner, { labels }),
+  );
+  expect(await (await start({ jobs })).after(60)).toMatchObject([{ key: "workload home CronJob shop/web" }]);
+});

@@ -6,11 +6,12 @@ import { afterAll, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { bearerOf } from "../support/acts.ts";
 import { SettableClock } from "../support/fake-time.ts";
-import { startMesh } from "../support/meshes.ts";
 import { allConnected, Cleanup, PeerProcess, type PeerProcessOptions } from "../support/peer-process.ts";
 import { clientOf } from "../support/pins.ts";
 import { sendWith } from "../support/signed-kinds.ts";
 import { buildRelease } from "./build-release.ts";
+import { startReleasedMesh } from "./mixed-peers.ts";
+import { unguardedRelease } from "./releases.ts";
 
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
@@ -33,8 +34,8 @@ it.skipIf(skipWithout(capabilities.history) || skipWithout(capabilities.fakeTime
   "brings back a record whose token a node of 746ced91 has forgotten, once that node is upgraded",
   { timeout: 600_000 },
   async () => {
-    const { program } = await buildRelease({ commit: "746ced91" });
-    const peers = await startMesh(cleanup, 3);
+    const { program } = await buildRelease(unguardedRelease);
+    const peers = await startReleasedMesh(cleanup, unguardedRelease, 3);
     const [a, b, c] = peers;
     const access = { ...a.access, apiToken: await createToken(a, 365) };
     await sendWith(a, bearerOf(await createToken(a, 90)))("PUT", "flags/holiday", { value: true });
@@ -53,9 +54,9 @@ it.skipIf(skipWithout(capabilities.history) || skipWithout(capabilities.fakeTime
     await expectFlags(released, ["credential-unknown", "valid"]);
     await expectFlags(second, ["valid", "valid"]);
 
-    await Promise.all([second.kill("SIGTERM"), released.kill("SIGTERM")]);
-    const [downgraded, upgraded] = await Promise.all([start(b, { flags, program }), start(c, { flags })]);
-    await allConnected([first, downgraded, upgraded]);
+    await released.kill("SIGTERM");
+    const upgraded = await start(c, { flags });
+    await allConnected([first, second, upgraded]);
     await expectFlags(upgraded, ["valid", "valid"]);
   },
 );

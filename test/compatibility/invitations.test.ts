@@ -1,11 +1,10 @@
 import { inviteUser, listUsers, type NewInvitation } from "@pi-controller/access/contract";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
-import { startMesh } from "../support/meshes.ts";
-import { allConnected, Cleanup, PeerProcess } from "../support/peer-process.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { clientOf } from "../support/pins.ts";
 import { waitFor } from "../support/wait.ts";
-import { buildRelease } from "./build-release.ts";
+import { startMixedPair } from "./mixed-peers.ts";
 
 const RELEASE_WITHOUT_INVITATIONS = { commit: "746ced91" };
 const BUILD_TIMEOUT_MS = 600_000;
@@ -19,17 +18,11 @@ describe.skipIf(skipWithout(capabilities.history))("a node of a release without 
   let invitation: NewInvitation;
 
   beforeAll(async () => {
-    const { program } = await buildRelease(RELEASE_WITHOUT_INVITATIONS);
-    [current, old] = await startMesh(cleanup, 2);
-    await old.kill("SIGTERM");
-    const { access, dataDirectory, name } = old;
-    const flags = ["--no-mdns", "--join", current.meshAddress];
-    old = cleanup.peer(await PeerProcess.start({ access, dataDirectory, name, flags, program }));
-    await allConnected([current, old]);
+    [current, old] = await startMixedPair(cleanup, RELEASE_WITHOUT_INVITATIONS);
     invitation = await clientOf(current).call(inviteUser, {
       displayName: "李明",
       roles: ["monitor"],
-      password: access.password,
+      password: current.access.password,
     });
     await waitFor(
       "the old node has the user",

@@ -10,11 +10,11 @@ import type { RuleInput } from "@pi-controller/rules/contract";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { nodeOf } from "../support/acts.ts";
-import { startMesh } from "../support/meshes.ts";
-import { allConnected, Cleanup, PeerProcess } from "../support/peer-process.ts";
-import { clientOf, levelOf, reserveInput, simulate, tokenOf } from "../support/pins.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
+import { clientOf } from "../support/pins.ts";
 import { waitFor } from "../support/wait.ts";
 import { type BuiltRelease, buildRelease } from "./build-release.ts";
+import { startMixedPair } from "./mixed-peers.ts";
 import type { Sdk } from "./sdk.ts";
 
 const RELEASE_WITHOUT_BLOCKS = { commit: "746ced91" };
@@ -57,39 +57,18 @@ async function oldPictl(...args: string[]): Promise<string> {
   ).stdout;
 }
 
-async function restart(
-  peer: PeerProcess,
-  other: PeerProcess,
-  version: "current" | "released",
-): Promise<PeerProcess> {
-  await peer.kill("SIGTERM");
-  const { access, dataDirectory, name } = peer;
-  const flags = ["--no-mdns", "--join", other.meshAddress];
-  const program = version === "released" && { program: release.program };
-  const started = cleanup.peer(await PeerProcess.start({ access, dataDirectory, name, flags, ...program }));
-  await allConnected([started, other]);
-  return started;
-}
-
-async function expectPumpPin(level: "high" | "low"): Promise<void> {
-  const client = clientOf(a);
-  const probe = await reserveInput(client, await nodeOf(a), "GPIO18");
-  await waitFor(`the pump's pin is ${level}`, async () => (await levelOf(client, probe)) === level);
-  await client.gpio.release(probe.id, { token: tokenOf(probe) });
-}
-
 /** Leaves the pump blocked, and the heater tripped. */
 async function addDevices(): Promise<void> {
   const { devices, rules } = at(a);
   const node = await nodeOf(a);
   const relay = { node, kind: "switch" } as const;
-  simulate(a, ["wire GPIO17 GPIO18"]);
   await devices.create({ node, name: "tank", kind: "number" });
   await devices.create({ ...relay, name: "pump", gpio: 17, afterRestart: "last" });
   await devices.create({ ...relay, name: "heater", gpio: 22, maxOnSeconds: 1, afterMaxOn: "trip" });
   await devices.create({ ...relay, name: "valve", gpio: 23, class: "valve", maxOnSeconds: 600 });
   await devices.create({ ...relay, name: "lamp", gpio: 24 });
-  await devices.create({ ...relay, node: oldNode, name: "fan", gpio: 27 });
+  await oldSdkAt(b).devices.create({ ...relay, node: oldNode, name: "fan", gpio: 27 });
+  await waitFor("the upgraded node knows the fan", () => device("fan"));
   await rules.create(dryRun);
   await rules.create({
     name: "full",
@@ -107,22 +86,22 @@ describe.skipIf(skipWithout(capabilities.history))(
   { timeout: TIMEOUT_MS },
   () => {
     beforeAll(async () => {
-      [release, [a, b]] = await Promise.all([buildRelease(RELEASE_WITHOUT_BLOCKS), startMesh(cleanup, 2)]);
+      [release, [a, b]] = await Promise.all([
+        buildRelease(RELEASE_WITHOUT_BLOCKS),
+        startMixedPair(cleanup, RELEASE_WITHOUT_BLOCKS),
+      ]);
       sdk = {
         main: (await import(join(release.tree, "packages/client/src/index.ts"))) as Sdk["main"],
         procedures: (await import(
           join(release.tree, "packages/client/src/procedures.ts")
         )) as Sdk["procedures"],
       };
-      b = await restart(b, a, "released");
       oldNode = await nodeOf(b);
       await addDevices();
     }, TIMEOUT_MS);
 
     describe("as a node", describeOldNode);
     describe("as a client", describeOldClients);
-    describe("after a downgrade", describeDowngrade);
-    describe("when it is upgraded again", describeUpgrade);
   },
 );
 
@@ -234,70 +213,5 @@ function describeOldClients(): void {
     const { name, settings } = await device("lamp");
     await devices.update({ name, maxOnSeconds: 3_600, afterMaxOn: "trip" });
     expect((await devices.update({ ...settings, name, replace: true })).settings).toEqual(settings);
-  });
-}
-
-function describeDowngrade(): void {
-  beforeAll(async () => {
-    // Nothing listens there, so the alerts stay in the queue.
-    await a.send("POST", "/api/v1/alert-channels", {
-      name: "phone",
-      kind: "webhook",
-      url: "http://127.0.0.1:9/",
-    });
-    await at(a).devices.lift({ name: "pump", forSeconds: 3_600 });
-    await at(a).devices.set({ name: "pump", value: "on" });
-    await expectPumpPin("high");
-    a = await restart(a, b, "released");
-    await waitFor("the rules run", async () => (await device("lamp")).state.values["on"] === 1);
-  }, TIMEOUT_MS);
-
-  it("does not run a protected output that was on", async () => {
-    await expect(oldSdkAt(a).devices.set({ name: "pump", value: "on" })).rejects.toMatchObject({
-      code: "NOT_FOUND",
-    });
-    await expectPumpPin("low");
-  });
-
-  it("raises an alarm that has reminders", async () => {
-    await oldSdkAt(a).devices.set({ name: "tank", value: 95 });
-    await expect.poll(() => oldSdkAt(a).rules.get({ name: "full" })).toHaveProperty("alarm");
-  });
-
-  it.each(["heater", "pump", "valve"])("sends an alert that the %s is off", async (name) => {
-    await expect
-      .poll(async () => JSON.stringify((await a.request("/api/v1/alerts")).body), { timeout: TIMEOUT_MS / 2 })
-      .toContain(`${name} (off: its protection needs an upgrade)`);
-  });
-}
-
-function describeUpgrade(): void {
-  beforeAll(async () => {
-    // The release rewrites its files of devices, states and rules.
-    await oldSdkAt(a).devices.delete({ name: "valve-needs-upgrade" });
-    await oldSdkAt(a).devices.set({ name: "tank", value: 5 });
-    await oldSdkAt(a).rules.delete({ name: "signal" });
-    await oldSdkAt(a).rules.create({ name: "dry-run", while: dryRun.while, alert: dryRun.alert });
-    a = await restart(a, b, "current");
-    await waitFor("the heater runs", async () => (await device("heater")).state.status === "ok");
-  }, TIMEOUT_MS);
-
-  it("has its devices back, without the notices", async () => {
-    expect(namesIn(await at(a).devices.list({}))).toEqual(["fan", "heater", "lamp", "pump", "tank", "valve"]);
-  });
-
-  it("has an alarm's reminders back", async () => {
-    expect(await at(a).rules.get({ name: "full" })).toMatchObject({ remindEverySeconds: 600 });
-  });
-
-  it("enforces the block, although its name was reused", async () => {
-    await expect(at(a).devices.set({ name: "pump", value: "on" })).rejects.toThrow("blocked by rule dry-run");
-  });
-
-  it("keeps the trip until it is reset", async () => {
-    await expect(at(a).devices.set({ name: "heater", value: "on" })).rejects.toThrow(
-      "reached its time limit",
-    );
-    expect((await at(a).devices.reset({ name: "heater" })).protection).not.toHaveProperty("trip");
   });
 }

@@ -8,13 +8,12 @@ import { checkUpdates, enableUpdates, startUpdate } from "@pi-controller/upgrade
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ownArchitecture } from "../../scripts/package/architecture.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
-import { startMesh } from "../support/meshes.ts";
-import { allConnected, Cleanup, PeerProcess } from "../support/peer-process.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { clientOf } from "../support/pins.ts";
 import { type CertifiedKey, certify, newKey, writeSignedDescription } from "../support/publisher.ts";
 import { type ReleaseServer, releaseKey, releaseServer } from "../support/release-folder.ts";
 import { PATIENCE_MS } from "../support/wait.ts";
-import { buildRelease } from "./build-release.ts";
+import { startMixedPair, upgradePeer } from "./mixed-peers.ts";
 
 const RELEASE_WITH_ONE_KEY = { commit: "746ced91" };
 const PATIENT = { timeoutMs: PATIENCE_MS };
@@ -43,26 +42,15 @@ describe.skipIf(skipWithout(capabilities.history) || skipWithout(capabilities.re
       return writeSignedDescription(server.directory, { version, key, formerKeys, packages });
     }
 
-    async function restart(program?: readonly string[]): Promise<void> {
-      await peer.kill("SIGTERM");
-      const { access, dataDirectory, name } = peer;
-      const flags = ["--no-mdns", "--join", other.meshAddress];
-      peer = cleanup.peer(
-        await PeerProcess.start({ access, dataDirectory, name, flags, ...(program && { program }) }),
-      );
-      await allConnected([peer, other]);
-    }
-
     beforeAll(async () => {
       [server, first, [other, peer]] = await Promise.all([
         releaseServer(cleanup),
         releaseKey(cleanup),
-        startMesh(cleanup, 2),
+        startMixedPair(cleanup, RELEASE_WITH_ONE_KEY),
       ]);
       const second = await certify(await newKey(cleanup), first.root, first);
       latest = await certify(second, await newKey(cleanup), second);
       mkdirSync(server.directory);
-      await restart((await buildRelease(RELEASE_WITH_ONE_KEY)).program);
       const setting = {
         address: server.address,
         releaseKey: first.publicKey,
@@ -89,7 +77,7 @@ describe.skipIf(skipWithout(capabilities.history) || skipWithout(capabilities.re
     });
 
     it("refuses the replaced key once it runs today's code, with its old setting", async () => {
-      await restart();
+      peer = await upgradePeer(cleanup, peer, [other]);
       expect(await check(peer)).toMatchObject({
         keyFingerprint: latest.fingerprint,
         problem: expect.stringContaining("has replaced"),

@@ -17,6 +17,9 @@ export interface Release {
 
 const TOLERATED_STALL = "PI_CONTROLLER_TOLERATED_STALL_SECONDS";
 
+/** The oldest release that the mesh can upgrade. The one before needs its package installed by hand. */
+export const firstUpgradableRelease: Release = { commit: "e8588053", unknownVariables: [TOLERATED_STALL] };
+
 /** The last release of version 0.1.0. It lacks many kinds of devices and rules, and announces its documents differently. */
 export const legacyRelease: Release = { commit: "ca314f6b", unknownVariables: [TOLERATED_STALL] };
 
@@ -32,7 +35,7 @@ export const releases: readonly Release[] = [
     commit: "5d809ce",
     unknownVariables: ["PI_CONTROLLER_K3S_CHANNELS_URL", "PI_CONTROLLER_K3S_DOWNLOAD_URL", TOLERATED_STALL],
   },
-  { commit: "e8588053", unknownVariables: [TOLERATED_STALL] },
+  firstUpgradableRelease,
   legacyRelease,
   unguardedRelease,
   latestRelease,

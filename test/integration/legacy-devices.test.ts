@@ -1,73 +1,70 @@
-// Takes nodes back to version 0.1.0, which lacks some of their devices and rules.
+// Devices and rules keep running while only a part of the mesh is upgraded.
 // Features: devices, rules
-import { createDevice, listDevices, setDevice } from "@pi-controller/devices/contract";
-import { createRule, listRules } from "@pi-controller/rules/contract";
-import { afterAll, describe, expect, it } from "vitest";
+import { meshMethods } from "@pi-controller/client/procedures";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
-import { buildRelease } from "../compatibility/build-release.ts";
-import { legacyRelease } from "../compatibility/releases.ts";
-import { restartPeers } from "../compatibility/start-peers.ts";
+import { startReleasedMesh, upgradePeer } from "../compatibility/mixed-peers.ts";
+import { legacyRelease, unguardedRelease } from "../compatibility/releases.ts";
 import { nodeOf } from "../support/acts.ts";
-import { startMesh } from "../support/meshes.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { clientOf } from "../support/pins.ts";
+import { waitFor } from "../support/wait.ts";
 
-const TIMEOUT_MS = 600_000;
-const cleanup = new Cleanup();
-afterAll(() => cleanup.run());
+const at = (peer: PeerProcess) => meshMethods(clientOf(peer));
 
-describe.skipIf(skipWithout(capabilities.history))(`a mesh with a peer of ${legacyRelease.commit}`, () => {
-  it("keeps newer devices and rules through a downgrade, without running them", {
-    timeout: TIMEOUT_MS,
-  }, async () => {
-    const { program } = await buildRelease(legacyRelease);
-    const [current, released] = [{}, { program }];
-    const members = await startMesh(cleanup, 2);
-    const [{ access }] = members;
-    const peers = await restartPeers(cleanup, members, [current, released]);
-    const [a, b] = peers as [PeerProcess, PeerProcess];
-    a.useAccess(access);
-    const node = await nodeOf(a);
-    const client = clientOf(a);
-    await client.call(createDevice, { node, name: "lamp", kind: "switch", class: "light", gpio: 17 });
-    await client.call(createDevice, { node, name: "price", kind: "sensor", source: "api" });
-    await client.call(createDevice, { node, name: "holiday", kind: "switch", virtual: true });
-    const relays = { openGpio: 5, closeGpio: 6, travelSeconds: 20 };
-    await client.call(createDevice, { node, name: "shutter", kind: "cover", ...relays });
-    const keep = [{ device: "lamp", value: "on" }];
-    await client.call(createRule, { name: "away", while: { device: "holiday", is: "on" }, keep });
+describe.skipIf(skipWithout(capabilities.history)).each([legacyRelease, unguardedRelease])(
+  "a node of $commit with devices and rules",
+  (release) => {
+    const cleanup = new Cleanup();
+    let upgraded: PeerProcess;
+    let old: PeerProcess;
 
-    const clientAt = (peer: PeerProcess) => {
-      peer.useAccess(access);
-      return clientOf(peer);
-    };
-    /** Polls the value of each device's channel `on`, which is null if it has none. */
-    const devicesAt = (peer: PeerProcess) =>
-      expect.poll(
-        async () => {
-          const { items } = await clientAt(peer).call(listDevices, {});
-          return Object.fromEntries(items.map(({ name, state }) => [name, state.values["on"] ?? null]));
-        },
-        { timeout: 40_000 },
-      );
-    await client.call(setDevice, { name: "holiday", value: "on" });
-    await devicesAt(b).toMatchObject({ lamp: 1 });
+    const expectOn = (name: string, on: 0 | 1): Promise<void> =>
+      expect.poll(async () => (await at(upgraded).devices.get({ name })).state.values).toMatchObject({ on });
 
-    const downgraded = (await restartPeers(cleanup, peers, [released, released])) as [
-      PeerProcess,
-      PeerProcess,
-    ];
-    await devicesAt(downgraded[0]).toEqual({ lamp: 0 });
-    // The release rewrites its file of devices, and must keep the entries that it cannot read.
-    await clientAt(downgraded[0]).call(createDevice, { node, name: "fan", kind: "switch", gpio: 22 });
+    /** Adds a switch on one node, and on the other an output with a rule of the same name that follows the switch. */
+    async function addFollower(
+      name: string,
+      { from, to }: { from: PeerProcess; to: PeerProcess },
+    ): Promise<void> {
+      const device = `${name}-switch`;
+      await at(from).devices.create({ node: await nodeOf(from), name: device, kind: "switch", gpio: 17 });
+      await at(to).devices.create({ node: await nodeOf(to), name, kind: "switch", gpio: 22 });
+      await waitFor(`${to.name} knows ${device}`, () => at(to).devices.get({ name: device }));
+      await at(to).rules.create({ name, while: { device, is: "on" }, keep: [{ device: name, value: "on" }] });
+    }
 
-    const [upgraded] = (await restartPeers(cleanup, downgraded, [current, released])) as [
-      PeerProcess,
-      PeerProcess,
-    ];
-    await devicesAt(upgraded).toMatchObject({ fan: 0, price: null, shutter: null });
-    await clientAt(upgraded).call(setDevice, { name: "holiday", value: "on" });
-    await devicesAt(upgraded).toEqual({ fan: 0, holiday: 1, lamp: 1, price: null, shutter: null });
-    expect((await clientAt(upgraded).call(listRules, {})).items).toMatchObject([{ name: "away" }]);
-  });
-});
+    beforeAll(async () => {
+      [upgraded, old] = await startReleasedMesh(cleanup, release, 2);
+      await addFollower("fan", { from: upgraded, to: old });
+      await addFollower("lamp", { from: old, to: upgraded });
+      upgraded = await upgradePeer(cleanup, upgraded, [old]);
+    });
+    afterAll(() => cleanup.run());
+
+    it.each([
+      ["runs its rule on a device of an upgraded node", "fan"],
+      ["feeds a rule of an upgraded node", "lamp"],
+    ])("%s", async (_title, name) => {
+      await expectOn(`${name}-switch`, 0);
+      await at(upgraded).devices.set({ name: `${name}-switch`, value: "on" });
+      await expectOn(name, 1);
+    });
+
+    it("still lists devices when an upgraded node has newer kinds", async () => {
+      await at(upgraded).devices.create({ node: await nodeOf(upgraded), name: "tank", kind: "number" });
+      expect((await at(old).devices.list({})).items.map(({ name }) => name)).toContain("lamp");
+    });
+
+    it("lets an upgraded node disable its rule", async () => {
+      await at(upgraded).rules.disable({ name: "fan" });
+      await expect.poll(() => at(upgraded).rules.get({ name: "fan" })).toMatchObject({ status: "disabled" });
+    });
+
+    it("lets an upgraded node delete its rule and device", async () => {
+      await at(upgraded).rules.delete({ name: "fan" });
+      await at(upgraded).devices.delete({ name: "fan" });
+      await expect(at(old).devices.get({ name: "fan" })).rejects.toMatchObject({ code: "NOT_FOUND" });
+    });
+  },
+);

@@ -1,4 +1,4 @@
-// One node of a mesh goes back to version 0.1.0 and forward again, while all three write to their documents.
+// A mesh of version 0.1.0 is upgraded node by node, while all three write to their documents.
 // Features: pins
 import { cpSync } from "node:fs";
 import { join } from "node:path";
@@ -8,11 +8,10 @@ import type { GpioView } from "@pi-controller/pins/contract";
 import { describe, expect, it } from "vitest";
 import { type AnnouncedDocument, nodeLog } from "../../packages/core/document/src/names.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
-import { buildRelease } from "../compatibility/build-release.ts";
+import { startReleasedMesh, upgradePeer } from "../compatibility/mixed-peers.ts";
 import { legacyRelease } from "../compatibility/releases.ts";
 import { nodeOf } from "../support/acts.ts";
-import { startMesh } from "../support/meshes.ts";
-import { allConnected, type Cleanup, PeerProcess, withCleanup } from "../support/peer-process.ts";
+import { type Cleanup, type PeerProcess, withCleanup } from "../support/peer-process.ts";
 import { clientOf, reserveOutput, tokenOf } from "../support/pins.ts";
 import { storedDocuments } from "../support/stored-documents.ts";
 import { waitFor } from "../support/wait.ts";
@@ -46,23 +45,9 @@ class Mesh {
     this.#peers = peers;
   }
 
-  /** @param program today's peer if omitted */
-  async restart(index: number, program?: readonly string[]): Promise<void> {
-    const peer = this.#peer(index);
-    await peer.kill("SIGTERM");
-    const { name, dataDirectory, access } = peer;
-    const joins = this.#peers
-      .filter((other) => other !== peer)
-      .flatMap(({ meshAddress }) => ["--join", meshAddress]);
-    const options = {
-      name,
-      dataDirectory,
-      access,
-      flags: ["--no-mdns", ...joins],
-      ...(program && { program }),
-    };
-    this.#peers[index] = this.#cleanup.peer(await PeerProcess.start(options));
-    await allConnected(this.#peers);
+  /** Restarts a node with today's program. */
+  async restart(index: number): Promise<void> {
+    this.#peers[index] = await upgradePeer(this.#cleanup, this.#peer(index), this.#peers.toSpliced(index, 1));
   }
 
   /** Each node sets a label and replaces its reservation. Resolves once all show that, and have stored the same. */
@@ -112,17 +97,14 @@ class Mesh {
 describe.skipIf(skipWithout(capabilities.history))(
   `the documents of a mesh with ${legacyRelease.commit}`,
   () => {
-    it("stay in sync while a node is downgraded and upgraded again", { timeout: TIMEOUT_MS }, async () => {
+    it("stay in sync while its nodes are upgraded one by one", { timeout: TIMEOUT_MS }, async () => {
       await withCleanup(async (cleanup) => {
-        const { program } = await buildRelease(legacyRelease);
-        const mesh = new Mesh(cleanup, await startMesh(cleanup, 3));
-        await mesh.writeAndAgree();
-        expect(await mesh.entry(0), "without an older node").toEqual({ follows: true, isCurrent: false });
-
-        await mesh.restart(2, program);
+        const mesh = new Mesh(cleanup, await startReleasedMesh(cleanup, legacyRelease, 3));
+        await mesh.restart(0);
+        await mesh.restart(1);
         await mesh.writeAndAgree();
         expect(await mesh.entry(2), "the older node").toEqual({ follows: false, isCurrent: true });
-        expect(await mesh.entry(0), "after the downgrade").toEqual({ follows: true, isCurrent: true });
+        expect(await mesh.entry(0), "beside an older node").toEqual({ follows: true, isCurrent: true });
         await mesh.restart(0);
         await mesh.writeAndAgree();
         expect(await mesh.entry(0), "after a restart beside it").toEqual({ follows: true, isCurrent: true });

@@ -18,6 +18,7 @@ import { startMixedPair } from "./mixed-peers.ts";
 import type { Sdk } from "./sdk.ts";
 
 const RELEASE_WITHOUT_BLOCKS = { commit: "746ced91" };
+const UPGRADE_FIRST = /pi-b runs an older version.*: upgrade it first/;
 const TIMEOUT_MS = 600_000;
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
@@ -108,31 +109,30 @@ describe.skipIf(skipWithout(capabilities.history))(
 function describeOldNode(): void {
   it.each(["fan", "lamp,fan"])("gets no block of %s", async (outputs) => {
     const saving = at(a).rules.create({ ...dryRun, name: "refused", block: outputs.split(",") });
-    await expect(saving).rejects.toThrow(/pi-b runs an older version.*enforce a block/);
+    await expect(saving).rejects.toThrow(UPGRADE_FIRST);
     expect(namesIn(await at(a).rules.list({}))).not.toContain("refused");
   });
 
   it.each([{ afterMaxOn: "trip" }, { riseWithinSeconds: 600 }] as const)(
     "gets no device with %o",
     async (setting) => {
-      const reason = /pi-b runs an older version.*trip/;
-      await expect(at(a).devices.update({ name: "fan", ...setting })).rejects.toThrow(reason);
+      await expect(at(a).devices.update({ name: "fan", ...setting })).rejects.toThrow(UPGRADE_FIRST);
       await expect(
         at(a).devices.create({ name: "new", node: oldNode, kind: "switch", ...setting }),
-      ).rejects.toThrow(reason);
+      ).rejects.toThrow(UPGRADE_FIRST);
     },
   );
 
   it("is no place to move a valve that trips by default", async () => {
     await expect(at(a).devices.update({ name: "valve", node: oldNode })).rejects.toThrow(
-      /pi-b runs an older version.*trip/,
+      UPGRADE_FIRST,
     );
   });
 
-  it("lets an unprotected device move to and from an upgraded node", async () => {
+  it("lets its device move to an upgraded node", async () => {
     const [name, node] = ["spare", await nodeOf(a)];
-    await at(a).devices.create({ name, node, kind: "switch", gpio: 25 });
-    await at(a).devices.update({ name, node: oldNode });
+    await oldSdkAt(b).devices.create({ name, node: oldNode, kind: "switch", gpio: 25 });
+    await waitFor("the upgraded node knows the device", () => device(name));
     await at(a).devices.update({ name, node });
     await at(a).devices.delete({ name });
     expect(namesIn(await at(a).devices.list({}))).not.toContain(name);

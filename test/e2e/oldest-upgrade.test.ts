@@ -32,7 +32,9 @@ async function expectVersions(command: Command, versions: readonly string[]): Pr
 async function startOldMesh(): Promise<MachineMesh & { readonly newPackage: string }> {
   const packageFile = await releasePackage(firstUpgradableRelease);
   const [newPackage = ""] = await makePackages([ownArchitecture()]);
-  const mesh = await startMachineMesh(cleanup, ["pi-a", "pi-b"], { packageFile, kubernetes: false });
+  // The release lacks the setting for a patient failure detector.
+  const options = { packageFile, kubernetes: false, failureDetector: "default" } as const;
+  const mesh = await startMachineMesh(cleanup, ["pi-a", "pi-b"], options);
   await expectVersions(mesh.command, [OLD_VERSION, OLD_VERSION]);
   return { ...mesh, newPackage };
 }

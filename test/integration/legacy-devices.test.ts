@@ -19,10 +19,7 @@ describe.skipIf(skipWithout(capabilities.history)).each([legacyRelease, unguarde
     let upgraded: PeerProcess;
     let old: PeerProcess;
 
-    const expectOn = (name: string, on: 0 | 1): Promise<void> =>
-      expect.poll(async () => (await at(upgraded).devices.get({ name })).state.values).toMatchObject({ on });
-
-    /** Adds a switch on one node, and on the other an output with a rule of the same name that follows the switch. */
+    /** Adds a switch on one node, and on the other an output with a rule of the same name that turns it on with the switch. */
     async function addFollower(
       name: string,
       { from, to }: { from: PeerProcess; to: PeerProcess },
@@ -31,7 +28,7 @@ describe.skipIf(skipWithout(capabilities.history)).each([legacyRelease, unguarde
       await at(from).devices.create({ node: await nodeOf(from), name: device, kind: "switch", gpio: 17 });
       await at(to).devices.create({ node: await nodeOf(to), name, kind: "switch", gpio: 22 });
       await waitFor(`${to.name} knows ${device}`, () => at(to).devices.get({ name: device }));
-      await at(to).rules.create({ name, while: { device, is: "on" }, keep: [{ device: name, value: "on" }] });
+      await at(to).rules.create({ name, when: { type: "change", device, to: "on" }, actions: [{ type: "set", device: name, value: "on" }] });
     }
 
     beforeAll(async () => {
@@ -46,9 +43,13 @@ describe.skipIf(skipWithout(capabilities.history)).each([legacyRelease, unguarde
       ["runs its rule on a device of an upgraded node", "fan"],
       ["feeds a rule of an upgraded node", "lamp"],
     ])("%s", async (_title, name) => {
-      await expectOn(`${name}-switch`, 0);
-      await at(upgraded).devices.set({ name: `${name}-switch`, value: "on" });
-      await expectOn(name, 1);
+      await expect.poll(async () => (await at(upgraded).devices.get({ name })).state.values).toMatchObject({ on: 0 });
+      // The rule misses changes until its node watches the switch again.
+      await waitFor(`the ${name} turns on`, async () => {
+        const { devices } = at(upgraded);
+        for (const value of ["off", "on"]) await devices.set({ name: `${name}-switch`, value });
+        return (await devices.get({ name })).state.values["on"] === 1;
+      }, { everyMs: 1_000 });
     });
 
     it("still lists devices when an upgraded node has newer kinds", async () => {
@@ -58,7 +59,7 @@ describe.skipIf(skipWithout(capabilities.history)).each([legacyRelease, unguarde
 
     it("lets an upgraded node disable its rule", async () => {
       await at(upgraded).rules.disable({ name: "fan" });
-      await expect.poll(() => at(upgraded).rules.get({ name: "fan" })).toMatchObject({ status: "disabled" });
+      await expect.poll(() => at(old).rules.get({ name: "fan" })).toMatchObject({ status: "disabled" });
     });
 
     it("lets an upgraded node delete its rule and device", async () => {

@@ -165,6 +165,7 @@ export const slowTests: readonly string[] = [
   "test/integration/release-signing.test.ts",
   "test/integration/legacy-devices.test.ts",
   "test/integration/legacy-documents.test.ts",
+  "test/integration/legacy-nodes.test.ts",
   "test/integration/manual.test.ts",
   "test/integration/replace-keys.test.ts",
   "test/integration/ten-years.test.ts",

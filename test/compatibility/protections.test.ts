@@ -124,9 +124,7 @@ function describeOldNode(): void {
   );
 
   it("is no place to move a valve that trips by default", async () => {
-    await expect(at(a).devices.update({ name: "valve", node: oldNode })).rejects.toThrow(
-      UPGRADE_FIRST,
-    );
+    await expect(at(a).devices.update({ name: "valve", node: oldNode })).rejects.toThrow(UPGRADE_FIRST);
   });
 
   it("lets its device move to an upgraded node", async () => {

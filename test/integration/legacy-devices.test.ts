@@ -28,7 +28,11 @@ describe.skipIf(skipWithout(capabilities.history)).each([legacyRelease, unguarde
       await at(from).devices.create({ node: await nodeOf(from), name: device, kind: "switch", gpio: 17 });
       await at(to).devices.create({ node: await nodeOf(to), name, kind: "switch", gpio: 22 });
       await waitFor(`${to.name} knows ${device}`, () => at(to).devices.get({ name: device }));
-      await at(to).rules.create({ name, when: { type: "change", device, to: "on" }, actions: [{ type: "set", device: name, value: "on" }] });
+      await at(to).rules.create({
+        name,
+        when: { type: "change", device, to: "on" },
+        actions: [{ type: "set", device: name, value: "on" }],
+      });
     }
 
     beforeAll(async () => {
@@ -43,13 +47,19 @@ describe.skipIf(skipWithout(capabilities.history)).each([legacyRelease, unguarde
       ["runs its rule on a device of an upgraded node", "fan"],
       ["feeds a rule of an upgraded node", "lamp"],
     ])("%s", async (_title, name) => {
-      await expect.poll(async () => (await at(upgraded).devices.get({ name })).state.values).toMatchObject({ on: 0 });
+      await expect
+        .poll(async () => (await at(upgraded).devices.get({ name })).state.values)
+        .toMatchObject({ on: 0 });
       // The rule misses changes until its node watches the switch again.
-      await waitFor(`the ${name} turns on`, async () => {
-        const { devices } = at(upgraded);
-        for (const value of ["off", "on"]) await devices.set({ name: `${name}-switch`, value });
-        return (await devices.get({ name })).state.values["on"] === 1;
-      }, { everyMs: 1_000 });
+      await waitFor(
+        `the ${name} turns on`,
+        async () => {
+          const { devices } = at(upgraded);
+          for (const value of ["off", "on"]) await devices.set({ name: `${name}-switch`, value });
+          return (await devices.get({ name })).state.values["on"] === 1;
+        },
+        { everyMs: 1_000 },
+      );
     });
 
     it("still lists devices when an upgraded node has newer kinds", async () => {

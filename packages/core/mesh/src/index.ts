@@ -55,4 +55,4 @@ export {
   RAW_BYTES,
   serveMethod,
 } from "./peer-method.ts";
-export { isNotConnected, notConnected } from "./request-calls.ts";
+export { isNotConnected } from "./request-calls.ts";

@@ -7,6 +7,7 @@ import { rulesBackupPart } from "./backup-part.ts";
 import { usesOf } from "./contract/index.ts";
 import type { manifest } from "./manifest.ts";
 import { meshAlarms } from "./mesh-alarms.ts";
+import { LostRules } from "./node/lost-rules.ts";
 import type { RuleFile } from "./node/rule-file.ts";
 import type { RuleSignaturesContext, RulesContext, RulesPorts } from "./ports.ts";
 import { ruleProblems } from "./problems/source.ts";
@@ -36,14 +37,16 @@ export function rulesFeature(
   let newerCopy: NewerCopy | undefined;
   let file: RuleFile | undefined;
   let isLoading = true;
+  const lostRules = new LostRules(components);
+  const onRunning = (): void => {
+    lostRules.suspend();
+    started.resolve();
+  };
   const local = new LazyService("rules", async () => {
-    const [{ LocalRules }, { rulesFormat }] = await Promise.all([
-      import("./node/local-rules.ts"),
-      import("./node/rule-file.ts"),
-    ]);
+    const { LocalRules, rulesFormat } = await import("./node/local-rules.ts");
     file = context.state.open("rules", rulesFormat);
     return new LocalRules(
-      { ...components, newerCopy: () => newerCopy, onRunning: started.resolve, stopping: () => stopping },
+      { ...components, newerCopy: () => newerCopy, lostRules, onRunning, stopping: () => stopping },
       file,
     );
   });
@@ -56,7 +59,10 @@ export function rulesFeature(
     if (context.state.exists("rules")) await loadStored();
     if (file !== undefined) subscriptions.add(file.onReadable(loadStored));
     // Devices go on without rules that cannot be read. Those that such a rule could block then trip.
-    if (local.loaded === undefined) started.resolve();
+    if (local.loaded === undefined) {
+      if (lostRules.all().length === 0) started.resolve();
+      else void ports.devices.handOver.settled().then(onRunning);
+    }
     isLoading = false;
     loaded.resolve();
   });
@@ -76,7 +82,12 @@ export function rulesFeature(
       ),
     procedures: ruleProcedures(registry, () => local.load()),
     services: [local, stored],
-    problems: ruleProblems({ ...components, local: () => local.loaded, isLoading: () => isLoading }),
+    problems: ruleProblems({
+      ...components,
+      lostRules,
+      local: () => local.loaded,
+      isLoading: () => isLoading,
+    }),
     beforeStop(stop) {
       stopping = stop;
     },

@@ -42,9 +42,12 @@ import { digestOf } from "../signature.ts";
 import { RuleAlarms } from "./alarms.ts";
 import { WRITES_PER_NODE } from "./checkpoint-store.ts";
 import { LocalRule, sequenceCode } from "./local-rule.ts";
+import type { LostRules } from "./lost-rules.ts";
 import { meaningsOf } from "./meanings.ts";
 import { type RuleFile, readRules, type StoredRule } from "./rule-file.ts";
 import { followWithdrawals } from "./withdrawal-follower.ts";
+
+export { rulesFormat } from "./rule-file.ts";
 
 /** The outcomes of rules and the times at which they fired are saved rarely, to spare the SD card. */
 const SAVE_FIRINGS_AFTER_MS = 6 * 3_600_000;
@@ -60,6 +63,7 @@ const DURABLY: WriteOptions = { mustReachDisk: true };
 type Caller = Pick<CallContext, "requester">;
 
 export interface LocalRulesComponents extends RulesComponents {
+  readonly lostRules: Pick<LostRules, "markFound">;
   /** Asked at the start. Set if the card has turned out to be old. */
   readonly newerCopy: () => NewerCopy | undefined;
   /** Called once the stored rules have made their demands. */
@@ -168,10 +172,6 @@ export class LocalRules implements Service {
 
   list(): Rule[] {
     return [...this.#rules.values()].map((rule) => rule.view());
-  }
-
-  has(name: string): boolean {
-    return this.#rules.has(name);
   }
 
   find(name: string): Rule | null {
@@ -433,6 +433,7 @@ export class LocalRules implements Service {
       record,
     );
     this.#rules.set(record.spec.name, rule);
+    this.#components.lostRules.markFound(record.spec.name);
     rule.declareBlock();
     if (this.#phase === "running") rule.startSaved();
     return rule;

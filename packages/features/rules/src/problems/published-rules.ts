@@ -1,5 +1,7 @@
 // The problems that show in the nodes' documents, even if a rule's own node cannot report them.
+
 import { nodeProblemKey, type Problem } from "@pi-controller/feature/problems";
+import type { RuleSpec } from "../contract/index.ts";
 import { manifest } from "../manifest.ts";
 import type { RulesComponents } from "../ports.ts";
 import { type Copies, groupCopies, isComplete, type PlacedRule } from "../published.ts";
@@ -7,15 +9,14 @@ import { about, forFamily, raisedAlarm } from "./wording.ts";
 
 type Components = Pick<RulesComponents, "devices" | "nodes">;
 
-/** @param isLost whether this node lacks a rule that it has published */
+/** @param lost the rules that this node has published, but could not load */
 export function publishedProblems(
   components: Components,
   rules: readonly PlacedRule[],
-  isLost: (name: string) => boolean,
+  lost: readonly RuleSpec[],
 ): Problem[] {
   const { devices, nodes } = components;
-  const enabled = rules.filter(({ spec }) => spec.enabled);
-  const elsewhere = enabled.filter(({ node }) => node !== nodes.self);
+  const elsewhere = rules.filter(({ node, spec }) => spec.enabled && node !== nodes.self);
   const meshWide = [
     ...elsewhere.flatMap(({ alarm }) => (alarm === undefined ? [] : raisedAlarm(devices, alarm))),
     ...elsewhere.filter(({ node }) => !nodes.isAlive(node)).map((rule) => onAbsentNode(components, rule)),
@@ -23,7 +24,6 @@ export function publishedProblems(
       .filter(needsSaving)
       .map((copies) => incomplete(components, copies)),
   ];
-  const lost = enabled.filter(({ node, spec }) => node === nodes.self && isLost(spec.name));
   return [
     ...meshWide.map((problem) => ({ ...problem, isMeshWide: true })),
     ...lost.map((rule) => lostRule(components, rule)),
@@ -56,11 +56,11 @@ function incomplete({ devices }: Components, [{ spec }]: Copies): Problem {
   };
 }
 
-function lostRule({ devices, nodes }: Components, { node, spec }: PlacedRule): Problem {
+function lostRule({ devices, nodes }: Components, spec: RuleSpec): Problem {
   const file = manifest.stateFiles.rules.name;
   return {
     ...about(spec, "is not running"),
-    text: `${nodes.nameOf(node)} could not load it from its disk.`,
+    text: `${nodes.nameOf(nodes.self)} could not load it from its disk.`,
     remedy: "Save it again, or delete it.",
     family: forFamily(devices, spec),
     causes: [`unreadable ${file}`, `unknown entries ${file}`],

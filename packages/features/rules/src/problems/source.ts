@@ -1,18 +1,19 @@
 import type { ProblemSource } from "@pi-controller/feature/problems";
 import type { LocalRules } from "../node/local-rules.ts";
+import type { LostRules } from "../node/lost-rules.ts";
 import type { RulesComponents } from "../ports.ts";
 import { publishedRules } from "../published.ts";
 
 interface Components extends Pick<RulesComponents, "devices" | "documents" | "nodes"> {
-  readonly local: () => Pick<LocalRules, "has" | "problems"> | undefined;
+  readonly local: () => Pick<LocalRules, "problems"> | undefined;
+  readonly lostRules: Pick<LostRules, "all">;
   /** True until the first attempt to load this node's rules has ended. */
   readonly isLoading: () => boolean;
 }
 
 /** The code that judges rules is loaded only if the mesh has any. */
 export function ruleProblems(components: Components): ProblemSource {
-  const { isLoading, local } = components;
-  const isLost = (name: string): boolean => !isLoading() && local()?.has(name) !== true;
+  const { isLoading, local, lostRules } = components;
   return {
     current: () => local()?.problems.inputs() ?? (isLoading() ? [{ undecided: "rule input *" }] : []),
     async onRequest() {
@@ -20,7 +21,7 @@ export function ruleProblems(components: Components): ProblemSource {
       const published = publishedRules(components);
       if (published.length === 0) return own;
       const { publishedProblems } = await import("./published-rules.ts");
-      return [...own, ...publishedProblems(components, published, isLost)];
+      return [...own, ...publishedProblems(components, published, isLoading() ? [] : lostRules.all())];
     },
   };
 }

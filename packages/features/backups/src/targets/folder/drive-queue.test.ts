@@ -67,6 +67,14 @@ it("uses a drive again once its late call has returned", async () => {
   expect(readdirSync(nas)).toContain("copy");
 });
 
+it("lists the files in all subfolders, and nothing else", async () => {
+  const target = await folderTarget(nas);
+  for (const name of ["config", "data/3f/pack"]) await target.write(name, Buffer.from("x"));
+  expect((await target.list("")).map(({ path }) => path).toSorted()).toEqual(["config", "data/3f/pack"]);
+  expect(await target.list("data")).toEqual([{ path: "3f/pack", bytes: 1 }]);
+  expect(await target.list("missing")).toEqual([]);
+});
+
 it("gives a large file time to cross a slow line", async () => {
   const transfer = Promise.withResolvers<string>();
   const result = new DriveQueue(nas).run(() => transfer.promise, 100e6);

@@ -78,13 +78,21 @@ async function readRange(path: string, { bytes, offset }: ByteRange): Promise<Ui
   return await readAt(file, offset, bytes);
 }
 
-/** Each file has its own deadline, because a repository may have many thousands. */
+/**
+ * Each call has its own deadline, because a repository may have many thousands of files. Avoids `readdir`'s option `recursive`,
+ * with which Node calls `stat` on the main thread, where a hung share would freeze the whole peer.
+ */
 async function listFiles(folder: string, onDrive: OnDrive): Promise<readonly ListedFile[]> {
   const files: ListedFile[] = [];
-  for (const path of (await onDrive(() => ifThere(readdir(folder, { recursive: true })))) ?? []) {
-    const found = await onDrive(() => ifThere(stat(`${folder}/${path}`)));
-    if (found?.isFile() === true) files.push({ path, bytes: found.size });
-  }
+  const visit = async (prefix: string): Promise<void> => {
+    for (const name of (await onDrive(() => ifThere(readdir(`${folder}/${prefix}`)))) ?? []) {
+      const path = prefix + name;
+      const found = await onDrive(() => ifThere(stat(`${folder}/${path}`)));
+      if (found?.isDirectory() === true) await visit(`${path}/`);
+      else if (found?.isFile() === true) files.push({ path, bytes: found.size });
+    }
+  };
+  await visit("");
   return files;
 }
 

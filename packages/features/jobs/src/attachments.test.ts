@@ -1,5 +1,5 @@
-import { readdir, readFile, symlink, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { readdir, readFile, rename, rm, symlink, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import type { Vault } from "@pi-controller/feature/state";
 import { TestMesh } from "@pi-controller/feature/testing";
@@ -13,6 +13,7 @@ import { jobAttachments } from "./attachments.ts";
 import { secretValuesSchema } from "./contract/attachments.ts";
 import { SWEEP_INTERVAL_MS } from "./files/sweeper.ts";
 import { manifest } from "./manifest.ts";
+import { secretProblems } from "./problems/secret-problems.ts";
 import type { OutputFile } from "./runner/runner.ts";
 import { DepositStore } from "./secrets/deposit-store.ts";
 import type { JobSecrets } from "./secrets/job-secrets.ts";
@@ -71,6 +72,7 @@ async function startMesh(count: number) {
   return Object.assign(mesh, facts, {
     ids,
     at,
+    diskOf,
     filesOf,
     distribute: (audience: Audience, secrets = values) =>
       mesh.run(
@@ -320,6 +322,52 @@ describe("the secrets of a schedule or service", () => {
     const { grow, mesh } = await submitAmong(1, { kind: "nodes", nodes: [sampleNodeId(0)] });
     await grow();
     expect(await mesh.filesOf(sampleNodeId(1))).toEqual([]);
+  });
+});
+
+describe("a bad file of secrets", () => {
+  const node = sampleNodeId(0);
+
+  async function storeOnAll(count: number) {
+    const mesh = await startMesh(count);
+    const audience: Audience = { kind: "nodes", nodes: mesh.ids };
+    const binding = await mesh.distribute(audience);
+    return {
+      mesh,
+      path: join(mesh.diskOf(node).directory, binding.digest),
+      obtain: () => mesh.obtain(0, "backup", binding),
+      problems: () => secretProblems(mesh.at(0).deposits, [{ audience, binding, jobId: "backup" }], "pi-a"),
+    };
+  }
+
+  it("is listed if it is damaged, until another node's copy has replaced it", async () => {
+    const { obtain, path, problems } = await storeOnAll(2);
+    await writeFile(path, "damaged");
+    expect(await problems()).toMatchObject([{ title: "pi-a cannot read the secrets of the job backup" }]);
+    expect(await obtain()).toEqual(values);
+    expect(await problems()).toEqual([]);
+  });
+
+  it("is named as the reason if no other node has a copy", async () => {
+    const { obtain, path } = await storeOnAll(1);
+    await writeFile(path, "damaged");
+    await expect(obtain()).rejects.toThrow("The file with the job's secrets is damaged");
+  });
+
+  it.each(["file", "directory"])("holds up its job only while the %s cannot be read", async (kind) => {
+    const { mesh, obtain, path, problems } = await storeOnAll(1);
+    const blocked = kind === "file" ? path : dirname(path);
+    await rename(blocked, `${blocked}.intact`);
+    // Unlike permissions, a link to itself stops root too.
+    await symlink(blocked, blocked);
+    await mesh.restart(node);
+    await expect(obtain()).rejects.toMatchObject({ code: "UNAVAILABLE" });
+    expect(await problems()).toMatchObject([{ text: expect.stringContaining("cannot be read (ELOOP)") }]);
+
+    await rm(blocked);
+    await rename(`${blocked}.intact`, blocked);
+    expect(await problems()).toEqual([]);
+    expect(await obtain()).toEqual(values);
   });
 });
 

@@ -29,6 +29,7 @@ export interface AttachmentPorts
 export interface JobAttachments
   extends Required<Pick<Feature, "downloads" | "procedures" | "services" | "uploads">> {
   readonly secrets: Pick<JobSecrets, "admit" | "distribute" | "obtain">;
+  readonly deposits: Pick<DepositStore, "get">;
   readonly inputs: Pick<InputFiles, "fetch">;
 }
 
@@ -55,6 +56,7 @@ export function jobAttachments(
   );
   return {
     secrets,
+    deposits: store,
     inputs,
     procedures: [
       implement(depositSecrets, ({ deposit }) => store.add(deposit)),

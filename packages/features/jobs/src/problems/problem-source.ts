@@ -4,17 +4,27 @@ import { asSentence } from "@pi-controller/feature/sentence";
 import { formatDiskBytes, type MeshEvent } from "@pi-controller/schema";
 import type { SchedulerContext } from "../ports.ts";
 import type { SchedulerLoader } from "../scheduler-loader.ts";
+import type { DepositStore } from "../secrets/deposit-store.ts";
 import { ABOUT_JOBS } from "./about-jobs.ts";
+import { secretProblems } from "./secret-problems.ts";
 
 /** It never loads the scheduler, which is running wherever there are schedules or services. */
 export function jobProblemSource(
   { nodes }: Pick<SchedulerContext, "nodes">,
   loader: Pick<SchedulerLoader, "failure" | "loaded">,
+  deposits: Pick<DepositStore, "get">,
 ): ProblemSource {
   const nodeName = (): string => nodes.nameOf(nodes.self);
   return {
     current: () => (loader.failure === undefined ? [] : [failedScheduler(nodeName(), loader.failure)]),
-    onRequest: async () => loader.loaded?.problems() ?? [],
+    async onRequest() {
+      const { loaded } = loader;
+      if (loaded === undefined) return [];
+      return [
+        ...loaded.problems(),
+        ...(await secretProblems(deposits, loaded.standingSecrets(), nodeName())),
+      ];
+    },
     incidentOf(event) {
       if (event.type === "jobs.job.expired") return expiredJob(event);
       return event.type === "jobs.directory.growing" ? growingDirectory(event, nodeName()) : undefined;

@@ -27,10 +27,8 @@ function titlesIn(mesh: JobMesh): string[] {
 }
 
 function incidentsIn(mesh: JobMesh): string[] {
-  const source = jobProblemSource(mesh.peer("a").contextOf(manifest), {
-    failure: undefined,
-    loaded: undefined,
-  });
+  const loader = { failure: undefined, loaded: undefined };
+  const source = jobProblemSource(mesh.peer("a").contextOf(manifest), loader, { get: async () => undefined });
   return [...new Set(mesh.events.flatMap((event) => source.incidentOf?.(event)?.title ?? []))];
 }
 

@@ -107,6 +107,7 @@ function runProblems(components: Components, job: AcceptedJob, node?: NodeId): W
       text: asSentence(`On ${run.nodeName}: ${run.reason ?? outcome}`),
       remedy: `See its runs and their output on its page, or with pictl jobs logs ${job.id}.`,
       causes: [
+        ...(run.startedAt === null ? [`job secrets ${job.id}`] : []),
         ...(run.state === "lost" ? [nodeProblemKey(run.node)] : []),
         ...(sensor === undefined ? [] : [`device ${sensor}`]),
       ],

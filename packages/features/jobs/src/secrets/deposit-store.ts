@@ -2,7 +2,9 @@ import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Vault } from "@pi-controller/feature/state";
 import {
+  attemptEach,
   type Clock,
+  errorCode,
   ifThere,
   type Logger,
   type NodeClock,
@@ -36,6 +38,7 @@ export class DepositStore implements Service {
   readonly #changes = new SerialQueue();
   readonly #sweeps = new SerialQueue();
   readonly #sweeper: Sweeper;
+  #isListed = false;
   #isStopped = false;
 
   /** @param directory created on first use */
@@ -45,9 +48,11 @@ export class DepositStore implements Service {
     this.#sweeper = new Sweeper(components, () => this.#sweeps.run(() => this.#sweep()));
   }
 
+  /** Never rejects: secrets that cannot be read must not keep the peer, and its pins, from starting. */
   async start(): Promise<void> {
-    for (const name of (await ifThere(readdir(this.#directory))) ?? []) this.#fileNames.add(name);
-    if (this.#fileNames.size > 0) this.#sweeper.schedule();
+    await this.#list().catch((error: unknown) =>
+      this.#components.logger.warn({ error }, "Could not list the secrets of jobs"),
+    );
   }
 
   async stop(): Promise<void> {
@@ -61,18 +66,29 @@ export class DepositStore implements Service {
     return this.#fileNames.size === 0;
   }
 
-  /** @returns undefined if there is none, or its file is damaged */
+  /**
+   * @returns undefined if there is none
+   * @throws MeshError UNAVAILABLE if its file cannot be read; DATA_LOSS if it is damaged
+   */
   async get(digest: string): Promise<Deposit | undefined> {
+    await this.#list();
     if (!this.#fileNames.has(digest)) return undefined;
-    const sealed = await ifThere(readFile(join(this.#directory, digest), "utf8"));
+    const sealed = await ifThere(readFile(join(this.#directory, digest), "utf8")).catch(throwUnreadable);
     if (sealed === undefined) return undefined;
     try {
       return depositSchema.parse(JSON.parse(this.#components.vault.open(sealed)));
     } catch {
       // Without the error, which could quote the contents.
-      this.#components.logger.warn({ digest }, "A job's secrets on this node are damaged");
-      return undefined;
+      throw new MeshError("DATA_LOSS", "The file with the job's secrets is damaged");
     }
+  }
+
+  /** Like `get`, for callers that replace or skip a damaged deposit. An unreadable one may be intact, so that still throws. */
+  getIfIntact(digest: string): Promise<Deposit | undefined> {
+    return this.get(digest).catch((error: unknown) => {
+      if (errorCode(error) !== "DATA_LOSS") throw error;
+      return undefined;
+    });
   }
 
   /**
@@ -83,13 +99,14 @@ export class DepositStore implements Service {
    */
   add(deposit: Deposit): Promise<void> {
     return this.#changes.run(async () => {
+      await this.#list();
       if (!this.#fileNames.has(deposit.digest)) await this.#write(deposit);
     });
   }
 
   /** Like `add`, but also changes an existing deposit. */
   update(digest: string, change: (current: Deposit | undefined) => Deposit): Promise<void> {
-    return this.#changes.run(async () => this.#write(change(await this.get(digest))));
+    return this.#changes.run(async () => this.#write(change(await this.getIfIntact(digest))));
   }
 
   /** Adds to a deposit's `extraLocks`, and drops the oldest beyond their limit. Does nothing without that deposit. */
@@ -102,6 +119,14 @@ export class DepositStore implements Service {
         extraLocks: [...(deposit.extraLocks ?? []), lock].slice(-MAX_EXTRA_LOCKS),
       });
     });
+  }
+
+  async #list(): Promise<void> {
+    if (this.#isListed) return;
+    const names = await ifThere(readdir(this.#directory)).catch(throwUnreadable);
+    for (const name of names ?? []) this.#fileNames.add(name);
+    this.#isListed = true;
+    if (this.#fileNames.size > 0) this.#sweeper.schedule();
   }
 
   async #write(deposit: Deposit): Promise<void> {
@@ -120,17 +145,17 @@ export class DepositStore implements Service {
 
   async #sweep(): Promise<boolean> {
     const { isNeeded } = this.#components;
-    for (const name of this.#fileNames) {
-      if (isNeeded(name)) continue;
-      const deposit = await this.get(name);
-      if (deposit !== undefined && (await this.#mayBeNeeded(deposit))) continue;
+    await attemptEach([...this.#fileNames], async (name) => {
+      if (isNeeded(name)) return;
+      const deposit = await this.getIfIntact(name);
+      if (deposit !== undefined && (await this.#mayBeNeeded(deposit))) return;
       // Only this step is queued, so that waiting for the voters holds up no submission.
       await this.#changes.run(async () => {
         if (isNeeded(name)) return;
         await rm(join(this.#directory, name), { force: true });
         this.#fileNames.delete(name);
       });
-    }
+    });
     return this.#fileNames.size > 0;
   }
 
@@ -141,4 +166,8 @@ export class DepositStore implements Service {
     if (audience.kind !== "lock" || this.#isStopped) return true;
     return !(await hasFinished(audience.name).catch(() => false));
   }
+}
+
+function throwUnreadable(error: unknown): never {
+  throw new MeshError("UNAVAILABLE", `The file with the job's secrets cannot be read (${errorCode(error)})`);
 }

@@ -125,10 +125,16 @@ export class JobSecrets {
    *   were given for another job
    */
   async obtain(jobId: string, binding: SecretsBinding, lock?: string): Promise<SecretValues> {
-    const own = await this.#components.store.get(binding.digest);
+    const { nodes, store } = this.#components;
+    const problems: string[] = [];
+    // The other keepers may make up for this node's file.
+    const own = await store.get(binding.digest).catch((error: unknown) => {
+      problems.push(`${nodes.nameOf(nodes.self)}: ${errorMessage(error)}`);
+      return undefined;
+    });
     const shares = own === undefined ? [] : [own.share];
     const local = combine(shares, binding.digest);
-    const bytes = local ?? (await this.#collect(binding, lock, shares));
+    const bytes = local ?? (await this.#collect(binding, lock, shares, problems));
     const bundle = readPayload(bundleSchema, bytes);
     if (bundle?.jobId !== jobId)
       throw new MeshError("PERMISSION_DENIED", "The secrets belong to another job");
@@ -139,7 +145,7 @@ export class JobSecrets {
   /**
    * Answers another node's request for this node's share.
    *
-   * @throws MeshError NOT_FOUND, PERMISSION_DENIED, RESOURCE_EXHAUSTED, INVALID_ARGUMENT
+   * @throws MeshError NOT_FOUND, PERMISSION_DENIED, RESOURCE_EXHAUSTED, INVALID_ARGUMENT; and as `DepositStore.get`
    */
   async answer({ from, payload }: Pick<IncomingRequest, "from" | "payload">): Promise<Uint8Array> {
     requireNoWait(this.#rate.take(from, this.#components.clock.monotonic()), "Too many requests for secrets");
@@ -222,15 +228,19 @@ export class JobSecrets {
     return undefined;
   }
 
-  /** @param shares those at hand; it adds to them */
-  async #collect(binding: SecretsBinding, lock: string | undefined, shares: Share[]): Promise<Buffer> {
+  /** Adds to `shares` and `problems`, which start with those of this node. */
+  async #collect(
+    binding: SecretsBinding,
+    lock: string | undefined,
+    shares: Share[],
+    problems: string[],
+  ): Promise<Buffer> {
     const { nodes } = this.#components;
     const request = { digest: binding.digest, lock };
     const keepers = keepersOf(this.#components, binding);
     // A node that was admitted under a wrong clock can displace a keeper, which still has its share.
     const hasChanged = keepers.some((node) => !binding.keepers.includes(node));
     const others = nodes.all().filter((node) => hasChanged && !keepers.includes(node) && nodes.isAlive(node));
-    const problems: string[] = [];
     const secret =
       (await this.#ask(keepers, request, shares, problems)) ?? (await this.#ask(others, request, shares, []));
     if (secret !== undefined) return secret;

@@ -26,7 +26,7 @@ export interface StandingSecrets {
 }
 
 export interface ResharingComponents extends Pick<MeshContext, "network" | "nodes" | "now" | "trust"> {
-  readonly store: Pick<DepositStore, "get" | "update">;
+  readonly store: Pick<DepositStore, "getIfIntact" | "update">;
   readonly standingSecrets: () => Promise<readonly StandingSecrets[]>;
 }
 
@@ -70,7 +70,7 @@ export class Resharing {
     const keepers = keepersOf(this.#components, binding);
     const position = keepers.indexOf(nodes.self);
     const successors = keepers.slice(position + 1).filter((node) => !binding.keepers.includes(node));
-    const deposit = position < 0 || successors.length === 0 ? undefined : await store.get(digest);
+    const deposit = position < 0 || successors.length === 0 ? undefined : await store.getIfIntact(digest);
     // Digests are public, so another job could name these secrets with keepers of its own choice.
     if (deposit === undefined || !isDeepStrictEqual(deposit.audience, audience)) return true;
     const share = position === 0 ? deposit.share : (deposit.finalShare ?? deposit.share);
@@ -98,7 +98,7 @@ export class Resharing {
     const keepers = job === undefined ? [] : keepersOf(this.#components, job.binding);
     const earlier = keepers.slice(0, Math.max(keepers.indexOf(nodes.self), 0));
     if (job === undefined || !earlier.includes(from)) return false;
-    const own = await store.get(digest);
+    const own = await store.getIfIntact(digest);
     if (own !== undefined && isDeepStrictEqual(own.audience, job.audience)) return true;
     const offers = new Map(this.#waiting.get(digest)).set(from, share);
     const shares = earlier.map((node) => offers.get(node)).filter((each) => each !== undefined);

@@ -56,6 +56,7 @@ import * as z from "zod";
 import type { Config } from "../config/config.ts";
 import type { Component } from "../context.ts";
 import { UNSAVED_LOGOUTS } from "../storage/data-directory.ts";
+import type { FileContent } from "../storage/spill-file.ts";
 import type { SpillFiles } from "../storage/spill-files.ts";
 import { authorityWork } from "./authority-work.ts";
 
@@ -146,7 +147,7 @@ export function createAuthentication(config: Config, components: AuthenticationC
     logouts.emit();
   };
   const store: SessionStore = new SessionStore(
-    { ...common, onEnded, unsavedLogouts: components.spillFiles.text(UNSAVED_LOGOUTS) },
+    { ...common, onEnded, unsavedLogouts: unsavedLogoutsIn(components.spillFiles) },
     {
       ...defaultSessionOptions,
       file: join(config.dataDir, "sessions.db"),
@@ -343,4 +344,9 @@ function readSecret(file: string): string {
     const message = `Cannot read the file ${file} (oidc-client-secret-file): ${errorMessage(error)}`;
     throw new MeshError("FAILED_PRECONDITION", message);
   }
+}
+
+function unsavedLogoutsIn(spillFiles: SpillFiles): FileContent<string> {
+  const file = spillFiles.text(UNSAVED_LOGOUTS);
+  return { read: () => file.read(), write: (text) => file.writeOrSpill(text) };
 }

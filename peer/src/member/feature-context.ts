@@ -10,7 +10,7 @@ import { PackageSource } from "@pi-controller/hosts/package";
 import type { Api } from "@pi-controller/http";
 import type { RecentLines } from "@pi-controller/logs/recent-lines";
 import type { Mdns } from "@pi-controller/mesh";
-import type { Manifest, MeshError, OwnCertificateView, StorageProblem } from "@pi-controller/schema";
+import type { Manifest, OwnCertificateView, StorageProblem } from "@pi-controller/schema";
 import { type Config, settingsOf } from "../config/config.ts";
 import type { FeatureManifest } from "../config/feature-manifest.ts";
 import { isSimulated } from "../machine/board.ts";
@@ -18,7 +18,6 @@ import type { OwnHost } from "../machine/host.ts";
 import { isReady } from "../network/is-ready.ts";
 import type { Ports } from "../stage.ts";
 import { FILES, IMPORT, PACKING } from "../storage/data-directory.ts";
-import type { SpillFiles } from "../storage/spill-files.ts";
 import type { FeatureParts } from "./core.ts";
 import type { Hardware } from "./hardware.ts";
 import type { LocalNode } from "./local-node.ts";
@@ -31,11 +30,8 @@ export interface Member extends FeatureParts<MemberSecurity> {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly node: Pick<LocalNode, "bootEpoch" | "nodeKey" | "runId" | "startedAtMs">;
   readonly hardware: Pick<Hardware, "board" | "machine" | "pinMachine" | "testGuard">;
-  /** Set if the member started on an unwritable disk. */
-  readonly diskRefusal: MeshError | undefined;
   /** Why changes cannot be stored now; null if they can. */
   readonly storageProblem: () => StorageProblem | null;
-  readonly spillFiles: SpillFiles;
   readonly state: StateStore;
   readonly gateway: Gateway;
   readonly host: OwnHost;

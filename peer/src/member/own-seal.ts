@@ -1,5 +1,5 @@
 import { createHmac, createSecretKey } from "node:crypto";
-import type { Vault } from "@pi-controller/feature/sealed-map";
+import type { Vault } from "@pi-controller/feature/state";
 import type { Seal } from "@pi-controller/pins";
 import { deriveKey, seal, unseal } from "@pi-controller/trust";
 

@@ -336,8 +336,6 @@ export class MemberStage implements Stage {
       env: this.#context.env,
       node: this.#node,
       hardware: this.#hardware,
-      diskRefusal: this.#disk?.refusal,
-      spillFiles: this.#spillFiles,
       state: this.#state,
       storageProblem: () =>
         storageProblem({ disk: this.#disk, documents: parts.documents, spillFiles: this.#spillFiles }),

@@ -108,13 +108,13 @@ describe("a feature's file", () => {
   const mend = (logger = silentLogger) =>
     mendDataDirectory(directory, logger, { recover: false, nowMs: 0, openKeys: async () => plainKeys });
 
-  it("is set aside with the manifest's warning if it is damaged", async () => {
-    writeFileSync(join(directory, "rules.json"), "[{");
+  it("is set aside with the manifest's warning if it is not a file", async () => {
+    mkdirSync(join(directory, "rules.json"));
     const warn = vi.fn();
     await mend({ ...silentLogger, warn });
     expect(readdirSync(directory)).toEqual(["rules.json.damaged-1970-01-01T00-00-00-000Z"]);
     expect(warn).toHaveBeenCalledExactlyOnceWith(
-      { file: join(directory, "rules.json"), problem: "it is not valid JSON" },
+      { file: join(directory, "rules.json"), problem: "it is a directory" },
       "A damaged file was set aside: this node's rules do not run until they are saved again",
     );
   });

@@ -11,7 +11,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { decodePage, encodePage, seededRandom, silentLogger } from "@pi-controller/runtime";
 import { canMountDisks, mountSmallDisk, VirtualClock } from "@pi-controller/runtime/testing";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
@@ -39,6 +39,7 @@ describe("a working copy", () => {
 
   async function change(name: string): Promise<string> {
     const copy = await openWorkingCopy(await reopen(), silentLogger);
+    mkdirSync(dirname(join(copy, name)), { recursive: true });
     writeFileSync(join(copy, name), "changed");
     return copy;
   }
@@ -51,13 +52,29 @@ describe("a working copy", () => {
       expect(lstatSync(join(copy, name)).isSymbolicLink()).toBe(true);
   });
 
+  it("passes on the read error of a state file", async () => {
+    symlinkSync("/proc/self/mem", onDisk("views"));
+    const copy = await change("trust.db");
+    expect(() => textOf(join(copy, "views"))).toThrow("EIO");
+  });
+
+  it("is kept while the identity is unreadable", async () => {
+    await change("rules.json");
+    renameSync(onDisk("identity.key"), onDisk("intact"));
+    symlinkSync("/proc/self/mem", onDisk("identity.key"));
+    await reopen();
+    renameSync(onDisk("intact"), onDisk("identity.key"));
+    expect(await bytesToWriteBack(await reopen())).toBe("changed".length);
+  });
+
   it("is continued by the next process", async () => {
     await change("rules.json");
     expect(textOf(join(await openWorkingCopy(await reopen(), silentLogger), "rules.json"))).toBe("changed");
   });
 
   it("is written back with every file that a feature declares", async () => {
-    const names = OWNED_FILES.map(({ name }) => name).filter((name) => name !== "files");
+    const directories = ["files", ...OWNED_FILES.map(({ name }) => dirname(name))];
+    const names = OWNED_FILES.map(({ name }) => name).filter((name) => !directories.includes(name));
     for (const name of names) await change(name);
     await writeBack(await reopen(), silentLogger);
     expect(names.filter((name) => textOf(onDisk(name)) !== "changed")).toEqual([]);
@@ -115,14 +132,14 @@ describe.skipIf(!canMountDisks())("a spill file", () => {
 
   it("hands what a full disk has refused to the next process", async () => {
     fill();
-    await (await open()).text(STATES).write("off");
+    await (await open()).text(STATES).writeOrSpill("off");
     expect(await (await open()).text(STATES).read()).toBe("off");
   });
 
   it("moves to the disk once that has room", async () => {
     const files = await open();
     fill();
-    await files.text(STATES).write("off");
+    await files.text(STATES).writeOrSpill("off");
     expect(files.problem).toBe("full");
     rmSync(onDisk("filler"));
     await clock.advance(5_000);

@@ -141,7 +141,6 @@ async function problemOf(directory: string, name: string, keys: KeyCipher): Prom
     if (problem !== undefined) return part === name ? problem : `${part}: ${problem}`;
   }
   if (name === AUTHORITY_KEY) return problemOfKey(join(directory, name), keys);
-  if (kind === "json") return problemOfJson(join(directory, name));
   return name === DOCUMENTS ? problemOfDocuments(join(directory, name)) : undefined;
 }
 
@@ -199,17 +198,6 @@ async function kindOf(path: string): Promise<Kind | undefined> {
   } catch (error) {
     if (errorCode(error) !== "ENOENT") throw error;
     return (await ifThere(lstat(path))) === undefined ? undefined : "broken link";
-  }
-}
-
-async function problemOfJson(path: string): Promise<string | undefined> {
-  const text = await readFile(path, "utf8").catch(() => undefined);
-  if (text === undefined) return undefined;
-  try {
-    JSON.parse(text);
-    return undefined;
-  } catch {
-    return "it is not valid JSON";
   }
 }
 

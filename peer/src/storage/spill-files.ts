@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { appendFile, mkdir, readFile, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { directoryDisk, type StoredText } from "@pi-controller/feature/state";
+import { type StoredText, textAt } from "@pi-controller/feature/state";
 import {
   errorCode,
   ifThere,
@@ -11,7 +11,7 @@ import {
   unsyncedPageFile,
   writePrivateFile,
 } from "@pi-controller/runtime";
-import { type ManagedFile, MeshError, type StorageProblem } from "@pi-controller/schema";
+import { MeshError, type StorageProblem } from "@pi-controller/schema";
 import { diskError, problemOfError } from "./disk-problem.ts";
 import type { MemoryDirectory } from "./memory-directory.ts";
 import { SpillFile, type SpillFileComponents } from "./spill-file.ts";
@@ -20,11 +20,6 @@ import { SpillFile, type SpillFileComponents } from "./spill-file.ts";
 export const SPILLED = "spilled";
 /** The most that `unsyncedPageFile` reads. */
 const RESERVED_PAGE_BYTES = 64 * 1024;
-
-export interface SpillText extends Pick<SpillFile<string>, "read" | "write" | "writeDurably"> {
-  /** Its place on the disk. */
-  readonly path: string;
-}
 
 /** A member's `SpillFile`s. They are in the real data directory, even while the member runs from a working copy. */
 export class SpillFiles implements Service {
@@ -51,28 +46,9 @@ export class SpillFiles implements Service {
   }
 
   /** A text file that is replaced atomically. @param name its name in the data directory */
-  text(name: string): SpillText {
+  text(name: string): Required<StoredText> {
     const path = join(this.#memory.dataDir, name);
-    const file = this.#open(name, {
-      read: () => ifThere(readFile(path)),
-      write: (bytes) => writePrivateFile(path, bytes),
-    });
-    return {
-      path,
-      writeDurably: (text) => file.writeDurably(Buffer.from(text)),
-      async read() {
-        const bytes = await file.read();
-        return bytes && new TextDecoder().decode(bytes);
-      },
-      write: (text) => file.write(Buffer.from(text)),
-    };
-  }
-
-  /** The text of a state file that spills. */
-  stateText(declared: ManagedFile): StoredText {
-    const { name } = declared;
-    const path = join(this.#memory.dataDir, name);
-    const onDisk = directoryDisk(this.#memory.dataDir).open(declared);
+    const onDisk = textAt(this.#memory.dataDir, name);
     const file = this.#open(name, {
       read: () => ifThere(readFile(path)),
       write: (bytes) => writePrivateFile(path, bytes),

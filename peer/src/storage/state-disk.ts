@@ -2,7 +2,7 @@ import { directoryDisk, type StateDisk } from "@pi-controller/feature/state";
 import type { SpillFiles } from "./spill-files.ts";
 
 export interface StateDiskComponents {
-  readonly spillFiles: Pick<SpillFiles, "stateText">;
+  readonly spillFiles: Pick<SpillFiles, "text">;
   /** Set while the member runs from a working copy in memory. */
   readonly refusal: Error | undefined;
 }
@@ -13,7 +13,7 @@ export function stateDisk({ refusal, spillFiles }: StateDiskComponents, director
   return {
     ...disk,
     open(file) {
-      if (file.whenFull === "spill") return spillFiles.stateText(file);
+      if (file.whenFull === "spill") return spillFiles.text(file.name);
       if (refusal === undefined || !file.needsRealDisk) return disk.open(file);
       const refuse = () => Promise.reject(refusal);
       return { ...disk.open(file), write: refuse, checkWritable: refuse, remove: refuse, copyAside: refuse };

@@ -58,11 +58,19 @@ export async function openWorkingCopy(memory: MemoryDirectory, logger: Logger): 
     const file = ownedFileOf(name);
     const isLarge = file?.name === name && !isManaged(file) && file.isLarge;
     const isCopied = file !== undefined && !isLarge && !name.includes(".damaged-");
-    if (isCopied) await copyEntry(source, target);
+    if (isCopied && (!isManaged(file) || (await isReadable(source)))) await copyEntry(source, target);
     else await symlink(source, target);
   }
   await writeBaseline(root, { copy: await listFiles(path), disk });
   return path;
+}
+
+/** An unreadable state file is linked, so that the peer starts and reports it. */
+function isReadable(path: string): Promise<boolean> {
+  return readFile(path).then(
+    () => true,
+    () => false,
+  );
 }
 
 async function copyEntry(source: string, target: string): Promise<void> {

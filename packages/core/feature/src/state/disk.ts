@@ -41,7 +41,8 @@ export function directoryDisk(root: string): StateDisk {
   };
 }
 
-function textAt(root: string, name: string): StoredText {
+/** @param name the file's path below `root` */
+export function textAt(root: string, name: string): StoredText {
   const path = join(root, name);
   const makeParent = (): void => {
     if (dirname(name) !== ".") makeDirectory(dirname(path), 0o700);

@@ -23,7 +23,7 @@ export interface RawFile {
    * A `journal` is appended to, and a `page` is overwritten in place. `scratch` is needed only during one task. An `input`
    * is written by another process. `text` is not JSON, such as a private key.
    */
-  readonly kind?: "database" | "directory" | "input" | "journal" | "json" | "page" | "scratch" | "text";
+  readonly kind: "database" | "directory" | "input" | "journal" | "page" | "scratch" | "text";
   /** See `ManagedFile.ifLost`. Omit it if starting over would be unsafe; the peer then never sets the file aside. */
   readonly ifLost?: string;
   /** Too large to be copied into memory when the disk is not writable. */

@@ -1,5 +1,5 @@
 import type { FeatureContext } from "@pi-controller/feature";
-import type { Vault } from "@pi-controller/feature/sealed-map";
+import type { Vault } from "@pi-controller/feature/state";
 import type { CallContext } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 import type * as z from "zod";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { NewApiToken } from "@pi-controller/schema";
 import { listSignatures } from "@pi-controller/signatures/contract";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { CLOCK_NOTE } from "../../peer/src/storage/data-directory.ts";
+import { ownState } from "../../peer/src/storage/data-directory.ts";
 import type { MeshAccess } from "../../scripts/mesh-setup.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { bearerOf, makeJoinToken } from "../support/acts.ts";
@@ -155,7 +155,7 @@ async function start(
 async function restartOnDay(day: number): Promise<void> {
   await Promise.all([home.kill("SIGTERM"), office.kill("SIGTERM")]);
   // Without its note, a node deletes old data at once instead of after a day.
-  for (const { dataDirectory } of [home, office]) rmSync(join(dataDirectory, CLOCK_NOTE));
+  for (const { dataDirectory } of [home, office]) rmSync(join(dataDirectory, ownState.stateFiles.clock.name));
   const clock = new SettableClock(join(cleanup.temporaryDirectory(), "clock"), day * DAY_SECONDS);
   // The offset never changes, so the file need not be reread.
   env = { ...clock.env, FAKETIME_NO_CACHE: "0" };

@@ -2,10 +2,11 @@ import { createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Clusters, clustersFeature, type K3sReleases } from "@pi-controller/clusters";
+import { manifest } from "@pi-controller/clusters/manifest";
 import { type K3sClient, type K3sFiles, k3sActions } from "@pi-controller/clusters/root";
 import type { WritableDocument } from "@pi-controller/document";
 import type { FeatureContext } from "@pi-controller/feature";
-import { TestSignatures } from "@pi-controller/feature/testing";
+import { memoryState, TestSignatures } from "@pi-controller/feature/testing";
 import { type Host, hostActions } from "@pi-controller/hosts";
 import { SimulatedMachine } from "@pi-controller/hosts/simulated";
 import type { OperationPlan, Operations, OperationView } from "@pi-controller/operations";
@@ -222,7 +223,8 @@ export class PlayedMesh {
           void events.push({ type, data }),
       },
       now: () => clock.now(),
-      paths: { templates: join(dataDirectory, "templates"), stagedManifest: join(dataDirectory, "manifest") },
+      paths: { stagedManifest: join(dataDirectory, "manifest") },
+      state: memoryState(manifest),
       vault: { seal: (text: string) => text, open: (sealed: string) => sealed },
       caughtUp: Promise.resolve(),
       clock,

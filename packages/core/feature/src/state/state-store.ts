@@ -22,7 +22,7 @@ import type { StateFormat } from "./formats.ts";
 import { ManagedContent, type Vault } from "./managed-content.ts";
 import { conditionFindings, damageProblem, type NamedNode } from "./state-problems.ts";
 
-type Declarations = Pick<Manifest, "stateFiles">;
+type Declarations = Partial<Pick<Manifest, "name" | "stateFiles">>;
 
 /** A feature's managed files, by their keys in its manifest. */
 export interface State<Key extends string> {

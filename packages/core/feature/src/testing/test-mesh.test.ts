@@ -102,7 +102,7 @@ describe("TestMesh", () => {
   });
 
   it("keeps a node's sealed files across a crash", async () => {
-    const { at, mesh } = await startMesh("a");
+    const { mesh } = await startMesh("a");
     await mesh.call(keepSecret, { node: mesh.node("a").id, secret: "sesame" });
     mesh.crash("a");
     await mesh.start("a");

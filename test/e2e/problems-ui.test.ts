@@ -62,10 +62,16 @@ describe.skipIf(skipWithout(capabilities.browser))("the list of problems in the 
     await expectAccessible(admin, "the list of problems");
   });
 
+  it("unfolds the remedy on a phone", async () => {
+    await admin.setViewportSize(onPhone);
+    const entry = entries(admin, "Probe");
+    expect(await entry.innerText()).not.toContain("wiring");
+    await entry.getByRole("button", { name: /^Details/ }).click();
+    await expect.poll(() => entry.innerText()).toContain("wiring");
+  });
+
   it("tells a family member only about the device", async () => {
-    await entries(family, "Probe")
-      .getByRole("button", { name: /^Details/ })
-      .click();
+    await entries(family, "Probe is not working").waitFor();
     expect(await attention(family).getByRole("listitem").count()).toBe(1);
     expect(await attention(family).textContent()).not.toMatch(/pi-b|pictl|Dismiss/);
     await expectFits(family, "problems-of-family");

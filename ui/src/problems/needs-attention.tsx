@@ -4,12 +4,11 @@ import { Button } from "../components/button.tsx";
 import { ErrorBoundary } from "../components/error-boundary.tsx";
 import { LoadFailure } from "../components/pages.tsx";
 import { useTimeout } from "../time/page-clock.ts";
+import { mostUrgent } from "./most-urgent.ts";
 import { ProblemItem } from "./problem-item.tsx";
 import { ProblemRow } from "./problem-row.tsx";
 import { useProblemList } from "./use-problems.ts";
 
-/** More entries would push the devices off the screen. Critical ones are shown regardless. */
-const MAX_SHOWN = 5;
 /** After this long without an answer, an empty space would be taken for good news. */
 const SLOW_MS = 3_000;
 
@@ -31,7 +30,7 @@ function ProblemLists() {
   const problems = value ?? [];
   const listed = problems.filter((problem) => problem.dismissed === null);
   const dismissed = problems.filter((problem) => problem.dismissed !== null);
-  const shown = listed.filter(({ severity }, index) => index < MAX_SHOWN || severity === "critical");
+  const shown = mostUrgent(listed);
   const item = (problem: ProblemView) => (
     <ProblemItem key={problem.id} problem={problem} onChange={reload} onNote={setNote} />
   );

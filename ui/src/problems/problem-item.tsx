@@ -24,25 +24,19 @@ interface Properties {
 
 /** A problem, with its effects and its buttons. */
 export function ProblemItem({ problem, onChange, onNote }: Properties) {
-  const { dismissed, effects, key, severity, title } = problem;
+  const { dismissed, effects, key, remedy, severity, text, title } = problem;
   const may = useMay();
   const submission = useSubmission(onChange);
   const [isOpen, setOpen] = useState(severity === "critical" || dismissed !== null);
+  const mayDismiss = may("update", "problems");
+  const hasDetails = mayDismiss || text !== "" || remedy !== "" || effects.length > 0;
   const actions = (
     <>
       {key === "time zone" && may("update", "mesh") && (
         <BrowserZoneButton submission={submission} onNote={onNote} />
       )}
-      {may("update", "problems") && <DismissalButton problem={problem} submission={submission} />}
-      <button
-        type="button"
-        class="problem-toggle"
-        aria-label={`Details: ${title}`}
-        aria-expanded={isOpen}
-        onClick={() => setOpen(!isOpen)}
-      >
-        <Icon name={isOpen ? "up" : "down"} />
-      </button>
+      {mayDismiss && <DismissalButton problem={problem} submission={submission} />}
+      {hasDetails && <Toggle title={title} isOpen={isOpen} onChange={setOpen} />}
     </>
   );
   return (
@@ -61,6 +55,27 @@ export function ProblemItem({ problem, onChange, onNote }: Properties) {
       {effects.length > 0 && <Effects effects={effects} />}
       <SubmissionError of={submission} />
     </ProblemRow>
+  );
+}
+
+interface ToggleProperties {
+  readonly title: string;
+  readonly isOpen: boolean;
+  readonly onChange: (isOpen: boolean) => void;
+}
+
+/** Unfolds an entry on a phone. Wider screens always show the details. */
+function Toggle({ title, isOpen, onChange }: ToggleProperties) {
+  return (
+    <button
+      type="button"
+      class="problem-toggle"
+      aria-label={`Details: ${title}`}
+      aria-expanded={isOpen}
+      onClick={() => onChange(!isOpen)}
+    >
+      <Icon name={isOpen ? "up" : "down"} />
+    </button>
   );
 }
 
@@ -106,24 +121,23 @@ function Effects({ effects }: { readonly effects: readonly ProblemDescription[] 
   );
 }
 
-function Title({ problem: { page, title } }: { readonly problem: ProblemDescription }) {
-  return useMayOpen(page) ? <a href={`./${page}`}>{title}</a> : <>{title}</>;
+function Title({ problem: { page, since, title } }: { readonly problem: ProblemDescription }) {
+  const isLink = useMayOpen(page);
+  return (
+    <>
+      {isLink ? <a href={`./${page}`}>{title}</a> : title} {since !== null && <Ago timestamp={since} />}
+    </>
+  );
 }
 
 function Explanation({ problem }: { readonly problem: ProblemDescription }) {
-  const { manual, nodes, page, remedy, since, text, title } = problem;
+  const { manual, nodes, page, remedy, text, title } = problem;
   const isAboutDevice = useMayOpen(page) && page.startsWith(`${DEVICES_PATH}/`);
   const hasUnnamedNode = nodes.some((node) => !`${title} ${text}`.includes(node));
   return (
     <p>
       {isAboutDevice ? <Named text={text} /> : text} <span class="problem-remedy">{remedy}</span>
       {hasUnnamedNode && ` Reported by ${nodes.join(", ")}.`}
-      {since !== null && (
-        <>
-          {" "}
-          Began <Ago timestamp={since} />.
-        </>
-      )}
       <HelpLink manual={manual ?? undefined} />
     </p>
   );

@@ -4,6 +4,7 @@ import { MeshError } from "@pi-controller/schema";
 import { useEffect, useState } from "preact/hooks";
 import type { Failover } from "../../offline/failover.ts";
 import { POLL_MS } from "../../problems/changes.ts";
+import { mostUrgent } from "../../problems/most-urgent.ts";
 import { ProblemRow } from "../../problems/problem-row.tsx";
 import { tabVisibility } from "../../time/page-clock.ts";
 
@@ -20,15 +21,17 @@ const FAILURE: Entry = {
 export function TabletProblems({ failover }: { readonly failover: Failover }) {
   const entries = useEntries(failover);
   if (entries.length === 0) return null;
+  const shown = mostUrgent(entries);
   return (
     <section class="panel attention" aria-label="Needs attention">
       <ul>
-        {entries.map(({ id, severity, text, title }) => (
+        {shown.map(({ id, severity, text, title }) => (
           <ProblemRow key={id} severity={severity} title={title}>
             {text}
           </ProblemRow>
         ))}
       </ul>
+      {shown.length < entries.length && <p class="muted">And {entries.length - shown.length} more</p>}
     </section>
   );
 }

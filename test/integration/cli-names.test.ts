@@ -205,6 +205,15 @@ describe("pictl", () => {
     expect(await succeed("top")).toMatch(/^pi-a +alive \(simulated\)/m);
   });
 
+  it("dismisses and restores a problem by the id that the status prints", async () => {
+    const [, id = "missing"] = /^(\w+) +(?:warning|info) /m.exec(await succeed("status")) ?? [];
+    await succeed(`problems dismiss ${id}`);
+    expect(await succeed("status -o json")).not.toContain(id);
+    expect(await succeed("problems --all")).toContain("Dismissed by admin");
+    await succeed(`problems restore ${id}`);
+    expect(await succeed("problems")).toContain(id);
+  });
+
   it("selects nodes by label, and never treats an empty match as all nodes", async () => {
     await succeed("nodes update pi-a -l room=garden");
     expect(await succeed("nodes ls -l room=garden -o name")).toBe("pi-a\n");

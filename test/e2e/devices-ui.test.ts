@@ -309,6 +309,6 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
     await garden.kill("SIGKILL");
     await tile("Garden pump").getByText("Unknown", { exact: true }).waitFor();
     expect(await page.getByRole("switch").count()).toBe(0);
-    await region("Needs attention", annsPage).getByText("Garden pump is not responding").waitFor();
+    await region("Needs attention", annsPage).getByText("is not responding").first().waitFor();
   });
 });

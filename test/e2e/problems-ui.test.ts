@@ -114,7 +114,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the list of problems in the 
 
   it("shows a dead node and its devices as one entry", async () => {
     await garden.kill("SIGKILL");
-    const effects = entries(admin, "pi-b is down").getByText(/^Causes \d+ other/);
+    const effects = entries(admin, "pi-b is down").getByText(/^\d+ related problems/);
     await effects.waitFor();
     expect(await entries(admin, /pi-b|Pump|Probe/).count()).toBe(1);
     await effects.click();
@@ -123,7 +123,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the list of problems in the 
   });
 
   it("tells a family member about a dead node without naming it", async () => {
-    await entries(family, "Pump is not responding").waitFor();
+    await entries(family, "is not responding, and 1 more").waitFor();
     expect(await attention(family).textContent()).not.toContain("pi-b");
     await expectFits(family, "problems-dead-node-of-family");
   });

@@ -103,9 +103,7 @@ function DismissalButton({
 function Effects({ effects }: { readonly effects: readonly ProblemDescription[] }) {
   return (
     <details>
-      <summary>
-        Causes {effects.length === 1 ? "1 other problem" : `${effects.length} other problems`}
-      </summary>
+      <summary>{effects.length === 1 ? "1 related problem" : `${effects.length} related problems`}</summary>
       <ul>
         {effects.map((effect) => (
           <ProblemRow

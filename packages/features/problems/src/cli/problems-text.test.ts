@@ -24,7 +24,7 @@ it("prints a problem with its id, age, remedy, nodes and effects", () => {
     "3f9a1c2e  warning   Probe has failed (60m ago)",
     "  Check its wiring.",
     "  Reported by pi-a.",
-    "  As a result: Frost is suspended",
+    "  Related: Frost is suspended",
     "",
   ]);
 });

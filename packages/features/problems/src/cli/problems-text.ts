@@ -17,7 +17,7 @@ function paragraph(problem: ProblemView): string {
     remedy,
     hasUnnamedNode ? `Reported by ${nodes.join(", ")}.` : "",
     dismissed === null ? "" : `Dismissed by ${dismissed.by} ${ageText(dismissed.at)} ago.`,
-    ...effects.map((effect) => `As a result: ${effect.title}`),
+    ...effects.map((effect) => `Related: ${effect.title}`),
   ];
   const lines = [heading(problem), ...details.filter(Boolean).map((line) => INDENT + line)];
   return lines.map((line) => `${plainText(line)}\n`).join("");

@@ -295,10 +295,11 @@ export class Alerting implements Service {
     const { findings, holders, store } = this.#parts;
     const conditions = [...this.#problems.of(findings.current()), ...this.#lasting.conditions()];
     for (const channel of store.all()) {
-      const own = conditions.filter(({ isMeshWide }) => !isMeshWide || holders.isFirst(channel));
+      const own = conditions.filter(({ isMeshWide }) => !isMeshWide || channel.secret !== undefined);
       this.#workerOf(channel).conditions.tick(
         { ...channel.record, topics: store.topicsOf(channel.record) },
         own,
+        () => holders.isFirst(channel),
       );
     }
     this.#lasting.prune();

@@ -5,6 +5,8 @@ import type { ProblemsComponents } from "./ports.ts";
 import { type Dismissal, dismissalsCollection, problemId } from "./records.ts";
 
 const REVIEW_EVERY_MS = MINUTE_MS;
+/** How often the costly checks run while nobody reads the list. */
+const CHECK_EVERY_MS = 5 * MINUTE_MS;
 /** After a start, features need time to find their problems again. */
 const SETTLE_MS = 5 * MINUTE_MS;
 
@@ -60,18 +62,19 @@ export class DismissalReview implements Service {
     const dismissals = collection.all().filter(({ node = nodes.self }) => !isOtherMember(node));
     if (dismissals.length === 0) return;
     this.#timer.ensure(REVIEW_EVERY_MS);
-    // The costly checks may not have run on this node yet.
-    if (this.#ended(dismissals).length > 0) await this.#own.refresh();
-    for (const { id } of this.#ended(dismissals)) await collection.delete(id);
-    this.#seen = this.#listedIds();
+    // A problem may be missing only because the costly checks have not run on this node yet.
+    const cached = this.#listedIds();
+    await this.#own.refresh(dismissals.every(({ id }) => cached.has(id)) ? CHECK_EVERY_MS : 0);
+    const listed = this.#listedIds();
+    for (const dismissal of dismissals) {
+      if (!listed.has(dismissal.id) && this.#canJudge(dismissal)) await collection.delete(dismissal.id);
+    }
+    this.#seen = listed;
   }
 
-  #ended(dismissals: readonly Dismissal[]): Dismissal[] {
+  #canJudge({ id, key }: Dismissal): boolean {
     const isSettled = this.#components.clock.monotonic() >= this.#settledMs;
-    const listed = this.#listedIds();
-    return dismissals
-      .filter(({ id }) => !listed.has(id) && (isSettled || this.#seen.has(id)))
-      .filter(({ key }) => this.#own.canJudge(key));
+    return (isSettled || this.#seen.has(id)) && this.#own.canJudge(key);
   }
 
   #listedIds(): Set<string> {

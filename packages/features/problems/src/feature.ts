@@ -2,6 +2,7 @@ import type { Feature, MeshContext } from "@pi-controller/feature";
 import type { Problem, ProblemSource } from "@pi-controller/feature/problems";
 import { implement } from "@pi-controller/procedures";
 import { Subscriptions } from "@pi-controller/runtime";
+import { MINUTE_MS } from "@pi-controller/schema";
 import { dismissProblem, listProblems, restoreProblem } from "./contract/index.ts";
 import { DismissalReview } from "./dismissals.ts";
 import { Incidents } from "./incidents.ts";
@@ -47,7 +48,7 @@ export function problemsFeature(context: MeshContext, ports: ProblemsPorts): Pro
     problems: { current: () => [...absentNodes(components), ...incidents.list()] },
     metrics() {
       // A scrape cannot wait, so the costly checks show in the next one.
-      void own.refresh();
+      void own.refresh(MINUTE_MS);
       const dismissals = context.documents.mesh.collection(dismissalsCollection);
       return [problemCounts(own.list().filter((each) => dismissals.get(problemId(each)) === undefined))];
     },

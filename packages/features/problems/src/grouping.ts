@@ -41,7 +41,7 @@ export function mergeReports(reported: readonly ReportedProblem[]): Entry[] {
 export function groupByCause(entries: readonly Entry[]): Group[] {
   const byKey = Map.groupBy(entries, ({ key }) => key);
   const causeOf = (effect: Entry): Entry | undefined =>
-    effect.causes?.flatMap((key) => byKey.get(key) ?? []).find((cause) => canCause(cause, effect));
+    effect.causes?.flatMap((key) => likelyCause(byKey.get(key) ?? [], effect) ?? [])[0];
   const byRoot = Map.groupBy(entries.toSorted(byUrgency), (entry) => rootCause(entry, causeOf));
   return [...byRoot].map(([root, members]) => ({
     ...root,
@@ -50,13 +50,15 @@ export function groupByCause(entries: readonly Entry[]): Group[] {
   }));
 }
 
-/** A key without a name, such as `disk`, means the node's own. One node's full disk explains nothing on another. */
-function canCause(cause: Entry, effect: Entry): boolean {
-  const isOfOneNode = !cause.key.includes(" ") && cause.nodes.length > 0;
-  return !isOfOneNode || cause.nodes.some((node) => effect.nodes.includes(node));
+/** Prefers a problem of the same node. One whose key names nothing, such as `disk`, explains nothing on other nodes. */
+function likelyCause(candidates: readonly Entry[], effect: Entry): Entry | undefined {
+  return (
+    candidates.find(({ nodes }) => nodes.some((node) => effect.nodes.includes(node))) ??
+    candidates.find(({ key, nodes }) => key.includes(" ") || nodes.length === 0)
+  );
 }
 
-/** Problems that cause each other have no root, and so each stands alone. */
+/** Follows the causes until one has no cause, or is reached a second time. */
 function rootCause(entry: Entry, causeOf: (effect: Entry) => Entry | undefined): Entry {
   const visited = new Set<Entry>();
   let current = entry;

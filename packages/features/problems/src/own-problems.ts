@@ -16,6 +16,8 @@ type Components = Pick<ProblemsComponents, "clock" | "logger" | "nodes" | "sourc
 /** Asks this node's features what is wrong. A source that fails or hangs hides no other, and is itself a problem. */
 export class OwnProblems {
   readonly #components: Components;
+  /** The latest results of `current`, which stand while it fails. */
+  readonly #found = new Map<ProblemSource, readonly Finding[]>();
   /** The latest results of `onRequest`. */
   readonly #requested = new Map<ProblemSource, readonly Problem[]>();
   /** A check that hangs is not started a second time. */
@@ -23,6 +25,7 @@ export class OwnProblems {
   /** The sources' functions whose latest call has failed. */
   readonly #failing = new Set<unknown>();
   #listed: readonly Problem[] = [];
+  #refreshedMs = Number.NEGATIVE_INFINITY;
 
   constructor(components: Components) {
     this.#components = components;
@@ -48,20 +51,22 @@ export class OwnProblems {
     return !isUndecided(key, this.findings()) && this.#failing.size === 0;
   }
 
-  /** Runs the costly checks. Resolves within `CHECK_TIMEOUT_MS`, and never rejects. */
-  async refresh(): Promise<void> {
+  /** Runs the costly checks, unless they ran within `maxAgeMs`. Resolves within `CHECK_TIMEOUT_MS`, and never rejects. */
+  async refresh(maxAgeMs = 0): Promise<void> {
+    const nowMs = this.#components.clock.monotonic();
+    if (nowMs - this.#refreshedMs < maxAgeMs) return;
+    this.#refreshedMs = nowMs;
     await Promise.all(this.#components.sources().map((source) => this.#request(source)));
   }
 
   #current(source: ProblemSource): readonly Finding[] {
     try {
-      const findings = source.current?.() ?? [];
+      this.#found.set(source, source.current?.() ?? []);
       this.#failing.delete(source.current);
-      return findings;
     } catch (error) {
       this.#noteFailure(source.current, error);
-      return [{ undecided: "*" }];
     }
+    return this.#found.get(source) ?? [];
   }
 
   async #request(source: ProblemSource): Promise<void> {

@@ -26,8 +26,8 @@ export async function listedKeys(pi: Pi): Promise<string[]> {
     .map(({ key }) => key);
 }
 
-/** The names or ids of what does not work, according to the features' own routes. */
-async function brokenThings(pi: Pi): Promise<string[]> {
+/** The keys of what does not work, according to the features' own routes. */
+async function expectedKeys(pi: Pi): Promise<string[]> {
   const nodes = await itemsOf<{ id: string; kind: string; membership: { state: string } }>(
     pi,
     "nodes?kind=peer",
@@ -37,18 +37,30 @@ async function brokenThings(pi: Pi): Promise<string[]> {
   const channels = await itemsOf<{ name: string; state: string }>(pi, "alert-channels");
   const { storage } = await pi.send<{ storage: string | null }>("GET session");
   const down = nodes.filter(({ membership }) => membership.state !== "alive").map(({ id }) => id);
-  const named = [
-    ...devices.filter(({ node, state }) => state.status === "failed" || down.includes(node)),
-    ...rules.filter(({ status }) => status === "failing" || status === "suspended"),
-    ...channels.filter(({ state }) => state === "failing"),
+  const keys = (kind: string, items: readonly { name: string }[]) =>
+    items.map(({ name }) => `${kind} ${name}`);
+  return [
+    ...down.map((id) => `node ${id}`),
+    ...keys(
+      "device",
+      devices.filter(({ node, state }) => state.status === "failed" || down.includes(node)),
+    ),
+    ...keys(
+      "rule",
+      rules.filter(({ status }) => status === "failing" || status === "suspended"),
+    ),
+    ...keys(
+      "channel",
+      channels.filter(({ state }) => state === "failing"),
+    ),
+    ...(storage === null ? [] : ["storage"]),
   ];
-  return [...down, ...named.map(({ name }) => name), ...(storage === null ? [] : ["storage"])];
 }
 
 export function expectBrokenListed(home: Home, pi: Pi): Promise<void> {
   return home.until(async () => {
-    const words = (await listedKeys(pi)).flatMap((key) => key.split(" "));
-    expect((await brokenThings(pi)).filter((thing) => !words.includes(thing))).toEqual([]);
+    const listed = await listedKeys(pi);
+    expect((await expectedKeys(pi)).filter((key) => !listed.includes(key))).toEqual([]);
   });
 }
 

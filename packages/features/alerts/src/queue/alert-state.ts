@@ -25,7 +25,12 @@ const savedAlarmSchema = z.object({
 });
 export type SavedAlarm = z.infer<typeof savedAlarmSchema>;
 
-const descriptionSchema = z.object({ title: z.string(), topic: topicSchema, page: z.string().optional() });
+const descriptionSchema = z.object({
+  title: z.string(),
+  topic: topicSchema,
+  isMeshWide: z.boolean().optional(),
+  page: z.string().optional(),
+});
 type OpenProblem = z.infer<typeof descriptionSchema> & { readonly key: string };
 
 export const savedStateSchema = z.object({
@@ -109,10 +114,10 @@ export class AlertState {
   setReported(channel: string, changes: readonly (OpenProblem & { readonly isBad: boolean })[]): void {
     const keys = new Set(this.reported(channel));
     const descriptions = new Map(Object.entries(this.#state.descriptions ?? {}));
-    for (const { isBad, key, page, title, topic } of changes) {
+    for (const { isBad, isMeshWide, key, page, title, topic } of changes) {
       if (isBad) {
         keys.add(key);
-        descriptions.set(key, { page, title, topic });
+        descriptions.set(key, { isMeshWide, page, title, topic });
       } else keys.delete(key);
     }
     const reported = { ...this.#state.reported, [channel]: [...keys] };

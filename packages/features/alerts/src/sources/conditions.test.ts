@@ -76,6 +76,18 @@ it("sends one alert for a problem that every node sees", async () => {
   expect(mesh.receiver.titles).toEqual([["Overdue"], ["Ended: Overdue"]]);
 });
 
+it("neither repeats nor forgets a mesh-wide alert when its sender dies", async () => {
+  const mesh = await meshWithChannel("abc", { topics: ["backups"] });
+  const overdue = problem("Overdue", { isMeshWide: true, alert: { topic: "backups" } });
+  for (const node of mesh.running()) node.findings = [overdue];
+  await mesh.minutes(5);
+  mesh.crash((await mesh.holder(0)).name);
+  await mesh.minutes(5);
+  for (const node of mesh.running()) node.findings = [];
+  await mesh.minutes(10);
+  expect(mesh.receiver.titles).toEqual([["Overdue"], ["Ended: Overdue"]]);
+});
+
 function effectsOf(severity: Problem["severity"]) {
   const effects = ["frost", "pump", "fan"].map((key) => problem(key, { causes: ["node x"] }));
   return [problem("node x", { severity, alert: undefined }), ...effects];
@@ -88,6 +100,15 @@ it("sends one alert for the problems that have one cause", async () => {
   expect(mesh.receiver.received).toMatchObject([
     { alerts: [{ title: "frost", text: "Fix it.\nAlso: pump\nAlso: fan" }] },
   ]);
+});
+
+it("reports a later problem with a cause that has had its alert", async () => {
+  const mesh = await meshWithChannel("a");
+  for (const count of [2, 3]) {
+    mesh.pi("a").findings = effectsOf("critical").slice(0, count);
+    await mesh.minutes(5);
+  }
+  expect(mesh.receiver.titles).toEqual([["frost"], ["pump"]]);
 });
 
 it("does not report the effects of a planned shutdown", async () => {

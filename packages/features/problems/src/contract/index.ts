@@ -54,8 +54,9 @@ const changeOfDismissal = {
 export const dismissProblem = procedure({
   ...changeOfDismissal,
   name: "problems.dismiss",
-  summary: "Hide a problem that you accept, for all users",
-  description: "It is listed again if it ends and comes back. Alerts are not affected.",
+  summary: "Hide a problem that you accept",
+  description:
+    "It is listed again if it ends and comes back. Alerts are not affected, and users who see only its effects are still told of them.",
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
   http: { method: "PUT", path: dismissalPath },
 });

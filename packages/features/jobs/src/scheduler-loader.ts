@@ -4,7 +4,7 @@ import type { Database } from "@pi-controller/database";
 import { errorMessage, type Service, Subscriptions } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { openJobDatabase } from "./history/database.ts";
-import { hasHistory, recoverHistory } from "./history/recovery.ts";
+import { findDamagedCopy, hasHistory, recoverHistory } from "./history/recovery.ts";
 import type { SchedulerContext } from "./ports.ts";
 import type { Scheduler, SchedulerPorts } from "./scheduler.ts";
 import { standingJobsCollection } from "./standing-collection.ts";
@@ -24,6 +24,7 @@ export class SchedulerLoader implements Service {
   #scheduler: Scheduler | undefined;
   #database: Database | undefined;
   #failure: string | undefined;
+  #damagedCopy: string | undefined;
   #isRunning = false;
 
   constructor(context: SchedulerContext, options: SchedulerLoaderOptions) {
@@ -39,6 +40,11 @@ export class SchedulerLoader implements Service {
   /** Why the scheduler could not start. */
   get failure(): string | undefined {
     return this.#failure;
+  }
+
+  /** The name of the database that was set aside, as of the last `checkDamagedCopy`. */
+  get damagedCopy(): string | undefined {
+    return this.#damagedCopy;
   }
 
   /** Whether this node has ever had a job. */
@@ -81,9 +87,15 @@ export class SchedulerLoader implements Service {
     return this.#loading;
   }
 
+  /** @throws file system errors */
+  async checkDamagedCopy(): Promise<void> {
+    this.#damagedCopy = await findDamagedCopy(this.#options.databasePath);
+  }
+
   async #create(): Promise<Scheduler> {
     const { Scheduler } = await import("./scheduler.ts");
     const historyLostAtMs = await recoverHistory(this.#context, this.#options.databasePath);
+    if (historyLostAtMs !== undefined) await this.checkDamagedCopy();
     const database = { exists: () => this.hasJobs, open: () => this.#open() };
     const scheduler = new Scheduler(this.#context, { ...this.#options.ports(), database, historyLostAtMs });
     try {

@@ -1,6 +1,8 @@
 // The job database is what keeps a node from running a job twice, so a node that loses it has to remember when.
+// That is why the manifest does not declare it: the peer would set it aside without noting the time.
 import { existsSync } from "node:fs";
-import { readFile, stat } from "node:fs/promises";
+import { readdir, readFile, stat } from "node:fs/promises";
+import { basename, dirname } from "node:path";
 import { moveAside } from "@pi-controller/database";
 import { ifThere, writePrivateFile } from "@pi-controller/runtime";
 import type { SchedulerContext } from "../ports.ts";
@@ -11,6 +13,13 @@ const lossPathOf = (path: string): string => `${path}.lost-at`;
 /** Whether there is a job database at this path, or there was one. */
 export function hasHistory(path: string): boolean {
   return existsSync(path) || existsSync(lossPathOf(path));
+}
+
+/** @returns the name of the copy that `recoverHistory` has set aside; undefined if there is none */
+export async function findDamagedCopy(path: string): Promise<string | undefined> {
+  const names = await ifThere(readdir(dirname(path)));
+  // The names of its journal files go on after the timestamp.
+  return names?.find((name) => name.startsWith(`${basename(path)}.damaged-`) && name.endsWith("Z"));
 }
 
 /**

@@ -1,4 +1,5 @@
-// Events already send the alerts about single jobs, so only a failure of the whole scheduler sends one from here.
+// Events already send the alerts about single jobs, so only failures of the scheduler and its database send one from here.
+import { isDamage } from "@pi-controller/database";
 import type { Problem, ProblemSource } from "@pi-controller/feature/problems";
 import { asSentence } from "@pi-controller/feature/sentence";
 import { formatDiskBytes, type MeshEvent } from "@pi-controller/schema";
@@ -11,19 +12,26 @@ import { secretProblems } from "./secret-problems.ts";
 /** It never loads the scheduler, which is running wherever there are schedules or services. */
 export function jobProblemSource(
   { nodes }: Pick<SchedulerContext, "nodes">,
-  loader: Pick<SchedulerLoader, "failure" | "loaded">,
+  loader: Pick<SchedulerLoader, "checkDamagedCopy" | "damagedCopy" | "failure" | "loaded">,
   deposits: Pick<DepositStore, "get">,
 ): ProblemSource {
   const nodeName = (): string => nodes.nameOf(nodes.self);
   return {
-    current: () => (loader.failure === undefined ? [] : [failedScheduler(nodeName(), loader.failure)]),
+    current: () => [
+      ...(loader.failure === undefined ? [] : [failedScheduler(nodeName(), loader.failure)]),
+      ...(loader.damagedCopy === undefined ? [] : [lostHistory(nodeName(), loader.damagedCopy)]),
+    ],
     async onRequest() {
-      const { loaded } = loader;
+      const { damagedCopy, loaded } = loader;
+      if (damagedCopy !== undefined) await loader.checkDamagedCopy();
       if (loaded === undefined) return [];
-      return [
-        ...loaded.problems(),
-        ...(await secretProblems(deposits, loaded.standingSecrets(), nodeName())),
-      ];
+      try {
+        const secrets = await secretProblems(deposits, loaded.standingSecrets(), nodeName());
+        return [...loaded.problems(), ...secrets];
+      } catch (error) {
+        if (!isDamage(error)) throw error;
+        return [failedScheduler(nodeName(), "Its job database is damaged")];
+      }
     },
     incidentOf(event) {
       if (event.type === "jobs.job.expired") return expiredJob(event);
@@ -41,6 +49,19 @@ function failedScheduler(nodeName: string, failure: string): Problem {
     remedy: "Check its disk, and restart the node.",
     causes: ["storage"],
     alert: { topic: "jobs" },
+  };
+}
+
+function lostHistory(nodeName: string, copy: string): Problem {
+  return {
+    ...ABOUT_JOBS,
+    // The name has the time, so new damage is reported although earlier damage was dismissed.
+    key: `damaged jobs/${copy}`,
+    title: `The job database on ${nodeName} was damaged`,
+    text: "It was set aside: the node's runs were killed, and their history is lost. Schedules and services carry on.",
+    remedy: `Run unfinished one-off jobs again. Then dismiss this, or delete jobs/${copy} from the data directory. Replace the card if it happens again.`,
+    manual: "guides/disks#files-that-are-set-aside",
+    alert: { topic: "disks" },
   };
 }
 

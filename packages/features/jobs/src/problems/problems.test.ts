@@ -27,7 +27,12 @@ function titlesIn(mesh: JobMesh): string[] {
 }
 
 function incidentsIn(mesh: JobMesh): string[] {
-  const loader = { failure: undefined, loaded: undefined };
+  const loader = {
+    checkDamagedCopy: async () => {},
+    damagedCopy: undefined,
+    failure: undefined,
+    loaded: undefined,
+  };
   const source = jobProblemSource(mesh.peer("a").contextOf(manifest), loader, { get: async () => undefined });
   return [...new Set(mesh.events.flatMap((event) => source.incidentOf?.(event)?.title ?? []))];
 }

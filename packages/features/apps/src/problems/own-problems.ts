@@ -105,16 +105,20 @@ function certificateFinding({ label, record, report }: OwnApp): Finding {
 }
 
 /** The containers are healthy, but the proxy does not serve the app, or the node has lost its files. */
-function warnings({ label, record, report }: OwnApp): Problem[] {
+function warnings({ label, record, report }: OwnApp): Finding[] {
   const { certificateProblem, problem, state } = report;
-  if (state !== "running" || problem === null || problem === certificateProblem) return [];
+  const key = `app warning ${record.name}`;
+  // A report has room for only one problem, and a worse one hides this.
+  if (state !== "running" && state !== "stopped") return [{ undecided: key }];
+  if (state === "stopped" || problem === null || problem === certificateProblem) return [];
   return [
     {
       ...aboutApp(record.name),
-      key: `app warning ${record.name}`,
+      key,
       title: `The ${label} is only partly working`,
       text: asSentence(problem),
       remedy: "Its page has the details.",
+      causes: [`app ${record.name}`],
       alert: { topic: "jobs" },
     },
   ];

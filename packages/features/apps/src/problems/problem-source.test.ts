@@ -55,6 +55,10 @@ describe("a crashing app", () => {
     });
   });
 
+  it("does not end an earlier warning that it is only partly working", async () => {
+    expect(findingsOn(await withCrashingWiki())).toContainEqual({ undecided: "app warning wiki" });
+  });
+
   it("is no problem once a user has stopped it", async () => {
     const mesh = await withCrashingWiki();
     await mesh.call(stopApp, WIKI);

@@ -5,6 +5,7 @@ import {
   type ConfirmedKit,
   confirmedKitCollection,
   isSigned,
+  type Kind,
   type KitRecord,
   kitCollection,
   type PendingKit,
@@ -35,19 +36,20 @@ export interface KitState {
 /** Decides which emergency kit is in effect. A kit's secret key exists only on paper. `kit/changes.ts` creates and confirms kits. */
 export class EmergencyKit {
   readonly #components: EmergencyKitComponents;
+  /** The key that each frozen record has been verified with. Alerts ask for the kit every two seconds, for each app. */
+  readonly #verifiedWith = new WeakMap<object, Uint8Array>();
 
   constructor(components: EmergencyKitComponents) {
     this.#components = components;
   }
 
   state(): KitState {
-    const { authority } = this.#components.trust.view;
     const confirmations = this.#read(confirmedKitCollection).filter((each) =>
-      isSigned("confirmed kit", each, authority),
+      this.#isSigned("confirmed kit", each),
     );
     const retired = confirmations.flatMap((each) => each.retired);
     const newest = this.#read(kitCollection).find(
-      (each) => !retired.includes(each.recipient) && isSigned("backup kit", each, authority),
+      (each) => !retired.includes(each.recipient) && this.#isSigned("backup kit", each),
     );
     const confirmed = confirmations.find((each) => !retired.includes(each.kit.recipient));
     const record = confirmed?.kit ?? newest;
@@ -57,7 +59,7 @@ export class EmergencyKit {
       (each) =>
         (each.kit.recipient === recipient ? confirmed === undefined : each.replaces === recipient) &&
         !retired.includes(each.kit.recipient) &&
-        isSigned("pending kit", each, authority),
+        this.#isSigned("pending kit", each),
     );
     return { record, confirmed, pending, rival, retired };
   }
@@ -96,6 +98,14 @@ export class EmergencyKit {
       transaction.put(kitCollection, MESH, record);
       if (confirmed !== undefined) transaction.put(confirmedKitCollection, MESH, confirmed);
     });
+  }
+
+  #isSigned(kind: Kind, record: { readonly signature: string }): boolean {
+    const { authority } = this.#components.trust.view;
+    if (this.#verifiedWith.get(record) === authority) return true;
+    if (!isSigned(kind, record, authority)) return false;
+    this.#verifiedWith.set(record, authority);
+    return true;
   }
 
   /** The shared record, then this node's copy. With equal signatures only the copy counts, since no member can have altered it. */

@@ -53,7 +53,7 @@ export const confirmedKitSchema = z.object({
 export type ConfirmedKit = z.infer<typeof confirmedKitSchema>;
 export const confirmedKitCollection = defineCollection({ name: "confirmed-kit", schema: confirmedKitSchema });
 
-type Kind = "backup kit" | "pending kit" | "confirmed kit";
+export type Kind = "backup kit" | "pending kit" | "confirmed kit";
 
 export function signed<Fields extends object>(
   kind: Kind,

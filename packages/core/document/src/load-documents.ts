@@ -3,13 +3,14 @@ import type { Logger } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import type { Replica } from "./commit/replica.ts";
+import { decidingMark } from "./compat/appended-marks.ts";
 import { type DocumentSet, meshReplica, type NodeReplica, nodeReplica } from "./document-set.ts";
 import { versionSchema } from "./generations.ts";
 import { epochSchema, generationOf, MESH_LOG, parseNodeLog, STORAGE_LOG } from "./names.ts";
 import type { LogChange, Store } from "./store/store.ts";
 
 const storageSchema = z.object({
-  /** Older releases write under this epoch, and count their epochs in `ordinal`. Both are kept only for them. */
+  /** Only 0.1.0 writes under this epoch, and counts its epochs in `ordinal`. Releases up to 0.3.0 do not start without it. */
   epoch: epochSchema,
   ordinal: z.int().nonnegative().default(0),
   /** Set while this node's document has not been compared with another node's copy since it was last written. */
@@ -131,10 +132,8 @@ function readState(entries: readonly Uint8Array[]): StorageState {
   try {
     const read = entries.map((entry) => storageSchema.parse(JSON.parse(new TextDecoder().decode(entry))));
     const { epoch, ordinal } = storageSchema.parse(read.at(-1));
-    // Older releases append entries, of which the first with `own` counts.
     const marks = read.flatMap(({ unchecked }) => unchecked ?? []);
-    const unchecked = marks.find(({ own, wasEmpty }) => own !== undefined || wasEmpty === true) ?? marks[0];
-    return { epoch, ordinal, unchecked };
+    return { epoch, ordinal, unchecked: decidingMark(marks) };
   } catch (error) {
     throw new MeshError("DATA_LOSS", "The store's epoch cannot be read", { cause: error });
   }

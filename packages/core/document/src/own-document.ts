@@ -4,6 +4,7 @@ import type { Author } from "./author.ts";
 import { toRecord } from "./collection.ts";
 import type { Batch } from "./commit/batch.ts";
 import type { Committer } from "./commit/committer.ts";
+import { OlderMembers } from "./compat/older-members.ts";
 import { Draft, encodeWrites, keyOf, type Write, writesOf } from "./content/draft.ts";
 import { SharedDocument } from "./content/shared-document.ts";
 import { type DocumentSet, generationChanges, type NodeReplica, nodeReplica } from "./document-set.ts";
@@ -73,8 +74,7 @@ export class OwnDocument {
   readonly #set: DocumentSet;
   readonly #author: Author;
   readonly #options: ReplacementOptions;
-  /** Peers whose last answer came from release 0.1.0, whatever their entries say: it may not have rewritten them. */
-  readonly #olderPeers = new Set<NodeId>();
+  readonly #olderMembers: OlderMembers;
   #storage: StorageState = { epoch: "", ordinal: 0 };
   /** Set for the whole run if the store began empty. */
   #recordRecovery: RecordRecovery | undefined;
@@ -89,6 +89,7 @@ export class OwnDocument {
     this.#set = components.set;
     this.#author = components.author;
     this.#options = options;
+    this.#olderMembers = new OlderMembers(components.set);
   }
 
   get held(): NodeReplica | undefined {
@@ -156,8 +157,7 @@ export class OwnDocument {
    */
   async finishExchange(peer: NodeId, follows: boolean): Promise<void> {
     const { copies, logger } = this.#components;
-    if (follows) this.#olderPeers.delete(peer);
-    else this.#olderPeers.add(peer);
+    this.#olderMembers.noteAnswer(peer, follows);
     const copy = copies.pending;
     if (copy === undefined && this.#isChecked) return;
     if (copy !== undefined && this.#recordRecovery === undefined) await copies.report(copy);
@@ -301,9 +301,7 @@ export class OwnDocument {
   #isEntryDue(guid: string, isChecked: boolean): boolean {
     const { self } = this.#author;
     if (!isChecked) return !this.#set.isAnnounced(self);
-    const isOlder = (node: NodeId) =>
-      this.#olderPeers.has(node) || this.#set.announced(node)?.follows !== true;
-    return needsAnnouncement(guid, this.#set.announced(self), () => this.#set.announcedNodes().some(isOlder));
+    return needsAnnouncement(guid, this.#set.announced(self), () => this.#olderMembers.exist());
   }
 
   #noteUnchecked(writes: readonly Write[]): void {

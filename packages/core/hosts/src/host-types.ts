@@ -22,7 +22,7 @@ export const hostFactsSchema = z.object({
       address: z.string(),
       /** Length of the subnet's prefix in bits. Absent before ca314f6b. */
       prefixLength: z.int().optional(),
-      /** Absent from older peers. */
+      /** Absent before 0.3.0. */
       isWireless: z.boolean().optional(),
     }),
   ),

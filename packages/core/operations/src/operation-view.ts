@@ -51,7 +51,7 @@ export function operationView(
 }
 
 /**
- * Earlier versions record the whole operation as failed when a step fails on a skipped node. That triggers no rollback,
+ * Release e8588053 records the whole operation as failed when a step fails on a skipped node. That triggers no rollback,
  * and the next coordinator of this version corrects the record.
  */
 function standing(

@@ -46,7 +46,7 @@ const REQUEST = { timeoutMs: 3_000 };
 const ROUND_MS = 5_000;
 const MEMBERS_AT_A_TIME = 16;
 const MAX_WITHDRAWN = 256;
-/** How long the list of older nodes is cached, so that no user can flood the mesh by asking for it. */
+/** How long the list of 0.1.0 nodes is cached, so that no user can flood the mesh by asking for it. */
 const KEEP_OLDER_MS = 10_000;
 
 export interface CodeClaimsComponents {

@@ -13,7 +13,7 @@ export const password = TEST_PASSWORD;
 export interface Member extends TestLogins {
   readonly peer: FixturePeer;
   readonly factors: SecondFactors;
-  /** Stops answering claims, like a node of an earlier release. */
+  /** Stops answering claims, like a node of 0.1.0. */
   readonly downgrade: () => void;
 }
 

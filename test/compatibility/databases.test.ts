@@ -10,7 +10,7 @@ import { defaultRetention, EventLog } from "@pi-controller/telemetry";
 import { TrustStore } from "@pi-controller/trust";
 import { afterEach, describe, expect, it } from "vitest";
 import { Cleanup } from "../support/peer-process.ts";
-import { latestRelease, recordedPath, releases } from "./releases.ts";
+import { latestRelease, recordedPath, releases, unguardedRelease } from "./releases.ts";
 
 const components = { clock: systemClock(), random: systemRandom(), logger: silentLogger, now: Date.now };
 const node = "node-pi-a";
@@ -29,6 +29,9 @@ const UPGRADES: Readonly<Record<string, (file: string) => Promise<void> | void>>
     startAndStop(new SessionStore({ ...components, trust: components }, { ...defaultSessionOptions, file })),
   "trust.db": (file) => TrustStore.open(join(file, ".."))?.close(),
 };
+
+/** Release ca314f6b inserts into these tables without naming the columns, so one more column would make it fail. */
+const FIXED_TABLES: ReadonlySet<unknown> = new Set(["runs", "spent_jobs"]);
 
 function schemaOf(file: string) {
   using database = new DatabaseSync(file);
@@ -62,13 +65,16 @@ describe.each(releases)("the databases of $commit", ({ commit }) => {
   });
 });
 
-describe(`a node that goes back to ${latestRelease.commit}`, () => {
+describe.each([unguardedRelease, latestRelease])("a node that goes back to $commit", ({ commit }) => {
   it.each(Object.entries(UPGRADES))("can still use %s after an upgrade", async (name, upgrade) => {
-    const file = join(extract(latestRelease.commit), name);
+    const file = join(extract(commit), name);
     expect(existsSync(file)).toBe(true);
     const before = schemaOf(file);
     await upgrade(file);
     const after = schemaOf(file);
     expect(after).toEqual({ version: before.version, columns: expect.arrayContaining(before.columns) });
+    const fixed = ({ columns }: typeof before) =>
+      columns.filter((each) => FIXED_TABLES.has(each["tableName"]));
+    expect(fixed(after)).toEqual(fixed(before));
   });
 });

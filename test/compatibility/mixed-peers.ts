@@ -4,7 +4,7 @@ import { MESH_NAME, type Peers } from "../support/meshes.ts";
 import { allConnected, type Cleanup, PeerProcess } from "../support/peer-process.ts";
 import { buildRelease } from "./build-release.ts";
 import type { Release } from "./releases.ts";
-import { startPeers } from "./start-peers.ts";
+import { type PeerChoices, startPeers } from "./start-peers.ts";
 
 const NAMES = ["pi-a", "pi-b", "pi-c"];
 
@@ -29,17 +29,27 @@ export async function startReleasedMesh<Count extends 2 | 3>(
 }
 
 /** Restarts a node with today's program. @returns its new process, once that is connected to the others */
-export async function upgradePeer(
+export function upgradePeer(
   cleanup: Cleanup,
   peer: PeerProcess,
   others: readonly PeerProcess[],
 ): Promise<PeerProcess> {
+  return restartPeer(cleanup, peer, others, {});
+}
+
+/** Like `upgradePeer`, but with a choice of program. */
+export async function restartPeer(
+  cleanup: Cleanup,
+  peer: PeerProcess,
+  others: readonly PeerProcess[],
+  choice: Pick<PeerChoices, "program">,
+): Promise<PeerProcess> {
   await peer.kill("SIGTERM");
   const { access, dataDirectory, name } = peer;
   const flags = ["--no-mdns", ...others.flatMap(({ meshAddress }) => ["--join", meshAddress])];
-  const upgraded = cleanup.peer(await PeerProcess.start({ access, dataDirectory, name, flags }));
-  await allConnected([upgraded, ...others]);
-  return upgraded;
+  const started = cleanup.peer(await PeerProcess.start({ ...choice, access, dataDirectory, name, flags }));
+  await allConnected([started, ...others]);
+  return started;
 }
 
 /** @returns pi-a, which has been upgraded, and pi-b, which still runs the release */

@@ -22,6 +22,8 @@ const FROM_SOURCE = [
 
 export interface StoredData extends RecordedData, Pick<PeerChoices, "program"> {
   readonly commit: string;
+  /** Whether today's peer runs on the data directory before `program`, as in an upgrade that is rolled back. */
+  readonly isRolledBack?: boolean;
 }
 
 export type Occasion = keyof typeof LATER_SECONDS;
@@ -50,15 +52,18 @@ async function openDataDirectory(cleanup: Cleanup, stored: StoredData, occasion:
   const drive = cleanup.temporaryDirectory();
   const recordedDrive = recordedPath(stored.commit, "drive");
   if (existsSync(recordedDrive)) cpSync(recordedDrive, drive, { recursive: true });
-  const choices = later(cleanup, stored, occasion);
-  const peer = await PeerProcess.start({
-    ...choices,
+  const node = {
     name: "pi-a",
     dataDirectory,
     flags: ["--no-mdns", ...KEEP_RECORDS],
     wrapper: withDrive(drive),
-  });
-  cleanup.peer(peer);
+  };
+  const choices = later(cleanup, stored, occasion);
+  if (stored.isRolledBack === true) {
+    const upgraded = cleanup.peer(await PeerProcess.start({ ...choices, ...node, program: FROM_SOURCE }));
+    await upgraded.kill("SIGTERM");
+  }
+  const peer = cleanup.peer(await PeerProcess.start({ ...choices, ...node }));
   const hasNewcomer = stored[occasion]?.some(({ at }) => at === "pi-b");
   const { peers, names } = await startPeers(cleanup, hasNewcomer ? [choices] : [], ["pi-b"]);
   return new Player(cleanup, {

@@ -1,4 +1,4 @@
-// A mesh of version 0.1.0 is upgraded node by node, while all three write to their documents.
+// A mesh of version 0.1.0 is upgraded node by node, and one node rolls back, while all three write to their documents.
 // Features: pins
 import { cpSync } from "node:fs";
 import { join } from "node:path";
@@ -8,7 +8,8 @@ import type { GpioView } from "@pi-controller/pins/contract";
 import { describe, expect, it } from "vitest";
 import { type AnnouncedDocument, nodeLog } from "../../packages/core/document/src/names.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
-import { startReleasedMesh, upgradePeer } from "../compatibility/mixed-peers.ts";
+import { buildRelease } from "../compatibility/build-release.ts";
+import { restartPeer, startReleasedMesh } from "../compatibility/mixed-peers.ts";
 import { legacyRelease } from "../compatibility/releases.ts";
 import { nodeOf } from "../support/acts.ts";
 import { type Cleanup, type PeerProcess, withCleanup } from "../support/peer-process.ts";
@@ -45,9 +46,15 @@ class Mesh {
     this.#peers = peers;
   }
 
-  /** Restarts a node with today's program. */
-  async restart(index: number): Promise<void> {
-    this.#peers[index] = await upgradePeer(this.#cleanup, this.#peer(index), this.#peers.toSpliced(index, 1));
+  /** @param program today's peer if omitted */
+  async restart(index: number, program?: readonly string[]): Promise<void> {
+    const others = this.#peers.toSpliced(index, 1);
+    this.#peers[index] = await restartPeer(
+      this.#cleanup,
+      this.#peer(index),
+      others,
+      program ? { program } : {},
+    );
   }
 
   /** Each node sets a label and replaces its reservation. Resolves once all show that, and have stored the same. */
@@ -97,7 +104,9 @@ class Mesh {
 describe.skipIf(skipWithout(capabilities.history))(
   `the documents of a mesh with ${legacyRelease.commit}`,
   () => {
-    it("stay in sync while its nodes are upgraded one by one", { timeout: TIMEOUT_MS }, async () => {
+    it("stay in sync while its nodes are upgraded, and after a rollback", {
+      timeout: TIMEOUT_MS,
+    }, async () => {
       await withCleanup(async (cleanup) => {
         const mesh = new Mesh(cleanup, await startReleasedMesh(cleanup, legacyRelease, 3));
         await mesh.restart(0);
@@ -115,6 +124,11 @@ describe.skipIf(skipWithout(capabilities.history))(
         await mesh.restart(0);
         await mesh.writeAndAgree();
         expect(await mesh.entry(0), "after the upgrade").toEqual({ follows: true, isCurrent: false });
+
+        await mesh.restart(2, (await buildRelease(legacyRelease)).program);
+        await mesh.writeAndAgree();
+        expect(await mesh.entry(2), "the node that rolled back").toEqual({ follows: false, isCurrent: true });
+        expect(await mesh.entry(0), "after the rollback").toEqual({ follows: true, isCurrent: true });
       });
     });
   },

@@ -7,7 +7,6 @@ import type { SchedulerContext } from "../ports.ts";
 import type { SchedulerLoader } from "../scheduler-loader.ts";
 import type { DepositStore } from "../secrets/deposit-store.ts";
 import { ABOUT_JOBS } from "./about-jobs.ts";
-import { secretProblems } from "./secret-problems.ts";
 
 /** It never loads the scheduler, which is running wherever there are schedules or services. */
 export function jobProblemSource(
@@ -25,6 +24,7 @@ export function jobProblemSource(
       const { damagedCopy, loaded } = loader;
       if (damagedCopy !== undefined) await loader.checkDamagedCopy();
       if (loaded === undefined) return [];
+      const { secretProblems } = await import("./secret-problems.ts");
       try {
         const secrets = await secretProblems(deposits, loaded.standingSecrets(), nodeName());
         return [...loaded.problems(), ...secrets];

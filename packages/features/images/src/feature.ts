@@ -9,7 +9,6 @@ import { keepsCopy } from "./keepers.ts";
 import type { ImageLibrary } from "./library.ts";
 import type { NodeImages } from "./node-images.ts";
 import type { ImagesComponents, ImagesOptions, ImagesPorts } from "./ports.ts";
-import { imageProblems } from "./problems.ts";
 import { imagesCollection, statusCollection } from "./records.ts";
 import { createSignedImages } from "./signed-images.ts";
 
@@ -53,7 +52,7 @@ export function imagesFeature(
       ),
     ],
     services: [signedImages, nodeImagesService(components, fetches)],
-    problems: { onRequest: async () => imageProblems(context) },
+    problems: { onRequest: async () => (await import("./problems.ts")).imageProblems(context) },
     signedRecords: [signedImages],
     images: { find: async (reference) => (await library()).find(reference) },
     archives: {

@@ -20,7 +20,6 @@ import { PackageCatalogue } from "./packages/package-catalogue.ts";
 import { PackageImporter } from "./packages/package-importer.ts";
 import { upgradePlan } from "./plan-upgrade.ts";
 import type { PeerHealthPort } from "./ports.ts";
-import { olderNodeProblems } from "./problems.ts";
 import { upgradeActions } from "./root/index.ts";
 import { upgradeSteps } from "./steps.ts";
 import { createSystemUpgrades } from "./systems/create-system-upgrades.ts";
@@ -91,7 +90,9 @@ export function upgradesFeature(peer: UpgradesContext): UpgradesFeature {
       implementUpload(uploadPackage, ({ sha256 }, file, context) => add.upload(file, sha256, context)),
     ],
     actions: [...upgradeSteps({ ...context, watch }), ...systems.actions],
-    problems: { onRequest: async () => olderNodeProblems(context.membership) },
+    problems: {
+      onRequest: async () => (await import("./problems.ts")).olderNodeProblems(context.membership),
+    },
     signedRecords: [catalogue.records],
     services: [
       catalogue,

@@ -4,10 +4,8 @@ import { lacksCapability, type MeshNodes } from "@pi-controller/procedures";
 import { FULL_SUPPORT, type NodeId } from "@pi-controller/schema";
 import type { DebianUpdateList, UpdateStatus } from "./contract/index.ts";
 import { type UpdateReminder, updateReminders } from "./contract/reminders.ts";
+import { DEBIAN_FAILURE_KEY } from "./debian/records.ts";
 import { namesOf } from "./plan-upgrade.ts";
-
-/** The key of the problem that Debian's updates have failed, for use in `causes`. */
-export const DEBIAN_FAILURE_KEY = "debian-updates failed";
 
 const COMMON = { page: "updates", right: { verb: "list", resource: "upgrades" }, isMeshWide: true } as const;
 const HOW_TO_UPGRADE = "Upgrade on the Updates page, or see pictl updates status.";

@@ -20,7 +20,6 @@ import {
   updateWindowSchema,
 } from "../contract/debian.ts";
 import type { manifest } from "../manifest.ts";
-import { debianProblems } from "../problems.ts";
 import { upgradeActions } from "../root/index.ts";
 import { settingBackupPart } from "../setting-backup-part.ts";
 import type { DebianComponents, DebianUpdatesPorts } from "./components.ts";
@@ -81,7 +80,7 @@ export function debianUpdatesFeature(
     // After a restart, other nodes ask for the next step as soon as the network runs.
     storageServices: [scheduleCheck, updates],
     services: [starter(components, load), windows],
-    problems: { onRequest: async () => debianProblems(await list()) },
+    problems: { onRequest: async () => (await import("../problems.ts")).debianProblems(await list()) },
     signedRecords: [windows],
     backupParts: [backupPart(windows)],
   };

@@ -13,6 +13,9 @@ import {
   updateWindowSchema,
 } from "../contract/debian.ts";
 
+/** The key of the problem that Debian's updates have failed, for use in `causes`. */
+export const DEBIAN_FAILURE_KEY = "debian-updates failed";
+
 /** The `kind` of the operations that install updates. */
 export const UPDATE_KIND = "debian-updates.start";
 

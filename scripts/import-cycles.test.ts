@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { expect, it } from "vitest";
 import { repositoryRoot } from "./processes.ts";
 
-const SOURCES = "{packages/*,packages/*/*}/src/**/*.ts";
+const SOURCES = "{packages/*,packages/*/*,peer}/src/**/*.ts";
 const RELATIVE_IMPORT = /\b(?:from |import |import\(\s*)"(\.[^"]+)"/g;
 
 /** @param sources the text of each file, by its path. @returns at least one cycle of each group of files that import each other */
@@ -29,7 +29,7 @@ it("finds a cycle of a dynamic import and a type import", () => {
   expect(importCycles(sources)).toEqual(["a.ts -> lazy/b.ts -> a.ts"]);
 });
 
-it("finds no import cycle in any package", () => {
+it("finds no import cycle in the peer or any package", () => {
   const files = globSync(SOURCES, { cwd: repositoryRoot });
   const sources = new Map(files.map((file) => [file, readFileSync(join(repositoryRoot, file), "utf8")]));
   expect(sources.size).toBeGreaterThan(0);

@@ -31,7 +31,10 @@ async function main([program, ...args]) {
   }
   const here = fileURLToPath(new URL("..", import.meta.url));
   const root = here.includes("/node_modules/") ? workingCopy(here) : here;
-  const code = await installDependencies(root, program === "scripts/start.ts" ? "demo" : "all");
+  const scope = program === "scripts/start.ts" ? "demo" : "all";
+  // Contributors run this one after editing a package.json. Each of its flags rules out changing the lock file.
+  const updatesLockFile = program === "scripts/workspace.ts" && args.length === 0;
+  const code = await installDependencies(root, scope, { updatesLockFile });
   if (code !== 0) return code;
   const node = [join(root, RUNTIME), "--disable-warning=ExperimentalWarning"];
   const options = { cwd: workingDirectory(program), stdio: "inherit" };

@@ -56,7 +56,7 @@ function writeProject() {
   };
   for (const [name, content] of Object.entries(files))
     writeFileSync(join(project, name), JSON.stringify(content));
-  for (const name of ["start", "check"])
+  for (const name of ["start", "check", "workspace"])
     writeFileSync(join(project, `scripts/${name}.ts`), `console.log("ran")`);
 }
 
@@ -105,6 +105,16 @@ it("keeps a contributor's tools when the demo runs after a change to the lock fi
   writeFileSync(lock, `${readFileSync(lock, "utf8")}\n`);
   expect((await bootstrap("start")).stderr).toContain("Dependencies are ready");
   expect(hasVitest()).toBe(true);
+});
+
+it("lets only `npm run workspace` add a new dependency to the lock file", async () => {
+  publish("added");
+  const path = join(project, "package.json");
+  const manifest = JSON.parse(readFileSync(path, "utf8")) as object;
+  writeFileSync(path, JSON.stringify({ ...manifest, dependencies: { added: "link:../added/package" } }));
+  expect(await bootstrap("check")).toMatchObject({ code: 1, stderr: expect.stringMatching(/lockfile/i) });
+  expect(await bootstrap("workspace")).toMatchObject({ code: 0, stdout: "ran\n" });
+  expect(readFileSync(join(project, "pnpm-lock.yaml"), "utf8")).toContain("link:../added/package");
 });
 
 it("prints nothing of its own once the dependencies are installed", async () => {

@@ -13,9 +13,10 @@ export const RUNTIME = "node_modules/.bin/node";
  *
  * @param {string} root the checkout
  * @param {"demo" | "all"} needed `demo` leaves out the tools for tests and checks, and compiles nothing
+ * @param {{ updatesLockFile?: boolean }} options whether an outdated lock file is updated, instead of refused
  * @returns {Promise<number>} an exit code
  */
-export async function installDependencies(root, needed) {
+export async function installDependencies(root, needed, { updatesLockFile = false } = {}) {
   const stamp = join(root, STAMP);
   const recorded = existsSync(stamp) ? readFileSync(stamp, "utf8") : "";
   // The demo must not uninstall a contributor's tools.
@@ -27,7 +28,7 @@ export async function installDependencies(root, needed) {
   const startedMs = performance.now();
   rmSync(stamp, { force: true });
   const env = withoutSigningKey(process.env);
-  for (const command of commands(scope)) {
+  for (const command of commands(scope, updatesLockFile)) {
     const code = await supervise(command, { cwd: root, env, stdio: ["ignore", "ignore", 2] }, "group");
     if (code === 0) continue;
     console.error("The dependencies were not installed. Run the command again to resume.");
@@ -41,8 +42,9 @@ export async function installDependencies(root, needed) {
   return 0;
 }
 
-function commands(scope) {
+function commands(scope, updatesLockFile) {
   const install = ["bash", "scripts/install-dependencies"];
+  if (updatesLockFile) install.push("--no-frozen-lockfile");
   // Checking the lock file against pnpm's supply-chain policies takes 140 MB of metadata, so CI does it for everybody.
   // The packages' checksums are always verified.
   if (scope === "demo" || !process.env.CI) install.push("--trust-lockfile");

@@ -59,6 +59,11 @@ export interface KubeController {
   };
 }
 
+export interface KubeCronJob {
+  readonly metadata: Metadata;
+  readonly status: { readonly lastSuccessfulTime?: string };
+}
+
 export interface KubeWarning {
   readonly involvedObject: { readonly uid?: string };
   readonly reason?: string;

@@ -4,7 +4,14 @@ import type { ContainerStatus } from "@pi-controller/kube/pod-status";
 import { MINUTE_MS } from "@pi-controller/schema";
 import { describePod } from "../health/describe-pod.ts";
 import { type ClusterObjects, latestWarnings, podReason } from "../health/workload-health.ts";
-import { findCondition, type Identity, type KubePod, type KubeWarning, ownerOf } from "../kube-objects.ts";
+import {
+  findCondition,
+  type Identity,
+  type KubeCronJob,
+  type KubePod,
+  type KubeWarning,
+  ownerOf,
+} from "../kube-objects.ts";
 
 /** A container without a readiness probe is ready from its start, even if it is about to crash. */
 const MIN_STABLE_MS = 30_000;
@@ -35,22 +42,30 @@ export function isSuspectPod(pod: KubePod, nowMs: number): boolean {
   if (phase === "Succeeded") return false;
   // A controller replaces a pod that was evicted or has failed, but the old one stays listed.
   if (phase === "Failed") return ownerOf(pod).kind === "Pod";
-  // Only a StatefulSet waits for the old pod to go.
-  if (pod.metadata.deletionTimestamp !== undefined) return ownerOf(pod).kind === "StatefulSet";
+  if (pod.metadata.deletionTimestamp !== undefined) return true;
   const containers = [...initContainerStatuses, ...containerStatuses];
   return !findCondition(conditions, "Ready", "True") || containers.some((each) => isUnproven(each, nowMs));
 }
 
-/** Whether a controller matters for a verdict. A CronJob's successful run does, because it supersedes earlier failures. */
+/** Whether a controller is failing, or may be. A running Job counts, because it links its pods to their CronJob. */
 export function isSuspectController(controller: Controller): boolean {
-  const { conditions } = controller.status;
-  if (controller.kind !== "Job") return lacksPods(controller) || controllerFailure(controller) !== undefined;
-  return workloadOf(controller).kind === "CronJob" || !findCondition(conditions, "Complete", "True");
+  if (controller.kind === "Job") return !findCondition(controller.status.conditions, "Complete", "True");
+  return lacksPods(controller) || controllerFailure(controller) !== undefined;
+}
+
+/** Whether a later run of its CronJob has succeeded. Only the CronJob knows, because it may keep no successful Jobs. */
+export function isSuperseded(run: Controller, cronJobs: readonly KubeCronJob[]): boolean {
+  const { kind, name, namespace } = workloadOf(run);
+  if (kind !== "CronJob" || !isFinished(run)) return false;
+  const cronJob = cronJobs.find(({ metadata }) => metadata.name === name && metadata.namespace === namespace);
+  return (cronJob?.status.lastSuccessfulTime ?? "") > run.metadata.creationTimestamp;
 }
 
 /** @param objects the pods and controllers that are suspect */
 export function judgeWorkloads(objects: Omit<ClusterObjects, "cluster">): Judgement {
-  const { controllers, nowMs, pods } = objects;
+  const { controllers, nowMs } = objects;
+  const incomplete = new Set(controllers.filter(lacksPods).map(workloadOf).map(objectLabel));
+  const pods = objects.pods.filter((pod) => !isReplaced(pod, incomplete));
   const warnings = latestWarnings(objects.warnings);
   const owners = new Map(
     controllers.map((each) => [objectLabel({ ...each.metadata, kind: each.kind }), workloadOf(each)]),
@@ -60,17 +75,27 @@ export function judgeWorkloads(objects: Omit<ClusterObjects, "cluster">): Judgem
     const failure = podFailure(pod, nowMs, warnings.get(pod.metadata.uid));
     return failure ? [{ ...workloadOfPod(pod), ...failure, labels: pod.metadata.labels }] : [];
   });
-  const ofControllers = withoutSuperseded(controllers).flatMap((each): FailingWorkload[] => {
+  const ofControllers = controllers.flatMap((each): FailingWorkload[] => {
     const reason = controllerFailure(each, warnings.get(each.metadata.uid));
     return reason === undefined ? [] : [{ ...workloadOf(each), reason, labels: each.metadata.labels }];
   });
   // The last one wins, and a pod has the more precise reason.
   const failing = new Map([...ofControllers, ...ofPods].map((each) => [objectLabel(each), each]));
-  const unsettled = [...pods.map(workloadOfPod), ...controllers.filter(lacksPods).map(workloadOf)];
   return {
     failing: [...failing.values()].filter((each) => !isOneOffJob(each)),
-    unsettled: new Set(unsettled.map(objectLabel)),
+    unsettled: new Set([...pods.map(workloadOfPod).map(objectLabel), ...incomplete]),
   };
+}
+
+/**
+ * Whether a pod is terminating, and nothing waits for it. A StatefulSet always waits, and so does an update with the strategy `Recreate`.
+ *
+ * @param incomplete the labels of the workloads that lack pods
+ */
+function isReplaced(pod: KubePod, incomplete: ReadonlySet<string>): boolean {
+  if (pod.metadata.deletionTimestamp === undefined) return false;
+  const owner = ownerOf(pod);
+  return owner.kind !== "StatefulSet" && !incomplete.has(objectLabel(owner));
 }
 
 /** Whoever submits a single run through the mesh gets its result there. Nobody watches a schedule. */
@@ -127,15 +152,6 @@ function lacksPods(controller: Controller): boolean {
 
 function isFinished({ status }: Controller): boolean {
   return ["Complete", "Failed"].some((type) => findCondition(status.conditions, type, "True"));
-}
-
-/** Of a CronJob's finished runs, only the latest counts. */
-function withoutSuperseded(controllers: readonly Controller[]): Controller[] {
-  const finished = controllers
-    .filter(isFinished)
-    .sort((a, b) => a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp));
-  const latest = new Map(finished.map((job) => [objectLabel(workloadOf(job)), job]));
-  return [...latest.values(), ...controllers.filter((each) => !isFinished(each))];
 }
 
 /** All runs of a CronJob are one workload. */

@@ -2,6 +2,7 @@ import type { KubeApi } from "@pi-controller/kube";
 import { CONTROLLERS } from "../health/read-workloads.ts";
 import {
   type KubeController,
+  type KubeCronJob,
   type KubeList,
   type KubePod,
   type KubeWarning,
@@ -9,6 +10,7 @@ import {
 } from "../kube-objects.ts";
 import {
   type Controller,
+  isSuperseded,
   isSuspectController,
   isSuspectPod,
   type Judgement,
@@ -48,13 +50,16 @@ export async function scanWorkloads(kube: Pick<KubeApi, "get">, nowMs: number): 
 
   const podSelectors = { fieldSelector: "status.phase!=Succeeded" };
   const pods = await list<KubePod>("/api/v1/pods", podSelectors, (pod) => isSuspectPod(pod, nowMs));
-  const controllers: Controller[] = [];
+  const suspects: Controller[] = [];
   for (const { api, kind, plural } of CONTROLLERS) {
     const items = await list<KubeController>(`${api}/${plural}`, {}, (item) =>
       isSuspectController({ ...item, kind }),
     );
-    controllers.push(...items.map((item) => ({ ...item, kind })));
+    suspects.push(...items.map((item) => ({ ...item, kind })));
   }
+  const hasJobs = suspects.some(({ kind }) => kind === "Job");
+  const cronJobs = hasJobs ? await list<KubeCronJob>("/apis/batch/v1/cronjobs", {}, () => true) : [];
+  const controllers = suspects.filter((each) => !isSuperseded(each, cronJobs));
   const judgement = judgeWorkloads({ controllers, pods, nowMs, warnings: [] });
   if (judgement.unsettled.size === 0) return { ...judgement, objectsRead };
   const uids = new Set([...pods, ...controllers].map(({ metadata }) => metadata.uid));

@@ -150,7 +150,18 @@ it("lists a CronJob's failed runs as one problem, until a later run succeeds", a
     object(`web-${ms}`, condition(end), "CronJob", { creationTimestamp: at(ms) });
   const { after, lists } = await start({ jobs: [run(1, "Failed"), run(2, "Failed")] });
   expect(await after(60)).toMatchObject([{ key: "workload home CronJob shop/web" }]);
-  lists.jobs?.unshift(run(3, "Complete"));
+  // With `successfulJobsHistoryLimit: 0`, the successful Job is deleted at once.
+  lists.cronjobs = [object("web", { lastSuccessfulTime: at(3) })];
+  expect(await after(30)).toEqual([]);
+  lists.jobs?.push(run(4, "Failed"));
+  expect(await after(120)).toHaveLength(1);
+});
+
+it("lists a Deployment's pod that is stuck terminating only while it has no replacement", async () => {
+  const pods = [object("p", {}, "Deployment", { deletionTimestamp: at(0) })];
+  const { after, lists } = await start({ pods, deployments: [object("web", { replicas: 0 })] });
+  expect(await after(60)).toMatchObject([{ text: expect.stringContaining("stuck terminating") }]);
+  lists.deployments = [object("web", { replicas: 1 })];
   expect(await after(30)).toEqual([]);
 });
 

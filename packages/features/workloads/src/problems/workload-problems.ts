@@ -44,6 +44,6 @@ export function workloadProblems({ cluster: { id }, failures, hasMore }: Failure
 
 function remedyFor({ kind }: Failure): string {
   const look = "See its pods and their logs on the cluster's page, or with pictl clusters workloads.";
-  if (kind === "CronJob") return `${look} This ends when a run succeeds.`;
+  if (kind === "CronJob") return `${look} This ends when a run succeeds, or you delete its failed Jobs.`;
   return kind === "Job" || kind === "Pod" ? `${look} Delete it if you no longer need it.` : look;
 }

@@ -118,10 +118,9 @@ describe("Pis with USB SSDs, a private switch, and Wi-Fi for the internet", () =
     await expect(restore).rejects.toThrow("pi-c: Longhorn needs");
   });
 
-  it("can join if their release is too old to check for Longhorn", async () => {
+  it("cannot join if their release is too old to check for Longhorn", async () => {
     mesh.unimplemented.add("clusters.longhorn-facts");
-    expect((await mesh.call(addClusterNodes, { id, nodes: idsOf("pi-c"), dryRun: true })).canStart).toBe(
-      true,
-    );
+    const plan = mesh.call(addClusterNodes, { id, nodes: idsOf("pi-c"), dryRun: true });
+    await expect(plan).rejects.toThrow("cannot check what Longhorn needs: upgrade it first");
   });
 });

@@ -57,7 +57,7 @@ manifests: [notes.yaml]`;
     await apply({});
     mesh.unimplemented.add("clusters.template-support");
     const creation = mesh.call(createCluster, { id: "home", nodes: idsOf("pi-a"), template: "mine" });
-    await expect(creation).rejects.toThrow("upgrade pi-a first");
+    await expect(creation).rejects.toThrow(/^pi-a .* cannot use cluster templates: upgrade it first$/);
     mesh.unimplemented.clear();
   });
 

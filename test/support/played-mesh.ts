@@ -19,7 +19,14 @@ import {
   systemClock,
   systemRandom,
 } from "@pi-controller/runtime";
-import { type Board, MeshError, type MeshEvent, type NodeId } from "@pi-controller/schema";
+import {
+  type Board,
+  MeshError,
+  type MeshEvent,
+  type NodeId,
+  ownCapabilities,
+  upgradeNeeded,
+} from "@pi-controller/schema";
 import type * as z from "zod";
 import { buildK3sStandIn } from "../k3s/build.ts";
 import { prepareForStandIn } from "../k3s/simulated-machine.ts";
@@ -95,7 +102,7 @@ export class PlayedMesh {
   readonly apiUrls = new Map<NodeId, readonly string[]>();
   /** Nodes that are down. */
   readonly away = new Set<NodeId>();
-  /** Names of procedures that are answered as by a peer of an older release. */
+  /** Names of procedures that fail as the dispatcher fails them for a node of an older release. */
   readonly unimplemented = new Set<string>();
   readonly backups: PlayedBackups;
   readonly #trustListeners = new Set<() => void>();
@@ -160,7 +167,8 @@ export class PlayedMesh {
     const found = machine?.clusters.procedures.find((it) => it.definition.name === definition.name);
     if (found === undefined || this.away.has(node ?? ""))
       throw new MeshError("UNAVAILABLE", `${node} is away`);
-    if (this.unimplemented.has(definition.name)) throw new MeshError("UNIMPLEMENTED", "Unknown procedure");
+    if (this.unimplemented.has(definition.name))
+      throw upgradeNeeded(this.#byNode(node ?? "")?.[0] ?? "", definition.needs?.[0]?.to);
     return definition.output.parse(await found.run(parsed, context));
   }
 
@@ -199,6 +207,7 @@ export class PlayedMesh {
             .filter((id) => !this.#trust.view.revocations.has(id)),
         isAlive: (id: NodeId) => !this.away.has(id),
       },
+      membership: { capabilitiesOf: () => ownCapabilities },
       roster: { all: () => [] },
       boardOf: () => board,
       siteOf: () => "",

@@ -95,7 +95,8 @@ export interface Clusters
 /** Creates and manages K3s clusters on the mesh's nodes. */
 export function clustersFeature(
   context: Omit<ClustersComponents, keyof ClustersPorts | "host"> &
-    Pick<FeatureContext, "host" | "membership" | "rootClient">,
+    Pick<FeatureContext, "host" | "rootClient"> &
+    Pick<ProblemComponents, "membership">,
   ports: ClustersPorts,
   options: ClustersOptions,
 ): Clusters {
@@ -185,13 +186,16 @@ export function clustersFeature(
   };
 }
 
+interface ProblemComponents extends Pick<FeatureContext, "operations"> {
+  readonly directory: ClusterDirectory;
+  readonly membership: Pick<FeatureContext["membership"], "capabilitiesOf">;
+}
+
 async function problemsInRecords({
   directory,
   membership,
   operations,
-}: Pick<FeatureContext, "membership" | "operations"> & { readonly directory: ClusterDirectory }): Promise<
-  Problem[]
-> {
+}: ProblemComponents): Promise<Problem[]> {
   const settled = directory.all().filter(({ id }) => runningOperation(operations, id) === undefined);
   if (settled.length === 0) return [];
   const { clusterProblems } = await import("./status/cluster-problems.ts");

@@ -36,7 +36,7 @@ import { signRemovalNotice } from "./removal-notices.ts";
 import { chooseRanges, remarksOnRanges } from "./survey/address-ranges.ts";
 import { type Candidate, type ChosenRole, chooseRoles } from "./survey/choose-roles.ts";
 import { CLOCK_TOLERANCE_MS, needsRestart } from "./survey/find-obstacles.ts";
-import { findVolumes, isFromOlderPeer } from "./survey/find-volumes.ts";
+import { findVolumes } from "./survey/find-volumes.ts";
 import { checkNewClusterVersion } from "./survey/k3s-version.ts";
 import { medianTime, planNodes } from "./survey/plan-nodes.ts";
 import { rolloutFindings, withTemplateFindings } from "./survey/template-needs.ts";
@@ -291,16 +291,7 @@ export async function removeNode(
   const needsNotice = !leaving.isAlive && !dryRun;
   const notice = needsNotice ? await signRemovalNotice(directory.recordOf(node), context) : undefined;
   const volumes = await volumesOn(components, onlineNodes([leaving]), { id, deleteVolumes }, context);
-  const isOlderPeer = volumes.some(isFromOlderPeer);
-  const plan = planRemoval({
-    record,
-    members,
-    leaving,
-    drainTimeoutMs,
-    deleteVolumes,
-    isOlderPeer,
-    notice,
-  });
+  const plan = planRemoval({ record, members, leaving, drainTimeoutMs, deleteVolumes, notice });
   return carryOut(components, { record, nodes: [], plan, volumes }, dryRun, context);
 }
 

@@ -124,10 +124,10 @@ describe("a plan to add nodes", () => {
 });
 
 describe("a plan to remove a node", () => {
-  const remove = (spec: string, name: string, isOlderPeer = false) => {
+  const remove = (spec: string, name: string) => {
     const members = clusterMembers(spec);
     const leaving = members.find((it) => it.name === name) as ClusterMember;
-    return planRemoval({ record, members, leaving, drainTimeoutMs: 1, deleteVolumes: false, isOlderPeer });
+    return planRemoval({ record, members, leaving, drainTimeoutMs: 1, deleteVolumes: false });
   };
 
   it("drains the node and deletes it from Kubernetes before removing K3s", () => {
@@ -142,9 +142,8 @@ describe("a plan to remove a node", () => {
     expect(plan.remarks[0]).toContain("2 servers tolerate no failures");
   });
 
-  it("skips the retire step for agents and for servers on an older release", () => {
+  it("skips the retire step for agents", () => {
     expect(waves(remove("sssa", "pi-4"))).toEqual([["drain.pi-4"], ["forget.pi-4"], ["remove.pi-4"]]);
-    expect(waves(remove("sssa", "pi-1", true))).toEqual([["drain.pi-1"], ["forget.pi-1"], ["remove.pi-1"]]);
   });
 
   it("only deletes the node from Kubernetes if it is down", () => {

@@ -11,8 +11,6 @@ export interface RemovalPlanOptions {
   readonly leaving: ClusterMember;
   readonly drainTimeoutMs: number;
   readonly deleteVolumes: boolean;
-  /** Whether the leaving node runs a release that cannot keep its K3s from restarting. */
-  readonly isOlderPeer?: boolean;
   /** For a node that is offline: tells it of its removal when it is back. */
   readonly notice?: RemovalNotice | undefined;
 }
@@ -28,8 +26,7 @@ export function planRemoval(options: RemovalPlanOptions): OperationPlan {
   const { name, kubeName, role, isAlive } = leaving;
   const server = serverThatStays(id, members, leaving);
   const drain = drainStep(leaving, server, { timeoutMs: drainTimeoutMs, loneMayStay: false }, []);
-  const mustRetire = role === "server" && options.isOlderPeer !== true;
-  const preparations = mustRetire ? [drain, retireStep(leaving, [drain.id])] : [drain];
+  const preparations = role === "server" ? [drain, retireStep(leaving, [drain.id])] : [drain];
   const forget: PlannedStep = {
     id: `forget.${kubeName}`,
     node: server.node,

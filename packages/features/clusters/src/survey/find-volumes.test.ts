@@ -2,7 +2,6 @@ import type { CallContext } from "@pi-controller/procedures";
 import { type ErrorCode, MeshError } from "@pi-controller/schema";
 import { expect, it } from "vitest";
 import type { PlannedVolume } from "../contract/index.ts";
-import { remarksOnVolumes } from "../plans/volume-remarks.ts";
 import { findVolumes } from "./find-volumes.ts";
 
 /** Asks one node, which answers with an error. */
@@ -14,18 +13,12 @@ function askFailingNode(code: ErrorCode, action: PlannedVolume["action"]): Promi
   return findVolumes(components, { id: "home", nodes: ["node-a-0000"], action }, {} as CallContext);
 }
 
-it("refuses to plan if an older peer would delete volumes that should be kept", async () => {
-  await expect(askFailingNode("UNIMPLEMENTED", "keep")).rejects.toMatchObject({
-    code: "FAILED_PRECONDITION",
-    message: expect.stringContaining("pi-a runs an older version"),
-  });
-});
-
-it("lets an older peer delete its volumes if the user requested that", async () => {
-  expect(remarksOnVolumes(await askFailingNode("UNIMPLEMENTED", "delete"))).toEqual([
-    "The volumes on pi-a (size unknown) are deleted, and are not in any backup.",
-  ]);
-});
+it.each(["keep", "delete"] as const)(
+  "refuses to %s the volumes of a node that cannot list them",
+  async (action) => {
+    await expect(askFailingNode("UNIMPLEMENTED", action)).rejects.toMatchObject({ code: "UNIMPLEMENTED" });
+  },
+);
 
 it("does not treat a node that fails to respond as having no volumes", async () => {
   await expect(askFailingNode("UNAVAILABLE", "delete")).rejects.toMatchObject({ code: "UNAVAILABLE" });

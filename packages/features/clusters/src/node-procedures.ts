@@ -62,16 +62,6 @@ export const readKubeconfig = procedure({
   isSecret: true,
 });
 
-export const confirmTunnelSupport = procedure({
-  name: "clusters.tunnel-support",
-  summary: "Confirm that this node opens tunnels to the servers of clusters",
-  input: serverInput,
-  output: z.null(),
-  right: { verb: "get", resource: "clusters", name: "id" },
-  at,
-  needs: [{ capability: "features-0.3", to: "be a proxy for kubectl" }],
-});
-
 export const readServerCondition = procedure({
   name: "clusters.server-condition",
   summary: "Report what a recovery needs to know about this server",
@@ -109,16 +99,6 @@ export const readVolumes = procedure({
   output: z.array(k3sVolumeSchema),
   right: { verb: "get", resource: "clusters", name: "id" },
   at,
-});
-
-export const confirmTemplateSupport = procedure({
-  name: "clusters.template-support",
-  summary: "Confirm that this node supports cluster templates",
-  input: z.strictObject({ node: nodeIdSchema }),
-  output: z.null(),
-  right: readHostFacts.right,
-  at,
-  needs: [{ capability: "features-0.3", to: "use cluster templates" }],
 });
 
 /** Any of several rights is enough, so the handler checks them. */

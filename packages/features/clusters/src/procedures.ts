@@ -2,6 +2,7 @@ import { KubeError, withKube } from "@pi-controller/kube";
 import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import type { ClusterDirectory } from "./cluster-directory.ts";
+import { confirmTunnelSupport } from "./compat/support-probes.ts";
 import {
   addClusterNodes,
   type ClusterView,
@@ -25,7 +26,6 @@ import { cordonProcedures } from "./cordon-procedures.ts";
 import { isCordoned, isUp, listKubeNodes } from "./kube/kube-nodes.ts";
 import type { ServerAccess } from "./kube/server-access.ts";
 import {
-  confirmTunnelSupport,
   listUnknownNodes,
   readHostFacts,
   readKubeconfig,

@@ -1,11 +1,10 @@
 // Limits the snapshots that operations take. They are ordered by a counter, because a Pi's clock may be wrong.
 import { type RootAccess, runChecked, unfinished } from "@pi-controller/hosts";
+import { isUncountedSnapshot } from "../compat/uncounted-snapshots.ts";
 
 const KEPT = 3;
 const COUNTER_FILE = "sequence";
 const OPERATION_NAME = /^before-[a-z0-9-]+-\d{14}$/;
-/** Releases that wrote no counter used only these names. */
-const UNCOUNTED_NAME = /^before-(etcd|v\d+-\d+-\d+(-rc\d+)?-k3s\d+)-\d{14}$/;
 
 interface Snapshot {
   readonly name: string;
@@ -59,7 +58,7 @@ async function listSnapshots(access: RootAccess, parent: string): Promise<readon
     const isComplete = !names.includes(unfinished(name));
     if (isComplete && !(await access.exists(`${parent}/${name}/token`))) continue;
     const sequence = Number(await access.read(`${parent}/${name}/${COUNTER_FILE}`)) || 0;
-    if (sequence > 0 || !isComplete || UNCOUNTED_NAME.test(name)) found.push({ name, sequence, isComplete });
+    if (sequence > 0 || !isComplete || isUncountedSnapshot(name)) found.push({ name, sequence, isComplete });
   }
   return found.toSorted((a, b) => a.sequence - b.sequence || (padded(a.name) < padded(b.name) ? -1 : 1));
 }

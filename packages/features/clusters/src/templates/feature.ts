@@ -10,8 +10,9 @@ import { backgroundService } from "@pi-controller/runtime";
 import { MeshError, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import type { ClusterDirectory } from "../cluster-directory.ts";
+import { confirmTemplateSupport } from "../compat/support-probes.ts";
 import { applyTemplate, deleteTemplate, getTemplate, listTemplates } from "../contract/index.ts";
-import { confirmTemplateSupport, lendTemplate } from "../node-procedures.ts";
+import { lendTemplate } from "../node-procedures.ts";
 import type { ClustersComponents } from "../ports.ts";
 import {
   HAND_OVER_TEMPLATE,

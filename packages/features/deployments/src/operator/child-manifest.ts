@@ -1,16 +1,10 @@
+import { generationAnnotations, renderedGeneration } from "../compat/fenced-generation.ts";
 import { CHILD_KINDS, type Child, type LiveChild } from "../runtime/children.ts";
 import type { ClassRuntime } from "../runtime/class-runtime.ts";
 import { API_VERSION, contentHash, GROUP, RUNTIME_LABEL, TEMPLATE_ANNOTATION } from "../runtime/names.ts";
 
 /** The hash of the manifest that was last applied. */
 export const HASH_ANNOTATION = `${GROUP}/hash`;
-/** The generation of the ClassRuntime that a child was last rendered from. */
-const GENERATION_ANNOTATION = `${GROUP}/generation`;
-/**
- * The generation of a fenced child. Its `GENERATION_ANNOTATION` is the highest possible, so a release before 0.2.0 takes its own view
- * to be out of date, and leaves the child alone.
- */
-const FENCED_GENERATION_ANNOTATION = `${GROUP}/fenced-generation`;
 
 export interface Manifest {
   readonly apiVersion: string;
@@ -32,10 +26,7 @@ export function childManifest({ metadata: owner }: ClassRuntime, child: Child): 
     name,
     namespace: owner.namespace,
     labels: { ...labels, [RUNTIME_LABEL]: owner.name, "app.kubernetes.io/managed-by": "pi-controller" },
-    annotations: {
-      [GENERATION_ANNOTATION]: String(isFenced ? Number.MAX_SAFE_INTEGER : owner.generation),
-      ...(isFenced && { [FENCED_GENERATION_ANNOTATION]: String(owner.generation) }),
-    },
+    annotations: generationAnnotations(owner.generation, isFenced),
     ...(!isRetained && { ownerReferences: [{ ...reference, controller: true, blockOwnerDeletion: true }] }),
   };
   const manifest = {
@@ -75,8 +66,7 @@ export type Ownership = "owned" | "ahead" | "orphaned" | "leftover" | "foreign";
 export function ownership({ metadata: runtime }: ClassRuntime, { metadata }: LiveChild): Ownership {
   const { annotations, labels, ownerReferences: owners = [] } = metadata;
   if (owners.some(({ uid }) => uid === runtime.uid)) {
-    const generation = annotations?.[FENCED_GENERATION_ANNOTATION] ?? annotations?.[GENERATION_ANNOTATION];
-    return Number(generation) > runtime.generation ? "ahead" : "owned";
+    return renderedGeneration(annotations) > runtime.generation ? "ahead" : "owned";
   }
   if (owners.some(({ kind, name }) => kind === "ClassRuntime" && name === runtime.name)) return "leftover";
   return owners.length === 0 && labels?.[RUNTIME_LABEL] === runtime.name ? "orphaned" : "foreign";

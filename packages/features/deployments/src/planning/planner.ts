@@ -1,6 +1,7 @@
 import type { UploadedImage } from "@pi-controller/kube/images";
 import type { CallContext } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
+import { formerImageOf } from "../compat/store-image.ts";
 import type { Plan } from "../contract/plan.ts";
 import type { DeploymentsComponents, MeshCluster } from "../ports.ts";
 import {
@@ -159,9 +160,10 @@ export class Planner {
       ]),
     );
     if (request.class.state !== null) {
-      const { image, formerImage = image } = ENGINES[engineFor(request.class.state.consistency)];
+      const engine = engineFor(request.class.state.consistency);
+      const { image } = ENGINES[engine];
       const isUploaded = (await this.#components.images.find(image)) !== undefined;
-      lookups.set(image, isUploaded ? image : formerImage);
+      lookups.set(image, isUploaded ? image : formerImageOf(engine));
     }
     const images = new Map<string, UploadedImage>();
     for (const [reference, lookup] of lookups) {

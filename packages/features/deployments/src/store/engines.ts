@@ -7,8 +7,6 @@ export interface EngineFacts {
   /** The official image, which exists for amd64 and arm64. */
   readonly image: string;
   /** The memory request of one replica. */
-  /** The image of releases before 0.2.0. A mesh to which only this one was uploaded may have no internet, and keeps using it. */
-  readonly formerImage?: string;
   readonly memoryRequestBytes: number;
   /** etcd syncs so often that it wears out an SD card, and loses its leader whenever the card stalls. */
   readonly runsOnCard: boolean;
@@ -22,7 +20,6 @@ export const ENGINES: Readonly<Record<StoreEngine, EngineFacts>> = {
   },
   etcd: {
     image: "registry.k8s.io/etcd:v3.5.31",
-    formerImage: "gcr.io/etcd-development/etcd:v3.5.21",
     memoryRequestBytes: 64 * 1024 ** 2,
     runsOnCard: false,
   },

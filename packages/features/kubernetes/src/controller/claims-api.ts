@@ -5,7 +5,7 @@ import type { Claim, ClaimObject, ClaimStatus } from "./wanted.ts";
 
 /** Delays an object's deletion until its pin is free. */
 const FINALIZER = `${GROUP}/pin`;
-/** A copy of `status.assignedNode`, which controllers of early 0.1.0 releases read. Users can change or drop it. */
+/** A copy of `status.assignedNode` that stays in an exported manifest. Users can change or drop it. */
 const NODE = `${GROUP}/node`;
 
 export interface ClaimsApiComponents {

@@ -1,9 +1,9 @@
 import { isNewer } from "@pi-controller/kube";
+import { assignedNodeOf } from "../compat/assigned-node.ts";
 import { purposeFor } from "../contract/holder.ts";
 import type { Condition } from "../contract/index.ts";
 import type { Charge } from "../quota/quota-ledger.ts";
 import { objectUsage } from "../quota/usage.ts";
-import { annotatedNodeOf } from "./claims-api.ts";
 import type { Claim, ClaimObject } from "./wanted.ts";
 
 /** The latest version of a pin object, with the controller's additional state for it. */
@@ -23,11 +23,9 @@ export class TrackedClaim {
   statusWrittenMs = Number.NEGATIVE_INFINITY;
 
   constructor(claim: Claim) {
-    const { assignedNode, reservation } = claim.object.status ?? {};
     this.claim = claim;
-    // Early 0.1.0 releases kept only the annotation while an object had lost its pin.
-    this.node = assignedNode ?? (reservation === undefined ? undefined : annotatedNodeOf(claim.object));
-    this.isBound = this.node !== undefined && reservation !== undefined;
+    this.node = assignedNodeOf(claim.object);
+    this.isBound = this.node !== undefined && claim.object.status?.reservation !== undefined;
   }
 
   get uid(): string {

@@ -3,7 +3,7 @@ import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
 import { demand, type Implementation, implement } from "@pi-controller/procedures";
-import { backgroundService, errorMessage } from "@pi-controller/runtime";
+import { backgroundService, errorMessage, type Service } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { AcceptKeyedReport } from "@pi-controller/schema/payload";
 import type { DevicesApi } from "./api/devices-api.ts";
@@ -45,7 +45,7 @@ export interface DevicesFeature extends Feature {
 
 /** Named switches, inputs and sensors. Most of the code is loaded on first use, and nothing runs until a device exists. */
 export function devicesFeature(context: DevicesContext, ports: DevicesPorts): DevicesFeature {
-  const { logger, network } = context;
+  const { network } = context;
   const catalog: DeviceCatalog = new DeviceCatalog({
     ...context,
     ownRecords: () => ownDevices?.listed() ?? [],
@@ -57,7 +57,6 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
   const demands = new Demands();
   const handOver = new HandOver({ ...context, ...ports, demands });
   const ruleDefinitions = new RuleDefinitions();
-  const started = Promise.withResolvers<void>();
   let copiedCard: { readonly newerCopy?: NewerCopy } | undefined;
   const local = new LazyService<LocalDevices>("devices", async () => {
     const { LocalDevices } = await import("./local/local-devices.ts");
@@ -98,30 +97,11 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
 
   const urls = reportUrlPart({ ...context, catalog, local: () => ownDevices }, ports.reportUrls);
   const discover = discovery({ ...context, ...ports, catalog });
-  let startup: Startup = { isOver: false };
-  const starter = backgroundService("devices startup", async (subscriptions) => {
-    subscriptions.add(
-      network.handle(STATES_METHOD, async (request) => (await local.load()).answerStates(request)),
-    );
-    await loadIfUsed();
-    for (const file of ownDevices?.files ?? []) subscriptions.add(file.onReadable(loadIfUsed));
-    started.resolve();
-  });
-
-  /** While either file is unreadable, no device runs: it might lack its trip or its time limit. */
-  async function loadIfUsed(): Promise<void> {
-    try {
-      if (isUsed(context)) await local.load();
-      startup = { isOver: true };
-    } catch (error) {
-      startup = { isOver: true, failure: errorMessage(error) };
-      logger.error({ error }, "Failed to load this node's devices");
-    }
-  }
+  const starter = deviceStarter(context, local, () => ownDevices?.files ?? []);
 
   async function distrustCard(newerCopy?: NewerCopy): Promise<void> {
     copiedCard = { ...copiedCard, ...(newerCopy && { newerCopy }) };
-    await started.promise;
+    await starter.done;
     const hasDevices = local.loaded !== undefined || (newerCopy?.all(devicesCollection).length ?? 0) > 0;
     if (hasDevices || isUsed(context)) await (await local.load()).distrustCard(newerCopy);
     if (newerCopy !== undefined) await urls.revokeAll();
@@ -151,10 +131,45 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
       catalog,
       directory,
       local: () => local.loaded,
-      startup: () => startup,
+      startup: starter.status,
     }),
     metrics: () => local.loaded?.metrics() ?? [],
   };
+}
+
+interface Starter extends Service {
+  /** Resolves after the first attempt to load the devices. */
+  readonly done: Promise<void>;
+  readonly status: () => Startup;
+}
+
+/** Loads this node's devices, if it has any. While one of their files is unreadable, none runs: it might lack its trip. */
+function deviceStarter(
+  context: DevicesContext,
+  local: LazyService<LocalDevices>,
+  files: () => LocalDevices["files"],
+): Starter {
+  const { logger, network } = context;
+  const done = Promise.withResolvers<void>();
+  let status: Startup = { isOver: false };
+  async function loadIfUsed(): Promise<void> {
+    try {
+      if (isUsed(context)) await local.load();
+      status = { isOver: true };
+    } catch (error) {
+      status = { isOver: true, failure: errorMessage(error) };
+      logger.error({ error }, "Failed to load this node's devices");
+    }
+  }
+  const service = backgroundService("devices startup", async (subscriptions) => {
+    subscriptions.add(
+      network.handle(STATES_METHOD, async (request) => (await local.load()).answerStates(request)),
+    );
+    await loadIfUsed();
+    for (const file of files()) subscriptions.add(file.onReadable(loadIfUsed));
+    done.resolve();
+  });
+  return { ...service, done: done.promise, status: () => status };
 }
 
 function isUsed({ documents, state }: DevicesContext): boolean {

@@ -41,6 +41,7 @@ import { leadOf, shareOf } from "../shares.ts";
 import { digestOf } from "../signature.ts";
 import { RuleAlarms } from "./alarms.ts";
 import { WRITES_PER_NODE } from "./checkpoint-store.ts";
+import { isRenaming, thermostatsFirst } from "./comparisons.ts";
 import { LocalRule, sequenceCode } from "./local-rule.ts";
 import type { LostRules } from "./lost-rules.ts";
 import { meaningsOf } from "./meanings.ts";
@@ -57,7 +58,6 @@ const REPORT_FAULTS_AFTER_MS = 30_000;
 const OUTDATED =
   "Suspended because its node started from an old copy of its card, and the rule was changed or deleted after that copy " +
   "was made. Enable it to run this version";
-
 const DURABLY: WriteOptions = { mustReachDisk: true };
 
 type Caller = Pick<CallContext, "requester">;
@@ -496,16 +496,4 @@ export class LocalRules implements Service {
     const { newId, now } = this.#components;
     return { revision: newId(), updatedAt: new Date(now()).toISOString() };
   }
-}
-
-/** A thermostat that starts or stops ends the commands for its output. That must not include those of rules that start with it. */
-function thermostatsFirst(one: StoredRule, other: StoredRule): number {
-  return Number(one.spec.thermostat === undefined) - Number(other.spec.thermostat === undefined);
-}
-
-/** Whether the display name, and nothing else, has changed. */
-function isRenaming(before: StoredRule["spec"], after: StoredRule["spec"]): boolean {
-  const behaviourOf = ({ displayName: _displayName, placement, ...spec }: StoredRule["spec"]) =>
-    canonicalJson({ ...spec, shares: placement?.shares ?? [] });
-  return before.displayName !== after.displayName && behaviourOf(before) === behaviourOf(after);
 }

@@ -1,0 +1,14 @@
+import { canonicalJson } from "@pi-controller/document";
+import type { StoredRule } from "./rule-file.ts";
+
+/** A thermostat that starts or stops ends the commands for its output. That must not include those of rules that start with it. */
+export function thermostatsFirst(one: StoredRule, other: StoredRule): number {
+  return Number(one.spec.thermostat === undefined) - Number(other.spec.thermostat === undefined);
+}
+
+/** Whether the display name, and nothing else, has changed. */
+export function isRenaming(before: StoredRule["spec"], after: StoredRule["spec"]): boolean {
+  const behaviourOf = ({ displayName: _displayName, placement, ...spec }: StoredRule["spec"]) =>
+    canonicalJson({ ...spec, shares: placement?.shares ?? [] });
+  return before.displayName !== after.displayName && behaviourOf(before) === behaviourOf(after);
+}

@@ -38,7 +38,7 @@ export const listProblems = procedure({
   isFilteredByRights: true,
   effect: "read",
   isUntimed: true,
-  http: { method: "GET", path: "/api/v1/problems" },
+  http: { method: "GET", path: "/api/v1/problems", fromOtherNodes: true },
 });
 
 const dismissalPath = "/api/v1/problems/{id}/dismissal";

@@ -3,7 +3,6 @@ import { LazyService } from "@pi-controller/feature/lazy-service";
 import { backgroundService, Reconciler } from "@pi-controller/runtime";
 import type { AlertingComponents } from "./alerting.ts";
 import { alertsBackupPart } from "./backup-part.ts";
-import { channelProblems } from "./channel-problems.ts";
 import type { AlertSender, AlertsContext, AlertsPorts } from "./ports.ts";
 import { alertProcedures, type LazyAlerting } from "./procedures.ts";
 import { CHANNEL_KIND, channelsCollection, holdingsCollection, METHODS } from "./records.ts";
@@ -72,7 +71,12 @@ export function alertsFeature(
       },
     ],
     backupParts: [alertsBackupPart(alerting)],
-    problems: { onRequest: async () => channelProblems((await alerting.loadIfUsed())?.views.health() ?? []) },
+    problems: {
+      async onRequest() {
+        const { channelProblems } = await import("./channel-problems.ts");
+        return channelProblems((await alerting.loadIfUsed())?.views.health() ?? []);
+      },
+    },
     async send(alert) {
       await (await alerting.loadIfUsed())?.send(alert);
     },

@@ -10,9 +10,8 @@ import { problemCounts } from "./metrics.ts";
 import { absentNodes } from "./node-problems.ts";
 import { OwnProblems } from "./own-problems.ts";
 import type { ProblemsPorts } from "./ports.ts";
-import { ProblemList } from "./problem-list.ts";
-import { dismissalsCollection, problemId } from "./records.ts";
-import { serveReports } from "./reports.ts";
+import type { ProblemList } from "./problem-list.ts";
+import { dismissalsCollection, problemId, REPORT_METHOD } from "./records.ts";
 
 export interface ProblemsFeature extends Feature {
   /** What all features of this node find, for alerts. */
@@ -25,8 +24,14 @@ export function problemsFeature(context: MeshContext, ports: ProblemsPorts): Pro
   const own = new OwnProblems(components);
   const incidents = new Incidents(components);
   const review = new DismissalReview(components, own);
-  const problems = new ProblemList({ ...components, checkOwn });
-  serveReports(context.network, checkOwn);
+  let list: ProblemList | undefined;
+  context.network.handle(REPORT_METHOD, async ({ payload }) => (await loadList()).answer(payload));
+
+  async function loadList(): Promise<ProblemList> {
+    const loaded = await import("./problem-list.ts");
+    list ??= new loaded.ProblemList({ ...components, checkOwn });
+    return list;
+  }
 
   async function checkOwn(): Promise<readonly Problem[]> {
     await own.refresh();
@@ -36,11 +41,12 @@ export function problemsFeature(context: MeshContext, ports: ProblemsPorts): Pro
 
   return {
     procedures: [
-      implement(listProblems, async ({ all }, { requester }) => ({
-        items: (await problems.list(requester)).filter(({ dismissed }) => all || dismissed === null),
-      })),
-      implement(dismissProblem, ({ id }, { requester }) => problems.dismiss(id, requester)),
-      implement(restoreProblem, ({ id }, { requester }) => problems.restore(id, requester)),
+      implement(listProblems, async ({ all }, { requester }) => {
+        const items = await (await loadList()).list(requester);
+        return { items: items.filter(({ dismissed }) => all || dismissed === null) };
+      }),
+      implement(dismissProblem, async ({ id }, { requester }) => (await loadList()).dismiss(id, requester)),
+      implement(restoreProblem, async ({ id }, { requester }) => (await loadList()).restore(id, requester)),
     ],
     // The output guard reports its trips before the ordinary services start.
     storageServices: [incidents],

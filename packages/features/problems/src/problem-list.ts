@@ -1,4 +1,5 @@
 import type { Problem } from "@pi-controller/feature/problems";
+import { answerRequest } from "@pi-controller/mesh";
 import type { Requester } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import { visibleTo } from "./audience.ts";
@@ -6,7 +7,7 @@ import type { ProblemDescription, ProblemView } from "./contract/index.ts";
 import { byUrgency, type Entry, type Group, groupByCause, mergeReports } from "./grouping.ts";
 import type { ProblemsComponents } from "./ports.ts";
 import { dismissalsCollection } from "./records.ts";
-import { collectReports, reportOf } from "./reports.ts";
+import { collectReports, reportMethod, reportOf } from "./reports.ts";
 
 interface Components extends ProblemsComponents {
   /** Runs all of this node's checks. */
@@ -65,6 +66,12 @@ export class ProblemList {
   async restore(idOrKey: string, requester: Requester): Promise<void> {
     const { id } = await this.#find(idOrKey, requester);
     await this.#components.documents.mesh.collection(dismissalsCollection).delete(id);
+  }
+
+  /** Answers another node's request for this node's problems. */
+  answer(payload: Uint8Array): Promise<Uint8Array> {
+    const { checkOwn } = this.#components;
+    return answerRequest(reportMethod, payload, async () => ({ problems: reportOf(await checkOwn()) }));
   }
 
   async #find(idOrKey: string, requester: Requester): Promise<Group> {

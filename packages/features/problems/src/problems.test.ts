@@ -13,6 +13,8 @@ import { dismissProblem, listProblems, restoreProblem } from "./contract/index.t
 import { problemsFeature } from "./feature.ts";
 import { groupByCause, mergeReports } from "./grouping.ts";
 import { manifest } from "./manifest.ts";
+// The virtual clock does not wait for `import()`.
+import "./problem-list.ts";
 
 function problem(key: string, fields: Partial<Problem> = {}): Problem {
   const right = { verb: "list", resource: "nodes" } as const;

@@ -69,3 +69,6 @@ export const dismissalsCollection = defineCollection({ name: "problem-dismissals
 
 /** In a node's own document, by a hash of the key. */
 export const incidentsCollection = defineCollection({ name: "problem-incidents", schema: problemSchema });
+
+/** The request for a node's own problems. */
+export const REPORT_METHOD = "problems.report";

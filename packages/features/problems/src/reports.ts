@@ -1,13 +1,13 @@
 // How the node that a user asks collects the problems of all others.
 import type { Problem } from "@pi-controller/feature/problems";
-import { askPeer, NO_INPUT, peerMethod, serveMethod } from "@pi-controller/mesh";
+import { askPeer, NO_INPUT, peerMethod } from "@pi-controller/mesh";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import { byUrgency, type ReportedProblem } from "./grouping.ts";
 import { silentNode } from "./node-problems.ts";
 import { CHECK_TIMEOUT_MS } from "./own-problems.ts";
 import type { ProblemsComponents } from "./ports.ts";
-import { problemSchema, shortened } from "./records.ts";
+import { problemSchema, REPORT_METHOD, shortened } from "./records.ts";
 
 const MAX_PROBLEMS = 300;
 const REQUESTS_AT_ONCE = 32;
@@ -15,8 +15,8 @@ const TIMEOUT_MS = CHECK_TIMEOUT_MS + 1_000;
 
 type Components = Pick<ProblemsComponents, "membership" | "network">;
 
-const reportMethod = peerMethod({
-  name: "problems.report",
+export const reportMethod = peerMethod({
+  name: REPORT_METHOD,
   input: NO_INPUT,
   output: z.object({ problems: z.array(problemSchema).max(MAX_PROBLEMS) }),
 });
@@ -28,13 +28,6 @@ export function reportOf(problems: readonly Problem[]): Problem[] {
     .sort(byUrgency)
     .slice(0, MAX_PROBLEMS)
     .map(shortened);
-}
-
-export function serveReports(
-  network: Components["network"],
-  checkOwn: () => Promise<readonly Problem[]>,
-): void {
-  serveMethod(network, reportMethod, async () => ({ problems: reportOf(await checkOwn()) }));
 }
 
 /** Asks every other node that is running. Never rejects: a node that does not answer is a problem. */

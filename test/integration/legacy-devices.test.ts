@@ -55,7 +55,7 @@ describe.skipIf(skipWithout(capabilities.history)).each([legacyRelease, unguarde
         `the ${name} turns on`,
         async () => {
           const { devices } = at(upgraded);
-          for (const value of ["off", "on"]) await devices.set({ name: `${name}-switch`, value });
+          for (const value of ["off", "on"] as const) await devices.set({ name: `${name}-switch`, value });
           return (await devices.get({ name })).state.values["on"] === 1;
         },
         { everyMs: 1_000 },

@@ -1,7 +1,7 @@
 import type { Feature, FeatureContext, SignedRecordSource } from "@pi-controller/feature";
+import type { ProblemSource } from "@pi-controller/feature/problems";
 import { implement } from "@pi-controller/procedures";
 import { listSignatures, removeSignedRecord, renewSignatures } from "./contract/index.ts";
-import { lapseCheck } from "./lapse-check.ts";
 
 export interface SignaturesPorts {
   /** The signed records of all features. Called only after the member is assembled. */
@@ -14,6 +14,7 @@ export function signaturesFeature(
   { sources }: SignaturesPorts,
 ): Feature {
   const list = async () => new (await import("./signature-list.ts")).SignatureList({ ...context, sources });
+  let checkLapses: ProblemSource["onRequest"];
   return {
     procedures: [
       implement(listSignatures, async (filter, call) => ({
@@ -26,6 +27,11 @@ export function signaturesFeature(
         return null;
       }),
     ],
-    problems: { onRequest: lapseCheck({ ...context, sources }) },
+    problems: {
+      async onRequest() {
+        checkLapses ??= (await import("./lapse-check.ts")).lapseCheck({ ...context, sources });
+        return checkLapses();
+      },
+    },
   };
 }

@@ -57,20 +57,23 @@ function lapseOf(
   { description, isInEffect, key, rights }: SignedRecord,
   cause: SignatureProblem,
 ): Problem {
+  // A problem names one right, but a description is only for those who have all of the record's rights.
+  const right = sufficientRight(rights);
+  const subject = right === undefined ? `One ${kind}` : description;
   return {
     ...COMMON,
     key: `signature ${kind} ${key}`,
-    title: `${description} needs a new signature`,
+    title: `${subject} needs a new signature`,
     text: `${lapseReasons[cause]}. It is ${isInEffect ? "still" : "not"} in effect.`,
-    right: rightToSee(rights),
+    right: right ?? ADMIN_RIGHT,
     causes: [SUMMARY_KEY],
   };
 }
 
-/** A problem names one right, so this takes the first of those that the record's signer needs. */
-function rightToSee(rights: SignedRecord["rights"]): Problem["right"] {
-  const [first] = "anyOf" in rights ? rights.anyOf : rights;
-  if (first === undefined) return ADMIN_RIGHT;
+/** @returns a right that is enough to sign the record; undefined if that takes several */
+function sufficientRight(rights: SignedRecord["rights"]): Problem["right"] | undefined {
+  const [first, ...others] = "anyOf" in rights ? rights.anyOf.slice(0, 1) : rights;
+  if (first === undefined || others.length > 0) return undefined;
   const { namespace, ...right } = first;
   return typeof namespace === "string" ? { ...right, namespace } : right;
 }

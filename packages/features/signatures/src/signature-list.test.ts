@@ -158,6 +158,17 @@ describe("the check for lapsed signatures", () => {
     ]);
   });
 
+  it("does not describe a record that needs several rights, and shows it only to admins", async () => {
+    const rights = [
+      { verb: "get", resource: "devices" },
+      { verb: "create", resource: "jobs" },
+    ] as const;
+    const { check } = createCheck([note("a", { ...lapsed, rights, description: "Runs unlock-door" })]);
+    const [, lapse] = await check();
+    expect(lapse?.right).toEqual({ verb: "update", resource: "mesh" });
+    expect(JSON.stringify(lapse)).not.toContain("unlock-door");
+  });
+
   it("sees a renewal at once", async () => {
     const records = [note("a", lapsed)];
     const { check } = createCheck(records);

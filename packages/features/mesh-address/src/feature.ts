@@ -6,7 +6,7 @@ import type { NodeId } from "@pi-controller/schema";
 import { findAddressOwner } from "./address-check.ts";
 import { getMeshAddress, type MeshAddress, removeMeshAddress, setMeshAddress } from "./contract/index.ts";
 import { invalidAddress, ownNetworks, requireNetwork, siteOfAddress } from "./networks.ts";
-import { keepalivedFinding, VacancyWatch } from "./problems.ts";
+import { keepalivedFindings, VacancyWatch } from "./problems.ts";
 import { addressNodesCollection, createSignedAddress, MESH } from "./records.ts";
 import { addressActions } from "./root/index.ts";
 import { VirtualAddressReconciler } from "./virtual-address-reconciler.ts";
@@ -87,7 +87,7 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
     problems: {
       current: () => [
         ...vacancy.findings(),
-        keepalivedFinding(nodes.nameOf(nodes.self), reconciler.failure()),
+        ...keepalivedFindings(nodes.nameOf(nodes.self), reconciler.failure()),
       ],
     },
     services: [signedAddress, reconciler],

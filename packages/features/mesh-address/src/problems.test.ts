@@ -1,7 +1,7 @@
 import { nodeProblemKey } from "@pi-controller/feature/problems";
 import { expect, it } from "vitest";
 import type { MeshAddress } from "./contract/index.ts";
-import { keepalivedFinding, VacancyWatch } from "./problems.ts";
+import { keepalivedFindings, VacancyWatch } from "./problems.ts";
 
 type State = MeshAddress["nodes"][number]["state"];
 
@@ -57,7 +57,7 @@ it("reports nothing once the address is removed", () => {
 });
 
 it("says why a node cannot run keepalived", () => {
-  expect(keepalivedFinding("shed", "keepalived is missing")).toMatchObject({
-    text: "keepalived is missing.",
-  });
+  expect(keepalivedFindings("shed", "keepalived is missing")).toMatchObject([
+    { text: "keepalived is missing." },
+  ]);
 });

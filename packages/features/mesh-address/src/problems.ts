@@ -74,11 +74,11 @@ function causesOf(nodes: readonly AddressNode[]): string[] {
  *
  * @param failure see `VirtualAddressReconciler.failure`
  */
-export function keepalivedFinding(nodeName: string, failure: string | null | undefined): Finding {
+export function keepalivedFindings(nodeName: string, failure: string | null | undefined): Finding[] {
   const key = "keepalived";
-  if (failure === undefined) return { undecided: key };
-  if (failure === null) return { key, recovery: `${nodeName} has applied the virtual address setting` };
-  return {
+  if (failure === undefined) return [{ undecided: key }];
+  if (failure === null) return [];
+  const problem: Problem = {
     ...COMMON,
     key,
     severity: "info",
@@ -87,4 +87,5 @@ export function keepalivedFinding(nodeName: string, failure: string | null | und
     remedy: "If this node should take part, fix that there. It tries again every half minute.",
     causes: ["storage", KEY],
   };
+  return [problem];
 }

@@ -1,5 +1,5 @@
 import type { KnownNodes } from "@pi-controller/feature";
-import { type Finding, type Problem } from "@pi-controller/feature/problems";
+import type { Finding, Problem } from "@pi-controller/feature/problems";
 import type { NodeId } from "@pi-controller/schema";
 import { REPLACE_NODES } from "../contract/replacement.ts";
 import { type FormerNode, isDone } from "./records.ts";

@@ -59,7 +59,7 @@ function rejectionProblem(nodes: Nodes, others: readonly string[]): Problem {
 /** The event `storage.card.outdated` sends the alert. */
 function oldCardProblem(nodes: Nodes, foundAt: string): Problem {
   return {
-    key: "old card",
+    key: "old-card",
     severity: "critical",
     title: `${nodes.nameOf(nodes.self)} booted from an old copy of its SD card`,
     text: "Outputs and rules that changed after the copy was made are turned off.",

@@ -24,7 +24,7 @@ export function silence(subject: Subject): Problem[] {
       severity: ["sensor", "contact", "button"].includes(info.kind) ? "info" : "warning",
       text: asSentence(state.problem),
       remedy: remedyFor(info),
-      causes: [...causesOf(info), "old card"],
+      causes: [...causesOf(info), "old-card"],
     },
   ];
 }
@@ -137,7 +137,7 @@ function oldCardHold(subject: Subject): Problem[] {
       text: "Its node started from an old copy of its card, so rules leave it alone.",
       remedy: "Check its settings, and then operate it once.",
       manual: "guides/cards",
-      causes: ["old card"],
+      causes: ["old-card"],
     },
   ];
 }

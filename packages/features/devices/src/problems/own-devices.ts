@@ -76,7 +76,7 @@ function missingDevice(subject: Subject): Problem {
     text: "Its node started from an old copy of its card, which lacks this device.",
     remedy: "Restore or delete it.",
     manual: "guides/cards",
-    causes: ["old card"],
+    causes: ["old-card"],
   };
 }
 

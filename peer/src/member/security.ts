@@ -89,6 +89,7 @@ export interface MemberSecurity extends CoreSecurity, Pick<Authentication, "obse
   ownHostNames(): readonly string[];
   readonly certificates: NodeCertificates;
   readonly certificateNeed: () => CertificateNeed | undefined;
+  readonly expiryWarnings: Pick<ExpiryWarnings, "unresolved">;
   readonly enrolment: Enrolment;
   /** Members that do not know this node; see `RevocationInquiry`. */
   unknownTo(): readonly string[];
@@ -178,6 +179,7 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
     ...hostNamesOf(names, certificates),
     certificates,
     certificateNeed: need,
+    expiryWarnings: expiry,
     enrolment,
     unknownTo: () => inquiry.unknownTo(),
     confirm: (password, call) => unlockUser(keyring, actingUser(call), password),

@@ -1,11 +1,12 @@
 // The problems of who may join or use the mesh.
+
+import type { ExpiryWarning } from "@pi-controller/access";
 import type { Problem } from "@pi-controller/feature/problems";
-import { asSentence } from "@pi-controller/feature/sentence";
-import type { MeshEvent, PendingNode } from "@pi-controller/schema";
+import { zonedTimeText } from "@pi-controller/runtime";
+import type { PendingNode } from "@pi-controller/schema";
 
 /** Any machine on the network can announce itself, and must not flood the list. The Nodes page shows them all. */
 const MAX_PENDING_NODES = 5;
-const FOR_ADMINS = { page: "security", right: { verb: "update", resource: "users" } } as const;
 
 export function pendingNodeProblems(pending: readonly Pick<PendingNode, "id" | "name">[]): Problem[] {
   return pending
@@ -22,38 +23,18 @@ export function pendingNodeProblems(pending: readonly Pick<PendingNode, "id" | "
     }));
 }
 
-/** Picks the security events that an admin has to act on. Wrong passwords are left out, since any stranger can cause them. */
-export function accessIncidentOf({ data, type }: Pick<MeshEvent, "data" | "type">): Problem | undefined {
-  const field = (name: string): string => String(data[name]);
-  switch (type) {
-    case "security.credential.expiring":
-      return {
-        ...FOR_ADMINS,
-        key: `credential ${field("credential")}`,
-        severity: "warning",
-        title: `The credential ${field("name")} of ${field("userName")} needs replacing`,
-        text: asSentence(field("message")),
-        remedy: "Dismiss this once its program has the new one.",
-      };
-    case "security.join-token.overused":
-      return {
-        ...FOR_ADMINS,
-        key: `join token ${field("joinToken")}`,
-        severity: "warning",
-        title: "A join token admitted too many nodes",
-        remedy: "Review the list of nodes, and revoke those that you do not know.",
-        page: "nodes",
-      };
-    case "security.second-factor.locked":
-      return {
-        ...FOR_ADMINS,
-        key: `wrong codes ${field("userName")}`,
-        severity: "critical",
-        title: `Repeated wrong codes for ${field("userName")}`,
-        text: `They came from ${field("address")}, with the right password.`,
-        remedy: "If that was somebody else, change the password now.",
-      };
-    default:
-      return undefined;
-  }
+/** The event `security.credential.expiring` sends the alert. */
+export function credentialProblem(
+  { credential, expiresAt, name, userName }: ExpiryWarning,
+  timeZone: string | undefined,
+): Problem {
+  return {
+    key: `credential ${credential}`,
+    severity: "warning",
+    title: `The credential ${name} of ${userName} needs replacing`,
+    text: `The program that uses it has no access after ${zonedTimeText(expiresAt, timeZone)}.`,
+    remedy: "Give the program a new one with the same name. If you choose another name, dismiss this.",
+    page: "security",
+    right: { verb: "update", resource: "users" },
+  };
 }

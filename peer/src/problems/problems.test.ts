@@ -1,7 +1,8 @@
 import type { Problem } from "@pi-controller/feature/problems";
 import { describe, expect, it } from "vitest";
-import { accessIncidentOf, pendingNodeProblems } from "./access-problems.ts";
+import { pendingNodeProblems } from "./access-problems.ts";
 import { nodeCertificateProblem, rootProblems } from "./certificate-problems.ts";
+import { accessIncidentOf } from "./core-problems.ts";
 import { memberProblems } from "./member-problems.ts";
 
 const TIME = new Date(0).toISOString();

@@ -33,7 +33,7 @@ export { Sessions } from "./sessions/sessions.ts";
 export { ApiTokens } from "./tokens/api-tokens.ts";
 export type { ValidSignatures } from "./tokens/carry-over.ts";
 export { createEvidence } from "./tokens/evidence.ts";
-export { ExpiryWarnings } from "./tokens/expiry-warnings.ts";
+export { type ExpiryWarning, ExpiryWarnings } from "./tokens/expiry-warnings.ts";
 export { type IntentClaims, readClaims } from "./tokens/intent-claims.ts";
 export { firstIntents, Intents } from "./tokens/intents.ts";
 export { TerminalLogins } from "./tokens/terminal-logins.ts";

@@ -1,6 +1,6 @@
 import { DAY_MS } from "@pi-controller/schema";
 import { TEST_PASSWORD, testMesh } from "@pi-controller/trust/testing";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { CredentialAuthenticator } from "../authentication/authenticator.ts";
 import { acting, origin, testLogins } from "../testing/logins.ts";
 import { ExpiryWarnings } from "./expiry-warnings.ts";
@@ -78,4 +78,39 @@ it("checks a token once for a burst of requests", async () => {
   const warnings = new ExpiryWarnings({ clock, trust: { now, view: trust.view }, onExpiring() {} });
   for (let count = 0; count < 10; count++) warnings.noteUse(made.id);
   expect(now).toHaveBeenCalledOnce();
+});
+
+describe("a warning", () => {
+  async function warnedOnDay80() {
+    const { ada, clock, logins, made, password, trust } = await meshWithToken(90);
+    const create = (name: string) => logins.apiTokens.create({ name, expiresInDays: 365, password }, ada);
+    const revoke = () => logins.apiTokens.revoke(made.id, { password }, ada);
+    const warnings = new ExpiryWarnings({ clock, trust, onExpiring() {} });
+    // Another program's token, which replaces nothing.
+    await create("bridge");
+    await clock.advance(80 * DAY_MS);
+    warnings.noteUse(made.id);
+    expect(warnings.unresolved()).toMatchObject([{ credential: made.id }]);
+    return { clock, create, revoke, warnings };
+  }
+
+  it("is resolved by a new token of the same name", async () => {
+    const { create, warnings } = await warnedOnDay80();
+    await create("backup");
+    expect(warnings.unresolved()).toHaveLength(1);
+    await create("bridge");
+    expect(warnings.unresolved()).toEqual([]);
+  });
+
+  it("is resolved by revoking the token", async () => {
+    const { revoke, warnings } = await warnedOnDay80();
+    await revoke();
+    expect(warnings.unresolved()).toEqual([]);
+  });
+
+  it("outlasts the token", async () => {
+    const { clock, warnings } = await warnedOnDay80();
+    await clock.advance(11 * DAY_MS);
+    expect(warnings.unresolved()).toHaveLength(1);
+  });
 });

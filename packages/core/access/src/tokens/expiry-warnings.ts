@@ -39,6 +39,8 @@ export class ExpiryWarnings implements Service {
   readonly name = "token expiry warnings";
   readonly #components: ExpiryWarningsComponents;
   readonly #uses = new Map<string, Use>();
+  /** The latest warning about each credential. It outlasts the expiry, which locks the program out. */
+  readonly #warnings = new Map<string, ExpiryWarning>();
   readonly #timer: SingleTimer;
   #isStopped = false;
 
@@ -68,6 +70,21 @@ export class ExpiryWarnings implements Service {
     this.#check(id, use);
   }
 
+  /** The warnings since the start whose credentials have been neither replaced nor revoked. */
+  unresolved(): ExpiryWarning[] {
+    return [...this.#warnings.values()].filter(({ credential }) => !this.#isResolved(credential));
+  }
+
+  #isResolved(id: string): boolean {
+    const { trust } = this.#components;
+    const { view } = trust;
+    const old = this.#find(id);
+    if (old === undefined || credentialState(old, view, trust.now()) === "revoked") return true;
+    return [...view.apiTokens.values(), ...view.clientCertificates.values()].some((each) =>
+      replaces(each, old),
+    );
+  }
+
   #find(id: string): Credential | undefined {
     const { apiTokens, clientCertificates } = this.#components.trust.view;
     return apiTokens.get(id) ?? clientCertificates.get(id);
@@ -90,8 +107,17 @@ export class ExpiryWarnings implements Service {
     const message =
       `The ${kind === "api-token" ? "API token" : "client certificate"} ${name} of ${userName} is in use, and expires ` +
       `within ${days} days, on ${expiresAt.slice(0, 10)}. Give its program a new one. Jobs and rules that it has set up keep working`;
-    onExpiring({ credential: id, name, userName, expiresAt, message });
+    const warning = { credential: id, name, userName, expiresAt, message };
+    this.#warnings.set(id, warning);
+    onExpiring(warning);
   }
+}
+
+/** A namesake from before the first warning belongs to another program, since the old credential stayed in use. */
+function replaces({ createdAt, expiresAt, name, user }: Credential, old: Credential): boolean {
+  const isNamesake = user === old.user && name === old.name;
+  const lastsLonger = Date.parse(expiresAt) > Date.parse(old.expiresAt);
+  return isNamesake && lastsLonger && dueWarningDays(old, Date.parse(createdAt)) !== undefined;
 }
 
 /** Skips a warning that would be due as soon as the credential is created. */

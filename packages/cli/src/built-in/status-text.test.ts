@@ -46,9 +46,3 @@ it("counts the dismissed problems", () => {
     /^Problems: +none \(2 dismissed/m,
   );
 });
-
-it("has a line for emergency stops only if the list of problems lacks one", () => {
-  const stopped = { ...withoutList, emergencyStops: ["all nodes"] };
-  expect(statusText({ ...stopped, problems: [] })).toMatch(/^Emergency stops: +all nodes$/m);
-  expect(statusText({ ...stopped, problems: [problem("stop mesh")] })).not.toContain("Emergency stops:");
-});

@@ -9,14 +9,14 @@ const LABEL_WIDTH = 18;
 
 /** A summary of the mesh, followed by its problems. */
 export function statusText(status: Status): string {
-  const { answeredBy, clusters, jobs, mesh, operations, problems, userName } = status;
+  const { answeredBy, clusters, emergencyStops, jobs, mesh, operations, problems, userName } = status;
   const summary = labelledLines({
     Mesh: `${mesh}, as ${userName} through ${answeredBy}`,
     Nodes: nodesText(status),
     Clusters:
       clusters &&
       listText(clusters.map(({ name, simulated, state }) => marked(`${name}: ${state}`, simulated))),
-    "Emergency stops": stopsText(status),
+    "Emergency stops": emergencyStops && listText(emergencyStops),
     Operations: operations && listText(operations),
     Jobs: jobs && standingJobsText(jobs),
     ...(problems === null && linesWithoutList(status)),
@@ -47,13 +47,6 @@ function nodesText({ nodes, problems }: Status): string | null {
     .filter(({ activity, state }) => activity !== undefined || state !== "alive")
     .map(({ activity, name, state }) => `${name}: ${activity ?? membershipStateLabels[state]}`);
   return [count, ...remarks].join("; ");
-}
-
-/** Null if the list of problems shows every stop. One that was dismissed still holds outputs, and so keeps this line. */
-function stopsText({ emergencyStops, problems }: Status): string | null {
-  if (emergencyStops === null) return null;
-  const listed = problems?.filter(({ key }) => key.startsWith("stop ")).length ?? 0;
-  return listed > 0 && listed >= emergencyStops.length ? null : listText(emergencyStops);
 }
 
 function problemCountText({ answeredBy, dismissedProblems, problems }: Status): string {

@@ -1,6 +1,7 @@
 // Decides which workloads are failing. Unlike the list of workloads, it does not trust a pod that has only just become ready.
 import { objectLabel } from "@pi-controller/kube/failures";
-import type { ContainerStatus } from "@pi-controller/kube/pod-status";
+import { diagnosePod } from "@pi-controller/kube/pod-diagnosis";
+import { type ContainerStatus, STARTUP_ANNOTATION } from "@pi-controller/kube/pod-status";
 import { MINUTE_MS } from "@pi-controller/schema";
 import { describePod } from "../health/describe-pod.ts";
 import { type ClusterObjects, latestWarnings, podReason } from "../health/workload-health.ts";
@@ -18,6 +19,8 @@ const MIN_STABLE_MS = 30_000;
 /** After a run of this length, the kubelet resets its own back-off. */
 const MAX_STABLE_MS = 10 * MINUTE_MS;
 const STUCK_DELETION_MS = MINUTE_MS;
+/** As long as Kubernetes gives the rollout of a Deployment. Nothing else has such a deadline. */
+const STUCK_INIT_MS = 10 * MINUTE_MS;
 
 export type Controller = ClusterObjects["controllers"][number];
 
@@ -123,12 +126,25 @@ function podFailure(
   if (deletionTimestamp !== undefined && nowMs - Date.parse(deletionTimestamp) >= STUCK_DELETION_MS)
     return { reason: `Its pod ${name} is stuck terminating, and cannot be replaced`, lostNode: nodeName };
   const described = describePod(pod, nowMs, warning);
+  if (described.health === "progressing") return initFailure(pod, nowMs);
   if (described.health !== "failed") return undefined;
   const reason = podReason([described]) ?? described.status;
   if (described.status !== "NodeNotReady")
     return { reason, isUnschedulable: described.status === "Unschedulable" };
   // A DaemonSet's pod serves only its own node.
   return ownerOf(pod).kind === "DaemonSet" ? undefined : { reason, lostNode: nodeName };
+}
+
+/** Finds an init container that hangs, as when it waits for a service that never comes up. */
+function initFailure(pod: KubePod, nowMs: number): Pick<FailingWorkload, "reason"> | undefined {
+  const running = pod.status.initContainerStatuses?.find(
+    ({ ready, state }) => !ready && state?.running !== undefined,
+  );
+  const { kind, sinceMs } = diagnosePod(pod);
+  if (running === undefined || kind !== "starting") return undefined;
+  const ownSeconds = Number(pod.metadata.annotations?.[STARTUP_ANNOTATION]) || 0;
+  if (nowMs - sinceMs < Math.max(STUCK_INIT_MS, ownSeconds * 1_000)) return undefined;
+  return { reason: `Its init container ${running.name} has not finished` };
 }
 
 function controllerFailure(controller: Controller, warning?: KubeWarning): string | undefined {

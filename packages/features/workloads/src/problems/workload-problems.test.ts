@@ -1,7 +1,7 @@
 import { isProblem, nodeProblemKey } from "@pi-controller/feature/problems";
 import { TestMesh } from "@pi-controller/feature/testing";
 import type { KubeApi } from "@pi-controller/kube";
-import type { ContainerStatus, PodStatus } from "@pi-controller/kube/pod-status";
+import { type ContainerStatus, type PodStatus, STARTUP_ANNOTATION } from "@pi-controller/kube/pod-status";
 import { MeshError } from "@pi-controller/schema";
 import { expect, it } from "vitest";
 import { workloadsFeature } from "../feature.ts";
@@ -131,6 +131,22 @@ it.each([
   ["its Job will retry", object("p", { phase: "Failed" }, "Job")],
 ])("does not list a pod that %s", async (_, pod) => {
   expect(await (await start({ pods: [pod] })).after(300)).toEqual([]);
+});
+
+it.each([
+  ["StatefulSet", 600, {}],
+  ["DaemonSet", 600, {}],
+  ["Job", 600, {}],
+  ["Job", 1_800, { [STARTUP_ANNOTATION]: "1800" }],
+])("lists a %s whose init container hangs, after %i seconds", async (kind, seconds, annotations) => {
+  const { after, lists, mesh } = await start({});
+  const state = { running: { startedAt: at(mesh.clock.now()) } };
+  const initContainerStatuses = [{ name: "wait-for-db", restartCount: 0, ready: false, state }];
+  lists.pods = [object("p", { phase: "Pending", initContainerStatuses }, kind, { annotations })];
+  expect(await after(seconds - 10)).toEqual([]);
+  expect(await after(90)).toMatchObject([
+    { key: `workload home ${kind} shop/web`, text: "Its init container wait-for-db has not finished." },
+  ]);
 });
 
 it("keeps a crash loop listed until the container has run twice as long as last time", async () => {

@@ -1,4 +1,5 @@
 import { command, type FeatureCli } from "@pi-controller/cli-kit";
+import { readProblems } from "../compat/read-problems.ts";
 import { dismissProblem, listProblems, restoreProblem } from "../contract/index.ts";
 import { problemsText } from "./problems-text.ts";
 
@@ -7,6 +8,7 @@ export { problemsText };
 export const cli: FeatureCli = {
   commands: [
     command(listProblems, {
+      call: readProblems,
       text: async ({ items }) => problemsText(items),
       emptyText: "Nothing needs attention",
       rows: ({ items }) => items,

@@ -110,7 +110,10 @@ export const scenes: Readonly<Record<string, Scene>> = {
   },
 
   async overview(camera) {
-    const main = await camera.visit("");
+    const [, main] = await Promise.all([
+      camera.page.waitForResponse(/\/api\/v1\/problems/),
+      camera.visit(""),
+    ]);
     await main.getByText("Sprinkler").waitFor();
     await main.getByText("pi-c").first().waitFor();
     return camera.take(camera.page.locator("body"), main.locator("section").last());
@@ -187,7 +190,7 @@ export const scenes: Readonly<Record<string, Scene>> = {
   async "node-down"(camera, demo) {
     const main = await camera.visit("");
     writeFileSync(join(demo.directory, "pi-b", "power"), "off");
-    await main.getByText("pi-b is down").first().waitFor();
+    await panel(main, "Needs attention").getByRole("link", { name: "pi-b is down", exact: true }).waitFor();
     await main.getByText("Unknown").first().waitFor();
     return camera.take(main, panel(main, "Devices"));
   },

@@ -139,7 +139,9 @@ async function press(page: Page, button: Locator): Promise<void> {
 async function openDialogs(page: Page, path: string): Promise<string[]> {
   const titles: string[] = [];
   // Skips buttons that act immediately, and the header's, which are the same on all pages.
-  const buttons = page.locator("main button:visible:enabled:not([type=submit]):not(:text-is('Log out'))");
+  const buttons = page.locator(
+    "main button:visible:enabled:not([type=submit]):not(:text-is('Log out')):not(.problem-actions > button)",
+  );
   for (let index = 0; index < (await buttons.count()); index++) {
     await press(page, buttons.nth(index));
     await untilLoaded(page);

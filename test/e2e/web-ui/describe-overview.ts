@@ -79,7 +79,7 @@ export function describeOverview(ui: () => TwoNodeUi): void {
       const { page, complaints } = await openAsAdmin(cleanup, browser, first);
       await attention(page).getByText("No backups").waitFor();
       await second.kill("SIGKILL");
-      await attention(page).getByText("pi-b is down").waitFor();
+      await attention(page).getByRole("link", { name: "pi-b is down", exact: true }).waitFor();
       await expectFits(page, "overview");
       await expectAccessible(page, "the overview");
       await goToPage(page, "Security");

@@ -7,7 +7,6 @@ import { implement } from "@pi-controller/procedures";
 import { backgroundService } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { mqttBackupPart } from "./backup-part.ts";
-import { connectionProblems } from "./connection/connection-problems.ts";
 import { deleteMqtt, getMqtt, setMqtt } from "./contract/index.ts";
 import type { DeviceLink, LinkAccess } from "./device-link.ts";
 import {
@@ -81,7 +80,10 @@ export function mqttFeature(components: MqttComponents): MqttFeature {
       implement(getBridgeStatus, async () => (await ifUsed())?.status() ?? idleStatus("off")),
     ],
     services: [service, afterLoading([state.open("connection", connectionFormat)], loader)],
-    problems: { onRequest: async () => connectionProblems(await service.loaded?.status()) },
+    problems: {
+      current: () => service.loaded?.outageFindings() ?? [],
+      onRequest: async () => (await service.loaded?.setupProblems()) ?? [],
+    },
     signedRecords: [{ kind: CONNECTION_KIND, list: async () => (await ifUsed())?.signedRecords() ?? [] }],
     backupParts: [mqttBackupPart(async () => (await ifUsed())?.connection())],
   };

@@ -1,4 +1,5 @@
 import type { SignedRecord } from "@pi-controller/feature";
+import type { Finding, Problem } from "@pi-controller/feature/problems";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { errorMessage, Reconciler, type Service } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
@@ -8,6 +9,7 @@ import { brokerAddress } from "./broker/broker.ts";
 import { connect } from "./broker/connect.ts";
 import { openSession } from "./broker/open-session.ts";
 import { applyChange } from "./connection/apply-change.ts";
+import { outageFindings, setupProblems } from "./connection/connection-problems.ts";
 import { type BrokerAccess, ConnectionStore } from "./connection/connection-store.ts";
 import { hasRole, rightsOnAllDevices, roleRequester } from "./connection/role-requester.ts";
 import type {
@@ -97,6 +99,15 @@ export class MqttService implements Service {
       ? null
       : `The role ${role} has been deleted, so nothing is published`;
     return { ...status, problem: status.problem ?? rejection ?? lostRole };
+  }
+
+  outageFindings(): Finding[] {
+    if (this.#active !== undefined) return outageFindings(this.#active.bridge.status());
+    return outageFindings(idleStatus(this.#store.current() === undefined ? "off" : "connecting"));
+  }
+
+  async setupProblems(): Promise<Problem[]> {
+    return setupProblems(await this.status());
   }
 
   /** @throws MeshError INVALID_ARGUMENT, PERMISSION_DENIED; FAILED_PRECONDITION if the test fails */

@@ -152,7 +152,7 @@ function remedyFor({ formula, kind, mqtt, source, thermostat, virtual }: DeviceI
 }
 
 function causesOf(info: DeviceInfo): string[] {
-  if (info.mqtt) return ["mqtt"];
+  if (info.mqtt) return ["mqtt", "mqtt-setup"];
   if (info.definedByRule !== undefined) return [`rule ${info.definedByRule}`];
   const used = [...devicesInFormula(info.formula), info.thermostat?.sensor ?? [], regulatedBy(info)].flat();
   if (used.length > 0) return used.map((name) => `device ${name}`);

@@ -14,8 +14,9 @@ interface Components extends Pick<RulesComponents, "devices" | "documents" | "no
 /** The code that judges rules is loaded only if the mesh has any. */
 export function ruleProblems(components: Components): ProblemSource {
   const { isLoading, local, lostRules } = components;
+  const hasUnloadedRules = (): boolean => isLoading() || lostRules.all().length > 0;
   return {
-    current: () => local()?.problems.inputs() ?? (isLoading() ? [{ undecided: "rule input *" }] : []),
+    current: () => local()?.problems.inputs() ?? (hasUnloadedRules() ? [{ undecided: "rule input *" }] : []),
     async onRequest() {
       const own = local()?.problems.others() ?? [];
       const published = publishedRules(components);

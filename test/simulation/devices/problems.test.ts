@@ -3,8 +3,8 @@ import { resetDevice } from "@pi-controller/devices/contract";
 import { nodeProblemKey, type Problem } from "@pi-controller/feature/problems";
 import { contextOf, nodeIdOf } from "@pi-controller/pins/testing";
 import type { RuleInput } from "@pi-controller/rules/contract";
-import { type MeshEvent, MINUTE_MS } from "@pi-controller/schema";
-import { describe, expect, it } from "vitest";
+import { MeshError, type MeshEvent, MINUTE_MS } from "@pi-controller/schema";
+import { describe, expect, it, vi } from "vitest";
 import { Home } from "./home.ts";
 
 type Body = Omit<RuleInput, "name">;
@@ -106,6 +106,23 @@ it.each([
   ]);
   await home.finish(gpio.clear(node, contextOf()));
   expect(await measure(home, 0)).toEqual([]);
+});
+
+it("lists a pin that cannot be switched off until it works again", async () => {
+  const home = await homeWith(keepWarm);
+  await measure(home, 0);
+  home.pins().failWrites(17, Infinity);
+  // After a failed write the owner sets the line up again, which would switch it off too.
+  const configure = vi
+    .spyOn(home.mesh.peer(0).hardware.gpio, "configure")
+    .mockRejectedValue(new MeshError("UNAVAILABLE", "The chip is silent"));
+  expect(await measure(home, 20)).toContainEqual(
+    expect.objectContaining({ key: "pin GPIO17", severity: "critical", ...causedBy("device heater") }),
+  );
+  home.pins().failWrites(17, 0);
+  configure.mockRestore();
+  expect(await measure(home, 20)).toEqual([]);
+  expect(home.pins().level(17)).toBe("low");
 });
 
 describe("the output guard", () => {

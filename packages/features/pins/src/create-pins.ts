@@ -26,7 +26,6 @@ import { createPinOwner } from "./owner/create-pin-owner.ts";
 import { OwnPins } from "./owner/own-pins.ts";
 import type { OwnerService } from "./owner/owner-service.ts";
 import { StoredAtStart } from "./owner/records/sealing.ts";
-import { pinProblems } from "./problems.ts";
 import { pinProcedures } from "./procedures.ts";
 import { AgreedSettings, type AgreedSettingsComponents } from "./settings/agreed-settings.ts";
 import type { GpioUseCases } from "./use-cases.ts";
@@ -138,7 +137,10 @@ export function createPins(components: PinsComponents, options: { readonly bootE
     own: pins,
     waitReason: () => check.waitReason(),
     metrics: pinMetrics,
-    problems: { onRequest: async () => pinProblems({ ...components, pins, settings, unpublishedStops }) },
+    problems: {
+      onRequest: async () =>
+        (await import("./problems.ts")).pinProblems({ ...components, pins, settings, unpublishedStops }),
+    },
     signedRecords: [settings.records],
     oldCardPart: {
       name: "pins",

@@ -107,11 +107,12 @@ function aboutNode({ id }: NamedNode): Pick<Problem, "page" | "remedy" | "right"
   };
 }
 
-function faultyPin(node: NamedNode, { isOfDevice, pin, record }: Reservation): Problem {
+function faultyPin(node: NamedNode, { isDriven, isOfDevice, pin, record }: Reservation): Problem {
   const { name, namespace, resource } = record;
   return {
     key: `pin ${resource}`,
-    severity: pin.needsSafeState ? "critical" : "warning",
+    // An output with a fault may be stuck on.
+    severity: isDriven ? "critical" : "warning",
     title: `${resource} on ${node.name} ${pin.needsSafeState ? "has not reached its safe state" : "has a fault"}`,
     text: asSentence(pin.fault ?? ""),
     remedy: "Check its wiring, and that no other program uses it.",

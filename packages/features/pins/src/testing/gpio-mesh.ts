@@ -35,6 +35,8 @@ import { pinProcedures } from "../procedures.ts";
 import { AgreedSettings } from "../settings/agreed-settings.ts";
 import type { GpioUseCases } from "../use-cases.ts";
 import { evidence, requesterOf, signatures, unchangingTrust } from "./test-users.ts";
+// The virtual clock does not wait for `import()`.
+import "../problems.ts";
 
 const SIMULATED = { driver: "simulated", chip: "", pigpiodAddress: "", simulationFile: "" } as const;
 

@@ -178,6 +178,9 @@ describe("an interrupted pause", () => {
     for (let index = 0; index < 30; index++) await home.setContact(DOOR, index % 2 === 0 ? "open" : "closed");
     await home.reboot();
     expect(reports(home)).toEqual(leftOff);
+    expect(await home.problems()).toMatchObject([{ title: "The rule pause was interrupted" }]);
+    await home.set("fridge", "on");
+    expect(await home.problems()).toEqual([]);
   });
 
   it("is not finished a second time", async () => {

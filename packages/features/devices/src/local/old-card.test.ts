@@ -1,4 +1,5 @@
 import type { NewerCopy } from "@pi-controller/feature/old-card";
+import { isProblem } from "@pi-controller/feature/problems";
 import { refusal } from "@pi-controller/feature/testing";
 import { describe, expect, it } from "vitest";
 import { type DeviceSettings, deleteDevice, getDevice } from "../contract/index.ts";
@@ -29,6 +30,11 @@ async function onOldCard(
   return home;
 }
 
+function problemTitles(home: DeviceMesh): string[] {
+  const findings = home.feature().problems?.current?.() ?? [];
+  return findings.filter(isProblem).map(({ title }) => title);
+}
+
 it("switches off an output that only the card had on, but lets rules use it", async () => {
   const home = await onOldCard({}, (newer) => newer.update("lamp", { room: "Hall" }));
   expect(home.state("lamp")).toMatchObject({
@@ -54,6 +60,13 @@ it.each([true, false])(
 
 describe("an output whose settings are outdated", () => {
   const start = () => onOldCard({}, (newer) => newer.update("lamp", { maxOnSeconds: 60 }));
+
+  it("is a problem until it is operated", async () => {
+    const home = await start();
+    expect(problemTitles(home)).toEqual(["lamp on a is waiting for someone to operate it"]);
+    await home.set("lamp", "off");
+    expect(problemTitles(home)).toEqual([]);
+  });
 
   it("stays off for rules, also after a restart", async () => {
     const home = await start();
@@ -129,6 +142,14 @@ describe("a device that the card lacks", () => {
       refusal("FAILED_PRECONDITION", "Restore or delete it"),
     );
     await expect(home.update("fan", { room: "Hall" })).rejects.toThrow("Restore or delete it");
+  });
+
+  it("is a problem until it is created again or deleted", async () => {
+    const home = await start();
+    expect(problemTitles(home).sort()).toEqual(["fan on a is missing", "pump on a is missing"]);
+    await home.add("fan", virtualSwitch);
+    await home.mesh.call(deleteDevice, { name: "pump" });
+    expect(problemTitles(home)).toEqual([]);
   });
 
   it("can be created again", async () => {

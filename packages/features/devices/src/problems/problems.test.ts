@@ -200,3 +200,20 @@ describe("another node's device", () => {
     expect(await seenFromB(home)).toMatchObject([{ key: "trip heater" }]);
   });
 });
+
+it("lists a name that both sides of a split mesh have used", async () => {
+  const home = await DeviceMesh.start({}, { nodes: 2 });
+  home.mesh.partition(["b"]);
+  for (const node of ["a", "b"]) await home.add("heater", heater, node);
+  home.mesh.heal();
+  expect(await seenFromB(home)).toMatchObject([{ key: "duplicate heater", text: "They are a and b." }]);
+});
+
+it("lists a silent device from five minutes after the start until it reports", async () => {
+  const home = await DeviceMesh.start({ tank: { kind: "sensor", source: "api", staleAfterSeconds: 3_600 } });
+  expect(problemsOf(home)).toEqual([]);
+  await home.run(5 * MINUTE_MS);
+  expect(problemsOf(home)).toMatchObject([{ key: "silent tank", severity: "info" }]);
+  await home.report("tank", 40);
+  expect(problemsOf(home)).toEqual([]);
+});

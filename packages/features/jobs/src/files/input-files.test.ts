@@ -1,5 +1,5 @@
 import { mkdtempSync } from "node:fs";
-import { readdir, readFile, rm } from "node:fs/promises";
+import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import {
@@ -42,7 +42,7 @@ function createMesh() {
     return inputs;
   };
   const markersOf = ({ id }: FilesNode) => readdir(join(markers, id));
-  return { mesh, clock, needed, startInputs, markersOf };
+  return { mesh, clock, needed, startInputs, markers, markersOf };
 }
 
 describe("input files", () => {
@@ -54,6 +54,19 @@ describe("input files", () => {
     await expect.poll(() => other.store.holders(sha256), { timeout: 20_000 }).toEqual([one.id]);
     const [local] = await (await startInputs(other)).fetch([file]);
     expect(await readFile(local?.path ?? "")).toEqual(content);
+  });
+
+  it("are kept for a job although their markers cannot be listed", async () => {
+    const { markers, mesh, needed, startInputs } = createMesh();
+    const node = await mesh.start("node-1000");
+    const before = await startInputs(node);
+    await before.add("data.bin", upload());
+    await before.stop();
+    await rm(join(markers, node.id), { recursive: true });
+    await writeFile(join(markers, node.id), "");
+    needed.add(sha256);
+    await startInputs(node);
+    expect(await node.store.trim(0, () => false)).toEqual([]);
   });
 
   it("are kept while a job needs them, across restarts, and removed an hour later", async () => {

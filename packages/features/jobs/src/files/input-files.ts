@@ -48,8 +48,12 @@ export class InputFiles implements Service {
   }
 
   async start(): Promise<void> {
-    const { files, isNeeded } = this.#components;
-    for (const sha256 of (await ifThere(readdir(this.#directory))) ?? []) this.#touch(sha256);
+    const { files, isNeeded, logger } = this.#components;
+    const markers = await ifThere(readdir(this.#directory)).catch((error: unknown) => {
+      logger.warn({ error }, "Cannot list the input files of earlier jobs, so they are not cleaned up");
+      return [];
+    });
+    for (const sha256 of markers ?? []) this.#touch(sha256);
     this.#subscriptions.add(files.keep(({ sha256 }) => this.#neededAtMs.has(sha256) || isNeeded(sha256)));
   }
 

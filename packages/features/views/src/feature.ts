@@ -7,7 +7,6 @@ import * as z from "zod";
 import * as contract from "./contract/index.ts";
 import { findCode } from "./find-code.ts";
 import type { ViewsComponents, ViewsContext, ViewsPorts } from "./ports.ts";
-import { tabletProblems } from "./problems.ts";
 import { deletedDevicesCollection, ownCopyFormat, viewsCollection } from "./records.ts";
 import type { ViewsService } from "./service.ts";
 
@@ -28,7 +27,7 @@ export function viewsFeature(context: ViewsContext, ports: ViewsPorts): ViewsFea
   const tablets = async () => (await loader.load()).tablets;
   return {
     services: [loader],
-    problems: { onRequest: async () => loader.loaded?.tablets.list().flatMap(tabletProblems) ?? [] },
+    problems: { onRequest: async () => loader.loaded?.tablets.problems() ?? [] },
     procedures: [
       implement(contract.listViews, async (_, { requester }) => ({
         items: (await loader.ifUsed())?.views.list(requester) ?? [],

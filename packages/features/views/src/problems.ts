@@ -10,11 +10,11 @@ export function tabletProblems({ name, problem }: Tablet): Problem[] {
       severity: "warning",
       title: `The wall tablet ${name} cannot log in`,
       text: asSentence(problem),
-      remedy: "Otherwise, remove the tablet and pair it again.",
+      remedy: "If this lasts, remove the tablet and pair it again.",
       page: "views",
       manual: "guides/views#pair-a-wall-tablet",
       right: { verb: "list", resource: "tablets" },
-      causes: [`signature tablet ${name}`],
+      causes: [`signature tablet ${name}`, `signature tablet ${name} (unverified)`],
     },
   ];
 }

@@ -1,3 +1,4 @@
+import type { Problem } from "@pi-controller/feature/problems";
 import { type CallContext, demand, type PairedTablet } from "@pi-controller/procedures";
 import { type Access, fieldError, MeshError, type Rule } from "@pi-controller/schema";
 import * as z from "zod";
@@ -5,6 +6,7 @@ import { deleteTablet, MAX_TABLETS, type pairTablet, type Tablet } from "./contr
 import { findCode } from "./find-code.ts";
 import { operatedDevices, shownDevices } from "./items.ts";
 import type { ViewsComponents } from "./ports.ts";
+import { tabletProblems } from "./problems.ts";
 import { tabletsCollection } from "./records.ts";
 import { type Entry, SignedStore } from "./signed-store.ts";
 import type { Views } from "./views.ts";
@@ -44,6 +46,10 @@ export class Tablets {
 
   list(): Tablet[] {
     return this.store.all().map((entry) => this.#describe(entry));
+  }
+
+  problems(): Problem[] {
+    return this.list().flatMap(tabletProblems);
   }
 
   /** @throws MeshError INVALID_ARGUMENT naming `code` or `view`; ALREADY_EXISTS; as `SignedStore.write` */

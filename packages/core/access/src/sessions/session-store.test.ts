@@ -64,6 +64,21 @@ describe("SessionStore", () => {
     expect(restarted.find(remembered.secret)).toBeUndefined();
   });
 
+  it("ends all sessions for good if it cannot read which have ended", async () => {
+    const { clock, store } = await make();
+    const { secret } = store.create(login());
+    await store.stop();
+    const unsavedLogouts = { read: () => Promise.reject(new Error("EIO")), write: async () => {} };
+    const restarted = new SessionStore(
+      { clock, trust: clock, logger: silentLogger, unsavedLogouts },
+      { ...defaultSessionOptions, file: join(folder, "sessions.db") },
+    );
+    await restarted.start();
+    expect(restarted.find(secret)).toBeUndefined();
+    await restarted.stop();
+    expect((await make(clock)).store.find(secret)).toBeUndefined();
+  });
+
   it("gives remembered sessions the ordinary limits once remembering is turned off", async () => {
     const { clock, store } = await make();
     const { secret } = store.create(login({ remembered: true }));

@@ -95,9 +95,10 @@ export class SessionStore implements Service {
         "The session database is damaged; all users must log in again",
       );
     });
-    this.#logouts = (await this.#components.unsavedLogouts?.read())?.match(/\S+/g) ?? [];
+    const sessions = this.#database.all();
+    this.#logouts = await this.#readLogouts(sessions);
     const now = nowOf(this.#components);
-    for (const { usedAtMs, ageMs, ...stored } of this.#database.all()) {
+    for (const { usedAtMs, ageMs, ...stored } of sessions) {
       const session = { ...stored, delegation: null, times: fromStored({ usedAtMs, ageMs }, now) };
       if (hasEnded(session, this.#options, now) || this.#logouts.includes(session.id))
         this.#unwritten.add(session.id);
@@ -313,6 +314,17 @@ export class SessionStore implements Service {
         this.#rewriteAll = true;
       }
       this.#writeTimer.ensure(WRITE_USE_AFTER_MS);
+    }
+  }
+
+  /** After a read error, any of the stored sessions may have ended, so all of them do. */
+  async #readLogouts(stored: readonly StoredSession[]): Promise<readonly string[]> {
+    const { logger, unsavedLogouts } = this.#components;
+    try {
+      return (await unsavedLogouts?.read())?.match(/\S+/g) ?? [];
+    } catch (error) {
+      logger.warn({ error }, "Cannot read which sessions have ended; all users must log in again");
+      return stored.map(({ id }) => id);
     }
   }
 

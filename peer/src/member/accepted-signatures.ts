@@ -8,10 +8,9 @@ import {
   syncPath,
   writePrivateFile,
 } from "@pi-controller/runtime";
-import { ACCEPTED, ACCEPTED_DEPLOYMENTS, ACCEPTED_FLAGS } from "../storage/data-directory.ts";
+import { OLD_DIGEST_FILES } from "../storage/compat/first-release.ts";
+import { ACCEPTED } from "../storage/data-directory.ts";
 
-/** Release 0.1.0 kept these digests in separate files, which are only read. */
-const EARLIER_FILES = [ACCEPTED_FLAGS, ACCEPTED_DEPLOYMENTS];
 /** How many digests are appended before those of replaced records are dropped: 64 KB. */
 const COMPACT_AFTER = 1_000;
 const DIGEST = /^[0-9a-f]{64}$/;
@@ -91,7 +90,7 @@ export class AcceptedSignatures implements Service {
   #load(): Promise<Set<string>> {
     this.#digests ??= (async () => {
       const own = await this.#read(ACCEPTED);
-      const earlier = await Promise.all(EARLIER_FILES.map((name) => this.#read(name)));
+      const earlier = await Promise.all(OLD_DIGEST_FILES.map(({ name }) => this.#read(name)));
       this.#untilCompaction -= own.length;
       return new Set([...earlier.flat(), ...own]);
     })();

@@ -12,6 +12,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { damageSuffix, textAt } from "@pi-controller/feature/state";
 import { loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
 import { plainKeys, silentLogger } from "@pi-controller/runtime";
 import { TrustStore } from "@pi-controller/trust";
@@ -117,6 +118,23 @@ describe("a feature's file", () => {
       { file: join(directory, "rules.json"), problem: "it is a directory" },
       "A damaged file was set aside: this node's rules do not run until they are saved again",
     );
+  });
+
+  it("keeps its first damaged copy and the two latest", async () => {
+    const file = textAt(directory, "views");
+    for (const nowMs of [1, 2, 3, 4, 5]) {
+      await file.write("damaged");
+      await file.copyAside(damageSuffix(nowMs));
+    }
+    const copies = [1, 4, 5].map((nowMs) => `views${damageSuffix(nowMs)}`);
+    expect(readdirSync(directory).toSorted()).toEqual(["views", ...copies]);
+  });
+
+  it("keeps an earlier damaged copy when it is set aside", async () => {
+    writeFileSync(join(directory, `views${damageSuffix(-1)}`), "damaged");
+    mkdirSync(join(directory, "views"));
+    await mend();
+    expect(readdirSync(directory)).toHaveLength(2);
   });
 
   it("is left in place if the manifest does not say what its loss means", async () => {

@@ -5,8 +5,9 @@ import { manifests } from "@pi-controller/catalog/manifests";
 import { errorCode, errorMessage, makeDirectory, syncFile } from "@pi-controller/runtime";
 import { isManaged, type Manifest, MeshError, type StateFile } from "@pi-controller/schema";
 import { TPM_KEY, wipePaths } from "@pi-controller/trust";
-import { IDENTITY } from "./data-place.ts";
+import { FIRST_RELEASE_FILES } from "./compat/first-release.ts";
 
+export const IDENTITY = "identity.key";
 /** How often this peer has started. */
 export const BOOT_EPOCH = "boot-epoch";
 export const DOCUMENTS = "documents";
@@ -25,10 +26,6 @@ export const KEY_FILES = [IDENTITY, AUTHORITY_KEY, LEAF];
 export const FILES = "files";
 /** Digests of mesh-wide decisions whose signatures this node has verified. */
 export const ACCEPTED = "accepted-signatures";
-/** Release 0.1.0 kept those of flags here. */
-export const ACCEPTED_FLAGS = "accepted-flag-signatures";
-/** Release 0.1.0 kept those of packages, deployments and container images here. */
-export const ACCEPTED_DEPLOYMENTS = "accepted-deployment-signatures";
 /** Files that users put there by hand. The peer does not own them. */
 export const IMPORT = "import";
 
@@ -61,16 +58,11 @@ export const ownState = {
 /** The peer's other files. `mendDataDirectory` has special handling for the identity, the documents and the trust database. */
 const CORE_FILES: readonly StateFile[] = [
   { name: IDENTITY, kind: "text" },
+  // It is set aside even after a read error: if it became readable again, the counter would go backwards.
   { name: BOOT_EPOCH, kind: "text", ifLost: "the boot counter continues from a higher number" },
   { name: DOCUMENTS, kind: "directory" },
-  // Release 0.1.0 kept its write counters for the documents here. It is listed so that it is wiped.
-  { name: "document-clocks", kind: "page", ifLost: "nothing changes, because only release 0.1.0 used it" },
   { name: TRUST, kind: "database" },
-  {
-    name: UNSAVED_LOGOUTS,
-    kind: "text",
-    ifLost: "sessions that were ended while the disk was full may be valid again",
-  },
+  { name: UNSAVED_LOGOUTS, kind: "text" },
   { name: "sessions.db", kind: "database", ifLost: "all users have to log in on this node again" },
   { name: AUDIT_LOG, kind: "database", ifLost: "the audit log starts over" },
   { name: "events.db", kind: "database", ifLost: "the event log starts over" },
@@ -83,8 +75,7 @@ const CORE_FILES: readonly StateFile[] = [
   { name: TPM_KEY, kind: "text" },
   { name: FILES, kind: "directory", isLarge: true, ifLost: "files are fetched from other nodes again" },
   { name: ACCEPTED, kind: "journal", ifLost: "user signatures are verified again" },
-  { name: ACCEPTED_FLAGS, kind: "journal" },
-  { name: ACCEPTED_DEPLOYMENTS, kind: "journal" },
+  ...FIRST_RELEASE_FILES,
 ];
 
 /** Every file that a peer owns, including those of its features. Other files in the data directory are never touched. */

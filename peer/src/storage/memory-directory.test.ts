@@ -52,10 +52,11 @@ describe("a working copy", () => {
       expect(lstatSync(join(copy, name)).isSymbolicLink()).toBe(true);
   });
 
-  it("passes on the read error of a state file", async () => {
-    symlinkSync("/proc/self/mem", onDisk("views"));
+  it.each(["views", "apps/copies", "unsaved-logouts"])("passes on the read error of %s", async (name) => {
+    mkdirSync(onDisk("apps"));
+    symlinkSync("/proc/self/mem", onDisk(name));
     const copy = await change("trust.db");
-    expect(() => textOf(join(copy, "views"))).toThrow("EIO");
+    expect(() => textOf(join(copy, name))).toThrow("EIO");
   });
 
   it("is kept while the identity is unreadable", async () => {

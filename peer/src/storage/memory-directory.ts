@@ -4,7 +4,7 @@ import { lstat, mkdtemp, readdir, readFile, rename, rm } from "node:fs/promises"
 import { join, resolve } from "node:path";
 import { ifThere, SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { IDENTITY } from "./data-place.ts";
+import { IDENTITY } from "./data-directory.ts";
 
 /** An in-memory file system that every Linux has. */
 const MEMORY = "/dev/shm";

@@ -1,12 +1,12 @@
 import { createPrivateKey } from "node:crypto";
-import { lstat, open, readdir, readFile, readlink, rename, rm, stat } from "node:fs/promises";
+import { lstat, open, readdir, readFile, readlink, rename, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { damageSuffix, makeRoomForCopy } from "@pi-controller/feature/state";
 import { loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
 import { errorCode, errorMessage, ifThere, type KeyCipher, type Logger } from "@pi-controller/runtime";
 import { isManaged, MeshError, type StateFile } from "@pi-controller/schema";
 import { TrustStore } from "@pi-controller/trust";
-import { AUTHORITY_KEY, DOCUMENTS, OWNED_FILES, TRUST } from "./data-directory.ts";
-import { IDENTITY } from "./data-place.ts";
+import { AUTHORITY_KEY, DOCUMENTS, IDENTITY, OWNED_FILES, TRUST } from "./data-directory.ts";
 
 /** Checked like the owned files, but not wiped with them: an unclaimed peer writes and removes it itself. */
 const SETUP_CODE: StateFile = {
@@ -40,15 +40,13 @@ export async function mendDataDirectory(
   logger: Logger,
   { openKeys, recover, nowMs }: MendOptions,
 ): Promise<KeyCipher> {
-  const suffix = `.damaged-${new Date(nowMs).toISOString().replaceAll(/[:.]/g, "-")}`;
+  const suffix = damageSuffix(nowMs);
   const setAside = async (name: string) => {
-    // Only the latest damaged copy is kept, so that they do not fill a failing card.
-    for (const old of await readdir(directory)) {
-      if (old.startsWith(`${name}.damaged-`)) await rm(join(directory, old), { recursive: true });
-    }
+    const path = join(directory, name);
+    if ((await kindOf(path)) !== undefined) await makeRoomForCopy(path);
     for (const part of ["", ...COMPANIONS]) {
-      if ((await kindOf(join(directory, name + part))) === undefined) continue;
-      await rename(join(directory, name + part), join(directory, name + suffix + part));
+      if ((await kindOf(path + part)) === undefined) continue;
+      await rename(path + part, path + suffix + part);
     }
   };
   const beginAnew = async (lost: string, otherwise = "Restore it from a backup, or") => {

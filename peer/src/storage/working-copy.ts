@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from "node:util";
 import { ifThere, type Logger, writePrivateFile } from "@pi-controller/runtime";
 import { isManaged } from "@pi-controller/schema";
 import * as z from "zod";
-import { BOOT_EPOCH, DOCUMENTS, ownedFileOf } from "./data-directory.ts";
+import { BOOT_EPOCH, DOCUMENTS, OWNED_FILES, ownedFileOf, UNSAVED_LOGOUTS } from "./data-directory.ts";
 import { checkpointDatabases, findDatabases, WAL } from "./databases.ts";
 import type { MemoryDirectory } from "./memory-directory.ts";
 
@@ -51,6 +51,7 @@ export async function openWorkingCopy(memory: MemoryDirectory, logger: Logger): 
   const disk = await listStores(memory.dataDir);
   await rm(path, { recursive: true, force: true });
   await mkdir(path, { mode: 0o700 });
+  const unreadable = await unreadableStateFiles(memory.dataDir);
   for (const name of await readdir(memory.dataDir)) {
     // Without this file, the run gets a boot epoch above every one that is on the disk.
     if (name === BOOT_EPOCH) continue;
@@ -58,23 +59,31 @@ export async function openWorkingCopy(memory: MemoryDirectory, logger: Logger): 
     const file = ownedFileOf(name);
     const isLarge = file?.name === name && !isManaged(file) && file.isLarge;
     const isCopied = file !== undefined && !isLarge && !name.includes(".damaged-");
-    if (isCopied && (!isManaged(file) || (await isReadable(source)))) await copyEntry(source, target);
+    if (isCopied) await copyEntry(source, target, unreadable);
     else await symlink(source, target);
   }
   await writeBaseline(root, { copy: await listFiles(path), disk });
   return path;
 }
 
-/** An unreadable state file is linked, so that the peer starts and reports it. */
-function isReadable(path: string): Promise<boolean> {
-  return readFile(path).then(
-    () => true,
-    () => false,
-  );
+/** The paths of the unreadable files without which the peer can start. */
+async function unreadableStateFiles(dataDir: string): Promise<string[]> {
+  const paths: string[] = [];
+  for (const { name } of OWNED_FILES.filter((file) => isManaged(file) || file.name === UNSAVED_LOGOUTS)) {
+    const path = join(dataDir, name);
+    await ifThere(readFile(path)).catch(() => paths.push(path));
+  }
+  return paths;
 }
 
-async function copyEntry(source: string, target: string): Promise<void> {
-  const options = { recursive: true, dereference: true, preserveTimestamps: true };
+/** @param unreadable these paths are linked instead, so that their owners get the read error */
+async function copyEntry(source: string, target: string, unreadable: readonly string[]): Promise<void> {
+  async function filter(from: string, to: string): Promise<boolean> {
+    if (!unreadable.includes(from)) return true;
+    await symlink(from, to);
+    return false;
+  }
+  const options = { recursive: true, dereference: true, preserveTimestamps: true, filter };
   await cp(source, target, options);
   // The log of a database that was moved to another disk is there too.
   if ((await lstat(source)).isSymbolicLink())

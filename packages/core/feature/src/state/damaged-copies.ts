@@ -1,7 +1,9 @@
 // The copies named NAME.damaged-TIME. They are the only record of damage, so it is still reported after a restart.
+import { readdir, rm } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
 import type { StateFile } from "@pi-controller/schema";
 
-export const DAMAGED = ".damaged-";
+const DAMAGED = ".damaged-";
 
 export interface Damage {
   readonly file: StateFile;
@@ -11,6 +13,21 @@ export interface Damage {
 
 export function damageSuffix(nowMs: number): string {
   return DAMAGED + new Date(nowMs).toISOString().replaceAll(/[:.]/g, "-");
+}
+
+/**
+ * Removes a file's damaged copies, so that they cannot fill a failing card. The latest stays, and so does the first, which may
+ * be the only one with the owner's data.
+ */
+export async function makeRoomForCopy(path: string): Promise<void> {
+  const directory = dirname(path);
+  const names = (await readdir(directory)).filter((name) => name.startsWith(basename(path) + DAMAGED));
+  const copies = names.filter((name) => name.endsWith("Z")).toSorted();
+  const surplus = copies.slice(1, -1);
+  for (const name of names) {
+    // This also matches a database's journal files.
+    if (surplus.some((copy) => name.startsWith(copy))) await rm(join(directory, name), { recursive: true });
+  }
 }
 
 /** Finds the damaged copies of `files` among the paths in a data directory. */

@@ -1,10 +1,10 @@
 import { randomUUID } from "node:crypto";
 import { existsSync, lstatSync, readdirSync } from "node:fs";
-import { copyFile, link, readdir, readFile, rm, unlink, writeFile } from "node:fs/promises";
-import { basename, dirname, join } from "node:path";
+import { copyFile, link, readFile, rm, unlink, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import { ifThere, makeDirectory, syncPath, writePrivateFile } from "@pi-controller/runtime";
 import type { ManagedFile } from "@pi-controller/schema";
-import { DAMAGED } from "./damaged-copies.ts";
+import { makeRoomForCopy } from "./damaged-copies.ts";
 
 /** Port: the text of one state file. Methods reject with the disk's errors. */
 export interface StoredText {
@@ -19,7 +19,7 @@ export interface StoredText {
   /** Rejects if `write` would. Changes nothing. */
   checkWritable(text: string): Promise<void>;
   remove(): Promise<void>;
-  /** Keeps the present bytes under the file's name plus `suffix`, in place of any earlier damaged copy. */
+  /** Keeps the present bytes under the file's name plus `suffix`. */
   copyAside(suffix: string): Promise<void>;
 }
 
@@ -81,12 +81,7 @@ function mayExist(path: string): boolean {
 /** The original stays until it is replaced, so that a power cut cannot lose its readable entries. */
 async function copyAside(path: string, target: string): Promise<void> {
   if (!mayExist(path)) return;
-  const directory = dirname(path);
+  await makeRoomForCopy(path);
   // A hard link needs no free space, but not every file system has them.
   await link(path, target).catch(() => copyFile(path, target).then(() => syncPath(target)));
-  // Only the latest copy is kept, so that copies cannot fill a failing card.
-  for (const name of await readdir(directory)) {
-    if (name.startsWith(basename(path) + DAMAGED) && name !== basename(target))
-      await rm(join(directory, name), { recursive: true });
-  }
 }

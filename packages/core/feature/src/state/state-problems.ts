@@ -1,8 +1,11 @@
 // What the owner is told about a node's state files.
-import { isManaged, type NodeId } from "@pi-controller/schema";
+import { DAY_MS, isManaged, type NodeId } from "@pi-controller/schema";
 import { type Finding, finding, type Problem } from "../problems.ts";
-import type { Damage } from "./damaged-copies.ts";
+import { type Damage, damageSuffix } from "./damaged-copies.ts";
 import type { FileCondition } from "./managed-content.ts";
+
+/** Older damage is listed without an alert. Releases up to 0.3.0 never reported their copies, which may be years old. */
+const RECENT_MS = 7 * DAY_MS;
 
 export interface NamedNode {
   readonly id: NodeId;
@@ -42,11 +45,14 @@ export function conditionFindings(
   return [readability, unknown];
 }
 
-export function damageProblem(node: NamedNode, { file, suffix }: Damage): Problem {
+/** @param startedAtMs Unix time. Ages count up to the start, because a Pi's clock may jump ahead soon after it. */
+export function damageProblem(node: NamedNode, { file, suffix }: Damage, startedAtMs: number): Problem {
+  const isOld = suffix < damageSuffix(startedAtMs - RECENT_MS);
   const copy = file.name + suffix;
   const isSalvaged = isManaged(file) && !file.isSealed;
   return {
     ...aboutDiskOf(node),
+    ...(isOld && { alert: undefined }),
     // With the time, so that new damage is reported although earlier damage was dismissed.
     key: `damaged ${copy}`,
     severity: "warning",

@@ -4,7 +4,7 @@ import { describe, expect, it, vi } from "vitest";
 import * as z from "zod";
 import { isProblem } from "../problems.ts";
 import { MemoryDisk } from "../testing/memory-state.ts";
-import { afterLoading, StateStore, stateList, stateMap, stateValue } from "./index.ts";
+import { afterLoading, damageSuffix, StateStore, stateList, stateMap, stateValue } from "./index.ts";
 
 const notes = { name: "notes", ifLost: "notes are gone", whenFull: "refuse" } as const;
 const noteSchema = z.object({ text: z.string() });
@@ -129,6 +129,16 @@ describe("a damaged state file", () => {
     disk.texts.clear();
     await clock.advance(80_000);
     expect(titles()).toEqual([]);
+  });
+
+  it("sends an alert for new damage, and only lists a copy from long ago", async () => {
+    const disk = new MemoryDisk();
+    disk.texts.set(`notes${damageSuffix(0)}`, "");
+    const { clock, store } = await start("{", disk);
+    await store.open(notes, map).load();
+    await clock.advance(10_000);
+    const problems = store.findings({ id: sampleNodeId(1), name: "pi-a" }).filter(isProblem);
+    expect(problems.map(({ alert }) => alert)).toEqual([undefined, { topic: "disks" }]);
   });
 
   it("is not reported if it was set aside with the node's identity", async () => {

@@ -46,6 +46,8 @@ export class StateStore implements Service {
   readonly #declared: readonly StateFile[];
   readonly #texts = new Map<string, StoredText>();
   readonly #contents = new Map<string, Pick<ManagedContent<unknown>, "condition" | "retry" | "settled">>();
+  readonly #startedAtMs: number;
+  /** By the name of the copy. */
   #damage = new Map<string, Damage>();
   readonly #retries: Reconciler;
   readonly #copyChecks: Reconciler;
@@ -54,6 +56,7 @@ export class StateStore implements Service {
   constructor(components: StateStoreComponents, declared: readonly StateFile[]) {
     this.#components = components;
     this.#declared = declared;
+    this.#startedAtMs = components.clock.now();
     this.#retries = new Reconciler(components, {
       pass: () => this.#retry(),
       failureMessage: "Could not check the state files",
@@ -107,7 +110,7 @@ export class StateStore implements Service {
   findings(node: NamedNode): Finding[] {
     return [
       ...[...this.#contents.values()].flatMap(({ condition }) => conditionFindings(node, condition)),
-      ...Array.from(this.#damage.values(), (damage) => damageProblem(node, damage)),
+      ...Array.from(this.#damage.values(), (damage) => damageProblem(node, damage, this.#startedAtMs)),
     ];
   }
 
@@ -118,7 +121,7 @@ export class StateStore implements Service {
   }
 
   #noteDamage(damage: Damage): void {
-    this.#damage.set(damage.file.name, damage);
+    this.#damage.set(damage.file.name + damage.suffix, damage);
     this.#retries.retryLater();
     this.#copyChecks.retryLater();
   }
@@ -138,7 +141,7 @@ export class StateStore implements Service {
       ({ file }) => this.#contents.get(file.name)?.condition.needsRepair,
     );
     const all = [...damageAmong(paths, this.#declared), ...awaitingCopy];
-    this.#damage = new Map(all.map((damage) => [damage.file.name, damage]));
+    this.#damage = new Map(all.map((damage) => [damage.file.name + damage.suffix, damage]));
     if (this.#damage.size > 0) this.#copyChecks.retryLater();
   }
 }

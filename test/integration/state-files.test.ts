@@ -27,7 +27,9 @@ afterAll(() => cleanup.run());
 async function startReceiver(): Promise<string> {
   const server = createServer((request, response) => {
     void json(request).then((body) => {
-      alerts.push((body as { title: string }).title);
+      // Alerts that are close in time share one message.
+      const message = body as { alerts: { title: string }[] };
+      alerts.push(...message.alerts.map(({ title }) => title));
       response.end();
     });
   });
@@ -103,6 +105,8 @@ it("serves while no feature can read its files, and resumes with nothing lost", 
   expect(await itemsOf("nodes")).toHaveLength(1);
 
   names.forEach(makeReadable);
+  // It starts over to release its pins, now that it knows that its identity is not contested.
+  await expect.poll(() => peer.log.match(/"Serving /g)).toHaveLength(2);
   await expect.poll(fileProblems).toEqual([]);
   await expect.poll(() => itemsOf("views")).toMatchObject([{ name: "hall", items: ["lamp"] }]);
   await expect.poll(() => itemsOf("rules")).toMatchObject([{ status: "active" }]);

@@ -133,6 +133,8 @@ describe.skipIf(skipWithout(capabilities.virtualMachines))("Debian 13 with cgrou
     beforeAll(async () => {
       await machine.powerOn([MEMORY]);
       await becomesMember(machine.ask);
+      // On a busy machine, the peer is up before sshd.
+      await waitFor("sshd answers", () => machine.run("echo up").catch(() => false));
     });
 
     it("reports the earlier shutdown as done", () => expectDone(shutdown));

@@ -134,7 +134,7 @@ describe.skipIf(skipWithout(capabilities.virtualMachines))("Debian 13 with cgrou
       await machine.powerOn([MEMORY]);
       await becomesMember(machine.ask);
       // On a busy machine, the peer is up before sshd.
-      await waitFor("sshd answers", () => machine.run("echo up").catch(() => false));
+      await waitFor("sshd answers", () => machine.run("true"));
     });
 
     it("reports the earlier shutdown as done", () => expectDone(shutdown));

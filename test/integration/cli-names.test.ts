@@ -91,7 +91,7 @@ describe("every command", () => {
         .map(({ flag }) => `${command.name} ${flag}`),
     );
     // A new cluster's id is its name, and apps' data and backups, overruled revisions, signatures and terminals have no names. A chat is Telegram's.
-    // The peer itself looks up an old node's name, since it may no longer be a member.
+    // The peer itself looks up an old node's name, since it may no longer be a member, and a problem's key.
     expect(plain.toSorted()).toEqual([
       "alerts.create-channel chat-id",
       "alerts.update-channel chat-id",
@@ -105,6 +105,8 @@ describe("every command", () => {
       "deployments.restore-data backup",
       "deployments.undo overruled-id",
       "nodes.replace old-node",
+      "problems.dismiss id",
+      "problems.restore id",
       "replacements.delete old-node",
       "replacements.get old-node",
       "replacements.plan old-node",

@@ -1,5 +1,4 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
-import { fetchHostKey } from "@pi-controller/hosts/ssh";
 import { implement } from "@pi-controller/procedures";
 import type { CertificateFacts, Enrolment } from "@pi-controller/trust";
 import { deprovisionNode, findMachines, getInstallation, provisionNode } from "./contract/index.ts";
@@ -7,11 +6,16 @@ import { installationPage } from "./installation-page.ts";
 import type { machineFinder } from "./machine-finder.ts";
 import { enrolmentMesh, rosterMachines } from "./mesh-adapters.ts";
 import type { ClustersPort, ProvisioningPorts } from "./ports.ts";
-import { deprovision, provision } from "./provisioning.ts";
+import type { ProvisioningParts } from "./provisioning.ts";
 import { provisioningActions } from "./root/index.ts";
 import { SelfInstallation } from "./self-installation.ts";
 import { SshLoginStore, withRootBySsh } from "./ssh-login-store.ts";
 import { provisioningSteps } from "./steps.ts";
+
+// Few nodes ever install another, so this code and SSH are loaded on first use.
+const useCases = () => import("./provisioning.ts");
+const fetchHostKey: ProvisioningParts["fetchHostKey"] = async (server, timeoutMs) =>
+  (await import("@pi-controller/hosts/ssh")).fetchHostKey(server, timeoutMs);
 
 /** The dependencies of provisioning, beyond its context. */
 export interface ProvisioningDependencies {
@@ -45,14 +49,14 @@ export function provisioningFeature(
   let find: ReturnType<typeof machineFinder> | undefined;
   return {
     procedures: [
-      implement(provisionNode, (input, call) => provision(parts, input, call)),
+      implement(provisionNode, async (input, call) => (await useCases()).provision(parts, input, call)),
       implement(findMachines, async ({ range }) => {
         const finder = await import("./machine-finder.ts");
         find ??= finder.machineFinder({ ...parts, host });
         return find(range);
       }),
       implement(getInstallation, () => ports.page()),
-      implement(deprovisionNode, (input, call) => deprovision(parts, input, call)),
+      implement(deprovisionNode, async (input, call) => (await useCases()).deprovision(parts, input, call)),
     ],
     actions: provisioningSteps(parts),
     installation: new SelfInstallation(parts),

@@ -1,5 +1,5 @@
 import type { RootAccess } from "@pi-controller/hosts";
-import { SshConnection, type SshLogin, type SshTarget, sshAccess } from "@pi-controller/hosts/ssh";
+import type { SshLogin, SshTarget } from "@pi-controller/hosts/ssh";
 import type { Clock, Timer } from "@pi-controller/runtime";
 import type { MeshCallContext } from "./ports.ts";
 
@@ -52,6 +52,7 @@ export type WithRoot = <Result>(
 ) => Promise<Result>;
 
 export const withRootBySsh: WithRoot = async ({ target, hostKey, login, sudoPassword }, act) => {
+  const { SshConnection, sshAccess } = await import("@pi-controller/hosts/ssh");
   const connection = await SshConnection.open(target, login, hostKey);
   try {
     return await act(await sshAccess(connection, sudoPassword));

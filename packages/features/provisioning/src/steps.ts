@@ -3,7 +3,7 @@ import { asStepFailure, type StepAction, StepFailure, stepAction } from "@pi-con
 import { type Clock, sleep } from "@pi-controller/runtime";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { type InstallStep, installPeer, type PeerInstallation, removePeer } from "./install-peer.ts";
+import type { InstallStep, PeerInstallation } from "./install-peer.ts";
 import type { ProvisioningPorts } from "./ports.ts";
 import type { SshLoginStore, WithRoot } from "./ssh-login-store.ts";
 
@@ -51,6 +51,7 @@ function installStep({ logins, mesh, packages, withRoot }: StepParts): StepActio
           report(...stages[step]);
         },
       };
+      const { installPeer } = await import("./install-peer.ts");
       await withRoot(login, (access) => installPeer(access, installation)).catch((error: unknown) => {
         throw asStepFailure(error);
       });
@@ -61,6 +62,7 @@ function installStep({ logins, mesh, packages, withRoot }: StepParts): StepActio
       logins.forget(id);
       // Keep a node that has already joined, even after a late cancellation, and a peer that this operation did not install.
       if (login?.hasInstalled !== true || mesh.joinedWith(joinToken) !== undefined) return;
+      const { removePeer } = await import("./install-peer.ts");
       await withRoot(login, removePeer).catch((error: unknown) => {
         throw asStepFailure(error, `Pi-Controller is still installed on ${name}. ${REMOVE_BY_HAND}`);
       });
@@ -115,6 +117,7 @@ function removeStep({ logins, mesh, withRoot }: StepParts): StepAction {
         await mesh.revoke(node, revoker.password, revoker);
         advice = `${name} was revoked, but Pi-Controller is still installed there. ${REMOVE_BY_HAND}`;
         report("Removing Pi-Controller", 0.5);
+        const { removePeer } = await import("./install-peer.ts");
         await removePeer(access);
       }).catch((error: unknown) => {
         throw asStepFailure(error, advice);

@@ -2,7 +2,6 @@ import { isDeepStrictEqual } from "node:util";
 import type { ReadonlyDocument, WritableDocument } from "@pi-controller/document";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import { type StateFormat, type StateMap, stateMap } from "@pi-controller/feature/state";
-import { fetchHostKey } from "@pi-controller/hosts/ssh";
 import type { CallOrigin } from "@pi-controller/procedures";
 import {
   abortable,
@@ -171,6 +170,7 @@ export class Targets implements Service {
     const { sshPlace, sshSettingsToStore } = await import("./ssh-target.ts");
     const { testTarget } = await import("./verify.ts");
     if (settings.kind === "ssh" && settings.hostKey === undefined) {
+      const { fetchHostKey } = await import("@pi-controller/hosts/ssh");
       return { hostKey: await fetchHostKey(sshPlace(settings)) };
     }
     const id = this.#components.newId();

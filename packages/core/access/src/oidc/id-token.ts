@@ -1,7 +1,9 @@
 import { hash } from "node:crypto";
 import { parseJson } from "@pi-controller/schema";
 import { inDomain, type StatementOf } from "@pi-controller/trust";
-import { compactVerify, createLocalJWKSet, createRemoteJWKSet } from "jose";
+import { createLocalJWKSet } from "jose/jwks/local";
+import { createRemoteJWKSet } from "jose/jwks/remote";
+import { compactVerify } from "jose/jws/compact/verify";
 import * as z from "zod";
 import { invalidToken } from "../tokens/jws.ts";
 

@@ -2,7 +2,7 @@ import { isIPv4 } from "node:net";
 import type { Clock, Logger } from "@pi-controller/runtime";
 import { describeNetworkError, MeshError, parseInput } from "@pi-controller/schema";
 import { providerKeySchema } from "@pi-controller/trust";
-import { createRemoteJWKSet } from "jose";
+import { createRemoteJWKSet } from "jose/jwks/remote";
 import type * as OpenIdClient from "openid-client";
 import type { ClientAuth, Configuration, ServerMetadata } from "openid-client";
 import * as z from "zod";

@@ -1,6 +1,6 @@
 import { MeshError } from "@pi-controller/schema";
 import { type NodeKey, privateKeyOfSeed, signWith, type Trust, type TrustView } from "@pi-controller/trust";
-import { decodeJwt } from "jose";
+import { decodeJwt } from "jose/jwt/decode";
 import { findApiToken } from "../authentication/bearer.ts";
 import { credentialState, needsLogin } from "../authentication/principal.ts";
 import type { Acting, PresentedCredentials, Principal } from "../caller.ts";

@@ -1,5 +1,5 @@
 import type { Jwt } from "@pi-controller/schema";
-import { decodeProtectedHeader } from "jose";
+import { decodeProtectedHeader } from "jose/decode/protected_header";
 import { ACCESS_TYPE, STOP_PASS_TYPE } from "./jws.ts";
 import { type JwtFacts, type JwtSource, makeUserJwt, type UserJwtKind } from "./user-jwt.ts";
 

@@ -1,7 +1,7 @@
 import { createPublicKey, type KeyObject } from "node:crypto";
 import { MeshError, type NodeId, type Rule } from "@pi-controller/schema";
 import { fromBase64Url, type TrustView, toBase64Url } from "@pi-controller/trust";
-import { jwtVerify } from "jose";
+import { jwtVerify } from "jose/jwt/verify";
 import { type Bearer, principalOfJwt } from "../authentication/bearer.ts";
 import type { Acting, PresentedCredentials } from "../caller.ts";
 import {

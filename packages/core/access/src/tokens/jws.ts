@@ -8,7 +8,7 @@ import {
   userIdSchema,
   utf8,
 } from "@pi-controller/trust";
-import { jwtVerify } from "jose";
+import { jwtVerify } from "jose/jwt/verify";
 import * as z from "zod";
 
 /** The only algorithm that is signed or accepted (RFC 8037). */

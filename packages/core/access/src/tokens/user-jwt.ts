@@ -7,7 +7,9 @@ import {
   type SigningKey,
   type TrustView,
 } from "@pi-controller/trust";
-import { errors, type JWTHeaderParameters, type JWTPayload, jwtVerify } from "jose";
+import type { JWTHeaderParameters, JWTPayload } from "jose";
+import * as errors from "jose/errors";
+import { jwtVerify } from "jose/jwt/verify";
 import { type ApiToken, credentialState } from "../authentication/principal.ts";
 import { invalidToken, JWS_ALGORITHM, signCompact } from "./jws.ts";
 import { claimsSchema, type VerifiedLogin, verifyLogin } from "./jwt-logins.ts";

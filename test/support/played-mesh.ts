@@ -38,7 +38,12 @@ import { PlayedBackups } from "./played-backups.ts";
 import { type Answer, PlayedOperations } from "./played-operations.ts";
 // Preloaded: a lazy import takes real time, during which the hurried clock would run ahead.
 import "../../packages/features/clusters/src/change-clusters.ts";
+import "../../packages/features/clusters/src/root/k3s-snapshots.ts";
+import "../../packages/features/clusters/src/root/k3s-template.ts";
+import "../../packages/features/clusters/src/root/k3s-volumes.ts";
 import "../../packages/features/clusters/src/root/prune-snapshots.ts";
+import "../../packages/features/clusters/src/root/remove-k3s.ts";
+import "../../packages/features/clusters/src/root/set-up-k3s.ts";
 import "../../packages/features/clusters/src/steps/check-machine.ts";
 import "../../packages/features/clusters/src/templates/template-store.ts";
 import "../../packages/features/clusters/src/upkeep/follow-mesh.ts";

@@ -14,7 +14,6 @@ import { podKubeconfig } from "@pi-controller/kubernetes";
 import type { Clock, Logger, Service } from "@pi-controller/runtime";
 import { type Board, MeshError } from "@pi-controller/schema";
 import type { Config } from "../config/config.ts";
-import { allowList } from "../helper/allow-list.ts";
 import { productVersion } from "../version.ts";
 import { isSimulated } from "./board.ts";
 
@@ -57,6 +56,7 @@ type Root = Pick<OwnHost, "describe" | "hasRoot" | "rootClient" | "services">;
 
 async function simulatedRoot(components: HostComponents, config: HostConfig): Promise<Root> {
   const { SimulatedMachine } = await import("@pi-controller/hosts/simulated");
+  const { allowList } = await import("../helper/allow-list.ts");
   const options = { dataDirectory: config.dataDir, version: productVersion(), allowList };
   // Mimics how systemd stops the peer on a real machine.
   const onPowerOff = () => void process.kill(process.pid, "SIGTERM");

@@ -3,7 +3,6 @@ import { findShutdownBlocker, refuseIfBlocked } from "./actions/inhibitors.ts";
 import { enableMemoryCgroup } from "./actions/memory-cgroup.ts";
 import { findListeners } from "./actions/network-facts.ts";
 import { runChecked } from "./actions/run-checked.ts";
-import { readServiceLog } from "./actions/service-log.ts";
 import { clockTimeSchema, portListSchema, serviceLogQuerySchema } from "./host-types.ts";
 import { defineRootActions, type RootClient, rootAction } from "./root-action.ts";
 
@@ -30,7 +29,7 @@ export const hostActions = defineRootActions({
     effect: "read",
     input: serviceLogQuerySchema,
     inputName: "log request",
-    run: readServiceLog,
+    run: async (access, query) => (await import("./actions/service-log.ts")).readServiceLog(access, query),
   }),
   /** Enables the kernel's memory cgroup, which Raspberry Pi OS leaves off, and says whether that needs a reboot. */
   enableMemoryCgroup: rootAction({ effect: "write", run: enableMemoryCgroup }),

@@ -18,20 +18,22 @@ import {
   snapshotQuerySchema,
   tokenLifetimeSchema,
 } from "../contract/k3s-schemas.ts";
-import { createAgentToken, readNodeKubeconfig, readSecret } from "./k3s-secrets.ts";
-import { readSnapshot, removeSnapshot, restoreK3s, saveSnapshot } from "./k3s-snapshots.ts";
-import { inspectTemplate, writeManifest, writeTemplate } from "./k3s-template.ts";
-import { disableK3s, guardK3sData, restartK3s, setK3sAutoStart, startK3s, stopK3s } from "./k3s-unit.ts";
-import { deleteVolumes, listVolumes } from "./k3s-volumes.ts";
 import { offerDevices } from "./pod-devices.ts";
-import { removeK3s } from "./remove-k3s.ts";
-import { configureK3s, installK3s } from "./set-up-k3s.ts";
 import { simulation } from "./simulation.ts";
 
+// Only the root helper runs these, so the peer need not load them.
+const setUp = () => import("./set-up-k3s.ts");
+const template = () => import("./k3s-template.ts");
+const unit = () => import("./k3s-unit.ts");
+const removal = () => import("./remove-k3s.ts");
+const volumes = () => import("./k3s-volumes.ts");
+const secrets = () => import("./k3s-secrets.ts");
+const snapshots = () => import("./k3s-snapshots.ts");
 const tokens = () => import("./k3s-tokens.ts");
-const snapshotName = { input: snapshotNameSchema, inputName: "snapshot name" };
 const addresses = () => import("./k3s-addresses.ts");
 const etcd = () => import("./k3s-etcd.ts");
+
+const snapshotName = { input: snapshotNameSchema, inputName: "snapshot name" };
 
 export const k3sActions = defineRootActions(
   {
@@ -43,7 +45,7 @@ export const k3sActions = defineRootActions(
       inputName: "K3s files",
       uploads: { program: "program", images: "images" },
       summarize: ({ program, version }) => `${version}, SHA-256 ${program.sha256}`,
-      run: installK3s,
+      run: async (access, files) => (await setUp()).installK3s(access, files),
     }),
     /** Writes K3s' configuration, readable only by root, and its systemd unit. Starts nothing. */
     configureK3s: rootAction({
@@ -51,7 +53,7 @@ export const k3sActions = defineRootActions(
       input: k3sConfigurationSchema,
       inputName: "K3s configuration",
       summarize: ({ joinUrl, role }) => `as ${role}${joinUrl === null ? "" : ` of ${joinUrl}`}`,
-      run: configureK3s,
+      run: async (access, configuration) => (await setUp()).configureK3s(access, configuration),
     }),
     /** Writes a template's manifest, readable only by root. A running server applies it within seconds. */
     writeK3sManifest: rootAction({
@@ -60,66 +62,78 @@ export const k3sActions = defineRootActions(
       inputName: "manifest",
       uploads: { file: "manifest" },
       summarize: ({ name }) => name,
-      run: writeManifest,
+      run: async (access, manifest) => (await template()).writeManifest(access, manifest),
     }),
     /** Writes a template's settings and registries for K3s' next start, and removes what is left of the previous template. */
     writeK3sTemplate: rootAction({
       effect: "write",
       input: k3sTemplateFilesSchema,
       inputName: "template",
-      run: writeTemplate,
+      run: async (access, files) => (await template()).writeTemplate(access, files),
     }),
     /** Compares a template's files with what was written. */
-    inspectK3sTemplate: rootAction({ effect: "read", run: inspectTemplate }),
+    inspectK3sTemplate: rootAction({
+      effect: "read",
+      run: async (access) => (await template()).inspectTemplate(access),
+    }),
     /** Makes a unit that a release before 0.3.0 wrote wait for K3s' data. Restarts nothing. */
-    guardK3sData: rootAction({ effect: "write", run: guardK3sData }),
+    guardK3sData: rootAction({ effect: "write", run: async (access) => (await unit()).guardK3sData(access) }),
     /** Whether K3s' disks and database are there, and how large the database is. */
     inspectK3sData: rootAction({
       effect: "read",
       run: async (access: RootAccess) => (await import("./inspect-data.ts")).inspectData(access),
     }),
     /** Starts K3s now and at every boot. Does not wait until it is ready. */
-    startK3s: rootAction({ effect: "write", run: startK3s }),
+    startK3s: rootAction({ effect: "write", run: async (access) => (await unit()).startK3s(access) }),
     /** Stops the service; its pods keep running. */
-    stopK3s: rootAction({ effect: "write", run: stopK3s }),
+    stopK3s: rootAction({ effect: "write", run: async (access) => (await unit()).stopK3s(access) }),
     /** Asks systemd to restart the service, which then happens even if the caller dies. Does not wait. */
-    restartK3s: rootAction({ effect: "write", run: restartK3s }),
+    restartK3s: rootAction({ effect: "write", run: async (access) => (await unit()).restartK3s(access) }),
     /** Sets whether systemd starts K3s at boot and restarts it when it exits. Neither starts nor stops it now. */
     setK3sAutoStart: rootAction({
       effect: "write",
       input: z.boolean(),
       inputName: "K3s auto-start setting",
-      run: setK3sAutoStart,
+      run: async (access, isOn) => (await unit()).setK3sAutoStart(access, isOn),
     }),
     /** Stops the service and its pods, and keeps it from starting at boot until `startK3s`. Its files and data stay. */
-    disableK3s: rootAction({ effect: "write", run: disableK3s }),
+    disableK3s: rootAction({ effect: "write", run: async (access) => (await unit()).disableK3s(access) }),
     /** Stops K3s and its pods, and removes everything except volumes. A disk mounted at K3s' data folder stays mounted. */
-    removeK3s: rootAction({ effect: "write", run: removeK3s }),
+    removeK3s: rootAction({ effect: "write", run: async (access) => (await removal()).removeK3s(access) }),
 
     /** The volumes of K3s' default storage class on this machine, including those that `removeK3s` has kept. */
-    k3sVolumes: rootAction({ effect: "read", run: listVolumes }),
+    k3sVolumes: rootAction({ effect: "read", run: async (access) => (await volumes()).listVolumes(access) }),
     /** Inspects what Longhorn needs of this machine. */
     longhornFacts: rootAction({
       effect: "read",
       run: async (access) => (await import("./longhorn-facts.ts")).readLonghornFacts(access),
     }),
     /** Deletes all of `k3sVolumes`. @throws MeshError FAILED_PRECONDITION while any K3s is installed */
-    deleteK3sVolumes: rootAction({ effect: "write", run: deleteVolumes }),
+    deleteK3sVolumes: rootAction({
+      effect: "write",
+      run: async (access) => (await volumes()).deleteVolumes(access),
+    }),
 
     /** A server's admin kubeconfig, which is a secret. @throws MeshError FAILED_PRECONDITION if there is none yet */
-    kubeconfig: rootAction({ effect: "read", run: (access) => readSecret(access, "kubeconfig") }),
+    kubeconfig: rootAction({
+      effect: "read",
+      run: async (access) => (await secrets()).readSecret(access, "kubeconfig"),
+    }),
     /**
      * The kubeconfig of this machine's kubelet, which is a secret. It has the permissions of a Kubernetes node.
      *
      * @throws MeshError FAILED_PRECONDITION until the machine has joined a cluster
      */
-    nodeKubeconfig: rootAction({ effect: "read", run: readNodeKubeconfig }),
+    nodeKubeconfig: rootAction({
+      effect: "read",
+      run: async (access) => (await secrets()).readNodeKubeconfig(access),
+    }),
     /** The secret that lets another server join, and that decrypts the datastore. Throws like `kubeconfig`. */
     serverToken: rootAction({
       // Every disclosure is journalled.
       effect: "write",
       concurrent: true,
-      run: (access) => readSecret(access, "server token"),
+      run: async (access) => (await secrets()).readSecret(access, "server token"),
     }),
     /** Creates a secret that lets an agent join for the given time in ms. Throws like `kubeconfig`. */
     createAgentToken: rootAction({
@@ -127,7 +141,7 @@ export const k3sActions = defineRootActions(
       concurrent: true,
       input: tokenLifetimeSchema,
       inputName: "token lifetime",
-      run: createAgentToken,
+      run: async (access, lifetimeMs) => (await secrets()).createAgentToken(access, lifetimeMs),
     }),
     /**
      * Stores a server's next token beside its current one, once for each operation. Without a password, it creates one.
@@ -216,23 +230,31 @@ export const k3sActions = defineRootActions(
     }),
 
     /** Saves the datastore and the token that opens it, prunes old snapshots, and returns the new one's name. */
-    saveK3sSnapshot: rootAction({ effect: "write", ...snapshotName, run: saveSnapshot }),
+    saveK3sSnapshot: rootAction({
+      effect: "write",
+      ...snapshotName,
+      run: async (access, name) => (await snapshots()).saveSnapshot(access, name),
+    }),
     /** Reads one chunk of a snapshot, which contains secrets. @throws MeshError NOT_FOUND */
     readK3sSnapshot: rootAction({
       effect: "read",
       input: snapshotQuerySchema,
       inputName: "snapshot part",
-      run: readSnapshot,
+      run: async (access, query) => (await snapshots()).readSnapshot(access, query),
     }),
     /** Succeeds even if there is no such snapshot. */
-    removeK3sSnapshot: rootAction({ effect: "write", ...snapshotName, run: removeSnapshot }),
+    removeK3sSnapshot: rootAction({
+      effect: "write",
+      ...snapshotName,
+      run: async (access, name) => (await snapshots()).removeSnapshot(access, name),
+    }),
     /** Replaces this server's data, and leaves K3s stopped. K3s must be configured with the token that the data was saved with. */
     restoreK3s: rootAction({
       effect: "write",
       input: k3sRestoreSchema,
       inputName: "data to restore",
       uploads: { file: "data" },
-      run: restoreK3s,
+      run: async (access, input) => (await snapshots()).restoreK3s(access, input),
     }),
   },
   { simulation },

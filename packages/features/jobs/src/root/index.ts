@@ -3,11 +3,11 @@ import * as z from "zod";
 import { directoryKeySchema, fileNameSchema, runIdSchema, runSpecSchema } from "../runner/run-spec.ts";
 import { sandboxShapeSchema } from "../runner/spare.ts";
 import { allowsRoot, hasMemoryCgroup, hasPodman } from "./capabilities.ts";
-import { removeStrayContainers } from "./containers.ts";
-import { measureDirectory, prepareDirectory, removeDirectory } from "./directories.ts";
 import { placesOf, STATE_DIRECTORY } from "./places.ts";
 
 // Only the root helper runs these, so the peer need not load them.
+const containers = () => import("./containers.ts");
+const directories = () => import("./directories.ts");
 const runs = () => import("./runs.ts");
 const spare = () => import("./spare.ts");
 
@@ -53,7 +53,10 @@ export const jobActions = defineRootActions(
       effect: "write",
       run: async (access) => (await runs()).removeAllRuns(access),
     }),
-    removeStrayContainers: rootAction({ ...concurrentWrite, run: removeStrayContainers }),
+    removeStrayContainers: rootAction({
+      ...concurrentWrite,
+      run: async (access) => (await containers()).removeStrayContainers(access),
+    }),
 
     prepareSpareSandbox: rootAction({
       ...concurrentWrite,
@@ -71,19 +74,19 @@ export const jobActions = defineRootActions(
       ...onOneDirectory,
       input: z.strictObject({ key: directoryKeySchema, asRoot: z.boolean() }),
       summarize: ({ key }) => key,
-      run: prepareDirectory,
+      run: async (access, input) => (await directories()).prepareDirectory(access, input),
     }),
     measureJobDirectory: rootAction({
       ...onOneDirectory,
       effect: "read",
       input: directoryKeySchema,
-      run: measureDirectory,
+      run: async (access, key) => (await directories()).measureDirectory(access, key),
     }),
     removeJobDirectory: rootAction({
       ...onOneDirectory,
       input: z.strictObject({ key: directoryKeySchema, ifEmpty: z.boolean() }),
       summarize: ({ key }) => key,
-      run: removeDirectory,
+      run: async (access, input) => (await directories()).removeDirectory(access, input),
     }),
   },
   {

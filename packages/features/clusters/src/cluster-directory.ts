@@ -1,5 +1,4 @@
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import { CREATE, createdBy } from "./plans/create-cluster.ts";
 import type { ClusterMember } from "./plans/members.ts";
 import type { ClustersComponents } from "./ports.ts";
 import {
@@ -10,6 +9,7 @@ import {
   kubeNodesCollection,
 } from "./records.ts";
 import { findRemovalNotice } from "./removal-notices.ts";
+import { CREATE, createdBy } from "./steps/change-record.ts";
 import type { ViewedNode } from "./views/cluster-view.ts";
 
 type ClusterDirectoryComponents = Pick<ClustersComponents, "documents" | "nodes" | "operations">;

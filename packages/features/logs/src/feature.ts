@@ -13,7 +13,6 @@ import {
   showLog,
 } from "./contract/index.ts";
 import { forwardingBackupPart } from "./forwarding/backup-part.ts";
-import { nodeStatuses } from "./forwarding/node-statuses.ts";
 import { DECISION_KIND, decisionsCollection, idleStatus, inspectForwarder } from "./forwarding/records.ts";
 import { toStoredSettings } from "./forwarding/typed-settings.ts";
 import type { LogComponents } from "./read-log.ts";
@@ -72,7 +71,10 @@ export function logsFeature(context: LogsContext): Feature {
         return { settings };
       }),
       implement(disableForwarding, async (_input, call) => (await load()).forwarding.change(null, call)),
-      implement(listForwarders, async (_input, call) => ({ items: await nodeStatuses(context, call) })),
+      implement(listForwarders, async (_input, call) => {
+        const { nodeStatuses } = await import("./forwarding/node-statuses.ts");
+        return { items: await nodeStatuses(context, call) };
+      }),
       implement(inspectForwarder, async () =>
         isForwardingWanted() ? (await load()).forwarding.status() : idleStatus("off"),
       ),

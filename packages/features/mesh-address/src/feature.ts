@@ -3,7 +3,6 @@ import type { Feature, FeatureContext } from "@pi-controller/feature";
 import { requireSigner } from "@pi-controller/feature/signing";
 import { implement } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
-import { findAddressOwner } from "./address-check.ts";
 import { getMeshAddress, type MeshAddress, removeMeshAddress, setMeshAddress } from "./contract/index.ts";
 import { invalidAddress, ownNetworks, requireNetwork, siteOfAddress } from "./networks.ts";
 import { keepalivedFindings, VacancyWatch } from "./problems.ts";
@@ -105,7 +104,9 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
     if (address === network.own || otherAddresses().includes(address)) {
       throw invalidAddress("is the address of a node: choose an unused one");
     }
-    const holder = isSimulated ? undefined : await findAddressOwner(address, clock);
+    if (isSimulated) return;
+    const { findAddressOwner } = await import("./address-check.ts");
+    const holder = await findAddressOwner(address, clock);
     if (holder === undefined) return;
     throw invalidAddress(`is in use by another machine (${holder}): choose an unused one`);
   }

@@ -10,11 +10,8 @@ import type { EmergencyKit } from "../emergency-kit.ts";
 import { fileKeyOf, newAgeKey } from "../format/age.ts";
 import type { manifest } from "../manifest.ts";
 import type { BackupNodes, ClusterSource, SavedCluster } from "../ports.ts";
-import { checkDatastore } from "./check-datastore.ts";
 import type { ClusterDirectory } from "./cluster-directory.ts";
-import { openClusterFile, sealClusterFile } from "./cluster-file.ts";
 import { type ClusterBackupRecord, clusterBackupsCollection } from "./records.ts";
-import { storeWithHeader } from "./store-upload.ts";
 
 /** A server that was offline still makes the backup if it returns within this time. */
 const LATE_MS = 12 * 3_600_000;
@@ -118,6 +115,8 @@ export class ClusterBackupMaker {
       cluster: { id, uid, version },
     };
     // A second key for this file only. It exists only in memory, and only until the data has been checked.
+    const { sealClusterFile } = await import("./cluster-file.ts");
+    const { storeWithHeader } = await import("./store-upload.ts");
     const trialKey = await newAgeKey();
     const { datastore, file } = await clusters.read(async (data) => {
       const recipients = [recipient, ...kit.extraRecipients(), trialKey.recipient];
@@ -136,6 +135,8 @@ export class ClusterBackupMaker {
   async #lookAt({ sha256 }: StoredFile, key: Uint8Array, signal: AbortSignal): Promise<number | null> {
     const { directory } = this.#options;
     await mkdir(directory, { recursive: true, mode: 0o700 });
+    const { openClusterFile } = await import("./cluster-file.ts");
+    const { checkDatastore } = await import("./check-datastore.ts");
     const target = join(directory, "trial");
     await rm(target, { force: true });
     try {

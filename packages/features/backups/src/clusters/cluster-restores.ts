@@ -12,9 +12,7 @@ import { MeshError, type NodeId, nodeIdSchema, ulidSchema } from "@pi-controller
 import * as z from "zod";
 import { type FileKey, fileKeyOf, readAgeKey } from "../format/age.ts";
 import type { BackupsState } from "../state.ts";
-import { checkDatastore } from "./check-datastore.ts";
 import type { ClusterDirectory, ListedCluster } from "./cluster-directory.ts";
-import { openClusterFile } from "./cluster-file.ts";
 
 export const clusterKeysFormat: StateFormat<string, StateMap<string>> = stateMap(z.string());
 
@@ -127,6 +125,8 @@ export class ClusterRestores {
     };
     await release();
     try {
+      const { openClusterFile } = await import("./cluster-file.ts");
+      const { checkDatastore } = await import("./check-datastore.ts");
       const fileKey = Buffer.from(key, "base64");
       const { about, token } = await openClusterFile(path, fileKey, { isGenuine, signal, target });
       await checkDatastore(target, signal);

@@ -21,8 +21,6 @@ import type { BackupNodes } from "../ports.ts";
 import { ClusterBackupMaker, type ClusterBackupMakerComponents } from "./cluster-backup-maker.ts";
 import { ClusterDirectory } from "./cluster-directory.ts";
 import { ClusterRestores, type ClusterRestoresComponents } from "./cluster-restores.ts";
-import { openDownload } from "./open-download.ts";
-import { storeUpload } from "./store-upload.ts";
 
 const CHECK_EVERY_MS = 60_000;
 
@@ -91,12 +89,14 @@ export function createClusterBackups(
     clusterDirectory,
     restores,
     downloads: [
-      implementDownload(downloadClusterBackup, ({ id }, { signal }) =>
-        openDownload({ ...components, clusterDirectory }, id, signal),
-      ),
+      implementDownload(downloadClusterBackup, async ({ id }, { signal }) => {
+        const { openDownload } = await import("./open-download.ts");
+        return openDownload({ ...components, clusterDirectory }, id, signal);
+      }),
     ],
     uploads: [
       implementUpload(uploadClusterBackup, async ({ cluster }, file) => {
+        const { storeUpload } = await import("./store-upload.ts");
         return clusterDirectory.viewOf(await storeUpload(components, cluster, file), await kit.current());
       }),
     ],

@@ -4,12 +4,10 @@ import { MeshError } from "@pi-controller/schema";
 import type { PlannedNode } from "../contract/index.ts";
 import type { SavedCluster } from "../ports.ts";
 import type { ClusterRecord } from "../records.ts";
-import { ENTER, enteringSchema } from "../steps/change-record.ts";
+import { CREATE } from "../steps/change-record.ts";
 import type { Candidate } from "../survey/choose-roles.ts";
 import { type ClusterMember, remarksOnServers, serversOf } from "./members.ts";
 import { enterStep, type Founding, foundingSteps, removalSteps } from "./shared-steps.ts";
-
-export const CREATE = "clusters.create";
 
 export interface CreationPlanOptions extends Founding {
   /** The record that a failed creation left under this name. */
@@ -43,12 +41,6 @@ export function planCreation(options: CreationPlanOptions): OperationPlan {
     access: { verb: "create", resource: "clusters" },
     onFailure: "undo",
   };
-}
-
-/** The cluster that a creation plan creates; undefined if a newer version made the plan in another format. */
-export function createdBy({ steps }: Pick<OperationPlan, "steps">): ClusterRecord | undefined {
-  const entry = steps.find(({ action }) => action === ENTER);
-  return enteringSchema.safeParse(entry?.input).data?.record;
 }
 
 const MIXED_ARCHITECTURES =

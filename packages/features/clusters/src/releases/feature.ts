@@ -12,7 +12,7 @@ import {
   uploadReleaseFile,
 } from "../contract/k3s-release.ts";
 import type { manifest } from "../manifest.ts";
-import { type AddReleasesComponents, beginDownload, beginImport, storeUpload } from "./add-releases.ts";
+import type { AddReleasesComponents } from "./add-releases.ts";
 import { OfficialFileDownloader, type OfficialFileDownloaderComponents } from "./official-file-downloader.ts";
 import { ReleaseProvider } from "./provide-releases.ts";
 import {
@@ -32,6 +32,8 @@ export interface Releases
   extends Required<Pick<Feature, "procedures" | "uploads" | "services" | "signedRecords">> {
   readonly provide: ReleaseProvider;
 }
+
+const addReleases = () => import("./add-releases.ts");
 
 const TIDY_INTERVAL_MS = 3_600_000;
 
@@ -82,10 +84,12 @@ export function releasesFeature(
     procedures: [
       implement(listReleases, list),
       implement(downloadRelease, async ({ version, architectures }, context) => {
+        const { beginDownload } = await addReleases();
         await beginDownload(adding, version, architectures, context);
         return { transfers: [...transfers.list()] };
       }),
       implement(importRelease, async ({ version }, context) => {
+        const { beginImport } = await addReleases();
         await beginImport(adding, version, context);
         return { transfers: [...transfers.list()] };
       }),
@@ -95,7 +99,9 @@ export function releasesFeature(
       implement(deleteRelease, ({ version }) => catalogue.delete(version)),
     ],
     uploads: [
-      implementUpload(uploadReleaseFile, (input, file, context) => storeUpload(adding, input, file, context)),
+      implementUpload(uploadReleaseFile, async (input, file, context) =>
+        (await addReleases()).storeUpload(adding, input, file, context),
+      ),
     ],
     services: [catalogue, service],
     signedRecords: [catalogue.records],

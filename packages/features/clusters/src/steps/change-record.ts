@@ -1,10 +1,11 @@
 import type { WritableDocument } from "@pi-controller/document";
 import { k3sVersionSchema } from "@pi-controller/hosts/contract";
-import { StepFailure, stepAction } from "@pi-controller/operations";
+import { type OperationPlan, StepFailure, stepAction } from "@pi-controller/operations";
 import { ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import {
   type ClusterKey,
+  type ClusterRecord,
   type ClusterTemplate,
   clusterKeySchema,
   clusterRecordSchema,
@@ -21,6 +22,15 @@ export const enteringSchema = z.object({
   /** The record to put back when this step is undone. */
   former: clusterRecordSchema.exactOptional(),
 });
+
+/** The kind of the operation that creates a cluster. */
+export const CREATE = "clusters.create";
+
+/** The cluster that a creation plan creates; undefined if a newer version made the plan in another format. */
+export function createdBy({ steps }: Pick<OperationPlan, "steps">): ClusterRecord | undefined {
+  const entry = steps.find(({ action }) => action === ENTER);
+  return enteringSchema.safeParse(entry?.input).data?.record;
+}
 
 /** Writes a new cluster's record, or deletes it when undone. Nothing else writes the record until then. */
 export function enterCluster({ documents: { mesh } }: StepComponents) {

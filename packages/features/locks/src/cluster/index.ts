@@ -2,7 +2,7 @@ import type { ClusterAccess, KubeApi } from "@pi-controller/kube";
 import { type Implementation, implement } from "@pi-controller/procedures";
 import type { ClusterLocks } from "../backend.ts";
 import { ClusterBackend, type ClusterBackendComponents } from "./cluster-backend.ts";
-import { LeaseStore } from "./lease-store.ts";
+import type { LeaseStore } from "./lease-store.ts";
 import {
   acquireOnServer,
   getOnServer,
@@ -26,7 +26,8 @@ export function clusterLocksFeature(
   const stores = new WeakMap<KubeApi, LeaseStore>();
   const withStore = <T>(cluster: string, work: (store: LeaseStore) => Promise<T | undefined>) =>
     clusters.withApi(cluster, async (kube) => {
-      const store = stores.get(kube) ?? new LeaseStore({ clock, kube });
+      const leases = await import("./lease-store.ts");
+      const store = stores.get(kube) ?? new leases.LeaseStore({ clock, kube });
       stores.set(kube, store);
       return (await work(store)) ?? null;
     });

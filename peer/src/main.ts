@@ -52,7 +52,7 @@ async function main(argv: readonly string[]): Promise<void> {
 }
 
 async function doctor(args: readonly string[]): Promise<void> {
-  const { readDoctorFlags } = await import("@pi-controller/machine/contract");
+  const { readDoctorFlags } = await import("@pi-controller/machine/contract/doctor-report");
   const flags = await orUsageError(async () => readDoctorFlags(args));
   const config = flags && (await readConfig(flags.rest));
   if (flags === undefined || config === undefined) return;

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { isReady, listKubeNodes } from "@pi-controller/clusters/testing";
-import { KubeClient, KubeError, KubeWatch, parseKubeconfig } from "@pi-controller/kube";
+import { KubeClient, KubeError, parseKubeconfig } from "@pi-controller/kube";
+import { KubeWatch } from "@pi-controller/kube/watch";
 import { silentLogger, systemClock, systemRandom } from "@pi-controller/runtime";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { waitFor } from "../support/wait.ts";

@@ -1,7 +1,8 @@
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { openPinHardware } from "@pi-controller/hardware";
-import { type Check, type Jumper, testPins } from "@pi-controller/machine/contract";
+import { type Check, testPins } from "@pi-controller/machine/contract";
+import type { Jumper } from "@pi-controller/machine/contract/doctor-report";
 import { jumperTest } from "@pi-controller/machine/doctor";
 import { silentLogger, systemClock } from "@pi-controller/runtime";
 import type { Board, NodeId } from "@pi-controller/schema";

@@ -5,14 +5,13 @@ import { writeFile } from "node:fs/promises";
 import { readMachineNames } from "@pi-controller/hardware/names";
 import { localAccess } from "@pi-controller/hosts";
 import { HELPER_SOCKET, helperClient } from "@pi-controller/hosts/helper";
+import { type Check, diagnoseNode } from "@pi-controller/machine/contract";
 import {
-  type Check,
   type DoctorFlags,
-  diagnoseNode,
   diagnosisText,
   hasFailedCheck,
   type Jumper,
-} from "@pi-controller/machine/contract";
+} from "@pi-controller/machine/contract/doctor-report";
 import {
   checkGuardWithoutPeer,
   diagnose,

@@ -1,4 +1,4 @@
-import { type LazyActionSet, lazyActionSet } from "@pi-controller/hosts/helper";
+import { type LazyActionSet, lazyActionSet } from "@pi-controller/hosts/helper-server";
 import { allowList } from "./allow-list.ts";
 
 /** In the bundle, each set is evaluated at its first call: see scripts/root-actions-plugin.ts. */

@@ -2,7 +2,7 @@
 
 import { createServer } from "node:net";
 import { localAccess } from "@pi-controller/hosts";
-import { HelperServer } from "@pi-controller/hosts/helper";
+import { HelperServer } from "@pi-controller/hosts/helper-server";
 import { allowSlowLinks } from "@pi-controller/runtime/slow-links";
 import { actionSets } from "./action-sets.ts";
 

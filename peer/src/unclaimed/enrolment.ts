@@ -15,8 +15,8 @@ import {
   type SetupUseCases,
   selfReportSigner,
   TrustStore,
-  UnclaimedNode,
 } from "@pi-controller/trust";
+import { UnclaimedNode } from "@pi-controller/trust/unclaimed-node";
 import type { Config } from "../config/config.ts";
 import type { Component } from "../context.ts";
 import { foundingTimeZone } from "../machine/time-zone.ts";

@@ -16,12 +16,8 @@ import {
 } from "@pi-controller/mesh";
 import { libp2pRequests, loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
 import { isLoopback, type Service, startAll, stopAll } from "@pi-controller/runtime";
-import {
-  loadEnrolmentSecrets,
-  NodeCertificates,
-  namesOfNode,
-  type UnclaimedNode,
-} from "@pi-controller/trust";
+import { loadEnrolmentSecrets, NodeCertificates, namesOfNode } from "@pi-controller/trust";
+import type { UnclaimedNode } from "@pi-controller/trust/unclaimed-node";
 import type { Config } from "../config/config.ts";
 import type { StageContext } from "../context.ts";
 import { allowList } from "../helper/allow-list.ts";

@@ -1,8 +1,8 @@
 import { AddressBook } from "@pi-controller/mesh";
 import type { SimulatedNetwork } from "@pi-controller/mesh/simulated";
 import { type Random, type Service, silentLogger } from "@pi-controller/runtime";
-import { UnclaimedNode } from "@pi-controller/trust";
 import { testCost } from "@pi-controller/trust/testing";
+import { UnclaimedNode } from "@pi-controller/trust/unclaimed-node";
 import type { LocalNetwork } from "./local-network.ts";
 import { BUILD_MS, type MachineParts, NAME } from "./machine-parts.ts";
 import type { SimulatedApis } from "./simulated-apis.ts";

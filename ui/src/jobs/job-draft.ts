@@ -1,10 +1,5 @@
-import {
-  checkTiming,
-  type JobSpec,
-  jobSpecSchema,
-  type Placement,
-  type Schedule,
-} from "@pi-controller/jobs/contract";
+import { type JobSpec, jobSpecSchema, type Placement, type Schedule } from "@pi-controller/jobs/contract";
+import { checkTiming } from "@pi-controller/jobs/contract/spec-rules";
 import {
   fieldError,
   parseDuration,

@@ -1,12 +1,5 @@
-import {
-  type Check,
-  checksSummary,
-  type Diagnosis,
-  diagnoseNode,
-  diagnosisText,
-  REPORT_FILE,
-  testPins,
-} from "@pi-controller/machine/contract";
+import { type Check, type Diagnosis, diagnoseNode, testPins } from "@pi-controller/machine/contract";
+import { checksSummary, diagnosisText, REPORT_FILE } from "@pi-controller/machine/contract/doctor-report";
 import type { NodeView } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";

@@ -1,4 +1,5 @@
-import { isFaulty, type Link, linkLabels, roundTripOf } from "@pi-controller/topology/contract";
+import type { Link } from "@pi-controller/topology/contract";
+import { isFaulty, linkLabels, roundTripOf } from "@pi-controller/topology/contract/link-summary";
 import { useMemo } from "preact/hooks";
 import { formatMilliseconds } from "../format/quantity.ts";
 import { type Curve, curveBetween, type Layout, pathOf, pointOn } from "./layout.ts";

@@ -1,5 +1,5 @@
 import type { MembershipState } from "@pi-controller/schema";
-import { isFaulty } from "@pi-controller/topology/contract";
+import { isFaulty } from "@pi-controller/topology/contract/link-summary";
 import { type Layout, labelMargin, type Spot } from "./layout.ts";
 import { countOf, type ShownNode } from "./model.ts";
 

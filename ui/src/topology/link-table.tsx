@@ -1,4 +1,5 @@
-import { failuresOf, isFaulty, type Link, linkLabels, roundTripOf } from "@pi-controller/topology/contract";
+import type { Link } from "@pi-controller/topology/contract";
+import { failuresOf, isFaulty, linkLabels, roundTripOf } from "@pi-controller/topology/contract/link-summary";
 import { Icon } from "../components/icon.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { formatMilliseconds } from "../format/quantity.ts";

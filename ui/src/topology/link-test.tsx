@@ -1,10 +1,10 @@
 import {
   type BandwidthResult,
-  formatBitRate,
   type ProbeResult,
   probeLink,
   testBandwidth,
 } from "@pi-controller/topology/contract";
+import { formatBitRate } from "@pi-controller/topology/contract/link-summary";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Icon } from "../components/icon.tsx";

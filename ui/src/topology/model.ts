@@ -1,11 +1,6 @@
 import type { MembershipState } from "@pi-controller/schema";
-import {
-  isFaulty,
-  type Link,
-  type LinkMap,
-  linksByNode,
-  type SurveyedNode,
-} from "@pi-controller/topology/contract";
+import type { Link, LinkMap, SurveyedNode } from "@pi-controller/topology/contract";
+import { isFaulty, linksByNode } from "@pi-controller/topology/contract/link-summary";
 import { compareText } from "../format/names.ts";
 
 /** A node of the link map, ready to be shown. */

@@ -1,4 +1,4 @@
-import { failuresOf, isFaulty, roundTripOf } from "@pi-controller/topology/contract";
+import { failuresOf, isFaulty, roundTripOf } from "@pi-controller/topology/contract/link-summary";
 import { Icon } from "../components/icon.tsx";
 import { nodePath } from "../nodes/paths.ts";
 import { LinkBadge, roundTripText } from "./link-table.tsx";

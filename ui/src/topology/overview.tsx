@@ -1,4 +1,5 @@
-import { failuresOf, isFaulty, type LinkMap, medianRoundTripOf } from "@pi-controller/topology/contract";
+import type { LinkMap } from "@pi-controller/topology/contract";
+import { failuresOf, isFaulty, medianRoundTripOf } from "@pi-controller/topology/contract/link-summary";
 import { Button } from "../components/button.tsx";
 import { Icon } from "../components/icon.tsx";
 import { formatMilliseconds } from "../format/quantity.ts";

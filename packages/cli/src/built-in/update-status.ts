@@ -10,12 +10,8 @@ import {
 } from "@pi-controller/cli-kit";
 import { listClusters, listReleases } from "@pi-controller/clusters/contract";
 import { MeshError } from "@pi-controller/schema";
-import {
-  getUpdates,
-  listDebianUpdates,
-  listUpgrades,
-  updateReminders,
-} from "@pi-controller/upgrades/contract";
+import { getUpdates, listDebianUpdates, listUpgrades } from "@pi-controller/upgrades/contract";
+import { updateReminders } from "@pi-controller/upgrades/contract/reminders";
 import type { UpdateRow, UpdateSources } from "@pi-controller/upgrades/overview";
 import { ifAnswered, recordFailures } from "./if-answered.ts";
 

@@ -13,7 +13,6 @@ import {
 import {
   deleteJob,
   getJob,
-  isSensorJob,
   type JobSpec,
   jobNameSchema,
   jobRequestSchema,
@@ -24,6 +23,7 @@ import {
   secretNameSchema,
   submitJob,
 } from "@pi-controller/jobs/contract";
+import { isSensorJob } from "@pi-controller/jobs/contract/sensor-jobs";
 import {
   createRule,
   deleteRule,

@@ -39,7 +39,6 @@ export {
   loadEnrolmentSecrets,
   wipeEnrolmentSecrets,
 } from "./enrolment/pending/enrolment-secrets.ts";
-export { UnclaimedNode } from "./enrolment/pending/unclaimed-node.ts";
 export type * from "./enrolment/use-cases.ts";
 export { protectKeys, TPM_KEY } from "./files/key-protection.ts";
 export { wipePaths } from "./files/secret-files.ts";

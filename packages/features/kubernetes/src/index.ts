@@ -1,4 +1,4 @@
-export { GROUP, VERSION } from "./contract/index.ts";
+export { GROUP, VERSION } from "./contract/kind.ts";
 export { heldDevice } from "./driver/held-device.ts";
 export type { HeldDevice, NodeHostPort, NodePinsPort, OpenDeviceSocket } from "./driver/ports.ts";
 export { ClusterEvidence } from "./evidence/cluster-evidence.ts";

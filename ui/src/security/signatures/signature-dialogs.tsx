@@ -1,12 +1,11 @@
 import {
-  countRecords,
-  RENEWAL_WARNING,
   type Renewal,
   removeSignedRecord,
   renewInBatches,
   renewSignatures,
   type SignatureView,
 } from "@pi-controller/signatures/contract";
+import { countRecords, RENEWAL_WARNING } from "@pi-controller/signatures/contract/texts";
 import { List } from "../../components/panel.tsx";
 import { useClient } from "../../context.ts";
 import { type DialogCallbacks, FormDialog } from "../../forms/form.tsx";

@@ -1,4 +1,5 @@
-import { nodeOf, type SignatureView, statusOf } from "@pi-controller/signatures/contract";
+import type { SignatureView } from "@pi-controller/signatures/contract";
+import { nodeOf, statusOf } from "@pi-controller/signatures/contract/texts";
 import type { ComponentChildren } from "preact";
 import { Button } from "../../components/button.tsx";
 import { ListTable } from "../../components/list-table.tsx";

@@ -1,9 +1,5 @@
-import {
-  countRecords,
-  listSignatures,
-  type Renewal,
-  type SignatureView,
-} from "@pi-controller/signatures/contract";
+import { listSignatures, type Renewal, type SignatureView } from "@pi-controller/signatures/contract";
+import { countRecords } from "@pi-controller/signatures/contract/texts";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
 import { LoadedContent } from "../../components/loaded-content.tsx";

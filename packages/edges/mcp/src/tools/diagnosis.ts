@@ -19,7 +19,8 @@ import {
   type MeshEvent,
   type NodeView,
 } from "@pi-controller/schema";
-import { failuresOf, getLinks, isFaulty } from "@pi-controller/topology/contract";
+import { getLinks } from "@pi-controller/topology/contract";
+import { failuresOf, isFaulty } from "@pi-controller/topology/contract/link-summary";
 import * as z from "zod";
 import { optionalPart } from "../mesh.ts";
 import { tool } from "../tool.ts";

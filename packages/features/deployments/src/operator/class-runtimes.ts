@@ -1,4 +1,5 @@
-import { createInNamespace, type KubeApi, KubeError, unlessConflict } from "@pi-controller/kube";
+import { type KubeApi, KubeError, unlessConflict } from "@pi-controller/kube";
+import { createInNamespace } from "@pi-controller/kube/create-in-namespace";
 import type { ClassRuntime } from "../runtime/class-runtime.ts";
 import type { ClassRuntimes, WantedRuntime } from "../runtime/leader-term.ts";
 import { API_VERSION } from "../runtime/names.ts";

@@ -1,4 +1,5 @@
-import { isNewer, type KubeObject, KubeWatch, type KubeWatchComponents } from "@pi-controller/kube";
+import type { KubeObject } from "@pi-controller/kube";
+import { isNewer, KubeWatch, type KubeWatchComponents } from "@pi-controller/kube/watch";
 import { abortable, Emitter, type Service } from "@pi-controller/runtime";
 import { CHILD_KINDS, type ChildKind, type LiveChild, type Pod, type Warning } from "../runtime/children.ts";
 import type { ClassRuntime } from "../runtime/class-runtime.ts";

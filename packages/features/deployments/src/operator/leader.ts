@@ -1,4 +1,6 @@
-import { DefinitionReconciler, ensurePriorityClasses, KubeConnection } from "@pi-controller/kube";
+import { KubeConnection } from "@pi-controller/kube";
+import { DefinitionReconciler } from "@pi-controller/kube/definition-reconciler";
+import { ensurePriorityClasses } from "@pi-controller/kube/priority-classes";
 import {
   abortable,
   type Clock,

@@ -1,4 +1,5 @@
-import { type EventDetails, type KubeClient, recordEvent } from "@pi-controller/kube";
+import type { KubeClient } from "@pi-controller/kube";
+import { type EventDetails, recordEvent } from "@pi-controller/kube/event";
 import {
   type Clock,
   errorMessage,

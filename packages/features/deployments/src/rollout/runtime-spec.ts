@@ -1,5 +1,5 @@
 // A unit as a ClassRuntime's spec. Revisions store the request and the plan once, rather than a spec for each cluster.
-import { priorityClassName } from "@pi-controller/kube";
+import { priorityClassName } from "@pi-controller/kube/priority-classes";
 import type { Unit } from "../contract/plan.ts";
 import { sum } from "../planning/probability.ts";
 import type * as Model from "../registry/model.ts";

@@ -1,4 +1,5 @@
-import { customResourceDefinition, type Definitions } from "@pi-controller/kube";
+import type { Definitions } from "@pi-controller/kube";
+import { customResourceDefinition } from "@pi-controller/kube/custom-resources";
 import { GROUP, VERSION } from "./names.ts";
 import { classRuntimeSpecSchema } from "./spec.ts";
 import { classRuntimeStatusSchema } from "./status.ts";

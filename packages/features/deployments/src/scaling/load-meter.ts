@@ -1,4 +1,4 @@
-import { parseQuantity } from "@pi-controller/kube";
+import { parseQuantity } from "@pi-controller/kube/quantity";
 import { errorMessage } from "@pi-controller/runtime";
 import { type CallFigures, figuresKey, noCalls } from "../gateway/call-figures.ts";
 import { CallSampler, type CallSamplerComponents } from "../gateway/call-sampler.ts";

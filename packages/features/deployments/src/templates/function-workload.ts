@@ -1,4 +1,4 @@
-import { priorityClassName } from "@pi-controller/kube";
+import { priorityClassName } from "@pi-controller/kube/priority-classes";
 import type { RuntimeView } from "../runtime/extension.ts";
 import { objectName } from "../runtime/names.ts";
 import type { FunctionSpec } from "../runtime/spec.ts";

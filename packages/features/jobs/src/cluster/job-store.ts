@@ -1,4 +1,5 @@
-import { createInNamespace, type KubeApi, unlessConflict, unlessNotFound } from "@pi-controller/kube";
+import { type KubeApi, unlessConflict, unlessNotFound } from "@pi-controller/kube";
+import { createInNamespace } from "@pi-controller/kube/create-in-namespace";
 import { MeshError, ulidSchema } from "@pi-controller/schema";
 import { MAX_CLUSTER_SCHEDULES, type Schedule, type SecretValues } from "../contract/index.ts";
 import {

@@ -1,6 +1,6 @@
 import type * as z from "zod";
 
-export type { Column, ResourceKind } from "@pi-controller/kube";
+export type { Column, ResourceKind } from "@pi-controller/kube/custom-resources";
 
 /** A CEL rule for what a schema cannot express (`x-kubernetes-validations`). */
 export interface Rule {

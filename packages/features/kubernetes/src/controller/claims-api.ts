@@ -1,4 +1,5 @@
-import { type EventDetails, type KubeClient, recordEvent, unlessNotFound } from "@pi-controller/kube";
+import { type KubeClient, unlessNotFound } from "@pi-controller/kube";
+import { type EventDetails, recordEvent } from "@pi-controller/kube/event";
 import type { Clock } from "@pi-controller/runtime";
 import { claimKinds, collectionPath, GROUP, VERSION } from "../contract/index.ts";
 import type { Claim, ClaimObject, ClaimStatus } from "./wanted.ts";

@@ -1,4 +1,5 @@
-import { DefinitionReconciler, KubeClient, parseKubeAccess } from "@pi-controller/kube";
+import { KubeClient, parseKubeAccess } from "@pi-controller/kube";
+import { DefinitionReconciler } from "@pi-controller/kube/definition-reconciler";
 import { repeat, type Service, type Timer } from "@pi-controller/runtime";
 import { pinDefinitions } from "../definitions/index.ts";
 import { ownAccount } from "../definitions/roles.ts";

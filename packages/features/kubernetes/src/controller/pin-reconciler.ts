@@ -1,7 +1,8 @@
 import type { Collection } from "@pi-controller/document";
-import { type KubeClient, type KubeObject, KubeWatch } from "@pi-controller/kube";
+import type { KubeClient, KubeObject } from "@pi-controller/kube";
 import { FailureReporter } from "@pi-controller/kube/failure-reporter";
 import type { FailureReport } from "@pi-controller/kube/failures";
+import { KubeWatch } from "@pi-controller/kube/watch";
 import type { CallContext } from "@pi-controller/procedures";
 import { type Random, repeat, type Service, type Timer } from "@pi-controller/runtime";
 import { holderOf } from "../contract/holder.ts";

@@ -1,4 +1,4 @@
-import { isNewer } from "@pi-controller/kube";
+import { isNewer } from "@pi-controller/kube/watch";
 import { assignedNodeOf } from "../compat/assigned-node.ts";
 import { purposeFor } from "../contract/holder.ts";
 import type { Condition } from "../contract/index.ts";

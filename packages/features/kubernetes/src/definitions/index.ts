@@ -1,4 +1,5 @@
-import { customResourceDefinition, type DefinedObject, type Definitions } from "@pi-controller/kube";
+import type { DefinedObject, Definitions } from "@pi-controller/kube";
+import { customResourceDefinition } from "@pi-controller/kube/custom-resources";
 import { GROUP, resourceKinds, VERSION } from "../contract/index.ts";
 import { deviceClasses } from "./device-classes.ts";
 import { controllerAccount, nodeRole, userRoles } from "./roles.ts";

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
-import { type KubeConnection, KubeError, type KubeObject, KubeWatch } from "@pi-controller/kube";
+import { type KubeConnection, KubeError, type KubeObject } from "@pi-controller/kube";
+import { KubeWatch } from "@pi-controller/kube/watch";
 import type { Service } from "@pi-controller/runtime";
 import { Reconciler, type ReconcilerComponents } from "@pi-controller/runtime";
 import type { SliceDevice } from "./devices.ts";

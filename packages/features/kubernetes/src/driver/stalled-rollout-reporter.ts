@@ -1,4 +1,6 @@
-import { type KubeClient, type KubeObject, KubeWatch, recordEvent } from "@pi-controller/kube";
+import type { KubeClient, KubeObject } from "@pi-controller/kube";
+import { recordEvent } from "@pi-controller/kube/event";
+import { KubeWatch } from "@pi-controller/kube/watch";
 import type { Service } from "@pi-controller/runtime";
 import { attemptEach, Reconciler, type ReconcilerComponents } from "@pi-controller/runtime";
 import { deviceLabel } from "./devices.ts";

@@ -1,5 +1,5 @@
 import type { KubeConnection } from "@pi-controller/kube";
-import { type EventDetails, recordEvent } from "@pi-controller/kube";
+import { type EventDetails, recordEvent } from "@pi-controller/kube/event";
 import type { Service, Timer } from "@pi-controller/runtime";
 import { attemptEach, Reconciler, type ReconcilerComponents } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";

@@ -1,5 +1,6 @@
 import { canonicalJson } from "@pi-controller/document";
-import { isNewer, type KubeClient, unlessNotFound } from "@pi-controller/kube";
+import { type KubeClient, unlessNotFound } from "@pi-controller/kube";
+import { isNewer } from "@pi-controller/kube/watch";
 import type { Clock, Logger, Random, Unsubscribe } from "@pi-controller/runtime";
 import { KeyedReconciler } from "@pi-controller/runtime/keyed-reconciler";
 import { type ClaimVerdict, collectionPath, gpioQuota, type QuotaObject } from "../contract/index.ts";

@@ -1,10 +1,5 @@
-import {
-  createInNamespace,
-  type KubeApi,
-  KubeError,
-  unlessConflict,
-  unlessNotFound,
-} from "@pi-controller/kube";
+import { type KubeApi, KubeError, unlessConflict, unlessNotFound } from "@pi-controller/kube";
+import { createInNamespace } from "@pi-controller/kube/create-in-namespace";
 import type { Clock } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { HeldLock } from "../contract/index.ts";

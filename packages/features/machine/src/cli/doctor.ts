@@ -11,15 +11,8 @@ import {
 } from "@pi-controller/cli-kit";
 import { errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import {
-  type Check,
-  diagnoseNode,
-  diagnosisText,
-  hasFailedCheck,
-  type Jumper,
-  readDoctorFlags,
-  testPins,
-} from "../contract/index.ts";
+import { diagnosisText, hasFailedCheck, type Jumper, readDoctorFlags } from "../contract/doctor-report.ts";
+import { type Check, diagnoseNode, testPins } from "../contract/index.ts";
 
 /** The same as `pi-controller doctor`, for any node. */
 export const doctorCommand: CustomCommand = {

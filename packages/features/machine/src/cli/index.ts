@@ -1,9 +1,9 @@
 import { type Column, type CommandOptions, command, type FeatureCli } from "@pi-controller/cli-kit";
 import type * as z from "zod";
+import { hasFailedCheck } from "../contract/doctor-report.ts";
 import {
   type Check,
   diagnoseNode,
-  hasFailedCheck,
   headerInterfaces,
   listOwnCertificates,
   type NodeBootLevels,

@@ -5,7 +5,6 @@ import { systemProtectionSchema } from "./system-protection.ts";
 
 export * from "./boot-levels.ts";
 export * from "./doctor.ts";
-export * from "./doctor-report.ts";
 export * from "./interfaces.ts";
 
 export const nodeProtectionSchema = systemProtectionSchema.extend({

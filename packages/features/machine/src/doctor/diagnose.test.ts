@@ -1,7 +1,7 @@
 import type { RootAccess } from "@pi-controller/hosts";
 import type { Board } from "@pi-controller/schema";
 import { beforeEach, describe, expect, it } from "vitest";
-import { diagnosisText } from "../contract/index.ts";
+import { diagnosisText } from "../contract/doctor-report.ts";
 import { diagnose } from "./diagnose.ts";
 import type { ExaminedMachine } from "./examined-machine.ts";
 

@@ -1,7 +1,8 @@
 import type { DoctorFinding } from "@pi-controller/feature/doctor";
 import type { GpioMode, Level, Pull } from "@pi-controller/hardware/schemas";
 import { fieldError } from "@pi-controller/schema";
-import type { Check, Jumper } from "../contract/index.ts";
+import type { Jumper } from "../contract/doctor-report.ts";
+import type { Check } from "../contract/index.ts";
 import { checkOf, failed, ok, skipped } from "./finding.ts";
 
 export interface TimedEdge {

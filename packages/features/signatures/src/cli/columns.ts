@@ -1,5 +1,6 @@
 import { ageText, type Column } from "@pi-controller/cli-kit";
-import { nodeOf, type SignatureView, statusOf } from "../contract/index.ts";
+import type { SignatureView } from "../contract/index.ts";
+import { nodeOf, statusOf } from "../contract/texts.ts";
 
 export const signatureColumns: readonly Column<SignatureView>[] = [
   { title: "Id", of: ({ id }) => id },

@@ -1,5 +1,6 @@
 import { command, type FeatureCli } from "@pi-controller/cli-kit";
-import { countRecords, listSignatures, removeSignedRecord, type SignatureView } from "../contract/index.ts";
+import { listSignatures, removeSignedRecord, type SignatureView } from "../contract/index.ts";
+import { countRecords } from "../contract/texts.ts";
 import { signatureColumns } from "./columns.ts";
 import { deletionText } from "./deletion-text.ts";
 import { renewCommand } from "./renew.ts";

@@ -2,13 +2,8 @@ import type { Mesh, Terminal } from "@pi-controller/cli-kit";
 import { testTerminal } from "@pi-controller/cli-kit/testing";
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import {
-  listSignatures,
-  RENEWAL_WARNING,
-  type Renewal,
-  renewSignatures,
-  type SignatureView,
-} from "../contract/index.ts";
+import { listSignatures, type Renewal, renewSignatures, type SignatureView } from "../contract/index.ts";
+import { RENEWAL_WARNING } from "../contract/texts.ts";
 import { renewCommand } from "./renew.ts";
 
 /** A verified record whose signature has lapsed. */

@@ -13,14 +13,8 @@ import {
   tableText,
   UsageError,
 } from "@pi-controller/cli-kit";
-import {
-  countRecords,
-  listSignatures,
-  RENEWAL_WARNING,
-  type Renewal,
-  renewInBatches,
-  renewSignatures,
-} from "../contract/index.ts";
+import { listSignatures, type Renewal, renewInBatches, renewSignatures } from "../contract/index.ts";
+import { countRecords, RENEWAL_WARNING } from "../contract/texts.ts";
 import { signatureColumns } from "./columns.ts";
 
 const flags = {

@@ -1,3 +1,2 @@
 export * from "./renew-in-batches.ts";
 export * from "./signatures.ts";
-export * from "./texts.ts";

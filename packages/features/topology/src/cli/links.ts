@@ -1,20 +1,16 @@
 import { type CommandEntry, command, table } from "@pi-controller/cli-kit";
 import { membershipStateLabels } from "@pi-controller/schema";
+import { getLinks, type Link, type LinkMap, probeLink, testBandwidth } from "../contract/index.ts";
 import {
   failuresOf,
   formatBitRate,
-  getLinks,
   isFaulty,
-  type Link,
-  type LinkMap,
   linkLabels,
   linksByNode,
   medianRoundTripOf,
-  probeLink,
   reportTexts,
   roundTripOf,
-  testBandwidth,
-} from "../contract/index.ts";
+} from "../contract/link-summary.ts";
 
 /** With more links than this, only the faulty ones are listed. A full mesh of 10 nodes has 45. */
 const MAX_LISTED_LINKS = 45;

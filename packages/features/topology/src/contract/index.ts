@@ -2,7 +2,6 @@ import { batchSchema, pollSchema, procedure } from "@pi-controller/procedures/co
 import { countSchema, labelsSchema, membershipStateSchema, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
-export * from "./link-summary.ts";
 export * from "./links.ts";
 
 /** The label that sets a node's weight in the ring. */

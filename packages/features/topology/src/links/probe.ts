@@ -1,7 +1,8 @@
 import { expectMember, type MeshNodes } from "@pi-controller/procedures";
 import { errorMessage } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import { median, type ProbeResult } from "../contract/index.ts";
+import type { ProbeResult } from "../contract/index.ts";
+import { median } from "../contract/link-summary.ts";
 import type { Components } from "./components.ts";
 import { PING_METHOD } from "./protocol.ts";
 

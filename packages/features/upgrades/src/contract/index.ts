@@ -8,7 +8,6 @@ import { healthyWithinSchema } from "./healthy-within.ts";
 
 export { comparePackageVersions } from "@pi-controller/hosts/contract";
 export * from "./debian.ts";
-export * from "./reminders.ts";
 export * from "./systems.ts";
 export * from "./updates.ts";
 

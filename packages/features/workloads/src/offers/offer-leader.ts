@@ -1,4 +1,5 @@
-import { type KubeError, type KubeObject, KubeWatch } from "@pi-controller/kube";
+import type { KubeError, KubeObject } from "@pi-controller/kube";
+import { KubeWatch } from "@pi-controller/kube/watch";
 import { isGone } from "@pi-controller/procedures";
 import { Reconciler, repeat, type Service, Subscriptions } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";

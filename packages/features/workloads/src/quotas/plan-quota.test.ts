@@ -1,4 +1,4 @@
-import { parseQuantity } from "@pi-controller/kube";
+import { parseQuantity } from "@pi-controller/kube/quantity";
 import { describe, expect, it } from "vitest";
 import { setQuota } from "../contract/index.ts";
 import { planQuota } from "./plan-quota.ts";

@@ -1,4 +1,4 @@
-import { parseQuantity } from "@pi-controller/kube";
+import { parseQuantity } from "@pi-controller/kube/quantity";
 import { fieldError, MeshError } from "@pi-controller/schema";
 import type { QuotaRequest } from "../contract/index.ts";
 

@@ -1,4 +1,5 @@
-import { type KubeApi, parseQuantity, unlessConflict, unlessNotFound } from "@pi-controller/kube";
+import { type KubeApi, unlessConflict, unlessNotFound } from "@pi-controller/kube";
+import { parseQuantity } from "@pi-controller/kube/quantity";
 import { MeshError } from "@pi-controller/schema";
 import type { Quota, QuotaRequest } from "../contract/index.ts";
 import { type KubeList, listPath, type Metadata } from "../kube-objects.ts";

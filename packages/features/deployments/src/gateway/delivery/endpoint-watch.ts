@@ -1,10 +1,5 @@
-import {
-  type KubeClient,
-  type KubeObject,
-  KubeWatch,
-  type KubeWatchComponents,
-  unlessNotFound,
-} from "@pi-controller/kube";
+import { type KubeClient, type KubeObject, unlessNotFound } from "@pi-controller/kube";
+import { KubeWatch, type KubeWatchComponents } from "@pi-controller/kube/watch";
 import { errorMessage, RecentMap, unlessLate } from "@pi-controller/runtime";
 import { NAMESPACE } from "../../runtime/names.ts";
 import { NotDelivered } from "../call.ts";

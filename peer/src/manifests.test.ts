@@ -49,9 +49,11 @@ describe("the manifests of all features", () => {
     expect(eventTypes.filter((type) => !eventSchema.shape.type.safeParse(type).success)).toEqual([]);
   });
 
-  it("name only files directly in the data directory", () => {
-    // The peer wipes by listing that directory, so it would miss a nested path.
-    expect(OWNED_FILES.filter(({ name }) => !/^\w[\w.-]*$/.test(name))).toEqual([]);
+  it("name only files directly in the data directory, or in a directory that they declare", () => {
+    // The peer wipes by listing that directory, so it would miss any other path.
+    const declared = OWNED_FILES.map(({ name }) => name);
+    const outermost = declared.filter((name) => !declared.some((parent) => name.startsWith(`${parent}/`)));
+    expect(outermost.filter((name) => !/^\w[\w.-]*$/.test(name))).toEqual([]);
   });
 
   it("keep the released vault subjects, so that stored secrets can still be decrypted", () => {

@@ -246,7 +246,7 @@ describe("a call", () => {
 
   it("is not announced if its handler does that", async () => {
     const { announce, gateway } = setUp();
-    await gateway.dispatch(caller, { ...cutKey, name: "users.create" }, {}, {});
+    await gateway.dispatch(caller, { ...cutKey, announcement: null }, {}, {});
     expect(announce).not.toHaveBeenCalled();
   });
 });

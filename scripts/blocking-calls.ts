@@ -42,7 +42,6 @@ export const ALLOWED_CALLS: Readonly<Record<string, Readonly<Record<string, read
     "peer/src/machine/machine-time.ts": ["readFileSync"],
   },
   "Only while the peer starts or exits": {
-    "packages/features/identity/src/conflict-monitor.ts": ["readFileSync"],
     "peer/src/log-output.ts": ["writeSync"],
     "peer/src/member/authentication.ts": ["readLimitedFileSync"],
     "peer/src/member/user-socket.ts": ["readFileSync"],
@@ -53,7 +52,7 @@ export const ALLOWED_CALLS: Readonly<Record<string, Readonly<Record<string, read
     "scripts/peer-entry.ts": ["loadScript"],
   },
   "Creates a directory once in a node's life": {
-    "packages/features/apps/src/state-files.ts": ["makeDirectory"],
+    "packages/core/feature/src/state/disk.ts": ["makeDirectory"],
     "packages/features/jobs/src/scheduler-loader.ts": ["mkdirSync"],
   },
   "Reads a few bytes, often enough for the kernel to keep them cached": {

@@ -16,7 +16,7 @@ export function stateOn<Declared extends Manifest>(
   manifest: Declared,
   components: StateComponents,
 ): State<ManagedKeyOf<Declared>> {
-  const disk = { open: (file: ManagedFile) => storedText(machine, file, components), list: () => [] };
+  const disk = { open: (file: ManagedFile) => storedText(machine, file, components), list: async () => [] };
   return new StateStore({ ...components, disk }, []).of(manifest);
 }
 

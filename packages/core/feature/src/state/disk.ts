@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { existsSync, lstatSync, readdirSync } from "node:fs";
+import { lstatSync } from "node:fs";
 import { copyFile, link, readFile, rm, unlink, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { ifThere, makeDirectory, syncPath, writePrivateFile } from "@pi-controller/runtime";
@@ -27,16 +27,16 @@ export interface StoredText {
 export interface StateDisk {
   open(file: ManagedFile): StoredText;
   /** @param directory relative to the data directory, like the paths that are returned */
-  list(directory: string): readonly string[];
+  list(directory: string): Promise<readonly string[]>;
 }
 
 /** State files in a real directory. None of them spills. */
 export function directoryDisk(root: string): StateDisk {
   return {
     open: ({ name }) => textAt(root, name),
-    list(directory) {
-      const path = join(root, directory);
-      return existsSync(path) ? readdirSync(path).map((name) => join(directory, name)) : [];
+    async list(directory) {
+      const names = (await ifThere(readdir(join(root, directory)))) ?? [];
+      return names.map((name) => join(directory, name));
     },
   };
 }

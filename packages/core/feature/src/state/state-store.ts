@@ -62,7 +62,7 @@ export class StateStore implements Service {
       failureMessage: "Could not check the state files",
     });
     this.#copyChecks = new Reconciler(components, {
-      pass: async () => this.#checkCopies(),
+      pass: () => this.#checkCopies(),
       failureMessage: "Could not look for damaged files",
       retry: COPY_CHECKS,
     });
@@ -70,6 +70,7 @@ export class StateStore implements Service {
 
   async start(): Promise<void> {
     this.#copyChecks.trigger();
+    await this.#copyChecks.caughtUp();
   }
 
   async stop(): Promise<void> {
@@ -134,13 +135,15 @@ export class StateStore implements Service {
   }
 
   /** Finds the copies that earlier runs have left, and forgets those that the owner has deleted. */
-  #checkCopies(): void {
+  async #checkCopies(): Promise<void> {
     const directories = new Set(this.#declared.map(({ name }) => dirname(name)));
-    const paths = [...directories].flatMap((directory) => this.#components.disk.list(directory));
+    const listings = await Promise.all(
+      [...directories].map((directory) => this.#components.disk.list(directory)),
+    );
     const awaitingCopy = [...this.#damage.values()].filter(
       ({ file }) => this.#contents.get(file.name)?.condition.needsRepair,
     );
-    const all = [...damageAmong(paths, this.#declared), ...awaitingCopy];
+    const all = [...damageAmong(listings.flat(), this.#declared), ...awaitingCopy];
     this.#damage = new Map(all.map((damage) => [damage.file.name + damage.suffix, damage]));
     if (this.#damage.size > 0) this.#copyChecks.retryLater();
   }

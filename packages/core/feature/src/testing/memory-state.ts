@@ -36,7 +36,7 @@ export class MemoryDisk implements StateDisk {
     };
   }
 
-  list(directory: string): readonly string[] {
+  async list(directory: string): Promise<readonly string[]> {
     return [...this.texts.keys()].filter((name) => dirname(name) === directory);
   }
 }

@@ -41,5 +41,5 @@ export class MemoryFile implements StoredText {
 
 /** @param files by name; any other file starts empty */
 export function diskWith(files: Readonly<Record<string, MemoryFile>>): StateDisk {
-  return { open: ({ name }) => files[name] ?? new MemoryFile(), list: () => [] };
+  return { open: ({ name }) => files[name] ?? new MemoryFile(), list: async () => [] };
 }

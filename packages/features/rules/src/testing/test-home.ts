@@ -253,7 +253,7 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
       checkWritable: async () => requireSpace(),
       copyAside: async () => requireSpace(),
     };
-    return { open: () => file, list: () => [] };
+    return { open: () => file, list: async () => [] };
   }
 
   #portsOf({ eventLog, node }: PeerParts): RulesPorts {

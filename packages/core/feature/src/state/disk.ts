@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { lstatSync } from "node:fs";
-import { copyFile, link, readFile, rm, unlink, writeFile } from "node:fs/promises";
+import { copyFile, link, readdir, readFile, rm, unlink, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { ifThere, makeDirectory, syncPath, writePrivateFile } from "@pi-controller/runtime";
 import type { ManagedFile } from "@pi-controller/schema";
@@ -58,7 +58,11 @@ export function textAt(root: string, name: string): StoredText {
       makeParent();
       // A full or read-only disk refuses this even without a sync.
       const temporary = `${path}.${randomUUID()}`;
-      await writeFile(temporary, text, { mode: 0o600 }).finally(() => rm(temporary, { force: true }));
+      try {
+        await writeFile(temporary, text, { mode: 0o600 });
+      } finally {
+        await rm(temporary, { force: true });
+      }
     },
     async remove() {
       if (!mayExist(path)) return;

@@ -45,7 +45,9 @@ it("keeps a device whose boot level cannot be removed", async () => {
 it("restores the boot level of a device whose change has failed", async () => {
   const home = await homeWithPump();
   home.machine().definitionsFile.beforeWrite = diskFull;
-  await expect(home.call(updateDevice, { name: "pump", gpio: 22 })).rejects.toThrow("could not save devices.json");
+  await expect(home.call(updateDevice, { name: "pump", gpio: 22 })).rejects.toThrow(
+    "could not save devices.json",
+  );
   expect(levelsIn(home)).toEqual([{ gpio: 17, level: "low" }]);
 });
 

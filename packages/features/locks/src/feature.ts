@@ -1,4 +1,5 @@
 import type { Feature, FeatureContext, MeshContext } from "@pi-controller/feature";
+import type { ProblemSource } from "@pi-controller/feature/problems";
 import { backgroundService, type Service, Subscriptions } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { ClusterLocks } from "./backend.ts";
@@ -51,8 +52,6 @@ export function locksFeature(
   let startedAtMs: number | undefined;
   let loading: Promise<LockEngine> | undefined;
   let loaded: LockEngine | undefined;
-  /** Until then, voters that are up may not have been heard from. */
-  let isCaughtUp = false;
   let isOldCopy = context.isCardChanged;
   const started = Promise.withResolvers<void>();
 
@@ -104,9 +103,6 @@ export function locksFeature(
       );
       wakeIfVoter();
       started.resolve();
-      void context.caughtUp.then(() => {
-        isCaughtUp = true;
-      });
     },
     async stop() {
       startedAtMs = undefined;
@@ -116,8 +112,6 @@ export function locksFeature(
   };
 
   const isInUse = () => loaded?.set !== undefined || sets.all().length > 0;
-  const newestSet = () =>
-    sets.all().reduce((newest, set) => (isNewer(set, newest) ? set : newest), loaded?.set);
   const locks = new MeshLocks({ ...context, engine, isInUse, metrics }, timing);
   const voters = async () => (await engine()).voters();
   const resetVoters = async () => (await engine()).resetVoters();
@@ -133,12 +127,7 @@ export function locksFeature(
       ),
     ],
     services: [service],
-    problems: {
-      current: () => [
-        ...(isCaughtUp ? quorumProblems(context, newestSet()) : []),
-        ...ownVoterProblems(context, loaded?.voterFault),
-      ],
-    },
+    problems: problemSource(context, () => loaded),
     oldCardPart: {
       name: "locks",
       async applyChangedCard() {
@@ -147,6 +136,26 @@ export function locksFeature(
       },
     },
     metrics: () => metrics.collect(loaded),
+  };
+}
+
+function problemSource(
+  context: MeshContext<typeof manifest>,
+  engine: () => LockEngine | undefined,
+): ProblemSource {
+  const sets = context.documents.mesh.collection(voterSetsCollection);
+  const newestSet = () =>
+    sets.all().reduce((newest, set) => (isNewer(set, newest) ? set : newest), engine()?.set);
+  // Before this node has caught up, voters that are up may not have been heard from.
+  let isCaughtUp = false;
+  void context.caughtUp.then(() => {
+    isCaughtUp = true;
+  });
+  return {
+    current: () => [
+      ...(isCaughtUp ? quorumProblems(context, newestSet()) : []),
+      ...ownVoterProblems(context, engine()?.voterFault),
+    ],
   };
 }
 

@@ -192,7 +192,7 @@ it.each([
 
 it.each(["a", "b"])("refuses a move while %s has version 0.2.0", async (node) => {
   const mesh = await AppMesh.withWiki();
-  mesh.describe(node, { release: "0.2.0" });
+  await mesh.describe(node, { release: "0.2.0" });
   await expect(mesh.call(moveApp, TO_B, { at: "c" })).rejects.toThrow(
     `${node} runs an older version, which cannot move an app: upgrade it first`,
   );

@@ -29,9 +29,10 @@ export async function problemsOfOlderNode(
     ANSWER_WITHIN_MS,
     "Reading device states",
     requestStates(components, node, {}),
-  ).catch(
-    (error: unknown) => void logger.debug({ error, node }, "Failed to fetch device states from a node"),
-  );
+  ).catch((error: unknown) => {
+    logger.debug({ error, node }, "Failed to fetch device states from a node");
+    return undefined;
+  });
   const states = new Map(answer?.states);
   const nodeName = membership.nameOf(node);
   return devices

@@ -50,7 +50,7 @@ describe.each(["all", "anywhere"] as const)("with the placement %s,", (kind) => 
   });
 
   it("a run that was started by hand counts as the last run, also in a large mesh", async () => {
-    const mesh = await meshWith({ schedule: { cron: "0 12 * * *" }, placement }, [..."abcdefg"]);
+    const mesh = await meshWith({ schedule: { cron: "0 12 * * *" }, placement }, "abcdefg".split(""));
     for (const exitCode of [1, 0, 1, 0, 1, 0]) {
       mesh.behaviourOf = () => ({ exitCode });
       await mesh.call(triggerJob, { id }, { at: exitCode === 0 ? "a" : "b" });

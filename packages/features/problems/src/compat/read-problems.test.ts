@@ -2,7 +2,7 @@ import { MeshError } from "@pi-controller/schema";
 import { expect, it } from "vitest";
 import { readProblems } from "./read-problems.ts";
 
-const readFailing = (error: MeshError) => readProblems({ call: () => Promise.reject(error) }, {});
+const readFailing = (failure: MeshError) => readProblems({ call: () => Promise.reject(failure) }, {});
 
 it("says to upgrade a node that lacks the list", async () => {
   await expect(readFailing(new MeshError("NOT_FOUND", "/api/v1/problems not found"))).rejects.toThrow(

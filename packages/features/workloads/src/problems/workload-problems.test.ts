@@ -193,7 +193,7 @@ it("keeps a workload listed while another server takes over", async () => {
 
 it("passes over a server of release 0.3.0", async () => {
   const { after, cluster, mesh } = await startCrashing();
-  mesh.describe("a", { release: "0.3.0" });
+  await mesh.describe("a", { release: "0.3.0" });
   await after(60);
   expect(cluster.readers).toContain("b");
 });

@@ -68,3 +68,15 @@ it("names the blocked outputs when it says that an alarm cannot be checked", asy
     text: expect.stringContaining("Meanwhile it blocks lamp."),
   });
 });
+
+it("says that nothing is watching when a raised alarm's rule is lost from a damaged file", async () => {
+  const { home } = await homeWith({ while: open });
+  await home.stop(HOUSE);
+  home.disks.set(HOUSE, '{"rules":[{"spec":');
+  await home.start(HOUSE);
+  await home.clock.advance(1_000);
+  expect(home.alarms.at(-1)).toMatch(/^Ended: The rule was lost.*nothing is watching/);
+  await home.call(updateRule, { name: "rule", while: open, alert }, { at: HOUSE });
+  await home.clock.advance(1_000);
+  expect(home.alarms.at(-1)).toMatch(/^Look: /);
+});

@@ -5,7 +5,7 @@ import { Reconciler, SerialQueue, SingleTimer, unlessLate } from "@pi-controller
 import { alertPage } from "../alert-page.ts";
 import { conditionDevicesOf, type RuleAlert, type RuleSpec } from "../contract/index.ts";
 import type { RulesComponents } from "../ports.ts";
-import { type AlarmRecord, alarmKey, alarmsCollection } from "../published.ts";
+import { type AlarmRecord, alarmKey, alarmsCollection, rulesCollection } from "../published.ts";
 
 type Kind = AlarmRecord["kind"];
 type Components = Pick<
@@ -18,6 +18,8 @@ const KINDS: readonly Kind[] = ["alarm", "unknown"];
 const SAVE_WITHIN_MS = 2_000;
 /** The alerts port ignores an alarm while the mesh has no channel, and ignores one that it already has. */
 const OFFER_EVERY_MS = 60_000;
+const RULE_LOST =
+  "The rule was lost from its node's disk: the cause may still be there, and nothing is watching it. Save the rule again.";
 
 /**
  * The raised alarms of this node's rules. They are kept in its document, where they outlast restarts and edits, and where
@@ -42,12 +44,14 @@ export class RuleAlarms {
     this.#offerTimer = new SingleTimer(components.clock, () => this.#offer());
   }
 
-  /** @param rules the names of this node's rules */
+  /** @param rules the names of the rules that this node has loaded */
   start(rules: readonly string[]): void {
-    const { alerts } = this.#components;
+    const { alerts, documents } = this.#components;
+    const published = documents.own.collection(rulesCollection);
     for (const record of this.#records.all()) this.#raised.set(alarmKey(record), record);
     for (const { kind, rule } of this.#records.all()) {
-      if (!rules.includes(rule)) this.end(rule, kind, "The rule no longer exists.");
+      if (rules.includes(rule)) continue;
+      this.end(rule, kind, published.get(rule) === undefined ? "The rule no longer exists." : RULE_LOST);
     }
     const known = new Set(this.#raised.keys());
     this.#send(async () => {

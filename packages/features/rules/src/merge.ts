@@ -37,13 +37,14 @@ export function mergeViews(views: readonly ShareView[], nodes: Nodes): Rule {
     ...current.flatMap(({ rule }) => (rule.status === "unknown" ? (rule.problem ?? []) : [])),
     ...textsOf(current, "problem", nodes),
   ];
+  const needsSaving = gaps.length > 0 || views.some(({ rule }) => rule.needsSaving === true);
   const firings = views.flatMap(({ rule }) => rule.lastFiredAt ?? []);
   const unreachableNodes = views.flatMap(({ node, rule }) =>
     rule.status === "unknown" ? nodes.nameOf(node) : [],
   );
   return {
     ...(current.find(({ node }) => node === latest.runsOn)?.rule ?? latest),
-    ...(gaps.length > 0 && { needsSaving: true }),
+    ...(needsSaving && { needsSaving }),
     ...(unreachableNodes.length > 0 && { unreachableNodes }),
     status: gaps.length > 0 ? "failing" : statusOf(current.map(({ rule }) => rule)),
     problem: problems.join(". ").slice(0, 1_000) || null,

@@ -237,6 +237,21 @@ it("neither runs nor signs a rule that is only in the document", async () => {
   await expect(home.rule()).rejects.toMatchObject({ code: "NOT_FOUND" });
 });
 
+it.each([
+  ["its only node", [set("pump")]],
+  ["the second of its nodes", [set("lamp"), set("pump")]],
+])("marks a rule that %s has lost as needing to be saved, until it is", async (_which, actions) => {
+  const home = await TestHome.start();
+  await home.create({ when, actions });
+  await home.stop(SHED);
+  home.disks.set(SHED, '{"rules":[{"spec":');
+  await home.start(SHED);
+  expect((await home.call(listRules, {}, { at: HOUSE })).items).toMatchObject([{ needsSaving: true }]);
+  await home.call(updateRule, { name, when, actions }, { at: HOUSE });
+  await home.feed("door", 1);
+  expect([home.isOn("pump"), (await home.rule()).needsSaving]).toEqual([true, undefined]);
+});
+
 it("restores rules from a backup, on the node that now has the old name", async () => {
   const before = await TestHome.start();
   const rule = await before.create({

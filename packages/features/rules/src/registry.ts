@@ -405,7 +405,8 @@ export class Registry {
       viewOf(copy, { status, problem: problem.slice(0, 1_000), activity: null, lastFiredAt: null });
     try {
       const rule = (await answer).find((each) => each?.name === copy.spec.name);
-      return rule ?? published("suspended", `${name} does not have this rule. Save it again, or delete it`);
+      const lost = `${name} does not have this rule. Save it again, or delete it`;
+      return rule ?? { ...published("suspended", lost), needsSaving: true };
     } catch (error) {
       if (!(error instanceof MeshError)) throw error;
       if (copy.spec.placement !== undefined && !nodes.isAlive(copy.node))

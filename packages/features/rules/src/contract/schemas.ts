@@ -299,7 +299,7 @@ export const ruleSchema = z.object({
   nodes: z.array(nodeIdSchema).max(MAX_ACTIONS).optional(),
   /** The names of those of its `nodes` that do not answer. If they are only cut off, they keep running their shares. */
   unreachableNodes: z.array(z.string()).optional(),
-  /** Its nodes have different versions of it, or its outputs have moved. Saving it again repairs that. */
+  /** Its nodes have different versions of it, one has lost it, or its outputs have moved. Saving it again repairs that. */
   needsSaving: z.boolean().optional(),
   /** The user who last saved or enabled it, and whose rights it has. */
   author: z.string().max(256),

@@ -53,8 +53,7 @@ export function damageProblem(node: NamedNode, { file, suffix }: Damage, started
   return {
     ...aboutDiskOf(node),
     ...(isOld && { alert: undefined }),
-    // With the time, so that new damage is reported although earlier damage was dismissed.
-    key: `damaged ${copy}`,
+    key: damageKey({ file, suffix }),
     severity: "warning",
     title: `The file ${file.name} on ${node.name} was damaged`,
     text: isSalvaged
@@ -63,6 +62,11 @@ export function damageProblem(node: NamedNode, { file, suffix }: Damage, started
     remedy: `Check what is missing. Then dismiss this, or delete ${copy} from the data directory. Replace the card if it happens again.`,
     manual: "guides/disks#files-that-are-set-aside",
   };
+}
+
+/** It includes the time, so that new damage is reported although earlier damage was dismissed. */
+export function damageKey({ file, suffix }: Damage): string {
+  return `damaged ${file.name}${suffix}`;
 }
 
 function aboutDiskOf({ id }: NamedNode): Pick<Problem, "alert" | "page" | "right"> {

@@ -20,7 +20,7 @@ import { type Damage, damageAmong } from "./damaged-copies.ts";
 import { directoryDisk, type StateDisk, type StoredText } from "./disk.ts";
 import type { StateFormat } from "./formats.ts";
 import { ManagedContent, type Vault } from "./managed-content.ts";
-import { conditionFindings, damageProblem, type NamedNode } from "./state-problems.ts";
+import { conditionFindings, damageKey, damageProblem, type NamedNode } from "./state-problems.ts";
 
 type Declarations = Partial<Pick<Manifest, "name" | "stateFiles">>;
 
@@ -30,6 +30,8 @@ export interface State<Key extends string> {
   open<Value, Handle>(key: Key, format: StateFormat<Value, Handle>): Handle;
   /** Tells a feature whether it is in use, without loading it. An unreadable file exists. */
   exists(key: Key): boolean;
+  /** The keys of the listed problems that say the file was damaged, the latest first, for use in `causes`. */
+  damageKeys(key: Key): string[];
 }
 
 export interface StateStoreComponents extends ReconcilerComponents {
@@ -84,6 +86,7 @@ export class StateStore implements Service {
     return {
       open: (key, format) => this.open(managedFile(manifest, key), format, vault),
       exists: (key) => this.#textOf(managedFile(manifest, key)).exists(),
+      damageKeys: (key) => this.#damageKeys(managedFile(manifest, key)),
     };
   }
 
@@ -119,6 +122,11 @@ export class StateStore implements Service {
     const text = this.#texts.get(file.name) ?? this.#components.disk.open(file);
     this.#texts.set(file.name, text);
     return text;
+  }
+
+  #damageKeys({ name }: ManagedFile): string[] {
+    const ofFile = [...this.#damage.values()].filter(({ file }) => file.name === name);
+    return ofFile.map(damageKey).toSorted().toReversed();
   }
 
   #noteDamage(damage: Damage): void {
@@ -162,6 +170,7 @@ export function stateIn<Declared extends Declarations>(
   const unwatched = { clock: systemClock(), logger, onUnreadable: () => {}, onDamage: () => {} };
   return {
     exists: (key) => disk.open(managedFile(manifest, key)).exists(),
+    damageKeys: () => [],
     open(key, format) {
       const file = managedFile(manifest, key);
       const components = { ...unwatched, stored: disk.open(file), vault: vaultFor(file, vault) };

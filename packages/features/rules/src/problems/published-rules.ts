@@ -1,13 +1,16 @@
 // The problems that show in the nodes' documents, even if a rule's own node cannot report them.
 
 import { nodeProblemKey, type Problem } from "@pi-controller/feature/problems";
+import type { State } from "@pi-controller/feature/state";
 import type { RuleSpec } from "../contract/index.ts";
 import { manifest } from "../manifest.ts";
 import type { RulesComponents } from "../ports.ts";
 import { type Copies, groupCopies, isComplete, type PlacedRule } from "../published.ts";
 import { about, forFamily, raisedAlarm } from "./wording.ts";
 
-type Components = Pick<RulesComponents, "devices" | "nodes">;
+interface Components extends Pick<RulesComponents, "devices" | "nodes"> {
+  readonly state: Pick<State<"rules">, "damageKeys">;
+}
 
 /** @param lost the rules that this node has published, but could not load */
 export function publishedProblems(
@@ -56,13 +59,13 @@ function incomplete({ devices }: Components, [{ spec }]: Copies): Problem {
   };
 }
 
-function lostRule({ devices, nodes }: Components, spec: RuleSpec): Problem {
+function lostRule({ devices, nodes, state }: Components, spec: RuleSpec): Problem {
   const file = manifest.stateFiles.rules.name;
   return {
     ...about(spec, "is not running"),
     text: `${nodes.nameOf(nodes.self)} could not load it from its disk.`,
     remedy: "Save it again, or delete it.",
     family: forFamily(devices, spec),
-    causes: [`unreadable ${file}`, `unknown entries ${file}`],
+    causes: [`unreadable ${file}`, `unknown entries ${file}`, ...state.damageKeys("rules")],
   };
 }

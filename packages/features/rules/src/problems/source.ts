@@ -1,10 +1,12 @@
 import type { ProblemSource } from "@pi-controller/feature/problems";
+import type { State } from "@pi-controller/feature/state";
 import type { LocalRules } from "../node/local-rules.ts";
 import type { LostRules } from "../node/lost-rules.ts";
 import type { RulesComponents } from "../ports.ts";
 import { publishedRules } from "../published.ts";
 
 interface Components extends Pick<RulesComponents, "devices" | "documents" | "nodes"> {
+  readonly state: Pick<State<"rules">, "damageKeys">;
   readonly local: () => Pick<LocalRules, "problems"> | undefined;
   readonly lostRules: Pick<LostRules, "all">;
   /** True until the first attempt to load this node's rules has ended. */

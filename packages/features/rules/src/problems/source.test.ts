@@ -1,0 +1,15 @@
+import { damageSuffix } from "@pi-controller/feature/state";
+import { expect, it } from "vitest";
+import { HOUSE, TestHome } from "../testing/test-home.ts";
+
+it("names the damaged file as the cause of a lost rule", async () => {
+  const home = await TestHome.start();
+  await home.create({ while: { device: "door", is: "open" }, alert: { title: "Look" } });
+  await home.stop(HOUSE);
+  home.disks.set(HOUSE, '{"rules":[{"spec":');
+  const damage = `damaged rules.json${damageSuffix(home.clock.now())}`;
+  await home.start(HOUSE);
+  expect(await home.peer(HOUSE).features.rules.problems?.onRequest?.()).toMatchObject([
+    { title: "The rule rule is not running", causes: expect.arrayContaining([damage]) },
+  ]);
+});

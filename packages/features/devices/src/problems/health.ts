@@ -57,7 +57,13 @@ function warningFindings(subject: Subject, isProven: boolean): Finding[] {
     case "sequence":
       // Without a time, it is disabled or suspended, and its warning only says that.
       return state.at === undefined ? [] : otherWarning(subject);
-    default:
+    case "button":
+    case "contact":
+    case "counter":
+    case "dimmer":
+    case "number":
+    case "servo":
+    case "switch":
       return otherWarning(subject);
   }
 }

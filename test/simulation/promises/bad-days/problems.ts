@@ -11,8 +11,8 @@ interface Listed {
   readonly effects: readonly Listed[];
 }
 
-/** The problems that a trouble may leave behind, because only the owner can end them. */
-const LASTING: readonly RegExp[] = [/^guard trip /];
+/** The problems that a trouble may leave behind, because only the owner can end them: an incident, and the reminder to check the kit. */
+const LASTING: readonly RegExp[] = [/^guard trip /, /^backup kit$/];
 
 async function itemsOf<Item>(pi: Pi, path: string): Promise<Item[]> {
   return (await pi.send<{ items: Item[] }>(`GET ${path}`)).items;

@@ -28,7 +28,7 @@ export function ProblemItem({ problem, onChange, onNote }: Properties) {
   const may = useMay();
   const submission = useSubmission(onChange);
   const [isOpen, setOpen] = useState(severity === "critical" || dismissed !== null);
-  const mayDismiss = may("update", "problems");
+  const mayDismiss = may("update", "alert-messages");
   const hasDetails = mayDismiss || text !== "" || remedy !== "" || effects.length > 0;
   const actions = (
     <>

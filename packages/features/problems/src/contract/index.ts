@@ -45,7 +45,8 @@ const dismissalPath = "/api/v1/problems/{id}/dismissal";
 const changeOfDismissal = {
   input: z.strictObject({ id: z.string().trim().min(1).max(500).describe("The problem's id or key") }),
   output: z.null(),
-  right: { verb: "update", resource: "problems" },
+  // Operators have this right already, so the released roles stay as they are.
+  right: { verb: "update", resource: "alert-messages" },
   changes: "state",
   isUntimed: true,
   errors: ["NOT_FOUND"],

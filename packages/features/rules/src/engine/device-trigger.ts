@@ -92,6 +92,15 @@ export class DeviceTrigger {
     if (isCertain) this.#nextOnset = "late";
   }
 
+  /** The next value is a newly reported alarm. If no earlier value is known, it counts as a change from `normal`. */
+  assumePrevious(normal: number): void {
+    if (this.#last !== undefined) return;
+    this.#last = normal;
+    this.#isFromRestart = false;
+    // The report is new, but the state may be older, so it must not move a door.
+    this.#nextOnset = "late";
+  }
+
   update(value: number, changedBy: Actor | undefined): void {
     const when = this.#when;
     const last = this.#last;

@@ -1,4 +1,11 @@
-import type { Actor, DeviceInfo, DeviceState, Onset, Press } from "@pi-controller/device-model";
+import {
+  type Actor,
+  attentionValueOf,
+  type DeviceInfo,
+  type DeviceState,
+  type Onset,
+  type Press,
+} from "@pi-controller/device-model";
 import type { InputComponents } from "@pi-controller/device-model/input";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { TriggerOf } from "../contract/index.ts";
@@ -8,6 +15,12 @@ import type { WatchMemo } from "./memo.ts";
 import { TriggerInput } from "./trigger-input.ts";
 
 type When = TriggerOf<"change" | "reading">;
+
+/** For a device without a class, the trigger's word tells which value is the alarm. */
+const ALARM_VALUES = new Map([
+  ["open", 0],
+  ["on", 1],
+]);
 
 /** `DeviceTrigger` describes `fire`, `restore` and `onCorrected`. */
 interface Components extends InputComponents {
@@ -38,6 +51,8 @@ export class DeviceWatch {
   #inheritedProblem: string | undefined;
   #saved: Checkpoint["trigger"];
   #unwatch: Unsubscribe | undefined;
+  /** Since when it has been waiting for a first value, by the monotonic clock. */
+  #waitingSinceMs: number | undefined;
 
   constructor(components: Components, when: When, { isKept, memo, saved, staleAfterSeconds }: WatchOptions) {
     this.#components = components;
@@ -57,10 +72,15 @@ export class DeviceWatch {
       { ...when, staleAfterSeconds },
       {
         onValue: (value, changedBy) => {
+          if (this.#isFirstAlarm(value)) this.trigger.assumePrevious(1 - value);
+          this.#waitingSinceMs = undefined;
           if (this.#press === undefined) this.trigger.update(value, changedBy);
           components.onValue();
         },
-        onReset: () => this.trigger.reset(),
+        onReset: () => {
+          this.#waitingSinceMs = components.clock.monotonic();
+          this.trigger.reset();
+        },
         onLost: () => {
           this.trigger.interrupt();
           components.onLost();
@@ -90,6 +110,7 @@ export class DeviceWatch {
   start(): void {
     const problem = this.#inheritedProblem;
     this.#inheritedProblem = undefined;
+    this.#waitingSinceMs = this.#components.clock.monotonic();
     this.#input.start(problem);
     if (this.#press !== undefined) this.#watchPresses();
   }
@@ -126,6 +147,18 @@ export class DeviceWatch {
     return `${info?.displayName ?? this.#when.device} reads ${text}.`;
   }
 
+  /** Whether a first value is an alarm that was reported while the rule ran. A leak sensor sleeps until it gets wet. */
+  #isFirstAlarm(value: number): boolean {
+    const { clock, devices, now } = this.#components;
+    const { info } = this.#input;
+    if (this.#waitingSinceMs === undefined || this.#when.type !== "change" || info === undefined)
+      return false;
+    if (value !== reportedAlarmOf(info, this.#when.to)) return false;
+    // A replayed state has no time, and a restored one has its original time.
+    const { at } = devices.stateOf(info.name);
+    return at !== undefined && now() - Date.parse(at) < clock.monotonic() - this.#waitingSinceMs;
+  }
+
   /** A button's state keeps its last press, so a press counts only if this saw the state before it. */
   #watchPresses(): void {
     let last: DeviceState | undefined;
@@ -135,6 +168,13 @@ export class DeviceWatch {
       if (isNew && state.press === this.#press) this.#components.fire(undefined, "live", false);
     });
   }
+}
+
+/** The alarm value of a detector that sends reports. Undefined for a device that is read, since its first value is no event. */
+function reportedAlarmOf(device: DeviceInfo, triggerWord = ""): number | undefined {
+  const sendsReports = device.source === "api" || (device.kind === "contact" && device.mqtt === true);
+  if (!sendsReports || device.channels[0]?.type !== "binary") return undefined;
+  return attentionValueOf(device) ?? ALARM_VALUES.get(triggerWord);
 }
 
 /** Whether a device's state after a boot says nothing about a change: a count may be behind, and motion sensors fire as they power up. */

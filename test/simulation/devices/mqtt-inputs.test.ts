@@ -27,11 +27,48 @@ describe("a sensor on MQTT", () => {
   });
 
   it("takes no reading from the state that Zigbee2MQTT repeats when it starts", async () => {
-    const { send } = await homeWith(AIR);
+    const { home, send } = await homeWith(AIR);
     const { at } = await send({ temperature: 20 });
     await send({ state: "online" }, "zigbee2mqtt/bridge/state");
     expect((await send({ temperature: 20 })).at).toBe(at);
+    expect((await send({ temperature: 20 })).at).toBe(at);
+    await home.run(60_000);
     expect((await send({ temperature: 20 })).at).not.toBe(at);
+  });
+
+  it("takes no reading from the cache that Zigbee2MQTT sends after Home Assistant's start", async () => {
+    const { home, send } = await homeWith(AIR);
+    await send("online", "homeassistant/status");
+    const { at, values } = await send({ temperature: 20, linkquality: 80 });
+    expect(values).toEqual({ temperature: 20 });
+    await home.run(30_000);
+    expect((await send({ temperature: 20 })).at).toBe(at);
+  });
+
+  it("takes no reading from the outdated cache of a Zigbee2MQTT that has crashed", async () => {
+    const { send } = await homeWith(AIR);
+    await send({ temperature: 20 });
+    await send({ state: "online" }, "zigbee2mqtt/bridge/state");
+    expect((await send({ temperature: 18 })).values).toEqual({ temperature: 20 });
+  });
+
+  it.each([
+    ["renamed or removed", "Hall", ""],
+    [
+      'renamed to "Porch"',
+      "bridge/response/device/rename",
+      { status: "ok", data: { from: "Hall", to: "Porch" } },
+    ],
+    ["removed from", "bridge/response/device/remove", { status: "ok", data: { id: "Hall" } }],
+    ["left the Zigbee network", "bridge/event", { type: "device_leave", data: { friendly_name: "Hall" } }],
+  ])("fails with '%s' until it reports again", async (problem, topic, payload) => {
+    const { send } = await homeWith(AIR);
+    await send({ temperature: 20 });
+    expect(await send(payload, `zigbee2mqtt/${topic}`)).toMatchObject({
+      status: "failed",
+      problem: expect.stringContaining(problem),
+    });
+    expect((await send({ temperature: 21 })).status).toBe("ok");
   });
 
   it("takes no reading from Zigbee2MQTT's cache when both start after a power cut", async () => {

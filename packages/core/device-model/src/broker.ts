@@ -23,6 +23,8 @@ export interface BrokerProblem {
 
 export interface BrokerTopics {
   readonly read: readonly string[];
+  /** Those of `read` that are only hints, such as Home Assistant's status. It is no problem if the broker denies them. */
+  readonly optional?: readonly string[];
   readonly written: readonly string[];
 }
 

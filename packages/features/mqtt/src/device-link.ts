@@ -74,8 +74,9 @@ export class DeviceLink implements DeviceBroker {
     this.#connectIfNeeded();
   }
 
-  refusalOf({ read, written }: BrokerTopics): string | undefined {
-    const own = [...written, ...read].find((topic) => this.#topics?.isOwn(topic));
+  refusalOf({ optional = [], read, written }: BrokerTopics): string | undefined {
+    const needed = read.filter((topic) => !optional.includes(topic));
+    const own = [...written, ...needed].find((topic) => this.#topics?.isOwn(topic));
     return own && `${own} is one of this mesh's own topics, which no device may use`;
   }
 
@@ -108,6 +109,7 @@ export class DeviceLink implements DeviceBroker {
     for (const filter of subscriber.topics.read) {
       session.subscribe(filter, { marksOnlyReplays: true }).catch((error: unknown) => {
         if (this.#session !== session || !this.#subscribers.has(subscriber)) return;
+        if (subscriber.topics.optional?.includes(filter)) return;
         subscriber.refusal = errorMessage(error);
         subscriber.listener.onStatus();
       });

@@ -60,7 +60,7 @@ export class MqttCover implements MqttConnection, RemoteDrive {
     this.#stopCheck = new SingleTimer(components.clock, () => this.#changed());
     this.#stopCheck.set(CHECK_STOP_MS);
     this.endpoint = new Endpoint(components, record().settings, {
-      onReport: (report, isOld) => this.#onReport(report, isOld),
+      onReport: (report, origin) => this.#onReport(report, origin === "replay"),
       onStatus: () => {
         if (this.#owesStop) this.#sendStop();
         this.#changed();

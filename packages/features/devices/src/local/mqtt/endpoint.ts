@@ -3,18 +3,19 @@ import { type Clock, SingleTimer, unlessLate } from "@pi-controller/runtime";
 import { yesOrNo } from "@pi-controller/schema";
 import { type PayloadFields, parsePayload } from "@pi-controller/schema/payload";
 import type { DeviceSettings } from "../../contract/index.ts";
-import type { Dialect, Message, Report } from "../../mqtt/dialects/dialect.ts";
+import type { Dialect, Message, Notice, Origin, Report } from "../../mqtt/dialects/dialect.ts";
 import { dialectOf, topicsOf } from "../../mqtt/dialects/index.ts";
 import { problemOf } from "../driver.ts";
+import { BridgeCache } from "./bridge-cache.ts";
 
 /** A broker that restarts within this time causes no alert. */
 const RECONNECTS_WITHIN_MS = 30_000;
-/** Zigbee2MQTT says that it is online, starts its extensions, and then sends its cache. */
-const REPEATS_WITHIN_MS = 60_000;
 
 export interface EndpointListener {
-  /** @param isOld it may be the device's state, but nothing has just happened */
-  onReport(report: Report, isOld: boolean): void;
+  /** @param message all the fields of the message */
+  onReport(report: Report, origin: Origin, message: PayloadFields): void;
+  /** The device has booted or reconnected, so it may have lost its state and its timer. It is asked for its state next. */
+  onStart?(): void;
   /** `outage` may have changed. */
   onStatus(): void;
 }
@@ -29,11 +30,9 @@ export class Endpoint {
   readonly #connected = Promise.withResolvers<void>();
   /** The availability topics that say offline. */
   readonly #offline = new Set<string>();
-  /** Zigbee2MQTT repeats each device's last state when it starts, however old that is. */
-  readonly #repeatsAtStart: boolean;
-  #mayRepeat = false;
-  #bridgeStartedAtMs = -Infinity;
-  #lastPayload: string | undefined;
+  readonly #cache: BridgeCache | undefined;
+  /** Why the address no longer leads to the device. Any sign of life ends that. */
+  #gone: string | undefined;
   #isOverdue = false;
 
   constructor(
@@ -44,7 +43,7 @@ export class Endpoint {
     this.dialect = dialectOf(settings);
     this.#clock = clock;
     this.#listener = listener;
-    this.#repeatsAtStart = settings.kind === "sensor" && settings.mqtt?.zigbee2mqtt !== undefined;
+    this.#cache = this.dialect.bridge && new BridgeCache(clock, this.dialect.bridge.echoedField);
     this.#patience = new SingleTimer(clock, () => {
       this.#isOverdue = true;
       listener.onStatus();
@@ -70,6 +69,7 @@ export class Endpoint {
       const status = problem.isPermanent || this.#isOverdue ? "failed" : "unknown";
       return { status, values: {}, problem: problemOf(problem.text) };
     }
+    if (this.#gone !== undefined) return { status: "failed", values: {}, problem: problemOf(this.#gone) };
     const [topic] = this.#offline;
     return topic === undefined
       ? undefined
@@ -91,7 +91,10 @@ export class Endpoint {
   }
 
   send(messages: readonly Message[]): void {
-    for (const message of messages) this.#client.publish(...message);
+    for (const message of messages) {
+      this.#cache?.onSent(message);
+      this.#client.publish(...message);
+    }
   }
 
   query(): void {
@@ -110,33 +113,44 @@ export class Endpoint {
     if (problem !== undefined) return this.#patience.ensure(RECONNECTS_WITHIN_MS);
     this.#patience.cancel();
     this.#isOverdue = false;
+    this.#cache?.onReconnect();
     this.query();
   }
 
   #onMessage(topic: string, payload: string, isOld: boolean): void {
-    const fields = parsePayload(payload);
+    // An empty message deletes a retained one.
+    const fields = payload === "" ? undefined : parsePayload(payload);
+    const notice = isOld ? undefined : this.dialect.notice?.(topic, fields);
+    if (notice !== undefined) this.#onNotice(notice);
     if (this.dialect.availability.includes(topic)) this.#onAvailability(topic, fields, isOld);
-    // An empty message only deletes a retained one.
-    if (payload === "" || !this.dialect.topics.includes(topic)) return;
-    const isRepeated = this.#repeatsAtStart && this.#mayRepeat && this.#isCached(payload);
-    this.#mayRepeat = false;
-    if (this.#repeatsAtStart) this.#lastPayload = payload;
-    this.#listener.onReport(this.dialect.read(topic, fields), isOld || isRepeated);
+    if (fields !== undefined && this.dialect.topics.includes(topic)) this.#onReport(topic, fields, isOld);
   }
 
-  /** After a power cut there is no earlier message to compare it with. */
-  #isCached(payload: string): boolean {
-    return this.#lastPayload === undefined
-      ? this.#clock.monotonic() - this.#bridgeStartedAtMs < REPEATS_WITHIN_MS
-      : payload === this.#lastPayload;
+  #onReport(topic: string, fields: PayloadFields, isOld: boolean): void {
+    const origin = this.#cache?.classify(fields, isOld) ?? (isOld ? "replay" : "measurement");
+    if (!isOld) this.#setGone(undefined);
+    this.#listener.onReport(this.dialect.read(topic, fields), origin, fields);
   }
 
-  #onAvailability(topic: string, fields: PayloadFields, isOld: boolean): void {
-    const word = String(fields["state"] ?? fields["value"]);
+  #onNotice(notice: Notice): void {
+    if (notice.type === "replay") return this.#cache?.expectReplay(notice.afterMs);
+    this.#setGone(notice.type === "gone" ? notice.problem : undefined);
+    if (notice.type === "started") this.#listener.onStart?.();
+    this.query();
+  }
+
+  #setGone(problem: string | undefined): void {
+    if (problem === this.#gone) return;
+    this.#gone = problem;
+    this.#listener.onStatus();
+  }
+
+  #onAvailability(topic: string, fields: PayloadFields | undefined, isOld: boolean): void {
+    const word = String(fields?.["state"] ?? fields?.["value"]);
     if (/^(offline|lost|disconnected)$/i.test(word) || yesOrNo(word) === false) this.#offline.add(topic);
     else if (this.#offline.delete(topic) || !isOld) {
-      this.#mayRepeat = true;
-      if (topic.endsWith("/bridge/state")) this.#bridgeStartedAtMs = this.#clock.monotonic();
+      // A bridge also says "online" for devices that were never away.
+      if (!isOld && fields !== undefined && this.#cache === undefined) this.#listener.onStart?.();
       this.query();
     }
     this.#listener.onStatus();

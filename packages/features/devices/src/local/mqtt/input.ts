@@ -33,7 +33,8 @@ export class MqttInput implements MqttConnection {
     this.#settings = settings;
     if (isButton) this.#state = { status: "ok", values: { pressed: 0 } };
     this.endpoint = new Endpoint(components, settings, {
-      onReport: (report, isOld) => {
+      onReport: (report, origin) => {
+        const isOld = origin !== "measurement";
         const word = wordOf(report);
         if (word === undefined) return;
         if (!isButton) this.#onState(word, isOld);

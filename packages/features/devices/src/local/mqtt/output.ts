@@ -67,7 +67,7 @@ export class MqttOutput implements MqttConnection {
     this.#silence = new SingleTimer(components.clock, () => this.#onSilence());
     this.#silence.set(RETRY_AFTER_MS);
     this.endpoint = new Endpoint(components, record().settings, {
-      onReport: (report, isOld) => this.#onReport(report, isOld),
+      onReport: (report, origin) => this.#onReport(report, origin === "replay"),
       onStatus: () => this.#onStatus(),
     });
     const timing = { isZigbee: mqtt.zigbee2mqtt !== undefined, onDue: () => this.#renew() };

@@ -21,8 +21,8 @@ export class MqttSensor implements MqttConnection {
 
   constructor(components: ConnectionComponents, { settings }: DeviceRecord) {
     this.endpoint = new Endpoint(components, settings, {
-      onReport: ({ fields }, isOld) => {
-        if (fields !== undefined && !isOld) this.#feed?.take(fields);
+      onReport: ({ fields }, origin) => {
+        if (fields !== undefined && origin === "measurement") this.#feed?.take(fields);
       },
       onStatus: () => this.#feed?.onStatus(),
     });

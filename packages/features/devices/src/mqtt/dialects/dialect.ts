@@ -4,6 +4,23 @@ import type { PayloadFields } from "@pi-controller/schema/payload";
 export type Message = readonly [topic: string, payload: string];
 export type FieldValue = PayloadFields[string] | undefined;
 
+/**
+ * Where a report comes from. Only a measurement is fresh.
+ * - `measurement`: the device has just said so.
+ * - `echo`: a bridge repeats our command as the state, once the device has acknowledged receiving it.
+ * - `replay`: the broker or a bridge had stored it, for any length of time.
+ */
+export type Origin = "measurement" | "echo" | "replay";
+
+/** News about a device or its bridge, other than its state. */
+export type Notice =
+  /** The device has booted or rejoined its network. */
+  | { readonly type: "started" }
+  /** The bridge is about to send its cache. */
+  | { readonly type: "replay"; readonly afterMs: number }
+  /** The address no longer leads to the device. */
+  | { readonly type: "gone"; readonly problem: string };
+
 /** What one message says about a device. Each kind reads its own part. */
 export interface Report {
   /** A sensor's readings. */
@@ -26,6 +43,12 @@ export interface Dialect {
   readonly queries: readonly Message[];
   /** Whether a contact reports "on" for open. */
   readonly isInverted?: boolean;
+  /** Set if a bridge with a cache speaks for the device. It publishes this field of a command as the state. */
+  readonly bridge?: { readonly echoedField: string };
+  /** Further topics for `notice`. The device also works if the broker denies them. */
+  readonly noticeTopics?: readonly string[];
+  /** Sees each live message on any of the device's topics. @param fields undefined for an empty message */
+  notice?(topic: string, fields: PayloadFields | undefined): Notice | undefined;
   read(topic: string, fields: PayloadFields): Report;
   /** @param value 0 or 1, or a dimmer's level in % */
   set(value: number): readonly Message[];

@@ -17,9 +17,11 @@ export function dialectOf(settings: DeviceSettings): Dialect {
 }
 
 export function topicsOf(settings: DeviceSettings): BrokerTopics {
-  const { availability, queries, topics } = dialectOf(settings);
+  const { availability, noticeTopics = [], queries, topics } = dialectOf(settings);
+  const needed = [...availability, ...topics];
   return {
-    read: [...availability, ...topics],
+    read: [...new Set([...needed, ...noticeTopics])],
+    optional: noticeTopics.filter((topic) => !needed.includes(topic)),
     written: [...queries, ...typicalCommandsOf(settings)].map(([topic]) => topic),
   };
 }

@@ -33,6 +33,7 @@ export function tasmota(
   const power = Number(part) === 1 ? "POWER" : `POWER${part}`;
   const powerTopics = [...new Set([power, `POWER${part}`])].map((each) => topicOf("stat", each));
   const result = topicOf("stat", "RESULT");
+  const bootInfo = topicOf("tele", "INFO1");
   const isOutput = kind === "switch" || kind === "dimmer";
 
   function readOutput(topic: string, fields: PayloadFields): Report {
@@ -65,6 +66,8 @@ export function tasmota(
       : [...readings, ...(kind === "sensor" ? [] : [result])],
     availability: [topicOf("tele", "LWT")],
     queries: kind === "button" ? [] : [isOutput ? outputQuery : command("STATUS", 10)],
+    noticeTopics: [bootInfo],
+    notice: (topic) => (topic === bootInfo ? { type: "started" } : undefined),
     read: isOutput ? readOutput : readInput,
     set: (value) => [
       ...(kind === "dimmer" && value > 0 ? [command("Dimmer", fromPercent(value))] : []),

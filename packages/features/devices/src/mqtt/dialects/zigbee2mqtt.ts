@@ -2,6 +2,7 @@
 import type { DeviceClass } from "@pi-controller/device-model";
 import type { DeviceSettings, MqttAddress } from "../../contract/index.ts";
 import { coverWord, type Dialect, fromPercent, type Message, onOff, toPercent } from "./dialect.ts";
+import { zigbeeNotices } from "./zigbee-notices.ts";
 
 export const DEFAULT_BASE_TOPIC = "zigbee2mqtt";
 const FULL_BRIGHTNESS = 254;
@@ -40,6 +41,8 @@ export function zigbee2mqtt(settings: DeviceSettings, address: MqttAddress): Dia
     topics: [topic],
     availability: [`${baseTopic}/bridge/state`, `${topic}/availability`],
     queries: isInput ? [] : send("get", kind === "cover" ? { position: "" } : { state: "" }),
+    bridge: { echoedField: own(kind === "cover" ? "position" : "state") },
+    ...zigbeeNotices(baseTopic, address.zigbee2mqtt ?? ""),
     read(_topic, fields) {
       if (kind === "button") return { state: fields[field ?? "action"] };
       if (kind === "contact")

@@ -134,7 +134,7 @@ it("keeps a copy of the alert channels after a changed byte, and still says so a
   const damaged = readFileSync(pathOf("alert-channels"));
   damaged.writeUInt8(damaged.readUInt8(40) ^ 1, 40);
   await restartAfter(() => writeFileSync(pathOf("alert-channels"), damaged));
-  await expect.poll(() => peer.log).toContain("A damaged file was set aside: alert channels");
+  await expect.poll(() => peer.log).toContain("A damaged file was set aside: its spare copy is used");
   await restartAfter(() => {});
   expect(await fileProblems()).toContain("The file alert-channels on pi-a was damaged");
   const copies = readdirSync(peer.dataDirectory).filter((name) => name.startsWith("alert-channels.damaged-"));

@@ -88,11 +88,11 @@ export const OWNED_FILES: readonly StateFile[] = [
 ];
 
 /**
- * Suffixes that those names can have: temporary files left by a power cut, numbered or not; damaged files that were set
- * aside; and a database's journal files.
+ * Suffixes that those names can have: spare copies; temporary files left by a power cut, numbered or not; damaged files that
+ * were set aside; and a database's journal files.
  */
 const APPENDED =
-  /^(\.new|\.[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\.damaged-[0-9TZ-]+)?(-wal|-shm|-journal)?$/;
+  /^(\.spare)?(\.new|\.[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\.damaged-[0-9TZ-]+)?(-wal|-shm|-journal)?$/;
 /** Exists from leaving the mesh until the data is wiped, so that a power cut cannot undo the leave. */
 const FORGETTING = "forgetting";
 

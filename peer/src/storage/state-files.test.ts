@@ -18,6 +18,7 @@ import {
   type StateMap,
   StateStore,
   type StateValue,
+  spareNameOf,
 } from "@pi-controller/feature/state";
 import type { StateSample } from "@pi-controller/feature/testing";
 import { plainKeys, seededRandom, silentLogger } from "@pi-controller/runtime";
@@ -25,7 +26,7 @@ import { sampleNodeId, VirtualClock } from "@pi-controller/runtime/testing";
 import { isManaged, type ManagedFile, type Manifest } from "@pi-controller/schema";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { ownVault } from "../member/own-seal.ts";
-import { OWNED_FILES, ownState } from "./data-directory.ts";
+import { OWNED_FILES, ownedFileOf, ownState } from "./data-directory.ts";
 import { MemoryDirectory } from "./memory-directory.ts";
 import { mendDataDirectory } from "./mend-data-directory.ts";
 import { SpillFiles } from "./spill-files.ts";
@@ -143,6 +144,7 @@ describe.each(subjects)("the state file $file.name", (subject) => {
     const { copies, path, read, restart } = await written(subject);
     const damaged = spoil(read());
     writeFileSync(path, damaged);
+    if (spareNameOf(file)) writeFileSync(`${path}.spare`, damaged);
     const [first, second] = [await restart(), await restart()];
     expect(first.log).toHaveBeenCalledWith(expect.anything(), `A damaged file was set aside: ${file.ifLost}`);
     for (const run of [first, second]) {
@@ -191,5 +193,23 @@ describe.each(subjects)("the state file $file.name", (subject) => {
     expect(run.values()).toEqual([...values, values[0]]);
     expect(unseal(read())).toContain(entry);
     expect(run.problems()).toMatchObject(reportOf(`cannot use part of its file ${file.name}`));
+  });
+});
+
+describe.each(subjects.filter(({ file }) => spareNameOf(file)))("the sealed file $file.name", (subject) => {
+  it("loses nothing when it and its spare copy are damaged in turn", async () => {
+    const { path, restart } = await written(subject);
+    const before = (await restart()).values();
+    for (const target of [path, `${path}.spare`, path]) {
+      writeFileSync(target, withChangedByte(readFileSync(target, "utf8"), subject));
+      const run = await restart();
+      expect(run.values()).toEqual(before);
+      expect(run.problems()).toMatchObject([{ text: expect.stringContaining("spare copy") }]);
+    }
+  });
+
+  it("has a spare copy that is erased with the node's other data", () => {
+    const [entry = ""] = `${subject.file.name}.spare`.split("/");
+    expect(ownedFileOf(entry)).toBeDefined();
   });
 });

@@ -3,6 +3,7 @@
 import { cp, lstat, mkdir, readdir, readFile, realpath, rm, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import { spareNameOf } from "@pi-controller/feature/state";
 import { ifThere, type Logger, writePrivateFile } from "@pi-controller/runtime";
 import { isManaged } from "@pi-controller/schema";
 import * as z from "zod";
@@ -69,7 +70,9 @@ export async function openWorkingCopy(memory: MemoryDirectory, logger: Logger): 
 /** The paths of the unreadable files without which the peer can start. */
 async function unreadableStateFiles(dataDir: string): Promise<string[]> {
   const paths: string[] = [];
-  for (const { name } of OWNED_FILES.filter((file) => isManaged(file) || file.name === UNSAVED_LOGOUTS)) {
+  const managed = OWNED_FILES.filter(isManaged);
+  const spares = managed.flatMap((file) => spareNameOf(file) ?? []);
+  for (const name of [...managed.map((file) => file.name), ...spares, UNSAVED_LOGOUTS]) {
     const path = join(dataDir, name);
     await ifThere(readFile(path)).catch(() => paths.push(path));
   }

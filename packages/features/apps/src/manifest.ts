@@ -70,12 +70,7 @@ export const manifest = defineManifest({
     passwords: {
       ...sealed,
       name: "apps/passwords",
-      ifLost: "the passwords of apps' backups are taken from their spare copy",
-    },
-    sparePasswords: {
-      ...sealed,
-      name: "apps/spare-passwords",
-      ifLost: "the spare copy of the passwords of apps' backups is made again",
+      ifLost: "the backups of apps that this node keeps may need the recovery kit",
     },
   },
   vaultSubject: "app secrets",

@@ -35,7 +35,7 @@ it.each<[string, (path: string) => void]>([
 ])("restores without the kit after %s in each of the keeper's password files in turn", async (_, damage) => {
   const mesh = await AppMesh.withWiki();
   await mesh.backUp();
-  for (const file of ["passwords", "spare-passwords", "passwords"])
+  for (const file of ["passwords", "passwords.spare", "passwords"])
     await restartAfter(mesh, "c", () => damage(pathOf(mesh, "c", file)));
   await expectRestoreWithoutNode(mesh);
 });
@@ -43,7 +43,9 @@ it.each<[string, (path: string) => void]>([
 it("restores without the kit after the app's node has lost its password", async () => {
   const mesh = await AppMesh.withWiki();
   await mesh.backUp();
-  await restartAfter(mesh, "a", () => changeOneByte(pathOf(mesh, "a", "repositories")));
+  await restartAfter(mesh, "a", () => {
+    for (const file of ["repositories", "repositories.spare"]) changeOneByte(pathOf(mesh, "a", file));
+  });
   await expectRestoreWithoutNode(mesh);
 });
 

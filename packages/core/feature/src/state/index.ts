@@ -14,4 +14,5 @@ export {
   stateValue,
 } from "./formats.ts";
 export type { Vault, WriteOptions } from "./managed-content.ts";
+export { spareNameOf } from "./spare-copy.ts";
 export { type State, StateStore, stateIn } from "./state-store.ts";

@@ -12,6 +12,7 @@ import { type Codec, type Content, decode, EMPTY, encode } from "./codec.ts";
 import { damageSuffix } from "./damaged-copies.ts";
 import type { StoredText } from "./disk.ts";
 import type { Entry } from "./layouts.ts";
+import type { SpareCopy } from "./spare-copy.ts";
 
 /** Port: encrypts with a key that only this node has. */
 export interface Vault {
@@ -29,6 +30,7 @@ export interface ManagedContentComponents {
   readonly clock: Pick<Clock, "now">;
   readonly logger: Logger;
   readonly stored: StoredText;
+  readonly spare: SpareCopy | undefined;
   /** Undefined unless the file is sealed. */
   readonly vault: Vault | undefined;
   /** Called after a read error. */
@@ -37,7 +39,7 @@ export interface ManagedContentComponents {
   readonly onDamage: (suffix: string) => void;
 }
 
-/** What is wrong with an open file. */
+/** The faults of an open file. */
 export interface FileCondition {
   readonly file: ManagedFile;
   /** Why the last read has failed, such as `EIO`. */
@@ -80,7 +82,8 @@ export class ManagedContent<Value> {
   }
 
   exists(): boolean {
-    return this.#components.stored.exists();
+    const { spare, stored } = this.#components;
+    return stored.exists() || spare?.exists() === true;
   }
 
   entries(): readonly Entry<Value>[] {
@@ -134,7 +137,7 @@ export class ManagedContent<Value> {
 
   async #loaded(): Promise<Content<Value>> {
     if (this.#content !== undefined) return this.#content;
-    const text = await this.#read();
+    const text = await this.#intactText(await this.#read());
     const content = text === undefined ? EMPTY : this.#decode(text);
     this.#content = content;
     const wasUnreadable = this.#readFailure !== undefined;
@@ -163,8 +166,24 @@ export class ManagedContent<Value> {
     }
   }
 
+  /** @returns the file's own text, or that of its spare copy if only that is intact */
+  async #intactText(text: string | undefined): Promise<string | undefined> {
+    const { spare } = this.#components;
+    if (spare === undefined) return text;
+    // Other layouts remove the file when it is empty, and a release without spare copies may have done so.
+    const isLost = text === undefined ? this.#codec.layout.shape === "map" : this.#unseal(text) === undefined;
+    const copy = isLost ? await spare.read() : undefined;
+    if (copy === undefined || this.#unseal(copy) === undefined) {
+      await spare.catchUp(text);
+      return text;
+    }
+    if (text !== undefined) this.#noteDamage("its spare copy is used instead");
+    this.#needsRepair = true;
+    return copy;
+  }
+
   #decode(text: string): Content<Value> {
-    const { content, isDamaged } = decode(this.#codec, this.#unseal(text));
+    const { content, isDamaged } = decode(this.#codec, this.#unseal(text) ?? "");
     if (isDamaged) this.#noteDamage();
     if (content.unknown.length > 0) {
       this.#components.logger.warn(
@@ -175,12 +194,15 @@ export class ManagedContent<Value> {
     return content;
   }
 
-  #noteDamage(): void {
+  #noteDamage(consequence: string = this.#file.ifLost): void {
     const { clock, logger, onDamage } = this.#components;
-    const { ifLost, name } = this.#file;
+    const { name } = this.#file;
     this.#needsRepair = true;
     this.#pendingCopy = damageSuffix(clock.now());
-    logger.warn({ file: name, copy: name + this.#pendingCopy }, `A damaged file was set aside: ${ifLost}`);
+    logger.warn(
+      { file: name, copy: name + this.#pendingCopy },
+      `A damaged file was set aside: ${consequence}`,
+    );
     onDamage(this.#pendingCopy);
   }
 
@@ -205,7 +227,7 @@ export class ManagedContent<Value> {
   }
 
   async #store(text: string | undefined, { mustReachDisk = false }: WriteOptions): Promise<void> {
-    const { logger, stored } = this.#components;
+    const { logger, spare, stored } = this.#components;
     const maySpill = !mustReachDisk && text !== undefined && stored.writeOrSpill !== undefined;
     if (this.#pendingCopy !== undefined) {
       await stored.copyAside(this.#pendingCopy).catch((error: unknown) => {
@@ -215,9 +237,11 @@ export class ManagedContent<Value> {
       });
       this.#pendingCopy = undefined;
     }
-    if (text === undefined) await stored.remove();
-    else if (maySpill) await stored.writeOrSpill?.(this.#seal(text));
-    else await stored.write(this.#seal(text));
+    const sealed = text === undefined ? undefined : this.#seal(text);
+    if (sealed === undefined) await stored.remove();
+    else if (maySpill) await stored.writeOrSpill?.(sealed);
+    else await stored.write(sealed);
+    if (spare !== undefined) await spare.replace(sealed);
     this.#needsRepair = false;
   }
 
@@ -225,12 +249,12 @@ export class ManagedContent<Value> {
     return this.#components.vault?.seal(text) ?? text;
   }
 
-  #unseal(text: string): string {
+  /** @returns undefined if the text fails authentication */
+  #unseal(text: string): string | undefined {
     try {
       return this.#components.vault?.open(text) ?? text;
     } catch {
-      // No part of it can be authenticated, so it counts as damaged throughout.
-      return "";
+      return undefined;
     }
   }
 

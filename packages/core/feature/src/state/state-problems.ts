@@ -1,8 +1,9 @@
-// What the owner is told about a node's state files.
-import { DAY_MS, isManaged, type NodeId } from "@pi-controller/schema";
+// Words the problems of a node's state files.
+import { DAY_MS, isManaged, type NodeId, type StateFile } from "@pi-controller/schema";
 import { type Finding, finding, type Problem } from "../problems.ts";
 import { type Damage, damageSuffix } from "./damaged-copies.ts";
 import type { FileCondition } from "./managed-content.ts";
+import { spareNameOf } from "./spare-copy.ts";
 
 /** Older damage is listed without an alert. Releases up to 0.3.0 never reported their copies, which may be years old. */
 const RECENT_MS = 7 * DAY_MS;
@@ -49,19 +50,24 @@ export function conditionFindings(
 export function damageProblem(node: NamedNode, { file, suffix }: Damage, startedAtMs: number): Problem {
   const isOld = suffix < damageSuffix(startedAtMs - RECENT_MS);
   const copy = file.name + suffix;
-  const isSalvaged = isManaged(file) && !file.isSealed;
   return {
     ...aboutDiskOf(node),
     ...(isOld && { alert: undefined }),
     key: damageKey({ file, suffix }),
     severity: "warning",
     title: `The file ${file.name} on ${node.name} was damaged`,
-    text: isSalvaged
-      ? `It was set aside, and any intact entries are still in use. As for the rest, ${file.ifLost}.`
-      : `It was set aside: ${file.ifLost}.`,
+    text: consequenceOfDamage(file),
     remedy: `Check what is missing. Then dismiss this, or delete ${copy} from the data directory. Replace the card if it happens again.`,
     manual: "guides/disks#files-that-are-set-aside",
   };
+}
+
+function consequenceOfDamage(file: StateFile): string {
+  if (isManaged(file) && !file.isSealed)
+    return `It was set aside, and any intact entries are still in use. As for the rest, ${file.ifLost}.`;
+  if (isManaged(file) && spareNameOf(file) !== undefined)
+    return `It was set aside. Nothing is lost if its spare copy was intact. Otherwise, ${file.ifLost}.`;
+  return `It was set aside: ${file.ifLost}.`;
 }
 
 /** It includes the time, so that new damage is reported although earlier damage was dismissed. */

@@ -148,6 +148,36 @@ describe("a damaged state file", () => {
   });
 });
 
+describe("the spare copy of a sealed file", () => {
+  const sealed = { ...notes, isSealed: true } as const;
+  const vault = { seal: (text: string) => text, open: (text: string) => text };
+
+  it("follows a file that an older release has changed", async () => {
+    const { disk, store } = await start("{}");
+    disk.texts.set("notes.spare", '{"a":{"text":"deleted"}}');
+    await store.open(sealed, map, vault).load();
+    expect(disk.texts.get("notes.spare")).toBe("{}");
+  });
+
+  it("does not bring back a value that an older release has removed", async () => {
+    const { disk, store } = await start("");
+    disk.texts.set("notes.spare", '{"text":"removed"}').delete("notes");
+    expect(await store.open(sealed, stateValue(noteSchema), vault).read()).toBeUndefined();
+    expect(disk.texts.size).toBe(0);
+  });
+
+  it("is removed if the disk has room only for the file itself", async () => {
+    const { disk, store } = await start('{"a":{"text":"a"}}');
+    const file = store.open(sealed, map, vault);
+    await file.load();
+    disk.beforeWrite = () => {
+      disk.isFull = true;
+    };
+    await file.set("a", undefined);
+    expect([...disk.texts]).toEqual([["notes", "{}"]]);
+  });
+});
+
 describe("a service that needs an unreadable state file", () => {
   async function startWaiting() {
     const { clock, disk, store } = await start("{}");

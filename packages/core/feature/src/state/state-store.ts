@@ -20,6 +20,7 @@ import { type Damage, damageAmong } from "./damaged-copies.ts";
 import { directoryDisk, type StateDisk, type StoredText } from "./disk.ts";
 import type { StateFormat } from "./formats.ts";
 import { ManagedContent, type Vault } from "./managed-content.ts";
+import { SpareCopy } from "./spare-copy.ts";
 import { conditionFindings, damageKey, damageProblem, type NamedNode } from "./state-problems.ts";
 
 type Declarations = Partial<Pick<Manifest, "name" | "stateFiles">>;
@@ -85,7 +86,7 @@ export class StateStore implements Service {
   of<Declared extends Declarations>(manifest: Declared, vault?: Vault): State<ManagedKeyOf<Declared>> {
     return {
       open: (key, format) => this.open(managedFile(manifest, key), format, vault),
-      exists: (key) => this.#textOf(managedFile(manifest, key)).exists(),
+      exists: (key) => this.#exists(managedFile(manifest, key)),
       damageKeys: (key) => this.#damageKeys(managedFile(manifest, key)),
     };
   }
@@ -97,6 +98,7 @@ export class StateStore implements Service {
     const components = {
       ...this.#components,
       stored: this.#textOf(file),
+      spare: SpareCopy.of(file, this.#components.disk),
       vault: vaultFor(file, vault),
       onUnreadable: () => this.#retries.retryLater(),
       onDamage: (suffix: string) => this.#noteDamage({ file, suffix }),
@@ -116,6 +118,10 @@ export class StateStore implements Service {
       ...[...this.#contents.values()].flatMap(({ condition }) => conditionFindings(node, condition)),
       ...Array.from(this.#damage.values(), (damage) => damageProblem(node, damage, this.#startedAtMs)),
     ];
+  }
+
+  #exists(file: ManagedFile): boolean {
+    return this.#textOf(file).exists() || SpareCopy.of(file, this.#components.disk)?.exists() === true;
   }
 
   #textOf(file: ManagedFile): StoredText {
@@ -173,7 +179,12 @@ export function stateIn<Declared extends Declarations>(
     damageKeys: () => [],
     open(key, format) {
       const file = managedFile(manifest, key);
-      const components = { ...unwatched, stored: disk.open(file), vault: vaultFor(file, vault) };
+      const components = {
+        ...unwatched,
+        stored: disk.open(file),
+        spare: SpareCopy.of(file, disk),
+        vault: vaultFor(file, vault),
+      };
       return format.handleOf(new ManagedContent(components, file, format));
     },
   };

@@ -1,5 +1,6 @@
 import { hash, randomBytes } from "node:crypto";
 import type { Collection } from "@pi-controller/document";
+import { type StateFormat, type StateMap, stateMap } from "@pi-controller/feature/state";
 import type { PeerInput, PeerOutput } from "@pi-controller/mesh";
 import { errorMessage, SerialQueue } from "@pi-controller/runtime";
 import { MeshError, type NodeId, ulidSchema } from "@pi-controller/schema";
@@ -15,7 +16,6 @@ import {
   type openSharedMethod,
   standbyRepositoryId,
 } from "./methods.ts";
-import { RepositoryPasswords } from "./repository-passwords.ts";
 import {
   folderOfApp,
   openRepository,
@@ -25,6 +25,8 @@ import {
   requireReserve,
 } from "./repository-storage.ts";
 import { restProtocol } from "./rest-protocol.ts";
+
+export const passwordsFormat: StateFormat<string, StateMap<string>> = stateMap(tokenSchema);
 
 /** The repository's password, encrypted for the emergency kit. */
 const PASSWORD_FILE = "password.age";
@@ -64,7 +66,8 @@ interface Session {
 export class Keeper {
   readonly #components: KeeperComponents;
   readonly #folder: string;
-  readonly #passwords: RepositoryPasswords;
+  /** By the id of the repository. */
+  readonly #passwords: StateMap<string>;
   /** By the repository's id. Those for browsing exclude no other, and are by the SHA-256 of their tokens. */
   readonly #sessions = new Map<string, Session>();
   readonly #queue = new SerialQueue();
@@ -72,11 +75,12 @@ export class Keeper {
   constructor(components: KeeperComponents, { folder }: KeeperOptions) {
     this.#components = components;
     this.#folder = folder;
-    this.#passwords = new RepositoryPasswords(components);
+    this.#passwords = components.state.open("passwords", passwordsFormat);
   }
 
   start(): Promise<void> {
-    return this.#passwords.load();
+    // Apps run despite a read error, which the state store reports and retries.
+    return this.#passwords.load().catch(() => {});
   }
 
   async stop(): Promise<void> {
@@ -238,7 +242,7 @@ export class Keeper {
       await this.#sessions.get(id)?.transfer.close();
       await this.#using(this.#get(id), (storage) => removeAll(storage, ""));
       await this.#components.reports.delete(id);
-      await this.#passwords.set(id, undefined);
+      await this.#passwords.update(id, () => undefined);
     });
   }
 
@@ -283,7 +287,7 @@ export class Keeper {
       throw new MeshError("PERMISSION_DENIED", `Repository ${id} belongs to another app or instance`);
     if (known.target !== target)
       throw new MeshError("ABORTED", `The backup target of app ${app} has just changed`);
-    if (stored === undefined && this.#passwords.size >= MAX_REPOSITORIES)
+    if (stored === undefined && this.#passwords.all().length >= MAX_REPOSITORIES)
       throw new MeshError("RESOURCE_EXHAUSTED", `This node already keeps ${MAX_REPOSITORIES} repositories`);
   }
 
@@ -356,7 +360,7 @@ export class Keeper {
         .then((json) => repositoryReportSchema.shape.backups.parse(JSON.parse(json)))
         .catch(() => []);
       const report = { ...place, kitRecipient: null, backups };
-      await this.#passwords.set(place.id, tokenSchema.parse(password));
+      await this.#passwords.update(place.id, () => tokenSchema.parse(password));
       await this.#components.reports.put(place.id, report);
       return report;
     });

@@ -1,7 +1,7 @@
 import { type StateSamples, stateSample } from "@pi-controller/feature/testing";
 import { sampleNodeId } from "@pi-controller/runtime/testing";
 import { repositoriesFormat } from "../backup/app-backups.ts";
-import { passwordsFormat } from "../backup/repository-passwords.ts";
+import { passwordsFormat } from "../backup/keeper.ts";
 import type { manifest } from "../manifest.ts";
 import { copiesFormat } from "../node/local-apps.ts";
 import type { AppRecord } from "../records.ts";
@@ -36,5 +36,4 @@ export const stateSamples: StateSamples<typeof manifest> = {
     passwords.map((password) => ({ ...place, id, password, trials: {} })),
   ),
   passwords: stateSample(passwordsFormat, passwords),
-  sparePasswords: stateSample(passwordsFormat, passwords),
 };

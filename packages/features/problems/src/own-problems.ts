@@ -33,10 +33,12 @@ export class OwnProblems {
 
   /** The findings that cost no I/O. */
   findings(): readonly Finding[] {
-    const findings = this.#components.sources().flatMap((source) => this.#current(source));
+    const sources = this.#components.sources();
+    const findings = sources.flatMap((source) => this.#current(source));
     const undecided = this.#listed.filter(({ key }) => isUndecided(key, findings));
     this.#listed = [...findings.filter(isProblem), ...undecided];
-    return findings;
+    // Any open alert may belong to a source that has never answered.
+    return sources.every((source) => this.#found.has(source)) ? findings : [...findings, { undecided: "*" }];
   }
 
   /** All problems. Those that are costly to find are as of the last `refresh`. */

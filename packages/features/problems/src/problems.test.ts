@@ -1,5 +1,6 @@
 import {
   type Finding,
+  isUndecided,
   nodeProblemKey,
   type Problem,
   type ProblemSource,
@@ -107,6 +108,13 @@ describe("the list of problems", () => {
     const { found, titles } = await threeNodes(source);
     found["b"] = [problem("sensor")];
     expect(await titles()).toEqual(["b could not check everything", "sensor"]);
+  });
+
+  it("ends no alert while a check has never succeeded", async () => {
+    const { mesh } = await threeNodes({ current: () => JSON.parse("") });
+    const staysOpen = (node: string) =>
+      isUndecided("sensor", mesh.node(node).features.problems.findings.current());
+    expect([staysOpen("a"), staysOpen("b")]).toEqual([false, true]);
   });
 
   it("names a node that seems alive but does not answer", async () => {
@@ -222,6 +230,13 @@ describe("an incident", () => {
     await mesh.call(dismissProblem, { id: "tripped" });
     await mesh.restart("b");
     expect(await list("a", true)).toEqual([]);
+  });
+
+  it("stays listed while its node is off", async () => {
+    const { happenOnB, mesh, titles } = await threeNodes();
+    await happenOnB("tripped");
+    mesh.crash("b");
+    expect(await titles()).toEqual(["b is down", "tripped"]);
   });
 
   it("is listed again if it recurs just after its dismissal", async () => {

@@ -7,13 +7,13 @@ import { byUrgency, type ReportedProblem } from "./grouping.ts";
 import { silentNode } from "./node-problems.ts";
 import { CHECK_TIMEOUT_MS } from "./own-problems.ts";
 import type { ProblemsComponents } from "./ports.ts";
-import { problemSchema, REPORT_METHOD, shortened } from "./records.ts";
+import { incidentsCollection, problemSchema, REPORT_METHOD, shortened } from "./records.ts";
 
 const MAX_PROBLEMS = 300;
 const REQUESTS_AT_ONCE = 32;
 const TIMEOUT_MS = CHECK_TIMEOUT_MS + 1_000;
 
-type Components = Pick<ProblemsComponents, "membership" | "network">;
+type Components = Pick<ProblemsComponents, "documents" | "membership" | "network">;
 
 export const reportMethod = peerMethod({
   name: REPORT_METHOD,
@@ -34,16 +34,22 @@ export function reportOf(problems: readonly Problem[]): Problem[] {
 export async function collectReports(components: Components): Promise<ReportedProblem[]> {
   const { membership, network } = components;
   const isRunning = (node: NodeId): boolean => ["alive", "suspect"].includes(membership.stateOf(node));
-  const waiting = membership
-    .all()
-    .filter((node) => node !== network.self && isRunning(node))
-    .values();
-  const reported: ReportedProblem[] = [];
+  const others = membership.all().filter((node) => node !== network.self);
+  const waiting = others.filter(isRunning).values();
+  const reported = others
+    .filter((node) => !isRunning(node))
+    .flatMap((node) => storedIncidents(components, node));
   async function askInTurn(): Promise<void> {
     for (const node of waiting) reported.push(...(await askNode(components, node)));
   }
   await Promise.all(Array.from({ length: REQUESTS_AT_ONCE }, askInTurn));
   return reported;
+}
+
+/** A node that is off cannot be asked, but every node has a copy of its incidents. */
+function storedIncidents({ documents }: Components, node: NodeId): ReportedProblem[] {
+  const incidents = documents.node(node).collection(incidentsCollection).all();
+  return reportOf(incidents).map((incident) => ({ ...incident, node }));
 }
 
 async function askNode({ membership, network }: Components, node: NodeId): Promise<ReportedProblem[]> {

@@ -5,7 +5,7 @@ import type { MeshEvent } from "@pi-controller/schema";
 import type { Member } from "../member/feature-context.ts";
 import { memberProblems } from "./member-problems.ts";
 
-/** What is wrong with a member's documents, card, certificates and enrolment. */
+/** The problems of a member's documents, card, certificates and enrolment. */
 export function coreProblems(
   { documents, security }: Pick<Member, "documents" | "security">,
   { nodes, timeZone }: Pick<MeshContext, "nodes" | "timeZone">,

@@ -70,7 +70,7 @@ export interface Feature {
   readonly oldCardPart?: OldCardPart;
   /** The records that users sign for it. */
   readonly signedRecords?: readonly SignedRecordSource[];
-  /** What is wrong with the things that it runs. */
+  /** The problems of the things that it runs. */
   readonly problems?: ProblemSource;
 
   // Services start in the order of these four lists, and stop in reverse. Most features need only the last.

@@ -33,7 +33,7 @@ export interface Problem {
   readonly manual?: string | undefined;
   /** The right that a user needs to see it. */
   readonly right: Pick<Access, "name" | "resource" | "verb"> & { readonly namespace?: string };
-  /** What users who cannot see nodes are told instead, if they may see one of these devices. It names no node, pin or command. */
+  /** The wording for users who cannot see nodes, but may see one of these devices. It names no node, pin or command. */
   readonly family?: FamilyWording | undefined;
   /** When it began, as Unix time in ms, if that is known and stays the same across restarts. */
   readonly sinceMs?: number | undefined;

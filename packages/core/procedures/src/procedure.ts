@@ -141,7 +141,7 @@ export interface ProcedureDefinition<
   readonly allUsersRight?: Pick<Right, "verb" | "resource">;
   /** Selects the node that must run the call. Without one, the node that receives the call runs it. */
   at?(input: z.infer<Input>): NodeId | undefined;
-  /** What that node must be capable of. If it is not, the call is not sent, and fails with `upgradeNeeded`. */
+  /** The capabilities that the node must have. Without them, the call is not sent, and fails with `upgradeNeeded`. */
   readonly needs?: readonly Need[];
   /**
    * A step that another procedure runs on some node. It receives the outer call's idempotency key, and its handler implements

@@ -1,8 +1,8 @@
-// What a node's release can do, and the error for a request that it cannot serve.
+// The capabilities of each release, and the error for a request that it cannot serve.
 import type { ManualPlace } from "./manual.ts";
 import { MeshError } from "./mesh-error.ts";
 
-/** What this release announces. Add a name for each new procedure or field that nodes send to each other. Never remove one. */
+/** The capabilities of this release. Add a name for each new procedure or field that nodes send to each other. Never remove one. */
 export const ownCapabilities = [
   /** Everything that 0.2.0 has. */
   "features-0.2",

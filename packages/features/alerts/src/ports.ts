@@ -33,7 +33,7 @@ export interface PageAddress {
 }
 
 export interface AlertsPorts {
-  /** What all features of this node find. */
+  /** The findings of all features on this node. */
   readonly findings: Required<Pick<ProblemSource, "current" | "observe">>;
   readonly devices: Pick<DeviceDirectory, "get">;
   /** Where people open this node's web UI. Undefined while that is not known. */

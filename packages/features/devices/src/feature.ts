@@ -143,7 +143,7 @@ interface Starter extends Service {
   readonly status: () => Startup;
 }
 
-/** Loads this node's devices, if it has any. While one of their files is unreadable, none runs: it might lack its trip. */
+/** Loads this node's devices, if it has any. While one of their files is unreadable, none runs: a trip may be recorded there. */
 function deviceStarter(
   context: DevicesContext,
   local: LazyService<LocalDevices>,

@@ -8,7 +8,7 @@ export interface ClockState {
   readonly behindByMs: number;
 }
 
-/** What is wrong with this node's time. The event `security.clock.unconfirmed` sends the alert. */
+/** The problems of this node's time. The event `security.clock.unconfirmed` sends the alert. */
 export function clockProblems(
   nodes: Pick<KnownNodes, "nameOf" | "self">,
   { behindByMs, isOverdue }: ClockState,

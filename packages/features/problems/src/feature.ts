@@ -14,7 +14,7 @@ import type { ProblemList } from "./problem-list.ts";
 import { dismissalsCollection, problemId, REPORT_METHOD } from "./records.ts";
 
 export interface ProblemsFeature extends Feature {
-  /** What all features of this node find, for alerts. */
+  /** The findings of all features on this node, for alerts. */
   readonly findings: Required<Pick<ProblemSource, "current" | "observe">>;
 }
 

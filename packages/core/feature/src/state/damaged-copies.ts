@@ -7,7 +7,7 @@ const DAMAGED = ".damaged-";
 
 export interface Damage {
   readonly file: StateFile;
-  /** What the copy's name adds to the file's. */
+  /** Appended to the file's name to name the copy. */
   readonly suffix: string;
 }
 

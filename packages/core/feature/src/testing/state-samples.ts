@@ -7,7 +7,7 @@ export interface StateSample {
   readonly values: readonly unknown[];
 }
 
-/** What a feature exports as `stateSamples` from `src/testing/state-samples.ts`, for the test that damages every state file. */
+/** A feature exports these as `stateSamples` from `src/testing/state-samples.ts`, for the test that damages every state file. */
 export type StateSamples<Declared> = Readonly<Record<ManagedKeyOf<Declared>, StateSample>>;
 
 /** @param values two or more that differ */

@@ -21,7 +21,7 @@ export function requireCapability(nodes: NamedNodes, node: NodeId, { capability,
   if (lacksCapability(nodes, node, capability)) throw upgradeNeeded(nodes.nameOf(node), to);
 }
 
-/** What a call needs of its node. @param input as it is sent, so without defaults */
+/** The capabilities that a call needs. @param input as it is sent, so without defaults */
 export function needsOf({ needs = [] }: Pick<ProcedureDefinition, "needs">, input: unknown): Need[] {
   return needs.filter(({ fields }) => fields?.some((path) => isSet(input, path.split("."))) ?? true);
 }

@@ -9,7 +9,7 @@ export interface MeshNodes {
   nameOf(node: NodeId): string;
   /** Always `alive` for this node. */
   stateOf(node: NodeId): MembershipState;
-  /** What the node last announced, even if it is down. Undefined until it has been heard from. See `hasCapability`. */
+  /** The node's latest announcement, even if it is down. Undefined until it has been heard from. See `hasCapability`. */
   capabilitiesOf(node: NodeId): readonly string[] | undefined;
   /** Calls back with each node whose membership state changes. */
   observe(listener: (node: NodeId) => void): Unsubscribe;

@@ -5,7 +5,7 @@ export type StateFile = ManagedFile | RawFile;
 export interface ManagedFile {
   /** Its path in the data directory. A parent directory must be declared too. Once released, it must never change. */
   readonly name: string;
-  /** What its loss means for users. It completes the warning "A damaged file was set aside: ". */
+  /** The consequence of losing it. It completes the warning "A damaged file was set aside: ". */
   readonly ifLost: string;
   /** Whether a write to a full or read-only disk fails, or is kept in memory until the disk accepts it. */
   readonly whenFull: "refuse" | "spill";

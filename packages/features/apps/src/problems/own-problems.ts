@@ -1,4 +1,4 @@
-// What is wrong with the apps on this node. It reads stored reports, so a restart of the peer ends no problem.
+// The problems of the apps on this node. It reads stored reports, so a restart of the peer ends no problem.
 import { appBackupFinding } from "@pi-controller/feature/app-backup-finding";
 import {
   type Finding,

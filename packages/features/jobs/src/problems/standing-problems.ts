@@ -1,4 +1,4 @@
-// What is wrong with schedules and services. No node has all runs of a job, so each target judges its own runs, and the first
+// The problems of schedules and services. No node has all runs of a job, so each target judges its own runs, and the first
 // custodian judges a job that may run anywhere.
 import { nodeProblemKey, type Problem } from "@pi-controller/feature/problems";
 import { asSentence } from "@pi-controller/feature/sentence";

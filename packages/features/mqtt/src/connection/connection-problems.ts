@@ -28,7 +28,7 @@ export function outageFindings({ problem, state }: BridgeStatus): Finding[] {
   return [finding(isBad, outage, "The MQTT broker is connected again")];
 }
 
-/** What is wrong apart from an outage, such as a missing password or a topic that the broker refuses. */
+/** Problems other than an outage, such as a missing password or a topic that the broker refuses. */
 export function setupProblems({ problem, state }: BridgeStatus): Problem[] {
   if (problem === null || state === "failed") return [];
   return [

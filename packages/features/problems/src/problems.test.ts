@@ -113,7 +113,7 @@ describe("the list of problems", () => {
   it("ends no alert while a check has never succeeded", async () => {
     const { mesh } = await threeNodes({ current: () => JSON.parse("") });
     const staysOpen = (node: string) =>
-      isUndecided("sensor", mesh.node(node).features.problems.findings.current());
+      isUndecided("sensor", mesh.peer(node).features.problems.findings.current());
     expect([staysOpen("a"), staysOpen("b")]).toEqual([false, true]);
   });
 

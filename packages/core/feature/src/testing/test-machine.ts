@@ -1,4 +1,5 @@
 // The part of a `FeatureContext` that the peer takes from its machine, its keys and its configuration.
+import { hash } from "node:crypto";
 import type { FileStore } from "@pi-controller/files";
 import { type Manifest, MeshError } from "@pi-controller/schema";
 import type { FeatureContext, MeshContext } from "../index.ts";
@@ -43,14 +44,17 @@ function defaultSettings({ settings = [] }: Manifest): object {
   return Object.fromEntries(settings.map(({ defaultValue, key }) => [toCamelCase(key), defaultValue]));
 }
 
-/** Does not encrypt. It only keeps the text from being found by a search, and from being opened with another key. */
+/** Does not encrypt. It only hides the text from a search, and refuses to open it with another key or after a change. */
 function testVault(key: string): Vault {
-  const prefix = `${key}:`;
+  const seal = (text: string): string =>
+    `${hash("sha256", key + text)}:${Buffer.from(text).toString("base64")}`;
   return {
-    seal: (text) => prefix + Buffer.from(text).toString("base64"),
+    seal,
     open(sealed) {
-      if (!sealed.startsWith(prefix)) throw new MeshError("DATA_LOSS", "It was encrypted with another key");
-      return Buffer.from(sealed.slice(prefix.length), "base64").toString();
+      const text = Buffer.from(sealed.split(":")[1] ?? "", "base64").toString();
+      if (seal(text) !== sealed)
+        throw new MeshError("DATA_LOSS", "It has changed, or was encrypted with another key");
+      return text;
     },
   };
 }

@@ -192,7 +192,8 @@ describe("a target on a server", () => {
       await add("a");
       mesh.crash("a");
       await mesh.run(at("b").remove(ID));
-      if (card !== "its card") rmSync(join(mesh.node("a").directory, "shared-backup-targets"));
+      const file = join(mesh.node("a").directory, "shared-backup-targets");
+      if (card !== "its card") for (const path of [file, `${file}.spare`]) rmSync(path);
       await mesh.start("a");
       await copy(1);
       expect([cardsWith("first-key"), bucket.writes, at("c").all()]).toEqual([[], [], []]);

@@ -183,7 +183,7 @@ it("keeps a block when the trigger is changed and changed back", () => {
 
 it("drops the options of a block and of an alarm that were removed", () => {
   const request = requestOf({ ...draftOf(latching), blocks: [], remindEverySeconds: "600" });
-  expect(Object.keys(request)).toEqual(["name", "enabled", "onStale", "while"]);
+  expect(Object.keys(request)).toEqual(["name", "enabled", "while"]);
 });
 
 it("holds a cover closed in a new protection", () => {

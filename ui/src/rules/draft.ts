@@ -86,7 +86,8 @@ export interface RuleDraft extends TriggerValues {
   readonly minOnSeconds: string;
   readonly minOffSeconds: string;
   readonly overrideSeconds: string;
-  readonly onStale: RuleSpec["onStale"];
+  /** Empty for the default. */
+  readonly onStale: NonNullable<RuleSpec["onStale"]> | "";
   readonly staleAfterSeconds: string;
   readonly node: string;
 }
@@ -134,7 +135,7 @@ export function newDraft(type: RuleDraft["type"]): RuleDraft {
     minOnSeconds: "60",
     minOffSeconds: "60",
     overrideSeconds: "1800",
-    onStale: "off",
+    onStale: "",
     staleAfterSeconds: "",
     node: "",
   };
@@ -205,7 +206,7 @@ export function blocksIn({ blocks, type }: RuleDraft): readonly BlockDraft[] {
 }
 
 export function draftOf(rule: RuleSpec): RuleDraft {
-  const { displayName = "", enabled, keep, name, node = "", onStale, thermostat, when } = rule;
+  const { displayName = "", enabled, keep, name, node = "", onStale = "", thermostat, when } = rule;
   const actions = rule.actions ?? keep?.map((entry): Action => ({ type: "set", ...entry }));
   const condition = conditionOf(rule)?.condition;
   return {
@@ -296,6 +297,7 @@ export function usesSun(draft: RuleDraft): boolean {
  */
 export function requestOf(draft: RuleDraft, devices: readonly DeviceInfo[] = []): object {
   const { displayName, enabled, name, node, onStale, type } = draft;
+  const hasFallback = onStale === "off" || blocksIn(draft).length === 0 || hasOutputs(draft);
   const unitOf: UnitOf = (deviceName, channel) => {
     const device = devices.find((each) => each.name === deviceName);
     return channelOf(device, channel || undefined, type === "thermostat" ? type : "trigger")?.unit ?? "";
@@ -309,7 +311,7 @@ export function requestOf(draft: RuleDraft, devices: readonly DeviceInfo[] = [])
     }),
     enabled,
     // A rule that only blocks has `whileUnknown` instead.
-    onStale: blocksIn(draft).length > 0 && !hasOutputs(draft) ? "off" : onStale,
+    ...(hasFallback && onStale !== "" && { onStale }),
     ...behaviourOf(draft, unitOf),
   };
 }

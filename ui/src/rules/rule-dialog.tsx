@@ -37,8 +37,10 @@ import { ThermostatFields } from "./thermostat-fields.tsx";
 import { TriggerFields } from "./trigger-fields.tsx";
 import { LostProtection, RuleWarnings } from "./warnings.tsx";
 
-const fallbacks = { off: "Switch off", on: "Switch on", keep: "Leave unchanged" } as const;
+const BY_DEFAULT = "Undo what the rule has done";
+const fallbacks = { "": BY_DEFAULT, off: "Switch off", on: "Switch on", keep: "Leave unchanged" } as const;
 const standingFallbacks = {
+  "": BY_DEFAULT,
   off: "Keep only what the rule keeps off",
   on: "Keep only what the rule keeps on",
   keep: "Leave unchanged",

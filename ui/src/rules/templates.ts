@@ -164,10 +164,7 @@ export function withTemplate(
   devices: readonly DeviceInfo[] = [],
 ): RuleDraft {
   const template = templates[title];
-  const draft =
-    template === undefined
-      ? newDraft("change")
-      : draftOf({ name, enabled: true, onStale: "off", ...template });
+  const draft = template === undefined ? newDraft("change") : draftOf({ name, enabled: true, ...template });
   const output = subject ?? onlyOfClass(devices, template?.outputClass);
   const binary = devices.filter(({ channels }) => channels[0]?.type === "binary");
   const input = template?.watchesItsOutput === true ? output : onlyOfClass(binary, template?.inputClass);

@@ -50,7 +50,7 @@ export function devicesOfRules(
   others: readonly PlannedDevice[],
 ): PlannedDevice[] {
   return rules.flatMap((spec) => {
-    const { enabled, kind, name: rule, onStale, thermostat } = spec;
+    const { enabled, kind, name: rule, onStale = "off", thermostat } = spec;
     if (kind === "sequence") {
       const [first] = devicesOf(spec);
       const node = spec.node ?? (others.find(({ name }) => name === first) ?? others[0])?.node ?? "";

@@ -33,3 +33,8 @@ export const deviceClasses: readonly DeviceClass[] = [...new Set(Object.values(c
 export function classesOf(kind: string): readonly DeviceClass[] {
   return Object.entries(classesByKind).find(([each]) => each === kind)?.[1] ?? [];
 }
+
+/** Whether an output of this class can do damage by staying on. */
+export function isHazardousClass(deviceClass: string | undefined): boolean {
+  return deviceClass === "heater" || deviceClass === "pump" || deviceClass === "valve";
+}

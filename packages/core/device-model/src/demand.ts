@@ -27,7 +27,8 @@ export interface HoldingDemand {
 /** A triggered rule has lost its input. This counts as a command that ends when the input is back. */
 export interface FallbackDemand {
   readonly type: "fallback";
-  readonly value: "on" | "off";
+  /** `withdraw` is no command. It only ends the rule's own command to be on. */
+  readonly value: "on" | "off" | "withdraw";
   readonly problem: string;
 }
 

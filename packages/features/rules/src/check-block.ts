@@ -4,7 +4,7 @@ import { type Devices, type Problems, withDevice } from "./check-condition.ts";
 import { type BlockEntry, blocksOf, type RuleSpec } from "./contract/index.ts";
 
 export function* blockFormProblems(spec: RuleSpec): Problems {
-  const { block, keep, onStale } = spec;
+  const { block, keep, onStale = "off" } = spec;
   for (const field of ["reset", "whileUnknown"] as const) {
     if (block === undefined && spec[field] !== undefined)
       yield { field, message: "applies only to a rule with block" };

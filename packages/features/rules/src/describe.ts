@@ -32,6 +32,7 @@ import {
   describeList as list,
   type Names,
 } from "./describe-condition.ts";
+import { appliesWhileUnknown, type Fallback, fallbackOf, takesFallback } from "./fallback.ts";
 
 export { channelOf, describeCondition, describeQuantity, describeSeconds, type Names };
 
@@ -79,13 +80,18 @@ export function describeRule(spec: RuleSpec, names: Names = {}): string {
 export function describeFallback(spec: RuleSpec, names: Names = {}): string | undefined {
   if (spec.while !== undefined) return describeStandingFallback(spec, names);
   const inputs = watchedBy(spec).map((name) => labelOf(name, names));
-  const outputs = outputsOf(spec)
-    .filter((name) => !isCover(name, names) && names.device?.(name)?.kind !== "sequence")
-    .map((name) => labelOf(name, names));
+  const outputs = outputsOf(spec).filter((name) => takesFallback(names.device?.(name)));
   if (inputs.length === 0 || outputs.length === 0) return undefined;
-  const outcome =
-    spec.onStale === "keep" ? `leave ${list(outputs)} unchanged` : `switch ${list(outputs)} ${spec.onStale}`;
-  return `If ${describeChoices(inputs)} fails or goes stale, ${outcome}.`;
+  const fallbackFor = (name: string): Fallback =>
+    spec.thermostat === undefined ? fallbackOf(spec, name, names.device?.(name)) : (spec.onStale ?? "off");
+  const outcomes = [...new Set(outputs.map(fallbackFor))].map((fallback) => {
+    const labels = list(
+      outputs.filter((name) => fallbackFor(name) === fallback).map((name) => labelOf(name, names)),
+    );
+    if (fallback === "withdraw") return `switch ${labels} off if switched on by this rule`;
+    return fallback === "keep" ? `leave ${labels} unchanged` : `switch ${labels} ${fallback}`;
+  });
+  return `If ${describeChoices(inputs)} fails or goes stale, ${outcomes.join("; ")}.`;
 }
 
 function describeStandingFallback(spec: RuleSpec, names: Names): string | undefined {
@@ -93,7 +99,7 @@ function describeStandingFallback(spec: RuleSpec, names: Names): string | undefi
   if (inputsOf(spec).length === 0 || outputsOf(spec).length === 0) return undefined;
   const switched = onStale === "keep" ? [] : keep.filter(({ device }) => !isCover(device, names));
   const kept = switched
-    .filter(({ value }) => isOff(value) === (onStale === "off"))
+    .filter((entry) => appliesWhileUnknown(spec, entry, names.device?.(entry.device)))
     .map((each) => describeKeep(each, names));
   const outcomes = [
     ...(block === undefined ? [] : [`the block ${whileUnknown === "allow" ? "does not apply" : "applies"}`]),

@@ -398,10 +398,7 @@ export function wiringOfClass(
   return drivesHigh && activeLow === undefined && pull !== "up" ? { activeLow: false, pull } : undefined;
 }
 
-/** Whether an output of this class can do damage by staying on. */
-export function isHazardousClass(deviceClass: string | undefined): boolean {
-  return deviceClass === "heater" || deviceClass === "pump" || deviceClass === "valve";
-}
+export { isHazardousClass } from "@pi-controller/device-model";
 
 /** Whether the kind has an output controller. See also `commandsOf`. */
 export function isOutput(kind: DeviceKind): kind is "switch" | "dimmer" | "servo" {

@@ -226,8 +226,8 @@ export const ruleSpecSchema = z.strictObject({
   thermostat: thermostatSchema.optional().describe("A thermostat, instead of a trigger and actions"),
   onStale: z
     .enum(["off", "on", "keep"])
-    .default("off")
-    .describe("What its outputs do when its input is stale or has failed"),
+    .optional()
+    .describe("What its outputs do when its input is lost; by default, it withdraws what it has done"),
   staleAfterSeconds: z
     .number()
     .min(1)

@@ -1,7 +1,8 @@
 // What a sequence such as "off, wait, on" leaves behind if it is interrupted.
-import type { DeviceState } from "@pi-controller/device-model";
+import { type DeviceState, isHazardousClass } from "@pi-controller/device-model";
 import * as z from "zod";
-import { type Action, type ActionOf, isOff } from "../contract/index.ts";
+import { type Action, type ActionOf, isOff, outputsOf, type RuleSpec } from "../contract/index.ts";
+import { onlyPauses } from "../fallback.ts";
 import type { Checkpoint } from "./checkpoint.ts";
 import { type Devices, firstStepsOf, holdsValue, isLasting, switchedOffBy } from "./sequence.ts";
 
@@ -45,6 +46,33 @@ export function canFinishAlone(
     const upToNextWait = actions.slice(0, index + firstStepsOf(actions.slice(index)).length);
     return ![...lastSetsOf(upToNextWait).values()].some(isNeeded);
   });
+}
+
+/**
+ * Whether a run goes on after the rule has lost its input, because ending a pause is how the rule undoes it. It does not if the
+ * rule has a heater, pump or valve, or would switch anything else on.
+ *
+ * @param next the index of the action after the current wait, if it is waiting
+ */
+export function finishesWithoutInput(devices: Devices, spec: RuleSpec, next: number | undefined): boolean {
+  const { actions = [] } = spec;
+  const outputs = outputsOf(spec);
+  if (outputs.some((output) => isHazardousClass(devices.get(output)?.class))) return false;
+  if (next === undefined) return outputs.every((output) => onlyPauses(spec, output));
+  const paused = pausedAt(devices, actions, next)
+    .map(({ device }) => device)
+    .filter((device) => onlyPauses(spec, device) || holdsValue(devices, device));
+  const isHarmless = (action: Action): boolean =>
+    action.type !== "set" || isOff(action.value) || paused.includes(action.device);
+  const done = lastSetsOf(actions.slice(0, next));
+  // What it has switched on is withdrawn, and without a class that may be the valve which a paused pump needs.
+  const mayBeNeeded = ({ device, value }: ActionOf<"set">): boolean =>
+    !isOff(value) &&
+    !paused.includes(device) &&
+    !onlyPauses(spec, device) &&
+    devices.get(device)?.class === undefined;
+  if ([...done.values()].some(mayBeNeeded)) return false;
+  return paused.some((device) => done.has(device)) && actions.slice(next).every(isHarmless);
 }
 
 /** True unless the device is known to have another value. */

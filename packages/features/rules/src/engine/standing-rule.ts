@@ -1,7 +1,8 @@
-import type { StandingDemand } from "@pi-controller/device-model";
+import { isHazardousClass, type StandingDemand } from "@pi-controller/device-model";
 import { FIRST_VALUE_WITHIN_MS } from "@pi-controller/device-model/input";
 import { SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import { isCommandWord, isOff, type Keep, outputsOf, type RuleSpec } from "../contract/index.ts";
+import { appliesWhileUnknown, takesFallback } from "../fallback.ts";
 import { Alarm, type AlarmComponents } from "./alarm.ts";
 import { Blocker, type BlockerComponents } from "./blocker.ts";
 import type { Checkpoint } from "./checkpoint.ts";
@@ -216,14 +217,23 @@ export class StandingRule implements RunningRule {
     return hasChanged;
   }
 
-  /** While the condition is unknown, only the entries that agree with `onStale` apply: a pump that is kept off stays off. */
-  #applies({ value }: Keep): boolean {
-    return this.#phase === "stale" ? isOff(value) === (this.#spec.onStale === "off") : this.#phase !== "idle";
+  #applies(entry: Keep): boolean {
+    if (this.#phase !== "stale") return this.#phase !== "idle";
+    return appliesWhileUnknown(this.#spec, entry, this.#components.devices.get(entry.device));
   }
 
   #valueOf({ device, value }: Keep): StandingDemand["value"] | undefined {
     if (typeof value === "number") return value;
-    if (!isCommandWord(value)) return this.condition.valueOf(value, device) ?? this.#demanded.get(device);
+    if (!isCommandWord(value)) return this.condition.valueOf(value, device) ?? this.#withoutFormula(device);
     return value === "on" || value === "off" || value === "open" || value === "close" ? value : undefined;
+  }
+
+  /** Stands in for a formula that has no value. `onStale: on` means full power, except for a heater or pump that runs already. */
+  #withoutFormula(device: string): StandingDemand["value"] | undefined {
+    const last = this.#demanded.get(device);
+    const info = this.#components.devices.get(device);
+    if (this.#phase !== "stale" || !takesFallback(info)) return last;
+    const keepsLevel = isHazardousClass(info?.class) && !isOff(last ?? 0);
+    return keepsLevel ? last : (info?.channels[0]?.max ?? "on");
   }
 }

@@ -16,7 +16,7 @@ interface Components extends EngineComponents {
 
 /** The enabled thermostats among these rules. */
 export function thermostatRules(specs: readonly RuleSpec[]): ThermostatRule[] {
-  return specs.flatMap(({ displayName, enabled, name, onStale, staleAfterSeconds, thermostat }) =>
+  return specs.flatMap(({ displayName, enabled, name, onStale = "off", staleAfterSeconds, thermostat }) =>
     enabled && thermostat !== undefined
       ? { name, displayName, settings: { ...thermostat, onStale, staleAfterSeconds } }
       : [],
@@ -30,7 +30,11 @@ export class Thermostat implements RunningRule {
   readonly #spec: ThermostatSpec;
   readonly #regulator: Regulator;
 
-  constructor(components: Components, { name, onStale, staleAfterSeconds }: RuleSpec, spec: ThermostatSpec) {
+  constructor(
+    components: Components,
+    { name, onStale = "off", staleAfterSeconds }: RuleSpec,
+    spec: ThermostatSpec,
+  ) {
     this.#components = components;
     this.#name = name;
     this.#spec = spec;

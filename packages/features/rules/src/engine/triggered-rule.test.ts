@@ -70,7 +70,7 @@ describe("a change trigger", () => {
     await home.clock.advance(9_999);
     expect(home.wanted("pump")).toBeUndefined();
     await home.clock.advance(1);
-    expect(home.wanted("pump")).toBe("off");
+    expect(home.wanted("pump")).toBe("withdraw");
   });
 
   it("can switch its own device off after a while", async () => {
@@ -124,7 +124,7 @@ describe("a reading trigger", () => {
     await home.feed("air", 35);
     await home.fail("air");
     await home.clock.advance(MINUTE);
-    expect(home.wanted("pump")).toBe("off");
+    expect(home.wanted("pump")).toBe("withdraw");
     await home.feed("air", 35);
     expect(home.demands.get("pump")).toEqual({ type: "holding" });
     expect([home.alerts.length, home.jobRuns]).toEqual([1, [`photo on ${SHED}`]]);

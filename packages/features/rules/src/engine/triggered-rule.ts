@@ -12,6 +12,7 @@ import {
   type TriggerOf,
   triggersOf,
 } from "../contract/index.ts";
+import { type Fallback, fallbackOf, takesFallback } from "../fallback.ts";
 import type { StoredRule } from "../node/rule-file.ts";
 import { type ActionComponents, ActionRunner, type Occasion, THROTTLED } from "./action-runner.ts";
 import { type Checkpoint, listOrNone } from "./checkpoint.ts";
@@ -22,6 +23,7 @@ import { HeldOutputs } from "./held-outputs.ts";
 import { LoopGuard } from "./loop-guard.ts";
 import type { RuleMemo } from "./memo.ts";
 import { shutterMovesOf } from "./missed-moves.ts";
+import { finishesWithoutInput } from "./pauses.ts";
 import { outputProblem, type RunningRule } from "./running-rule.ts";
 import { type Step, stateActionsOf } from "./sequence.ts";
 
@@ -42,6 +44,9 @@ interface Firing extends Occasion {
   /** The actions to run, if not all: those that restore outputs, or make up for a missed time. */
   readonly only?: readonly ActionOf<"set">[];
 }
+
+/** `holding`: its trigger and condition are still met. `lost`: its fallback applies. */
+type Phase = "idle" | "holding" | "lost";
 
 const RESTORING: Firing = { isChained: false, isRestoring: true, onset: "resumed" };
 /** A busy node's timers run late too, but not by this much. */
@@ -64,8 +69,8 @@ export class TriggeredRule implements RunningRule {
   readonly #subscriptions = new Subscriptions();
   readonly #stateActions: readonly ActionOf<"set">[];
   readonly #outputs: readonly string[];
-  /** The demand last sent to the outputs. */
-  #demanded: Demand | undefined;
+  /** The phase that the outputs were last told about. */
+  #phase: Phase = "idle";
   #watches: readonly DeviceWatch[] = [];
   #lastDue: { readonly dueMs: number; readonly when: TriggerOf<"time"> } | undefined;
   /** A firing that waits for the first readings of its `if`. */
@@ -223,7 +228,7 @@ export class TriggeredRule implements RunningRule {
     if (this.#deferred !== undefined) return "Waiting for the first reading";
     if (this.#watches.some(({ trigger }) => trigger.isWaiting))
       return "The condition is met, but not for long enough yet";
-    if (this.#demandNow()?.type !== "holding") return undefined;
+    if (this.#phaseNow() !== "holding") return undefined;
     for (const { device, value } of this.#stateActions) {
       const { reason, values } = this.#components.devices.stateOf(device);
       if (!isOff(value) && reason !== undefined && Object.values(values)[0] === 0 && !this.#isCover(device))
@@ -258,9 +263,7 @@ export class TriggeredRule implements RunningRule {
         onValue: () => this.#demand(),
         onLost: () => {
           this.#dropDeferred();
-          // A later action would override the fallback, and switch on an output that nothing watches.
-          if (this.#record.spec.onStale === "off")
-            this.#sequence.abort("It lost its input before the last action");
+          this.#cutRunShort();
           this.#demand();
         },
       },
@@ -413,34 +416,55 @@ export class TriggeredRule implements RunningRule {
     return this.#components.devices.get(device)?.kind === "cover";
   }
 
-  #goSafe(): void {
-    const { spec } = this.#record;
-    if (spec.onStale === "keep") return;
-    for (const device of this.#outputs) void this.#runner.set({ device, value: spec.onStale });
+  /** Without the input, a later action would override the fallback, and switch on an output that nothing watches. */
+  #cutRunShort(): void {
+    const { devices } = this.#components;
+    const { onStale } = this.#share;
+    const cause = "It lost its input before the last action";
+    if (onStale === "off") this.#sequence.abort(cause);
+    if (onStale !== undefined || finishesWithoutInput(devices, this.#share, this.#sequence.memo()?.next))
+      return;
+    // The fallback deals with the other outputs, and spares those that someone else has switched on.
+    const goingOff = this.#sequence.pendingOff().filter((output) => !takesFallback(devices.get(output)));
+    this.#sequence.abort(cause, goingOff);
   }
 
-  /** Sends the current demand to the outputs' controllers. */
-  #demand(): void {
-    const { spec } = this.#record;
-    const demand = this.#demandNow();
-    this.#components.onProgress();
-    // A fallback that is sent again would begin anew, and override the commands since.
-    if (demand?.type === this.#demanded?.type) return;
-    this.#demanded = demand;
-    for (const output of this.#outputs) {
-      const applies = demand !== HOLDING || this.#stateActions.some(({ device }) => device === output);
-      this.#components.devices.demand(output, spec.name, applies ? demand : undefined);
+  #goSafe(): void {
+    for (const device of this.#outputs) {
+      const fallback = this.#fallbackOf(device);
+      if (fallback !== "keep") void this.#runner.set({ device, value: fallback === "on" ? "on" : "off" });
     }
   }
 
-  #demandNow(): Demand | undefined {
-    if (this.#isStopped) return undefined;
-    const { onStale } = this.#record.spec;
+  #fallbackOf(output: string): Fallback {
+    return fallbackOf(this.#share, output, this.#components.devices.get(output));
+  }
+
+  /** Sends the current demands to the outputs' controllers. */
+  #demand(): void {
+    const phase = this.#phaseNow();
+    this.#components.onProgress();
+    // A fallback that is sent again would begin anew, and override the commands since.
+    if (phase === this.#phase) return;
+    this.#phase = phase;
+    for (const output of this.#outputs)
+      this.#components.devices.demand(output, this.#share.name, this.#demandOn(output));
+  }
+
+  #demandOn(output: string): Demand | undefined {
+    if (this.#phase === "idle") return undefined;
     const problem = this.#inputProblem;
-    if (problem !== undefined)
-      return onStale === "keep" ? undefined : { type: "fallback", value: onStale, problem };
+    if (problem === undefined)
+      return this.#stateActions.some(({ device }) => device === output) ? HOLDING : undefined;
+    const value = this.#fallbackOf(output);
+    return value === "keep" ? undefined : { type: "fallback", value, problem };
+  }
+
+  #phaseNow(): Phase {
+    if (this.#isStopped) return "idle";
+    if (this.#inputProblem !== undefined) return this.#share.onStale === "keep" ? "idle" : "lost";
     const isMet = !this.#wasSkipped && (this.condition === undefined || this.condition.truth === true);
-    return isMet && this.#watches.some(({ trigger }) => trigger.isHolding) ? HOLDING : undefined;
+    return isMet && this.#watches.some(({ trigger }) => trigger.isHolding) ? "holding" : "idle";
   }
 }
 

@@ -24,6 +24,7 @@ import { StandingRule } from "../engine/standing-rule.ts";
 import { SUSPENDED, Thermostat } from "../engine/thermostat.ts";
 import { TriggeredRule } from "../engine/triggered-rule.ts";
 import { explain } from "../explain.ts";
+import { fallbackOf } from "../fallback.ts";
 import { type RuleStatus, viewOf } from "../published.ts";
 import { shareOf } from "../shares.ts";
 import type { RuleAlarms } from "./alarms.ts";
@@ -43,10 +44,11 @@ interface LocalRuleComponents extends EngineComponents {
   readonly save: (isUrgent: boolean) => void;
 }
 
-/** Why an enabled rule does not run, and what it asks of its outputs meanwhile. */
+/** Why an enabled rule does not run. */
 interface Suspension {
   readonly problem: string;
-  readonly demand: Demand | undefined;
+  /** The device of a trigger whose meaning has changed, so that it counts as lost. */
+  readonly changedInput: string | undefined;
 }
 
 /** One stored rule. It runs while it is enabled, not suspended, within its author's rights, and its devices are what they were. */
@@ -177,7 +179,7 @@ export class LocalRule {
     this.#suspension = suspension;
     if (suspension !== undefined) {
       this.#blockUnchecked("unknown", "which is suspended");
-      this.#demand(suspension.demand);
+      this.#demand(suspension);
       this.#showUnavailable(suspension.problem);
       this.#dropCheckpoint("It was suspended before the last action");
       this.#withdrawAlarm("The rule was suspended.");
@@ -257,25 +259,24 @@ export class LocalRule {
     const advice = "Check the rule's values, and save or enable it";
     const problem = suspension ?? this.#refusal ?? (changed && `${changed.problem}. ${advice}`);
     if (problem === undefined) return undefined;
-    if (spec.thermostat !== undefined) return { problem, demand: SUSPENDED };
-    if (this.record.isOutdated === true) return { problem, demand: { type: "suspended" } };
-    if (spec.onStale === "keep") return { problem, demand: undefined };
+    const isInputChanged = this.#refusal === undefined && watchedBy(spec).includes(changed?.name ?? "");
+    return { problem, changedInput: isInputChanged ? changed?.name : undefined };
+  }
+
+  #demandWhileSuspended(output: string, { changedInput }: Suspension): Demand | undefined {
+    const spec = this.#share;
+    const info = this.#components.devices.get(output);
+    if (spec.thermostat !== undefined) return SUSPENDED;
+    if (this.record.isOutdated === true) return { type: "suspended" };
+    const value = fallbackOf(spec, output, info);
+    if (value === "keep") return undefined;
     // A rule that only keeps outputs off may be what protects them.
-    if (
-      spec.onStale === "off" &&
-      spec.keep?.every(({ value }) => isOff(value)) === true &&
-      this.#refusal === undefined
-    )
-      return { problem, demand: { type: "standing", value: "off" } };
+    const isGuard = value === "off" && spec.keep?.every((entry) => isOff(entry.value)) === true;
+    if (isGuard && this.#refusal === undefined) return { type: "standing", value };
     // The loop guard has set the outputs as `onStale` says.
-    if (suspension !== undefined) return { problem, demand: undefined };
-    const isInputLost = this.#refusal === undefined && watchedBy(spec).includes(changed?.name ?? "");
-    const fallback = {
-      type: "fallback",
-      value: spec.onStale,
-      problem: `${changed?.name} was changed`,
-    } as const;
-    return { problem, demand: isInputLost ? fallback : { type: "suspended" } };
+    if (this.record.suspension !== undefined) return undefined;
+    if (changedInput === undefined) return { type: "suspended" };
+    return { type: "fallback", value, problem: `${changedInput} was changed` };
   }
 
   #changedDevice(): ReturnType<typeof changedDevice> {
@@ -323,10 +324,14 @@ export class LocalRule {
     this.#components.save(hasMemory || spec.offDelaySeconds !== undefined);
   }
 
-  #demand(demand: Demand | undefined): void {
+  #demand(suspension: Suspension | undefined): void {
     const spec = this.#share;
     for (const output of outputsOf({ ...spec, block: undefined }))
-      this.#components.devices.demand(output, spec.name, demand);
+      this.#components.devices.demand(
+        output,
+        spec.name,
+        suspension && this.#demandWhileSuspended(output, suspension),
+      );
   }
 
   #mismatch(): string | undefined {

@@ -100,7 +100,7 @@ describe("a rule's own node", () => {
 
 describe("a suspended rule", () => {
   it.each<[Body, object | undefined]>([
-    [lighting, { type: "fallback", value: "off", problem: "door was changed" }],
+    [lighting, { type: "fallback", value: "withdraw", problem: "door was changed" }],
     [{ ...lighting, onStale: "keep" }, undefined],
     [keep(closed, "lamp", "off"), { type: "standing", value: "off" }],
     [{ ...keep(closed, "lamp", "off"), onStale: "on" }, { type: "suspended" }],

@@ -1,5 +1,6 @@
+import type { Actor } from "@pi-controller/device-model";
 import { isOn } from "../signals.ts";
-import type { Command, Decision } from "./decision.ts";
+import { type Command, type Decision, timedEndOf } from "./decision.ts";
 import type { CommandsMemo } from "./memo.ts";
 
 /** The commands of one output that have not ended, and why the last one did. It does no I/O. */
@@ -11,6 +12,8 @@ export class Commands {
   /** An "off" for a time. It leaves the other commands as they are, and the next one ends it. */
   pause: Command | undefined;
   #latest: Command | undefined;
+  /** The commands to be on that rules have replaced with their own, one for each actor. Oldest first. */
+  #replaced: Command[] = [];
   /** The fallbacks that began after the latest command. */
   #fallbacks: Command[] = [];
   /** The last command of each rule, unless something has switched the output off since. Oldest first. */
@@ -34,6 +37,7 @@ export class Commands {
   memo(): CommandsMemo {
     return {
       latest: this.#latest,
+      replaced: this.#replaced,
       fallbacks: this.#fallbacks,
       resumable: this.#resumable,
       rest: this.rest,
@@ -41,9 +45,10 @@ export class Commands {
     };
   }
 
-  adopt({ fallbacks, latest, pause, rest, resumable }: CommandsMemo): void {
+  adopt({ fallbacks, latest, pause, replaced = [], rest, resumable }: CommandsMemo): void {
     this.pause = pause;
     this.#latest = latest;
+    this.#replaced = [...replaced];
     this.#fallbacks = [...fallbacks];
     this.#resumable = [...resumable];
     this.rest = rest;
@@ -51,10 +56,24 @@ export class Commands {
 
   give(command: Command): void {
     this.pause = undefined;
+    this.#replaced = isOn(command) && command.by.type === "rule" ? this.#othersThan(command.by) : [];
     this.#latest = command;
     this.#fallbacks = [];
     if (!isOn(command)) this.#resumable = [];
     if (command.canResume) this.#keepResumable(command);
+  }
+
+  /**
+   * Takes back a rule's command to be on, so that the one before it applies again. The command can still resume.
+   *
+   * @param rest the output's value if there was none before it; `by` is the rule
+   */
+  withdraw(rest: Decision, nowMs: number): void {
+    const latest = this.#latest;
+    if (latest === undefined || !isOn(latest)) return;
+    this.#replaced = this.#othersThan(rest.by).filter((each) => each === latest || timedEndOf(each) > nowMs);
+    this.#latest = this.#replaced.pop();
+    if (this.#latest === undefined) this.rest = rest;
   }
 
   /** Keeps a refused command, so that it applies later if its rule's condition still holds then. */
@@ -79,10 +98,13 @@ export class Commands {
   /** Notes that a command has reached the pin. */
   markApplied(command: Command, nowMs: number): void {
     if (this.#resumable.includes(command)) {
+      this.#replaced = [];
       this.#latest = { ...command, isApplied: true, sinceMs: nowMs };
     } else if (!command.isApplied) {
       command.isApplied = true;
       if (isOn(command)) command.sinceMs = nowMs;
+      // Otherwise a timed command that was replaced at once would begin when it comes back.
+      if (command === this.#latest) for (const each of this.#replaced) this.markApplied(each, nowMs);
     }
   }
 
@@ -99,6 +121,7 @@ export class Commands {
     this.#finishFadeOut(matches);
     const before = this.current;
     if (this.#latest !== undefined && matches(this.#latest)) this.#latest = undefined;
+    this.#replaced = this.#replaced.filter((command) => !matches(command));
     this.#resumable = this.#resumable.filter((command) => !matches(command));
     this.#fallbacks = this.#fallbacks.filter((fallback) => !matches(fallback));
     if (this.current !== before) this.rest = rest;
@@ -114,6 +137,12 @@ export class Commands {
   #finishFadeOut(matches: (command: Command) => boolean): void {
     const latest = this.#latest;
     if (latest?.fade?.to === 0 && matches({ ...latest, value: latest.fade.from })) latest.fade = undefined;
+  }
+
+  /** The commands to be on that others have given. Those that were replaced end with the latest command. */
+  #othersThan({ name, type }: Actor): Command[] {
+    const all = this.#latest === undefined ? [] : [...this.#replaced, this.#latest];
+    return all.filter((command) => isOn(command) && (command.by.type !== type || command.by.name !== name));
   }
 
   #keepResumable(command: Command): void {

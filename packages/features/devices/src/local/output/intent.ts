@@ -190,7 +190,8 @@ export class Intent {
       givenAtMs >= this.#supersededAtMs &&
       this.thermostat === undefined &&
       this.standing?.value !== 0 &&
-      !this.#isSuspended(changedBy)
+      !this.#isSuspended(changedBy) &&
+      !(changedBy.type === "rule" && this.#fallingBack.has(changedBy.name ?? ""))
     ) {
       const forMs = timedUntilMs - clock.monotonic();
       const command = this.#command(value, changedBy, { forMs, canResume: false });
@@ -271,6 +272,11 @@ export class Intent {
     const { thermostat } = this;
     if (value === "on" && thermostat?.problem !== undefined && thermostat.value === "off") return;
     const by = { type: "rule", name: rule } as const;
+    if (value === "withdraw") {
+      const text = `${describeActor(by)} lost its input (${problem})`;
+      this.commands.withdraw({ value: 0, by, source: "fallback", text }, this.#components.clock.monotonic());
+      return;
+    }
     const fallback = this.#command(value === "on" ? this.#components.onValue() : 0, by, {
       forMs: Infinity,
       canResume: true,

@@ -9,6 +9,7 @@ import type { Position } from "./position.ts";
 export interface CommandsMemo {
   readonly latest?: Command | undefined;
   readonly pause?: Command | undefined;
+  readonly replaced?: readonly Command[] | undefined;
   readonly fallbacks: readonly Command[];
   readonly resumable: readonly Command[];
   readonly rest: Decision;
@@ -65,6 +66,7 @@ const memoSchema = z.object({
   commands: z.object({
     latest: commandSchema.optional(),
     pause: commandSchema.optional(),
+    replaced: z.array(commandSchema).optional(),
     fallbacks: z.array(commandSchema),
     resumable: z.array(commandSchema),
     rest: z.object({
@@ -95,8 +97,8 @@ const memoSchema = z.object({
 export function readMemo({ data, shiftMs }: Memo): OutputMemo | undefined {
   const memo = memoSchema.safeParse(data).data;
   if (memo === undefined) return undefined;
-  const { fallbacks, latest, pause, resumable } = memo.commands;
-  for (const command of [latest ?? [], pause ?? [], fallbacks, resumable].flat()) {
+  const { fallbacks, latest, pause, replaced = [], resumable } = memo.commands;
+  for (const command of [latest ?? [], pause ?? [], replaced, fallbacks, resumable].flat()) {
     command.sinceMs += shiftMs;
     if (command.fade !== undefined) command.fade.startMs += shiftMs;
   }

@@ -1,0 +1,119 @@
+import type { DeviceSettings } from "@pi-controller/devices/contract";
+import type { RuleInput } from "@pi-controller/rules/contract";
+import { describe, expect, it } from "vitest";
+import { Home } from "./home.ts";
+
+type Body = Omit<RuleInput, "name">;
+const hot = { device: "air", above: 28 };
+const when = { type: "reading", ...hot } as const;
+const on = { type: "set", device: "load", value: "on" } as const;
+const off = { ...on, value: "off" } as const;
+const wait = { type: "wait", forSeconds: 60 } as const;
+const keepOff: Body = { while: hot, keep: [{ device: "load", value: "off" }] };
+
+async function homeWith(rule: Body, load: Partial<DeviceSettings> = {}): Promise<Home> {
+  const home = await Home.start(1, { isGuarded: true });
+  await home.add("load", { kind: "switch", gpio: 18, ...load });
+  await home.add("air", { kind: "sensor", chip: "bme280", intervalSeconds: 2 });
+  await home.addRule("rule", rule);
+  await valuesAt(home, 20);
+  return home;
+}
+
+/** The load's value after 25 seconds at each temperature, which is long enough to lose the sensor. */
+async function valuesAt(home: Home, ...temperatures: (number | "unplugged")[]): Promise<number[]> {
+  const values: number[] = [];
+  for (const temperature of temperatures) {
+    home.setTemperature(temperature);
+    await home.run(25_000);
+    values.push(...Object.values((await home.state("load")).values));
+  }
+  return values;
+}
+
+describe("a rule without onStale that loses its input", () => {
+  it("withdraws its command until the input is back", async () => {
+    const home = await homeWith({ when, actions: [on] });
+    expect(await valuesAt(home, 30, "unplugged", 30)).toEqual([1, 0, 1]);
+  });
+
+  it("returns a dimmer to the level that a person had set, even after a restart", async () => {
+    const home = await homeWith({ when, actions: [{ ...on, value: 80 }] }, { kind: "dimmer" });
+    await home.set("load", 30);
+    await valuesAt(home, 30);
+    await home.restart();
+    expect(await valuesAt(home, 30, "unplugged")).toEqual([80, 30]);
+  });
+
+  it("does not bring back a timed command that has run out", async () => {
+    const home = await homeWith({ when, actions: [on] });
+    await home.set("load", "on", 10);
+    expect(await valuesAt(home, 30, "unplugged")).toEqual([1, 0]);
+  });
+
+  it.each<[string, Body]>([
+    ["switches on", { when, actions: [on] }],
+    ["switches off", { when, actions: [off] }],
+    ["pauses", { when, actions: [{ ...off, forSeconds: 5 }] }],
+    ["keeps off", keepOff],
+  ])("is a problem, but leaves alone an outlet that it %s at other times", async (_verb, rule) => {
+    const home = await homeWith(rule, { class: "outlet" });
+    await home.set("load", "on");
+    expect(await valuesAt(home, "unplugged")).toEqual([1]);
+    expect((await home.problems()).map(({ key }) => key)).toContain("rule input rule");
+  });
+
+  it("finishes a router's pause, and leaves the router on at the next loss", async () => {
+    const home = await homeWith({ when, actions: [off, wait, on] });
+    await home.set("load", "on");
+    expect(await valuesAt(home, 30, "unplugged", "unplugged", 20, "unplugged")).toEqual([0, 0, 1, 1, 1]);
+  });
+
+  it("does not start a heater that it has paused", async () => {
+    const home = await homeWith({ when, actions: [off, wait, on] }, { class: "heater" });
+    expect(await valuesAt(home, 30, "unplugged", "unplugged")).toEqual([0, 0, 0]);
+  });
+
+  describe.each(["heater", "pump", "valve", undefined] as const)(
+    "on an output of class %s",
+    (deviceClass) => {
+      it.each<[string, Body]>([
+        ["switches off", { when, actions: [off] }],
+        ["keeps off", keepOff],
+      ])("still protects the output that it %s", async (_verb, rule) => {
+        const home = await homeWith(rule, { class: deviceClass });
+        await home.set("load", "on");
+        expect(await valuesAt(home, "unplugged")).toEqual([0]);
+      });
+    },
+  );
+});
+
+it("switches off what a person has switched on if the rule has onStale: off", async () => {
+  const home = await homeWith({ when, actions: [on], onStale: "off" }, { class: "outlet" });
+  await home.set("load", "on");
+  expect(await valuesAt(home, "unplugged")).toEqual([0]);
+});
+
+describe("onStale: on with a formula that has no value", () => {
+  const curve: Body = {
+    while: hot,
+    keep: [{ device: "load", value: "table(air, 30:40, 70:100)" }],
+    onStale: "on",
+  };
+
+  it.each([
+    ["dimmer", 100],
+    ["servo", 180],
+  ] as const)("sets an idle %s to its full value", async (kind, full) => {
+    expect(await valuesAt(await homeWith(curve, { kind }), "unplugged", 30)).toEqual([full, 40]);
+  });
+
+  it.each([
+    ["fan", 100],
+    ["heater", 40],
+  ] as const)("runs a %s that was at 40 percent at %d percent", async (deviceClass, level) => {
+    const home = await homeWith(curve, { kind: "dimmer", class: deviceClass });
+    expect(await valuesAt(home, 30, "unplugged")).toEqual([40, level]);
+  });
+});

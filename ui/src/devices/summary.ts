@@ -86,7 +86,7 @@ function readingsSummary(device: ListedDevice, { today, values }: DeviceState): 
   const shown = shownChannels(device).filter(({ name }) => !hasPower || name !== "rate");
   if (shown.length === 0) return { look: "idle", text: "Working" };
   const total = shown.find(({ type }) => type === "total");
-  const isMeter = total !== undefined && today !== undefined;
+  const isMeter = device.meter !== undefined && total !== undefined && today !== undefined;
   const notable = shown.find(
     (channel) =>
       hasNotableState(device) &&

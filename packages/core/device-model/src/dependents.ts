@@ -15,3 +15,8 @@ export function dependentsOf<Device extends Dependent>(name: string, devices: re
   }
   return devices.filter((device) => device.name !== name && affected.has(device.name));
 }
+
+/** The warning before a device is edited. @param names of its dependents */
+export function editWarning(names: readonly string[]): string {
+  return `These devices depend on it: ${names.join(", ")}. If its unit changes, they fail until they are saved again.`;
+}

@@ -197,8 +197,10 @@ export const deviceStateSchema = z.object({
   excess: z.number().optional(),
   /** Only in the state whose reading has shown an earlier one to be too high: by how much, and when that was counted. */
   takenBack: z.object({ amount: z.number(), countedAt: timestampSchema }).optional(),
-  /** What a meter has counted since midnight in the mesh's time zone, in the unit of its total. Absent while the clock is not set. */
+  /** How much the device's first total has risen since midnight in the mesh's time zone. Absent while the clock is not set. */
   today: z.number().optional(),
+  /** The same for its other totals, by channel. Nodes of 0.3.0 give none, and give `today` only for a device with `meter`. */
+  channelsToday: z.record(channelNameSchema, z.number()).optional(),
   /** Why the status is not `ok`. */
   problem: z.string().max(500).optional(),
   /** What needs attention although the device works: a sensor keeps failing briefly, or an output is alone in its interlock. */

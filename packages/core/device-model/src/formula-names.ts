@@ -56,6 +56,33 @@ export function referencesInFormula(formula: string): FormulaReference[] {
     .map(referenceOf);
 }
 
+/** Like `referencesInFormula`, but also with the channels that `today(meter)` and `dewPoint(sensor)` pick by themselves. */
+export function channelsInFormula(
+  formula: string,
+  deviceOf: (name: string) => Pick<DeviceInfo, "channels"> | undefined,
+): FormulaReference[] {
+  const tokens = formulaTokens(formula).filter(({ text }) => text !== "(");
+  return tokens.flatMap((token, index): FormulaReference[] => {
+    if (token.type !== "name") return [];
+    const { channel, device } = referenceOf(token);
+    const isOnlyArgument = channel === undefined && tokens[index + 1]?.text === ")";
+    const caller = isOnlyArgument ? tokens[index - 1]?.text : undefined;
+    return [channel, ...channelsPickedBy(caller, deviceOf(device))].map((each) => ({
+      device,
+      channel: each,
+    }));
+  });
+}
+
+function channelsPickedBy(
+  caller: string | undefined,
+  device: Pick<DeviceInfo, "channels"> | undefined,
+): string[] {
+  if (caller === "dewPoint" || caller === "absoluteHumidity") return ["temperature", "humidity"];
+  const total = device?.channels.find(({ type }) => type === "total");
+  return caller === "today" && total !== undefined ? [total.name] : [];
+}
+
 /** Each name once. */
 export function devicesInFormula(formula = ""): string[] {
   return [...new Set(referencesInFormula(formula).map(({ device }) => device))];

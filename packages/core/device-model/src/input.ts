@@ -137,12 +137,12 @@ export class Input {
   }
 
   #onState(state: DeviceState): void {
-    const { at, changedBy, channelsAt, cover, isReset, lastValues, status, thermostat, values } = state;
+    const { at, changedBy, channelsAt, cover, isReset, status, thermostat } = state;
     // The device change that stopped the rule is still delivered to the observers that it had until then.
     if (this.#isStopped) return;
-    const { figure, staleAfterSeconds = Infinity } = this.#options;
+    const { staleAfterSeconds = Infinity } = this.#options;
     if (isReset === true) this.#listener.onReset?.();
-    const value = this.#channel && (figure ? state[figure] : (lastValues ?? values)[this.#channel.name]);
+    const value = this.#channel && this.#valueIn(state, this.#channel.name);
     if (value !== undefined) {
       this.#gap = undefined;
       this.mode = thermostat?.mode;
@@ -164,14 +164,21 @@ export class Input {
     else if (!isSensor) this.#deadline.ensure(Math.min(UNKNOWN_FOR_MS, staleAfterSeconds * 1_000));
   }
 
-  #whyMissing({ cover, problem, status, warning }: DeviceState): string {
+  #valueIn(state: DeviceState, channel: string): number | undefined {
+    const { figure } = this.#options;
+    if (figure === undefined) return (state.lastValues ?? state.values)[channel];
+    const isFirstTotal = this.#info?.channels.find(({ type }) => type === "total")?.name === channel;
+    return isFirstTotal ? state[figure] : state.channelsToday?.[channel];
+  }
+
+  #whyMissing({ cover, problem, status, values, warning }: DeviceState): string {
     const { device } = this.#options;
     const detail = (text: string | undefined) => (text === undefined ? "" : `: ${text}`);
     if (status === "failed") return `${device} has failed${detail(problem)}`;
     if (status !== "ok" || this.#channel === undefined)
       return `The state of ${device} is unknown${detail(problem)}`;
-    if (this.#options.figure === "today")
-      return `${device} has no total for today, because its node's clock is not set`;
+    if (this.#options.figure === "today" && this.#channel.name in values)
+      return `${device} has no total for today, because its node's clock is not set or the node needs an upgrade`;
     return cover === undefined
       ? `${device} reports no ${this.#channel.name}${detail(warning)}`
       : `The position of ${device} is unknown; open or close it once`;

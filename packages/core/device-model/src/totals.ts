@@ -61,6 +61,8 @@ export interface TotalLimits {
   readonly unit: string;
   /** Replaces the unit's default. */
   readonly maxPerHour?: number | undefined;
+  /** It may be a register such as today's rain, for which a restart is more likely than a wrong reading. */
+  readonly restartsOften?: boolean;
 }
 
 /** The channel that `consumed` and `today` refer to. */
@@ -77,9 +79,17 @@ export function totalChannelOf({ channels }: { readonly channels: readonly Chann
 export function followTotal(track: TotalTrack | undefined, reading: Reading, limits: TotalLimits): TotalStep {
   if (track === undefined) return { increase: 0, track: { last: reading } };
   if (reading.value === track.last.value) return { increase: 0, track };
+  const known = limits.restartsOften ? withoutRestarts(track, reading) : track;
   return (
-    takeBack(track, reading) ?? returnFromJump(track, reading, limits) ?? countOn(track, reading, limits)
+    takeBack(known, reading) ?? returnFromJump(known, reading, limits) ?? countOn(known, reading, limits)
   );
+}
+
+/** Forgets each deep fall, unless this reading carries on from just where the total was before it. */
+function withoutRestarts(track: TotalTrack, { value }: Reading): TotalTrack {
+  const mayReturn = ({ from }: Jump): boolean =>
+    track.last.value >= from.value / 2 || (value >= from.value && value * RETURN_SHARE <= from.value);
+  return { ...track, jumps: track.jumps?.filter(mayReturn) };
 }
 
 /**

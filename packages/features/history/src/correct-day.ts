@@ -44,7 +44,7 @@ export async function correct(
   call.beginChange?.();
   const before = await history.setTotal(column, period, total);
   const device = devices.get(name);
-  if (device?.meter !== undefined && totalChannelOf(device)?.name === column.name)
+  if (device !== undefined && totalChannelOf(device)?.name === column.name)
     await correctMeter?.(name, day, total);
   return { day: dateOf(day), before: Number(before.toFixed(column.decimals)), total, unit: column.unit };
 }

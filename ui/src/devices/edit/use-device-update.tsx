@@ -1,3 +1,4 @@
+import { dependentsOf, editWarning } from "@pi-controller/device-model/dependents";
 import { updateDevice } from "@pi-controller/devices/contract";
 import { ruleProblemsAfterEdit, usedByText } from "@pi-controller/rules/after-edit";
 import { listRules, type Rule } from "@pi-controller/rules/contract";
@@ -9,9 +10,10 @@ import { Dialog } from "../../components/dialog.tsx";
 import { List } from "../../components/panel.tsx";
 import { useClient, useMay } from "../../context.ts";
 import { useLoaded } from "../../session/session-context.ts";
+import { useDeviceStore } from "../live/use-devices.ts";
 
 interface DeviceUpdater {
-  /** Names the rules that use the device; null if none does. */
+  /** Names the rules and devices that use the device; null if none does. */
   readonly notice: VNode | null;
   /** Replaces the form if rules do not work after the update. */
   readonly outcome: VNode | null;
@@ -33,9 +35,15 @@ export function useDeviceUpdate(device: string | undefined, onClose: () => void)
   const list = async (): Promise<readonly Rule[]> =>
     mayListRules && device !== undefined ? (await client.call(listRules, { device })).items : [];
   const names = (useLoaded(list).value ?? []).map((rule) => rule.displayName ?? rule.name);
+  const devices = useDeviceStore().devices.value ?? [];
+  const dependents = device === undefined ? [] : dependentsOf(device, devices);
+  const warnings = [
+    ...(names.length === 0 ? [] : [usedByText(names)]),
+    ...(dependents.length === 0 ? [] : [editWarning(dependents.map(({ displayName }) => displayName))]),
+  ];
   const [problems, setProblems] = useState<readonly string[]>([]);
   return {
-    notice: names.length === 0 ? null : <p class="notice">{usedByText(names)}</p>,
+    notice: warnings.length === 0 ? null : <p class="notice">{warnings.join(" ")}</p>,
     outcome: problems.length === 0 ? null : <RuleProblems problems={problems} onClose={onClose} />,
     async update(input, what) {
       const saved = await client.call(updateDevice, parseInput(updateDevice.input, input, what));

@@ -194,13 +194,12 @@ class Compiler {
   #today(call: Call, meter: Expression): Term {
     if (meter.type !== "reference") throw misused(call);
     const info = this.#device(meter);
-    const total = info.meter && totalOf(info);
-    if (total === undefined)
+    const total = meter.channel ?? totalOf(info);
+    if (total === undefined || !this.#isTotal({ ...meter, channel: total }))
       throw new FormulaError(
         meter.token,
-        `${meter.device} has no total for today, because it lacks the setting meter`,
+        `today needs a counter or a channel with type: total, which ${meter.token.text} is not`,
       );
-    if ((meter.channel ?? total) !== total) throw misused(call);
     return this.#reading({ ...meter, channel: total }, "today");
   }
 
@@ -253,9 +252,11 @@ class Compiler {
     if (length?.type !== "duration") throw misused(expression);
     if (length.value < 1 || length.value > MAX_WINDOW_SECONDS)
       throw new FormulaError(length.token, "the time must be from 1s to 7d");
-    const consumed = statistic === "change" || statistic === "rate" ? this.#consumed(first) : undefined;
+    const countsRises = (statistic === "change" || statistic === "rate") && this.#isTotal(first);
+    const consumed = countsRises ? this.#consumed(first) : undefined;
     const inner = consumed ?? this.term(first);
-    const window = new TimeWindow(length.value * 1_000, { onlyRises: consumed !== undefined });
+    const kindOfTotal = consumed === undefined ? "total" : "consumption";
+    const window = new TimeWindow(length.value * 1_000, countsRises ? kindOfTotal : "gauge");
     if (this.windows.push(window) > MAX_FORMULA_WINDOWS)
       throw new FormulaError(
         expression.token,
@@ -268,6 +269,18 @@ class Compiler {
       return isKnown ? window.get(statistic) : value;
     };
     return { ...inner, ...(statistic === "rate" && PLAIN), expression, evaluate };
+  }
+
+  /** Whether it is a total, a sum of totals, or a total that is converted to another unit. */
+  #isTotal(expression: Expression): boolean {
+    if (expression.type === "reference")
+      return channelOf(this.#device(expression), expression.channel, "trigger")?.type === "total";
+    if (expression.type !== "call") return false;
+    const { operands, token } = expression;
+    const [first, ...others] = operands.filter(({ type }) => type !== "number");
+    if (first === undefined || !this.#isTotal(first)) return false;
+    if (token.text === "+") return others.every((each) => this.#isTotal(each));
+    return others.length === 0 && (token.text === "*" || (token.text === "/" && first === operands[0]));
   }
 
   /** A meter's consumption, which does not jump when its total is set or replaced. Undefined for anything else. */

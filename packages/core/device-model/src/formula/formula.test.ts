@@ -94,7 +94,7 @@ describe("a formula", () => {
     ["max(tank, 1h)", "1h is a time"],
     ["average(tank, 10)", "as in average(value, 10m)"],
     ["average(tank, 8d)", "from 1s to 7d"],
-    ["today(tank)", "lacks the setting meter"],
+    ["today(tank)", "needs a counter or a channel with type: total"],
     ["table(tank, 0:0, 2:1, 1:5)", "all rise or all fall (at character 23)"],
     [`${"(".repeat(17)}1${")".repeat(17)}`, "at most 16 levels"],
     [`${"rate(tank,1m)+".repeat(9)}1`, "at most 8 functions"],
@@ -109,7 +109,7 @@ describe("a formula", () => {
 
 describe("a time window", () => {
   function minuteOf(valuesBySecond: Record<number, number | undefined>): TimeWindow {
-    const window = new TimeWindow(60_000, { onlyRises: false });
+    const window = new TimeWindow(60_000, "gauge");
     for (const [second, value] of Object.entries(valuesBySecond))
       window.record(value, Number(second) * 1_000);
     return window;
@@ -128,7 +128,7 @@ describe("a time window", () => {
   });
 
   it("moves a median across a step without values in between", () => {
-    const window = new TimeWindow(60_000, { onlyRises: false });
+    const window = new TimeWindow(60_000, "gauge");
     const medians = new Set<number>();
     for (let nowMs = 0; nowMs < 120_000; nowMs += 250) {
       window.record(nowMs < 60_250 ? 950 : 200, nowMs);
@@ -138,7 +138,7 @@ describe("a time window", () => {
   });
 
   it("keeps frequent spikes out of a long median", () => {
-    const window = new TimeWindow(24 * 3_600_000, { onlyRises: false });
+    const window = new TimeWindow(24 * 3_600_000, "gauge");
     for (let minute = 0; minute <= 24 * 60; minute++)
       window.record(minute % 12 === 0 ? 85 : 20, minute * 60_000);
     expect(window.get("median")).toBe(20);
@@ -146,7 +146,7 @@ describe("a time window", () => {
 
   it("restores a median that was saved without typical values", () => {
     const slice = { startMs: -1_000, knownMs: 1_000, area: 3_000, lowest: 2, highest: 4, change: 2 };
-    const window = new TimeWindow(60_000, { onlyRises: false });
+    const window = new TimeWindow(60_000, "gauge");
     window.restore({ slices: [slice], last: { value: 4, untilMs: 0 } }, 0);
     expect(window.get("median")).toBe(3);
   });

@@ -1,10 +1,14 @@
 import * as z from "zod";
+import { followTotal, type TotalTrack } from "../totals.ts";
 
 /** A window takes the same memory however long it is, and however often its value changes. */
 const SLICES = 60;
 
 export const statistics = ["average", "median", "lowest", "highest", "change", "rate"] as const;
 export type Statistic = (typeof statistics)[number];
+
+/** A `consumption` falls only when it restarts. A `total` is a raw reading, which may also be wrong. Both count only rises. */
+export type ValueKind = "gauge" | "consumption" | "total";
 
 const sliceSchema = z.object({
   startMs: z.number(),
@@ -29,16 +33,16 @@ const savedSchema = z.object({
 export class TimeWindow {
   readonly lengthMs: number;
   readonly sliceMs: number;
-  readonly #onlyRises: boolean;
+  readonly #kind: ValueKind;
+  #track: TotalTrack | undefined;
   #slices: Slice[] = [];
   #last: { readonly value: number; untilMs: number } | undefined;
   #isKnown = false;
 
-  /** @param options.onlyRises the value is a meter's consumption, which falls only when it restarts */
-  constructor(lengthMs: number, options: { readonly onlyRises: boolean }) {
+  constructor(lengthMs: number, kind: ValueKind) {
     this.lengthMs = lengthMs;
     this.sliceMs = Math.ceil(lengthMs / SLICES);
-    this.#onlyRises = options.onlyRises;
+    this.#kind = kind;
   }
 
   /** @param value undefined begins a gap */
@@ -48,15 +52,16 @@ export class TimeWindow {
     while ((this.#slices[0]?.startMs ?? Infinity) + this.sliceMs <= fromMs) this.#slices.shift();
     this.#isKnown = value !== undefined;
     if (value === undefined) return;
-    const change = this.#last === undefined || this.#last.untilMs < fromMs ? 0 : value - this.#last.value;
-    this.#sliceWith(value, nowMs).change += this.#onlyRises ? Math.max(0, change) : change;
+    const slice = this.#sliceWith(value, nowMs);
+    if (this.#last === undefined || this.#last.untilMs < fromMs) this.#track = undefined;
+    else this.#countChange(slice, this.#last.value, value);
     this.#last = { value, untilMs: nowMs };
   }
 
   /** The next values cannot be compared with the earlier ones. What a meter has consumed stays true. */
   reset(): void {
     this.#last = undefined;
-    if (!this.#onlyRises) this.#slices = [];
+    if (this.#kind === "gauge") this.#slices = [];
   }
 
   /** As of the last value that was recorded. */
@@ -90,6 +95,25 @@ export class TimeWindow {
     const { last, slices } = shifted(saved, savedAtMs);
     this.#slices = slices;
     this.#last = last;
+  }
+
+  #countChange(slice: Slice, from: number, to: number): void {
+    if (this.#kind !== "total") {
+      slice.change += this.#kind === "gauge" ? to - from : Math.max(0, to - from);
+      return;
+    }
+    const atMs = slice.startMs;
+    const before = this.#track ?? { last: { value: from, atMs } };
+    const { increase, takenBack, track } = followTotal(
+      before,
+      { value: to, atMs },
+      { unit: "", restartsOften: true },
+    );
+    this.#track = track;
+    slice.change += increase;
+    if (takenBack === undefined) return;
+    const wrong = this.#slices.find(({ startMs }) => startMs === takenBack.countedAtMs);
+    if (wrong !== undefined) wrong.change = Math.max(0, wrong.change - takenBack.amount);
   }
 
   #extendLast(fromMs: number, nowMs: number): void {

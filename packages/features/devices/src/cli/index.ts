@@ -27,7 +27,7 @@ import {
   watchDevices,
 } from "../contract/index.ts";
 import { describeAddress, timerWarningOf } from "../mqtt/address.ts";
-import { deletionPlan } from "./deletion-plan.ts";
+import { deletionPlan, updatePlan } from "./plans.ts";
 
 const columns: readonly Column<Device>[] = [
   { title: "Name", of: ({ name }) => name },
@@ -95,7 +95,7 @@ export const cli: FeatureCli = {
         reasonNote(device.state.thermostat?.activity ?? describeState(device), device.state, timeZone),
     }),
     command(createDevice, { example: "pump kitchen switch --gpio 17 --room Garden --max-on 10m" }),
-    command(updateDevice, { example: "pump --after-restart last --unset maxOnSeconds" }),
+    command(updateDevice, { example: "pump --after-restart last --unset maxOnSeconds", plan: updatePlan }),
     command(discoverDevices, {
       text: async ({ items }) => foundText(items),
     }),

@@ -1,4 +1,6 @@
-import { FormulaError, formulaProblem, isYesOrNo, parseFormula } from "@pi-controller/device-model/formula";
+import type { DeviceInfo } from "@pi-controller/device-model";
+import { checkFormula, FormulaError, isYesOrNo, parseFormula } from "@pi-controller/device-model/formula";
+import { standardUnit } from "@pi-controller/schema";
 import type { DeviceSettings } from "../contract/index.ts";
 import { invalid, type Surroundings } from "./kind.ts";
 import { DEFAULT_CHANNEL } from "./source-channels.ts";
@@ -6,25 +8,42 @@ import { DEFAULT_CHANNEL } from "./source-channels.ts";
 /**
  * Checks a sensor's formula.
  *
- * @returns the settings that define its channel, which is binary for a comparison
+ * @returns the settings that define its channel, which is binary for a comparison, and by default has the unit of the result
  * @throws MeshError INVALID_ARGUMENT that names the field
  */
-export function withFormulaChannel(
-  settings: DeviceSettings,
-  { devices, ignoresInputs, self }: Surroundings,
-): DeviceSettings {
+export function withFormulaChannel(settings: DeviceSettings, surroundings: Surroundings): DeviceSettings {
   const { channels = {}, formula = "" } = settings;
   const [[name, channel] = [DEFAULT_CHANNEL, {}], second] = Object.entries(channels);
   if (second !== undefined) throw invalid("channels", "must be one channel, since a formula has one value");
+  const unit = surroundings.ignoresInputs ? "" : resultUnitOf(formula, surroundings);
+  if (isComparison(formula)) return { ...settings, channels: { [name]: { type: "binary", ...channel } } };
+  if (unit === "" || channel.type === "binary" || settings.class !== undefined) return settings;
+  const ownUnit = channel.unit ?? settings.unit;
+  if (ownUnit === undefined) return { ...settings, unit };
+  const isOutdated = surroundings.formerUnits?.includes(standardUnit(ownUnit)) === true;
+  if (isOutdated && standardUnit(ownUnit) !== standardUnit(unit))
+    throw invalid("unit", `is ${ownUnit}, but the formula now gives ${unit}; change one of them`);
+  return settings;
+}
+
+/** Empty if it cannot be told, or must not be inherited. @throws MeshError INVALID_ARGUMENT for a mistake in the formula */
+function resultUnitOf(formula: string, { devices, formerUnits = [], self }: Surroundings): string {
   const known = new Map(devices().map((device) => [device.name, device]));
-  const problem = ignoresInputs
-    ? undefined
-    : formulaProblem(formula, (each) => known.get(each), { self: self.name });
-  if (problem !== undefined) throw invalid("formula", problem);
+  const checked = checkFormula(formula, (name) => known.get(name), { self: self.name });
+  if (checked instanceof FormulaError) throw invalid("formula", checked.message);
+  return formerUnits.length === 0 && omitsUnit(known.get(self.name), known) ? "" : checked.unit;
+}
+
+/** Sensors from 0.3.0 inherited no unit. Gaining one in an unrelated edit would suspend their rules. */
+function omitsUnit(sensor: DeviceInfo | undefined, known: ReadonlyMap<string, DeviceInfo>): boolean {
+  if (sensor?.formula === undefined || sensor.channels[0]?.unit !== "") return false;
+  const checked = checkFormula(sensor.formula, (name) => known.get(name));
+  return !(checked instanceof FormulaError) && checked.unit !== "";
+}
+
+function isComparison(formula: string): boolean {
   try {
-    return isYesOrNo(parseFormula(formula))
-      ? { ...settings, channels: { [name]: { type: "binary", ...channel } } }
-      : settings;
+    return isYesOrNo(parseFormula(formula));
   } catch (error) {
     throw error instanceof FormulaError ? invalid("formula", error.message) : error;
   }

@@ -17,6 +17,8 @@ export interface Surroundings {
   readonly devices: () => readonly DeviceInfo[];
   /** Works out a formula's channel without checking the devices that it reads. */
   readonly ignoresInputs?: boolean;
+  /** The units that a formula's inputs had when it was last saved, and no longer have. */
+  readonly formerUnits?: readonly string[];
 }
 
 /** One pin of a device that has several. It is planned and reserved like a device of its own. */

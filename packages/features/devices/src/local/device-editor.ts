@@ -29,6 +29,7 @@ import type { Reservations } from "./reservations.ts";
 import type { RunningDevice } from "./running-device.ts";
 import { hasRuntimeValues } from "./runtime-values.ts";
 import type { SavedStates } from "./saved-states.ts";
+import { inputUnitsOf, unitChanges } from "./sources/input-units.ts";
 import type { StateLog } from "./state-log.ts";
 
 /** The devices that run on this node. */
@@ -51,7 +52,7 @@ interface Components
   readonly changes: Pick<SerialQueue, "run">;
   readonly definitions: Definitions;
   readonly deviceEvents: Pick<DeviceEvents, "configured">;
-  readonly devices: Pick<DeviceDirectory, "list">;
+  readonly devices: Pick<DeviceDirectory, "get" | "list">;
   readonly log: Pick<StateLog, "reset">;
   readonly protections: Pick<Protections, "find" | "inherit" | "of">;
   readonly publisher: Pick<Publisher, "publish">;
@@ -149,11 +150,12 @@ export class DeviceEditor {
       // Saving a failed thermostat again accepts a change of its sensor.
       const isFailedThermostat = settings.kind === "thermostat" && device.state.status === "failed";
       const isTakeover = needsNewAuthor(this.#components, before);
-      const isRetry = isFailedThermostat || isTakeover;
+      const formerUnits = this.#formerUnitsOf(before);
+      const isRetry = isFailedThermostat || isTakeover || formerUnits.length > 0;
       if (isRetry) this.#demand(requester, { after: placed });
       if (isDeepStrictEqual(settings, before.settings) && !setsCount(update) && !isRetry)
         return this.#running.owned(before);
-      const plan = await this.#plan(before.name, settings);
+      const plan = await this.#plan(before.name, settings, formerUnits);
       const { id, name, revision, tripsByDefault } = before;
       const keepsAuthor = settings.formula === before.settings.formula && !isTakeover;
       const record = {
@@ -278,7 +280,19 @@ export class DeviceEditor {
     if (protection !== undefined) this.#components.protections.inherit(record, protection);
   }
 
-  async #plan(name: string, settings: DeviceSettings): Promise<DevicePlan> {
+  /** See `Surroundings.formerUnits`. Saving the formula again accepts the new ones. */
+  #formerUnitsOf({ id, settings }: DeviceRecord): string[] {
+    const { devices, saved } = this.#components;
+    return unitChanges(saved.get(id).inputUnits, inputUnitsOf(devices, settings.formula)).map(
+      ({ from }) => from,
+    );
+  }
+
+  async #plan(
+    name: string,
+    settings: DeviceSettings,
+    formerUnits: readonly string[] = [],
+  ): Promise<DevicePlan> {
     const { catalog, clock, devices, network, sensors } = this.#components;
     const inputs = devicesInFormula(settings.formula ?? settings.sensor);
     const isKnown = () => inputs.every((input) => catalog.find(input) !== undefined);
@@ -291,6 +305,7 @@ export class DeviceEditor {
       sensors,
       self: { name, node: network.self },
       devices: () => devices.list(),
+      formerUnits,
     });
   }
 

@@ -1,4 +1,4 @@
-import type { DeviceState } from "@pi-controller/device-model";
+import type { Channel, DeviceState } from "@pi-controller/device-model";
 import { followTotal, settleRises, type TotalStep, totalChannelOf } from "@pi-controller/device-model/totals";
 import { SingleTimer, timeZoneOrUtc, utcOffsetMs } from "@pi-controller/runtime";
 import { DAY_MS, standardUnit } from "@pi-controller/schema";
@@ -9,6 +9,13 @@ import type { SavedMeter, SavedStates } from "./saved-states.ts";
 
 export interface MeteringComponents extends Pick<DevicesContext, "clock" | "now" | "timeZone" | "trust"> {
   readonly saved: Pick<SavedStates, "get" | "set" | "setInPassing">;
+}
+
+type Figures = Pick<DeviceState, "consumed" | "excess" | "takenBack" | "today" | "warning">;
+
+interface MeterStorage {
+  readonly stored: SavedMeter | undefined;
+  readonly save: (how: "set" | "setInPassing", meter: SavedMeter) => void;
 }
 
 interface LocalTime {
@@ -22,12 +29,66 @@ const TOO_STEEP =
 /** A change of the clock or the time zone is noticed within this time. */
 const CHECK_DAY_MS = 60_000;
 
+/** Adds `today` and `channelsToday` to the states of a device with totals, and `consumed` to those of a sensor with `meter`. */
+export class Metering {
+  readonly #components: MeteringComponents;
+  readonly #onNewDay: () => void;
+  /** By channel. */
+  readonly #meters = new Map<string, ChannelMeter>();
+
+  /** @param onNewDay should pass the current state through `complete` again, since a quiet meter reports nothing at midnight */
+  constructor(components: MeteringComponents, onNewDay: () => void) {
+    this.#components = components;
+    this.#onNewDay = onNewDay;
+  }
+
+  stop(): void {
+    for (const meter of this.#meters.values()) meter.stop();
+  }
+
+  /** Passing the same state twice counts nothing twice. */
+  complete(record: DeviceRecord, state: DeviceState): DeviceState {
+    const [first, ...others] = record.channels.filter(({ type }) => type === "total");
+    if (first === undefined) return state;
+    const {
+      channelsToday: _others,
+      excess: _excess,
+      takenBack: _takenBack,
+      today: _today,
+      ...reported
+    } = state;
+    const { warning, ...figures } = this.#meterOf(first).count(record, first, state);
+    const othersToday = others.flatMap((channel) => {
+      const { today } = this.#meterOf(channel).count(record, channel, state);
+      return today === undefined ? [] : [[channel.name, today] as const];
+    });
+    return {
+      ...(warning !== undefined && { warning }),
+      ...reported,
+      ...figures,
+      ...(othersToday.length > 0 && { channelsToday: Object.fromEntries(othersToday) }),
+    };
+  }
+
+  /** See `ChannelMeter.correct`. It applies to the first total. */
+  correct(record: DeviceRecord, day: number, total: number): void {
+    const channel = totalChannelOf(record);
+    if (channel !== undefined) this.#meterOf(channel).correct(record, day, total);
+  }
+
+  #meterOf({ name }: Channel): ChannelMeter {
+    const meter = this.#meters.get(name) ?? new ChannelMeter(this.#components, this.#onNewDay);
+    this.#meters.set(name, meter);
+    return meter;
+  }
+}
+
 /**
- * Adds `today` to the states of a device with `meter`, and `consumed` if its driver gives none.
+ * Counts the rises of one total.
  *
  * Only a new day or a jump is worth a write. After a power cut, the next reading makes up for the rises that were not saved.
  */
-export class Metering {
+class ChannelMeter {
   readonly #components: MeteringComponents;
   readonly #dayTimer: SingleTimer;
   /** When it last had a value, by the monotonic clock. */
@@ -41,7 +102,6 @@ export class Metering {
   #undated: { readonly amount: number; readonly sinceMs: number } | undefined;
   #day: number | undefined;
 
-  /** @param onNewDay should pass the current state through `complete` again, since a quiet meter reports nothing at midnight */
   constructor(components: MeteringComponents, onNewDay: () => void) {
     this.#components = components;
     this.#dayTimer = new SingleTimer(components.clock, () => {
@@ -53,43 +113,34 @@ export class Metering {
     this.#dayTimer.cancel();
   }
 
-  /** Passing the same state twice counts nothing twice. */
-  complete(record: DeviceRecord, state: DeviceState): DeviceState {
-    const { saved } = this.#components;
-    const channel = totalChannelOf(record);
-    if (channel === undefined) return state;
-    const isCounter = record.settings.kind === "counter";
-    const stored = saved.get(record.id);
-    if (state.isReset === true && !isCounter && stored.meter !== undefined)
-      saved.set(record.id, { ...stored, meter: { ...stored.meter, track: undefined } });
+  /** @returns no figures if the state has no value for the channel */
+  count(record: DeviceRecord, channel: Channel, state: DeviceState): Figures {
+    const { kind, maxPerHour } = record.settings;
+    const isCounter = kind === "counter";
+    const isMeter = record.settings.meter !== undefined && channel === totalChannelOf(record);
+    const { save, stored } = this.#storageOf(record, channel);
+    if (state.isReset === true && !isCounter && stored !== undefined)
+      save("set", { ...stored, track: undefined });
     const value = isCounter ? state.consumed : state.values[channel.name];
-    if (value === undefined) return state;
+    if (value === undefined) return {};
 
     const unit = standardUnit(channel.unit);
-    const before: SavedMeter = stored.meter?.unit === unit ? stored.meter : { unit, consumed: 0, today: 0 };
+    const before: SavedMeter = stored?.unit === unit ? stored : { unit, consumed: 0, today: 0 };
     const reading = { value, atMs: this.#components.now() };
     // A counter needs no plausibility check: its `consumed` only rises, or restarts at zero.
     const step: TotalStep = isCounter
       ? { increase: Math.max(0, value - (before.track?.last.value ?? value)), track: { last: reading } }
-      : followTotal(before.track, reading, { unit, maxPerHour: record.settings.maxPerHour });
-    const { jump, takenBack, track } = step;
+      : followTotal(before.track, reading, isMeter ? { unit, maxPerHour } : { unit, restartsOften: true });
+    const { takenBack, track } = step;
     const meter = { unit, track, ...this.#summed(before, step), ...this.#daily(before, step) };
     this.#readAtMs = this.#components.clock.monotonic();
     const isNews =
       before.track === undefined ||
       meter.day !== before.day ||
       (track.jumps?.length ?? 0) !== (before.track.jumps?.length ?? 0);
-    if (isNews || takenBack !== undefined) saved.set(record.id, { ...stored, meter });
-    else saved.setInPassing(record.id, { ...stored, meter });
-    const { excess: _excess, takenBack: _takenBack, today: _today, ...others } = state;
+    save(isNews || takenBack !== undefined ? "set" : "setInPassing", meter);
     return {
-      ...(jump === "up" && { warning: TOO_STEEP }),
-      ...others,
-      consumed: isCounter ? value : rounded(meter.consumed),
-      ...(meter.excess > 0 && { excess: rounded(meter.excess) }),
-      ...(takenBack && {
-        takenBack: { amount: rounded(takenBack.amount), countedAt: timestamp(takenBack.countedAtMs) },
-      }),
+      ...(isMeter && !isCounter && consumptionOf(meter, step)),
       ...(this.#day !== undefined && { today: rounded(meter.today) }),
     };
   }
@@ -106,6 +157,18 @@ export class Metering {
       ...stored,
       meter: { ...stored.meter, track, ...(isToday && { day, today: total }) },
     });
+  }
+
+  #storageOf(record: DeviceRecord, channel: Channel): MeterStorage {
+    const { saved } = this.#components;
+    const state = saved.get(record.id);
+    if (channel === totalChannelOf(record))
+      return { stored: state.meter, save: (how, meter) => saved[how](record.id, { ...state, meter }) };
+    return {
+      stored: state.otherMeters?.[channel.name],
+      save: (how, meter) =>
+        saved[how](record.id, { ...state, otherMeters: { ...state.otherMeters, [channel.name]: meter } }),
+    };
   }
 
   #summed(
@@ -163,6 +226,17 @@ export class Metering {
     const day = Math.floor(localMs / DAY_MS);
     return { day, sinceMidnightMs: localMs - day * DAY_MS };
   }
+}
+
+function consumptionOf({ consumed, excess = 0 }: SavedMeter, { jump, takenBack }: TotalStep): Figures {
+  return {
+    ...(jump === "up" && { warning: TOO_STEEP }),
+    consumed: rounded(consumed),
+    ...(excess > 0 && { excess: rounded(excess) }),
+    ...(takenBack && {
+      takenBack: { amount: rounded(takenBack.amount), countedAt: timestamp(takenBack.countedAtMs) },
+    }),
+  };
 }
 
 /** The difference of two large readings has floating-point error. */

@@ -90,10 +90,9 @@ async function rewire(
   await stop();
   await releaseUnused();
   // Saving new settings ends the hold after an old card, as when the newer ones are restored.
-  const { isHeld: _isHeld, notations: _notations, ...others } = saved.get(record.id);
+  const { inputUnits: _inputUnits, isHeld: _isHeld, notations: _notations, ...others } = saved.get(record.id);
   // Setting a meter does not undo what it has counted today.
-  const isSameMeter = record.settings.meter !== undefined && record.settings.kind === before.settings.kind;
-  const meter = isSameMeter && before.settings.meter !== undefined ? others.meter : undefined;
+  const meter = record.settings.kind === before.settings.kind ? others.meter : undefined;
   saved.set(record.id, { ...(!edit.dropsSavedState && others), meter, trip: others.trip });
   await device.start(edit.keepsOutput ? "keep" : "off", record);
   // A counter's new total must not be undone by a power cut.

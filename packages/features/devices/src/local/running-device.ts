@@ -282,7 +282,7 @@ export class RunningDevice {
   }
 
   #metered(state: DeviceState): DeviceState {
-    if (this.#record.settings.meter === undefined) return state;
+    if (!this.#record.channels.some(({ type }) => type === "total")) return state;
     this.#metering ??= new Metering(this.#components, () => {
       if (this.#state.status === "ok") this.#show(this.#state);
     });

@@ -83,9 +83,13 @@ const savedStateSchema = z.object({
   trip: deviceTripSchema.optional(),
   counter: savedCounterSchema.optional(),
   meter: savedMeterSchema.optional(),
+  /** By channel, for the totals after the first. */
+  otherMeters: z.record(z.string(), savedMeterSchema).optional(),
   door: savedDoorSchema.optional(),
   /** The past values behind a formula's averages and rates, and when they were saved. */
   formula: z.object({ basis: z.string(), windows: z.array(z.unknown()), wallMs: z.number() }).optional(),
+  /** See `InputUnits`. */
+  inputUnits: z.record(z.string(), z.string()).optional(),
   notations: notationsSchema.optional(),
   readings: z.array(savedReadingSchema).optional(),
   /** Of a number or a thermostat. */

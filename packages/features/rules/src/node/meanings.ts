@@ -2,9 +2,9 @@
 
 import {
   type Channel,
+  channelsInFormula,
   type DeviceDirectory,
   type DeviceInfo,
-  referencesInFormula,
 } from "@pi-controller/device-model";
 import { standardUnit } from "@pi-controller/schema";
 import {
@@ -39,7 +39,7 @@ function conditionMeaningsOf(
 ): (readonly [string, string])[] {
   const conditions = partsOf(conditionOf(spec)).map(({ condition }) => condition);
   const numbers = formulasOf(spec).flatMap(({ formula, role }) =>
-    role === "text" ? [] : referencesInFormula(formula),
+    role === "text" ? [] : channelsInFormula(formula, (name) => devices.get(name)),
   );
   const triggers: Condition[] = (spec.orWhen ?? []).filter((when) => "device" in when);
   return [...conditions, ...numbers, ...triggers].flatMap(({ channel, device: name = "" }) => {

@@ -7,6 +7,7 @@ import {
   operating,
   reportValues,
   seeing,
+  updateDevice,
 } from "../../contract/index.ts";
 import { DeviceMesh } from "../../testing/device-mesh.ts";
 
@@ -69,7 +70,8 @@ describe("a formula sensor", () => {
     const home = await solarHome();
     await home.update("tank", { unit: "°F" });
     await home.report("tank", 104);
-    expect(home.state("gain").problem).toContain("mixes °F with °C");
+    expect(home.state("gain").problem).toContain("tank has changed from °C to °F");
+    await expect(home.update("gain", {})).rejects.toThrow("mixes °F with °C");
   });
 
   it("drops its old value when it is edited to read a sensor that has none", async () => {
@@ -179,6 +181,91 @@ describe("a formula sensor", () => {
     expect(home.state("heater").values).toEqual({ on: 1 });
     await home.run(3 * MINUTE_MS);
     expect(home.state("heater").values).toEqual({ on: 0 });
+  });
+});
+
+describe("the unit of a formula sensor", () => {
+  async function convertedHome(own: Partial<DeviceSettings> = {}): Promise<DeviceMesh> {
+    const home = await DeviceMesh.start({ air: PROBE, smooth: { ...formula("average(air, 2s)"), ...own } });
+    await home.update("air", { unit: "°F" });
+    await home.report("air", 28);
+    return home;
+  }
+
+  it("is that of its result by default", async () => {
+    expect((await solarHome()).directory().get("gain")?.channels).toMatchObject([{ unit: "°C" }]);
+  });
+
+  it("follows a converted input only when the sensor is saved again", async () => {
+    const home = await convertedHome();
+    expect(home.state("smooth").status).toBe("failed");
+    expect((await home.update("smooth", {})).channels).toMatchObject([{ unit: "°F" }]);
+    expect(readingOf(home, "smooth")).toBe(28);
+  });
+
+  it("cannot be saved as the unit that its input no longer has", async () => {
+    const home = await convertedHome({ unit: "°C" });
+    await expect(home.update("smooth", { room: "Shed" })).rejects.toThrow("now gives °F");
+  });
+
+  it("is right again when the input is converted back", async () => {
+    const home = await convertedHome();
+    const seen = valuesSeen(home, "smooth");
+    await home.update("air", { unit: "°C" });
+    await home.report("air", -2);
+    expect([...seen]).toEqual([undefined, -2]);
+  });
+
+  it("is checked against an input that was converted while its own node was down", async () => {
+    const home = await DeviceMesh.start({}, { nodes: 2 });
+    await home.add("air", PROBE, "b");
+    await home.add("double", formula("air * 2"));
+    home.mesh.crash("a");
+    await home.mesh.call(updateDevice, { name: "air", unit: "°F" }, { at: "b" });
+    await home.mesh.call(reportValues, { name: "air", values: { value: 28 } }, { at: "b" });
+    await home.mesh.start("a");
+    const seen = valuesSeen(home, "double");
+    await home.run(MINUTE_MS);
+    expect(home.state("double").problem).toContain("from °C to °F");
+    expect([...seen]).toEqual([undefined]);
+  });
+
+  it("is checked against a channel that a function picks", async () => {
+    const channels = { humidity: { unit: "%" }, temperature: { unit: "°C" } };
+    const home = await DeviceMesh.start({
+      air: { kind: "sensor", source: "api", channels },
+      dew: formula("dewPoint(air)"),
+    });
+    await home.update("air", { channels: { ...channels, temperature: { unit: "°F" } } });
+    expect(home.state("dew").problem).toContain("air.temperature has changed");
+  });
+});
+
+describe.each([
+  "change(weather.rain, 24h)",
+  "change(weather.rain * 10, 24h) / 10",
+  "change(weather.snow, 24h)",
+  "today(weather)",
+  "today(weather.snow)",
+])("%s of a total without a meter", (text) => {
+  it.each([
+    ["counts the rises before and after a restart", [0, 3, 5, 0, 3], 8],
+    ["does not count the return from a wrong zero", [900, 902, 0, 903], 3],
+    ["takes back a spike", [900, 902, 5_000, 903], 3],
+  ])("%s", async (_claim, readings, sum) => {
+    const total = { type: "total", unit: "mm" } as const;
+    const weather: DeviceSettings = {
+      kind: "sensor",
+      source: "api",
+      channels: { wind: {}, rain: total, snow: total },
+    };
+    const home = await DeviceMesh.start({ weather, sum: formula(text) });
+    for (const value of readings) {
+      const values = { rain: 1, snow: 1, [text.includes("snow") ? "snow" : "rain"]: value };
+      await home.mesh.call(reportValues, { name: "weather", values });
+      await home.run(MINUTE_MS);
+    }
+    expect(readingOf(home, "sum")).toBe(sum);
   });
 });
 

@@ -1,16 +1,17 @@
 import type { DeviceDirectory } from "@pi-controller/device-model";
 import { LiveFormula } from "@pi-controller/device-model/live-formula";
-import { SingleTimer, type Unsubscribe } from "@pi-controller/runtime";
+import { SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import type { DevicesContext, DevicesPorts } from "../../ports.ts";
 import { type Driver, type DriverComponents, failedState, timestamp } from "../driver.ts";
 import { needsNewAuthor } from "../edit.ts";
+import { describeUnitChange, inputUnitsOf, unitChanges } from "./input-units.ts";
 
 /** Nodes of 0.2.0 take a formula for a chip, whose reading is stale after three minutes. */
 const REPEAT_MS = 60_000;
 /** A power cut loses this much of a long window. Shorter windows are only saved when the peer stops, to spare the card. */
 const SAVE_EVERY_MS = 3_600_000;
 const LONG_WINDOW_MS = 6 * 3_600_000;
-const SUSPENDED =
+const LACKS_RIGHTS =
   "Its author may no longer see all of its inputs. Save it again to run it with your own rights";
 
 interface Components extends DriverComponents, Pick<DevicesContext, "trust">, Pick<DevicesPorts, "userMay"> {
@@ -22,10 +23,11 @@ export class FormulaSource implements Driver {
   readonly #components: Components;
   readonly #formula: LiveFormula;
   readonly #repeat: SingleTimer;
+  readonly #subscriptions = new Subscriptions();
   #shownProblem: string | undefined;
   #savedAtMs = 0;
-  #isSuspended = false;
-  #unobserve: Unsubscribe | undefined;
+  /** Why it has to be saved again. */
+  #suspension: string | undefined;
 
   constructor(components: Components) {
     const { name, settings } = components.record;
@@ -36,30 +38,50 @@ export class FormulaSource implements Driver {
   }
 
   async start(): Promise<void> {
-    const { clock, now, record, saved, trust } = this.#components;
+    const { clock, devices, now, record, saved, trust } = this.#components;
     const { formula } = saved.get(record.id);
     this.#savedAtMs = clock.monotonic();
-    this.#isSuspended = needsNewAuthor(this.#components, record);
-    this.#unobserve = trust.observe(() => {
-      const wasSuspended = this.#isSuspended;
-      this.#isSuspended = needsNewAuthor(this.#components, record);
-      if (this.#isSuspended !== wasSuspended) this.#report();
-    });
     this.#formula.start(
       formula && { ...formula, atMs: clock.monotonic() - Math.max(0, now() - formula.wallMs) },
     );
+    // After the formula's own observer, so that the end of a suspension shows no value in the wrong unit.
+    this.#subscriptions.add(
+      devices.observe(() => this.#review()),
+      trust.observe(() => this.#review()),
+    );
+    this.#review();
   }
 
   stop(): void {
-    this.#unobserve?.();
+    this.#subscriptions.end();
     this.#repeat.cancel();
     this.#formula.stop();
     if (this.#formula.longestWindowMs > 0) this.#save("setInPassing");
   }
 
+  #review(): void {
+    const before = this.#suspension;
+    this.#suspension = needsNewAuthor(this.#components, this.#components.record)
+      ? LACKS_RIGHTS
+      : this.#checkUnits();
+    if (this.#suspension !== before) this.#report();
+  }
+
+  /** Saves the unit of each input that it sees for the first time. @returns the problem, if a unit has changed since */
+  #checkUnits(): string | undefined {
+    const { devices, record, saved } = this.#components;
+    const { inputUnits = {}, ...others } = saved.get(record.id);
+    const current = inputUnitsOf(devices, record.settings.formula);
+    if (Object.keys(current).some((input) => !Object.hasOwn(inputUnits, input))) {
+      saved.set(record.id, { ...others, inputUnits: { ...current, ...inputUnits } });
+      void saved.saveNow();
+    }
+    return unitChanges(inputUnits, current).map(describeUnitChange)[0];
+  }
+
   #report(): void {
-    if (this.#isSuspended) {
-      this.#reportProblem(SUSPENDED);
+    if (this.#suspension !== undefined) {
+      this.#reportProblem(this.#suspension);
       return;
     }
     const { clock, now, record, report } = this.#components;

@@ -58,6 +58,7 @@ const RELEASED = [
   "restored.json",
   "rules.json",
   "sessions.db",
+  "snapshots.json",
   "tls-leaf.pem",
   "tpm-key.json",
   "trust.db",

@@ -63,6 +63,7 @@ function startingAtZero(clock: Clock): Clock {
 interface Machine {
   readonly definitionsFile: MemoryFile;
   readonly statesFile: MemoryFile;
+  readonly snapshotsFile: MemoryFile;
   readonly rulesFile: MemoryFile;
   /** The levels in its config.txt, as JSON. */
   readonly bootLevelsFile: MemoryFile;
@@ -122,6 +123,7 @@ export class Home {
     const machine = this.#machines.get(index) ?? {
       definitionsFile: new MemoryFile(),
       statesFile: new MemoryFile(),
+      snapshotsFile: new MemoryFile(),
       rulesFile: new MemoryFile(),
       bootLevelsFile: new MemoryFile(),
       bootId: "first",
@@ -366,6 +368,7 @@ export class Home {
       "devices.json": machine.definitionsFile,
       "device-states.json": machine.statesFile,
       "rules.json": machine.rulesFile,
+      "snapshots.json": machine.snapshotsFile,
     });
     const devicesContext = { ...context, state: memoryState(manifests.devices, disk, context) };
     const devices = devicesFeature(devicesContext, {

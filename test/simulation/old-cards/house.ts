@@ -19,6 +19,7 @@ import { oldCardProcedures } from "../../../packages/features/backups/src/old-ca
 // Members import these on first use, which would take real time; see `loadLazyModules`.
 import "../../../packages/features/devices/src/api/devices-api.ts";
 import "../../../packages/features/devices/src/local/local-devices.ts";
+import "../../../packages/features/devices/src/snapshots/inheritance.ts";
 import "../../../packages/features/devices/src/remote/remote-states.ts";
 import "../../../packages/features/devices/src/restoring.ts";
 import "../../../packages/features/rules/src/node/local-rules.ts";

@@ -11,6 +11,7 @@ import { rulesPorts } from "../../../peer/src/member/rules-ports.ts";
 // Members import these on first use, which would take real time; see `loadLazyModules`.
 import "../../../packages/features/devices/src/api/devices-api.ts";
 import "../../../packages/features/devices/src/local/local-devices.ts";
+import "../../../packages/features/devices/src/snapshots/inheritance.ts";
 import "../../../packages/features/devices/src/remote/remote-states.ts";
 import "../../../packages/features/rules/src/node/local-rules.ts";
 import "../../../packages/features/rules/src/registry.ts";

@@ -2,6 +2,7 @@ import type { Demand } from "./demand.ts";
 import type { Actor, DeviceCommand, DeviceInfo, DeviceState } from "./device.ts";
 import type { RuleBlocks } from "./protection.ts";
 import type { SequenceDefinition, SequenceStatus } from "./sequence.ts";
+import type { Deadline, ResumeClass, Snapshots } from "./snapshot.ts";
 import type { Regulation, ThermostatRule } from "./thermostat.ts";
 
 // Not the runtime package's type, which would bring Node's types into the SDK.
@@ -34,6 +35,10 @@ export interface RuleHandOver {
   settled(): Promise<void>;
   /** Whether a device is as the previous peer left it. */
   wasKept(device: string): boolean;
+  /** What is at stake if a rule that sets these devices resumes. Devices of other nodes do not count. */
+  classOf(devices: readonly string[]): ResumeClass;
+  /** Tells the output guard when a rule is going to end its own command, in case the peer dies first. Undefined withdraws that. */
+  expectOff(device: string, rule: string, deadline: Deadline | undefined): void;
   /** The time of the latest emergency stop in ms since 1970, or 0. It includes stops that came and went while the node was down. */
   lastStopMs(): Promise<number>;
   memoOf(rule: string): Memo | undefined;
@@ -52,6 +57,7 @@ export interface RuleHandOver {
 export interface DeviceDirectory {
   readonly blocks: RuleBlocks;
   readonly handOver: RuleHandOver;
+  readonly snapshots: Snapshots;
 
   /** All devices of the mesh, including those of nodes that are down, in order of name. */
   list(): readonly DeviceInfo[];

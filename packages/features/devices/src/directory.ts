@@ -15,6 +15,7 @@ import type {
   ThermostatRule,
   WatchOptions,
 } from "@pi-controller/device-model";
+import type { Snapshots } from "@pi-controller/device-model/snapshot";
 import type { LazyService } from "@pi-controller/feature/lazy-service";
 import { Emitter, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
@@ -31,6 +32,7 @@ export interface DirectoryComponents extends Pick<DevicesContext, "logger" | "ne
   readonly catalog: DeviceCatalog;
   readonly demands: Pick<Demands, "set">;
   readonly handOver: RuleHandOver;
+  readonly snapshots: Snapshots;
   /** Undefined until this node has devices. */
   readonly local: () => LocalDevices | undefined;
   readonly ruleDefinitions: Pick<RuleDefinitions, "attach" | "define" | "defineSequences" | "reportSequence">;
@@ -48,6 +50,7 @@ interface Update {
 export class MeshDirectory implements DeviceDirectory {
   readonly blocks: RuleBlocks;
   readonly handOver: RuleHandOver;
+  readonly snapshots: Snapshots;
   readonly #components: DirectoryComponents;
   readonly #firstUpdates: Emitter<Update>;
   readonly #updates: Emitter<Update>;
@@ -64,6 +67,7 @@ export class MeshDirectory implements DeviceDirectory {
     this.#components = components;
     this.blocks = components.blocks;
     this.handOver = components.handOver;
+    this.snapshots = components.snapshots;
     this.#firstUpdates = new Emitter(this.#onError);
     this.#updates = new Emitter(this.#onError);
     this.#localUpdates = new Emitter(this.#onError);

@@ -8,11 +8,10 @@ import { MeshError } from "@pi-controller/schema";
 import type { AcceptKeyedReport } from "@pi-controller/schema/payload";
 import type { DevicesApi } from "./api/devices-api.ts";
 import { devicesBackupPart } from "./backup-part.ts";
-import { BlockTable } from "./block-table.ts";
 import { DeviceCatalog } from "./catalog.ts";
 import * as contract from "./contract/index.ts";
 import { createDeletions } from "./deletions.ts";
-import { Demands } from "./demands.ts";
+import { BlockTable, Demands } from "./demands.ts";
 import { MeshDirectory } from "./directory.ts";
 import { HandOver } from "./hand-over.ts";
 import type { BootLevels } from "./local/boot-levels.ts";
@@ -33,6 +32,7 @@ import { devicesCollection, valuesCollection } from "./records.ts";
 import type { RemoteStates } from "./remote/remote-states.ts";
 import type { ReportUrls } from "./report-urls.ts";
 import { RuleDefinitions } from "./rule-definitions.ts";
+import { SnapshotStore } from "./snapshots/store.ts";
 import { deviceNotFound, STATES_METHOD } from "./states.ts";
 
 export interface DevicesFeature extends Feature {
@@ -55,7 +55,8 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
   const deletions = createDeletions({ ...context, ownRecords: () => ownDevices?.listed() ?? [] });
   const blocks = new BlockTable();
   const demands = new Demands();
-  const handOver = new HandOver({ ...context, ...ports, demands });
+  const snapshots = new SnapshotStore({ ...context, ...ports });
+  const handOver = new HandOver({ ...context, ...ports, demands, snapshots, local: () => ownDevices });
   const ruleDefinitions = new RuleDefinitions();
   let copiedCard: { readonly newerCopy?: NewerCopy } | undefined;
   const local = new LazyService<LocalDevices>("devices", async () => {
@@ -70,6 +71,7 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
       devices: directory,
       handOver,
       ruleDefinitions,
+      snapshots,
       copiedCard: () => copiedCard,
       onState: (name, state) => directory.publish(network.self, name, state),
     });
@@ -89,6 +91,7 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
     loadLocal: () => local.load(),
     remote,
     ruleDefinitions,
+    snapshots,
   });
   const api = new LazyService<DevicesApi>("devices API", async () => {
     const { DevicesApi } = await import("./api/devices-api.ts");
@@ -101,6 +104,7 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
 
   async function distrustCard(newerCopy?: NewerCopy): Promise<void> {
     copiedCard = { ...copiedCard, ...(newerCopy && { newerCopy }) };
+    snapshots.distrustCard();
     await starter.done;
     const hasDevices = local.loaded !== undefined || (newerCopy?.all(devicesCollection).length ?? 0) > 0;
     if (hasDevices || isUsed(context)) await (await local.load()).distrustCard(newerCopy);
@@ -117,7 +121,8 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
     acceptKeyedReport: urls.accept,
     procedures: [...publicProcedures(api), ...ownerProcedures(local), ...urls.procedures, discover],
     signedRecords: [deletions],
-    services: [deletions, local, remote, api, starter],
+    services: [deletions, snapshots, local, remote, api, starter],
+    beforeStop: (stop) => snapshots.beforeStop(stop),
     backupParts: [devicesBackupPart({ ...context, catalog, local })],
     oldCardPart: {
       name: "devices",

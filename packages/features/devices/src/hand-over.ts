@@ -1,40 +1,34 @@
 import type { Memo, RuleHandOver } from "@pi-controller/device-model";
-import type { GuardNotes } from "@pi-controller/hardware";
+import type { Deadline, ResumeClass, Snapshot } from "@pi-controller/device-model/snapshot";
 import { SingleTimer, sleep } from "@pi-controller/runtime";
-import * as z from "zod";
 import type { Demands } from "./demands.ts";
+import type { LocalDevices } from "./local/local-devices.ts";
 import type { DevicesContext, DevicesPorts } from "./ports.ts";
 import type { DeviceRecord } from "./records.ts";
+import type { SnapshotStore } from "./snapshots/store.ts";
 
-interface Components
-  extends Pick<DevicesContext, "clock" | "logger">,
-    Pick<DevicesPorts, "machineTime" | "pins"> {
+interface Components extends Pick<DevicesContext, "clock" | "logger">, Pick<DevicesPorts, "pins"> {
   readonly demands: Pick<Demands, "freeze">;
+  readonly snapshots: SnapshotStore;
+  /** Undefined until this node has devices. */
+  readonly local: () => Pick<LocalDevices, "resumeClassOf" | "running"> | undefined;
 }
 
-/** @returns false if the memo is unreadable */
-type Adopt = (memo: Memo) => boolean;
-
-/** A memo as the guard holds it. Other releases read it too, so only add optional fields. */
-const envelopeSchema = z.object({ key: z.string(), clockOffsetMs: z.number(), data: z.unknown() });
-type Envelope = z.infer<typeof envelopeSchema>;
+/** @returns whether the output has taken over the previous peer's state */
+type Adopt = () => boolean;
 
 /**
- * Passes the state of outputs and rules from one peer to the next, through the output guard. After the check for emergency
- * stops, outputs adopt their memos, then rules start from theirs, and only then are pins written. So whatever has changed
+ * Orders the start of outputs and rules, so that a restart changes no output. After the check for emergency stops, the outputs
+ * that were kept adopt their snapshots, then rules start from theirs, and only then are pins written. So whatever has changed
  * meanwhile reaches an output as an ordinary command or demand.
  */
 export class HandOver implements RuleHandOver {
-  /** The machine's uptime minus the process's monotonic clock. */
-  readonly clockOffsetMs: number;
   readonly #components: Components;
   /** The outputs that existed at the start, by name. */
-  readonly #outputs = new Map<string, { readonly id: string; readonly adopt: Adopt; wasKept: boolean }>();
-  /** The memos that were recent enough to adopt, by key. */
-  readonly #inherited = new Map<string, Memo>();
+  readonly #outputs = new Map<string, { readonly adopt: Adopt; wasKept: boolean }>();
   readonly #recorders: (() => void)[] = [];
   readonly #recordTimer: SingleTimer;
-  #notes: GuardNotes | undefined;
+  #keptPins = new Map<string, Snapshot>();
   #settled: Promise<void> | undefined;
   #isRecent = false;
   #isFrozen = false;
@@ -42,12 +36,11 @@ export class HandOver implements RuleHandOver {
   constructor(components: Components) {
     this.#components = components;
     this.#recordTimer = new SingleTimer(components.clock, () => this.recordRules());
-    this.clockOffsetMs = components.machineTime.uptimeMs() - components.clock.monotonic();
   }
 
-  /** Calls `adopt` before `settled` resolves, if the output was kept. All outputs have to register in one turn of the event loop. */
-  register({ id, name }: DeviceRecord, adopt: Adopt): void {
-    this.#outputs.set(name, { id, adopt, wasKept: false });
+  /** Calls `adopt` before `settled` resolves. All outputs have to register in one turn of the event loop. */
+  register({ name }: DeviceRecord, adopt: Adopt): void {
+    this.#outputs.set(name, { adopt, wasKept: false });
   }
 
   settled(): Promise<void> {
@@ -58,7 +51,7 @@ export class HandOver implements RuleHandOver {
   }
 
   wasKept(device: string): boolean {
-    // Numbers, thermostats and covers have no memo, because their values are on the disk.
+    // Numbers, thermostats and covers adopt nothing, because their values are on the disk.
     return this.#outputs.get(device)?.wasKept ?? this.#isRecent;
   }
 
@@ -67,17 +60,27 @@ export class HandOver implements RuleHandOver {
     return lastStopAt === undefined ? 0 : Date.parse(lastStopAt);
   }
 
-  memoOf(rule: string): Memo | undefined {
-    return this.#unwrap(this.#notes?.inherited.get(keyOf(rule))?.data);
+  classOf(devices: readonly string[]): ResumeClass {
+    return this.#components.local()?.resumeClassOf(devices) ?? "passive";
   }
 
-  /** The memo of a cover's relay, which adopts none. Available once the hand-over has settled. */
-  memoOfPart(id: string): Memo | undefined {
-    return this.#inherited.get(id);
+  expectOff(device: string, rule: string, deadline: Deadline | undefined): void {
+    if (!this.#isFrozen) this.#components.local()?.running(device)?.expectOff(rule, deadline);
+  }
+
+  /** The snapshot of a pin that the guard has kept as it was, once the hand-over has settled. @param id its device's */
+  keptPin(id: string): Snapshot | undefined {
+    return this.#keptPins.get(id);
+  }
+
+  memoOf(rule: string): Memo | undefined {
+    const snapshot = this.#components.snapshots.inherited(`rule/${rule}`);
+    return snapshot && { data: snapshot.data, shiftMs: snapshot.shiftMs() };
   }
 
   leave(rule: string, data: unknown): void {
-    if (!this.#isFrozen) this.setNote(keyOf(rule), data);
+    this.#components.snapshots.keep(`rule/${rule}`, () => data);
+    this.#components.snapshots.changed(`rule/${rule}`);
   }
 
   afterWrites(record: () => void): void {
@@ -100,46 +103,23 @@ export class HandOver implements RuleHandOver {
   freeze(): void {
     this.recordRules();
     this.#isFrozen = true;
+    this.#components.snapshots.seal("rule/");
     this.#components.demands.freeze();
   }
 
-  /** Leaves a memo that belongs to no pin, or removes it with undefined. @param key a device's id */
-  setNote(key: string, data: unknown): void {
-    this.#notes?.set(key, data === undefined ? undefined : this.wrap(key, data));
-  }
-
-  /** A memo in the form for `OutputTerms`. @param key a device's id */
-  wrap(key: string, data: unknown): Envelope {
-    return { key, clockOffsetMs: this.clockOffsetMs, data };
-  }
-
   async #settle(): Promise<void> {
-    const { clock, pins } = this.#components;
+    const { clock, pins, snapshots } = this.#components;
+    await snapshots.loaded();
+    const { inheritance } = snapshots;
     const outputs = await pins.outputs();
-    const notes = [...outputs.notes.inherited.values()].filter(({ isRecent }) => isRecent);
-    this.#notes = outputs.notes;
-    if (notes.length === 0 && outputs.memos().size === 0) return;
-    // The owner drops the memos of its pins if it has missed an emergency stop.
+    if (!inheritance.isRecent && outputs.memos().size === 0) return;
+    // The owner drops the snapshots of its pins if it has missed an emergency stop.
     await pins.owner();
+    await inheritance.refresh();
     // Lets this node's contacts report first, so that no pin is written on the strength of their old state.
     await sleep(clock, 0);
-    this.#isRecent = notes.length > 0;
-    for (const wrapped of [...notes.map(({ data }) => data), ...outputs.memos().values()]) {
-      const memo = this.#unwrap(wrapped);
-      if (memo !== undefined) this.#inherited.set(memo.key, memo);
-    }
-    for (const output of this.#outputs.values()) {
-      const memo = this.#inherited.get(output.id);
-      output.wasKept = memo !== undefined && output.adopt(memo);
-    }
+    this.#isRecent = inheritance.isRecent;
+    this.#keptPins = inheritance.ofPins(outputs);
+    for (const output of this.#outputs.values()) output.wasKept = output.adopt();
   }
-
-  #unwrap(wrapped: unknown): (Memo & Pick<Envelope, "key">) | undefined {
-    const envelope = envelopeSchema.safeParse(wrapped).data;
-    return envelope && { ...envelope, shiftMs: envelope.clockOffsetMs - this.clockOffsetMs };
-  }
-}
-
-function keyOf(rule: string): string {
-  return `rule/${rule}`;
 }

@@ -72,6 +72,12 @@ export const manifest = defineManifest({
       needsRealDisk: true,
       ifLost: "this node's sensors need new report URLs",
     },
+    /** What this node's rules and devices were doing at an orderly stop. The next start removes it. */
+    snapshots: {
+      name: "snapshots.json",
+      whenFull: "spill",
+      ifLost: "timers and sequences end, as after a power cut",
+    },
     /** The totals of this node's counters, and the states that its outputs return to after a restart. */
     states: {
       name: "device-states.json",

@@ -1,4 +1,5 @@
-// How long an output may stay on while no peer controls it.
+// How long an output may stay on while no peer controls it, and whether it may come back on afterwards.
+import type { ResumeClass } from "@pi-controller/device-model/snapshot";
 import { type DeviceSettings, isHazardousClass } from "../contract/index.ts";
 
 /** Long enough for a crashed peer to restart, so that a light does not go out. */
@@ -19,6 +20,13 @@ export function unattendedMsOf(
   if (unattendedSeconds === "forever") return Infinity;
   if (unattendedSeconds !== undefined) return unattendedSeconds * 1_000;
   return isRegulated || isHazardous(settings) ? 0 : HARMLESS_OUTPUT_MS;
+}
+
+/** What is at stake if a device resumes its work after an outage. @param options as for `unattendedMsOf` */
+export function resumeClassOf(settings: DeviceSettings, { isRegulated = false } = {}): ResumeClass {
+  const isDoor = settings.kind === "cover" && ["door", "garage", "gate"].includes(settings.class ?? "");
+  if (isDoor || settings.pulseMs !== undefined || settings.afterRestart === "off") return "never";
+  return isRegulated || isHazardous(settings) ? "hazardous" : "harmless";
 }
 
 /** This includes a cover's relays, because each has an interlock or a pulse. */

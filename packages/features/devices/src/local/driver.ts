@@ -1,4 +1,5 @@
 import type { Actor, DeviceCommand, DeviceState, LastCommand } from "@pi-controller/device-model";
+import type { Deadline, Snapshot } from "@pi-controller/device-model/snapshot";
 import type { TripCause } from "@pi-controller/hardware";
 import type { GpioChange } from "@pi-controller/hardware/schemas";
 import { errorMessage } from "@pi-controller/runtime";
@@ -6,11 +7,20 @@ import { MeshError, problemText } from "@pi-controller/schema";
 import type { ReportedValues } from "../contract/index.ts";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
 import type { DeviceRecord } from "../records.ts";
+import type { SnapshotStore } from "../snapshots/store.ts";
 import type { HeldPin, RemoteChange, Reservations } from "./reservations.ts";
 import type { SavedStates } from "./saved-states.ts";
 
+/** A driver or controller whose work goes on after the peer was down. */
+export interface Resumable {
+  /** See `Snapshots.keep`. */
+  snapshot?(): unknown;
+  /** Takes the previous peer's snapshot, if there is one, just before the device's first driver starts. */
+  resume?(snapshot: Snapshot): void;
+}
+
 /** Runs one kind of device on hardware that is already reserved. */
-export interface Driver {
+export interface Driver extends Resumable {
   /** @throws if the hardware is unusable; the device then tries again with a new driver */
   start(): Promise<void>;
   stop(): void | Promise<void>;
@@ -29,7 +39,7 @@ export interface Driver {
 export type OutputStart = "restart" | "off" | "keep";
 
 /** Runs a device that can be operated. It outlives its drivers, so that commands and limits survive an edit or a fault. */
-export interface Controller {
+export interface Controller extends Resumable {
   /** Whether it may be on, so that the other outputs of an interlock have to stay off. */
   readonly holdsInterlock?: boolean;
   /** The latest demand that it has carried out like a command. */
@@ -41,6 +51,8 @@ export interface Controller {
   /** See `DeviceDirectory.operate`. */
   operate(command: DeviceCommand, actor: Actor): Promise<DeviceState>;
   catchUpOnOff?(dueAtMs: number, actor: Actor): void;
+  /** See `RuleHandOver.expectOff`. */
+  expectOff?(rule: string, deadline: Deadline | undefined): void;
   /** The card is a copy. @param options.hold the device differs from a newer copy, and must wait for a person */
   distrustCard(options: { readonly hold: boolean }): void;
   /** The device could not get its pin, or has lost it. */
@@ -54,6 +66,7 @@ export interface DriverComponents
     Pick<DevicesPorts, "commands" | "machineTime" | "sensors"> {
   readonly reservations: Pick<Reservations, "lastStopMs">;
   readonly saved: Pick<SavedStates, "get" | "saveNow" | "saveOutput" | "set" | "setInPassing">;
+  readonly snapshots: SnapshotStore;
   /** Aborted when the peer begins to stop. */
   readonly shutdown: AbortSignal;
   readonly record: DeviceRecord;

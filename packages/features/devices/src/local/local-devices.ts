@@ -5,6 +5,7 @@ import type {
   DeviceState,
   StateListener,
 } from "@pi-controller/device-model";
+import { type ResumeClass, strictestOf } from "@pi-controller/device-model/snapshot";
 import type { MetricFamily } from "@pi-controller/feature/metrics";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
 import type { Finding } from "@pi-controller/feature/problems";
@@ -12,11 +13,12 @@ import type { StateHandle } from "@pi-controller/feature/state";
 import type { IncomingRequest } from "@pi-controller/mesh";
 import { abortable, SerialQueue, type Service } from "@pi-controller/runtime";
 import { fieldError, MeshError } from "@pi-controller/schema";
-import type { BlockTable } from "../block-table.ts";
 import type { DeviceCatalog } from "../catalog.ts";
 import { definitionsFormat } from "../compat/stored-devices.ts";
 import { MAX_DEVICES_PER_NODE, protectedOutputsOf, type ReportedValues } from "../contract/index.ts";
 import type { Deletions } from "../deletions.ts";
+import type { BlockTable } from "../demands.ts";
+import { resumeClassOf } from "../kinds/unattended.ts";
 import type { OwnedDevice } from "../owner-procedures.ts";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
 import { OwnDeviceProblems } from "../problems/own-devices.ts";
@@ -51,6 +53,7 @@ export interface LocalDevicesComponents extends DevicesContext, DevicesPorts {
   readonly deletions: Pick<Deletions, "problemOf">;
   readonly demands: RunningDeviceComponents["demands"];
   readonly handOver: RunningDeviceComponents["handOver"];
+  readonly snapshots: RunningDeviceComponents["snapshots"];
   readonly onState: StateListener;
   /** Asked at the start. Set if the card has turned out to be a copy. */
   readonly copiedCard: () => { readonly newerCopy?: NewerCopy } | undefined;
@@ -144,6 +147,7 @@ export class LocalDevices implements Service {
 
   /** Returns once the devices are known. They show as `unknown` until the pins are ready. */
   async start(): Promise<void> {
+    void this.#components.snapshots.loaded();
     await this.#definitions.load();
     await Promise.all(this.records().map(({ settings }) => loadCodeFor(settings)));
     await this.#saved.load((id) => isRuleDeviceId(id) || this.records().some((record) => record.id === id));
@@ -166,6 +170,7 @@ export class LocalDevices implements Service {
   }
 
   async stop(): Promise<void> {
+    this.#components.snapshots.seal();
     this.#stopping.abort(new MeshError("UNAVAILABLE", "This node is shutting down"));
     this.bootLevels.stop();
     this.#protections.stop();
@@ -252,7 +257,19 @@ export class LocalDevices implements Service {
     await this.#saved.flush();
   }
 
-  running(name: string): Pick<RunningDevice, "catchUpOnOff" | "lastCommand"> | undefined {
+  /** See `RuleHandOver.classOf`. */
+  resumeClassOf(names: readonly string[]): ResumeClass {
+    const records = this.#active();
+    const thermostats = records.filter(({ settings }) => settings.kind === "thermostat");
+    const regulated = thermostats.flatMap(({ name }) => this.outputsOf(name));
+    const classOf = ({ name, settings }: DeviceRecord): ResumeClass => {
+      const isRegulated = regulated.includes(name) || this.#protections.find(name)?.canBeBlocked === true;
+      return this.#components.handOver.wasKept(name) ? "kept" : resumeClassOf(settings, { isRegulated });
+    };
+    return strictestOf(records.filter(({ name }) => names.includes(name)).map(classOf));
+  }
+
+  running(name: string): Pick<RunningDevice, "catchUpOnOff" | "expectOff" | "lastCommand"> | undefined {
     return this.#running.get(name);
   }
 

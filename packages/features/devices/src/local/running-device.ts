@@ -6,7 +6,8 @@ import {
   type DeviceState,
   type LastCommand,
 } from "@pi-controller/device-model";
-import { abortable, SerialQueue, SingleTimer, Subscriptions } from "@pi-controller/runtime";
+import type { Deadline } from "@pi-controller/device-model/snapshot";
+import { abortable, SerialQueue, SingleTimer, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import { fieldError, MeshError } from "@pi-controller/schema";
 import type { ReportedValues } from "../contract/index.ts";
 import type { DevicesPorts } from "../ports.ts";
@@ -19,6 +20,7 @@ import {
   invalidCommand,
   type OutputStart,
   problemOf,
+  type Resumable,
 } from "./driver.ts";
 import { NO_PIN, type RunnerComponents, runners } from "./drivers.ts";
 import { addressOf } from "./edit.ts";
@@ -57,6 +59,9 @@ export class RunningDevice {
   #metering: Metering | undefined;
   #lastCommand: LastCommand | undefined;
   #running = new AbortController();
+  #dropSnapshot: Unsubscribe | undefined;
+  /** Whether the previous peer's snapshot is used up, or is for other settings. */
+  #hasResumed = false;
 
   constructor(components: RunningDeviceComponents, record: DeviceRecord) {
     this.#components = components;
@@ -83,6 +88,7 @@ export class RunningDevice {
     if (record.settings.kind !== this.#record.settings.kind) this.close();
     else if (!isDeepStrictEqual(addressOf(record), addressOf(this.#record))) this.#disconnect();
     this.#record = record;
+    this.#keepSnapshot();
     const runner = runners[record.settings.kind];
     if ("controller" in runner) {
       this.#controller ??= runner.controller(this.#runnerComponents(), record);
@@ -135,6 +141,7 @@ export class RunningDevice {
 
   /** For a device that was stopped for good, and whose pin was released. */
   close(): void {
+    this.#dropSnapshot?.();
     this.#disconnect();
     this.#controller?.close();
     this.#controller = undefined;
@@ -185,6 +192,11 @@ export class RunningDevice {
     this.#controller?.catchUpOnOff?.(dueAtMs, actor);
   }
 
+  /** See `RuleHandOver.expectOff`. */
+  expectOff(rule: string, deadline: Deadline | undefined): void {
+    this.#controller?.expectOff?.(rule, deadline);
+  }
+
   /** See `Controller.distrustCard`. */
   distrustCard(options: { readonly hold: boolean }): void {
     this.#controller?.distrustCard(options);
@@ -198,6 +210,8 @@ export class RunningDevice {
     try {
       const pin = (await this.#hold(start, signal)) ?? NO_PIN;
       const driver = this.#createDriver(pin, start);
+      const heir = this.#controller ?? driver;
+      if (heir?.resume !== undefined && !this.#hasResumed) await this.#resume(heir, signal);
       if (driver === undefined) return;
       this.#driver = driver;
       if (this.#isCardDistrusted) driver.distrustCard?.();
@@ -207,6 +221,21 @@ export class RunningDevice {
     } catch (error) {
       await this.#fail(error);
     }
+  }
+
+  #keepSnapshot(): void {
+    const take = (): unknown => (this.#controller ?? this.#driver)?.snapshot?.();
+    this.#hasResumed = this.#dropSnapshot !== undefined;
+    this.#dropSnapshot?.();
+    this.#dropSnapshot = this.#components.snapshots.keep(this.#record.id, take);
+  }
+
+  async #resume(heir: Resumable, signal: AbortSignal): Promise<void> {
+    const { snapshots } = this.#components;
+    await abortable(snapshots.loaded(), signal);
+    this.#hasResumed = true;
+    const snapshot = snapshots.inherited(this.#record.id);
+    if (snapshot !== undefined) heir.resume?.(snapshot);
   }
 
   async #hold(start: OutputStart, signal: AbortSignal): Promise<HeldPin | undefined> {

@@ -1,7 +1,7 @@
 import { type DeviceDirectory, reliabilityWindowMs } from "@pi-controller/device-model";
 import type { Finding, Problem } from "@pi-controller/feature/problems";
 import { MINUTE_MS } from "@pi-controller/schema";
-import type { BlockTable } from "../block-table.ts";
+import type { BlockTable } from "../demands.ts";
 import { infoOf } from "../device-info.ts";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
 import type { DeviceRecord } from "../records.ts";

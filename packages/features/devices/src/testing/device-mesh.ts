@@ -28,10 +28,12 @@ import "../local/thermostat/proportional-law.ts";
 import "../problems/other-nodes.ts";
 import "../remote/remote-states.ts";
 import "../restoring.ts";
+import "../snapshots/inheritance.ts";
 
 interface Machine {
   readonly definitionsFile: MemoryFile;
   readonly statesFile: MemoryFile;
+  readonly snapshotsFile: MemoryFile;
   bootId: string;
 }
 
@@ -53,10 +55,10 @@ function noPins(): DevicePins {
     rightsToTake: refuse,
     setTerms: refuse,
     observeTrips: refuse,
-    observeHalts: refuse,
-    stopRefusal: refuse,
+    observeHalts: () => () => {},
+    stopRefusal: () => undefined,
   };
-  return { owner: async () => owner, outputs: async () => outputs, changes: refuse, observe: refuse };
+  return { owner: async () => owner, outputs: async () => outputs, changes: refuse, observe: () => () => {} };
 }
 
 /** Its nodes are called a, b and c. Methods act on a unless they are given another. */
@@ -98,6 +100,7 @@ export class DeviceMesh {
     const machine = this.#machines.get(this.id(node)) ?? {
       definitionsFile: new MemoryFile(),
       statesFile: new MemoryFile(),
+      snapshotsFile: new MemoryFile(),
       bootId: "first",
     };
     this.#machines.set(this.id(node), machine);
@@ -180,10 +183,14 @@ export class DeviceMesh {
   }
 
   #stateOf(context: DevicesContext): DevicesContext["state"] {
-    const { definitionsFile, statesFile } = this.machine(context.network.self);
+    const { definitionsFile, snapshotsFile, statesFile } = this.machine(context.network.self);
     return memoryState(
       manifest,
-      diskWith({ "devices.json": definitionsFile, "device-states.json": statesFile }),
+      diskWith({
+        "devices.json": definitionsFile,
+        "device-states.json": statesFile,
+        "snapshots.json": snapshotsFile,
+      }),
       context,
     );
   }

@@ -5,8 +5,10 @@ import { statesFormat } from "../local/saved-states.ts";
 import type { manifest } from "../manifest.ts";
 import type { DeviceRecord } from "../records.ts";
 import { reportKeysFormat } from "../report-urls.ts";
+import { snapshotsFormat } from "../snapshots/inheritance.ts";
 
 const since = new Date(0).toISOString();
+const at = { wallMs: 0, bootId: "first", uptimeMs: 9_000 };
 const trip = { cause: "time-limit", text: "tripped because it reached its time limit", since };
 
 function relay(name: string, gpio: number, settings: Partial<DeviceSettings> = {}): DeviceRecord {
@@ -35,6 +37,10 @@ export const stateSamples: StateSamples<typeof manifest> = {
       createdAt: since,
     },
     { device: "2".repeat(26), sha256: "b".repeat(64), createdBy: "kim", userId: null, createdAt: since },
+  ]),
+  snapshots: stateSample(snapshotsFormat, [
+    { cause: "restart", snapshots: { "rule/fan": { data: { dueMs: 60_000 }, clockOffsetMs: 500, at } } },
+    { cause: "reboot", snapshots: { "rule/lawn": { data: { dueMs: 30_000 }, clockOffsetMs: 700, at } } },
   ]),
   states: stateSample(statesFormat, [{ trip }, { counter: { pulses: 1_200, startCount: 35 } }]),
 };

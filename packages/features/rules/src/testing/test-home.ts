@@ -99,7 +99,26 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
         this.clock.setTimer(() => this.report(name, 0, { type: "timer" }), forSeconds * 1_000);
       return this.devices.stateOf(name);
     },
+    snapshots: {
+      keep: () => () => {},
+      changed() {},
+      retake() {},
+      stamp: (data) => ({
+        data,
+        clockOffsetMs: 0,
+        at: { wallMs: this.clock.now(), bootId: "first", uptimeMs: this.clock.monotonic() },
+      }),
+      open: ({ at, data }) => ({
+        data,
+        shiftMs: () => 0,
+        outage: () => ({ cause: "crash", lengthMs: this.clock.now() - at.wallMs, wasStopped: false }),
+        observe: () => () => {},
+      }),
+      inherited: (_key, stored) => stored && this.devices.snapshots.open(stored),
+    },
     handOver: {
+      classOf: () => "hazardous",
+      expectOff() {},
       settled: async () => {},
       wasKept: () => false,
       lastStopMs: async () => 0,

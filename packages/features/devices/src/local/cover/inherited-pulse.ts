@@ -1,7 +1,7 @@
 import { abortable, type Clock, sleep } from "@pi-controller/runtime";
 import type { HandOver } from "../../hand-over.ts";
 import type { DeviceRecord } from "../../records.ts";
-import { readMemo } from "../output/memo.ts";
+import { readOutput } from "../output/snapshot.ts";
 import { isOn } from "../signals.ts";
 
 interface Components {
@@ -20,8 +20,8 @@ export async function waitForInheritedPulse(
   signal: AbortSignal,
 ): Promise<void> {
   await abortable(handOver.settled(), signal);
-  const memo = handOver.memoOfPart(id);
-  const position = memo && readMemo(memo)?.position;
+  const snapshot = handOver.keptPin(id);
+  const position = snapshot && readOutput(snapshot)?.position;
   if (position === undefined || !isOn(position)) return;
   const leftMs = Math.ceil(position.onSinceMs + pulseMs - clock.monotonic());
   if (leftMs > 0) await sleep(clock, leftMs, signal);

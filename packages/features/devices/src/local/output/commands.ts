@@ -1,7 +1,7 @@
 import type { Actor } from "@pi-controller/device-model";
 import { isOn } from "../signals.ts";
 import { type Command, type Decision, timedEndOf } from "./decision.ts";
-import type { CommandsMemo } from "./memo.ts";
+import type { CommandsSnapshot } from "./snapshot.ts";
 
 /** The commands of one output that have not ended, and why the last one did. It does no I/O. */
 export class Commands {
@@ -34,7 +34,7 @@ export class Commands {
     return this.#latest;
   }
 
-  memo(): CommandsMemo {
+  snapshot(): CommandsSnapshot {
     return {
       latest: this.#latest,
       replaced: this.#replaced,
@@ -45,7 +45,7 @@ export class Commands {
     };
   }
 
-  adopt({ fallbacks, latest, pause, replaced = [], rest, resumable }: CommandsMemo): void {
+  adopt({ fallbacks, latest, pause, replaced = [], rest, resumable }: CommandsSnapshot): void {
     this.pause = pause;
     this.#latest = latest;
     this.#replaced = [...replaced];

@@ -1,4 +1,5 @@
 import type { Actor, DeviceCommand, DeviceState } from "@pi-controller/device-model";
+import type { Deadline } from "@pi-controller/device-model/snapshot";
 import type { TripCause } from "@pi-controller/hardware";
 import type { GpioChange } from "@pi-controller/hardware/schemas";
 import { abortable, SingleTimer, sleep, type Unsubscribe } from "@pi-controller/runtime";
@@ -43,6 +44,7 @@ import {
   targetOf,
 } from "./position.ts";
 import { afterRestartOf, PositionRestorer, PositionSaver, positionToRestore } from "./restart.ts";
+import type { OutputSnapshot } from "./snapshot.ts";
 import { fingerprintOf, interlockWarningOf, type Outcome, stateOf } from "./state.ts";
 
 export interface ControllerComponents
@@ -174,7 +176,6 @@ export class OutputController implements Controller {
 
   /** For a device that is deleted, or is no longer this kind of output. Call it after its pin was released. */
   close(): void {
-    if (!this.#components.shutdown.aborted) this.#guard.forget();
     this.#unfollow?.();
     this.#leaveInterlock();
   }
@@ -218,6 +219,15 @@ export class OutputController implements Controller {
     const state = this.#state;
     await Promise.all([this.#saver.saved, released]);
     return state;
+  }
+
+  snapshot(): OutputSnapshot | undefined {
+    return this.#pin.held === undefined && !this.#guard.isAdopted ? undefined : this.#guard.snapshot();
+  }
+
+  expectOff(rule: string, deadline: Deadline | undefined): void {
+    this.#guard.expectOff(rule, deadline);
+    this.#passes.request();
   }
 
   /** See `DeviceDirectory.catchUpOnOff`. */

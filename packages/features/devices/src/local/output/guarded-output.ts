@@ -1,17 +1,20 @@
+import type { Deadline, Snapshot } from "@pi-controller/device-model/snapshot";
 import type { OutputTerms } from "@pi-controller/hardware";
 import type { HandOver } from "../../hand-over.ts";
 import { unattendedMsOf } from "../../kinds/unattended.ts";
 import type { DeviceRecord } from "../../records.ts";
+import type { SnapshotStore } from "../../snapshots/store.ts";
 import type { DeviceProtection } from "../protection/device-protection.ts";
 import type { HeldPin } from "../reservations.ts";
 import { isOn, restingValue } from "../signals.ts";
-import { type Decision, deadlineOf, type Facts } from "./decision.ts";
+import { type Command, type Decision, deadlineOf, type Facts } from "./decision.ts";
 import type { Intent } from "./intent.ts";
-import { type OutputMemo, readMemo } from "./memo.ts";
 import type { OutputPin } from "./output-pin.ts";
+import { type OutputSnapshot, readOutput } from "./snapshot.ts";
 
 interface Components {
   readonly handOver: HandOver;
+  readonly snapshots: SnapshotStore;
   readonly record: () => DeviceRecord;
   readonly intent: Intent;
   readonly pin: OutputPin;
@@ -21,6 +24,8 @@ interface Components {
 /** A controller's dealings with the output guard: its deadlines, and the state that it passes on to the next peer. */
 export class GuardedOutput {
   readonly #components: Components;
+  /** When rules are going to end their commands, by rule. */
+  readonly #expectedOff = new Map<string, Deadline>();
   #isAdopted = false;
 
   constructor(components: Components) {
@@ -34,24 +39,21 @@ export class GuardedOutput {
 
   /** Asks to carry on where the previous peer stopped. */
   register(): void {
-    const { handOver, intent, pin, record } = this.#components;
-    handOver.register(record(), (inherited) => {
-      const memo = readMemo(inherited);
-      if (memo === undefined) return false;
-      pin.position = memo.position;
-      pin.switchedMs = memo.switchedMs;
-      pin.offSinceMs = memo.offSinceMs;
-      pin.isEnergized = isOn(memo.position);
-      intent.adopt(memo);
-      this.#isAdopted = true;
-      return true;
-    });
+    const { handOver, record } = this.#components;
+    handOver.register(record(), () => this.#adopt());
   }
 
-  /** Removes the memo of a virtual switch. That of a pin ends with its reservation. */
-  forget(): void {
-    const { handOver, record } = this.#components;
-    handOver.setNote(record().id, undefined);
+  /** See `RuleHandOver.expectOff`. It takes effect with the next pass. */
+  expectOff(rule: string, deadline: Deadline | undefined): void {
+    if (deadline === undefined) this.#expectedOff.delete(rule);
+    else this.#expectedOff.set(rule, deadline);
+  }
+
+  snapshot(): OutputSnapshot {
+    const { offSinceMs, position, switchedMs } = this.#components.pin;
+    const { commands, ...demands } = this.#components.intent.snapshot();
+    const latest = this.#withExpectedEnd(commands.latest);
+    return { position, switchedMs, offSinceMs, ...demands, commands: { ...commands, latest } };
   }
 
   /** The guard gets the deadline first, because the peer can hang right after the write. */
@@ -70,29 +72,67 @@ export class GuardedOutput {
   }
 
   afterPass(facts: Facts): void {
-    const { handOver, intent, pin, record } = this.#components;
+    const { handOver, pin, record, snapshots } = this.#components;
     // After a failed write the pin may still be on, so its last deadline stays.
     if (!pin.isInSync) return;
-    // The next peer must not adopt a command without the memo of the rule that is going to end it.
+    // The next peer must not adopt a command without the snapshot of the rule that is going to end it.
     handOver.recordRules();
-    const { id, settings } = record();
-    const { offSinceMs, position, switchedMs } = pin;
-    const memo: OutputMemo = { position, switchedMs, offSinceMs, ...intent.memo() };
-    handOver.setNote(id, settings.virtual === true ? memo : undefined);
-    pin.held?.setTerms({ ...this.#termsOf(facts), memo: handOver.wrap(id, memo) });
+    const { id } = record();
+    if (!this.#hasPin) snapshots.changed(id);
+    pin.held?.setTerms({ ...this.#termsOf(facts), memo: { key: id, ...snapshots.stamp(this.snapshot()) } });
+  }
+
+  get #hasPin(): boolean {
+    const { mqtt, virtual } = this.#components.record().settings;
+    return virtual !== true && mqtt === undefined;
+  }
+
+  #adopt(): boolean {
+    const { handOver, intent, pin, record, snapshots } = this.#components;
+    const { id } = record();
+    const snapshot = this.#hasPin ? handOver.keptPin(id) : snapshots.inheritance.recent(id);
+    const before = snapshot && readOutput(snapshot);
+    if (snapshot === undefined || before === undefined || !this.#wasKept(snapshot, before)) return false;
+    pin.position = before.position;
+    pin.switchedMs = before.switchedMs;
+    pin.offSinceMs = before.offSinceMs;
+    pin.isEnergized = isOn(before.position);
+    intent.adopt(before);
+    this.#isAdopted = true;
+    return true;
+  }
+
+  /** The guard cannot reach a device on MQTT, which counts as kept whenever a pin would have been. */
+  #wasKept(snapshot: Snapshot, { thermostat }: OutputSnapshot): boolean {
+    if (this.#components.record().settings.mqtt === undefined) return true;
+    const { cause, wasStopped } = snapshot.outage();
+    const mayStay = cause === "restart" || (cause === "crash" && this.#unattendedMs(thermostat) > 0);
+    return mayStay && wasStopped === false;
+  }
+
+  /** To the guard and the next peer, the "on" of "on, wait, off" is a timed command. */
+  #withExpectedEnd(command: Command | undefined): Command | undefined {
+    if (command?.by.type !== "rule" || !isOn(command) || command.problem !== undefined) return command;
+    const { atMs = Infinity } = this.#expectedOff.get(command.by.name ?? "") ?? {};
+    const forMs = atMs - command.sinceMs;
+    return forMs > 0 && forMs < command.forMs ? { ...command, forMs } : command;
+  }
+
+  #unattendedMs(thermostat: Facts["thermostat"]): number {
+    const { protection, record } = this.#components;
+    return unattendedMsOf(record(), { isRegulated: thermostat !== undefined || protection.canBeBlocked });
   }
 
   #termsOf(facts: Facts): OutputTerms {
     const { position, standing, thermostat } = facts;
     const record = this.#components.record();
     // See `Intent.handOverToStanding`.
-    const command = standing !== undefined && isOn(standing) ? undefined : facts.command;
+    const command =
+      standing !== undefined && isOn(standing) ? undefined : this.#withExpectedEnd(facts.command);
     return {
       isOn: position.value !== restingValue(record.settings),
-      untilMs: deadlineOf({ ...facts, command }) + this.#components.handOver.clockOffsetMs,
-      unattendedMs: unattendedMsOf(record, {
-        isRegulated: thermostat !== undefined || this.#components.protection.canBeBlocked,
-      }),
+      untilMs: deadlineOf({ ...facts, command }) + this.#components.snapshots.clockOffsetMs,
+      unattendedMs: this.#unattendedMs(thermostat),
     };
   }
 }

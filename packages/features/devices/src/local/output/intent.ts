@@ -22,8 +22,8 @@ import {
   timedEndOf,
 } from "./decision.ts";
 import { planFade } from "./fade.ts";
-import type { IntentMemo } from "./memo.ts";
 import { isPause, isRepeatable, type Position, targetOf } from "./position.ts";
+import type { IntentSnapshot } from "./snapshot.ts";
 import { StandingDemands } from "./standing.ts";
 
 interface Components extends Pick<DevicesContext, "clock" | "now"> {
@@ -203,17 +203,17 @@ export class Intent {
     }
   }
 
-  memo(): IntentMemo {
+  snapshot(): IntentSnapshot {
     return {
-      commands: this.commands.memo(),
-      standing: this.#standing.memo(),
+      commands: this.commands.snapshot(),
+      standing: this.#standing.snapshot(),
       thermostat: this.#thermostat,
       fallingBack: [...this.#fallingBack],
     };
   }
 
   /** Takes over the previous peer's commands and demands. Call it before the rules start, and `dropInherited` after that. */
-  adopt({ commands, fallingBack, standing, thermostat }: IntentMemo): void {
+  adopt({ commands, fallingBack, standing, thermostat }: IntentSnapshot): void {
     // A thermostat device starts before the rules do.
     const started = this.#thermostat;
     this.commands.adopt(commands);

@@ -1,6 +1,6 @@
 import { isOn } from "../signals.ts";
 import type { Standing } from "./decision.ts";
-import type { IntentMemo } from "./memo.ts";
+import type { IntentSnapshot } from "./snapshot.ts";
 
 /** The demands of the standing rules on one output. It does no I/O. */
 export class StandingDemands {
@@ -33,14 +33,14 @@ export class StandingDemands {
     return this.#byRule.delete(rule);
   }
 
-  memo(): IntentMemo["standing"] {
+  snapshot(): IntentSnapshot["standing"] {
     return Array.from(this.#byRule.values(), (each) => ({
       ...each,
       isExpired: this.#expired.has(each.rule),
     }));
   }
 
-  adopt(memo: IntentMemo["standing"]): void {
+  adopt(memo: IntentSnapshot["standing"]): void {
     for (const { isExpired, rule, value } of memo) {
       this.#byRule.set(rule, { rule, value });
       if (isExpired) this.#expired.add(rule);

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { Reconciler, type ReconcilerComponents, type SerialQueue } from "@pi-controller/runtime";
-import type { BlockTable } from "../../block-table.ts";
 import { isOutput, protectedOutputsOf } from "../../contract/index.ts";
+import type { BlockTable } from "../../demands.ts";
 import type { DevicesPorts } from "../../ports.ts";
 import type { DeviceRecord, StoredProtection } from "../../records.ts";
 import type { Definitions, StoredProtections } from "../definitions.ts";

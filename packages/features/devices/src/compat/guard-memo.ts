@@ -1,0 +1,14 @@
+import { type StoredSnapshot, storedSnapshotSchema } from "@pi-controller/device-model/snapshot";
+import * as z from "zod";
+
+/** Release 0.3.0 needs the key, and does not say when it took a snapshot. */
+const memoSchema = storedSnapshotSchema.partial({ at: true }).extend({ key: z.string() });
+
+/** A snapshot that the guard has held. One without a time counts as taken at `assumedAt`. */
+export function fromGuardMemo(
+  memo: unknown,
+  assumedAt: StoredSnapshot["at"],
+): (StoredSnapshot & { readonly key: string }) | undefined {
+  const parsed = memoSchema.safeParse(memo).data;
+  return parsed && { ...parsed, at: parsed.at ?? assumedAt };
+}

@@ -1,0 +1,103 @@
+// What an output's controller leaves for the next peer.
+// That peer may be a later or an earlier release, so only add optional fields.
+
+import { actorSchema, type ReasonSource } from "@pi-controller/device-model";
+import { readSnapshot, type Snapshot, type Times } from "@pi-controller/device-model/snapshot";
+import * as z from "zod";
+import type { Command, Decision, Standing, Thermostat } from "./decision.ts";
+import type { Position } from "./position.ts";
+
+/** See `Commands`. */
+export interface CommandsSnapshot {
+  readonly latest?: Command | undefined;
+  readonly pause?: Command | undefined;
+  readonly replaced?: readonly Command[] | undefined;
+  readonly fallbacks: readonly Command[];
+  readonly resumable: readonly Command[];
+  readonly rest: Decision;
+}
+
+export interface IntentSnapshot {
+  readonly commands: CommandsSnapshot;
+  /** `isExpired`: the demand has run into the maximum on-time. */
+  readonly standing: readonly (Standing & { readonly isExpired: boolean })[];
+  readonly thermostat?: Thermostat | undefined;
+  /** The rules that demand a fallback, even if a command has replaced it. */
+  readonly fallingBack: readonly string[];
+}
+
+/** Times that end in `Ms` are on the process's monotonic clock, except for `givenAtMs`. */
+export interface OutputSnapshot extends IntentSnapshot {
+  readonly position: Position;
+  readonly switchedMs: number;
+  readonly offSinceMs: number;
+}
+
+// JSON turns an infinite number into null, which `catch` undoes.
+const commandSchema = ({ instant }: Times): z.ZodType<Command> =>
+  z.object({
+    value: z.number(),
+    by: actorSchema,
+    givenAtMs: z.number(),
+    forMs: z.number().catch(Infinity),
+    canResume: z.boolean(),
+    problem: z.string().optional(),
+    fade: z
+      .object({
+        from: z.number(),
+        to: z.number(),
+        startMs: instant,
+        lengthMs: z.number(),
+        steps: z.number(),
+      })
+      .optional(),
+    isApplied: z.boolean(),
+    sinceMs: instant,
+  });
+
+const snapshotSchema = ({ instant }: Times, command: z.ZodType<Command>): z.ZodType<OutputSnapshot> =>
+  z.object({
+    position: z.object({
+      value: z.number().nullable(),
+      lastLevel: z.number().optional(),
+      fadeLevel: z.number().optional(),
+      onSinceMs: instant,
+      changedBy: actorSchema.optional(),
+      changedAt: z.string().optional(),
+    }),
+    switchedMs: instant.catch(-Infinity),
+    offSinceMs: instant.catch(-Infinity),
+    commands: z.object({
+      latest: command.optional(),
+      pause: command.optional(),
+      replaced: z.array(command).optional(),
+      fallbacks: z.array(command),
+      resumable: z.array(command),
+      rest: z.object({
+        value: z.number().nullable(),
+        by: actorSchema,
+        source: z.custom<ReasonSource>((source) => typeof source === "string"),
+        text: z.string(),
+      }),
+    }),
+    standing: z.array(z.object({ rule: z.string(), value: z.number(), isExpired: z.boolean() })),
+    thermostat: z
+      .object({
+        type: z.literal("thermostat"),
+        rule: z.string(),
+        device: z.string().optional(),
+        value: z.enum(["on", "off", "keep"]),
+        level: z.number().optional(),
+        problem: z.string().optional(),
+        minOnSeconds: z.number(),
+        minOffSeconds: z.number(),
+        overrideSeconds: z.number().catch(Infinity),
+      })
+      .optional(),
+    fallingBack: z.array(z.string()),
+  });
+
+/** @returns undefined if it is unreadable */
+export function readOutput(snapshot: Snapshot): OutputSnapshot | undefined {
+  return readSnapshot(snapshot, (times) => snapshotSchema(times, commandSchema(times)));
+}

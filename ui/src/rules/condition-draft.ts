@@ -8,6 +8,7 @@ import {
   type Weekday,
   weekdays,
 } from "@pi-controller/rules/contract";
+import { standardTimeOfDay, withStandardMidnight } from "@pi-controller/schema";
 import { amountIn, filledIn } from "../forms/filled-in.ts";
 import { typedSeconds } from "../forms/typed-duration.ts";
 
@@ -152,7 +153,8 @@ function formOf(draft: ConditionDraft, unitOf: UnitOf): object {
       const months = monthsOf(draft.months);
       // Without edges or months, only its days make it a window.
       const everyDay = after === "" && before === "" && months === undefined ? weekdays : undefined;
-      return filledIn({ after, before, days: daysOf(draft.days) ?? everyDay, months });
+      const edges = { after: standardTimeOfDay(after), before: standardTimeOfDay(before) };
+      return filledIn(withStandardMidnight({ ...edges, days: daysOf(draft.days) ?? everyDay, months }));
     }
   }
 }

@@ -65,7 +65,9 @@ export function DayTimeFields({ clockHint, clockLabel, label, name, onChange, va
           {(attributes) => (
             <input
               {...attributes}
-              type="time"
+              // A browser's own time field cannot hold 24:00.
+              type="text"
+              autoComplete="off"
               value={value}
               onInput={(event) => onChange(event.currentTarget.value)}
             />

@@ -1,6 +1,7 @@
 // A trigger while it is edited.
 import { pressSchema } from "@pi-controller/device-model";
 import { monthNames, type Trigger, weekdays } from "@pi-controller/rules/contract";
+import { standardTimeOfDay, withStandardMidnight } from "@pi-controller/schema";
 import { amountIn, filledIn } from "../forms/filled-in.ts";
 import { typedSeconds } from "../forms/typed-duration.ts";
 import { daysOf, monthsOf, textOf, type UnitOf } from "./condition-draft.ts";
@@ -110,8 +111,8 @@ function formOf(draft: TriggerDraft, unit: string): object {
         job: event.startsWith("jobs.") ? draft.eventJob.trim() : "",
       });
     case "time":
-      return {
-        at,
+      return withStandardMidnight({
+        at: standardTimeOfDay(at),
         timeZone: draft.timeZone,
         ...filledIn({
           days: daysOf(days),
@@ -119,7 +120,7 @@ function formOf(draft: TriggerDraft, unit: string): object {
           everySeconds: typedSeconds(draft.everySeconds),
           startDate,
         }),
-      };
+      });
   }
 }
 

@@ -1,6 +1,6 @@
 import { ArgumentsError, askPassword, readText, type Terminal, UsageError } from "@pi-controller/cli-kit";
 import { isPinOfNode } from "@pi-controller/pins/cli";
-import { listOf } from "@pi-controller/schema";
+import { listOf, withStandardMidnight } from "@pi-controller/schema";
 import { type Field, holdsFile, type InputFields, isCommandLine, isNeeded, isSelector } from "./fields.ts";
 import { NameOrContent, valueInFile } from "./file-values.ts";
 import { readJson, takesJson } from "./json-value.ts";
@@ -69,13 +69,22 @@ export async function readInput(
   for (const field of all.filter(({ secret }) => secret === "asked")) {
     if (texts.has(field) || isMissing(field)) put(input, field.path, await askFor(field, helpers));
   }
-  if (reservation === undefined) return input;
+  if (reservation === undefined) return withStandardMidnights(input);
   // Last, because it may reserve the pin: everything else has been read without an error by now.
   return readFields(
     input,
     all.filter((field) => field === reservation || field.type.kind === "token"),
     helpers.names,
   );
+}
+
+/** A time and its days may come from separate flags, such as `--if.after` and `--if.days`. */
+function withStandardMidnights(input: Fields): Fields {
+  const conditions = ["if", "while"].flatMap((name) => {
+    const condition = input[name];
+    return isObject(condition) ? [[name, withStandardMidnight(condition)] as const] : [];
+  });
+  return withStandardMidnight({ ...input, ...Object.fromEntries(conditions) });
 }
 
 /** An object from the command line keeps the other fields that the file gives it. @throws UsageError if they are of different kinds */

@@ -7,6 +7,7 @@ import {
   readNumber,
   separatorAdvice,
   withNameSuggestion,
+  withStandardMidnight,
   yesOrNo,
 } from "@pi-controller/schema";
 import { type Field, isCommandLine, isTimeField, type ValueType } from "./fields.ts";
@@ -156,7 +157,7 @@ export async function readFields(
   }
   const reservation = present.find(({ type }) => type.kind === "reservation");
   const text = reservation && given[keyOf(reservation)];
-  if (reservation === undefined || typeof text !== "string") return values;
+  if (reservation === undefined || typeof text !== "string") return withStandardMidnight(values);
   const needsToken = fields.some(({ type }) => type.kind === "token") && values["token"] === undefined;
   const wanted = gpioValueSchema.safeParse(values["value"]).data;
   const { id, mode, token } = await names.reservation(text, wanted);

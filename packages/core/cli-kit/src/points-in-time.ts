@@ -1,9 +1,8 @@
 import { instantOf, localTimeZone, timeZoneOrUtc, wallClockText } from "@pi-controller/runtime";
-import { DAY_MS, parseDuration, readTimeOfDay } from "@pi-controller/schema";
+import { DAY_MS, parseDuration, parseTimeOfDay } from "@pi-controller/schema";
 import { UsageError } from "./usage-error.ts";
 
 const DAY_AND_TIME = /^(today|yesterday|\d{4}-\d\d-\d\d)?[t ]?(.*)$/s;
-const WITH_SECONDS = /^\d\d:\d\d:\d\d(?:\.\d+)?$/;
 const WITH_OFFSET = /^(\d{4}-\d\d-\d\d)[t ]\d.*(?:z|utc|gmt|[-+]\d\d:?\d\d)$/;
 
 /** Whether a text is a day or a time whose meaning depends on the time zone. */
@@ -45,10 +44,9 @@ function timeOf(text: string, timeZone: string | undefined, nowMs: number): numb
 function wallClockOf(text: string, today: string): number | undefined {
   const [, day = "today", rest = ""] = DAY_AND_TIME.exec(text) ?? [];
   const date = day === "today" || day === "yesterday" ? today : day;
-  const time = WITH_SECONDS.test(rest) ? rest : readTimeOfDay(rest || "00:00");
-  if (text === "" || time === undefined || !isDate(date)) return undefined;
-  const wallClockMs = Date.parse(`${date}T${time}Z`) - (day === "yesterday" ? DAY_MS : 0);
-  return Number.isNaN(wallClockMs) ? undefined : wallClockMs;
+  const timeMs = rest === "" ? 0 : parseTimeOfDay(rest);
+  if (text === "" || timeMs === undefined || !isDate(date)) return undefined;
+  return Date.parse(date) + timeMs - (day === "yesterday" ? DAY_MS : 0);
 }
 
 /** `Date` would turn 30 February into a day in March. */

@@ -1,4 +1,6 @@
 // Times of day, by the clock or by the sun, for rules and for thermostats' schedules.
+
+import { MINUTE_MS, parseTimeOfDay, standardEndTime, standardTimeOfDay } from "@pi-controller/schema";
 import * as z from "zod";
 
 export const MAX_SUN_OFFSET_MINUTES = 12 * 60;
@@ -8,8 +10,13 @@ const DAY_TIME =
 
 const DAY_TIME_FORM = "must be a time of day such as 07:30, sunrise or sunset-30m";
 
-export const dayTimeSchema = z.string().regex(DAY_TIME, DAY_TIME_FORM);
-export const clockTimeSchema = z.string().regex(/^([01]\d|2[0-3]):[0-5]\d$/, DAY_TIME_FORM);
+export const dayTimeSchema = z.string().overwrite(standardTimeOfDay).regex(DAY_TIME, DAY_TIME_FORM);
+/** The end of a window, which may also be given as 24:00. */
+export const endTimeSchema = z.string().overwrite(standardEndTime).regex(DAY_TIME, DAY_TIME_FORM);
+export const clockTimeSchema = z
+  .string()
+  .overwrite(standardTimeOfDay)
+  .regex(/^([01]\d|2[0-3]):[0-5]\d$/, DAY_TIME_FORM);
 /** Equal to `dayTimeSchema`, but keeps the released pattern in the OpenAPI document. */
 export const triggerTimeSchema = z.union([clockTimeSchema, dayTimeSchema], DAY_TIME_FORM);
 
@@ -21,9 +28,9 @@ export interface DayTime {
 
 /** @param text valid for `dayTimeSchema` */
 export function parseDayTime(text: string): DayTime {
-  const [, hour, minute, sun, sign, hours = 0, minutes = 0] = DAY_TIME.exec(text) ?? [];
+  const [, , , sun, sign, hours = 0, minutes = 0] = DAY_TIME.exec(text) ?? [];
   if (sun !== "sunrise" && sun !== "sunset")
-    return { from: "midnight", minutes: Number(hour) * 60 + Number(minute) };
+    return { from: "midnight", minutes: (parseTimeOfDay(text) ?? Number.NaN) / MINUTE_MS };
   return { from: sun, minutes: (sign === "-" ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) };
 }
 

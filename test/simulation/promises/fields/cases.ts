@@ -70,10 +70,16 @@ function valuesFor({ path, schema }: Field): readonly unknown[] {
   const { min = 0, max = 1e21 } = boundsOf(schema);
   if (inner === formulaSchema) return [...FORMULAS, null];
   if (path.at(-2) === "ranges") return RANGES;
+  // `times.test.ts` has the spellings of a time, of which `1.10` is one.
+  if (takesTimeOfDay(schema)) return ["12:30"];
   if (inner.def.type === "string") return [...validValues(schema).slice(0, 1), ...AWKWARD_TEXTS, null];
   if (inner.def.type === "number") return [min, max, 0, 1, -0.5, 1.125, 1e-7, null];
   if (inner instanceof z.ZodEnum) return inner.options;
   return inner instanceof z.ZodBoolean ? [true, false] : [];
+}
+
+export function takesTimeOfDay(schema: z.ZodType): boolean {
+  return accepts(schema, "12:30") && !accepts(schema, "12:60");
 }
 
 export function valueAt(input: unknown, path: Case["path"]): unknown {

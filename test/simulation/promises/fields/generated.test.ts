@@ -14,7 +14,7 @@ import { sample } from "../../../support/sample.ts";
 import { accepts } from "../../../support/valid-input.ts";
 import { type Case, casesOf, type Input, outcomeOf, valueAt } from "./cases.ts";
 import { flagsOf, pageFunction, readGenerated, readHomeItem } from "./readers.ts";
-import { asFlags, fileSpellings, NeedsFile } from "./spellings.ts";
+import { fileSpellings, flagsIfAny } from "./spellings.ts";
 
 /** Each pattern is matched against `READER: COMMAND FIELD = VALUE`. */
 const EXCEPTIONS: readonly (readonly [pattern: RegExp, reason: string])[] = [
@@ -62,15 +62,6 @@ function comparison() {
 /** A query carries a switch as text. */
 function storedValue({ schema }: Field, given: unknown): unknown {
   return schema.parse(typeof given === "boolean" && !accepts(schema, given) ? String(given) : given);
-}
-
-function flagsIfAny(...args: Parameters<typeof asFlags>): string[] | undefined {
-  try {
-    return asFlags(...args);
-  } catch (error) {
-    if (error instanceof NeedsFile) return undefined;
-    throw error;
-  }
 }
 
 it("reads each field of a generated command alike as a flag and in a file", async () => {

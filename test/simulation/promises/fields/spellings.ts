@@ -4,10 +4,16 @@ import type { Field, ValueType } from "../../../../packages/cli/src/input/fields
 import { type Input, valueAt } from "./cases.ts";
 
 /** Thrown for a value that only a file can hold, such as an object inside an object's one-line form. */
-export class NeedsFile extends Error {}
+class NeedsFile extends Error {}
 
-export function asFlags({ flag, type }: Field, value: unknown): string[] {
-  return textsOf(value, type).map((text) => `--${flag}=${text}`);
+/** @returns undefined for a value that only a file can hold */
+export function flagsIfAny({ flag, type }: Field, value: unknown): string[] | undefined {
+  try {
+    return textsOf(value, type).map((text) => `--${flag}=${text}`);
+  } catch (error) {
+    if (error instanceof NeedsFile) return undefined;
+    throw error;
+  }
 }
 
 function textsOf(value: unknown, type: ValueType): string[] {

@@ -20,7 +20,14 @@ import {
 } from "@pi-controller/devices/contract";
 import { settingsOnMqtt } from "@pi-controller/devices/mqtt";
 import { expanderChipSchema, expanderModels } from "@pi-controller/pins/contract";
-import { readChoice, readDayTime, readGpio, standardResource, standardUnit } from "@pi-controller/schema";
+import {
+  readChoice,
+  readDayTime,
+  readGpio,
+  standardResource,
+  standardUnit,
+  withStandardMidnight,
+} from "@pi-controller/schema";
 import { amountIn, filledIn, numberIn } from "../../forms/filled-in.ts";
 import { typedMilliseconds, typedSeconds } from "../../forms/typed-duration.ts";
 
@@ -252,11 +259,11 @@ function parsedPid({
 }
 
 function parsedPoint({ at, days, target }: TypedPoint, unit: string): object {
-  return {
+  return withStandardMidnight({
     at: readDayTime(at) ?? at,
     ...(days !== undefined && { days }),
     target: target.trim().toLowerCase() === "off" ? "off" : amountIn(target, unit),
-  };
+  });
 }
 
 function pairsText(byChannel: Readonly<Record<string, string>>): string {

@@ -1,4 +1,4 @@
-import { readTimeOfDay } from "@pi-controller/schema";
+import { standardTimeOfDay, withStandardMidnight } from "@pi-controller/schema";
 import {
   describeWindow,
   scheduleDebianUpdates,
@@ -91,14 +91,14 @@ function WindowDialog({ window, ...dialog }: DialogCallbacks & Pick<Properties, 
   });
   const defaultTimeZone = useDefaultTimeZone();
   const [labels, timeZone] = [draft.labels.trim(), draft.timeZone || defaultTimeZone];
-  const wanted = {
+  const wanted = withStandardMidnight({
     days: windowDays.filter((day) => days.includes(day)),
-    at: readTimeOfDay(draft.at) ?? draft.at,
+    at: standardTimeOfDay(draft.at),
     hours: Number(draft.hours),
     restart: draft.restart,
     ...(labels !== "" && { labels }),
     ...(timeZone !== "" && { timeZone }),
-  };
+  });
   return (
     <PasswordDialog
       title="Weekly window for updates"

@@ -4,7 +4,7 @@ import { parseDuration } from "./durations.ts";
 import { wrongFileKind } from "./file-kinds.ts";
 import { readFraction, readNumber, readSize, separatorAdvice } from "./numbers.ts";
 import { readExpanderPin, readGpio, standardResource } from "./pins.ts";
-import { readMonths, readTimeOfDay, readWeekdays, standardTimeZone } from "./times.ts";
+import { readMonths, readTimeOfDay, readWeekdays, standardTimeZone, withStandardMidnight } from "./times.ts";
 import { standardUnit } from "./units.ts";
 import { readChoice } from "./words.ts";
 
@@ -57,8 +57,13 @@ describeReader(
     "12:05am": "00:05",
     "12 pm": "12:00",
     Noon: "12:00",
+    "12 midnight": "00:00",
+    "24:00": "24:00",
+    "23:59:59.999": "24:00",
+    "21:59:59": "22:00",
+    "23:59": "23:59",
   },
-  ["7", "24:00", "7:60", "7:3", "07:30:15", "13:00 pm", "0:30 am"],
+  ["7", "1020", "7.3", "2h", "24:01", "24:00:01", "7:60", "7:3", "07:30:15", "13:00 pm", "0:30 am"],
 );
 describeReader(
   "readWeekdays",
@@ -180,3 +185,29 @@ describeReader("readExpanderPin", readExpanderPin, { A3: 3, " gpb0 ": 8, PB7: 15
   "P10",
   "GPIO3",
 ]);
+
+it.each([
+  [
+    { at: "24:00", days: ["fri", "sun"] },
+    { at: "00:00", days: ["sat", "mon"] },
+  ],
+  [
+    { at: "24:00", startDate: "2028-02-28" },
+    { at: "00:00", startDate: "2028-02-29" },
+  ],
+  [
+    { at: "24:00", startDate: "2028-02-30" },
+    { at: "00:00", startDate: "2028-02-30" },
+  ],
+  [
+    { at: "24:00", days: ["fri"], everySeconds: 60 },
+    { at: "00:00", days: ["fri"], everySeconds: 60 },
+  ],
+  [
+    { after: "18:00", before: "24:00", days: ["fri"] },
+    { after: "18:00", before: "00:00", days: ["fri"] },
+  ],
+  [{ after: "00:00", before: "24:00" }, { after: "00:00" }],
+])("the times %j are stored as %j", (typed, stored) => {
+  expect(withStandardMidnight(typed)).toStrictEqual(stored);
+});

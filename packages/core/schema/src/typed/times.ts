@@ -1,3 +1,4 @@
+import { DAY_MS, HOUR_MS, MINUTE_MS } from "../time-units.ts";
 import { parseDuration } from "./durations.ts";
 
 const DAYS = ["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"];
@@ -11,21 +12,105 @@ const DAY_GROUPS: ReadonlyMap<string, string> = new Map([
   ["weekends", "sat-sun"],
   ["daily", "mon-sun"],
 ]);
-const NAMED_TIMES: ReadonlyMap<string, string> = new Map([
-  ["midnight", "00:00"],
-  ["noon", "12:00"],
-]);
-const TIME_OF_DAY = /^(\d{1,2})(?:[:.h]([0-5]\d)(?::00)?)?\s?(?:([ap])\.?m\.?)?$/;
+const NAMED_TIME = /^(?:12(?::00)? ?)?(midnight|noon|midday)$/;
+const HALF_OF_DAY = / ?([ap])\.? ?m\.?$/;
+/** An `h` counts only after minutes, because `2h` is a duration. */
+const CLOCK_WORD = / ?(?:uhr|o['’]clock)$|(?<=[:.]\d\d) ?(?:h|hrs)$/;
+const CLOCK_DIGITS = /^(\d{1,2})(?: ?[:.h] ?([0-5]\d)(?: ?[:.] ?([0-5]\d(?:\.\d+)?))?)?$/;
 
-/** Reads `7:30`, `07:30:00`, `7.30`, `7:30 pm`, `7pm` or `noon`. @returns `HH:MM`; undefined for other text */
+const START_OF_DAY = "00:00";
+/** It is typed, but never stored: see `withStandardMidnight`. */
+const END_OF_DAY = "24:00";
+
+/**
+ * Reads `7:30`, `07:30:15`, `7.30`, `19h30`, `7:30 p.m.`, `7pm`, `noon` or `24:00`. A bare number is no time: `1020` may be
+ * 10:20, or what a YAML 1.1 tool has made of 17:00.
+ *
+ * @returns ms since midnight, up to a whole day; undefined for other text
+ */
+export function parseTimeOfDay(typed: string): number | undefined {
+  const visible = typed.normalize("NFKC").replaceAll(/\p{Cf}/gu, "");
+  const text = visible.replaceAll(/\s+/g, " ").trim().toLowerCase();
+  const name = NAMED_TIME.exec(text)?.[1];
+  if (name !== undefined) return name === "midnight" ? 0 : 12 * HOUR_MS;
+  const digits = text.replace(HALF_OF_DAY, "").replace(CLOCK_WORD, "");
+  const [, hours, minutes = 0, seconds = 0] = CLOCK_DIGITS.exec(digits) ?? [];
+  if (hours === undefined || hours === text) return undefined;
+  const hour = hourOfDay(Number(hours), HALF_OF_DAY.exec(text)?.[1]);
+  if (hour === undefined) return undefined;
+  const timeMs = hour * HOUR_MS + Number(minutes) * MINUTE_MS + Math.round(Number(seconds) * 1_000);
+  return timeMs <= DAY_MS ? timeMs : undefined;
+}
+
+/** @param half `a` or `p` for a 12-hour clock */
+function hourOfDay(hour: number, half: string | undefined): number | undefined {
+  if (half === undefined) return hour;
+  if (hour < 1 || hour > 12) return undefined;
+  return (hour % 12) + (half === "p" ? 12 : 0);
+}
+
+/**
+ * Like `parseTimeOfDay`, for schedules, which have whole minutes. The last second of an hour, as in `23:59:59`, means its end.
+ *
+ * @returns `00:00` to `24:00`; undefined for other text, and for a time with other seconds
+ */
 export function readTimeOfDay(typed: string): string | undefined {
-  const text = typed.trim().toLowerCase();
-  const [, digits, minute, half] = TIME_OF_DAY.exec(text) ?? [];
-  if (minute === undefined && half === undefined) return NAMED_TIMES.get(text);
-  const hour = Number(digits);
-  if (half === undefined ? hour > 23 : hour < 1 || hour > 12) return undefined;
-  const hourOfDay = half === undefined ? hour : (hour % 12) + (half === "p" ? 12 : 0);
-  return `${String(hourOfDay).padStart(2, "0")}:${minute ?? "00"}`;
+  const timeMs = parseTimeOfDay(typed);
+  if (timeMs === undefined) return undefined;
+  const isLastSecond = timeMs % HOUR_MS >= HOUR_MS - 1_000;
+  if (timeMs % MINUTE_MS !== 0 && !isLastSecond) return undefined;
+  const minutes = Math.ceil(timeMs / MINUTE_MS);
+  return [Math.floor(minutes / 60), minutes % 60].map((part) => String(part).padStart(2, "0")).join(":");
+}
+
+/** Like `readTimeOfDay`, but returns other text unchanged, so that a schema can report it. */
+export function standardTimeOfDay(typed: string): string {
+  return readTimeOfDay(typed) ?? typed;
+}
+
+/** Like `standardTimeOfDay`, for the end of a window. There, `00:00` is the end of the day. */
+export function standardEndTime(typed: string): string {
+  const time = standardTimeOfDay(typed);
+  return time === END_OF_DAY ? START_OF_DAY : time;
+}
+
+/** The fields of a time trigger, a window or an entry of a schedule. They have not been validated. */
+type TimedFields = { [Name in "after" | "at" | "before" | "days" | "everySeconds" | "startDate"]?: unknown };
+
+/**
+ * Rewrites midnight into the form that all releases store. A start at 24:00 on Friday becomes 00:00 on Saturday, and a window
+ * from midnight to midnight loses its end.
+ *
+ * @param fields with times from `readTimeOfDay`
+ */
+export function withStandardMidnight<Fields extends TimedFields>(fields: Fields): Fields {
+  const standard: TimedFields = { ...fields };
+  for (const start of ["at", "after"] as const) {
+    if (fields[start] === END_OF_DAY) Object.assign(standard, oneDayLater(fields), { [start]: START_OF_DAY });
+  }
+  if (standard.before === END_OF_DAY) standard.before = START_OF_DAY;
+  if (standard.after === START_OF_DAY && standard.before === START_OF_DAY) delete standard.before;
+  return standard as Fields;
+}
+
+function oneDayLater({ days, everySeconds, startDate }: TimedFields): TimedFields {
+  // A shorter interval runs throughout its days, and its time only aligns it.
+  if (typeof everySeconds === "number" && everySeconds * 1_000 < DAY_MS) return {};
+  return {
+    ...(Array.isArray(days) && { days: days.map(nextWeekday) }),
+    ...(typeof startDate === "string" && { startDate: nextDate(startDate) }),
+  };
+}
+
+function nextWeekday(day: unknown): unknown {
+  const index = typeof day === "string" ? dayIndex(day) : -1;
+  return index < 0 ? day : DAYS[(index + 1) % DAYS.length]?.slice(0, 3);
+}
+
+function nextDate(date: string): string {
+  const dateOf = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 10);
+  const timeMs = Date.parse(date);
+  return Number.isNaN(timeMs) || dateOf(timeMs) !== date ? date : dateOf(timeMs + DAY_MS);
 }
 
 /**
@@ -36,6 +121,7 @@ export function readTimeOfDay(typed: string): string | undefined {
 export function readDayTime(typed: string): string | undefined {
   const text = typed
     .trim()
+    .replaceAll(/\s+/g, " ")
     .replace(/[\u2212\u2013]/, "-")
     .replace(
       /^(.{1,50}) (before|after) (sunrise|sunset)$/i,

@@ -8,6 +8,7 @@ import {
   DAY_MS,
   dnsLabelSchema,
   nodeIdSchema,
+  readTimeOfDay,
   roleNameSchema,
   typedLabelsSchema,
 } from "@pi-controller/schema";
@@ -34,6 +35,14 @@ function standardCronLine(line: string): string {
       .join(","),
   );
   return standard.some((field, index) => field !== fields[index]) ? standard.join(" ") : line;
+}
+
+/** Turns a time of day such as `7:30 pm` into a daily cron line. Any other text is returned unchanged. */
+function dailyCronLine(typed: string): string {
+  // As a schedule, `1h30` could also be an interval.
+  const time = /\d\s*h\s*\d/i.test(typed) ? undefined : readTimeOfDay(typed);
+  if (time === undefined) return typed;
+  return `${Number(time.slice(3))} ${Number(time.slice(0, 2)) % 24} * * *`;
 }
 
 function standardTerm(typed: string, field: number): string {
@@ -170,10 +179,11 @@ export const scheduleSchema = z.strictObject({
   cron: z
     .string()
     .trim()
+    .overwrite(dailyCronLine)
     .overwrite(standardCronLine)
     .min(1)
     .max(200)
-    .describe("Five cron fields such as “30 2 * * *”, or @daily"),
+    .describe("Five cron fields such as “30 2 * * *”, @daily, or a time of day"),
   timeZone: z.string().min(1).max(64).default("UTC").describe("An IANA time zone, such as Europe/Berlin"),
   missed: z
     .enum(["run-once", "skip"])

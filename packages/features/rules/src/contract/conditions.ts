@@ -4,8 +4,10 @@ import {
   type DeviceInfo,
   dayTimeSchema,
   deviceNameSchema,
+  endTimeSchema,
   formulaSchema,
 } from "@pi-controller/device-model";
+import { withStandardMidnight } from "@pi-controller/schema";
 import * as z from "zod";
 
 export {
@@ -85,7 +87,7 @@ const simpleFields = {
   after: dayTimeSchema
     .optional()
     .describe("From this time, such as 07:30 or sunset-30m; by default midnight"),
-  before: dayTimeSchema
+  before: endTimeSchema
     .optional()
     .describe("Until this time, which may be on the next day; by default midnight"),
   days: daysSchema.optional().describe("The days on which the window starts; by default, every day"),
@@ -104,12 +106,14 @@ function groupOf(inner: ConditionSchema, id: string): ConditionSchema {
       any: list.optional().describe("Holds if any of these conditions holds"),
       not: inner.optional().describe("Holds if this condition does not"),
     })
+    .overwrite(withStandardMidnight)
     .meta({ id });
 }
 
 const tooDeep = z.never("is nested too deeply: a condition has at most 4 levels").optional();
 const level4 = z
   .strictObject({ ...simpleFields, all: tooDeep, any: tooDeep, not: tooDeep })
+  .overwrite(withStandardMidnight)
   .meta({ id: "ConditionLevel4" });
 
 /**

@@ -1,6 +1,6 @@
-import { SingleTimer, type Unsubscribe } from "@pi-controller/runtime";
-import { DAY_MS } from "@pi-controller/schema";
-import { type ActionOf, DAY_SECONDS, followsSun, type TriggerOf } from "../contract/index.ts";
+import { SingleTimer, type Unsubscribe, utcOffsetMs } from "@pi-controller/runtime";
+import { DAY_MS, MINUTE_MS } from "@pi-controller/schema";
+import { type ActionOf, DAY_SECONDS, followsSun, parseDayTime, type TriggerOf } from "../contract/index.ts";
 import type { RulesComponents } from "../ports.ts";
 import { lastDueTime, nextDueTime } from "./due-times.ts";
 import { movesToCatchUp, type ShutterMove } from "./missed-moves.ts";
@@ -78,7 +78,7 @@ class Timetable<Rule extends Pick<TimedRule, "doneUntilMs" | "when"> = TimedRule
   delayMinutes(dueMs: number): number {
     const { at, everySeconds = DAY_SECONDS } = this.rule.when;
     if (followsSun(at) || everySeconds % DAY_SECONDS !== 0) return 0;
-    return (this.#localMinutes(dueMs) - minutesOf(at) + DAY_MINUTES) % DAY_MINUTES;
+    return (this.#localMinutes(dueMs) - parseDayTime(at).minutes + DAY_MINUTES) % DAY_MINUTES;
   }
 
   #after(fromMs: number): number {
@@ -91,7 +91,7 @@ class Timetable<Rule extends Pick<TimedRule, "doneUntilMs" | "when"> = TimedRule
 
   #localMinutes(timeMs: number): number {
     const { timeZone } = this.rule.when;
-    return minutesOf(new Date(timeMs).toLocaleTimeString("en-GB", { timeZone, timeStyle: "short" }));
+    return Math.floor((timeMs + utcOffsetMs(timeMs, timeZone)) / MINUTE_MS) % DAY_MINUTES;
   }
 }
 
@@ -192,10 +192,4 @@ export class TimeTriggers {
     }));
     for (const { actions, dueMs, rule } of plans) rule.catchUpOnMoves(actions, dueMs);
   }
-}
-
-/** @param time such as 07:30 */
-function minutesOf(time: string): number {
-  const [hour = 0, minute = 0] = time.split(":").map(Number);
-  return hour * 60 + minute;
 }

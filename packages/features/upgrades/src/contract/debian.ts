@@ -1,6 +1,12 @@
 import { operationViewSchema } from "@pi-controller/operations/contract";
 import { procedure } from "@pi-controller/procedures/contract";
-import { nodeIdSchema, passwordSchema, timestampSchema, timeZoneSchema } from "@pi-controller/schema";
+import {
+  nodeIdSchema,
+  passwordSchema,
+  standardTimeOfDay,
+  timestampSchema,
+  timeZoneSchema,
+} from "@pi-controller/schema";
 import * as z from "zod";
 
 export const pendingUpdateSchema = z.object({
@@ -72,6 +78,7 @@ export const updateWindowSchema = z.object({
   days: z.array(z.enum(windowDays)).min(1).max(7).describe("The days of the week, such as sun"),
   at: z
     .string()
+    .overwrite(standardTimeOfDay)
     .regex(/^(?:[01]\d|2[0-3]):[0-5]\d$/, "must be a time of day, such as 03:00")
     .describe("When the window opens, such as 03:00"),
   hours: z.int().min(1).max(8).default(4).describe("How long it stays open. No node begins its update later"),

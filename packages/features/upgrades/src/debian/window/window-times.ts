@@ -1,6 +1,6 @@
 // When a weekly window is open. All times are Unix times in ms.
 import { instantOf, timeZoneOrUtc, utcOffsetMs } from "@pi-controller/runtime";
-import { DAY_MS, HOUR_MS } from "@pi-controller/schema";
+import { DAY_MS, HOUR_MS, parseTimeOfDay } from "@pi-controller/schema";
 import { windowDays } from "../../contract/debian.ts";
 import type { SignedWindow } from "../records.ts";
 
@@ -14,12 +14,12 @@ export interface Opening {
 /** The first time after `afterMs` at which the window opens. */
 export function nextOpeningMs({ at, days, timeZone }: Times, afterMs: number): number {
   const zone = timeZoneOrUtc(timeZone);
-  const [hours = 0, minutes = 0] = at.split(":").map(Number);
+  const timeOfDayMs = parseTimeOfDay(at) ?? 0;
   const today = Math.floor((afterMs + utcOffsetMs(afterMs, zone)) / DAY_MS);
   for (let day = today; ; day++) {
     // 1 January 1970 was a Thursday.
     if (!days.some((name) => windowDays.indexOf(name) === (day + 3) % 7)) continue;
-    const opensMs = instantOf(day * DAY_MS + hours * HOUR_MS + minutes * 60_000, zone);
+    const opensMs = instantOf(day * DAY_MS + timeOfDayMs, zone);
     if (opensMs > afterMs) return opensMs;
   }
 }

@@ -43,7 +43,7 @@ export interface Parts {
 
 export interface RunOptions {
   /** Creates the parts of a run; all of them by default. */
-  readonly parts?: ((plan: Plan) => Parts) | undefined;
+  readonly parts?: ((plan: Plan, world: World) => Parts) | undefined;
   /** Called with each line of the trace. */
   readonly trace?: ((line: string) => void) | undefined;
   /** Ends the run with the first violation. */
@@ -167,7 +167,7 @@ class Run {
     this.#world = world;
     this.#plan = plan;
     this.#options = options;
-    this.#parts = (options.parts ?? usualParts)(plan);
+    this.#parts = (options.parts ?? usualParts)(plan, world);
   }
 
   async through(): Promise<void> {

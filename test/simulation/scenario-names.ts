@@ -7,6 +7,7 @@ export const scenarioNames = [
   "jobs",
   "outputs",
   "full-cards",
+  "mqtt",
 ] as const;
 
 export type ScenarioName = (typeof scenarioNames)[number];

@@ -1,17 +1,18 @@
 import { documentParts } from "./document-parts.ts";
 import { jobParts } from "./job-parts.ts";
 import { lockParts } from "./lock-parts.ts";
+import { mqttParts } from "./mqtt-parts.ts";
 import { outputParts, outputsStartOf } from "./output-parts.ts";
 import type { Plan } from "./plan/fault.ts";
 import { type PlanOptions, planOf, usualPlan, usualWeights } from "./plan/plan-of.ts";
 import { type Parts, usualParts } from "./run.ts";
 import type { ScenarioName } from "./scenario-names.ts";
 import { trustParts } from "./trust-parts.ts";
-import { START_MS } from "./world/world.ts";
+import { START_MS, type World } from "./world/world.ts";
 
 /** A selection of workloads and invariants, with the faults that suit them. */
 export interface Scenario {
-  readonly parts: (plan: Plan) => Parts;
+  readonly parts: (plan: Plan, world: World) => Parts;
   /** Overrides of the usual plan. */
   readonly plan?: Partial<Omit<PlanOptions, "peers" | "durationMs">>;
   /** Draws the time at which a run begins, in ms since 1970. */
@@ -82,6 +83,15 @@ const FULL_CARDS_PLAN: Scenario["plan"] = {
   weights: { "disk-full": 6, kill: 3, stop: 2, partition: 1 },
 };
 
+/** `mqtt/outages.ts` chooses whom each fault hits. A bad link loses and repeats messages. */
+const MQTT_PLAN: Scenario["plan"] = {
+  strangers: 0,
+  beginning: "grown",
+  quietMs: 5_000,
+  faultsPerPeerMinute: 2.5,
+  weights: { restart: 2, stop: 2, kill: 2, "power-off": 4, "bad-link": 4 },
+};
+
 export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   usual: { parts: usualParts },
   documents: { parts: documentParts, plan: DOCUMENTS_PLAN },
@@ -91,6 +101,7 @@ export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   jobs: { parts: jobParts, plan: { ...COORDINATION_PLAN, startMs: START_MS + 30_000 } },
   outputs: { parts: outputParts, plan: OUTPUTS_PLAN, startOf: outputsStartOf },
   "full-cards": { parts: outputParts, plan: FULL_CARDS_PLAN, startOf: outputsStartOf },
+  mqtt: { parts: mqttParts, plan: MQTT_PLAN },
 };
 
 /** The size of a run, and any overrides of its scenario's plan. */

@@ -1,9 +1,9 @@
 import { manifests } from "@pi-controller/catalog/manifests";
 import type { Sensors } from "@pi-controller/device-model";
-import { type DevicesFeature, devicesFeature } from "@pi-controller/devices";
+import { type DevicesFeature, type DevicesPorts, devicesFeature } from "@pi-controller/devices";
 import type { UserSignatures } from "@pi-controller/feature";
 import type { PinsFeature } from "@pi-controller/pins";
-import { type RulesFeature, rulesFeature, type StoredRule } from "@pi-controller/rules";
+import { type RulesFeature, type RulesPorts, rulesFeature, type StoredRule } from "@pi-controller/rules";
 import { type Clock, type Random, sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { FeatureParts } from "../../../peer/src/member/core.ts";
@@ -27,18 +27,29 @@ export interface HomeComponents {
   readonly pins: PinsFeature;
   readonly room: Room;
   readonly random: Random;
+  readonly broker?: DevicesPorts["broker"];
+  readonly alerts?: RulesPorts["alerts"];
   /** Called when an alarm begins or ends. */
-  readonly onAlarm: (isRaised: boolean) => void;
-  readonly onInterrupted: (rule: string) => void;
+  readonly onAlarm?: (isRaised: boolean) => void;
+  readonly onInterrupted?: (rule: string) => void;
   /** Called whenever the rules ask for the time. */
-  readonly onClockRead: () => void;
+  readonly onClockRead?: () => void;
   /** Called when the rules are on the disk, which is when a change takes effect. */
-  readonly onRulesWritten: () => void;
+  readonly onRulesWritten?: () => void;
 }
 
 /** Devices and rules as they ship, with a simulated sensor and their files on the simulated disk. */
 export function homeFeatures(components: HomeComponents): { devices: DevicesFeature; rules: RulesFeature } {
-  const { machine, onAlarm, onClockRead, onRulesWritten, parts, pins } = components;
+  const {
+    alerts = noAlerts,
+    broker,
+    machine,
+    onAlarm,
+    onClockRead,
+    onRulesWritten,
+    parts,
+    pins,
+  } = components;
   const context = parts.meshContext(manifests.rules);
   const signatures: Pick<UserSignatures, "problemOf" | "wasAccepted"> = {
     problemOf: ({ digest, signature }) =>
@@ -57,6 +68,7 @@ export function homeFeatures(components: HomeComponents): { devices: DevicesFeat
       state: stateOn(machine, manifests.devices, context),
     },
     {
+      ...(broker && { broker }),
       pins: pins.local,
       sensors: sensorsIn(components),
       machineTime: { bootId: machine.clock.bootId, uptimeMs: () => machine.clock.uptimeMs() },
@@ -75,14 +87,14 @@ export function homeFeatures(components: HomeComponents): { devices: DevicesFeat
       events: {
         ...context.events,
         emit(type, event) {
-          if (type.startsWith("rules.alarm.")) onAlarm(type === "rules.alarm.raised");
+          if (type.startsWith("rules.alarm.")) onAlarm?.(type === "rules.alarm.raised");
           if (type === "rules.rule.interrupted")
-            components.onInterrupted((event as { data: { name: string } }).data.name);
+            components.onInterrupted?.((event as { data: { name: string } }).data.name);
           return context.events.emit(type, event);
         },
       },
       now() {
-        onClockRead();
+        onClockRead?.();
         return context.now();
       },
       evidence: {
@@ -99,7 +111,7 @@ export function homeFeatures(components: HomeComponents): { devices: DevicesFeat
     {
       ...rulesPorts(parts),
       devices: devices.directory,
-      alerts: noAlerts,
+      alerts,
       jobs: { grant: noJobs, run: noJobs },
     },
   );

@@ -10,12 +10,14 @@ import type { WatchedNode } from "./watched-node.ts";
 /** A process that was killed never answers. */
 const GIVE_UP_MS = 12_000;
 
+type Target = Pick<WatchedNode, "directory" | "isReady" | "machine">;
+
 /** Sends requests to one node. */
 export class NodeClient {
   readonly #world: World;
-  readonly #node: WatchedNode;
+  readonly #node: Target;
 
-  constructor(world: World, node: WatchedNode) {
+  constructor(world: World, node: Target) {
     this.#world = world;
     this.#node = node;
   }

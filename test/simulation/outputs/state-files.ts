@@ -7,7 +7,7 @@ import { spilledText, spillFileOn } from "./full-card.ts";
 
 interface StateComponents extends ReconcilerComponents {
   /** Called after a file was written, spilled or removed. */
-  readonly onWritten?: () => void;
+  readonly onWritten?: (() => void) | undefined;
 }
 
 /** One process's `context.state`. */

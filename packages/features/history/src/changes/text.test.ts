@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { LEVEL, WORDING } from "../testing/test-node.ts";
-import { changeText } from "./text.ts";
+import { causeText, changeText } from "./text.ts";
 
 const cover = { channels: [{ ...LEVEL, name: "position", words: ["closed", "open"] }], wording: WORDING };
 
@@ -20,4 +20,13 @@ it("tells the start of a fade from reaching its end", () => {
   const fading = { ...full, mode: "fading" };
   expect(changeText(fading, { ...full, values: { level: 0 } }, lamp)).toBe("Fading to 100 %");
   expect(changeText(full, fading, lamp)).toBe("Level 100.0 %");
+});
+
+it("does not call a trip of the output guard an emergency stop", () => {
+  const lamp = { channels: [LEVEL], wording: WORDING };
+  const working = { status: "ok", values: {} } as const;
+  const tripped = { status: "stopped", values: {}, note: "The output guard has switched it off" } as const;
+  expect(changeText(tripped, working, lamp)).toBe("Stopped for safety");
+  expect(causeText(tripped, WORDING)).toBe(tripped.note);
+  expect(changeText(working, tripped, lamp)).toBe("Safety stop ended");
 });

@@ -18,7 +18,8 @@ export interface Subject {
 
 const STATUS_TEXTS = {
   failed: "Failed",
-  stopped: "Held by the emergency stop",
+  // The note says by what: an emergency stop, the output guard, or a wait for other nodes.
+  stopped: "Stopped for safety",
   offline: "Node off",
   removed: "Deleted or moved",
 } as const;
@@ -26,7 +27,7 @@ const STATUS_TEXTS = {
 /** By the status that has ended. */
 const RESUMED_TEXTS = {
   failed: "Working again",
-  stopped: "Emergency stop cleared",
+  stopped: "Safety stop ended",
   offline: "Node started",
   removed: "Recording started",
 } as const;

@@ -1,7 +1,7 @@
 // The words for a device's states and commands. Rules, pictl and the web UI all take them from here.
 import type { DeviceClass } from "./classes.ts";
 import type { Onset } from "./demand.ts";
-import type { Channel, DeviceInfo, DeviceKind } from "./device.ts";
+import type { Channel, DeviceInfo, DeviceKind, DeviceState } from "./device.ts";
 import type { DeviceBlock, Protection } from "./protection.ts";
 
 type StateWords = readonly [off: string, on: string];
@@ -121,6 +121,34 @@ export function mayMove({ canStop }: NonNullable<DeviceInfo["cover"]>, onset: On
 /** The blocks that nobody has lifted. */
 export function activeBlocks(protection: Protection | undefined): DeviceBlock[] {
   return protection?.blocks.filter(({ lifted }) => lifted === undefined) ?? [];
+}
+
+/**
+ * Predicts that a block or a trip will refuse a command, so that nobody is asked to confirm it first.
+ *
+ * @returns the refusal, as in "pump is blocked by rule dry-run"; undefined if the device's node may accept the command
+ */
+export function expectedRefusal(
+  { kind, name, state }: Pick<DeviceInfo, "kind" | "name"> & { readonly state: DeviceState },
+  value: unknown,
+): string | undefined {
+  // A thermostat shows the protection of its output, and still takes commands.
+  if (state.status !== "ok" || kind === "thermostat") return undefined;
+  const trip = state.protection?.trip;
+  const lockouts = [...activeBlocks(state.protection), ...(trip === undefined ? [] : [trip])];
+  const allows = ({ position }: Pick<DeviceBlock, "position">): boolean =>
+    commandsTowards(kind === "cover" ? position : 0).includes(value);
+  const [first] = lockouts;
+  if (first === undefined || lockouts.some(allows)) return undefined;
+  return first === trip
+    ? `${name} was ${first.text}. Fix the cause, and then reset it`
+    : `${name} is ${first.text}`;
+}
+
+/** The commands that lead to a position. Without a position, a cover has to stand still. */
+function commandsTowards(position: number | undefined): readonly unknown[] {
+  if (position === 0) return [0, false, "off", "close"];
+  return position === 100 ? [100, true, "on", "open"] : [position ?? "stop"];
 }
 
 /** The display name of a device or a rule. Without one, `solar-pump` is shown as `Solar pump`. */

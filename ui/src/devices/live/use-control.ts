@@ -1,4 +1,4 @@
-import { commandsOf, titleOf } from "@pi-controller/device-model";
+import { commandsOf, expectedRefusal, titleOf } from "@pi-controller/device-model";
 import type { Device } from "@pi-controller/devices/contract";
 import { operating } from "@pi-controller/devices/contract/rights";
 import { type Rule, rulesAllow } from "@pi-controller/schema";
@@ -68,7 +68,11 @@ export function useControlThrough(store: Operator, device: Device, rules: readon
     );
   const send = async (command: Command): Promise<void> => {
     // A cover would keep moving while the question waits.
-    if (device.confirm === true && command.value !== "stop" && !(await ask(command))) return;
+    if (device.confirm === true && command.value !== "stop") {
+      const refusal = expectedRefusal(device, command.value);
+      if (refusal !== undefined) return setProblem(refusal);
+      if (!(await ask(command))) return;
+    }
     setBusy(true);
     await write(command);
     setBusy(false);

@@ -18,7 +18,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Ago } from "../components/time.tsx";
 import { UserName } from "../components/user-name.tsx";
-import { useClient, useMay } from "../context.ts";
+import { useClient, useMay, usePrincipal } from "../context.ts";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { query } from "../route/location.ts";
@@ -64,8 +64,9 @@ export function RuleItem({ names, onChange, onEdit, rule }: Properties) {
     if (isRunning && rule.block !== undefined) setAsking("Disable");
     else void submission.run(() => client.call(isRunning ? disableRule : enableRule, { name }));
   };
+  const isAuthor = usePrincipal().userName === rule.author;
   const mayEndBlocks =
-    !rule.enabled || blocksOf(rule).every(({ device }) => may("update", "device-blocks", device));
+    !rule.enabled || isAuthor || blocksOf(rule).every(({ device }) => may("update", "device-blocks", device));
   const mayUpdate = mayEndBlocks && may("update", "rules", name);
   const blocking =
     rule.warnings && mayUpdate ? asBlock(specOf(rule), (device) => names.device?.(device)) : undefined;

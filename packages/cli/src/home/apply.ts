@@ -27,7 +27,7 @@ import { suspendedJobsText } from "./suspended-jobs.ts";
 import { type ListAlertChannels, unsentAlertsText } from "./unsent-alerts.ts";
 
 export interface ApplyComponents extends Environment {
-  readonly mesh: Pick<Mesh, "call" | "names" | "nodes" | "rights" | "timeZone">;
+  readonly mesh: Pick<Mesh, "call" | "names" | "nodes" | "rights" | "timeZone" | "userName">;
   readonly listAlertChannels?: ListAlertChannels;
 }
 
@@ -52,6 +52,7 @@ export async function applyHome(
   const caller = patientCaller(mesh);
   const rights = await mesh.rights();
   // These requests do not wait out the rate limit, so they come before the many that can reach it.
+  const userName = await mesh.userName?.();
   const nodes = await mesh.nodes();
   const meshTimeZone = await mesh.timeZone();
   const nodeNames = await mesh.names.labels("node");
@@ -63,7 +64,7 @@ export async function applyHome(
   );
   const plan = await makePlan(caller, file, { prune, meshTimeZone, problems });
   const infos = await checkPlan({ meshTimeZone, env, mesh: caller, nodes, problems }, plan);
-  if (rights !== undefined) await checkRights(caller, plan, rights);
+  if (rights !== undefined) await checkRights(caller, plan, { granted: rights, userName });
 
   const steps = stepsOf(plan, caller, { env, terminal });
   terminal.print(planText(plan, nodeNames) || "Nothing to change.\n");

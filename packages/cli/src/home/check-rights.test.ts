@@ -31,3 +31,16 @@ it("warns that pruning a device ends the rights that name it", async () => {
   await apply("devices: []", { dryRun: true, prune: true }, { note: (text) => void notes.push(text) });
   expect(notes.join("")).toContain("lose their rights to it");
 });
+
+it("lets only its author correct a block without the right to lift it", async () => {
+  const { apply, stored } = createMesh(EDITOR);
+  const blocking = (state: string): string =>
+    `${home(17)}rules: [{ name: dry, while: { device: float, is: ${state} }, block: [pump] }]`;
+  const setAuthor = (author: string) =>
+    stored.rules.set("dry", { ...stored.rules.get("dry"), name: "dry", author });
+  await apply(blocking("open"));
+  setAuthor("bob");
+  await expect(apply(blocking("closed"))).rejects.toThrow("you need the right to update device-blocks");
+  setAuthor("ada");
+  expect(await apply(blocking("closed"))).toContain("update rule dry");
+});

@@ -2,7 +2,15 @@ import type { Caller } from "@pi-controller/cli-kit";
 import { effectsOf, type PlacedDevice } from "@pi-controller/devices/checks";
 import { lifting, listDevices, type NewDevice, operating, seeing } from "@pi-controller/devices/contract";
 import { RUN_JOBS } from "@pi-controller/jobs/contract";
-import { type RuleRights, rightsOf, rightsToChange, usesOf } from "@pi-controller/rules/contract";
+import {
+  listRules,
+  type RuleRights,
+  type RuleSpec,
+  rightsOf,
+  rightsToChange,
+  rightsToRun,
+  usesOf,
+} from "@pi-controller/rules/contract";
 import { type Access, MeshError, type Rule, rulesAllow } from "@pi-controller/schema";
 import { rightsToSave } from "@pi-controller/views/checks";
 import { type Plan, resultOf } from "./plan.ts";
@@ -18,8 +26,13 @@ const RULE_RIGHTS: RuleRights = {
   sendingAlerts: { verb: "create", resource: "alert-messages" },
 };
 
+interface User {
+  readonly granted: readonly Rule[];
+  readonly userName: string | undefined;
+}
+
 /** @throws MeshError PERMISSION_DENIED that names each missing right, and the first change that needs it */
-export async function checkRights(mesh: Caller, plan: Plan, granted: readonly Rule[]): Promise<void> {
+export async function checkRights(mesh: Caller, plan: Plan, { granted, userName }: User): Promise<void> {
   const missing = new Map<string, string>();
   const demand = (change: string, access: Access): void => {
     const right = `${access.verb} ${access.resource}`;
@@ -36,8 +49,8 @@ export async function checkRights(mesh: Caller, plan: Plan, granted: readonly Ru
       demand(`${verb} ${label}`, accessFor(section, verb, spec.name));
     }
   }
-  for (const { change, rights } of [...(await deviceNeeds(mesh, plan, granted)), ...ruleNeeds(plan)])
-    for (const access of rights) demand(change, access);
+  const needs = [...(await deviceNeeds(mesh, plan, granted)), ...(await ruleNeeds(mesh, plan, userName))];
+  for (const { change, rights } of needs) for (const access of rights) demand(change, access);
   for (const { label, spec } of plan.of(views).saves)
     for (const access of rightsToSave(spec)) demand(`save ${label}`, access);
   if (missing.size === 0) return;
@@ -87,19 +100,25 @@ async function deviceNeeds(mesh: Caller, plan: Plan, granted: readonly Rule[]): 
   ];
 }
 
-function ruleNeeds(plan: Plan): Need[] {
+/** Whether users may end their own blocks is left to the nodes. */
+async function ruleNeeds(mesh: Caller, plan: Plan, userName: string | undefined): Promise<Need[]> {
   const { deletions, saves } = plan.of(rules);
+  const endsBlocks = [...deletions, ...saves.map(({ before }) => before)].some(
+    (spec) => spec?.block !== undefined,
+  );
+  const stored = endsBlocks ? (await mesh.call(listRules, {})).items : [];
+  const rightsToEnd = (spec: RuleSpec): Access[] =>
+    stored.some(({ author, name }) => name === spec.name && author === userName)
+      ? rightsToRun(spec, RULE_RIGHTS)
+      : rightsToChange(spec, RULE_RIGHTS);
   return [
     ...deletions.map((spec) => ({
       change: `delete rule ${spec.name}`,
-      rights: rightsToChange(spec, RULE_RIGHTS),
+      rights: rightsToEnd(spec),
     })),
     ...saves.map(({ before, label, spec }) => ({
       change: `save ${label}`,
-      rights: [
-        ...(before === undefined ? [] : rightsToChange(before, RULE_RIGHTS)),
-        ...rightsOf(spec, RULE_RIGHTS),
-      ],
+      rights: [...(before === undefined ? [] : rightsToEnd(before)), ...rightsOf(spec, RULE_RIGHTS)],
     })),
   ];
 }

@@ -273,7 +273,8 @@ export class Registry {
   }
 
   #demandControl(copies: Copies, { requester }: CallContext, after?: RuleSpec): void {
-    for (const { spec: before } of copies) demandEffects(this.#components, requester, { before, after });
+    for (const { signed, spec: before } of copies)
+      demandEffects(this.#components, requester, { before, after, signature: signed?.signature });
   }
 
   #all(): Copies[] {

@@ -1,14 +1,23 @@
 import { demand, type Requester } from "@pi-controller/procedures";
 import type { Access } from "@pi-controller/schema";
-import { blocksOf, devicesOf, type RuleSpec, rightsOf, rightsToChange } from "./contract/index.ts";
+import {
+  blocksOf,
+  devicesOf,
+  type RuleSpec,
+  rightsOf,
+  rightsToChange,
+  rightsToRun,
+} from "./contract/index.ts";
 import type { RulesComponents } from "./ports.ts";
 import { publishedRules } from "./published.ts";
 
-type Components = Pick<RulesComponents, "devices" | "documents" | "nodes" | "rights">;
+type Components = Pick<RulesComponents, "devices" | "documents" | "evidence" | "nodes" | "rights">;
 
 /** A new rule has no `before`, and one that is being deleted or disabled has no `after`. */
 export interface RuleChange {
   readonly before?: RuleSpec | undefined;
+  /** The signature of `before`, which identifies its author. */
+  readonly signature?: string | undefined;
   readonly after?: RuleSpec | undefined;
 }
 
@@ -19,7 +28,7 @@ export interface RuleChange {
  * @throws MeshError PERMISSION_DENIED
  */
 export function demandEffects(components: Components, requester: Requester, change: RuleChange): void {
-  for (const access of rightsFor(components, change)) demand(requester, access);
+  for (const access of rightsFor(components, requester, change)) demand(requester, access);
 }
 
 /** Whether the user could still delete a rule once the grants that name it or its thermostat have ended. */
@@ -31,21 +40,43 @@ export function mayDeleteWithoutGrants(
   const names = [before.name, deviceOfRule(components, before.name)];
   const needed: Access[] = [
     { verb: "delete", resource: "rules", name: before.name },
-    ...rightsFor(components, { before }),
+    ...rightsFor(components, requester, { before }),
   ];
   return needed.every(
     ({ name, ...unnamed }) => !names.includes(name) || requester.refusal(unnamed) === undefined,
   );
 }
 
-function rightsFor(components: Components, { after, before }: RuleChange): Access[] {
+/**
+ * An author who cannot lift blocks may still take back their own. Any other author needs that right in this very request, so
+ * that an admin's limited token cannot end the admin's blocks.
+ */
+function rightsToEnd(
+  { evidence, rights }: Components,
+  requester: Requester,
+  { before, signature }: RuleChange,
+): Access[] {
+  if (before === undefined) return [];
+  const needed = rightsToChange(before, rights);
+  if (signature === undefined || needed.every((access) => requester.refusal(access) === undefined))
+    return needed;
+  const { signer } = evidence.recallIntent(signature);
+  if (signer === undefined || signer.userId !== requester.userId) return needed;
+  return [...rightsToRun(before, rights), ...needed.filter((access) => signer.refusal(access) === undefined)];
+}
+
+function rightsFor(
+  components: Components,
+  requester: Requester,
+  { after, before, signature }: RuleChange,
+): Access[] {
   const { rights } = components;
   const losesThermostat = before?.thermostat !== undefined && wiringOf(before) !== wiringOf(after);
   // Rules refer to a sequence by name, so they also depend on a new one that takes that name.
   const sequence = [before, after].find((spec) => spec?.kind === "sequence");
   const changesSequence = sequence !== undefined && stepsOf(before) !== stepsOf(after);
   return [
-    ...(before === undefined ? [] : rightsToChange(before, rights)),
+    ...rightsToEnd(components, requester, { before, signature }),
     ...(losesThermostat
       ? rightsOfDependents(components, before.name, deviceOfRule(components, before.name))
       : []),

@@ -79,6 +79,7 @@ export function createMesh(rights?: readonly Rule[]) {
     call,
     names,
     nodes: async () => nodes,
+    userName: async () => "ada",
     rights: async () => rights,
     timeZone: async () => timeZone,
   } as unknown as Mesh;

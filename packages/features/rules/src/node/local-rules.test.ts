@@ -2,7 +2,14 @@ import type { NewerCopy } from "@pi-controller/feature/old-card";
 import { refusal } from "@pi-controller/feature/testing";
 import { describe, expect, it, vi } from "vitest";
 import { deleteRule, disableRule, enableRule, updateRule } from "../contract/index.ts";
-import { addAtNode, checkAddAtNode, deleteAtNode, disableAtNode, replaceAtNode } from "../messages.ts";
+import {
+  addAtNode,
+  checkAddAtNode,
+  deleteAtNode,
+  disableAtNode,
+  renewAtNode,
+  replaceAtNode,
+} from "../messages.ts";
 import { rulesCollection } from "../published.ts";
 import { type Body, block, deviceOf, is, keep, set, wait, when } from "../testing/sample-rules.ts";
 import { HOUSE, MINUTE, TestHome } from "../testing/test-home.ts";
@@ -90,11 +97,25 @@ describe("a rule's own node", () => {
 
   it("checks the right to end a block itself", async () => {
     const home = await homeWith(block(closed, "lamp"));
+    const submission = submissionIn(home);
+    await home.call(updateRule, { name, ...block(closed, "lamp") }, { user: "bob" });
     home.deny("ada", ({ resource }) => resource === "device-blocks");
     const denied = { code: "PERMISSION_DENIED" };
     await expect(home.call(deleteAtNode, { node: HOUSE, name })).rejects.toMatchObject(denied);
     await expect(home.call(disableAtNode, { node: HOUSE, name })).rejects.toMatchObject(denied);
-    await expect(home.call(replaceAtNode, submissionIn(home))).rejects.toMatchObject(denied);
+    await expect(home.call(replaceAtNode, submission)).rejects.toMatchObject(denied);
+    await expect(home.call(renewAtNode, submission)).rejects.toMatchObject(denied);
+  });
+
+  it("lets an author who cannot lift blocks edit, disable and delete their own", async () => {
+    const home = await TestHome.start();
+    home.deny("ada", ({ resource }) => resource === "device-blocks");
+    await home.create(block(closed, "lamp"));
+    await home.call(updateRule, { name, ...block(is("door", "open"), "lamp") });
+    await home.call(disableRule, { name });
+    await home.call(enableRule, { name });
+    await home.call(deleteRule, { name });
+    expect(published(home)).toEqual([]);
   });
 });
 

@@ -240,6 +240,8 @@ export class LocalRules implements Service {
       const rule = this.#existing(submission.name);
       const { record } = rule;
       const { spec, ...signed } = await this.#verify(submission, call);
+      // The signer becomes its author, who may end its blocks.
+      if (this.#authorIdOf(signed) !== this.#authorIdOf(record)) this.#demandControl(submission.name, call);
       if (canonicalJson(spec) === canonicalJson(record.spec)) await this.#amend(rule, signed);
       return { rule: rule.view(), revision: record.revision };
     });
@@ -369,6 +371,10 @@ export class LocalRules implements Service {
     };
   }
 
+  #authorIdOf({ signature }: Pick<StoredRule, "signature">): string {
+    return this.#components.evidence.recallIntent(signature).userId;
+  }
+
   #demandUnused(name: string): void {
     if (this.#rules.has(name)) throw new MeshError("ALREADY_EXISTS", `There is already a rule named ${name}`);
   }
@@ -378,7 +384,8 @@ export class LocalRules implements Service {
   }
 
   #demandControl(name: string, { requester }: Caller, after?: RuleSpec): void {
-    demandEffects(this.#components, requester, { before: this.#rules.get(name)?.record.spec, after });
+    const record = this.#rules.get(name)?.record;
+    demandEffects(this.#components, requester, { before: record?.spec, signature: record?.signature, after });
   }
 
   /** Changes a rule's record without restarting the rule. */

@@ -10,17 +10,22 @@ export class TasmotaPlug {
   /** False for older firmware. */
   hasTimedPower = true;
   isOnline = true;
+  /** Its `PulseTime`, which each "on" restarts. 0 is none, and otherwise it is at least 12. */
+  pulseSeconds = 0;
+  powerOnState = 0;
   /** Each change of its relay. */
   readonly switchings: { readonly atMs: number; readonly isOn: boolean }[] = [];
   readonly #name: string;
   readonly #clock: Clock;
   readonly #publish: Publish;
   readonly #timer: SingleTimer;
+  readonly #pulse: SingleTimer;
 
   constructor(name: string, clock: Clock, publish: Publish) {
     this.#name = name;
     this.#clock = clock;
     this.#publish = publish;
+    this.#pulse = new SingleTimer(clock, () => this.switch(false));
     this.#timer = new SingleTimer(clock, () => this.switch(false));
   }
 
@@ -30,6 +35,8 @@ export class TasmotaPlug {
       this.isOn = isOn;
       this.switchings.push({ atMs: this.#clock.now(), isOn });
     }
+    if (this.isOn && this.pulseSeconds > 0) this.#pulse.set(this.pulseSeconds * 1_000);
+    else this.#pulse.cancel();
     const state = this.isOn ? "ON" : "OFF";
     this.#answer("RESULT", JSON.stringify({ POWER: state }));
     this.#answer("POWER", state);
@@ -43,7 +50,9 @@ export class TasmotaPlug {
   onMessage(topic: string, payload: string): void {
     const [prefix, name, command = ""] = topic.split("/");
     if (prefix !== "cmnd" || name !== this.#name || !this.isOnline) return;
-    if (/^POWER1?$/i.test(command)) this.switch(payload === "" ? this.isOn : payload === "ON");
+    const answer = this.#answerTo(command);
+    if (answer !== undefined) this.#answer("RESULT", JSON.stringify(answer));
+    else if (/^POWER1?$/i.test(command)) this.switch(payload === "" ? this.isOn : payload === "ON");
     else if (command !== "TimedPower1" || !this.hasTimedPower)
       this.#answer("RESULT", '{"Command":"Unknown"}');
     else if (payload === "") this.#timer.cancel();
@@ -51,6 +60,14 @@ export class TasmotaPlug {
       this.#timer.set(Number(payload));
       this.switch(true);
     }
+  }
+
+  #answerTo(question: string): object | undefined {
+    return {
+      STATE: { POWER: this.isOn ? "ON" : "OFF" },
+      PowerOnState: { PowerOnState: this.powerOnState },
+      PulseTime1: { PulseTime1: { Set: this.pulseSeconds && this.pulseSeconds + 100 } },
+    }[question];
   }
 
   #answer(last: string, payload: string): void {

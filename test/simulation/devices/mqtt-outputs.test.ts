@@ -65,7 +65,7 @@ describe("a switch on MQTT", () => {
   });
 
   it("says that it did not switch on", async () => {
-    const { home, plug } = await homeWith();
+    const { home, plug } = await homeWith({ class: "heater" });
     plug.isLocked = true;
     await expect(home.set("load", "on")).rejects.toThrow("did not switch on: it last reported off");
     await home.run(12_000);
@@ -170,8 +170,8 @@ describe("a switch on MQTT", () => {
       "it gets a pin instead",
       (home: Home) => home.call(updateDevice, { name: "load", unset: ["mqtt"], gpio: 17 }),
     ],
-  ])("goes off when %s", async (_what, act) => {
-    const { home, plug } = await homeWith({}, "on");
+  ])("as a heater, goes off when %s", async (_what, act) => {
+    const { home, plug } = await homeWith({ class: "heater" }, "on");
     await act(home);
     expect(plug.isOn).toBe(false);
   });
@@ -299,7 +299,7 @@ describe("a dimmer on MQTT", () => {
     await home.run(1_000);
     await home.call(setDevice, { name: "lamp", value: 100, overSeconds: 5 });
     await home.run(20_000);
-    expect(levels.join(" ")).toBe("0 20 40 60 80 100");
+    expect(levels.join(" ")).toBe("20 40 60 80 100");
   });
 
   it("shows the level that it has reported", async () => {

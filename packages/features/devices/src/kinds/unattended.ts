@@ -5,21 +5,48 @@ import { type DeviceSettings, isHazardousClass } from "../contract/index.ts";
 /** Long enough for a crashed peer to restart, so that a light does not go out. */
 const HARMLESS_OUTPUT_MS = 90_000;
 
+/** How an output is being used. */
+export interface OutputUse {
+  /** Whether a thermostat switches it, or a rule can block it. */
+  readonly isRegulated: boolean;
+  /** Whether it is on only for a time, or for as long as a rule says so. */
+  readonly isTemporary?: boolean;
+}
+
 /**
  * An output's `unattendedSeconds`, or its default.
  *
  * @param definition a device's record or plan, or one relay of a cover
- * @param options `isRegulated` says whether a thermostat switches the output, or a rule can block it
  * @returns milliseconds, or Infinity for ever. With 0, the output is made safe as soon as the peer is found dead or hung.
  */
 export function unattendedMsOf(
   { settings }: { readonly settings: DeviceSettings },
-  { isRegulated }: { readonly isRegulated: boolean },
+  { isRegulated, isTemporary = false }: OutputUse,
 ): number {
   const { unattendedSeconds } = settings;
   if (unattendedSeconds === "forever") return Infinity;
   if (unattendedSeconds !== undefined) return unattendedSeconds * 1_000;
-  return isRegulated || isHazardous(settings) ? 0 : HARMLESS_OUTPUT_MS;
+  if (isRegulated || isHazardous(settings)) return 0;
+  // A plug has its own power, and may feed a freezer.
+  const isIndependent = settings.mqtt !== undefined && settings.mqtt.timer !== true && !isTemporary;
+  return isIndependent ? Infinity : HARMLESS_OUTPUT_MS;
+}
+
+/** Whether an output on MQTT is switched off whenever there is doubt about it, like a pin with a fault. */
+export function failsSafe(settings: DeviceSettings, { isRegulated }: OutputUse): boolean {
+  const { interlock, pulseMs, unattendedSeconds } = settings;
+  if ((interlock ?? pulseMs) !== undefined || unattendedSeconds === 0) return true;
+  return unattendedSeconds !== "forever" && (isRegulated || isHazardous(settings));
+}
+
+export const UNATTENDED_FOREVER =
+  "With unattended: forever, nothing switches it off if its node fails. Remove that setting, or set maxOn";
+
+/** Undefined unless it is a heater, pump or valve that may stay on without any limit. */
+export function unattendedWarningOf(settings: DeviceSettings): string | undefined {
+  const isUnlimited =
+    settings.unattendedSeconds === "forever" && (settings.maxOnSeconds ?? settings.pulseMs) === undefined;
+  return isUnlimited && isHazardousClass(settings.class) ? UNATTENDED_FOREVER : undefined;
 }
 
 /** What is at stake if a device resumes its work after an outage. @param options as for `unattendedMsOf` */

@@ -98,7 +98,7 @@ export class DeviceEditor {
     this.#running = running;
   }
 
-  /** A new output is off, whatever it does after a restart. @throws MeshError as `devices.create` */
+  /** Whatever it does after a restart, a new output is off, or on MQTT as it was found. @throws MeshError as `devices.create` */
   create(
     name: string,
     settings: DeviceSettings,
@@ -215,6 +215,7 @@ export class DeviceEditor {
         throw error;
       }
       await device.stop();
+      if (this.#hasMoved(record)) device.handOverToOtherNode();
       this.#running.remove(name);
       await this.releaseUnused();
       this.#components.saved.delete(record.id);
@@ -242,6 +243,13 @@ export class DeviceEditor {
     if (record === undefined) return undefined;
     const effects = effectsInMesh(this.#components, { before: this.#placed(record) });
     return [operating(record.name), ...effects.flatMap(({ rights }) => rights)];
+  }
+
+  #hasMoved({ id, name, settings }: DeviceRecord): boolean {
+    const namesakes = this.#components.catalog.all().get(name) ?? [];
+    return namesakes.some(
+      ({ record }) => record.id !== id && isDeepStrictEqual(record.settings.mqtt, settings.mqtt),
+    );
   }
 
   #demand(requester: Requester | undefined, edit: DeviceEdit): void {

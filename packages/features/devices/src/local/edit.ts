@@ -60,7 +60,7 @@ export function withStoredUnits(
 export function editOf(before: DeviceRecord, after: DeviceRecord, update: DeviceUpdate): Edit {
   const isSame = (part: (record: DeviceRecord) => unknown) => isDeepStrictEqual(part(before), part(after));
   const isSameKind = isSame(({ settings }) => settings.kind);
-  const isSameWiring = isSameKind && isSame((record) => partsOf(record).map(termsOf)) && isSame(addressOf);
+  const isSameWiring = isSameKind && isSame((record) => partsOf(record).map(termsOf)) && isSame(relayOf);
   // A class can change how an input is read, and how long an output may be unattended.
   const isSameBehaviour =
     isSameWiring &&
@@ -79,6 +79,14 @@ export function editOf(before: DeviceRecord, after: DeviceRecord, update: Device
 /** Equal for records that can share a connection to the broker. An input's class chooses its field and polarity, and a cover's how it moves. */
 export function addressOf({ settings }: DeviceRecord): unknown {
   return settings.mqtt && [settings.mqtt, isOutput(settings.kind) ? undefined : settings.class];
+}
+
+/** Like `addressOf`, but equal for two addresses of a switch or dimmer that lead to the same relay. */
+function relayOf(record: DeviceRecord): unknown {
+  const { kind, mqtt } = record.settings;
+  if (mqtt === undefined || !isOutput(kind)) return addressOf(record);
+  const { baseTopic, commandTopic, esphome, part, payloadOff, shelly, tasmota, zigbee2mqtt } = mqtt;
+  return [baseTopic, commandTopic, esphome, part, payloadOff, shelly, tasmota, zigbee2mqtt];
 }
 
 function meaningOf(record: DeviceRecord): unknown[] {

@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from "node:util";
-import type { DeviceState } from "@pi-controller/device-model";
 import type { OutputTerms, SupervisedOutputs, TripCause } from "@pi-controller/hardware";
 import {
   DEVICE_HOLDER,
@@ -14,6 +13,7 @@ import type { SettingName } from "../contract/index.ts";
 import type { DevicePlan, Part, PinTerms } from "../kinds/kind.ts";
 import type { DevicePins, DevicesContext, PinOwner } from "../ports.ts";
 import type { RemoteDrive } from "./cover/drive.ts";
+import type { RemoteSwitch } from "./output/remote-switch.ts";
 import { fieldOf, partsOf, termsOf } from "./plan.ts";
 
 /** A device's reserved pin or bus address. */
@@ -29,8 +29,8 @@ export interface HeldPin {
   isActive(): Promise<boolean>;
   /** Takes one listener at a time. */
   listen(listener: PinListener): Unsubscribe;
-  /** Only for an output on MQTT: corrects the controller's state by what the device has reported. */
-  readonly shown?: (state: DeviceState) => DeviceState;
+  /** Only for a switch or dimmer on MQTT. */
+  readonly remote?: RemoteSwitch;
   /** Only for a cover on MQTT. */
   readonly drive?: RemoteDrive;
 }

@@ -25,7 +25,7 @@ import {
 import { NO_PIN, type RunnerComponents, runners } from "./drivers.ts";
 import { addressOf } from "./edit.ts";
 import { Metering, type MeteringComponents } from "./metering.ts";
-import type { MqttConnection } from "./mqtt/connection.ts";
+import type { MqttConnection, Successor } from "./mqtt/connection.ts";
 import { partsOf } from "./plan.ts";
 import type { HeldPin, Reservations } from "./reservations.ts";
 import { signalOf } from "./signals.ts";
@@ -86,7 +86,8 @@ export class RunningDevice {
   /** Never rejects: a device that cannot start shows why in its state. It may be started again after `stop`. */
   start(start: OutputStart, record = this.#record): Promise<void> {
     if (record.settings.kind !== this.#record.settings.kind) this.close();
-    else if (!isDeepStrictEqual(addressOf(record), addressOf(this.#record))) this.#disconnect();
+    else if (!isDeepStrictEqual(addressOf(record), addressOf(this.#record)))
+      this.#disconnect(start === "keep" ? "same-controller" : undefined);
     this.#record = record;
     this.#keepSnapshot();
     const runner = runners[record.settings.kind];
@@ -137,6 +138,11 @@ export class RunningDevice {
         manual: "guides/devices#interlocks",
       });
     }
+  }
+
+  /** For a stopped device that another node has taken over. One on MQTT is left as it is, where that is safe. */
+  handOverToOtherNode(): void {
+    this.#disconnect("other-node");
   }
 
   /** For a device that was stopped for good, and whose pin was released. */
@@ -250,8 +256,8 @@ export class RunningDevice {
     return pin;
   }
 
-  #disconnect(): void {
-    this.#mqtt?.close();
+  #disconnect(successor?: Successor): void {
+    this.#mqtt?.close(successor);
     this.#mqtt = undefined;
   }
 

@@ -21,6 +21,8 @@ const savedOutputSchema = z.object({
   at: z.object({ wallMs: z.number(), bootId: z.string(), uptimeMs: z.number() }),
   /** The latest emergency stop until then. */
   lastStopMs: z.number(),
+  /** For a device on MQTT: its latest run was meant to end, so a restart does not adopt it. */
+  isDueOff: z.boolean().optional(),
 });
 export type SavedOutput = z.infer<typeof savedOutputSchema>;
 

@@ -3,6 +3,7 @@ import { type DeviceInfo, devicesInFormula, regulatedBy } from "@pi-controller/d
 import { LOST_INPUT_GRACE_MS } from "@pi-controller/device-model/input";
 import { type Finding, finding, type Problem } from "@pi-controller/feature/problems";
 import { asSentence } from "@pi-controller/feature/sentence";
+import { UNATTENDED_FOREVER } from "../kinds/unattended.ts";
 import { NO_TIMER } from "../mqtt/address.ts";
 import { about, type Subject } from "./subject.ts";
 
@@ -126,7 +127,7 @@ function otherWarning(subject: Subject): Finding[] {
     {
       ...about(subject, "needs checking"),
       key,
-      severity: state.warning === NO_TIMER ? "info" : "warning",
+      severity: [NO_TIMER, UNATTENDED_FOREVER].includes(state.warning) ? "info" : "warning",
       text: asSentence(state.warning),
       remedy: info.kind === "sequence" ? "Start it again, or dismiss this." : remedyFor(info),
       causes: causesOf(info),

@@ -4,6 +4,9 @@ import type { Driver, DriverComponents } from "../driver.ts";
 import type { HeldPin } from "../reservations.ts";
 import type { Endpoint } from "./endpoint.ts";
 
+/** Who controls the same relay next: after an edit of its address, a move, or a planned restart. */
+export type Successor = "same-controller" | "other-node" | "next-peer";
+
 /** Takes the place of a device's pin. It is kept for as long as the device's address stays the same. */
 export interface MqttConnection {
   readonly endpoint: Endpoint;
@@ -11,12 +14,12 @@ export interface MqttConnection {
   readonly pin?: HeldPin;
   /** Replaces the driver of an input. */
   driverFor?(components: DriverComponents): Driver;
-  /** Leaves the device safe. */
-  close(): void;
+  /** Leaves the device safe, or as it is for a successor that can carry on. */
+  close(successor?: Successor): void;
 }
 
 export interface ConnectionComponents
-  extends Pick<DriverComponents, "clock" | "machineTime" | "now" | "shutdown"> {
+  extends Pick<DriverComponents, "clock" | "machineTime" | "now" | "shutdown" | "snapshots"> {
   readonly broker: DeviceBroker;
 }
 

@@ -8,7 +8,14 @@ const SHORTEST_MS = 60_000;
 /** Zigbee counts tenths of a second in 16 bits. */
 const LONGEST_ZIGBEE_MS = 6_500_000;
 /** The controller goes first, since it has to tell a time limit from a person. */
-const MARGIN_MS = 2_000;
+export const MARGIN_MS = 2_000;
+/** No report confirms that a timer is cancelled, so that is repeated until the timer would have ended. */
+const CANCEL_EVERY_MS = 5_000;
+
+export interface TimerTerms extends Pick<OutputTerms, "unattendedMs" | "untilMs"> {
+  /** The device's own longest time on, or Infinity. `untilMs` already respects it. */
+  readonly ownLimitMs: number;
+}
 
 /** Keeps a device's own timer wound while it is on. It stands in for the output guard, which cannot reach the device. */
 export class DeviceTimer {
@@ -16,48 +23,59 @@ export class DeviceTimer {
   readonly #endpoint: Endpoint;
   readonly #longestMs: number;
   readonly #renewal: SingleTimer;
-  /** When the device switches itself off, by the machine's uptime. */
+  /** When the last timer that was set ends, by the machine's uptime. */
   #endsMs = Infinity;
 
-  /** @param options.onDue should call `wind` if the device is known to be on */
-  constructor(
-    components: ConnectionComponents,
-    endpoint: Endpoint,
-    options: { readonly isZigbee: boolean; readonly onDue: () => void },
-  ) {
+  /** @param onDue should call `wind` if the device is known to be on */
+  constructor(components: ConnectionComponents, endpoint: Endpoint, onDue: () => void) {
     this.#components = components;
     this.#endpoint = endpoint;
-    this.#longestMs = options.isZigbee ? LONGEST_ZIGBEE_MS : Infinity;
-    this.#renewal = new SingleTimer(components.clock, options.onDue);
+    this.#longestMs = endpoint.dialect.bridge === undefined ? Infinity : LONGEST_ZIGBEE_MS;
+    this.#renewal = new SingleTimer(components.clock, onDue);
+  }
+
+  get isSet(): boolean {
+    return this.#endsMs !== Infinity;
   }
 
   get hasRunOut(): boolean {
     return this.#components.machineTime.uptimeMs() >= this.#endsMs - MARGIN_MS / 2;
   }
 
-  /** This also switches the device on. */
-  wind({ unattendedMs, untilMs }: OutputTerms): void {
+  /** This also switches the device on, and restarts its own limit. So the timer never ends later than that limit would have. */
+  wind({ ownLimitMs, unattendedMs, untilMs }: TimerTerms): void {
     const nowMs = this.#components.machineTime.uptimeMs();
-    const leftMs = Math.max(0, untilMs - nowMs) + MARGIN_MS;
+    const leftMs = Math.max(0, untilMs - nowMs) + (ownLimitMs === Infinity ? MARGIN_MS : 0);
     const wantedMs = Math.min(leftMs, Math.max(unattendedMs, SHORTEST_MS));
-    // A timer from an earlier command may be running, and Zigbee cannot cancel one.
-    if (wantedMs === Infinity && this.#endsMs === Infinity) return;
+    if (!this.isSet && wantedMs >= ownLimitMs - MARGIN_MS) return;
+    // Zigbee cannot cancel a timer, but only renew it.
     const forMs = Math.min(wantedMs, this.#longestMs);
-    if (forMs === Infinity) return this.cancel();
-    this.#send(Math.ceil(forMs / 1_000));
+    if (forMs === Infinity) return this.#cancel(nowMs);
+    if (forMs < 1_000) return;
+    this.#send(Math.round(forMs / 1_000));
     this.#endsMs = nowMs + forMs;
     if (forMs < leftMs) this.#renewal.set(forMs / 4);
     else this.#renewal.cancel();
   }
 
-  cancel(): void {
-    if (this.#endsMs !== Infinity) this.#send(Infinity);
-    this.#endsMs = Infinity;
+  /** Call it between two runs. Tasmota's timer outlasts an "off", and would end the next run. */
+  clear(): void {
+    if (this.isSet) this.#endpoint.send(this.#endpoint.dialect.clearTimer ?? []);
     this.letRunOut();
+    if (this.hasRunOut || this.#endpoint.dialect.clearTimer === undefined) this.#endsMs = Infinity;
   }
 
   letRunOut(): void {
     this.#renewal.cancel();
+  }
+
+  #cancel(nowMs: number): void {
+    if (nowMs > this.#endsMs) {
+      this.#endsMs = Infinity;
+      return;
+    }
+    this.#send(Infinity);
+    this.#renewal.set(Math.max(CANCEL_EVERY_MS, (this.#endsMs - nowMs) / 4));
   }
 
   #send(seconds: number): void {

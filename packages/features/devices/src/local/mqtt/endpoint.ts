@@ -10,6 +10,10 @@ import { BridgeCache } from "./bridge-cache.ts";
 
 /** A broker that restarts within this time causes no alert. */
 const RECONNECTS_WITHIN_MS = 30_000;
+/** A device that is said to be offline is still asked, since its "online" can get lost. */
+const PROBE_EVERY_MS = 10_000;
+/** A message that follows an "offline" this closely may have been sent before it. */
+const STRAGGLES_WITHIN_MS = 2_000;
 
 export interface EndpointListener {
   /** @param message all the fields of the message */
@@ -27,9 +31,10 @@ export class Endpoint {
   readonly #client: BrokerClient;
   readonly #listener: EndpointListener;
   readonly #patience: SingleTimer;
+  readonly #probe: SingleTimer;
   readonly #connected = Promise.withResolvers<void>();
-  /** The availability topics that say offline. */
-  readonly #offline = new Set<string>();
+  /** The availability topics that say offline, and since when, by the monotonic clock. */
+  readonly #offline = new Map<string, number>();
   readonly #cache: BridgeCache | undefined;
   /** Why the address no longer leads to the device. Any sign of life ends that. */
   #gone: string | undefined;
@@ -48,6 +53,7 @@ export class Endpoint {
       this.#isOverdue = true;
       listener.onStatus();
     });
+    this.#probe = new SingleTimer(clock, () => this.#onProbe());
     this.#client = broker.open(topicsOf(settings), {
       onMessage: (...message) => this.#onMessage(...message),
       onStatus: () => {
@@ -62,6 +68,12 @@ export class Endpoint {
     return this.#client.problem === undefined;
   }
 
+  /** Whether the device itself has dropped out, and not just the broker or its bridge. */
+  get isDeviceOffline(): boolean {
+    const topics = [...this.#offline.keys()];
+    return this.hasBroker && topics.length > 0 && !topics.some(isOfBridge);
+  }
+
   /** The device's state while it cannot be reached. */
   get outage(): (DeviceState & { readonly problem: string }) | undefined {
     const { problem } = this.#client;
@@ -70,7 +82,7 @@ export class Endpoint {
       return { status, values: {}, problem: problemOf(problem.text) };
     }
     if (this.#gone !== undefined) return { status: "failed", values: {}, problem: problemOf(this.#gone) };
-    const [topic] = this.#offline;
+    const [topic] = this.#offline.keys();
     return topic === undefined
       ? undefined
       : { status: "failed", values: {}, problem: `It is offline, according to ${topic}` };
@@ -98,10 +110,11 @@ export class Endpoint {
   }
 
   query(): void {
-    this.send(this.dialect.queries);
+    this.send([...(this.dialect.traitQueries ?? []), ...this.dialect.queries]);
   }
 
   close(): void {
+    this.#probe.cancel();
     this.#patience.cancel();
     this.#connected.resolve();
     this.#client.close();
@@ -127,9 +140,27 @@ export class Endpoint {
   }
 
   #onReport(topic: string, fields: PayloadFields, isOld: boolean): void {
+    // A bridge that speaks has started, and begins with its cache.
+    if (!isOld && this.#endOffline(isOfBridge)) this.#cache?.expectReplay(0);
     const origin = this.#cache?.classify(fields, isOld) ?? (isOld ? "replay" : "measurement");
+    if (origin === "measurement") this.#endOffline(() => true);
     if (!isOld) this.#setGone(undefined);
     this.#listener.onReport(this.dialect.read(topic, fields), origin, fields);
+  }
+
+  #onProbe(): void {
+    if (this.#offline.size === 0) return;
+    this.#probe.set(PROBE_EVERY_MS);
+    this.send(this.dialect.queries);
+  }
+
+  /** @returns whether any of the availability topics that match was wrong about being offline */
+  #endOffline(matches: (topic: string) => boolean): boolean {
+    const beforeMs = this.#clock.monotonic() - STRAGGLES_WITHIN_MS;
+    const outdated = [...this.#offline].filter(([topic, sinceMs]) => matches(topic) && sinceMs < beforeMs);
+    for (const [topic] of outdated) this.#offline.delete(topic);
+    if (outdated.length > 0) this.#listener.onStatus();
+    return outdated.length > 0;
   }
 
   #onNotice(notice: Notice): void {
@@ -147,14 +178,20 @@ export class Endpoint {
 
   #onAvailability(topic: string, fields: PayloadFields | undefined, isOld: boolean): void {
     const word = String(fields?.["state"] ?? fields?.["value"]);
-    if (/^(offline|lost|disconnected)$/i.test(word) || yesOrNo(word) === false) this.#offline.add(topic);
-    else if (this.#offline.delete(topic) || !isOld) {
+    if (/^(offline|lost|disconnected)$/i.test(word) || yesOrNo(word) === false) {
+      this.#offline.set(topic, this.#clock.monotonic());
+      this.#probe.ensure(PROBE_EVERY_MS);
+    } else if (this.#offline.delete(topic) || !isOld) {
       // A bridge also says "online" for devices that were never away.
       if (!isOld && fields !== undefined && this.#cache === undefined) this.#listener.onStart?.();
       this.query();
     }
     this.#listener.onStatus();
   }
+}
+
+function isOfBridge(availabilityTopic: string): boolean {
+  return availabilityTopic.endsWith("/bridge/state");
 }
 
 /** A report's state as text. Undefined if it has none, for which Zigbee2MQTT sends `null` or empty text. */

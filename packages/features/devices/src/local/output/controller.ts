@@ -6,6 +6,7 @@ import { abortable, SingleTimer, sleep, type Unsubscribe } from "@pi-controller/
 import { MeshError } from "@pi-controller/schema";
 import type { Demands } from "../../demands.ts";
 import type { HandOver } from "../../hand-over.ts";
+import { unattendedWarningOf } from "../../kinds/unattended.ts";
 import type { DevicesContext, DevicesPorts } from "../../ports.ts";
 import type { DeviceRecord } from "../../records.ts";
 import { UNKNOWN } from "../../states.ts";
@@ -15,6 +16,7 @@ import { refusalOf } from "../protection/lockout.ts";
 import type { Protections } from "../protection/protections.ts";
 import type { HeldPin, RemoteChange } from "../reservations.ts";
 import { isOn, restingValue } from "../signals.ts";
+import { Adoption } from "./adoption.ts";
 import { CardHold } from "./card-hold.ts";
 import {
   type Command,
@@ -73,6 +75,7 @@ export class OutputController implements Controller {
   readonly #protection: DeviceProtection;
   readonly #hold: CardHold;
   readonly #guard: GuardedOutput;
+  readonly #adoption: Adoption;
   readonly #saver: PositionSaver;
   readonly #restorer: PositionRestorer;
   readonly #passes: Passes;
@@ -102,12 +105,9 @@ export class OutputController implements Controller {
         if (!this.#hold.isHeld) this.#interlock?.claim(by);
       },
     });
-    this.#guard = new GuardedOutput({
-      ...parts,
-      intent: this.#intent,
-      pin: this.#pin,
-      protection: this.#protection,
-    });
+    const output = { ...parts, intent: this.#intent, pin: this.#pin, protection: this.#protection };
+    this.#guard = new GuardedOutput(output);
+    this.#adoption = new Adoption(output);
     this.#saver = new PositionSaver(components, record);
     this.#restorer = new PositionRestorer(components, (position) => this.#resume(position));
     this.#passes = new Passes(components, () => this.#pass());
@@ -126,6 +126,7 @@ export class OutputController implements Controller {
       this.#pin.reset({ type: "user" });
       this.#intent.commands.interrupt(this.#resting({ type: "user" }, "default", "its wiring was changed"));
     }
+    this.#adoption.begin(start);
     this.#joinInterlock();
     this.#protection.follow(() => this.#passes.run());
     this.#unfollow ??= demands.follow(record.name, (rule, demand) => {
@@ -141,6 +142,7 @@ export class OutputController implements Controller {
         await abortable(this.#components.handOver.settled(), signal);
         // Only the rules can tell whether it is blocked, a thermostat controls it, or a time to switch it off was missed.
         await abortable(this.#components.rulesStarted(), signal);
+        if (held.remote !== undefined) await abortable(held.remote.firstReport(), signal);
         if (start === "restart") await this.#restore(held);
         this.#pin.held = held;
         this.#pin.isInSync = false;
@@ -203,6 +205,7 @@ export class OutputController implements Controller {
       this.#demandWritable();
     }
     this.#demandUnlocked(request, actor);
+    if (actor.type !== "rule" && target > 0) this.#pin.held?.remote?.demandReachable();
     const released = actor.type === "rule" ? undefined : this.#hold.release();
     const command = this.#give(request, actor);
     await this.#passes.run();
@@ -216,6 +219,7 @@ export class OutputController implements Controller {
       const message = `${this.#record.name} stays off: it is interlocked with ${stuck.name}, which did not switch off`;
       throw new MeshError("FAILED_PRECONDITION", message, { manual: "guides/devices#interlocks" });
     }
+    this.#pin.held?.remote?.demandConfirmed();
     const state = this.#state;
     await Promise.all([this.#saver.saved, released]);
     return state;
@@ -252,6 +256,7 @@ export class OutputController implements Controller {
       saved.set(id, others);
       this.#saver.reset();
       this.#intent.forgetRestored(this.#hold.rest());
+      this.#adoption.begin("restart");
     }
     if (hold) this.#hold.begin();
     this.#passes.request();
@@ -289,6 +294,7 @@ export class OutputController implements Controller {
     // Callers such as Home Assistant expect a report even if nothing changes.
     this.#reported = "";
     if (this.#record.settings.mqtt !== undefined) this.#pin.isInSync = false;
+    if (actor.type !== "mqtt") this.#pin.held?.remote?.resendNextWrite();
     if (this.#pin.outage === undefined) return command;
     if (this.#pin.held === undefined) this.#interrupt();
     // The stop may be the pause before a planned restart, which must not undo this.
@@ -357,7 +363,8 @@ export class OutputController implements Controller {
     this.#pin.follow(change);
     if (change.type === "interrupted") this.#interrupt();
     // If the command is refused, the next write undoes the change.
-    if (change.type === "operated") this.operate(change, { type: "mqtt" }).catch(() => undefined);
+    if (change.type === "operated" && this.#pin.outage === undefined)
+      this.operate(change, { type: "mqtt" }).catch(() => undefined);
     this.#passes.request();
   }
 
@@ -393,9 +400,11 @@ export class OutputController implements Controller {
     this.#intent.handOverToStanding(nowMs);
     if (isOn(this.#pin.position)) this.#checkTimeLimit(this.#facts(nowMs));
     else this.#intent.endExpired(nowMs);
+    if (held.remote !== undefined) this.#adoption.beforePass(held.remote, this.#facts(nowMs));
     this.#intent.applyProtection(this.#protection);
     const facts = this.#facts(nowMs);
     const decision = decide(facts);
+    if (this.#adoption.isWaiting) return this.#report(facts, decision);
     const { by, command, source, text, value } = decision;
     if (decision.endsCommands === true)
       commands.end(source === "old-card" ? this.#hold.rest() : { by, source, text, value }, isOn);
@@ -413,7 +422,9 @@ export class OutputController implements Controller {
   }
 
   #checkTimeLimit(facts: Facts): void {
-    if (this.#record.settings.maxOnSeconds !== undefined && isCutOff(facts)) this.#protection.onTimeLimit();
+    const { maxOnSeconds = Infinity } = this.#record.settings;
+    // Reaching a limit that is set in the device itself is no trip.
+    if (maxOnSeconds * 1_000 < this.#ownLimitMs && isCutOff(facts)) this.#protection.onTimeLimit();
   }
 
   /** Reports and saves the result of a pass, and arranges the next one. */
@@ -432,6 +443,7 @@ export class OutputController implements Controller {
     const isPending = next.value !== position.value || next.command?.isApplied === false;
     if (isPending && !isBusy) this.#passes.request();
     this.#guard.afterPass(facts);
+    this.#adoption.afterPass(facts);
     this.#interlock?.announce();
     // Outputs are also stopped for a planned restart, which they should survive. The time of the last stop reveals an emergency.
     if (this.#afterRestart !== "off" && outage?.status !== "stopped")
@@ -447,15 +459,19 @@ export class OutputController implements Controller {
       decision,
       deadlineMs: deadlineOf(facts),
       protection: this.#protection.view,
-      warning: interlockWarningOf(this.#record, facts),
+      warning: interlockWarningOf(this.#record, facts) ?? unattendedWarningOf(this.#record.settings),
     };
     const own = stateOf(this.#record, outcome, { monotonicMs: clock.monotonic(), wallMs: now() });
-    const shown = this.#pin.held?.shown?.(own);
+    const shown = this.#pin.held?.remote?.shown(own);
     const fingerprint = fingerprintOf(outcome, shown);
     if (fingerprint === this.#reported) return;
     this.#reported = fingerprint;
     this.#state = shown ?? own;
     report(this.#state);
+  }
+
+  get #ownLimitMs(): number {
+    return this.#pin.held?.remote?.ownLimitMs ?? Infinity;
   }
 
   get #afterRestart(): NonNullable<DeviceRecord["settings"]["afterRestart"]> {
@@ -469,7 +485,7 @@ export class OutputController implements Controller {
       nowMs,
       position,
       switchedMs,
-      maxOnMs: maxOnMsOf(this.#record.settings) - this.#usedMs,
+      maxOnMs: Math.min(maxOnMsOf(this.#record.settings), this.#ownLimitMs) - this.#usedMs,
       maxValue: fullValue(this.#record),
       // The hold comes first, because it outlasts a stop: nothing resumes when that is cleared.
       safety:

@@ -108,6 +108,13 @@ export class Intent {
     return command;
   }
 
+  /** Takes the value that a device on MQTT was found with as a command. Any missed "off" counts as later than that. */
+  adoptReported(value: number, position: Position): void {
+    const hasMissedOff = Number.isFinite(this.#supersededAtMs);
+    if (!hasMissedOff)
+      this.commands.give({ ...this.give({ value }, { type: "mqtt" }, position), givenAtMs: 0 });
+  }
+
   /** See `Commands.defer`. */
   defer(value: number, by: Actor): void {
     this.commands.defer(this.#command(value, by, { forMs: Infinity, canResume: true }));

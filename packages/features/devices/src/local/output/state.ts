@@ -49,7 +49,7 @@ export function interlockWarningOf({ settings }: DeviceRecord, { interlock }: Fa
     : undefined;
 }
 
-/** Equal for outcomes that users cannot tell apart. @param shown see `HeldPin.shown` */
+/** Equal for outcomes that users cannot tell apart. @param shown see `RemoteSwitch.shown` */
 export function fingerprintOf(
   { outage, deadlineMs, decision, position, protection, warning }: Outcome,
   shown?: DeviceState,

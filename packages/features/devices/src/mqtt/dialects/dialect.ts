@@ -29,8 +29,21 @@ export interface Report {
   readonly state?: FieldValue;
   /** A dimmer's level or a cover's position. */
   readonly percent?: number | undefined;
+  readonly traits?: Traits | undefined;
+}
+
+/** An output's own settings and abilities, as far as it has told them. We read them, and never change them. */
+export interface Traits {
+  /** After this time on it switches itself off. Infinity if it has no such limit. */
+  readonly maxOnMs?: number;
+  /** Whether that time limits how long it is off instead. */
+  readonly isLimitInverted?: boolean;
+  /** Whether it is always off after a power cut. */
+  readonly startsOff?: boolean;
   /** The firmware has refused the command for its timer. */
   readonly lacksTimer?: boolean;
+  /** The command for a dimmer's level, if the firmware has several. */
+  readonly levelCommand?: string;
 }
 
 /** The topics and payloads of one device. It does no I/O. */
@@ -41,6 +54,14 @@ export interface Dialect {
   readonly availability: readonly string[];
   /** Make the device report its state. */
   readonly queries: readonly Message[];
+  /** For a device that ignores `queries`. */
+  readonly fallbackQueries?: readonly Message[];
+  /** Make an output report its traits. */
+  readonly traitQueries?: readonly Message[];
+  /** Tells the owner how to keep the output off after a power cut. */
+  readonly powerOnAdvice?: string;
+  /** Cancels the timer of an output that is off, if going off does not. */
+  readonly clearTimer?: readonly Message[];
   /** Whether a contact reports "on" for open. */
   readonly isInverted?: boolean;
   /** Set if a bridge with a cache speaks for the device. It publishes this field of a command as the state. */
@@ -51,7 +72,7 @@ export interface Dialect {
   notice?(topic: string, fields: PayloadFields | undefined): Notice | undefined;
   read(topic: string, fields: PayloadFields): Report;
   /** @param value 0 or 1, or a dimmer's level in % */
-  set(value: number): readonly Message[];
+  set(value: number, traits?: Traits): readonly Message[];
   /** Has a device that is on go off after this time. Infinity cancels that. */
   setTimer?(seconds: number): readonly Message[];
   /** Empty if it cannot go to that position. @param order 0 is closed, and 100 open */

@@ -1,12 +1,13 @@
 // Follows the RPC protocol of Shelly's second and later generations, at shelly-api-docs.shelly.cloud/gen2.
 import type { PayloadFields } from "@pi-controller/schema/payload";
-import type { DeviceSettings, MqttAddress } from "../../contract/index.ts";
+import { type DeviceSettings, isOutput, type MqttAddress } from "../../contract/index.ts";
 import {
   coverWord,
   type Dialect,
   type FieldValue,
   fromPercent,
   type Message,
+  type Traits,
   toPercent,
   within,
 } from "./dialect.ts";
@@ -33,14 +34,19 @@ export function shelly({ kind }: DeviceSettings, { field, part, shelly: prefix =
   const [type = "", id] = component.split(":");
   const call = (method: string, params: object = {}): Message =>
     shellyRequest(prefix, method, { id: Number(id), ...params });
-  const setter = `${NAMESPACES[type] ?? type.toUpperCase()}.Set`;
+  const namespace = NAMESPACES[type] ?? type.toUpperCase();
+  const setter = `${namespace}.Set`;
   const status = `${prefix}/status/${component}`;
   const isWhole = kind === "sensor" && part === undefined;
   return {
     topics: [`${prefix}/events/rpc`, prefix + REPLY_SUFFIX, ...(isWhole ? [] : [status])],
     availability: [`${prefix}/online`],
     queries: kind === "button" ? [] : [shellyRequest(prefix, "Shelly.GetStatus")],
+    traitQueries: isOutput(kind) ? [call(`${namespace}.GetConfig`)] : [],
+    powerOnAdvice: "Set its action on power on (initial_state) to off",
     read(topic, message) {
+      if (message["result.id"] === Number(id) && "result.auto_off" in message)
+        return { traits: traitsOf(within(message, "result")) };
       if (kind === "button") return { state: eventOf(message, component) };
       const all = within(message, topic.endsWith(REPLY_SUFFIX) ? "result" : "params");
       const fields = topic === status ? message : isWhole ? all : within(all, component);
@@ -58,12 +64,19 @@ export function shelly({ kind }: DeviceSettings, { field, part, shelly: prefix =
       }),
     ],
     // Any command without a time cancels the timer.
-    setTimer: (seconds) => (seconds === Infinity ? [] : [call(setter, { on: true, toggle_after: seconds })]),
+    setTimer: (seconds) => [
+      call(setter, { on: true, ...(seconds !== Infinity && { toggle_after: seconds }) }),
+    ],
     move(order) {
       const word = coverWord(order);
       return [word === undefined ? call("Cover.GoToPosition", { pos: order }) : call(`Cover.${word}`)];
     },
   };
+}
+
+function traitsOf(config: PayloadFields): Traits {
+  const seconds = config["auto_off"] === true ? Number(config["auto_off_delay"]) : 0;
+  return { maxOnMs: seconds > 0 ? seconds * 1_000 : Infinity, startsOff: config["initial_state"] === "off" };
 }
 
 /** A notification can have several events, such as `btn_up` and `single_push`. */

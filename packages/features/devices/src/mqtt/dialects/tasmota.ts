@@ -8,6 +8,7 @@ import {
   type Message,
   onOff,
   type Report,
+  type Traits,
   toPercent,
   within,
 } from "./dialect.ts";
@@ -17,6 +18,9 @@ const MOTIONS: ReadonlyMap<unknown, string> = new Map([
   [0, "stopped"],
   [-1, "closing"],
 ]);
+
+/** With this PowerOnState, PulseTime switches the relay on instead of off. */
+const INVERTED_PULSE_TIME = 5;
 
 export function tasmota(
   { kind }: DeviceSettings,
@@ -37,14 +41,14 @@ export function tasmota(
   const isOutput = kind === "switch" || kind === "dimmer";
 
   function readOutput(topic: string, fields: PayloadFields): Report {
-    const refused = fields["Command"] === "Unknown" ? String(fields["Input"] ?? "TimedPower") : "";
+    const traits = traitsOf(fields, Number(part));
     return {
       state:
         fields[`POWER${part}`] ??
         fields[power] ??
         (powerTopics.includes(topic) ? fields["value"] : undefined),
-      percent: toPercent(fields["Dimmer"]),
-      lacksTimer: /^TimedPower/i.test(refused),
+      percent: toPercent(fields[traits.levelCommand ?? "Dimmer"]),
+      traits,
     };
   }
 
@@ -59,18 +63,24 @@ export function tasmota(
   }
 
   const readings = kind === "button" ? [] : [topicOf("tele", "SENSOR"), topicOf("stat", "STATUS10")];
-  const outputQuery = command(kind === "switch" ? power : "STATE");
   return {
     topics: isOutput
       ? [result, ...powerTopics, topicOf("tele", "STATE")]
       : [...readings, ...(kind === "sensor" ? [] : [result])],
     availability: [topicOf("tele", "LWT")],
-    queries: kind === "button" ? [] : [isOutput ? outputQuery : command("STATUS", 10)],
+    queries: kind === "button" ? [] : [isOutput ? command("STATE") : command("STATUS", 10)],
+    // In older firmware, a bare POWER cancels a running PulseTime.
+    fallbackQueries: [command(power)],
+    traitQueries: isOutput ? [command("PowerOnState"), command(`PulseTime${part}`)] : [],
+    powerOnAdvice: "Enter PowerOnState 0 in its console",
+    clearTimer: [command(`TimedPower${part}`)],
     noticeTopics: [bootInfo],
     notice: (topic) => (topic === bootInfo ? { type: "started" } : undefined),
     read: isOutput ? readOutput : readInput,
-    set: (value) => [
-      ...(kind === "dimmer" && value > 0 ? [command("Dimmer", fromPercent(value))] : []),
+    set: (value, traits) => [
+      ...(kind === "dimmer" && value > 0
+        ? [command(traits?.levelCommand ?? "Dimmer", fromPercent(value))]
+        : []),
       command(power, onOff(value)),
     ],
     // Unlike PulseTime, it is not stored, so it neither wears the flash nor outlasts the device's use here.
@@ -82,4 +92,27 @@ export function tasmota(
       ];
     },
   };
+}
+
+function traitsOf(fields: PayloadFields, relay: number): Traits {
+  const pulseTime = fields[`PulseTime${relay}.Set`];
+  const powerOnState = fields["PowerOnState"];
+  const refused = fields["Command"] === "Unknown" ? String(fields["Input"] ?? "TimedPower") : "";
+  // With SetOption68, each channel is a light of its own.
+  const levelCommand = [`Channel${relay}`, `Dimmer${relay}`].find((name) => name in fields);
+  return {
+    ...(typeof pulseTime === "number" && { maxOnMs: pulseTimeMs(pulseTime) }),
+    ...(typeof powerOnState === "number" && {
+      startsOff: powerOnState === 0,
+      isLimitInverted: powerOnState === INVERTED_PULSE_TIME,
+    }),
+    ...(/^TimedPower/i.test(refused) && { lacksTimer: true }),
+    ...(levelCommand !== undefined && { levelCommand }),
+  };
+}
+
+/** As `SetPulseTimer` in support_tasmota.ino: tenths of a second up to 111, and seconds plus 100 above that. */
+function pulseTimeMs(setting: number): number {
+  if (setting <= 0) return Infinity;
+  return setting > 111 ? (setting - 100) * 1_000 : setting * 100;
 }

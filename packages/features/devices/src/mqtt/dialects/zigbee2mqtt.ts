@@ -41,6 +41,7 @@ export function zigbee2mqtt(settings: DeviceSettings, address: MqttAddress): Dia
     topics: [topic],
     availability: [`${baseTopic}/bridge/state`, `${topic}/availability`],
     queries: isInput ? [] : send("get", kind === "cover" ? { position: "" } : { state: "" }),
+    powerOnAdvice: "Set its power_on_behavior or power_outage_memory to off in Zigbee2MQTT",
     bridge: { echoedField: own(kind === "cover" ? "position" : "state") },
     ...zigbeeNotices(baseTopic, address.zigbee2mqtt ?? ""),
     read(_topic, fields) {
@@ -49,7 +50,14 @@ export function zigbee2mqtt(settings: DeviceSettings, address: MqttAddress): Dia
         return { state: fields[field ?? detectors.find((name) => name in fields) ?? ""] };
       const state = fields[own("state")];
       if (kind === "cover") return { state, percent: toPercent(fields[own("position")]) };
-      return { fields, state, percent: toPercent(fields[own("brightness")], FULL_BRIGHTNESS) };
+      const powerOn =
+        fields[own("power_on_behavior")] ??
+        fields["power_on_behavior"] ??
+        fields["power_outage_memory"] ??
+        undefined;
+      const traits =
+        powerOn === undefined ? undefined : { startsOff: powerOn === "off" || powerOn === false };
+      return { fields, state, traits, percent: toPercent(fields[own("brightness")], FULL_BRIGHTNESS) };
     },
     set: (value) =>
       send("set", {

@@ -1,0 +1,224 @@
+import { isDeepStrictEqual } from "node:util";
+import { SingleTimer } from "@pi-controller/runtime";
+import type { DeviceSettings } from "../../contract/index.ts";
+import { usesTimer } from "../../mqtt/address.ts";
+import type { RemoteChange } from "../reservations.ts";
+import type { ConnectionComponents } from "./connection.ts";
+import { DeviceTimer, MARGIN_MS, type TimerTerms } from "./device-timer.ts";
+import { type Doubt, responseTo } from "./output-policy.ts";
+import { ReportedState } from "./reported-state.ts";
+import { CONFIRM_WITHIN_MS, WantedState } from "./wanted-state.ts";
+
+/** Finds a change whose report was lost. */
+const POLL_EVERY_MS = 60_000;
+/** Any repeats of a report have arrived by then. */
+const VERIFY_AFTER_MS = 500;
+/** A device that answers other questions this often without naming a limit is taken to have none. */
+const MAX_QUESTIONS_FOR_LIMIT = 8;
+/** A lamp reports the levels that it passes on its way. */
+const TRANSITION_MS = 3_000;
+
+type Terms = Omit<TimerTerms, "ownLimitMs">;
+
+export interface ReconcilerOwner {
+  settings(): DeviceSettings;
+  terms(): Terms;
+  failsSafe(): boolean;
+  onChange(change: RemoteChange): void;
+}
+
+/** Compares the wanted and the reported state of a switch or dimmer, and keeps its timer wound while both are on. */
+export class OutputReconciler {
+  readonly reported: ReportedState;
+  readonly wanted: WantedState;
+  readonly #components: ConnectionComponents;
+  readonly #owner: ReconcilerOwner;
+  readonly #timer: DeviceTimer;
+  readonly #poll: SingleTimer;
+  readonly #verification: SingleTimer;
+  /** Winding switches the device on, so it waits for the device to say that it still is. */
+  #isWindingDue = false;
+  /** The terms that the timer last followed. */
+  #terms: Terms | undefined;
+  #questionsForLimit = 0;
+  #wasReachable = true;
+  #previousValue: number | undefined;
+
+  constructor(components: ConnectionComponents, owner: ReconcilerOwner) {
+    const { clock } = components;
+    this.#components = components;
+    this.#owner = owner;
+    this.reported = new ReportedState(components, owner.settings(), {
+      onValue: (value, doubt) => {
+        const change = this.#compare(value, doubt);
+        this.#previousValue = value;
+        if (value === 0 && this.wanted.isConfirmed) this.wanted.mayHaveSwitchedOn = false;
+        owner.onChange(change ?? { type: "status" });
+      },
+      onStatus: () => this.#onStatus(),
+    });
+    this.wanted = new WantedState({
+      clock,
+      reported: this.reported,
+      mayRepeatOn: () => this.#mayRepeatOn(),
+      onSent: (value) => (value > 0 ? this.wind() : this.#timer.letRunOut()),
+      onOverdue: () => owner.onChange({ type: "status" }),
+    });
+    this.#timer = new DeviceTimer(components, this.reported.endpoint, () => this.#verify());
+    this.#verification = new SingleTimer(clock, () => this.#verify());
+    this.#poll = new SingleTimer(clock, () => this.#onPoll());
+    this.#poll.set(POLL_EVERY_MS);
+  }
+
+  /** The longest time on that is set in the device itself, or Infinity. */
+  get ownLimitMs(): number {
+    const { isLimitInverted, maxOnMs = Infinity } = this.reported.traits;
+    return isLimitInverted === true ? Infinity : maxOnMs;
+  }
+
+  get hasTimer(): boolean {
+    // Tasmota does not always name the command that it refuses, so the questions about its settings have to be ruled out.
+    const { lacksTimer, maxOnMs } = this.reported.traits;
+    const isRefused = lacksTimer === true && maxOnMs !== undefined;
+    return usesTimer(this.#owner.settings().mqtt ?? {}) && !isRefused;
+  }
+
+  /** Sends a value, even if the device has reported it: that report may be out of date. */
+  command(value: number): void {
+    const { reported, wanted } = this;
+    const isKnown = wanted.isConfirmed && reported.value === Math.round(value);
+    if (isKnown && value > 0 && !this.#mayRepeatOn())
+      return wanted.accept(value, wanted.value === undefined ? "commanded" : wanted.source);
+    wanted.command(value);
+    // ESPHome, for one, does not answer a command that changes nothing.
+    if (!reported.canAsk && (isKnown || (value === 0 && this.#seemsOff()))) wanted.confirm();
+  }
+
+  /** Checks the device's state in a moment, and winds its timer if it is on. */
+  verifySoon(): void {
+    this.#verification.ensure(VERIFY_AFTER_MS);
+  }
+
+  /** Call it when the owner's terms may have changed. */
+  followTerms(): void {
+    const isRunning = this.hasTimer && this.wanted.isOn;
+    if (isRunning && !isDeepStrictEqual(this.#owner.terms(), this.#terms)) this.verifySoon();
+  }
+
+  /** Sets the device's timer now, which also switches it on. */
+  wind(terms = this.#owner.terms()): void {
+    const { ownLimitMs, wanted } = this;
+    this.#isWindingDue = false;
+    this.#terms = terms;
+    // Nobody knows how much of its own limit such a run has used.
+    const wouldExtend = wanted.source === "found" && ownLimitMs !== Infinity;
+    if (this.hasTimer && wanted.isOn && !wouldExtend) this.#timer.wind({ ...terms, ownLimitMs });
+  }
+
+  close(): void {
+    this.#timer.letRunOut();
+    this.#poll.cancel();
+    this.#verification.cancel();
+    this.wanted.close();
+    this.reported.close();
+  }
+
+  #compare(value: number, doubt: Doubt | undefined): RemoteChange | undefined {
+    const { reported, wanted } = this;
+    if (wanted.value === undefined) return undefined;
+    if (!wanted.isConfirmed) {
+      const isCloseEnough = wanted.progress === "overdue" && wanted.isOn && value > 0;
+      if (reported.has(wanted.value) || isCloseEnough) this.#onConfirmed();
+      return undefined;
+    }
+    if (value > 0 !== wanted.isOn) return this.#onSurprise(value, doubt);
+    if (this.#isWindingDue) this.#renew();
+    // A device that has been away may have lost its timer.
+    else if (wanted.isOn && this.#timer.isSet && (doubt === "start" || doubt === "absence"))
+      this.verifySoon();
+    return this.#wasDimmed(value) ? this.#follow(value) : undefined;
+  }
+
+  #onConfirmed(): void {
+    this.wanted.confirm();
+    if (!this.wanted.isOn) this.#timer.clear();
+    else if (this.#isWindingDue) this.#renew();
+  }
+
+  #wasDimmed(value: number): boolean {
+    const { commandedAtMs, value: level = 0 } = this.wanted;
+    const hasSettled = this.#components.clock.monotonic() - commandedAtMs > CONFIRM_WITHIN_MS + TRANSITION_MS;
+    return hasSettled && value !== this.#previousValue && !this.reported.has(level);
+  }
+
+  #onSurprise(value: number, doubt: Doubt | undefined): RemoteChange | undefined {
+    const [owner, { reported, wanted }] = [this.#owner, this];
+    const isOn = value > 0;
+    const cause = !isOn && this.#timer.hasRunOut ? "timer" : doubt;
+    this.#timer.clear();
+    // The controller is about to end the run as well, and knows why.
+    if (!isOn && owner.terms().untilMs - this.#components.machineTime.uptimeMs() < MARGIN_MS)
+      return void wanted.accept(0, "commanded");
+    const response = responseTo(
+      { isOn, doubt: cause, wasCommanded: wanted.source === "commanded" },
+      { settings: owner.settings(), traits: reported.traits, failsSafe: owner.failsSafe() },
+    );
+    if (response === "follow") return this.#follow(value);
+    if (response === "restore") return void wanted.command(wanted.value ?? 0);
+    this.command(0);
+    return { type: "interrupted", fault: "It has switched by itself" };
+  }
+
+  #follow(value: number): RemoteChange {
+    this.wanted.accept(value, "operated");
+    // The report may be a late repeat of an old one.
+    this.#isWindingDue = false;
+    this.verifySoon();
+    return { type: "operated", value };
+  }
+
+  #onStatus(): void {
+    const isReachable = this.reported.endpoint.outage === undefined;
+    if (isReachable && !this.#wasReachable && !this.wanted.isConfirmed) this.command(this.wanted.value ?? 0);
+    this.#wasReachable = isReachable;
+    // Some Zigbee plugs have a timer, but answer no questions.
+    if (this.#isWindingDue && this.reported.isMute) this.#renew();
+    this.#owner.onChange({ type: "status" });
+  }
+
+  #verify(): void {
+    this.#isWindingDue = true;
+    this.#terms = this.#owner.terms();
+    this.reported.ask();
+  }
+
+  #renew(): void {
+    const { endpoint, traits, value = 0 } = this.reported;
+    if (value === 0 || this.#owner.settings().pulseMs !== undefined) return;
+    const mayHaveLimit = traits.maxOnMs === undefined && endpoint.dialect.traitQueries !== undefined;
+    if (mayHaveLimit && this.#questionsForLimit++ < MAX_QUESTIONS_FOR_LIMIT) this.verifySoon();
+    else this.wind();
+  }
+
+  #onPoll(): void {
+    this.#poll.set(POLL_EVERY_MS);
+    if (this.reported.isMute && this.wanted.value === 0 && this.#owner.failsSafe()) this.wanted.send();
+    this.reported.ask({ withTraits: true });
+  }
+
+  #mayRepeatOn(): boolean {
+    if (this.#owner.settings().pulseMs !== undefined) return false;
+    if (this.ownLimitMs === Infinity) return true;
+    // Within a short limit, it may have been on and gone off again unseen.
+    return this.ownLimitMs > CONFIRM_WITHIN_MS && this.wanted.progress === "sent";
+  }
+
+  /** An interlock needs the device's word for it. */
+  #seemsOff(): boolean {
+    const { endpoint, lastValue, value } = this.reported;
+    if (endpoint.outage !== undefined) return false;
+    return this.#owner.settings().interlock === undefined
+      ? !lastValue
+      : value === 0 && !this.wanted.mayHaveSwitchedOn;
+  }
+}

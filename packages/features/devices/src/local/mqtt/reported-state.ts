@@ -1,0 +1,157 @@
+import { SingleTimer } from "@pi-controller/runtime";
+import type { DeviceSettings } from "../../contract/index.ts";
+import type { Origin, Report, Traits } from "../../mqtt/dialects/dialect.ts";
+import { readState } from "../../mqtt/words.ts";
+import type { ConnectionComponents } from "./connection.ts";
+import { Endpoint, wordOf } from "./endpoint.ts";
+import type { Doubt } from "./output-policy.ts";
+
+/** The pauses between questions while the state is unknown. */
+const ASK_AGAIN_MS = [1_000, 2_000, 4_000, 10_000, 10_000];
+const LONGEST_PAUSE_MS = 30_000;
+/** A device that has ignored this many questions may only answer commands. */
+const MUTE_AFTER_QUESTIONS = 4;
+const ANSWER_WITHIN_MS = 2_000;
+/** A device's first report after a start may precede a retained command, or come from a bridge's cache. */
+const SETTLES_WITHIN_MS = 5_000;
+/** Levels are rounded to the device's scale and back. */
+const TOLERANCE_PERCENT = 1;
+
+interface Listener {
+  /** The device has said what its state is. */
+  onValue(value: number, doubt: Doubt | undefined): void;
+  /** Anything else may have changed. */
+  onStatus(): void;
+}
+
+/** What a switch or dimmer has said about itself. It asks the device until it knows, and never commands it. */
+export class ReportedState {
+  readonly endpoint: Endpoint;
+  /** 0 or 1, or a level in %. Undefined before the first report, and from a loss of contact until the next. */
+  value: number | undefined;
+  /** The latest value, however old. */
+  lastValue: number | undefined;
+  traits: Traits = {};
+  readonly #clock: ConnectionComponents["clock"];
+  readonly #settings: DeviceSettings;
+  readonly #listener: Listener;
+  readonly #question: SingleTimer;
+  #level = 100;
+  /** The questions since its last report. */
+  #unanswered = { count: 0, lastAtMs: -Infinity };
+  #hasEverAnswered = false;
+  #doubt: { readonly cause: Doubt; untilMs: number } | undefined;
+
+  constructor(components: ConnectionComponents, settings: DeviceSettings, listener: Listener) {
+    this.#clock = components.clock;
+    this.#settings = settings;
+    this.#listener = listener;
+    this.#question = new SingleTimer(components.clock, () => {
+      this.ask();
+      listener.onStatus();
+    });
+    this.endpoint = new Endpoint(components, settings, {
+      onReport: (report, origin) => this.#onReport(report, origin),
+      onStart: () => this.suspect("start"),
+      onStatus: () => this.#onStatus(),
+    });
+    this.#awaitAnswer();
+  }
+
+  get canAsk(): boolean {
+    return this.endpoint.dialect.queries.length > 0;
+  }
+
+  /** Whether questions are of no use, for now or for good. */
+  get isMute(): boolean {
+    return !this.canAsk || this.#unanswered.count >= MUTE_AFTER_QUESTIONS;
+  }
+
+  has(wanted: number): boolean {
+    const { value } = this;
+    return value !== undefined && value > 0 === wanted > 0 && Math.abs(value - wanted) <= TOLERANCE_PERCENT;
+  }
+
+  /** @param options.withTraits also asks for its settings, which its owner may have changed */
+  ask({ withTraits = false } = {}): void {
+    const { fallbackQueries = [], queries, traitQueries = [] } = this.endpoint.dialect;
+    if (withTraits || this.traits.maxOnMs === undefined) this.endpoint.send(traitQueries);
+    this.endpoint.send(queries);
+    if (this.#unanswered.count > 0 && !this.#hasEverAnswered) this.endpoint.send(fallbackQueries);
+    this.#awaitAnswer();
+  }
+
+  /** Doubts that the next reports show somebody's wish, and checks the state once it has settled. */
+  suspect(cause: Doubt): void {
+    this.#doubt = { cause, untilMs: Infinity };
+    this.#question.set(ANSWER_WITHIN_MS);
+  }
+
+  close(): void {
+    this.#question.cancel();
+    this.endpoint.close();
+  }
+
+  #awaitAnswer(): void {
+    if (!this.canAsk || this.endpoint.outage !== undefined) return;
+    const { count } = this.#unanswered;
+    this.#unanswered = { count: count + 1, lastAtMs: this.#clock.monotonic() };
+    if (this.value === undefined || !this.isMute) this.#question.set(ASK_AGAIN_MS[count] ?? LONGEST_PAUSE_MS);
+  }
+
+  #onStatus(): void {
+    if (this.endpoint.outage !== undefined) {
+      if (this.value !== undefined) this.suspect("absence");
+      this.value = undefined;
+      this.#unanswered.count = 0;
+    } else if (this.value === undefined && this.#unanswered.count === 0) {
+      // The endpoint has just asked.
+      this.#awaitAnswer();
+    }
+    this.#listener.onStatus();
+  }
+
+  #onReport(report: Report, origin: Origin): void {
+    this.traits = { ...this.traits, ...report.traits };
+    const value = this.#valueOf(report);
+    if (value !== undefined && this.#isProof(origin)) this.#accept(value, origin);
+    else if (value !== undefined && (origin === "echo" || value !== this.value)) this.#question.set(0);
+    else if (report.traits !== undefined) this.#listener.onStatus();
+  }
+
+  /** Anything less than a measurement counts only for a device that offers nothing better. */
+  #isProof(origin: Origin): boolean {
+    return { measurement: true, echo: !this.#hasEverAnswered, replay: !this.canAsk }[origin];
+  }
+
+  #valueOf(report: Report): number | undefined {
+    const { kind, mqtt = {} } = this.#settings;
+    const word = wordOf(report);
+    this.#level = report.percent || this.#level;
+    const onValue = kind === "dimmer" ? this.#level : 1;
+    // A new level alone leaves it on or off.
+    if (word === undefined) return report.percent === undefined ? undefined : this.value && onValue;
+    const isOn = readState(word, mqtt);
+    return isOn === undefined ? undefined : Number(isOn) * onValue;
+  }
+
+  #accept(value: number, origin: Origin): void {
+    const nowMs = this.#clock.monotonic();
+    const isAnswer = origin === "measurement" && nowMs - this.#unanswered.lastAtMs < ANSWER_WITHIN_MS;
+    this.#hasEverAnswered ||= isAnswer;
+    this.#unanswered = { count: 0, lastAtMs: -Infinity };
+    this.#question.cancel();
+    this.value = value;
+    this.lastValue = value;
+    this.#listener.onValue(value, this.#doubtAt(nowMs) ?? (isAnswer ? "unseen" : undefined));
+  }
+
+  /** A doubt lasts from its cause until shortly after the next report. */
+  #doubtAt(nowMs: number): Doubt | undefined {
+    const doubt = this.#doubt;
+    if (doubt === undefined || doubt.untilMs < nowMs) return undefined;
+    doubt.untilMs = Math.min(doubt.untilMs, nowMs + SETTLES_WITHIN_MS);
+    this.#question.set(ANSWER_WITHIN_MS);
+    return doubt.cause;
+  }
+}

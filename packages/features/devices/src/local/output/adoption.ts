@@ -1,0 +1,113 @@
+import { failsSafe, type OutputUse } from "../../kinds/unattended.ts";
+import type { DeviceRecord } from "../../records.ts";
+import type { DriverComponents, OutputStart } from "../driver.ts";
+import type { DeviceProtection } from "../protection/device-protection.ts";
+import { isOn } from "../signals.ts";
+import type { Facts } from "./decision.ts";
+import type { Intent } from "./intent.ts";
+import type { OutputPin } from "./output-pin.ts";
+import type { RemoteSwitch } from "./remote-switch.ts";
+
+interface Components extends Pick<DriverComponents, "machineTime" | "now" | "saved"> {
+  readonly record: () => DeviceRecord;
+  readonly intent: Intent;
+  readonly pin: OutputPin;
+  readonly protection: Pick<DeviceProtection, "canBeBlocked">;
+}
+
+/** A pin starts off, but a device on MQTT has a state already. Unless something wants another, that state becomes its first command. */
+export class Adoption {
+  readonly #components: Components;
+  /** Set from the start of the output until it has a wanted state. */
+  #start: OutputStart | undefined;
+  #use: OutputUse = { isRegulated: false };
+
+  constructor(components: Components) {
+    this.#components = components;
+  }
+
+  /** Whether the device is left alone for now, so that nothing may be written or saved. */
+  get isWaiting(): boolean {
+    return this.#start !== undefined;
+  }
+
+  begin(start: OutputStart): void {
+    if (start === "keep") return;
+    // An edit must not turn a run that was going to end into a lasting one.
+    const mayAdopt = this.#components.record().settings.mqtt !== undefined && this.#use.isTemporary !== true;
+    this.#start = mayAdopt ? start : undefined;
+  }
+
+  /** Adopts the device's state if the time has come, and tells the device how it is used. */
+  beforePass(remote: RemoteSwitch, facts: Facts): void {
+    const isRegulated = facts.thermostat !== undefined || this.#components.protection.canBeBlocked;
+    this.#use = { isRegulated, isTemporary: isTemporary(facts) };
+    remote.use = this.#use;
+    if (!this.isWaiting) return;
+    const { reported } = remote;
+    if (this.#mayLeaveAlone(remote, facts)) {
+      // A block that waits for its first readings is no reason to interrupt a running load.
+      if (reported === undefined || facts.lockout?.state === "starting") return;
+      if (!hasWish(facts)) this.#adopt(remote, reported);
+    }
+    this.#start = undefined;
+  }
+
+  /**
+   * Notes on the card whether the device's latest run was meant to end, so that it is not adopted after a power cut.
+   * That changes only with the way in which the device is used, and not with each run.
+   */
+  afterPass({ command }: Facts): void {
+    const { machineTime, now, pin, record, saved } = this.#components;
+    const remote = pin.held?.remote;
+    const { id, settings } = record();
+    if (remote === undefined || settings.afterRestart !== undefined || failsSafe(settings, this.#use)) return;
+    const isCommandedOn = command !== undefined && isOn(command);
+    const isDueOff = isCommandedOn
+      ? command.forMs !== Infinity
+      : remote.isDueOff || (this.#use.isTemporary === true && settings.unattendedSeconds !== "forever");
+    if (!(isDueOff || isCommandedOn) || isDueOff === (saved.get(id).output?.isDueOff === true)) return;
+    const at = { wallMs: now(), bootId: machineTime.bootId, uptimeMs: machineTime.uptimeMs() };
+    void saved.saveOutput(id, { value: 0, onForMs: 0, at, lastStopMs: 0, isDueOff });
+  }
+
+  #mayLeaveAlone(remote: RemoteSwitch, facts: Facts): boolean {
+    const { command, lockout, safety } = facts;
+    const { settings } = this.#components.record();
+    if (remote.isDueOff || safety !== undefined || lockout?.state === "holds") return false;
+    const isRestoredOn = command?.restores !== undefined && lockout?.state === "starting";
+    if (hasWish(facts) && !isRestoredOn) return false;
+    if (this.#start === "restart") return this.#mayKeepAfterRestart(facts);
+    // A block, or the other outputs of an interlock, cannot wait for a report.
+    return remote.reported !== undefined || (settings.interlock ?? lockout) === undefined;
+  }
+
+  #mayKeepAfterRestart({ rest }: Facts): boolean {
+    const { id, settings } = this.#components.record();
+    const { output } = this.#components.saved.get(id);
+    if (failsSafe(settings, this.#use) || settings.afterRestart === "off") return false;
+    if (settings.afterRestart === undefined) return output?.isDueOff !== true;
+    if (rest.by.type === "stop" || rest.by.type === "timer") return false;
+    // Its restored command may be waiting for the time.
+    return (
+      settings.afterRestart === "on" || output === undefined || (isOn(output) && output.leftMs === undefined)
+    );
+  }
+
+  #adopt(remote: RemoteSwitch, value: number): void {
+    const { intent, pin } = this.#components;
+    remote.adopt(value);
+    if (value > 0) intent.adoptReported(value, pin.position);
+  }
+}
+
+function hasWish({ command, pause, standing, thermostat }: Facts): boolean {
+  return (command ?? pause ?? standing ?? thermostat) !== undefined;
+}
+
+/** Whether the output is wanted on only for a time, or for as long as a rule says so. */
+function isTemporary({ command, standing, thermostat }: Facts): boolean {
+  if (thermostat !== undefined) return true;
+  if (command === undefined) return standing !== undefined && isOn(standing);
+  return isOn(command) && (command.forMs !== Infinity || command.problem !== undefined);
+}

@@ -1,0 +1,26 @@
+import type { DeviceState } from "@pi-controller/device-model";
+import type { OutputUse } from "../../kinds/unattended.ts";
+
+/** What a switch or dimmer on MQTT has that a pin lacks: a state and a limit of its own, and a link that can fail. */
+export interface RemoteSwitch {
+  /** Its controller keeps this up to date. */
+  use: OutputUse;
+  /** Undefined while its state is unknown. */
+  readonly reported: number | undefined;
+  /** The longest time on that is set in the device itself, or Infinity. */
+  readonly ownLimitMs: number;
+  /** Whether a stop applies, or it has yet to confirm an "off". */
+  readonly isDueOff: boolean;
+  /** Waits briefly for `reported`. Never rejects. */
+  firstReport(): Promise<void>;
+  /** Makes the reported value the wanted one, without a command to the device. */
+  adopt(value: number): void;
+  /** Has the next write reach the device even if its value is unchanged. */
+  resendNextWrite(): void;
+  /** @throws MeshError UNAVAILABLE */
+  demandReachable(): void;
+  /** @throws MeshError UNAVAILABLE if the device has failed to confirm the last write */
+  demandConfirmed(): void;
+  /** Corrects the controller's state by what the device has reported. */
+  shown(state: DeviceState): DeviceState;
+}

@@ -1,0 +1,203 @@
+// A plug has its own power, state and limits, unlike a pin.
+import { type DeviceSettings, deleteDevice, updateDevice } from "@pi-controller/devices/contract";
+import { nodeIdOf } from "@pi-controller/pins/testing";
+import { describe, expect, it } from "vitest";
+import type { TasmotaPlug } from "../../support/tasmota-plug.ts";
+import { Home } from "./home.ts";
+
+const FREEZER = { afterRestart: "on", unattendedSeconds: "forever" } as const;
+const HEATER = { class: "heater" } as const;
+const name = "load";
+type Act = (home: Home) => Promise<unknown>;
+
+async function homeWith(settings: Partial<DeviceSettings>, found: Partial<TasmotaPlug> = {}, nodes = 1) {
+  const home = await Home.start(nodes);
+  const plug = Object.assign(home.broker.addPlug("plug", home.clock), found);
+  await home.add(name, { kind: "switch", mqtt: { tasmota: "plug" }, ...settings });
+  await home.run(1_000);
+  return { home, plug };
+}
+
+async function loseBroker(home: Home): Promise<void> {
+  home.broker.setRunning(false);
+  await home.run(200_000);
+  home.broker.setRunning(true);
+}
+
+/** Lets a node that has started load its code, and then lets any timer run out. */
+async function settle(home: Home): Promise<void> {
+  await home.finish(Promise.resolve());
+  await home.run(120_000);
+}
+
+const harmless: [string, Act][] = [
+  ["a planned restart", (home) => home.restart(70_000)],
+  [
+    "an edit of its address",
+    (home) => home.call(updateDevice, { name, mqtt: { tasmota: "plug", timer: false } }),
+  ],
+  ["joining an interlock", (home) => home.call(updateDevice, { name, interlock: "pair" })],
+];
+
+describe.each([
+  ["without settings", {}],
+  ["with a freezer's settings", FREEZER],
+  ["that keeps its last state", { afterRestart: "last" }],
+] as const)("a running plug that is added %s", (_how, settings) => {
+  it.each<[string, Act]>([
+    ...harmless,
+    ["a power cut of its node", (home) => home.reboot(() => home.run(200_000))],
+    ["a shutdown of its node", (home) => home.reboot(() => home.run(200_000), "shutdown")],
+    [
+      "a start without the broker",
+      (home) => home.reboot(async () => home.broker.setRunning(false)).then(() => loseBroker(home)),
+    ],
+    ["its deletion", (home) => home.call(deleteDevice, { name })],
+  ])("stays on through %s", async (_what, act) => {
+    const { home, plug } = await homeWith(settings, { isOn: true });
+    await act(home);
+    await settle(home);
+    expect(plug.switchings).toEqual([]);
+  });
+});
+
+describe("a freezer's plug", () => {
+  it("is switched on again after a retained command has reached it at a reconnection", async () => {
+    const { home, plug } = await homeWith(FREEZER, { isOn: true });
+    plug.setOnline(true);
+    await home.run(500);
+    plug.onMessage("cmnd/plug/POWER", "OFF");
+    await home.run(100);
+    expect(plug.isOn).toBe(true);
+  });
+
+  it("is not switched off because it has not confirmed an on", async () => {
+    const { home, plug } = await homeWith(FREEZER, { isOn: true });
+    plug.isOnline = false;
+    await expect(home.set(name, "on")).rejects.toThrow("repeated until the device confirms");
+    plug.isOnline = true;
+    await settle(home);
+    expect(plug.switchings).toEqual([]);
+    expect(await home.state(name)).toMatchObject({ status: "ok", values: { on: 1 } });
+  });
+});
+
+describe("a plug", () => {
+  it.each([
+    ["resumes", { unattendedSeconds: 60 }, true],
+    ["as a heater, drops", HEATER, false],
+  ])("%s a command that its timer has ended during an outage", async (_what, settings, isOn) => {
+    const { home, plug } = await homeWith(settings);
+    await home.set(name, "on");
+    await loseBroker(home);
+    expect(plug.isOn).toBe(false);
+    await settle(home);
+    expect(plug.isOn).toBe(isOn);
+  });
+
+  it("does not turn a timed command into a lasting one at a power cut", async () => {
+    const { home, plug } = await homeWith({}, { hasTimedPower: false });
+    await home.set(name, "on", 60);
+    await home.reboot();
+    await settle(home);
+    expect(plug.isOn).toBe(false);
+  });
+
+  it("shows no value until it has reported one", async () => {
+    const { home } = await homeWith({}, { isOnline: false });
+    await settle(home);
+    expect((await home.state(name)).values).toEqual({});
+  });
+
+  it("works again although its Online was lost", async () => {
+    const { home, plug } = await homeWith({});
+    plug.setOnline(false);
+    plug.isOnline = true;
+    await settle(home);
+    expect((await home.state(name)).status).toBe("ok");
+  });
+});
+
+describe("a heater's plug", () => {
+  it.each(harmless)("stays on through %s", async (_what, act) => {
+    const { home, plug } = await homeWith(HEATER, { isOn: true });
+    await act(home);
+    await settle(home);
+    expect(plug.switchings).toEqual([]);
+  });
+
+  it("stays on through a move to another node", async () => {
+    const { home, plug } = await homeWith(HEATER, { isOn: true }, 2);
+    await home.call(updateDevice, { name, node: nodeIdOf(1) });
+    await settle(home);
+    expect(plug.switchings).toEqual([]);
+  });
+
+  it("gets its state for a restart when it can first be reached", async () => {
+    const { home, plug } = await homeWith({ ...HEATER, afterRestart: "on" });
+    await home.reboot(async () => plug.setOnline(false));
+    await settle(home);
+    plug.setOnline(true);
+    await settle(home);
+    expect(plug.isOn).toBe(true);
+  });
+
+  it.each([30, 200])("ends a run after its PulseTime of %d s", async (pulseSeconds) => {
+    const { home, plug } = await homeWith(HEATER, { pulseSeconds });
+    plug.switch(true);
+    await home.run((pulseSeconds - 2) * 1_000);
+    expect(plug.isOn).toBe(true);
+    home.kill();
+    await home.run(3_000);
+    expect(plug.isOn).toBe(false);
+  });
+
+  it("is not switched on by a late repeat of an old report", async () => {
+    const { home, plug } = await homeWith(HEATER);
+    home.broker.publish("stat/plug/POWER", "ON");
+    await settle(home);
+    expect(plug.switchings).toEqual([]);
+  });
+
+  it("is switched off although the report of its going on was lost", async () => {
+    const { home, plug } = await homeWith(HEATER);
+    plug.isOn = true;
+    await settle(home);
+    expect(plug.isOn).toBe(false);
+  });
+
+  it("warns that it comes back on after a power cut", async () => {
+    const { home } = await homeWith(HEATER, { powerOnState: 3 });
+    expect((await home.set(name, "on")).warning).toContain("PowerOnState 0");
+  });
+
+  it("warns that it may be unattended forever", async () => {
+    const { home } = await homeWith({ ...HEATER, unattendedSeconds: "forever" });
+    expect((await home.state(name)).warning).toContain("nothing switches it off");
+  });
+
+  it("is switched off when it announces itself on Zigbee, and is on", async () => {
+    const { home } = await homeWith({ ...HEATER, mqtt: { zigbee2mqtt: "plug" } });
+    home.broker.publish("zigbee2mqtt/plug", { state: "OFF" });
+    await settle(home);
+    home.broker.sent.length = 0;
+    home.broker.publish("zigbee2mqtt/bridge/event", {
+      type: "device_announce",
+      data: { friendly_name: "plug" },
+    });
+    for (const state of ["OFF", "ON"]) home.broker.publish("zigbee2mqtt/plug", { state });
+    await home.run(100);
+    expect(home.broker.sent).toContain('zigbee2mqtt/plug/set {"state":"OFF"}');
+  });
+});
+
+it("dims one of Tasmota's separate channels", async () => {
+  const { home } = await homeWith({ kind: "dimmer", mqtt: { tasmota: "strip", part: 2 } });
+  const report = (level: number): void =>
+    home.broker.publish("stat/strip/RESULT", { POWER1: "ON", Channel1: 100, POWER2: "ON", Channel2: level });
+  report(10);
+  await home.run(100);
+  home.clock.setTimer(() => report(40), 200);
+  expect((await home.set(name, 40)).values).toEqual({ level: 40 });
+  expect(home.broker.sent).toContain("cmnd/strip/Channel2 40");
+});

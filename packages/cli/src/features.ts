@@ -34,7 +34,13 @@ function mergeOptions(procedure: string): CommandOptions {
   const features = indexedProcedures.find(({ name }) => name === procedure)?.optionsFrom ?? [];
   const merged: CommandOptions = {};
   for (const { options, procedures } of features.flatMap((feature) => cli[feature]().commands ?? [])) {
-    if (procedures.includes(procedure)) Object.assign(merged, options);
+    if (procedures.includes(procedure)) Object.assign(merged, options, joinedPlans({ ...merged }, options));
   }
   return merged;
+}
+
+/** Several features can each describe a part of a change, as devices and rules do when a device is deleted. */
+function joinedPlans(first: CommandOptions, second: CommandOptions): Pick<CommandOptions, "plan"> {
+  if (first.plan === undefined || second.plan === undefined) return {};
+  return { plan: async (...call) => [await first.plan?.(...call), await second.plan?.(...call)].join("") };
 }

@@ -4,6 +4,7 @@ import { Home } from "./home.ts";
 
 const TOPIC = "zigbee2mqtt/Hall";
 const AIR = { kind: "sensor", channels: { temperature: { unit: "°C" } } } as const;
+const PROBE = { ...AIR, mqtt: { topic: TOPIC } };
 
 async function homeWith(settings: DeviceSettings, retained?: object) {
   const home = await Home.start();
@@ -106,6 +107,107 @@ describe("a sensor on MQTT", () => {
     expect((await send({ state: "offline" }, `${TOPIC}/availability`)).status).toBe(status);
   });
 
+  it.each(["nan", "null", "unavailable", "inf", "-127", "85.0", "-327.68"])(
+    "fails once it has sent %s for 90 seconds",
+    async (payload) => {
+      const { home, send } = await homeWith(PROBE);
+      await send("15");
+      await send(payload);
+      await home.run(60_000);
+      expect((await send(payload)).values).toEqual({ temperature: 15 });
+      await home.run(30_000);
+      expect(await home.state("hall")).toMatchObject({
+        status: "failed",
+        problem: expect.stringContaining("probe"),
+      });
+    },
+  );
+
+  it("fails at the third report in a row without a value", async () => {
+    const { home, send } = await homeWith(PROBE);
+    for (const payload of ["15", "nan", "nan"]) await send(payload);
+    await home.run(10_000);
+    expect((await send("nan")).status).toBe("failed");
+  });
+
+  it("is not failed by one bad reading", async () => {
+    const { home, send } = await homeWith(PROBE);
+    for (const payload of ["15", "nan", "16"]) await send(payload);
+    await home.run(100_000);
+    expect((await home.state("hall")).values).toEqual({ temperature: 16 });
+  });
+
+  it("keeps its other channels when one probe fails", async () => {
+    const { home, send } = await homeWith({ kind: "sensor", channels: { tank: {}, room: {} } });
+    for (const tank of [55, null]) await send({ tank, room: 20 });
+    await home.run(100_000);
+    expect((await home.state("hall")).values).toEqual({ room: 20 });
+  });
+
+  it.each([
+    ["fails when its field vanishes from the usual message", { uptime: 3 }, "failed"],
+    ["ignores other messages on its topic", { uptime: 3, battery: 80 }, "ok"],
+  ])("%s", async (_claim, later, status) => {
+    const { home, send } = await homeWith(PROBE);
+    const usual = { uptime: 1, temperature: 15 };
+    for (const message of [usual, usual, later, later, later]) await send(message);
+    await home.run(100_000);
+    expect((await home.state("hall")).status).toBe(status);
+  });
+
+  it.each([
+    [
+      { tasmota: "t", field: "DS18B20.Temperature" },
+      "stat/t/STATUS10",
+      { StatusSNS: { DS18B20: { Temperature: 15 } } },
+      { StatusSNS: { Time: "" } },
+    ],
+    [
+      { shelly: "s", part: "temperature:100", field: "tC" },
+      "s/pi-controller/rpc",
+      { result: { "temperature:100": { tC: 15 } } },
+      { result: { sys: { uptime: 1 } } },
+    ],
+  ])("fails when the answers of %j lack its probe", async (mqtt, topic, first, later) => {
+    const { home, send } = await homeWith({ ...AIR, mqtt });
+    for (const message of [first, later, later, later]) await send(message, topic);
+    await home.run(100_000);
+    expect((await home.state("hall")).status).toBe("failed");
+  });
+
+  it("keeps a reading through a reboot, from when the time is confirmed until it is stale", async () => {
+    const { home, send } = await homeWith({ ...AIR, staleAfterSeconds: 300 });
+    const { at } = await send({ temperature: 2 });
+    await home.reboot(() => {
+      home.isClockSet = false;
+      return home.run(200_000);
+    }, "shutdown");
+    expect((await home.state("hall")).values).toEqual({});
+    home.confirmTime();
+    await home.run(1_000);
+    expect(await home.state("hall")).toEqual({ status: "ok", values: { temperature: 2 }, at });
+    await home.run(100_000);
+    expect((await home.state("hall")).status).toBe("failed");
+  });
+
+  it.each([null, 900])(
+    "with staleAfterSeconds: %s, is not revived by a reboot after its probe has failed",
+    async (staleAfterSeconds) => {
+      const { home, send } = await homeWith({ ...PROBE, staleAfterSeconds });
+      for (const payload of ["15", "nan"]) await send(payload);
+      await home.reboot(() => home.run(100_000), "shutdown");
+      expect((await home.state("hall")).status).toBe("failed");
+    },
+  );
+
+  it("learns from a retained message that its probe failed during a reboot", async () => {
+    const { home, send } = await homeWith(PROBE);
+    await send("15");
+    await home.reboot(async () => home.broker.publish(TOPIC, "nan", true), "shutdown");
+    await home.run(100_000);
+    expect((await home.state("hall")).status).toBe("failed");
+  });
+
   it("meters a total", async () => {
     const { home, send } = await homeWith({
       kind: "sensor",
@@ -124,6 +226,27 @@ describe("a contact on MQTT", () => {
     expect(await home.state("hall")).toEqual({ status: "ok", values: { closed: 0 } });
   });
 
+  it("fails when it reports that it has no state", async () => {
+    const { send } = await homeWith({ kind: "contact", mqtt: { topic: TOPIC } });
+    await send("ON");
+    expect((await send("unavailable")).status).toBe("failed");
+  });
+
+  it("does not go back to the older state in the cache of a bridge that has crashed", async () => {
+    const { send } = await homeWith({ kind: "contact", class: "leak" });
+    await send({ water_leak: true });
+    for (const state of ["offline", "online"]) await send({ state }, "zigbee2mqtt/bridge/state");
+    expect((await send({ water_leak: false })).values).toEqual({ closed: 1 });
+  });
+
+  it("adopts the answer to its first query without a time", async () => {
+    const { send } = await homeWith({ kind: "contact", mqtt: { tasmota: "t" } });
+    expect(await send({ StatusSNS: { Switch1: "ON" } }, "stat/t/STATUS10")).toEqual({
+      status: "ok",
+      values: { closed: 1 },
+    });
+  });
+
   it("keeps its state after nonsense, and says so", async () => {
     const { send } = await homeWith({ kind: "contact", class: "leak" }, { water_leak: true });
     expect(await send({ water_leak: "banana" })).toMatchObject({
@@ -133,7 +256,70 @@ describe("a contact on MQTT", () => {
   });
 });
 
+describe("a first-generation Shelly's button", () => {
+  const SHELLY: DeviceSettings = { kind: "button", mqtt: { topic: TOPIC, field: "event", short: "S" } };
+
+  it.each([
+    ["is not pressed by being added", [4, 4], 0],
+    ["counts each press once", [4, 5, 5, 6, 5, 6], 2],
+    ["counts a press after its counter has restarted", [0, 1, 0, 1], 2],
+  ])("%s", async (_claim, counts, expected) => {
+    const { presses, send } = await homeWith(SHELLY);
+    for (const count of counts) await send({ event: count === 0 ? "" : "S", event_cnt: count });
+    expect(presses).toHaveLength(expected);
+  });
+
+  it("counts the first message of one that has slept", async () => {
+    const { home, presses, send } = await homeWith(SHELLY);
+    await home.run(60_000);
+    await send({ event: "S", event_cnt: 4 });
+    expect(presses).toEqual(["short"]);
+  });
+
+  it.each([
+    ["ignores a repeat", 4, false],
+    ["counts a press", 5, true],
+  ])("%s just after a restart", async (_claim, count, isPressed) => {
+    const { home, send } = await homeWith(SHELLY);
+    await send({ event: "S", event_cnt: 4 });
+    await home.restart();
+    expect("press" in (await send({ event: "S", event_cnt: count }))).toBe(isPressed);
+  });
+});
+
 describe("a button on MQTT", () => {
+  it.each([
+    [["single", "single"], "short"],
+    [["on_press", "on_press_release"], "short"],
+    [["on_press"], "short"],
+    [["on_press", "on_hold", "on_hold", "on_hold", "on_hold_release"], "long"],
+    [["1_initial_press", "1_double_press"], "double"],
+  ])("takes %j for one %s press", async (actions, press) => {
+    const { home, presses, send } = await homeWith({ kind: "button" });
+    for (const action of actions) await send({ action });
+    await home.run(2_000);
+    expect(presses).toEqual([press]);
+  });
+
+  it("takes no press from a level that is sent again", async () => {
+    const { home, presses, send } = await homeWith({ kind: "button", mqtt: { topic: TOPIC } });
+    for (const level of ["0", "1", "1", "0", "1"]) {
+      await send(level);
+      await home.run(30_000);
+    }
+    expect(presses).toHaveLength(2);
+  });
+
+  it("tells a Shelly's events apart by their times", async () => {
+    const { presses, send } = await homeWith({ kind: "button", mqtt: { shelly: "s" } });
+    for (const ts of [10.5, 11.5, 10.5, 11.5])
+      await send(
+        { params: { ts, events: [{ component: "input:0", event: "single_push", ts }] } },
+        "s/events/rpc",
+      );
+    expect(presses).toHaveLength(2);
+  });
+
   it("reports each press once, and none for a retained message", async () => {
     const { presses, send } = await homeWith({ kind: "button" }, { action: "double" });
     for (const action of ["single", "", "single", null, "hold", "hold", "release", "double"])

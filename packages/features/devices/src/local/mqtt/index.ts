@@ -3,14 +3,14 @@ import { isDeepStrictEqual } from "node:util";
 import { abortable } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { DeviceCatalog } from "../../catalog.ts";
-import { isOutput } from "../../contract/index.ts";
 import { invalid } from "../../kinds/kind.ts";
 import { topicsOf, typicalCommandsOf } from "../../mqtt/dialects/index.ts";
 import type { DevicesPorts } from "../../ports.ts";
 import type { DeviceRecord } from "../../records.ts";
+import { MqttButton } from "./button.ts";
 import type { ConnectionComponents, MqttConnection } from "./connection.ts";
+import { MqttContact } from "./contact.ts";
 import { MqttCover } from "./cover.ts";
-import { MqttInput } from "./input.ts";
 import { MqttOutput } from "./output.ts";
 import { MqttSensor } from "./sensor.ts";
 
@@ -28,7 +28,8 @@ export async function connect(
   if (broker === undefined) throw new MeshError("UNIMPLEMENTED", "This node has no MQTT");
   const parts = { ...components, broker: await abortable(broker("devices"), signal) };
   if (kind === "sensor") return new MqttSensor(parts, record);
-  if (!isOutput(kind) && kind !== "cover") return new MqttInput(parts, record);
+  if (kind === "contact") return new MqttContact(parts, record);
+  if (kind === "button") return new MqttButton(parts, record);
   // Only then does the node know of the emergency stops that it has missed.
   const stops = await abortable(pins.owner().then(pins.outputs), signal);
   return kind === "cover" ? new MqttCover(parts, stops, current) : new MqttOutput(parts, stops, current);

@@ -1,36 +1,33 @@
 import type { DeviceState } from "@pi-controller/device-model";
-import { RateLimiter, SingleTimer } from "@pi-controller/runtime";
-import type { PayloadFields } from "@pi-controller/schema/payload";
-import { type DeviceSettings, REPORT_RATE } from "../../contract/index.ts";
+import type { Snapshot } from "@pi-controller/device-model/snapshot";
+import { SingleTimer } from "@pi-controller/runtime";
+import type { DeviceSettings } from "../../contract/index.ts";
 import { defaultStaleSeconds } from "../../mqtt/address.ts";
+import type { Origin, Report } from "../../mqtt/dialects/dialect.ts";
 import type { DeviceRecord } from "../../records.ts";
-import { UNKNOWN } from "../../states.ts";
 import type { Driver, DriverComponents } from "../driver.ts";
 import { ApiSource } from "../sources/api-source.ts";
-import { readPayload } from "../sources/payload-reader.ts";
 import type { ConnectionComponents, MqttConnection } from "./connection.ts";
 import { Endpoint } from "./endpoint.ts";
 
 /** A Shelly reports only changes, and Tasmota only every five minutes. */
 const QUERY_EVERY_SECONDS = 30;
 
-/** Hands a device's messages to an `ApiSource`, which reads, ages and saves the values. */
+/** A sensor's connection to the broker. It outlasts edits, each of which brings a new driver. */
 export class MqttSensor implements MqttConnection {
   readonly endpoint: Endpoint;
-  #feed: Feed | undefined;
+  #driver: SensorDriver | undefined;
 
   constructor(components: ConnectionComponents, { settings }: DeviceRecord) {
     this.endpoint = new Endpoint(components, settings, {
-      onReport: ({ fields }, origin) => {
-        if (fields !== undefined && origin === "measurement") this.#feed?.take(fields);
-      },
-      onStatus: () => this.#feed?.onStatus(),
+      onReport: (report, origin) => this.#driver?.take(report, origin),
+      onStatus: () => this.#driver?.show(),
     });
   }
 
   driverFor(components: DriverComponents): Driver {
-    this.#feed = new Feed(components, this.endpoint);
-    return this.#feed;
+    this.#driver = new SensorDriver(components, this.endpoint);
+    return this.#driver;
   }
 
   close(): void {
@@ -38,96 +35,87 @@ export class MqttSensor implements MqttConnection {
   }
 }
 
-class Feed implements Driver {
-  readonly #components: DriverComponents;
+/** Polls the device, and shows its outages. An `ApiSource` reads, ages and saves the values. */
+class SensorDriver implements Driver {
+  readonly #report: DriverComponents["report"];
   readonly #endpoint: Endpoint;
-  readonly #settings: DeviceSettings;
   readonly #source: ApiSource;
-  /** Just within the source's limit, so that a flood is thinned out and its last value is not refused. */
-  readonly #rate = new RateLimiter({ ...REPORT_RATE, burst: REPORT_RATE.burst - 1, maxSenders: 1 });
-  readonly #delay: SingleTimer;
+  readonly #queryEveryMs: number;
   readonly #poll: SingleTimer;
-  #waiting: PayloadFields | undefined;
-  #state = UNKNOWN;
+  /** Undefined unless the source is running. */
+  #sourceState: DeviceState | undefined;
   #shown: DeviceState | undefined;
-  #isRunning = false;
 
   constructor(components: DriverComponents, endpoint: Endpoint) {
-    const { clock, record } = components;
-    this.#components = components;
+    const { clock, record, report } = components;
+    const settings = sourceSettingsOf(record);
+    this.#report = report;
     this.#endpoint = endpoint;
-    this.#settings = sourceSettingsOf(record);
     this.#source = new ApiSource({
       ...components,
-      record: { ...record, settings: this.#settings },
+      record: { ...record, settings },
       report: (state) => {
-        this.#state = state;
-        this.onStatus();
+        this.#sourceState = state;
+        this.show();
       },
     });
-    this.#delay = new SingleTimer(clock, () => this.#flush());
+    this.#queryEveryMs = queryIntervalMsOf(settings);
     this.#poll = new SingleTimer(clock, () => this.#query());
   }
 
+  resume(snapshot: Snapshot): void {
+    this.#source.resume(snapshot);
+  }
+
   async start(): Promise<void> {
-    this.#isRunning = true;
     await this.#source.start();
     if (this.#endpoint.dialect.queries.length > 0) this.#query();
   }
 
   stop(): void {
-    this.#isRunning = false;
-    this.#delay.cancel();
     this.#poll.cancel();
     this.#source.stop();
+    this.#sourceState = undefined;
+  }
+
+  snapshot(): unknown {
+    return this.#source.snapshot();
   }
 
   distrustCard(): void {
     this.#source.distrustCard();
   }
 
-  take(fields: PayloadFields): void {
-    if (!this.#isRunning) return;
-    const { ignored, refusals, values } = readPayload(this.#settings, fields);
-    if (values.size + refusals.size > 0) {
-      const unused = new Set(ignored);
-      const used = Object.entries(fields).filter(([name]) => !unused.has(name));
-      this.#waiting = {
-        ...(values.size < this.#components.record.channels.length && this.#waiting),
-        ...Object.fromEntries(used),
-      };
-    } else if (this.#state.status !== "ok" || ignored.length === 0) this.#waiting ??= fields;
-    // Otherwise it is about something else: many devices use one topic for everything.
-    this.#flush();
+  take({ coverage, fields }: Report, origin: Origin): void {
+    if (fields === undefined || this.#sourceState === undefined) return;
+    if (origin === "measurement") this.#source.takeMeasurement(fields, coverage);
+    else this.#source.takeReplay(fields);
   }
 
-  /** Its readings bridge a short loss of the broker. */
-  onStatus(): void {
+  /** An outage hides the readings, unless it is only a short loss of the broker. */
+  show(): void {
+    if (this.#sourceState === undefined) return;
     const { outage } = this.#endpoint;
-    const isBridged = outage?.status === "unknown" && this.#state.status === "ok";
-    const state = outage === undefined || isBridged ? this.#state : outage;
-    if (!this.#isRunning || state === this.#shown) return;
+    const isBridged = outage?.status === "unknown" && this.#sourceState.status === "ok";
+    const state = outage === undefined || isBridged ? this.#sourceState : outage;
+    if (state === this.#shown) return;
     this.#shown = state;
-    this.#components.report(state);
-  }
-
-  #flush(): void {
-    const fields = this.#waiting;
-    if (fields === undefined) return;
-    const waitMs = this.#rate.take("", this.#components.clock.monotonic());
-    if (waitMs > 0) return this.#delay.ensure(Math.ceil(waitMs));
-    this.#waiting = undefined;
-    // The sensor's state shows a refusal.
-    this.#source.acceptReport(fields).catch(() => undefined);
+    this.#report(state);
   }
 
   #query(): void {
-    const seconds = Math.min(QUERY_EVERY_SECONDS, (this.#settings.staleAfterSeconds ?? Infinity) / 3);
-    this.#poll.set(Math.max(1, seconds) * 1_000);
+    this.#poll.set(this.#queryEveryMs);
     this.#endpoint.query();
   }
 }
 
+/** Asks three times within a value's lifetime, so that a lost answer does no harm. */
+function queryIntervalMsOf({ staleAfterSeconds }: DeviceSettings): number {
+  const seconds = Math.min(QUERY_EVERY_SECONDS, (staleAfterSeconds ?? Infinity) / 3);
+  return Math.max(1, seconds) * 1_000;
+}
+
+/** Fills in the dialect's lifetime for values, and makes `mqtt.field` the path of the first channel. */
 function sourceSettingsOf({ channels: [channel], settings }: DeviceRecord): DeviceSettings {
   const { mqtt = {}, staleAfterSeconds = defaultStaleSeconds(mqtt) } = settings;
   const paths =

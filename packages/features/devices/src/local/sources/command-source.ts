@@ -1,12 +1,18 @@
 import type { DeviceState } from "@pi-controller/device-model";
 import { errorMessage, sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { parsePayload } from "@pi-controller/schema/payload";
+import { type PayloadFields, parsePayload } from "@pi-controller/schema/payload";
 import type { CommandResult, SensorCommand } from "../../ports.ts";
 import { commandOf, commandsIn } from "../../sensor-command.ts";
 import { type Driver, type DriverComponents, failedState, problemOf, timestamp } from "../driver.ts";
 import { Reliability } from "../reliability.ts";
-import { describeMissing, describeRefusals, quoted, readPayload } from "./payload-reader.ts";
+import {
+  describeMissing,
+  describeRefusals,
+  type PayloadReading,
+  quoted,
+  readPayload,
+} from "./payload-reader.ts";
 import { calibrated } from "./reading.ts";
 
 const RETRY_MS = 1_000;
@@ -17,6 +23,8 @@ const QUIET_ATTEMPTS = 30;
 export class CommandSource implements Driver {
   readonly #components: DriverComponents;
   readonly #stopped = new AbortController();
+  /** By channel, before calibration. */
+  readonly #lastValues = new Map<string, number>();
 
   constructor(components: DriverComponents) {
     this.#components = components;
@@ -62,13 +70,10 @@ export class CommandSource implements Driver {
     const { now, record, saved } = this.#components;
     if ("problem" in result) return failedState(result.problem, now());
     const stored = saved.get(record.id);
-    const { notations, refusals, values } = readPayload(
-      record.settings,
-      parsePayload(result.output),
-      stored.notations,
-    );
+    const { notations, refusals, values } = this.#read(parsePayload(result.output));
     if (values.size === 0) return failedState(this.#explain(result.maskedOutput), now());
     saved.setInPassing(record.id, { ...stored, notations });
+    for (const [channel, value] of values) this.#lastValues.set(channel, value);
     const entries = [...values].map(
       ([name, value]) => [name, calibrated(record.settings, name, value)] as const,
     );
@@ -80,12 +85,20 @@ export class CommandSource implements Driver {
     };
   }
 
+  #read(fields: PayloadFields): PayloadReading {
+    const { record, saved } = this.#components;
+    return readPayload(record.settings, fields, {
+      notations: saved.get(record.id).notations,
+      values: this.#lastValues,
+    });
+  }
+
   /** The explanation quotes the output, so it comes from the copy without secrets. */
   #explain(maskedOutput: string): string {
-    const { record, saved } = this.#components;
+    const { record } = this.#components;
     if (maskedOutput.trim() === "") return "The command printed nothing";
     const fields = parsePayload(maskedOutput);
-    const reading = readPayload(record.settings, fields, saved.get(record.id).notations);
+    const reading = this.#read(fields);
     return reading.refusals.size > 0
       ? `In the command's output, ${describeRefusals(reading.refusals)}`
       : `The command printed ${quoted(maskedOutput)}, which has ${describeMissing(record.settings, fields, reading)}`;

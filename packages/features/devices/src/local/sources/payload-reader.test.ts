@@ -16,7 +16,7 @@ function readOutput(
   earlier = "",
 ): ReadonlyMap<string, number> | string {
   const fields = parsePayload(text);
-  const reading = readPayload(settings, fields, readPayload(settings, parsePayload(earlier)).notations);
+  const reading = readPayload(settings, fields, readPayload(settings, parsePayload(earlier)));
   if (reading.values.size > 0) return reading.values;
   return describeRefusals(reading.refusals) || describeMissing(settings, fields, reading);
 }
@@ -130,4 +130,35 @@ it.each<[number, Partial<DeviceSettings>]>([
 
 it.each(["100", "5..1", "..5", "0..1..2", "a..b"])("refuses the range %s", (value) => {
   expect(() => readOutput({ ...plain, ranges: { value } }, "1")).toThrow("ranges.value");
+});
+
+it.each<[string, Partial<DeviceSettings>]>([
+  ["-127.00", { unit: "°C" }],
+  ["85", { unit: "°C" }],
+  ["-99.5", { unit: "°C" }],
+  ["327.7", { unit: "°C" }],
+  ["-196.6", { unit: "°F" }],
+  ["185", { unit: "°F" }],
+  ["temperature=-127", {}],
+  ["-127", { unit: "°C", calibration: { value: { offset: 0.5, scale: 1.02 } } }],
+  ["-127", { unit: "°F", calibration: { value: { offset: 32, scale: 1.8 } } }],
+  ["85000", { unit: "°C", calibration: { value: { scale: 0.001 } } }],
+  ["655.35", { unit: "%" }],
+  ["-3276.8", { unit: "hPa", mqtt: { zigbee2mqtt: "air" } }],
+])("refuses the fault code %s with %j", (text, settings) => {
+  expect(readOutput({ kind: "sensor", ...settings }, text)).toContain("faulty probe");
+});
+
+it.each<[number, string, Partial<DeviceSettings>]>([
+  [85, "82", { unit: "°C" }],
+  [999, "995", { unit: "°C" }],
+  [85.0625, "20", { unit: "°C" }],
+  [85, "20", { unit: "°F" }],
+  [-127, "20", { unit: "W" }],
+  [85, "20", { unit: "°C", calibration: { value: { scale: 0.1 } } }],
+  [-127, "20", { unit: "°C", ranges: { value: "-200..30" } }],
+])("believes %d after %s with %j", (value, earlier, settings) => {
+  expect(readOutput({ kind: "sensor", ...settings }, String(value), earlier)).toEqual(
+    new Map([["value", value]]),
+  );
 });

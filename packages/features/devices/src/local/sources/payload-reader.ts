@@ -5,6 +5,7 @@ import type { DeviceSettings } from "../../contract/index.ts";
 import { rangeOf } from "../../kinds/ranges.ts";
 import { DEFAULT_CHANNEL } from "../../kinds/source-channels.ts";
 import type { Notations } from "../saved-states.ts";
+import { isFaultCode } from "./fault-codes.ts";
 import { calibrated, deliveredChannels, readValue } from "./reading.ts";
 
 export interface PayloadReading {
@@ -12,14 +13,35 @@ export interface PayloadReading {
   readonly values: ReadonlyMap<string, number>;
   /** By channel, such as `is “5 kW”, but must be in W`. */
   readonly refusals: ReadonlyMap<string, string>;
+  /** The channels whose fields say that the probe has failed, with a value such as `nan` or an impossible number. */
+  readonly failed: readonly string[];
+  /** The channels that have no field. */
+  readonly absent: readonly string[];
   /** The names of the fields that belong to no channel. Their values are never quoted, since they may be passwords. */
   readonly ignored: readonly string[];
   /** Pass these to the next call. */
   readonly notations: Notations;
 }
 
+/** What a sensor has sent before. */
+export interface Earlier {
+  /** Where the settings fix no name or unit, a change of either is refused. */
+  readonly notations?: Notations | undefined;
+  /** The last accepted value of each channel. */
+  readonly values?: ReadonlyMap<string, number>;
+}
+
+/** One channel's field. Without `amount` and `refusal`, it has no value. */
+interface FieldReading {
+  readonly amount?: number;
+  readonly unit?: string;
+  readonly refusal?: string;
+  readonly hasFailed?: boolean;
+}
+
 /** How programs say that they have no value at the moment. */
 const NO_VALUE = /^(null|none|nil|-?nan|n\/a|undefined|unknown|unavailable|-*)$/i;
+const ERROR_WORD = /^([-+]?inf(inity)?|ovf|err(or)?|fail(ed|ure)?|fault|invalid|offline|disconnected)$/i;
 /** Names of fields that programs and web services send in place of a value. */
 const ERROR_NAME =
   /err|fail|fault|retry|^(status|exit|http|response|return)?[-_]?code$|^(cod|rc|exit|http|id|message|msg|detail|pass(key|word)|token)$/i;
@@ -34,15 +56,11 @@ const SIDE_FIELDS: readonly (readonly [name: RegExp, unit: RegExp])[] = [
 const MAX_QUOTE_LENGTH = 80;
 const MAX_NAMES_LENGTH = 240;
 
-/**
- * Takes every value that can be read. A channel that is missing, or has a value such as `null`, is left out.
- *
- * @param before how the last values were written. Where the settings fix no name or unit, a change of either is refused
- */
+/** Takes every value that can be read. A channel that is missing, or has a value such as `null`, is left out. */
 export function readPayload(
   settings: DeviceSettings,
   fields: PayloadFields,
-  before: Notations = {},
+  earlier: Earlier = {},
 ): PayloadReading {
   const channels = deliveredChannels(settings);
   const paths = new Map(Object.entries(settings.paths ?? {}));
@@ -50,37 +68,74 @@ export function readPayload(
   const ignored = new Set(names);
   const values = new Map<string, number>();
   const refusals = new Map<string, string>();
-  const notations = new Map(Object.entries(before));
+  const failed: string[] = [];
+  const absent: string[] = [];
+  const notations = new Map(Object.entries(earlier.notations ?? {}));
   for (const channel of channels) {
     const last = notations.get(channel.name);
     const name = findField(channel, names, { channels, path: paths.get(channel.name), lastName: last?.name });
-    if (name === undefined) continue;
+    if (name === undefined) {
+      absent.push(channel.name);
+      continue;
+    }
     ignored.delete(name);
     const text = String(fields[name]).trim();
-    if (NO_VALUE.test(text)) continue;
-    const read = withinRange(settings, channel, readValue(channel, text, last?.unit));
-    if (typeof read === "string") refusals.set(channel.name, `is ${quoted(text)}, but ${read}`);
-    else {
-      values.set(channel.name, read.amount);
-      // A value that a person sends by hand must not lock the device out.
-      notations.set(channel.name, {
-        name: name === DEFAULT_CHANNEL ? (last?.name ?? name) : name,
-        unit: read.unit || (last?.unit ?? ""),
-      });
-    }
+    // A form sends the inputs that were left blank.
+    if (text === "" && channels.length > 1) continue;
+    const field = { name, text, lastUnit: last?.unit, previous: earlier.values?.get(channel.name) };
+    const { amount, hasFailed, refusal, unit = "" } = readField(settings, channel, field);
+    if (hasFailed === true) failed.push(channel.name);
+    if (refusal !== undefined) refusals.set(channel.name, `is ${quoted(text)}, but ${refusal}`);
+    if (amount === undefined) continue;
+    values.set(channel.name, amount);
+    // A value that a person sends by hand must not lock the device out.
+    notations.set(channel.name, {
+      name: name === DEFAULT_CHANNEL ? (last?.name ?? name) : name,
+      unit: unit || (last?.unit ?? ""),
+    });
   }
-  return { values, refusals, ignored: [...ignored], notations: Object.fromEntries(notations) };
+  return {
+    values,
+    refusals,
+    failed,
+    absent,
+    ignored: [...ignored],
+    notations: Object.fromEntries(notations),
+  };
 }
 
-function withinRange(
+/** Whether a word, such as `nan` or `unavailable`, says that the device has no value. */
+export function meansFailure(text: string): boolean {
+  return NO_VALUE.test(text) || ERROR_WORD.test(text);
+}
+
+interface Field {
+  readonly name: string;
+  readonly text: string;
+  readonly lastUnit: string | undefined;
+  readonly previous: number | undefined;
+}
+
+function readField(
   settings: DeviceSettings,
   channel: Channel,
-  read: ReturnType<typeof readValue>,
-): ReturnType<typeof readValue> {
-  if (typeof read === "string") return read;
+  { lastUnit, name, previous, text }: Field,
+): FieldReading {
+  // Zigbee2MQTT sends null for whatever a device has yet to report.
+  if (NO_VALUE.test(text))
+    return { hasFailed: previous !== undefined || settings.mqtt?.zigbee2mqtt === undefined };
+  const read = readValue(channel, text, lastUnit);
+  if (typeof read === "string") return { refusal: read, hasFailed: meansFailure(text) };
   const [min, max] = rangeOf(settings, channel) ?? [-Infinity, Infinity];
   const value = calibrated(settings, channel.name, read.amount);
-  return value >= min && value <= max ? read : `must be from ${min} to ${max} (see the setting ranges)`;
+  if (value < min || value > max)
+    return { refusal: `must be from ${min} to ${max} (see the setting ranges)`, hasFailed: true };
+  if (isFaultCode(settings, channel, { value: read.amount, previous, field: name }))
+    return {
+      refusal: "that is what a faulty probe sends (if it is real, allow it with the setting ranges)",
+      hasFailed: true,
+    };
+  return read;
 }
 
 interface Search {

@@ -21,10 +21,15 @@ export type Notice =
   /** The address no longer leads to the device. */
   | { readonly type: "gone"; readonly problem: string };
 
+/** A `full` report answers a query with everything that the device measures. A `partial` one may leave anything out. */
+export type Coverage = "full" | "partial";
+
 /** What one message says about a device. Each kind reads its own part. */
 export interface Report {
   /** A sensor's readings. */
   readonly fields?: PayloadFields;
+  /** Undefined if the dialect cannot tell. */
+  readonly coverage?: Coverage | undefined;
   /** The word for on or off, a button's action, or a cover's movement. */
   readonly state?: FieldValue;
   /** A dimmer's level or a cover's position. */

@@ -19,6 +19,8 @@ const COMPONENTS: Readonly<Record<string, string>> = {
   button: "input",
 };
 const NAMESPACES: Readonly<Record<string, string>> = { switch: "Switch", light: "Light" };
+/** A field that only the answer to `Shelly.GetStatus` has. */
+const FULL_STATUS = /^result\.(sys|\w+:\d+)\./;
 
 /** A device answers below its own prefix, which the broker's access rules already let it write. */
 export const REPLY_SUFFIX = "/pi-controller/rpc";
@@ -50,9 +52,11 @@ export function shelly({ kind }: DeviceSettings, { field, part, shelly: prefix =
       if (kind === "button") return { state: eventOf(message, component) };
       const all = within(message, topic.endsWith(REPLY_SUFFIX) ? "result" : "params");
       const fields = topic === status ? message : isWhole ? all : within(all, component);
-      if (Object.keys(fields).length === 0) return {};
+      const coverage = Object.keys(message).some((name) => FULL_STATUS.test(name)) ? "full" : "partial";
+      if (Object.keys(fields).length === 0) return coverage === "full" ? { fields, coverage } : {};
       return {
         fields,
+        coverage,
         state: fields[field ?? (kind === "contact" || kind === "cover" ? "state" : "output")],
         percent: toPercent(fields[kind === "cover" ? "current_pos" : "brightness"]),
       };

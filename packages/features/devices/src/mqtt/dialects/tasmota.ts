@@ -59,7 +59,8 @@ export function tasmota(
       return { state: MOTIONS.get(direction), percent: toPercent(position) };
     }
     const input = field ?? `${kind === "button" ? "Button" : "Switch"}${part}`;
-    return { fields, state: fields[`${input}.Action`] ?? fields[input] };
+    const coverage = topic.endsWith("/STATUS10") ? "full" : undefined;
+    return { fields, coverage, state: fields[`${input}.Action`] ?? fields[input] };
   }
 
   const readings = kind === "button" ? [] : [topicOf("tele", "SENSOR"), topicOf("stat", "STATUS10")];

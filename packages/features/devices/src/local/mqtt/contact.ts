@@ -1,0 +1,122 @@
+import { isDeepStrictEqual } from "node:util";
+import type { DeviceState } from "@pi-controller/device-model";
+import type { MqttAddress } from "../../contract/index.ts";
+import type { Origin, Report } from "../../mqtt/dialects/dialect.ts";
+import { readState } from "../../mqtt/words.ts";
+import type { DeviceRecord } from "../../records.ts";
+import { type Driver, type DriverComponents, failedState, timestamp } from "../driver.ts";
+import { meansFailure, quoted } from "../sources/payload-reader.ts";
+import type { ConnectionComponents, MqttConnection } from "./connection.ts";
+import { Endpoint, wordOf } from "./endpoint.ts";
+
+const UNCONFIRMED = "It has not reported since it was out of reach, so it may have changed";
+/** Zigbee2MQTT saves its cache every five minutes, and the broker needs up to 90 seconds to notice that it is gone. */
+const CACHE_LAGS_BY_MS = 390_000;
+
+/** A contact or detector on the broker. Only a state that it has just reported has a time. */
+export class MqttContact implements MqttConnection {
+  readonly endpoint: Endpoint;
+  readonly #components: ConnectionComponents;
+  readonly #address: MqttAddress;
+  #report: DriverComponents["report"] | undefined;
+  #state: DeviceState | undefined;
+  #shown: DeviceState | undefined;
+  #warning: string | undefined;
+  /** When it last reported a new state, by the monotonic clock. */
+  #changedMs = -Infinity;
+  /** Whether its bridge went down before it could save that state. */
+  #isCacheBehind = false;
+  #hasWoken = false;
+
+  constructor(components: ConnectionComponents, { settings }: DeviceRecord) {
+    this.#components = components;
+    this.#address = settings.mqtt ?? {};
+    this.endpoint = new Endpoint(components, settings, {
+      onReport: (report, origin) => this.#onReport(report, origin),
+      onStart: () => {
+        this.#hasWoken = true;
+      },
+      onStatus: () => this.#onStatus(),
+    });
+  }
+
+  driverFor({ report }: DriverComponents): Driver {
+    return {
+      start: async () => {
+        this.#report = report;
+        this.#shown = undefined;
+        this.#show();
+      },
+      stop: () => {
+        this.#report = undefined;
+      },
+    };
+  }
+
+  close(): void {
+    this.endpoint.close();
+  }
+
+  #onReport(report: Report, origin: Origin): void {
+    const { bridge, isInverted } = this.endpoint.dialect;
+    // A bridge sends null for whatever its cache lacks.
+    const word = report.state === null && bridge === undefined ? "null" : wordOf(report);
+    if (word === undefined) return;
+    const isClosed = readState(word, this.#address, isInverted);
+    // The answer to the first query is the state that it already had, unless the device has woken up to report.
+    const isAdopted = this.#state === undefined && report.coverage === "full" && !this.#hasWoken;
+    if (isClosed === undefined) this.#onOtherWord(word);
+    else if (origin === "measurement" && !isAdopted) this.#onMeasurement(Number(isClosed));
+    else this.#onEarlierState(Number(isClosed));
+    this.#show();
+  }
+
+  #onMeasurement(closed: number): void {
+    const { clock, now } = this.#components;
+    const before = this.#state?.values["closed"];
+    this.#warning = undefined;
+    this.#isCacheBehind = false;
+    if (closed === before) return;
+    const at = timestamp(now());
+    this.#changedMs = clock.monotonic();
+    this.#state = { status: "ok", values: { closed }, at, ...(before !== undefined && { changedAt: at }) };
+  }
+
+  #onEarlierState(closed: number): void {
+    const isSame = closed === this.#state?.values["closed"];
+    if (!isSame && this.#isCacheBehind) return;
+    this.#warning = undefined;
+    this.#isCacheBehind = false;
+    if (!isSame) this.#state = { status: "ok", values: { closed } };
+  }
+
+  #onOtherWord(word: string): void {
+    const problem = `It reported ${quoted(word)}. If that is a state, name it in stateOn or stateOff`;
+    this.#warning = meansFailure(word) ? undefined : problem;
+    if (meansFailure(word) && this.#state?.status !== "failed")
+      this.#state = failedState(problem, this.#components.now());
+  }
+
+  #onStatus(): void {
+    const { dialect, hasBroker, outage } = this.endpoint;
+    if (outage !== undefined && this.#state?.status === "ok") this.#warning = UNCONFIRMED;
+    // While this node hears nothing, a cache may get ahead of it.
+    if (!hasBroker) [this.#changedMs, this.#isCacheBehind] = [-Infinity, false];
+    else if (outage !== undefined && dialect.bridge !== undefined)
+      this.#isCacheBehind ||= this.#components.clock.monotonic() - this.#changedMs < CACHE_LAGS_BY_MS;
+    this.#show();
+  }
+
+  #show(): void {
+    const { outage, silence } = this.endpoint;
+    const warning = this.#warning;
+    const known =
+      this.#state === undefined
+        ? { ...silence, ...(warning && { problem: warning }) }
+        : { ...this.#state, ...(warning && { warning }) };
+    const state = outage ?? known;
+    if (isDeepStrictEqual(state, this.#shown)) return;
+    this.#shown = state;
+    this.#report?.(state);
+  }
+}

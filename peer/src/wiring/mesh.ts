@@ -49,7 +49,7 @@ export function createMeshFeatures(
   const flags = flagsFeature(context(manifests.flags));
   return {
     flags,
-    timeZone: createTimeZone(member, context),
+    timeZone: createTimeZone(member, context, features),
     clock: clockFeature(context(manifests.roster), member.time),
     location: locationFeature(context(manifests.roster)),
     operations: operationsFeature(context(manifests.operations)),
@@ -80,8 +80,13 @@ export function placeOf({ location, timeZone }: MeshFeatures): CorePorts["place"
   };
 }
 
-function createTimeZone({ procedures }: Member, context: ContextFactory): TimeZoneFeature {
+function createTimeZone(
+  { procedures }: Member,
+  context: ContextFactory,
+  features: MeshNeeds["features"],
+): TimeZoneFeature {
   return timeZoneFeature(context(manifests.roster), {
+    features,
     zonedItems: async (call) => (await import("../member/zoned-items.ts")).zonedItems(procedures, call),
   });
 }

@@ -1,4 +1,4 @@
-import { submitJob } from "@pi-controller/jobs/contract";
+import { jobWithoutTimeZone, submitJob } from "@pi-controller/jobs/contract";
 import { useMemo } from "preact/hooks";
 import { PageHelp } from "../components/page-help.tsx";
 import { BackLink } from "../components/pages.tsx";
@@ -19,7 +19,7 @@ import { NameField } from "../forms/name-field.tsx";
 import { navigate } from "../route/location.ts";
 import { useNodes } from "../session/session-context.ts";
 import { TimeZoneField } from "../time-zone/time-zone-field.tsx";
-import { useDefaultTimeZone } from "../time-zone/use-time-zone.ts";
+import { useDefaultTimeZone, useIsMeshTimeZone } from "../time-zone/use-time-zone.ts";
 import { emptyDraft, type JobDraft, mayLimitParallel, specOf, variablesOf } from "./job-draft.ts";
 import { jobPath } from "./parts.tsx";
 import { PlacementPreview } from "./placement-preview.tsx";
@@ -50,9 +50,11 @@ export function CreateJobPage() {
     () => ({ ...typed, timeZone: typed.timeZone || defaultTimeZone }),
     [typed, defaultTimeZone],
   );
+  const followsMesh = useIsMeshTimeZone(draft.timeZone);
   const submit = async () => {
     const secrets = draft.secrets.trim() === "" ? undefined : variablesOf("secrets", draft.secrets);
-    navigate(jobPath((await client.call(submitJob, { ...specOf(draft), secrets })).id));
+    const request = followsMesh ? jobWithoutTimeZone(specOf(draft)) : specOf(draft);
+    navigate(jobPath((await client.call(submitJob, { ...request, secrets })).id));
   };
   return (
     <>

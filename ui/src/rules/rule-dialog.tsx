@@ -1,5 +1,11 @@
 import type { DeviceInfo } from "@pi-controller/device-model";
-import { asBlock, createRule, ruleSpecSchema, updateRule } from "@pi-controller/rules/contract";
+import {
+  asBlock,
+  createRule,
+  ruleInTimeZone,
+  ruleSpecSchema,
+  updateRule,
+} from "@pi-controller/rules/contract";
 import { describeFallback, describeRule, type Names } from "@pi-controller/rules/describe";
 import { parseInput, slugOf } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
@@ -91,9 +97,13 @@ export function RuleDialog({ devices, initial, names, taken, ...callbacks }: Pro
   // An edited rule keeps its name, or the check for loops would count its stored version as another rule.
   const name = draft.isNew ? "preview" : draft.name;
   const preview = ruleSpecSchema.safeParse({ ...requestOf(draft, devices), name }).data;
+  const followsMesh = draft.timeZone === mesh?.timeZone && (draft.isNew || initial.timeZone === "");
   const save = async () => {
     const spec = parseInput(ruleSpecSchema, requestOf(draft, devices), "rule");
-    return client.call(draft.isNew ? createRule : updateRule, spec);
+    return client.call(
+      draft.isNew ? createRule : updateRule,
+      followsMesh ? ruleInTimeZone(spec, undefined) : spec,
+    );
   };
   const blocking = preview && asBlock(preview, (device) => names.device?.(device));
   const rewrite = (changed: RuleDraft) => {

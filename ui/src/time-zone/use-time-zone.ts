@@ -16,3 +16,8 @@ export function useDefaultTimeZone(): string {
   const { error, value } = useMeshTimeZone();
   return value === null && error === null ? "" : (value?.timeZone ?? browserTimeZone());
 }
+
+/** Whether a form should send no zone, so that its schedule follows the mesh's. */
+export function useIsMeshTimeZone(timeZone: string): boolean {
+  return useMeshTimeZone().value?.timeZone === timeZone;
+}

@@ -83,10 +83,6 @@ export class MeshSession implements Mesh {
     return status?.nodes?.find(({ id }) => id === status.node)?.apiUrls[0] ?? "";
   }
 
-  async userName(): Promise<string | undefined> {
-    return (await (await this.client()).session.status()).principal?.userName;
-  }
-
   async rights(): Promise<readonly Rule[] | undefined> {
     const { principal } = await (await this.client()).session.status();
     return principal === null ? undefined : joinRules(principal).rules;

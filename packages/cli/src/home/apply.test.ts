@@ -424,18 +424,24 @@ rules: [{ name: wake, node: pi-a, when: { type: time, at: "07:00" }, actions: [{
     expect(await apply(TIMED)).toContain("create job morning (Asia/Tokyo)\ncreate rule wake (Asia/Tokyo)\n");
   });
 
-  it("leaves existing items in their zone when the mesh's changes, and says so", async () => {
-    const { apply, writes } = createMesh();
+  it("sends no zone for items that name none, so that they follow the mesh's", async () => {
+    const { apply, stored, writes } = createMesh();
     await apply(`timeZone: Asia/Tokyo\n${TIMED}`);
-    const notes: string[] = [];
-    const printed = await apply(
-      `timeZone: Europe/Berlin\n${TIMED}`,
-      {},
-      { note: (text) => void notes.push(text) },
+    expect(JSON.stringify([...stored.jobs, ...stored.rules])).not.toContain("Tokyo");
+    expect(await apply(`timeZone: Europe/Berlin\n${TIMED}`)).toContain(
+      "set the time zone: Asia/Tokyo -> Europe/Berlin\n",
     );
-    expect(printed).toContain("set the time zone: Asia/Tokyo -> Europe/Berlin\n");
-    expect(notes.join("")).toContain("job morning (Asia/Tokyo), rule wake (Asia/Tokyo).");
     expect(writes).toEqual([]);
+  });
+
+  it("keeps an item in the former zone if the file names that zone, and says so", async () => {
+    const { apply } = createMesh();
+    await apply(`timeZone: Asia/Tokyo\n${TIMED}`);
+    const file = `timeZone: Europe/Berlin\n${TIMED.replace("type: time", "type: time, timeZone: Asia/Tokyo")}`;
+    const notes: string[] = [];
+    await apply(file, {}, { note: (text) => void notes.push(text) });
+    expect(notes.join("")).toContain("until you change it: rule wake (Asia/Tokyo).");
+    expect(await apply(file)).toBe("Nothing to change.\n");
   });
 
   it("refuses an unknown zone", async () => {

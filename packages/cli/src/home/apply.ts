@@ -52,7 +52,7 @@ export async function applyHome(
   const caller = patientCaller(mesh);
   const rights = await mesh.rights();
   // These requests do not wait out the rate limit, so they come before the many that can reach it.
-  const userName = await mesh.userName?.();
+  const userName = rights && (await mesh.userName());
   const nodes = await mesh.nodes();
   const meshTimeZone = await mesh.timeZone();
   const nodeNames = await mesh.names.labels("node");

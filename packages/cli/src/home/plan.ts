@@ -38,7 +38,7 @@ export async function makePlan(
   { listsRules, location, sections: file, timeZone }: HomeFile,
   { meshTimeZone, problems, prune }: PlanOptions,
 ): Promise<Plan> {
-  const defaultTimeZone = timeZone ?? meshTimeZone ?? localTimeZone();
+  const zones = { before: meshTimeZone, after: timeZone ?? meshTimeZone };
   const plans = new Map<Section, SectionPlan>();
   // Rules refer to devices and jobs, even if the file has none.
   const hasRules = (file.get(rules) ?? []).length > 0;
@@ -50,8 +50,8 @@ export async function makePlan(
   const of = <Spec extends Item>(section: Section<Spec>) =>
     (plans.get(section) ?? NOTHING) as SectionPlan<Spec>;
   for (const section of sections.filter((each) => each !== apps && isNeeded(each))) {
-    const current = await section.load(mesh);
-    const wanted = withTimeZones(section, file.get(section) ?? [], { current, defaultTimeZone });
+    const current = afterZoneChange(section, await section.load(mesh), zones);
+    const wanted = withTimeZones(section, file.get(section) ?? [], { current, meshZone: zones.after });
     const unfinished = current.length === 0 ? [] : ((await section.unfinished?.(mesh)) ?? []);
     const displaced = section === rules ? displacedRules(current as readonly RuleSpec[], of(devices)) : [];
     const reduced =
@@ -100,15 +100,29 @@ function viewsWith(deleted: readonly string[], current: readonly ViewSpec[]): st
     .map(({ name }) => name);
 }
 
+/** The mesh's items as they will be once its time zone is set, which is a plan's first step. */
+export function afterZoneChange(
+  section: Section,
+  items: readonly Item[],
+  { after, before = "UTC" }: Readonly<Record<"after" | "before", string | undefined>>,
+): readonly Item[] {
+  if (after === undefined || after === before) return items;
+  return items.map((item) =>
+    section.timeZoneOf?.(item) === before ? (section.inTimeZone?.(item, after) ?? item) : item,
+  );
+}
+
 /** An item that names no time zone keeps the one that it has in the mesh. */
 function withTimeZones(
   section: Section,
   items: readonly FileItem[],
-  { current, defaultTimeZone }: { readonly current: readonly Item[]; readonly defaultTimeZone: string },
+  { current, meshZone }: { readonly current: readonly Item[]; readonly meshZone: string | undefined },
 ): FileItem[] {
+  const defaultTimeZone = meshZone ?? localTimeZone();
   const zones = new Map(current.map((spec) => [spec.name, section.timeZoneOf?.(spec)]));
   return items.map((item) => ({
     ...item,
+    ...(meshZone !== undefined && { request: item.spec }),
     spec: section.withTimeZone?.(item.spec, zones.get(item.spec.name) ?? defaultTimeZone) ?? item.spec,
   }));
 }

@@ -12,6 +12,8 @@ export interface Section<Spec extends Item = Item> {
   readonly schema: z.ZodObject & z.ZodType<Item>;
   /** Undefined for an item that does not run at a time of day. */
   timeZoneOf?(spec: Spec): string | undefined;
+  /** Replaces an item's time zone. */
+  inTimeZone?(spec: Spec, timeZone: string): Spec;
   /** Completes an item that needs a time zone and names none. */
   withTimeZone?(spec: Spec, timeZone: string): Spec;
   /** Puts each item after those that it refers to, or that protect it. */

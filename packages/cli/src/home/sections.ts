@@ -14,6 +14,7 @@ import {
   deleteJob,
   getJob,
   type JobSpec,
+  jobInTimeZone,
   jobNameSchema,
   jobRequestSchema,
   jobWithTimeZone,
@@ -29,6 +30,7 @@ import {
   deleteRule,
   listRules,
   type RuleSpec,
+  ruleInTimeZone,
   ruleRequestSchema,
   ruleWithTimeZone,
   specOf,
@@ -81,6 +83,7 @@ export const rules: Section<RuleSpec> = {
   inOrderOfSaving: (items) =>
     items.toSorted((one, other) => Number(!one.spec.block) - Number(!other.spec.block)),
   timeZoneOf: timeZoneOfRule,
+  inTimeZone: (rule, timeZone) => ruleInTimeZone(rule, timeZone),
   withTimeZone: (rule, timeZone) => ruleWithTimeZone(rule, () => timeZone),
   load: async (mesh) => (await mesh.call(listRules, {})).items.map(specOf),
   unfinished: async (mesh) =>
@@ -109,7 +112,10 @@ export function secretVariable(name: string): string {
 
 /** Whether a job must be submitted, rather than only paused or resumed. */
 export function needsSubmission(job: HomeJob, before: HomeJob | undefined): boolean {
-  return !isDeepStrictEqual({ ...before, paused: job.paused }, job);
+  return !isDeepStrictEqual(
+    { ...before, paused: job.paused },
+    jobWithTimeZone(job, before?.schedule?.timeZone),
+  );
 }
 
 export const jobs: Section<HomeJob> = {
@@ -117,6 +123,7 @@ export const jobs: Section<HomeJob> = {
   noun: "job",
   schema: homeJobSchema,
   timeZoneOf: ({ schedule }) => schedule?.timeZone,
+  inTimeZone: jobInTimeZone,
   withTimeZone: jobWithTimeZone,
   async load(mesh) {
     const loaded: HomeJob[] = [];

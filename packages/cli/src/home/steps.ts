@@ -1,10 +1,11 @@
 // The calls that carry out a plan, and their order.
 import type { Caller, Environment } from "@pi-controller/cli-kit";
 import { type NewDevice, sidesOf } from "@pi-controller/devices/contract";
-import { setLocation, setTimeZone } from "@pi-controller/nodes/contract";
+import { setLocation } from "@pi-controller/nodes/contract";
 import { devicesOf, type RuleSpec } from "@pi-controller/rules/contract";
 import { MeshError } from "@pi-controller/schema";
 import { type BlockRole, blockedBy, blockRoleOf } from "./blocks.ts";
+import { changeZone } from "./other-zones.ts";
 import type { Plan } from "./plan.ts";
 import type { Item, Section } from "./section.ts";
 import { devices, rules, sections } from "./sections.ts";
@@ -24,17 +25,19 @@ export function stepsOf(plan: Plan, mesh: Caller, environment: Environment): Ste
     })),
   );
   const saves = sections.flatMap((section) =>
-    plan.of(section).saves.map(({ before, label, node, spec }) => ({
+    plan.of(section).saves.map(({ before, label, node, request, spec }) => ({
       ...roleOf(plan, section, { before, spec }),
       description: `${before === undefined ? "create" : "update"} ${label} (line ${node.line})`,
-      run: () => section.save(mesh, spec, before, environment),
+      run: () => section.save(mesh, request ?? spec, before, environment),
     })),
   );
-  const timeZone = plan.timeZone?.after;
-  const { location } = plan;
+  const { location, timeZone } = plan;
   const settings: Step[] = [];
   if (timeZone !== undefined)
-    settings.push({ description: "set the time zone", run: () => mesh.call(setTimeZone, { timeZone }) });
+    settings.push({
+      description: "set the time zone",
+      run: async () => environment.terminal.note(await changeZone(mesh, timeZone)),
+    });
   if (location !== undefined)
     settings.push({ description: "set the location", run: () => mesh.call(setLocation, { location }) });
   return [...settings, ...deletions, ...saves];

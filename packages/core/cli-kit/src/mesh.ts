@@ -20,8 +20,6 @@ export interface Mesh extends Caller {
   userName(): Promise<string | undefined>;
   /** The user's rights, for a dry run to check. @returns undefined if the node does not say */
   rights(): Promise<readonly Rule[] | undefined>;
-  /** @returns undefined if the node does not say */
-  userName?(): Promise<string | undefined>;
   upload<Input extends z.ZodObject, Output extends z.ZodType>(
     definition: UploadDefinition<Input, Output>,
     input: z.input<Input>,

@@ -126,6 +126,9 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
       ...terminals.services,
       containerSweep,
     ],
+    async followTimeZone(change, call) {
+      if (loader.isInUse) await (await loader.load()).api.submissions.followTimeZone(change, call);
+    },
     backupParts: [jobsBackupPart(() => loader.loaded?.standingJobs() ?? [], context.nodes)],
     signedRecords: [
       {

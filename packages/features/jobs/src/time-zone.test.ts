@@ -36,3 +36,38 @@ describe("a schedule that names no time zone", () => {
     expect((await mesh.submit(morning)).schedule?.timeZone).toBe("Europe/Berlin");
   });
 });
+
+describe("a change of the mesh's time zone", () => {
+  async function moveToTokyo(mesh: JobMesh): Promise<void> {
+    mesh.node("pi-a").timeZone = "Asia/Tokyo";
+    const { submissions } = mesh.scheduler("pi-a").api;
+    await submissions.followTimeZone({ from: "UTC", to: "Asia/Tokyo" }, mesh.caller());
+  }
+
+  it("moves a schedule that names no zone, without running a time that has passed there", async () => {
+    const mesh = await meshIn("UTC");
+    await mesh.submit({ ...morning, schedule: { cron: "1 9 * * *" } });
+    await mesh.clock.advance(120_000);
+    await moveToTokyo(mesh);
+    await mesh.clock.advance(60_000);
+    expect((await mesh.job("morning")).nextRunAt).toBe("2026-01-02T00:01:00.000Z");
+    expect(await mesh.runs("morning")).toEqual([]);
+  });
+
+  it("moves a paused schedule without resuming it", async () => {
+    const mesh = await meshIn("UTC");
+    await mesh.submit({ ...morning, paused: true });
+    await moveToTokyo(mesh);
+    expect(await mesh.job("morning")).toMatchObject({
+      state: "paused",
+      schedule: { timeZone: "Asia/Tokyo" },
+    });
+  });
+
+  it("leaves a schedule that names the former zone", async () => {
+    const mesh = await meshIn("UTC");
+    await mesh.submit({ ...morning, schedule: { cron: "@daily", timeZone: "UTC" } });
+    await moveToTokyo(mesh);
+    expect((await mesh.job("morning")).schedule?.timeZone).toBe("UTC");
+  });
+});

@@ -10,16 +10,20 @@ const items: readonly ZonedItem[] = [
 ];
 
 async function startMesh() {
+  const changes: object[] = [];
+  const follower = { followTimeZone: async (change: object) => void changes.push(change) };
   const mesh = new TestMesh({
     manifests: [manifest],
-    features: (context) => ({ zone: timeZoneFeature(context, { zonedItems: async () => items }) }),
+    features: (context) => ({
+      zone: timeZoneFeature(context, { features: () => [follower], zonedItems: async () => items }),
+    }),
   });
   await mesh.add("a", "b");
   const zoneAt = async (at: string) => {
     await mesh.clock.advance(1_000);
     return (await mesh.call(getTimeZone, {}, { at })).timeZone;
   };
-  return { mesh, zoneAt };
+  return { changes, mesh, zoneAt };
 }
 
 describe("the mesh's time zone", () => {
@@ -35,6 +39,16 @@ describe("the mesh's time zone", () => {
   it("lists the items in other zones when it is set", async () => {
     const { mesh } = await startMesh();
     expect((await mesh.call(setTimeZone, { timeZone: "Europe/Berlin" })).inOtherZones).toEqual([items[0]]);
+  });
+
+  it("tells the features of each change once", async () => {
+    const { changes, mesh } = await startMesh();
+    for (const timeZone of ["Asia/Tokyo", "Asia/Tokyo", "Europe/Berlin"])
+      await mesh.call(setTimeZone, { timeZone });
+    expect(changes).toEqual([
+      { from: "UTC", to: "Asia/Tokyo" },
+      { from: "Asia/Tokyo", to: "Europe/Berlin" },
+    ]);
   });
 
   it("causes an event only when it changes", async () => {

@@ -29,6 +29,7 @@ const NO_TIME_ZONE: Problem = {
 export interface TimeZonePorts {
   /** The schedules and time rules that the caller may list. */
   readonly zonedItems: (call: CallContext) => Promise<readonly ZonedItem[]>;
+  readonly features: () => readonly Pick<Feature, "followTimeZone">[];
 }
 
 export interface TimeZoneFeature extends Feature {
@@ -41,7 +42,7 @@ export interface TimeZoneFeature extends Feature {
 /** The mesh's time zone: the one that an admin has signed, or else the one that the mesh was founded with. */
 export function timeZoneFeature(
   context: FeatureContext<typeof manifest>,
-  { zonedItems }: TimeZonePorts,
+  { features, zonedItems }: TimeZonePorts,
 ): TimeZoneFeature {
   const { events, nodes, trust } = context;
   const setting = meshSetting(context, {
@@ -68,8 +69,12 @@ export function timeZoneFeature(
     procedures: [
       implement(getTimeZone, () => ({ timeZone: current() ?? null })),
       implement(setTimeZone, async (input, call) => {
-        const items = await zonedItems(call);
+        const from = current() ?? "UTC";
         const timeZone = await set(input.timeZone, call);
+        if (timeZone !== from) {
+          for (const feature of features()) await feature.followTimeZone?.({ from, to: timeZone }, call);
+        }
+        const items = await zonedItems(call);
         return { timeZone, inOtherZones: items.filter((item) => item.timeZone !== timeZone) };
       }),
     ],

@@ -91,6 +91,8 @@ export function rulesFeature(
     beforeStop(stop) {
       stopping = stop;
     },
+    followTimeZone: async (change, call) =>
+      (await import("./follow-time-zone.ts")).followTimeZone(components, change, call),
     backupParts: [rulesBackupPart(components)],
     oldCardPart: {
       name: "rules",

@@ -1,4 +1,5 @@
 import { canonicalJson } from "@pi-controller/document";
+import { NamedZones } from "@pi-controller/feature/named-zones";
 import { signRecord } from "@pi-controller/feature/signing";
 import { type CallContext, demand, requireCapability } from "@pi-controller/procedures";
 import { errorMessage } from "@pi-controller/runtime";
@@ -49,11 +50,13 @@ export class Registry {
   readonly #components: RulesComponents;
   readonly #shared: SharedRules;
   readonly #warnings: MeshWarnings;
+  readonly #zones: NamedZones;
 
   constructor(components: RulesComponents) {
     this.#components = components;
     this.#shared = new SharedRules(components);
     this.#warnings = new MeshWarnings(components);
+    this.#zones = new NamedZones(components, "rule");
   }
 
   async list(device: string | undefined, call: CallContext): Promise<Rule[]> {
@@ -135,6 +138,7 @@ export class Registry {
       submissions.length > 1
         ? await this.#shared.save(submissions, [], call)
         : await this.#synced(await this.#components.calls.call(messages.addAtNode, submissions[0], call));
+    await this.#zones.record(spec.name, { named: timeZoneOfRule(request), before: undefined });
     await awaitSequence(this.#components, rule);
     return rule;
   }
@@ -142,7 +146,9 @@ export class Registry {
   /** A rule whose outputs are now on other nodes moves there. */
   async update(request: RuleRequest, call: CallContext): Promise<Rule> {
     const device = deviceOfRule(this.#components, request.name);
+    const before = timeZoneOfRule(this.#find(request.name)[0].spec);
     const rule = await this.#replace(request, call);
+    await this.#zones.record(rule.name, { named: timeZoneOfRule(request), before });
     const keepsDevice = (device === rule.name ? rule.kind : rule.thermostat) !== undefined;
     if (device !== undefined && !keepsDevice) await this.#components.endGrants?.("devices", device);
     await awaitSequence(this.#components, rule);
@@ -254,6 +260,7 @@ export class Registry {
     if (endsFirst) await end();
     await this.#delete(copies, call);
     if (!endsFirst) await end();
+    await this.#zones.forget(name);
   }
 
   /** Deletes only these nodes' copies, so that removing a forged copy leaves the genuine rule alone. */

@@ -18,7 +18,7 @@ import { CONFIRMED, type DialogCallbacks, PasswordDialog } from "../../forms/for
 import { SubmissionError, useSubmission } from "../../forms/submission.tsx";
 import { useSession } from "../../session/session-context.ts";
 import { TimeZoneField } from "../../time-zone/time-zone-field.tsx";
-import { useDefaultTimeZone } from "../../time-zone/use-time-zone.ts";
+import { useDefaultTimeZone, useIsMeshTimeZone } from "../../time-zone/use-time-zone.ts";
 
 interface Properties {
   readonly window: UpdateWindowView | null;
@@ -91,13 +91,14 @@ function WindowDialog({ window, ...dialog }: DialogCallbacks & Pick<Properties, 
   });
   const defaultTimeZone = useDefaultTimeZone();
   const [labels, timeZone] = [draft.labels.trim(), draft.timeZone || defaultTimeZone];
+  const followsMesh = useIsMeshTimeZone(timeZone);
   const wanted = withStandardMidnight({
     days: windowDays.filter((day) => days.includes(day)),
     at: standardTimeOfDay(draft.at),
     hours: Number(draft.hours),
     restart: draft.restart,
     ...(labels !== "" && { labels }),
-    ...(timeZone !== "" && { timeZone }),
+    ...(timeZone !== "" && !followsMesh && { timeZone }),
   });
   return (
     <PasswordDialog

@@ -1,6 +1,8 @@
 import type { Mesh, Terminal } from "@pi-controller/cli-kit";
 import { testTerminal } from "@pi-controller/cli-kit/testing";
 import { deviceSettingsSchema } from "@pi-controller/devices/contract";
+import { type JobRequest, jobWithTimeZone } from "@pi-controller/jobs/contract";
+import { type RuleRequest, ruleWithTimeZone } from "@pi-controller/rules/contract";
 import { MeshError, type NodeView, type Rule, readLocation } from "@pi-controller/schema";
 import * as z from "zod";
 import { type ApplyOptions, applyHome } from "../apply.ts";
@@ -38,11 +40,14 @@ export function createMesh(rights?: readonly Rule[]) {
       tripsByDefault,
       settings: z.object(deviceSettingsSchema.shape).parse(fields),
     }),
-    rules: (rule: Stored) => rule,
+    rules: (rule: Stored) => ruleWithTimeZone(rule as RuleRequest, () => String(timeZone)),
     views: (view: Stored) => view,
     jobs: ({ name, paused, secrets, ...spec }: Stored) => ({
       ...{ id: name, name, kind: "schedule", state: paused ? "paused" : "scheduled" },
-      ...{ spec: { name, ...spec }, secretNames: Object.keys(secrets as object) },
+      ...{
+        spec: jobWithTimeZone({ name, ...spec } as JobRequest, String(timeZone)),
+        secretNames: Object.keys(secrets as object),
+      },
     }),
   };
   async function call({ name: procedure }: { name: string }, input: Stored): Promise<unknown> {
@@ -50,7 +55,7 @@ export function createMesh(rights?: readonly Rule[]) {
     if (procedure.startsWith("location.")) return { location };
     if (procedure === "time-zone.set") {
       timeZone = input["timeZone"];
-      return {};
+      return { inOtherZones: [] };
     }
     if (procedure === "apps.list") return { items: [] };
     const [section, verb] = procedure.split(".") as [keyof typeof stored, string];

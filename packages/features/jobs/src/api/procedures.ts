@@ -48,7 +48,7 @@ export function jobProcedures(load: () => Promise<JobsApi>, hasJobs: () => boole
   return [
     implement(submitJob, async (request, call) => {
       const { controls, submissions } = await load();
-      return controls.localView(await submissions.submit(submissions.withTimeZone(request), call));
+      return controls.localView(await submissions.submitRequest(request, call));
     }),
     implement(planJob, async (request, call) => {
       const { queries, submissions } = await load();

@@ -1,3 +1,5 @@
+import { type TimeZoneChange } from "@pi-controller/feature";
+import { NamedZones } from "@pi-controller/feature/named-zones";
 import { signRecord } from "@pi-controller/feature/signing";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { abortable } from "@pi-controller/runtime";
@@ -7,7 +9,13 @@ import type { Admission } from "../admission.ts";
 import type { SecretsBinding, SecretValues } from "../contract/attachments.ts";
 import { MAX_STANDING_JOBS } from "../contract/index.ts";
 import { RUN_JOBS, type submitJob } from "../contract/jobs.ts";
-import { type JobRequest, type JobSpec, jobKindOf, jobWithTimeZone } from "../contract/spec.ts";
+import {
+  type JobRequest,
+  type JobSpec,
+  jobInTimeZone,
+  jobKindOf,
+  jobWithTimeZone,
+} from "../contract/spec.ts";
 import type { Custodian } from "../custody/custodian.ts";
 import { type DelegationComponents, delegableSchedule, signDelegated } from "../delegation.ts";
 import type { JobStore } from "../history/job-store.ts";
@@ -48,7 +56,7 @@ type Request = z.output<typeof submitJob.input> & JobSpec;
 
 export interface SubmissionComponents
   extends DelegationComponents,
-    Pick<SchedulerContext, "caughtUp" | "clock" | "newId" | "now" | "timeZone"> {
+    Pick<SchedulerContext, "caughtUp" | "clock" | "documents" | "logger" | "newId" | "now" | "timeZone"> {
   readonly admission: Admission;
   readonly attachments?: AttachmentsPort | undefined;
   readonly journal: Pick<Journal, "emit">;
@@ -64,9 +72,11 @@ export interface SubmissionComponents
 /** Turns users' requests into signed jobs and revisions. */
 export class Submissions {
   readonly #components: SubmissionComponents;
+  readonly #zones: NamedZones;
 
   constructor(components: SubmissionComponents) {
     this.#components = components;
+    this.#zones = new NamedZones(components, "job");
   }
 
   /** @throws MeshError INVALID_ARGUMENT, NOT_FOUND, RESOURCE_EXHAUSTED; as `CallContext.signIntent` */
@@ -97,10 +107,40 @@ export class Submissions {
 
   /** Gives a schedule without a time zone that of the schedule that it replaces, or else the mesh's. */
   withTimeZone<Given extends JobRequest>(request: Given): Given & JobSpec {
-    const { store, timeZone } = this.#components;
-    const before = request.name === undefined ? undefined : store.job(request.name);
-    const kept = before?.state === "deleted" ? undefined : before?.spec.schedule?.timeZone;
-    return jobWithTimeZone(request, kept ?? timeZone());
+    return jobWithTimeZone(request, this.#storedZoneOf(request) ?? this.#components.timeZone());
+  }
+
+  /** Like `submit`, for a request whose schedule may name no time zone. */
+  async submitRequest(request: z.output<typeof submitJob.input>, call: CallContext): Promise<AcceptedJob> {
+    const before = this.#storedZoneOf(request);
+    const job = await this.submit(this.withTimeZone(request), call);
+    if (isStanding(job)) await this.#zones.record(job.id, { named: request.schedule?.timeZone, before });
+    return job;
+  }
+
+  /** Signs the schedules that follow the mesh's zone again, with the new zone. */
+  followTimeZone(change: TimeZoneChange, call: CallContext): Promise<void> {
+    const schedules = this.#components.store.standingJobs().map((job) => ({
+      name: job.id,
+      timeZone: job.spec.schedule?.timeZone,
+      move: () => this.#moveToZone(job, change.to, call),
+    }));
+    return this.#zones.moveFollowers(schedules, change);
+  }
+
+  async #moveToZone(job: AcceptedJob, timeZone: string, call: CallContext): Promise<void> {
+    const { admission, store } = this.#components;
+    demand(call.requester, RUN_JOBS);
+    // A new signature would start a suspended job, or undo a change that was made meanwhile.
+    if (!(await admission.isSignatureValid(job)) || store.job(job.id)?.revision !== job.revision) return;
+    const { signed: _signed, spec, ...header } = job;
+    const moved = { ...header, ...this.#stamp(job.id, call), spec: jobInTimeZone(spec, timeZone) };
+    await this.#dispatch(await this.#sign(moved, call));
+  }
+
+  #storedZoneOf({ name }: JobRequest): string | undefined {
+    const job = name === undefined ? undefined : this.#components.store.job(name);
+    return job?.state === "deleted" ? undefined : job?.spec.schedule?.timeZone;
   }
 
   /** Submits a one-off copy of a schedule. */
@@ -161,6 +201,7 @@ export class Submissions {
     const data = { job: job.id, name: job.spec.name, by: call.requester.userName };
     journal.emit(revised, "jobs.job.changed", { ...data, change: state === "active" ? "resumed" : state });
     await store.synced(job.id);
+    if (state === "deleted") await this.#zones.forget(job.id);
     return revised;
   }
 

@@ -15,7 +15,14 @@ import {
 } from "@pi-controller/cli-kit";
 import { localTimeZone } from "@pi-controller/runtime";
 import { listOf, MeshError, rulesAllow } from "@pi-controller/schema";
-import { type Job, type JobSpec, jobKindOf, planJob, RUN_JOBS } from "../contract/index.ts";
+import {
+  type Job,
+  type JobSpec,
+  jobKindOf,
+  jobWithoutTimeZone,
+  planJob,
+  RUN_JOBS,
+} from "../contract/index.ts";
 import { type StartedJob, startJob } from "../follow/index.ts";
 import {
   type Destination,
@@ -152,8 +159,10 @@ async function start(session: Session, spec: JobSpec, options: RunOptions): Prom
   const secrets = await readSecrets(options, session);
   const inputs = await uploadInputFiles(mesh, files);
   const replaces = await wouldReplace(mesh, spec);
+  const lacksZone = spec.schedule !== undefined && options["time-zone"] === undefined;
+  const followsMesh = lacksZone && (await mesh.timeZone()) !== undefined;
   const request = {
-    ...spec,
+    ...(followsMesh ? jobWithoutTimeZone(spec) : spec),
     inputs,
     ...(Object.keys(secrets).length > 0 && { secrets }),
     ...(options.direct === true && { direct: true }),

@@ -284,6 +284,16 @@ export function jobWithTimeZone<Request extends JobRequest>(
   return { ...request, ...(schedule && { schedule: { ...schedule, timeZone } }) };
 }
 
+/** Replaces the zone of a job's schedule, if it has one. */
+export function jobInTimeZone<Spec extends JobSpec>(spec: Spec, timeZone: string): Spec {
+  return { ...spec, ...(spec.schedule && { schedule: { ...spec.schedule, timeZone } }) };
+}
+
+/** Leaves the zone of a job's schedule to the node, so that the schedule follows the mesh's zone. */
+export function jobWithoutTimeZone(spec: JobSpec): JobRequest {
+  return { ...spec, ...(spec.schedule && { schedule: { ...spec.schedule, timeZone: undefined } }) };
+}
+
 /** `once` is a one-off job. The other two are standing jobs, which last until they are deleted. */
 export const jobKindSchema = z.enum(["once", "schedule", "service"]);
 export type JobKind = z.infer<typeof jobKindSchema>;

@@ -273,6 +273,13 @@ export function timeZoneOfRule(rule: RuleRequest): string | undefined {
   return triggersOf(rule).flatMap((when) => (when.type === "time" ? (when.timeZone ?? []) : []))[0];
 }
 
+/** Gives all time triggers this zone or, for undefined, leaves the choice to the node. */
+export function ruleInTimeZone(rule: RuleSpec, timeZone: string): RuleSpec;
+export function ruleInTimeZone(rule: RuleSpec, timeZone: undefined): RuleRequest;
+export function ruleInTimeZone(rule: RuleSpec, timeZone: string | undefined): RuleRequest {
+  return mapTriggers(rule, (when) => (when.type === "time" ? { ...when, timeZone } : when));
+}
+
 /** Completes the time triggers that name no zone. `fallback` is called only if none of them names one. */
 export function ruleWithTimeZone(request: RuleRequest, fallback: () => string): RuleSpec {
   return mapTriggers(

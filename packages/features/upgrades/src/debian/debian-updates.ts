@@ -1,10 +1,13 @@
+import { type TimeZoneChange } from "@pi-controller/feature";
+import { NamedZones } from "@pi-controller/feature/named-zones";
 import type { OperationPlan, OperationView } from "@pi-controller/operations";
-import type { CallContext } from "@pi-controller/procedures";
+import { type CallContext, demand } from "@pi-controller/procedures";
 import { isTimeZone, type Service, startAll, stopAll, timeZoneOrUtc } from "@pi-controller/runtime";
 import { fieldError, MeshError, standardTimeZone, TIME_ZONE_FORM } from "@pi-controller/schema";
 import type * as z from "zod";
 import {
   beginDebianCheck,
+  MAY_UPDATE,
   type NodeUpdatesView,
   type scheduleDebianUpdates,
   type UpdateSelection,
@@ -16,7 +19,7 @@ import { windowView } from "./list-updates.ts";
 import { LocalUpdates } from "./local-updates.ts";
 import { nodeUpdates } from "./node-updates.ts";
 import { updatePlan } from "./plan-updates.ts";
-import { type InstallInput, UPDATE_ACTIONS } from "./records.ts";
+import { type InstallInput, UPDATE_ACTIONS, WINDOW_KEY } from "./records.ts";
 import { UpdateSteps } from "./update-steps.ts";
 import { WindowKeeper } from "./window/window-keeper.ts";
 
@@ -102,8 +105,28 @@ export class DebianUpdates implements Service {
       timeZone,
       setAt: new Date(now()).toISOString(),
     };
+    const before = (await windows.read()).inEffect[0]?.timeZone;
     await windows.put(window, call);
+    await this.#zones.record(WINDOW_KEY, { named: typed === undefined ? undefined : timeZone, before });
     return windowView(window, true, now());
+  }
+
+  /** Signs a valid window again with the mesh's new zone, unless it names a zone. */
+  async followTimeZone(change: TimeZoneChange, call: CallContext): Promise<void> {
+    const { inEffect } = await this.#components.windows.read();
+    const schedules = inEffect.map(({ at, days, hours, labels, restart, timeZone }) => ({
+      name: WINDOW_KEY,
+      timeZone,
+      move: () => {
+        demand(call.requester, MAY_UPDATE);
+        return this.schedule({ at, days, hours, labels, restart, timeZone: change.to }, call);
+      },
+    }));
+    await this.#zones.moveFollowers(schedules, change);
+  }
+
+  get #zones(): NamedZones {
+    return new NamedZones(this.#components, "update-window");
   }
 
   async #checkOn(node: NodeUpdatesView, call: CallContext): Promise<NodeUpdatesView> {

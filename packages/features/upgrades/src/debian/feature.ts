@@ -81,6 +81,9 @@ export function debianUpdatesFeature(
     storageServices: [scheduleCheck, updates],
     services: [starter(components, load), windows],
     problems: { onRequest: async () => (await import("../problems.ts")).debianProblems(await list()) },
+    async followTimeZone(change, call) {
+      if ((await windows.read()).inEffect.length > 0) await (await load()).followTimeZone(change, call);
+    },
     signedRecords: [windows],
     backupParts: [backupPart(windows)],
   };

@@ -113,6 +113,17 @@ describe("a weekly window", () => {
     expect((await list()).window).toMatchObject({ at: "01:10", nextAt: null });
   });
 
+  it.each([
+    [{}, "Asia/Tokyo"],
+    [{ timeZone: "UTC" }, "UTC"],
+  ])("with %o is in %s once the mesh has moved from UTC to Tokyo", async (wanted, expected) => {
+    const { list, mesh } = await withWindow(["a"], wanted);
+    await mesh
+      .peer("a")
+      .features["updates"]?.followTimeZone?.({ from: "UTC", to: "Asia/Tokyo" }, mesh.caller());
+    expect((await list()).window).toMatchObject({ at: "01:10", timeZone: expected });
+  });
+
   it("is restored from a backup, but only with the user's password", async () => {
     const { list, mesh } = await withWindow(["a"], { restart: true });
     const { window } = await list();

@@ -158,7 +158,10 @@ describe("the list of problems", () => {
       problem(`device ${name}`, { text: "GPIO17", family: { devices: [name], title: `${name} is broken` } });
     const entries = groupByCause(mergeReports([problem("disk"), about("heater"), about("safe")]));
     expect(
-      visibleTo({ refusal: ({ name }) => (name === "heater" ? undefined : "No") }, entries),
+      visibleTo(
+        { refusal: ({ name, verb }) => (name === "heater" && verb === "get" ? undefined : "No") },
+        entries,
+      ),
     ).toMatchObject([{ title: "heater is broken", text: undefined, remedy: "", page: "devices/heater" }]);
   });
 });

@@ -43,6 +43,27 @@ describe("writing a state file", () => {
     expect(copies()).toEqual(['{"a":{"drawing":1}}']);
   });
 
+  it("applies overlapping updates to a bare list in order", async () => {
+    const { disk, store } = await start("[1]");
+    const file = store.open(notes, stateList(z.number()));
+    await Promise.all([2, 3].map((added) => file.update((all) => [...all, added])));
+    expect(disk.texts.get("notes")).toBe("[1,2,3]");
+  });
+
+  it("forgets the key of a deleted entry", async () => {
+    const { store } = await start('{"a":{"text":"a"}}');
+    const file = store.open(notes, map);
+    await file.set("a", undefined);
+    expect(file.all()).toEqual([]);
+  });
+
+  it("skips an update that changes nothing", async () => {
+    const { disk, store } = await start('{"a":{"text":"a"}}');
+    disk.beforeWrite = vi.fn();
+    await store.open(notes, map).update("a", (note) => note);
+    expect(disk.beforeWrite).not.toHaveBeenCalled();
+  });
+
   it("changes nothing when the disk is full", async () => {
     const { disk, store } = await start('{"a":{"text":"a"}}');
     const file = store.open(notes, map);
@@ -121,6 +142,19 @@ describe("a damaged state file", () => {
     disk.isFull = false;
     await clock.advance(10_000);
     expect([disk.texts.get("notes"), copies()]).toEqual(['{"a":{"text":"a"}}', [cut]]);
+  });
+
+  it("yields the intact numbers of a bare list", () => {
+    const entries = stateList(z.number()).layout.salvage("[1,2,x,4]");
+    expect(entries.map(([, value]) => value)).toEqual([1, 2, 4]);
+  });
+
+  it("leaves no timer once its copy has been deleted", async () => {
+    const { clock, disk, store } = await start("{");
+    await store.open(notes, map).load();
+    disk.texts.clear();
+    await clock.advance(80_000);
+    expect(clock.pendingTimers).toBe(0);
   });
 
   it("is no longer reported once its copy has been deleted", async () => {

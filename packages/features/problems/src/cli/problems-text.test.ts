@@ -20,10 +20,12 @@ const anHourAgo = new Date(Date.now() - 3_600_000).toISOString();
 
 it("prints a problem with its id, age, remedy, nodes and effects", () => {
   const effects = [{ ...probe, title: "Frost is suspended" }];
-  expect(problemsText([{ ...probe, since: anHourAgo, nodes: ["pi-a"], effects }]).split("\n")).toEqual([
+  expect(
+    problemsText([{ ...probe, since: anHourAgo, nodes: ["pi-a", "pi-b"], effects }]).split("\n"),
+  ).toEqual([
     "3f9a1c2e  warning   Probe has failed (60m ago)",
     "  Check its wiring.",
-    "  Reported by pi-a.",
+    "  Reported by pi-a, pi-b.",
     "  Related: Frost is suspended",
     "",
   ]);

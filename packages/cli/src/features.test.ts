@@ -1,7 +1,8 @@
+import type { Caller } from "@pi-controller/cli-kit";
 import { expect, it } from "vitest";
 import { catalogOwners, customCommandOwners, referenceEntries } from "./command-index.ts";
 import { commands, nounOf } from "./commands.ts";
-import { findCatalog } from "./features.ts";
+import { findCatalog, optionsOf } from "./features.ts";
 import { fieldsOf } from "./input/fields.ts";
 
 it("every reference names an existing catalog and command flag", () => {
@@ -26,3 +27,15 @@ it.each([
   const names = entries.map(([name]) => name);
   expect(names).toEqual([...new Set(names)]);
 });
+
+it.each(["devices.update", "devices.delete"])(
+  "the plan of %s names both formulas and rules",
+  async (procedure) => {
+    const call = async ({ name }: { readonly name: string }): Promise<unknown> => ({
+      items: [name === "devices.list" ? { name: "smooth", formula: "average(air, 1m)" } : { name: "frost" }],
+    });
+    const plan = await optionsOf(procedure).plan?.({ call } as Caller, { name: "air" });
+    expect(plan).toContain("smooth");
+    expect(plan).toContain("frost");
+  },
+);

@@ -155,3 +155,14 @@ describe("a time window", () => {
     expect([30, 90].map((end) => minuteOf({ 0: 2, 10: undefined, [end]: 9 }).get("change"))).toEqual([7, 0]);
   });
 });
+
+it("drops a window's restored values when the outage turns out to be longer than the window", () => {
+  const [before, after] = [new TimeWindow(60_000, "gauge"), new TimeWindow(60_000, "gauge")];
+  before.record(30, 0);
+  after.restore(before.save(5_000), 0);
+  after.record(10, 1_000);
+  expect(after.get("highest")).toBe(30);
+  after.backdate(0, 120_000);
+  after.record(10, 2_000);
+  expect(after.get("highest")).toBe(10);
+});

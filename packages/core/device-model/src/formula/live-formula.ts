@@ -99,6 +99,13 @@ export class LiveFormula {
     return { basis: this.#basis, windows: this.#compiled?.windows.map((each) => each.save(nowMs)) ?? [] };
   }
 
+  /** See `TimeWindow.backdate`. */
+  backdate(beforeMs: number, byMs: number): void {
+    this.#saved &&= { ...this.#saved, atMs: this.#saved.atMs - byMs };
+    for (const window of this.#compiled?.windows ?? []) window.backdate(beforeMs, byMs);
+    this.#invalidate();
+  }
+
   /** Devices change after a formula was saved, and two nodes can each add half of a cycle. */
   #compile(): void {
     if (this.#isStopped) return;

@@ -97,6 +97,13 @@ export class TimeWindow {
     this.#last = last;
   }
 
+  /** Ages the values from before `beforeMs`, because an outage has turned out to be longer by `byMs`. */
+  backdate(beforeMs: number, byMs: number): void {
+    for (const slice of this.#slices) if (slice.startMs < beforeMs) slice.startMs -= byMs;
+    if (this.#last !== undefined && !this.#isKnown && this.#last.untilMs <= beforeMs)
+      this.#last.untilMs -= byMs;
+  }
+
   #countChange(slice: Slice, from: number, to: number): void {
     if (this.#kind !== "total") {
       slice.change += this.#kind === "gauge" ? to - from : Math.max(0, to - from);

@@ -38,12 +38,9 @@ export class FormulaSource implements Driver {
   }
 
   async start(): Promise<void> {
-    const { clock, devices, now, record, saved, trust } = this.#components;
-    const { formula } = saved.get(record.id);
+    const { clock, devices, trust } = this.#components;
     this.#savedAtMs = clock.monotonic();
-    this.#formula.start(
-      formula && { ...formula, atMs: clock.monotonic() - Math.max(0, now() - formula.wallMs) },
-    );
+    this.#startFormula();
     // After the formula's own observer, so that the end of a suspension shows no value in the wrong unit.
     this.#subscriptions.add(
       devices.observe(() => this.#review()),
@@ -57,6 +54,23 @@ export class FormulaSource implements Driver {
     this.#repeat.cancel();
     this.#formula.stop();
     if (this.#formula.longestWindowMs > 0) this.#save("setInPassing");
+  }
+
+  /** A Pi's clock stands still while it is off, so the saved windows age once more when the time is confirmed. */
+  #startFormula(): void {
+    const { clock, now, record, saved, trust } = this.#components;
+    const { formula } = saved.get(record.id);
+    if (formula === undefined) return this.#formula.start();
+    const savedAtMs = (): number => clock.monotonic() - Math.max(0, now() - formula.wallMs);
+    const assumedMs = savedAtMs();
+    this.#formula.start({ ...formula, atMs: assumedMs });
+    if (trust.clock.isKnown()) return;
+    const unobserve = trust.clock.observe(() => {
+      if (!trust.clock.isKnown()) return;
+      unobserve();
+      this.#formula.backdate(assumedMs, Math.max(0, assumedMs - savedAtMs()));
+    });
+    this.#subscriptions.add(unobserve);
   }
 
   #review(): void {

@@ -57,7 +57,7 @@ function someSimpleCondition(random: Random, { nowMs, someInputs }: Surroundings
 export function someStandingRule(random: Random, name: string, keep: Keep[], around: Surroundings): RuleSpec {
   return {
     name,
-    onStale: oneOf(random, ["off", "off", "on", "keep"]),
+    onStale: oneOf(random, [undefined, "off", "on", "keep"]),
     staleAfterSeconds: sometimes(random, 0.5, 7, 15),
     while: someCondition(random, around),
     keep,

@@ -98,7 +98,7 @@ export function someTemperature(random: Random, unit: string): number {
 export function someRule(random: Random, name: string, { contact, outputs, sensor, unit }: Choice): RuleSpec {
   const common = {
     name,
-    onStale: oneOf(random, ["off", "off", "on", "keep"]),
+    onStale: oneOf(random, [undefined, "off", "on", "keep"]),
     staleAfterSeconds: sometimes(random, 0.5, 7, 15),
   };
   const hysteresis = between(random, 0.2, 2);
@@ -113,7 +113,7 @@ export function someRule(random: Random, name: string, { contact, outputs, senso
       minOffSeconds: sometimes(random, 0.7, 1, 12) ?? 0,
       overrideSeconds: between(random, 3, 25),
     };
-    return { ...common, thermostat };
+    return { ...common, onStale: common.onStale ?? "off", thermostat };
   }
   const forSeconds = sometimes(random, 0.4, 1, 10);
   const threshold = { [oneOf(random, ["above", "below"])]: someTemperature(random, unit) };

@@ -267,4 +267,11 @@ export interface DeviceCommand {
   readonly overSeconds?: number | undefined;
   /** For a sequence, so that it moves no door which the rule that starts it may not move. By default `live`. */
   readonly onset?: Onset | undefined;
+  /**
+   * Marks a rule's "on" that lasts only for a while, and the "off" that ends it. Such rules share an output: it stays on until the
+   * last of them has finished.
+   */
+  readonly isShared?: boolean | undefined;
+  /** The blocking rules that the same rule's other steps can release, as a valve does for its pump. The command waits for those. */
+  readonly waitsFor?: readonly string[] | undefined;
 }

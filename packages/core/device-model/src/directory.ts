@@ -24,7 +24,7 @@ export interface Memo {
 }
 
 /** When a device was last told to do something, on the monotonic clock, and by whom. */
-export interface LastCommand {
+export interface LastCommand extends Pick<DeviceCommand, "isShared"> {
   readonly atMs: number;
   readonly by: Actor;
 }

@@ -50,6 +50,8 @@ export interface InputComponents {
   readonly clock: Clock;
   readonly devices: Pick<DeviceDirectory, "get" | "observe" | "stateOf" | "watch">;
   readonly now: () => number;
+  /** How much longer to wait for a device whose node has announced a restart. By default, not at all. */
+  readonly restartGraceMs?: (device: string) => number;
 }
 
 /** Follows one channel of a device on any node, and decides when it can no longer be trusted. Its last value bridges a short gap. */
@@ -77,7 +79,7 @@ export class Input {
     this.#components = components;
     this.#options = options;
     this.#listener = listener;
-    this.#deadline = new SingleTimer(components.clock, () => this.#lose(this.#gap ?? this.#silence()));
+    this.#deadline = new SingleTimer(components.clock, () => this.#onDeadline());
   }
 
   get info(): DeviceInfo | undefined {
@@ -114,6 +116,17 @@ export class Input {
   stop(): void {
     this.#isStopped = true;
     this.#subscriptions.end();
+  }
+
+  /** A restart extends neither the age of a sensor's reading, nor a limit that the user has set. */
+  #onDeadline(): void {
+    const { devices, restartGraceMs } = this.#components;
+    const { device, staleAfterSeconds } = this.#options;
+    const hasLimit = this.#info?.kind === "sensor" || staleAfterSeconds !== undefined;
+    const mayWait = !hasLimit && devices.stateOf(device).status === "unknown";
+    const graceMs = mayWait ? (restartGraceMs?.(device) ?? 0) : 0;
+    if (graceMs > 0) this.#deadline.set(Math.min(graceMs, UNKNOWN_FOR_MS));
+    else this.#lose(this.#gap ?? this.#silence());
   }
 
   #lookUp(): void {

@@ -42,6 +42,6 @@ export function takesFallback(info: DeviceInfo | undefined): boolean {
 }
 
 /** An output without a class may be a heater, pump or valve, and a thermostat may run one. */
-function mayDoDamage(info: DeviceInfo | undefined): boolean {
+export function mayDoDamage(info: DeviceInfo | undefined): boolean {
   return info?.class === undefined ? info?.kind !== "number" : isHazardousClass(info.class);
 }

@@ -96,8 +96,8 @@ export const outputMutations: readonly Mutation[] = [
   {
     name: "outputs-heater-without-thermostat",
     file: `${rules}/node/local-rule.ts`,
-    find: "return { problem, demand: SUSPENDED };",
-    replace: "return { problem, demand: undefined };",
+    find: "return SUSPENDED;",
+    replace: "return undefined;",
     why: "The output of a thermostat starts off, even if the thermostat is suspended.",
     invariant: "outputs",
     hunt: restarting,

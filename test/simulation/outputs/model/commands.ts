@@ -53,6 +53,8 @@ export function currentCommand(
 /** Ends the commands that match, or all of them, for good. */
 export function endCommands(output: Output, matches: (command: Command) => boolean = () => true): void {
   if (output.command !== undefined && matches(output.command)) output.command = undefined;
+  if (output.command?.earlier?.some(matches) === true)
+    output.command = { ...output.command, earlier: output.command.earlier.filter((each) => !matches(each)) };
   output.claims = output.claims.filter((claim) => !matches(claim));
   output.fallbacks = output.fallbacks.filter((fallback) => !matches(fallback));
 }
@@ -109,8 +111,13 @@ export function operate(
     return;
   }
   if (rule === undefined) Object.assign(output, { isHeld: false, cardSettings: undefined });
-  const command = issue(state, output, { isOn, rule, forMs: forSeconds && forSeconds * 1_000 });
-  output.command = command;
+  const values = valuesFor(state.rules.get(rule ?? "")?.spec, device);
+  if (rule !== undefined && value === "off" && values[0] !== "off" && leaveToOthers(state, output, rule))
+    return;
+  const isShared =
+    rule !== undefined && value === "on" && (forSeconds !== undefined || values.at(-1) === "off");
+  const command = issue(state, output, { isOn, isShared, rule, forMs: forSeconds && forSeconds * 1_000 });
+  output.command = { ...command, earlier: isOn && rule !== undefined ? othersOf(state, output, rule) : [] };
   output.fallbacks = [];
   output.mayRestore = false;
   if (!isOn) output.claims = [];
@@ -118,6 +125,45 @@ export function operate(
     output.claims = [...output.claims.filter((claim) => claim.rule !== rule), command];
   }
   if (state.isStopped) interrupt(output);
+}
+
+/** The values that a rule gives a device, in order. */
+export function valuesFor(spec: RuleSpec | undefined, device: string): unknown[] {
+  const { actions = [], keep = [] } = spec ?? {};
+  return [...actions.filter((action) => action.type === "set"), ...keep]
+    .filter((each) => each.device === device)
+    .map((each) => ("forSeconds" in each && each.forSeconds !== undefined ? "timed" : each.value));
+}
+
+/** The commands to be on that have not run out, apart from a rule's own. */
+function othersOf({ nowMs }: NodeState, { command }: Output, rule: string | undefined): Command[] {
+  if (command?.isOn !== true) return [];
+  const { earlier = [], ...latest } = command;
+  return [...earlier, latest].filter(
+    (each) => each.rule !== rule && (each.sinceMs ?? nowMs) + (each.forMs ?? Infinity) > nowMs,
+  );
+}
+
+function returnTo(output: Output, commands: readonly Command[]): void {
+  const latest = commands.at(-1);
+  output.command = latest && { ...latest, earlier: commands.slice(0, -1) };
+}
+
+/** A rule has finished with an output. @returns whether other rules that share the output keep it on */
+export function leaveToOthers(state: NodeState, output: Output, rule: string | undefined): boolean {
+  const others = othersOf(state, output, rule).filter(({ isShared }) => isShared === true);
+  if (others.length === 0) return false;
+  returnTo(output, others);
+  output.claims = output.claims.filter((claim) => claim.rule !== rule);
+  return true;
+}
+
+/** A rule's `onStale`, or its default. All switches here are pumps or have no class, so every cut-off applies. */
+export function fallbackFor(spec: RuleSpec, device: string): "off" | "on" | "keep" | "withdraw" {
+  if (spec.onStale !== undefined) return spec.onStale;
+  const values = valuesFor(spec, device);
+  if (values.every((value) => value === "off")) return "off";
+  return values[0] === "off" && (values.at(-1) === "on" || values.at(-1) === "toggle") ? "keep" : "withdraw";
 }
 
 /** A rule's "on" that a block has refused applies afterwards, if the rule's condition still holds. */
@@ -136,7 +182,15 @@ function toggledFrom(state: NodeState, output: Output, either: Either): boolean 
 }
 
 /** What a rule does without its input. Off also ends the command before it, and on yields to a thermostat that is off for safety. */
-export function fallBack(state: NodeState, output: Output, rule: string, isOn: boolean): void {
+export function fallBack(state: NodeState, output: Output, lost: RuleSpec): void {
+  const [rule, value] = [lost.name, fallbackFor(lost, output.name)];
+  if (value === "keep") return;
+  if (value === "withdraw") {
+    if (output.command?.isOn === true) returnTo(output, othersOf(state, output, rule));
+    forgetLast(output, (command) => command.rule === rule);
+    return;
+  }
+  const isOn = value === "on";
   const { run, spec } = thermostatOf(state, output) ?? {};
   const isKeptOff =
     spec !== undefined && (run === undefined || (run.input === "lost" && spec.onStale === "off"));
@@ -156,7 +210,11 @@ export function noteEffects(state: NodeState): void {
     if (state.isStopped) continue;
     const current = currentCommand(state, output);
     if (current === undefined || current.sinceMs !== undefined || !output.isOn || output.mustGoOff) continue;
-    const applied = { ...current, sinceMs: state.nowMs };
+    const earlier = (current.earlier ?? []).map((each) => ({
+      ...each,
+      sinceMs: each.sinceMs ?? state.nowMs,
+    }));
+    const applied = { ...current, earlier, sinceMs: state.nowMs };
     if (output.fallbacks.length === 0) output.command = applied;
     else output.fallbacks = output.fallbacks.map((each) => (each === current ? applied : each));
   }

@@ -95,7 +95,7 @@ export interface Thermostat {
 /** A rule as a user writes it: a thermostat, a trigger with actions, a sequence, or a standing rule. */
 export interface RuleSpec {
   readonly name: string;
-  readonly onStale: "off" | "on" | "keep";
+  readonly onStale: "off" | "on" | "keep" | undefined;
   readonly staleAfterSeconds?: number | undefined;
   readonly kind?: "sequence";
   readonly thermostat?: Thermostat;

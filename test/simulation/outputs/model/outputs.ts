@@ -1,7 +1,14 @@
 // "Why an output is on or off", "Interlocks" and "Thermostats" in docs/reference/devices.md.
 import { isLockedOut, lockoutOf } from "./blocks.ts";
 import { isSuspended, targetOf } from "./climate.ts";
-import { currentCommand, endCommands, noteEffects, rivalsOf, thermostatOf } from "./commands.ts";
+import {
+  currentCommand,
+  endCommands,
+  leaveToOthers,
+  noteEffects,
+  rivalsOf,
+  thermostatOf,
+} from "./commands.ts";
 import type { RuleSpec, Thermostat } from "./events.ts";
 import { followRise } from "./rise.ts";
 import { keptValueOf, setExpired } from "./standing.ts";
@@ -174,6 +181,8 @@ function tripsAtLimit(state: NodeState, output: Output): boolean {
 
 export function reachLimit(state: NodeState, output: Output): void {
   const isLongestTime = limitOf(output, undefined) <= state.nowMs;
+  const { command } = output;
+  if (!isLongestTime && command?.isShared === true && leaveToOthers(state, output, command.rule)) return;
   // A timed command hands over to a standing rule without a gap.
   if (!isLongestTime && output.isOn && keptValueOf(state, output) === "on") {
     endCommands(output, ({ forMs }) => forMs !== undefined);

@@ -1,11 +1,18 @@
 // Triggers, lost inputs and suspensions, as in docs/reference/rules.md.
-import { endCommands, fallBack, forgetLast } from "./commands.ts";
+import { endCommands, fallBack, fallbackFor, forgetLast } from "./commands.ts";
 import { conditionInputsOf, firstJudgement, isAwaiting, judge } from "./conditions.ts";
 import type { RuleSpec } from "./events.ts";
 import { awaitedFeed, feedReading, loseFeed } from "./feeds.ts";
 import { inheritPause } from "./pauses.ts";
 import { keptDevicesOf, recallRun, resumeRun } from "./resuming.ts";
-import { abortSequence, finishSequence, restoreStates, runFrom, startSequence } from "./sequences.ts";
+import {
+  abortSequence,
+  dropUnlessPausing,
+  finishSequence,
+  restoreStates,
+  runFrom,
+  startSequence,
+} from "./sequences.ts";
 import { followWhile, keepOffWhileSuspended, withdraw } from "./standing.ts";
 import {
   type Either,
@@ -101,12 +108,11 @@ function statusOf(state: NodeState, rule: Rule): Rule["status"] {
 /** What a rule does to an output when it gets its status, or the output is created. */
 export function takeControl(state: NodeState, rule: Rule, output: Output): void {
   const { run, spec, status } = rule;
-  const { name, onStale, thermostat } = spec;
+  const { name, thermostat } = spec;
   if (status === "inactive") return;
   if (thermostat !== undefined) endCommands(output);
-  else if (onStale === "keep" && status !== "old-card") return;
-  else if (status === "trigger-unit" || run?.input === "lost")
-    fallBack(state, output, name, onStale === "on");
+  else if (fallbackFor(spec, output.name) === "keep" && status !== "old-card") return;
+  else if (status === "trigger-unit" || run?.input === "lost") fallBack(state, output, spec);
   else if (status !== "running") {
     endCommands(output, (command) => command.isOn && command.rule === name);
     forgetLast(output, (command) => command.rule === name);
@@ -254,11 +260,12 @@ export function loseInput(state: NodeState, rule: RunningRule, either: Either): 
   run.isDeferred = false;
   if (run.onset === "live") run.onset = "late";
   if (spec.onStale === "off") abortSequence(state, rule, either);
+  if (spec.onStale === undefined) dropUnlessPausing(state, rule, either);
   if (run.firesAtMs !== undefined) Object.assign(run, { condition: "unmet", firesAtMs: undefined });
   if (spec.onStale === "keep") return;
   const isOn = spec.onStale === "on";
   for (const output of outputsOf(state, spec)) {
-    if (spec.thermostat === undefined) fallBack(state, output, spec.name, isOn);
+    if (spec.thermostat === undefined) fallBack(state, output, spec);
     else endCommands(output, (each) => each.isOn !== isOn && (each.isOn || !output.fallbacks.includes(each)));
   }
 }

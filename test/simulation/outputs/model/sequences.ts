@@ -1,5 +1,5 @@
 // Actions with `wait`, and sequence devices, as in docs/reference/rules.md and docs/guides/sequences.md.
-import { currentCommand, operate, stateActionsOf, thermostatOf } from "./commands.ts";
+import { currentCommand, fallbackFor, operate, stateActionsOf, thermostatOf } from "./commands.ts";
 import { moveByRule } from "./covers.ts";
 import type { Action } from "./events.ts";
 import { limitOf } from "./outputs.ts";
@@ -124,6 +124,22 @@ function endRun(state: NodeState, rule: Rule, { isByCommand = false }, either: E
 export function abortSequence(state: NodeState, rule: Rule, either: Either): void {
   endRun(state, rule, {}, either);
   dropActions(state, rule, either);
+}
+
+/** Without its input or an `onStale`, a rule goes on only to end a pause. It has to if it is just "off, wait, on". */
+export function dropUnlessPausing(state: NodeState, rule: RunningRule, either: Either): void {
+  const { run, spec } = rule;
+  const { actions = [] } = spec;
+  if (run.wait === undefined && run.pause === undefined) return;
+  const outputs = [...state.outputs.values()].filter(({ name }) => sets(actions, name));
+  const mayGoOn =
+    outputs.every(({ settings }) => settings.class === undefined) &&
+    outputs.some(({ name }) => fallbackFor(spec, name) === "keep");
+  const isPlainPause =
+    actions.length === 3 && actions.every((each) => each.type === "wait" || each.value !== "toggle");
+  if (mayGoOn && (isPlainPause || either())) return;
+  Object.assign(run, { pause: undefined, wait: undefined });
+  rule.unfinished = "perhaps";
 }
 
 /** At an emergency stop, even a sequence device switches off outputs that it has not set yet. */

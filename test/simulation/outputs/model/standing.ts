@@ -34,7 +34,7 @@ export function enterPhase(state: NodeState, { run, spec }: RunningRule, phase: 
     const { device, value } = keep;
     const isCover = state.covers.has(device);
     if (isCover && phase === "stale") continue;
-    const applies = phase === "stale" ? (value === "off") === (spec.onStale === "off") : phase !== "idle";
+    const applies = phase === "stale" ? (value === "off") === (spec.onStale !== "on") : phase !== "idle";
     if (!applies) withdraw(state, spec.name, device);
     else if (isAfterGap && value === "off") demand(state, spec.name, keep);
     else if (!state.demands.some((each) => each.rule === spec.name && each.device === device)) {
@@ -46,7 +46,7 @@ export function enterPhase(state: NodeState, { run, spec }: RunningRule, phase: 
 
 /** A suspended rule that only keeps this node's outputs off goes on doing so. @returns whether it is one */
 export function keepOffWhileSuspended(state: NodeState, { before, spec, status }: Rule): boolean {
-  const { name, onStale } = spec;
+  const { name, onStale = "off" } = spec;
   const keep = spec.keep?.filter(({ device }) => device.startsWith(state.namePrefix)) ?? [];
   const isGuard = keep.length > 0 && onStale === "off" && keep.every(({ value }) => value === "off");
   if (status !== "other-unit" || !isGuard) return false;

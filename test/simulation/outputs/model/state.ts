@@ -28,6 +28,10 @@ export interface Command {
   /** When it was first given, by the node's clock. A restart does not change that. */
   readonly wallMs: number;
   readonly forMs?: number | undefined;
+  /** A rule's "on" that is timed, or that its last action for the output ends. */
+  readonly isShared?: boolean;
+  /** The commands to be on that it has replaced, oldest first. They end with it. */
+  readonly earlier?: readonly Command[];
   /** When it took effect. Undefined while a command to go on waits. */
   readonly sinceMs?: number | undefined;
   /** Only after a restart: what the longest time on counts from. */

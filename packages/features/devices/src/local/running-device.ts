@@ -164,7 +164,8 @@ export class RunningDevice {
       throw fieldError(`${name} is a ${settings.kind}`, "name", "it can be read, but not set");
     if (command.overSeconds !== undefined && commandsOf(settings)?.canFade !== true)
       throw invalidCommand("overSeconds", "applies only to a dimmer or servo");
-    const [before, given] = [this.#lastCommand, { atMs: this.#components.clock.monotonic(), by: actor }];
+    const before = this.#lastCommand;
+    const given = { atMs: this.#components.clock.monotonic(), by: actor, isShared: command.isShared };
     this.#lastCommand = given;
     try {
       return await this.#controller.operate(command, actor);

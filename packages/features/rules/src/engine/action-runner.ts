@@ -2,11 +2,12 @@ import { type Actor, type DeviceCommand, mayMove, type Onset } from "@pi-control
 import { errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { alertPage } from "../alert-page.ts";
-import { type ActionOf, isCommandWord, isOff, WEEK_SECONDS } from "../contract/index.ts";
+import { type ActionOf, isCommandWord, isOff, outputsOf, WEEK_SECONDS } from "../contract/index.ts";
 import { describeRule } from "../describe.ts";
 import type { StoredRule } from "../node/rule-file.ts";
 import type { ConditionTracker } from "./condition-tracker.ts";
 import type { LoopGuard } from "./loop-guard.ts";
+import { relationsOf } from "./related-steps.ts";
 import { type RuleComponents, refusalReason } from "./running-rule.ts";
 import { holdsValue, type Step } from "./sequence.ts";
 
@@ -86,19 +87,32 @@ export class ActionRunner {
     // Only an abort or `onStale` switches a cover on or off. Its safe state is to stand still.
     const halts = cover !== undefined && (given.value === "on" || given.value === "off");
     if (halts && !cover.canStop) return false;
+    // A formula that comes out as zero may be a cut-off.
+    const isComputedOff = isOff(given.value) && !isOff(action.value);
+    const relations = isComputedOff ? {} : relationsOf(this.#components, this.#record.spec, action);
     const command: DeviceCommand = halts
       ? { value: "stop" }
-      : { ...given, ...(kind === "sequence" && { onset }) };
+      : { ...given, ...relations, ...(kind === "sequence" && { onset }) };
     try {
       await this.#components.devices.operate(device, command, this.actor);
       return true;
     } catch (error) {
-      // The output's state already shows an emergency stop, a fault or a block for as long as that lasts.
-      const problem = refusalReason(this.#components, device);
+      const problem = refusalReason(this.#components, device, command.waitsFor);
       if (problem === undefined) this.#fail(failureText(`set ${device}`, error));
-      else if (!isOff(given.value)) this.#components.onOutcome("failed", problem);
+      else if (!isOff(given.value)) this.#noteRefusal(device, command, problem);
       return false;
     }
+  }
+
+  /** The output's state shows the obstacle while that lasts, but not that a programme has run without one of its steps. */
+  #noteRefusal(device: string, { isShared = false }: DeviceCommand, problem: string): void {
+    const { devices, onOutcome } = this.#components;
+    const { spec } = this.#record;
+    // A sequence's device reports the outcome as a problem of its own.
+    const isProgramme = spec.kind !== "sequence" && isShared && outputsOf(spec).length > 1;
+    if (isProgramme && devices.stateOf(device).status !== "stopped")
+      this.failure = `A step was refused: ${problem}`;
+    onOutcome("failed", problem);
   }
 
   /** Works out an action's formulas. If one is unknown, it records the failure and returns undefined. */

@@ -43,6 +43,8 @@ export interface EngineComponents extends RulesComponents {
 export interface RuleComponents extends EngineComponents {
   /** How a condition that holds from the start counts: `late` for a rule that has just been saved, otherwise `resumed`. */
   readonly firstOnset: Onset;
+  /** See `InputComponents`. */
+  readonly restartGraceMs: (device: string) => number;
   readonly authorMaySee: (device: string) => boolean;
   /** Its memo or its checkpoint may have changed. */
   readonly onProgress: () => void;
@@ -64,11 +66,17 @@ export function outputProblem(
   return status === "failed" ? `${output} has failed: ${problem}` : undefined;
 }
 
-/** Like `outputProblem`, but includes a block, which is no fault of the rule or the output. */
+/**
+ * Like `outputProblem`, but includes a block, which is no fault of the rule or the output.
+ *
+ * @param waitsFor the blocks that the command would have waited for, which are named only if no other holds
+ */
 export function refusalReason(
   components: Pick<RulesComponents, "devices">,
   output: string,
+  waitsFor: readonly string[] = [],
 ): string | undefined {
-  const [block] = activeBlocks(components.devices.stateOf(output).protection);
+  const blocks = activeBlocks(components.devices.stateOf(output).protection);
+  const block = blocks.find(({ rule }) => !waitsFor.includes(rule)) ?? blocks[0];
   return outputProblem(components, output) ?? (block && `${output} is ${block.text}`);
 }

@@ -79,11 +79,12 @@ export function runningOverrides(devices: Devices, run: Unfinished): ActionOf<"s
   });
 }
 
-/** Its last action for each device that nobody else has set since, the latest first. */
+/** Its last action for each device that nobody else has set since, other than to share it, the latest first. */
 function ownActions(devices: Devices, { done, name }: Unfinished): ActionOf<"set">[] {
   const last = new Map(done.map((action) => [action.device, action]));
-  return [...last.values()].toReversed().filter(({ device }) => {
-    const by = devices.lastCommandOf(device)?.by;
-    return by === undefined || (by.isSequence === true && by.name === name);
+  return [...last.values()].toReversed().filter(({ device, value }) => {
+    const { by, isShared = false } = devices.lastCommandOf(device) ?? {};
+    const isStillOwn = isShared && !isOff(value);
+    return by === undefined || isStillOwn || (by.isSequence === true && by.name === name);
   });
 }

@@ -28,6 +28,7 @@ import { fallbackOf } from "../fallback.ts";
 import { type RuleStatus, viewOf } from "../published.ts";
 import { shareOf } from "../shares.ts";
 import type { RuleAlarms } from "./alarms.ts";
+import type { AnnouncedRestarts } from "./announced-restarts.ts";
 import { CheckpointStore } from "./checkpoint-store.ts";
 import { LeftOffNotice } from "./left-off.ts";
 import { changedDevice, meaningsOf } from "./meanings.ts";
@@ -39,6 +40,7 @@ export const sequenceCode = new LazyModule(() => import("../engine/sequence-rule
 
 interface LocalRuleComponents extends EngineComponents {
   readonly alarms: RuleAlarms;
+  readonly restarts: Pick<AnnouncedRestarts, "graceMs">;
   readonly checkpointWrites: RateLimiter;
   /** Asks for the record to be written: at once, or within hours. */
   readonly save: (isUrgent: boolean) => void;
@@ -387,6 +389,7 @@ export class LocalRule {
     const components: RuleComponents = {
       ...this.#components,
       firstOnset: this.#firstOnset,
+      restartGraceMs: (device) => this.#components.restarts.graceMs(this.#share, device),
       authorMaySee: (device) => this.#authorMaySee(device),
       onProgress: () => this.#noteProgress(),
       onFired,

@@ -40,6 +40,7 @@ import { demandEffects } from "../rights.ts";
 import { leadOf, shareOf } from "../shares.ts";
 import { digestOf } from "../signature.ts";
 import { RuleAlarms } from "./alarms.ts";
+import { AnnouncedRestarts } from "./announced-restarts.ts";
 import { WRITES_PER_NODE } from "./checkpoint-store.ts";
 import { isRenaming, thermostatsFirst } from "./comparisons.ts";
 import { LocalRule, sequenceCode } from "./local-rule.ts";
@@ -81,6 +82,7 @@ export class LocalRules implements Service {
   readonly #records: Collection<PublishedRule>;
   readonly #rules = new Map<string, LocalRule>();
   readonly #alarms: RuleAlarms;
+  readonly #restarts: AnnouncedRestarts;
   readonly #times: TimeTriggers;
   readonly #checkpointWrites = new RateLimiter(WRITES_PER_NODE);
   readonly #changes = new SerialQueue();
@@ -98,6 +100,7 @@ export class LocalRules implements Service {
     this.#records = components.documents.own.collection(rulesCollection);
     this.#alarms = new RuleAlarms(components);
     this.problems = new OwnRuleProblems({ ...components, alarms: this.#alarms, rules: this.#rules });
+    this.#restarts = new AnnouncedRestarts(components);
     this.#times = new TimeTriggers(components);
     this.#saveTimer = new SingleTimer(components.clock, () => void this.#saveProgress());
     this.#listing = new Reconciler(components, {
@@ -120,6 +123,7 @@ export class LocalRules implements Service {
     this.#faultTimer.set(REPORT_FAULTS_AFTER_MS);
     this.#subscriptions.add(
       this.#faultTimer,
+      this.#restarts.follow(),
       observePlace(() => this.#times.check()),
       this.#records.observe(() => this.#listing.trigger()),
       // Before the rules' own observers, so that none acts on a device that has changed its meaning.
@@ -431,6 +435,7 @@ export class LocalRules implements Service {
         ...this.#components,
         alarms: this.#alarms,
         checkpointWrites: this.#checkpointWrites,
+        restarts: this.#restarts,
         times: this.#times,
         allSpecs: () => this.#allSpecs(),
         findCycle: () => findCycle(record.spec, this.#allSpecs()),

@@ -4,6 +4,7 @@ import { blockableOf, type RuleSpec, type RuleWarning } from "../contract/index.
 import { describeList, labelOf } from "../describe-condition.ts";
 import { beats, type Claim, claimsOf, outputOf } from "./claims.ts";
 import { cutShort } from "./cut-short.ts";
+import { fallbackWarnings } from "./fallbacks.ts";
 import { dormancy, neverActs, unusedParts } from "./never-acts.ts";
 import { type Defeat, defeatOf, disagreeingBlocks, loserWarning, winnerWarning } from "./overruled.ts";
 import { type KnownTimes, Reasoner, type World } from "./reasoner.ts";
@@ -51,6 +52,7 @@ export class Analysis {
     const claims = this.#claims.get(rule) ?? [];
     const warnings = [
       ...this.#couldBlock(rule),
+      ...fallbackWarnings(rule, this.#world.deviceOf),
       ...(await this.#ask([rule], (reasoner) => [
         ...cutShort(reasoner, claims),
         ...dormancy(reasoner, rule),

@@ -76,6 +76,20 @@ export class Commands {
     if (this.#latest === undefined) this.rest = rest;
   }
 
+  /**
+   * Ends a rule's use of an output that other rules still share.
+   *
+   * @returns the command that applies instead; undefined, with nothing changed, if no other rule needs the output
+   */
+  leaveToOthers(by: Actor, nowMs: number): Command | undefined {
+    const others = this.#othersThan(by).filter((each) => each.isShared === true && timedEndOf(each) > nowMs);
+    if (others.length === 0) return undefined;
+    this.#latest = others.pop();
+    this.#replaced = others;
+    this.#resumable = this.#resumable.filter((each) => each.by.name !== by.name);
+    return this.#latest;
+  }
+
   /** Keeps a refused command, so that it applies later if its rule's condition still holds then. */
   defer(command: Command): void {
     if (!command.canResume) return;

@@ -28,10 +28,11 @@ import {
   isCutOff,
   overrideEndOf,
   usedBeforePause,
+  waitEndOf,
 } from "./decision.ts";
 import { nextStepMs } from "./fade.ts";
 import { GuardedOutput } from "./guarded-output.ts";
-import { Intent } from "./intent.ts";
+import { canWaitOut, Intent } from "./intent.ts";
 import { InterlockedOutput } from "./interlocked-output.ts";
 import type { Interlocks } from "./interlocks.ts";
 import { OutputPin } from "./output-pin.ts";
@@ -204,16 +205,17 @@ export class OutputController implements Controller {
       await this.#passes.run();
       this.#demandWritable();
     }
-    this.#demandUnlocked(request, actor);
+    if (!canWaitOut(request, this.#protection)) this.#demandUnlocked(request, actor);
     if (actor.type !== "rule" && target > 0) this.#pin.held?.remote?.demandReachable();
     const released = actor.type === "rule" ? undefined : this.#hold.release();
     const command = this.#give(request, actor);
     await this.#passes.run();
-    while (this.#isAboutToApply(command)) await this.#passes.nextEnd();
+    while (this.#isAboutToApply(command) || this.#waitsForBlock(command)) await this.#passes.nextEnd();
     if (this.#pin.outage !== undefined) throw this.#pin.outage.error;
     if (actor.type !== "rule" && !command.isApplied) this.#demandWritable();
-    // A block may have begun during an interlock's dead time.
-    if (!command.isApplied) this.#demandUnlocked({ value: command.value }, actor, false);
+    // A block may have begun during an interlock's dead time, or have outlasted the wait for it.
+    if (!command.isApplied || request.waitsFor !== undefined)
+      this.#demandUnlocked({ value: command.value }, actor, false);
     const stuck = this.#facts().interlock?.energized;
     if (isOn(command) && !command.isApplied && stuck?.isStuck === true) {
       const message = `${this.#record.name} stays off: it is interlocked with ${stuck.name}, which did not switch off`;
@@ -312,6 +314,13 @@ export class OutputController implements Controller {
     if (outage !== undefined) throw outage.error;
   }
 
+  #waitsForBlock(command: Command): boolean {
+    const { commands } = this.#intent;
+    if (this.#pin.held === undefined || command.waitsFor === undefined || !this.#isLockedOut) return false;
+    // Another rule that shares the output may have started in the same moment.
+    return waitEndOf(commands.latest) > this.#components.clock.monotonic();
+  }
+
   #isAboutToApply(command: Command): boolean {
     const { outage, held } = this.#pin;
     if (command.isApplied || held === undefined || outage !== undefined) return false;
@@ -397,7 +406,7 @@ export class OutputController implements Controller {
     this.#intent.dropInherited();
     const { commands, thermostat } = this.#intent;
     commands.endOverrides((command) => overrideEndOf(command, thermostat) <= nowMs);
-    this.#intent.handOverToStanding(nowMs);
+    this.#intent.handOverToRules(nowMs);
     if (isOn(this.#pin.position)) this.#checkTimeLimit(this.#facts(nowMs));
     else this.#intent.endExpired(nowMs);
     if (held.remote !== undefined) this.#adoption.beforePass(held.remote, this.#facts(nowMs));
@@ -434,9 +443,10 @@ export class OutputController implements Controller {
     const next = decide(facts);
     const isSettled = next.value === position.value && next.endsCommands !== true;
     const deadlineMs = deadlineOf(facts);
+    const waitEndMs = waitEndOf(facts.command) > facts.nowMs ? waitEndOf(facts.command) : Infinity;
     const nextMs =
       outage === undefined && !isBusy
-        ? Math.min(next.untilMs ?? Infinity, deadlineMs, nextStepMs(next.fade, facts.nowMs))
+        ? Math.min(next.untilMs ?? Infinity, deadlineMs, waitEndMs, nextStepMs(next.fade, facts.nowMs))
         : facts.nowMs + RETRY_MS;
     if (nextMs === Infinity) this.#timer.cancel();
     else this.#timer.set(Math.max(0, Math.ceil(nextMs - facts.nowMs)));

@@ -1,6 +1,6 @@
 // The value of an output, as a pure function of the current conditions. Times are on the process's monotonic clock.
 
-import type { Actor, ReasonSource, ThermostatDemand } from "@pi-controller/device-model";
+import type { Actor, DeviceCommand, ReasonSource, ThermostatDemand } from "@pi-controller/device-model";
 import { describeActor } from "../../contract/index.ts";
 import type { Lockout } from "../protection/lockout.ts";
 import { isOn, type OutputValue } from "../signals.ts";
@@ -9,6 +9,9 @@ import type { Position } from "./position.ts";
 
 /** A timed command that ends this soon after the longest time on was meant to last just that long. */
 const LIMIT_TOLERANCE_MS = 100;
+
+/** Time for a step's companions to take effect, which may be on MQTT or on another node, or wait for an interlock. */
+const OTHER_STEPS_WITHIN_MS = 10_000;
 
 /** A value with its reason. */
 export interface Decision {
@@ -29,7 +32,7 @@ export interface Decision {
   readonly endsCommands?: boolean;
 }
 
-export interface Command {
+export interface Command extends Pick<DeviceCommand, "isShared" | "waitsFor"> {
   readonly value: number;
   readonly by: Actor;
   /** When it was given, in ms since 1970. */
@@ -143,6 +146,11 @@ export function timedEndOf(command: Command | undefined): number {
   return command?.isApplied === true ? command.sinceMs + command.forMs : Infinity;
 }
 
+/** When a command that waits for a block counts as refused. */
+export function waitEndOf(command: Command | undefined): number {
+  return command?.waitsFor === undefined ? -Infinity : command.sinceMs + OTHER_STEPS_WITHIN_MS;
+}
+
 /** When a thermostat takes over from a command. A command always reaches the pin first. */
 export function overrideEndOf({ isApplied, sinceMs }: Command, thermostat: Thermostat | undefined): number {
   return isApplied && thermostat !== undefined ? sinceMs + thermostat.overrideSeconds * 1_000 : Infinity;
@@ -230,9 +238,16 @@ function byCommand(facts: Facts): Decision | undefined {
 function byStanding(facts: Facts): Decision | undefined {
   const wish = standingWishOf(facts);
   const { thermostat } = facts;
-  return wish !== undefined && isOn(wish) && thermostat !== undefined
-    ? afterShortestTime(facts, thermostat, wish)
-    : wish;
+  if (wish === undefined || !isOn(wish) || thermostat === undefined) return wish;
+  return afterShortestTime(facts, thermostat, higherOf(wish, thermostat, facts));
+}
+
+/** A standing rule's level is a minimum, such as a fan's lowest speed. */
+function higherOf(standing: Decision, thermostat: Thermostat, facts: Facts): Decision {
+  // Within its band, a thermostat holds only a level that it has set itself.
+  if (thermostat.value === "keep" && facts.position.changedBy?.isThermostat !== true) return standing;
+  const regulated = wishOf(thermostat, facts);
+  return (regulated.value ?? 0) > (standing.value ?? 0) ? regulated : standing;
 }
 
 function standingWishOf({ maxValue, standing, thermostat }: Facts): Decision | undefined {

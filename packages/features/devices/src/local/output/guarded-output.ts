@@ -126,7 +126,7 @@ export class GuardedOutput {
   #termsOf(facts: Facts): OutputTerms {
     const { position, standing, thermostat } = facts;
     const record = this.#components.record();
-    // See `Intent.handOverToStanding`.
+    // See `Intent.handOverToRules`.
     const command =
       standing !== undefined && isOn(standing) ? undefined : this.#withExpectedEnd(facts.command);
     return {

@@ -1,10 +1,11 @@
-import type {
-  Actor,
-  Demand,
-  DeviceCommand,
-  FallbackDemand,
-  StandingDemand,
-  ThermostatDemand,
+import {
+  type Actor,
+  activeBlocks,
+  type Demand,
+  type DeviceCommand,
+  type FallbackDemand,
+  type StandingDemand,
+  type ThermostatDemand,
 } from "@pi-controller/device-model";
 import { describeActor } from "../../contract/index.ts";
 import type { DevicesContext } from "../../ports.ts";
@@ -20,6 +21,7 @@ import {
   type Standing,
   type Thermostat,
   timedEndOf,
+  waitEndOf,
 } from "./decision.ts";
 import { planFade } from "./fade.ts";
 import { isPause, isRepeatable, type Position, targetOf } from "./position.ts";
@@ -32,6 +34,17 @@ interface Components extends Pick<DevicesContext, "clock" | "now"> {
   readonly onValue: () => number;
   /** Called before an "on" command takes effect. */
   readonly claim: (by: Actor) => void;
+}
+
+type Obstacles = Pick<DeviceProtection, "isTripped" | "lockout" | "view">;
+
+/** Whether the only blocks that hold are ones which the command's own rule can release. */
+export function canWaitOut(
+  { waitsFor }: Pick<DeviceCommand, "waitsFor">,
+  { isTripped, view }: Obstacles,
+): boolean {
+  if (waitsFor === undefined || isTripped) return false;
+  return activeBlocks(view).every(({ isUnknown, rule }) => isUnknown === true || waitsFor.includes(rule));
 }
 
 /** The commands and rule demands for one output. It turns them into the input of `decide`, and does no I/O. */
@@ -72,9 +85,11 @@ export class Intent {
     return this.#standing.current;
   }
 
-  /** Ends a timed command that has run out while a standing rule wants the output on, so that it does not go off in between. */
-  handOverToStanding(nowMs: number): void {
+  /** Ends a timed command that has run out while another rule wants the output on, so that it does not go off in between. */
+  handOverToRules(nowMs: number): void {
     const { commands, standing } = this;
+    const { latest } = commands;
+    if (latest?.isShared === true && timedEndOf(latest) <= nowMs) commands.leaveToOthers(latest.by, nowMs);
     if (standing !== undefined && isOn(standing))
       commands.end(commands.rest, (each) => timedEndOf(each) <= nowMs);
   }
@@ -88,13 +103,17 @@ export class Intent {
   give(request: DeviceCommand, by: Actor, position: Position): Command {
     const [from, to] = [position.value, targetOf(this.#components.record(), request, position)];
     const { settings } = this.#components.record();
-    const { forSeconds = Infinity, overSeconds } = request;
+    const { forSeconds = Infinity, isShared, overSeconds, waitsFor } = request;
     if (isPause(request)) {
       this.commands.pause = this.#command(0, by, { forMs: forSeconds * 1_000, canResume: false });
       return this.commands.pause;
     }
     const canResume = isRepeatable(request) && by.type === "rule" && to !== restingValue(settings);
-    const command = this.#command(to, by, { forMs: to === 0 ? Infinity : forSeconds * 1_000, canResume });
+    const forMs = to === 0 ? Infinity : forSeconds * 1_000;
+    const command: Command = { ...this.#command(to, by, { forMs, canResume }), isShared, waitsFor };
+    const remaining =
+      to === 0 && isShared === true ? this.commands.leaveToOthers(by, command.sinceMs) : undefined;
+    if (remaining !== undefined) return remaining;
     if (overSeconds !== undefined && from !== null && from !== to)
       command.fade = planFade(settings, {
         from,
@@ -124,7 +143,8 @@ export class Intent {
    * A trip ends all commands, and a block interrupts them like an emergency stop. A block that cannot be checked only pauses
    * them, so that a restart or a lost reading does not leave a pump off for good.
    */
-  applyProtection({ isTripped, lockout }: Pick<DeviceProtection, "isTripped" | "lockout">): void {
+  applyProtection(protection: Obstacles): void {
+    const { isTripped, lockout } = protection;
     if (lockout === undefined) return;
     const { clock, record } = this.#components;
     const { commands } = this;
@@ -133,10 +153,21 @@ export class Intent {
     const rest = { value: 0, by, source: "default", text } as const;
     if (isTripped) commands.end(rest, isOn);
     if (state === "holds") this.#supersededAtMs = Infinity;
-    if (state === "holds" || record().settings.pulseMs !== undefined) commands.interrupt(rest);
+    const interrupts = state === "holds" && !this.#waitsOut(protection);
+    if (interrupts || record().settings.pulseMs !== undefined) commands.interrupt(rest);
     // A timed command keeps counting, or it could begin hours late.
     const { current } = commands;
     if (current !== undefined && current.forMs !== Infinity) commands.markApplied(current, clock.monotonic());
+  }
+
+  /** A shared command waits for as long as it lasts, so that a pump carries on after the gap between two valves. */
+  #waitsOut(protection: Obstacles): boolean {
+    const { latest } = this.commands;
+    if (latest === undefined || !canWaitOut(latest, protection)) return false;
+    return (
+      latest.isShared === true ||
+      (!latest.isApplied && waitEndOf(latest) > this.#components.clock.monotonic())
+    );
   }
 
   /** Ends a timed command that has run out while the output was held off. */

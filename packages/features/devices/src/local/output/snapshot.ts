@@ -41,6 +41,8 @@ const commandSchema = ({ instant }: Times): z.ZodType<Command> =>
     givenAtMs: z.number(),
     forMs: z.number().catch(Infinity),
     canResume: z.boolean(),
+    isShared: z.boolean().optional(),
+    waitsFor: z.array(z.string()).optional(),
     problem: z.string().optional(),
     fade: z
       .object({

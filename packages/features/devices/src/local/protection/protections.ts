@@ -142,11 +142,20 @@ export class Protections {
           ),
         ),
       );
+      // The block of a thermostat that is gone passes to its outputs.
+      if (targets.some(({ device }) => !records.has(device)))
+        for (const id of this.#protectedBy(rule)) if (!positions.has(id)) positions.set(id, undefined);
       for (const [id, position] of positions) {
         if (id !== undefined) byId.set(id, [...(byId.get(id) ?? []), { ...common, rule, position }]);
       }
     }
     return byId;
+  }
+
+  /** The ids of the devices that a rule has protected until now or, during a start, before it. */
+  #protectedBy(rule: string): string[] {
+    const known = this.#phase === "running" ? this.#toStore() : this.#components.definitions.protections;
+    return [...known].filter(([, { rules }]) => rules.includes(rule)).map(([id]) => id);
   }
 
   /** Release 0.2.0 drops the saved states of the devices that it does not run, and a damaged file loses them too. */

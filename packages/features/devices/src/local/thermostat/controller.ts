@@ -33,7 +33,10 @@ export interface ThermostatComponents
     Pick<DevicesContext, "clock" | "location" | "network" | "now" | "timeZone" | "trust"> {
   readonly saved: RuntimeStoreComponents["saved"] & DriverComponents["saved"];
   readonly demands: Pick<Demands, "follow">;
-  readonly devices: Pick<DeviceDirectory, "demand" | "get" | "list" | "observe" | "stateOf" | "watch">;
+  readonly devices: Pick<
+    DeviceDirectory,
+    "catchUpOnOff" | "demand" | "get" | "list" | "observe" | "stateOf" | "watch"
+  >;
   readonly protections: Pick<Protections, "find">;
   readonly ruleDefinitions: Pick<RuleDefinitions, "followRegulator">;
 }
@@ -97,6 +100,7 @@ export class ThermostatController implements Controller {
     if (problem !== undefined && command.value !== "off")
       throw new MeshError("FAILED_PRECONDITION", `${name} cannot be set. ${problem}`);
     this.#store.accept({ ...runtime, ...this.#basis(), changedAt }, actor);
+    if (command.value === "off" && this.#regulation !== undefined) this.#endOutputCommands(actor);
     this.#fingerprint = "";
     this.#update();
     const state = this.#state;
@@ -115,6 +119,12 @@ export class ThermostatController implements Controller {
     this.#subscriptions.end();
     this.#timer.cancel();
     this.#use(undefined);
+  }
+
+  /** Whoever switches the heating off also means a heater that was switched on by hand. */
+  #endOutputCommands(actor: Actor): void {
+    for (const { output } of sidesOf(this.#record.settings))
+      this.#components.devices.catchUpOnOff(output, Infinity, actor);
   }
 
   #use(regulation: Regulation | undefined): void {

@@ -50,7 +50,7 @@ export class DeviceRegulator implements Regulation {
 
   /** A proportional side also counts as active between its pulses. */
   get activeSide(): Side | undefined {
-    return this.#sides.find(({ regulator }) => regulator.isActive || (regulator.power ?? 0) > 0);
+    return this.#sides.find((side) => this.#isWorking(side) || (side.regulator.power ?? 0) > 0);
   }
 
   get isActive(): boolean {
@@ -111,7 +111,7 @@ export class DeviceRegulator implements Regulation {
     const { settings } = this.#record;
     const halfBand = halfDeadBandOf(settings);
     if (halfBand === undefined) return target;
-    if (this.#sides.some((other) => other !== side && other.regulator.isActive)) return "off";
+    if (this.#sides.some((other) => other !== side && this.#isWorking(other))) return "off";
     const sign = side.mode === "heat" ? 1 : -1;
     if (side.pid === undefined)
       return tidy(target - sign * (halfBand - regulatorSettingsOf(settings).hysteresis / 2));
@@ -120,6 +120,12 @@ export class DeviceRegulator implements Regulation {
     return isPastTarget && (!side.regulator.isActive || this.#isDimmer(side))
       ? "off"
       : target - sign * halfBand;
+  }
+
+  /** A fan at a rule's minimum speed is not cooling, and must not keep the heater off. */
+  #isWorking(side: RunningSide): boolean {
+    const { reason } = this.#components.devices.stateOf(side.output);
+    return side.regulator.isActive && !(this.#isDimmer(side) && reason?.source === "standing");
   }
 
   /** A switch finishes its pulse, which protects a compressor. */

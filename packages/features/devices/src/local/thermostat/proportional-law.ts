@@ -46,7 +46,14 @@ export class ProportionalLaw implements ControlLaw {
     const sign = this.#options.mode === "heat" ? 1 : -1;
     const source = output?.status === "ok" ? output.reason?.source : undefined;
     const isObeyed = source === "thermostat" || source === "shortest-time";
-    const power = pid.update({ atMs, isObeyed, reading: sign * reading, target: sign * target });
+    // The integral has to be able to climb past a rule's minimum level.
+    const isAtMinimum = source === "standing" && (output?.values["level"] ?? 0) > 0;
+    const power = pid.update({
+      atMs,
+      isObeyed: isObeyed || isAtMinimum,
+      reading: sign * reading,
+      target: sign * target,
+    });
     this.power = isObeyed ? power : 0;
     if (output?.values["on"] === undefined) {
       const level = Math.round(power * 100);

@@ -1,8 +1,11 @@
 // The port through which devices reach the user's MQTT broker.
 
 export interface BrokerListener {
-  /** @param isOld the broker had stored it, or it has waited in a stalled connection */
-  onMessage(topic: string, payload: string, isOld: boolean): void;
+  /**
+   * @param isOld the broker had stored it, or it has waited in a stalled connection
+   * @param isRetained the broker had stored it; by default, the same as `isOld`
+   */
+  onMessage(topic: string, payload: string, isOld: boolean, isRetained?: boolean): void;
   /** The client's `problem` has changed. */
   onStatus(): void;
 }

@@ -215,7 +215,7 @@ export class DeviceLink implements DeviceBroker {
       if (refusal !== undefined || !topics.read.some((filter) => matchesFilter(filter, topic))) continue;
       if (isRetained && heard.has(topic)) continue;
       heard.add(topic);
-      this.#isolated(() => listener.onMessage(topic, payload, isRetained || !isFresh));
+      this.#isolated(() => listener.onMessage(topic, payload, isRetained || !isFresh, isRetained));
     }
   }
 

@@ -6,6 +6,8 @@ import type { FieldValue, Message, Origin } from "../../mqtt/dialects/dialect.ts
 /** The bridge says that it is online, starts its extensions, and then sends its cache. */
 const USUAL_REPLAY_MS = 15_000;
 const SLOWEST_REPLAY_MS = 60_000;
+/** The replay for Home Assistant comes on time. It is the only one with link qualities, which a restart erases. */
+const PUNCTUAL_REPLAY_MS = 1_000;
 /** The radio gives up on a command after ten seconds. */
 const ECHO_WITHIN_MS = 12_000;
 /** The fields that the bridge adds itself, or leaves out of its cache. */
@@ -27,13 +29,15 @@ interface Echo {
 export class BridgeCache {
   readonly #clock: Pick<Clock, "monotonic">;
   readonly #echoedField: string;
+  readonly #isContact: boolean;
   #replays: Replay[] = [];
   #echoes: Echo[] = [];
   #lastContent: string | undefined;
   #connectedAtMs = -Infinity;
   #awaitsAnswer = false;
 
-  constructor(clock: Pick<Clock, "monotonic">, echoedField: string) {
+  constructor(clock: Pick<Clock, "monotonic">, echoedField: string, { isContact = false } = {}) {
+    this.#isContact = isContact;
     this.#echoedField = echoedField;
     this.#clock = clock;
   }
@@ -69,7 +73,7 @@ export class BridgeCache {
     const nowMs = this.#clock.monotonic();
     // The cache never holds a button's action.
     if (fields["action"]) return "measurement";
-    const isReplay = this.#isReplay(content, "last_seen" in fields);
+    const isReplay = !this.#isContactNews(fields, content) && this.#isReplay(content, "last_seen" in fields);
     this.#replays = this.#recentReplays().map(({ fromMs }) => ({ fromMs, isAwaited: fromMs > nowMs }));
     this.#awaitsAnswer = false;
     if (isReplay) return "replay";
@@ -77,6 +81,14 @@ export class BridgeCache {
     const index = echoes.findIndex(({ value }) => fields[this.#echoedField] === value);
     this.#echoes = echoes.slice(index + 1);
     return index < 0 ? "measurement" : "echo";
+  }
+
+  /** A contact reports a leak only once, so it gets the benefit of the doubt. A sensor's next reading will come anyway. */
+  #isContactNews(fields: PayloadFields, content: string): boolean {
+    if (!this.#isContact || typeof fields["linkquality"] !== "number" || content === this.#lastContent)
+      return false;
+    const nowMs = this.#clock.monotonic();
+    return this.#replays.every(({ fromMs }) => nowMs < fromMs || nowMs - fromMs > PUNCTUAL_REPLAY_MS);
   }
 
   #isReplay(content: string, hasTimestamp: boolean): boolean {

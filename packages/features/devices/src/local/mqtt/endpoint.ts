@@ -48,14 +48,18 @@ export class Endpoint {
     this.dialect = dialectOf(settings);
     this.#clock = clock;
     this.#listener = listener;
-    this.#cache = this.dialect.bridge && new BridgeCache(clock, this.dialect.bridge.echoedField);
+    const isContact = settings.kind === "contact";
+    this.#cache =
+      this.dialect.bridge && new BridgeCache(clock, this.dialect.bridge.echoedField, { isContact });
     this.#patience = new SingleTimer(clock, () => {
       this.#isOverdue = true;
       listener.onStatus();
     });
     this.#probe = new SingleTimer(clock, () => this.#onProbe());
     this.#client = broker.open(topicsOf(settings), {
-      onMessage: (...message) => this.#onMessage(...message),
+      // A leak that is reported late is still news, unlike a reading or a press.
+      onMessage: (topic, payload, isOld, isRetained = isOld) =>
+        this.#onMessage(topic, payload, isContact ? isRetained : isOld),
       onStatus: () => {
         this.#followConnection();
         listener.onStatus();

@@ -37,6 +37,13 @@ describe("a meter's daily total", () => {
     expect(await today(home)).toBe(0);
   });
 
+  it("is also kept by a rain gauge, which is no meter", async () => {
+    const home = await Home.start();
+    await home.add("meter", { kind: "counter", gpio: 27, unit: "mm", unitsPerPulse: 0.25 });
+    await pulse(home, 3);
+    expect(await today(home)).toBe(0.75);
+  });
+
   it("survives a restart and a set count", async () => {
     const home = await meterAt("2026-06-01T12:00:00+02:00");
     await pulse(home, 3);

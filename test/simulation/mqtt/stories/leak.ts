@@ -6,10 +6,10 @@ import { type Story, Streak } from "./story.ts";
 const NAME = "leak";
 const FIRES_WITHIN_SECONDS = 5;
 /** A report this soon after a replay is due looks exactly like the replay for Home Assistant. */
-const AMBIGUOUS_FOR_MS = 1_000;
+const AMBIGUOUS_FOR_MS = 3_000;
 const REPLAY_DELAYS_MS = new Map([
   ["zigbee2mqtt/bridge/state", 0],
-  [HOME_ASSISTANT_STATUS, 30_000],
+  [HOME_ASSISTANT_STATUS, 28_000],
 ]);
 
 /** A "wet" that reaches the node fires its rule, even if it is the first word of a sensor that has slept until then. */

@@ -7,7 +7,7 @@ import type { FieldValue, Message, Origin } from "../../mqtt/dialects/dialect.ts
 const USUAL_REPLAY_MS = 15_000;
 const SLOWEST_REPLAY_MS = 60_000;
 /** The replay for Home Assistant comes on time. It is the only one with link qualities, which a restart erases. */
-const PUNCTUAL_REPLAY_MS = 1_000;
+const PUNCTUAL_REPLAY_MS = 3_000;
 /** The radio gives up on a command after ten seconds. */
 const ECHO_WITHIN_MS = 12_000;
 /** The fields that the bridge adds itself, or leaves out of its cache. */

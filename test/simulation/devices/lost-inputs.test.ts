@@ -37,6 +37,14 @@ describe("a rule without onStale that loses its input", () => {
     expect(await valuesAt(home, 30, "unplugged", 30)).toEqual([1, 0, 1]);
   });
 
+  it("is the reason why its output is off, in the past tense once the input is back", async () => {
+    const home = await homeWith({ when, actions: [on] });
+    await valuesAt(home, 30, "unplugged");
+    expect((await home.state("load")).reason?.text).toContain("has lost its input");
+    await valuesAt(home, 20);
+    expect((await home.state("load")).reason?.text).toContain("had lost its input");
+  });
+
   it("returns a dimmer to the level that a person had set, even after a restart", async () => {
     const home = await homeWith({ when, actions: [{ ...on, value: 80 }] }, { kind: "dimmer" });
     await home.set("load", 30);

@@ -49,7 +49,7 @@ describe("a formula in a rule", () => {
     await home.create(whenWarm);
     await home.feed("air", 9);
     await home.fail("limit");
-    expect(home.demands.get("lamp")).toMatchObject({ type: "fallback", value: "off" });
+    expect(home.demands.get("lamp")).toMatchObject({ type: "fallback", value: "withdraw" });
   });
 
   it("is a duration in the unit of its device", async () => {

@@ -12,10 +12,10 @@ import type { DeviceRecord } from "../../records.ts";
 import { UNKNOWN } from "../../states.ts";
 import type { Controller, Driver, DriverComponents, OutputStart } from "../driver.ts";
 import type { DeviceProtection } from "../protection/device-protection.ts";
-import { refusalOf } from "../protection/lockout.ts";
 import type { Protections } from "../protection/protections.ts";
 import type { HeldPin, RemoteChange } from "../reservations.ts";
 import { isOn, restingValue } from "../signals.ts";
+import { Admission } from "./admission.ts";
 import { Adoption } from "./adoption.ts";
 import { CardHold } from "./card-hold.ts";
 import {
@@ -37,15 +37,7 @@ import { InterlockedOutput } from "./interlocked-output.ts";
 import type { Interlocks } from "./interlocks.ts";
 import { OutputPin } from "./output-pin.ts";
 import { Passes } from "./passes.ts";
-import {
-  fullValue,
-  isPause,
-  isRepeatable,
-  maxOnMsOf,
-  onValueOf,
-  type Position,
-  targetOf,
-} from "./position.ts";
+import { fullValue, isPause, maxOnMsOf, onValueOf, type Position, targetOf } from "./position.ts";
 import { afterRestartOf, PositionRestorer, PositionSaver, positionToRestore } from "./restart.ts";
 import type { OutputSnapshot } from "./snapshot.ts";
 import { fingerprintOf, interlockWarningOf, type Outcome, stateOf } from "./state.ts";
@@ -62,8 +54,6 @@ export interface ControllerComponents
 
 /** How often a stopped or failed output tries to write its resting value, which tells it when it works again. */
 const RETRY_MS = 1_000;
-/** A command is answered after an interlock's dead time if that ends this soon, and otherwise at once. */
-const MAX_ANSWER_DELAY_MS = 3_000;
 
 /**
  * The only writer of a switch, dimmer or servo. Commands and demands change what holds; the controller then computes the value
@@ -76,6 +66,7 @@ export class OutputController implements Controller {
   readonly #protection: DeviceProtection;
   readonly #hold: CardHold;
   readonly #guard: GuardedOutput;
+  readonly #admission: Admission;
   readonly #adoption: Adoption;
   readonly #saver: PositionSaver;
   readonly #restorer: PositionRestorer;
@@ -112,6 +103,7 @@ export class OutputController implements Controller {
     this.#saver = new PositionSaver(components, record);
     this.#restorer = new PositionRestorer(components, (position) => this.#resume(position));
     this.#passes = new Passes(components, () => this.#pass());
+    this.#admission = new Admission({ ...output, passes: this.#passes, facts: () => this.#facts() });
     this.#timer = new SingleTimer(components.clock, () => this.#passes.request());
   }
 
@@ -144,6 +136,9 @@ export class OutputController implements Controller {
         // Only the rules can tell whether it is blocked, a thermostat controls it, or a time to switch it off was missed.
         await abortable(this.#components.rulesStarted(), signal);
         if (held.remote !== undefined) await abortable(held.remote.firstReport(), signal);
+        // Lets virtual switches report first. A rule that reads one may keep the thermostat off.
+        if (start === "restart" && this.#intent.thermostat !== undefined)
+          await sleep(this.#components.clock, 0);
         if (start === "restart") await this.#restore(held);
         this.#pin.held = held;
         this.#pin.isInSync = false;
@@ -203,25 +198,14 @@ export class OutputController implements Controller {
     if (actor.type !== "rule" && (this.#pin.held === undefined || this.#pin.outage !== undefined)) {
       // A stop may have been cleared since the last attempt.
       await this.#passes.run();
-      this.#demandWritable();
+      this.#admission.demandWritable();
     }
-    if (!canWaitOut(request, this.#protection)) this.#demandUnlocked(request, actor);
+    if (!canWaitOut(request, this.#protection)) this.#admission.demandUnlocked(request, actor);
     if (actor.type !== "rule" && target > 0) this.#pin.held?.remote?.demandReachable();
     const released = actor.type === "rule" ? undefined : this.#hold.release();
     const command = this.#give(request, actor);
     await this.#passes.run();
-    while (this.#isAboutToApply(command) || this.#waitsForBlock(command)) await this.#passes.nextEnd();
-    if (this.#pin.outage !== undefined) throw this.#pin.outage.error;
-    if (actor.type !== "rule" && !command.isApplied) this.#demandWritable();
-    // A block may have begun during an interlock's dead time, or have outlasted the wait for it.
-    if (!command.isApplied || request.waitsFor !== undefined)
-      this.#demandUnlocked({ value: command.value }, actor, false);
-    const stuck = this.#facts().interlock?.energized;
-    if (isOn(command) && !command.isApplied && stuck?.isStuck === true) {
-      const message = `${this.#record.name} stays off: it is interlocked with ${stuck.name}, which did not switch off`;
-      throw new MeshError("FAILED_PRECONDITION", message, { manual: "guides/devices#interlocks" });
-    }
-    this.#pin.held?.remote?.demandConfirmed();
+    await this.#admission.outcomeOf(command, actor);
     const state = this.#state;
     await Promise.all([this.#saver.saved, released]);
     return state;
@@ -264,35 +248,9 @@ export class OutputController implements Controller {
     this.#passes.request();
   }
 
-  /** Whether a lockout applies, other than the short one while its rule waits for its first readings. */
-  get #isLockedOut(): boolean {
-    const { lockout } = this.#protection;
-    return lockout !== undefined && lockout.state !== "starting";
-  }
-
-  /** Rules catch up on missed commands at a start, so theirs wait for a block's first readings instead of being refused. */
-  #demandUnlocked(request: DeviceCommand, actor: Actor, mayDefer = isRepeatable(request)): void {
-    const { isTripped, lockout } = this.#protection;
-    if (lockout === undefined || (actor.type === "rule" && !this.#isLockedOut)) return;
-    const value = targetOf(this.#record, request, this.#nextPosition);
-    if (value === 0) return;
-    if (actor.type === "rule" && mayDefer && !isTripped) {
-      this.#intent.defer(value, actor);
-      this.#passes.request();
-    }
-    throw refusalOf(this.#record.name, lockout);
-  }
-
-  /** Includes a command that has not reached the pin, so that two toggles in a row cancel out. */
-  get #nextPosition(): Position {
-    const { position } = this.#pin;
-    const waiting = this.#intent.commands.current;
-    return waiting?.isApplied === false ? { ...position, value: waiting.value } : position;
-  }
-
   #give(request: DeviceCommand, actor: Actor): Command {
     const { position } = this.#pin;
-    const command = this.#intent.give(request, actor, this.#nextPosition);
+    const command = this.#intent.give(request, actor, this.#admission.nextPosition);
     // Callers such as Home Assistant expect a report even if nothing changes.
     this.#reported = "";
     if (this.#record.settings.mqtt !== undefined) this.#pin.isInSync = false;
@@ -303,31 +261,6 @@ export class OutputController implements Controller {
     else if (!isOn(command) && !isPause(request) && this.#afterRestart === "last")
       this.#saver.saveOff({ ...position, value: 0 });
     return command;
-  }
-
-  #demandWritable(): void {
-    const { outage, held } = this.#pin;
-    if (held === undefined) {
-      const problem = outage?.error.message ?? "it is starting";
-      throw new MeshError("UNAVAILABLE", `${this.#record.name} is not ready: ${problem}`);
-    }
-    if (outage !== undefined) throw outage.error;
-  }
-
-  #waitsForBlock(command: Command): boolean {
-    const { commands } = this.#intent;
-    if (this.#pin.held === undefined || command.waitsFor === undefined || !this.#isLockedOut) return false;
-    // Another rule that shares the output may have started in the same moment.
-    return waitEndOf(commands.latest) > this.#components.clock.monotonic();
-  }
-
-  #isAboutToApply(command: Command): boolean {
-    const { outage, held } = this.#pin;
-    if (command.isApplied || held === undefined || outage !== undefined) return false;
-    const { current, pause } = this.#intent.commands;
-    if ((pause ?? current) !== command || this.#protection.lockout !== undefined) return false;
-    const facts = this.#facts();
-    return (facts.interlock?.deadUntilMs ?? 0) - facts.nowMs <= MAX_ANSWER_DELAY_MS;
   }
 
   /** Carries on from the previous peer. */
@@ -520,7 +453,10 @@ export class OutputController implements Controller {
     const { interlock } = this.#record.settings;
     if (interlock === undefined) return;
     const parts = { clock, intent: this.#intent, pin: this.#pin };
-    const hooks = { isLockedOut: () => this.#isLockedOut, requestPass: () => this.#passes.request() };
+    const hooks = {
+      isLockedOut: () => this.#admission.isLockedOut,
+      requestPass: () => this.#passes.request(),
+    };
     this.#interlock = new InterlockedOutput({ ...parts, ...hooks }, this.#record, interlocks.get(interlock));
     this.#interlock.join();
   }

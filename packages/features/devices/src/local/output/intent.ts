@@ -203,7 +203,7 @@ export class Intent {
     // A fallback that began again would override the commands since.
     if (isRepeated && demand?.type === "fallback" && this.#fallingBack.has(rule)) return;
     if (demand?.type === "fallback") this.#fallingBack.add(rule);
-    else this.#fallingBack.delete(rule);
+    else if (this.#fallingBack.delete(rule)) this.#noteInputIsBack(rule);
     commands.endFallback(rule);
     if (demand?.type === "holding") commands.holding.add(rule);
     else commands.holding.delete(rule);
@@ -311,7 +311,7 @@ export class Intent {
     if (value === "on" && thermostat?.problem !== undefined && thermostat.value === "off") return;
     const by = { type: "rule", name: rule } as const;
     if (value === "withdraw") {
-      const text = `${describeActor(by)} lost its input (${problem})`;
+      const text = `${describeActor(by)} has lost its input (${problem})`;
       this.commands.withdraw({ value: 0, by, source: "fallback", text }, this.#components.clock.monotonic());
       return;
     }
@@ -323,6 +323,12 @@ export class Intent {
     else this.#supersededAtMs = Infinity;
     const text = `${describeActor(by)} had lost its input`;
     this.commands.beginFallback({ ...fallback, problem }, { value: 0, by, source: "fallback", text });
+  }
+
+  #noteInputIsBack(rule: string): void {
+    const { rest } = this.commands;
+    if (rest.source === "fallback" && rest.by.name === rule)
+      this.commands.rest = { ...rest, text: `${describeActor(rest.by)} had lost its input` };
   }
 
   /** A thermostat takes over from all commands when it starts, and from those that contradict it when it loses its sensor. */

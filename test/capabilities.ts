@@ -10,6 +10,7 @@ import { knativeCrdMissing, kubernetesMissing, kubernetesToolsMissing } from "./
 import { newestProgramsMissing } from "./support/newest-programs.ts";
 import { pigpiodMissing } from "./support/pigpiod-build.ts";
 import { porcupineMissing } from "./support/porcupine-build.ts";
+import { zigbee2mqttMissing } from "./support/zigbee2mqtt-build.ts";
 
 /** Something that a test needs of the machine beyond Node. */
 export interface Capability {
@@ -162,6 +163,15 @@ function wireGuardMissing(): string | undefined {
   );
 }
 
+function isolatedBrokerMissing(): string | undefined {
+  return (
+    namespacesMissing() ??
+    programMissing("/usr/sbin/mosquitto", "mosquitto") ??
+    programMissing("mosquitto_pub", "mosquitto-clients") ??
+    programMissing("openssl", "openssl")
+  );
+}
+
 function syslogMissing(): string | undefined {
   const hasTls = globSync("/usr/lib/*/rsyslog/lmnsd_ossl.so").length > 0;
   return (
@@ -278,12 +288,11 @@ export const capabilities = {
   mosquitto: { name: "mosquitto", missing: programMissing("/usr/sbin/mosquitto", "mosquitto") },
   homeAssistant: {
     name: "Home Assistant and mosquitto",
-    missing:
-      namespacesMissing() ??
-      programMissing("/usr/sbin/mosquitto", "mosquitto") ??
-      programMissing("mosquitto_pub", "mosquitto-clients") ??
-      programMissing("openssl", "openssl") ??
-      homeAssistantMissing(),
+    missing: isolatedBrokerMissing() ?? homeAssistantMissing(),
+  },
+  zigbee2mqtt: {
+    name: "Zigbee2MQTT and mosquitto",
+    missing: isolatedBrokerMissing() ?? zigbee2mqttMissing(),
   },
   webhook: { name: "webhook", missing: programMissing("webhook", "webhook") },
   openssl: { name: "OpenSSL", missing: programMissing("openssl", "openssl") },

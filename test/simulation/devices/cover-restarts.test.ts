@@ -1,7 +1,10 @@
+import { updateDevice } from "@pi-controller/devices/contract";
+import { clearStop, stopPins } from "@pi-controller/pins/contract";
+import { nodeIdOf } from "@pi-controller/pins/testing";
 import type { RuleInput } from "@pi-controller/rules/contract";
 import { HOUR_MS } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import { closedShutter, garage, garageThatIs, pulsesIn, setContact, text } from "./covers.ts";
+import { closedShutter, garage, garageThatIs, plannedReboot, pulsesIn, setContact, text } from "./covers.ts";
 import type { Home } from "./home.ts";
 
 describe("a door whose node crashes", () => {
@@ -62,6 +65,52 @@ async function positionAtRest(home: Home): Promise<string | undefined> {
   await home.run(13_000);
   return text(home);
 }
+
+describe("a shutter that is moving when its node goes down", () => {
+  type Step = (home: Home) => Promise<unknown>;
+
+  async function openingShutter(settings: Parameters<typeof closedShutter>[0] = {}): Promise<Home> {
+    const home = await closedShutter(settings);
+    await home.set("shutter", 80);
+    await home.run(3_000);
+    return home;
+  }
+
+  it.each<[string, string, Step]>([
+    ["80 % open", "a restart", (home) => home.restart()],
+    ["80 % open", "a reboot", plannedReboot],
+    ["30 % open", "an hour's shutdown", (home) => home.reboot(() => home.run(HOUR_MS), "shutdown")],
+    ["position unknown", "a crash", (home) => home.crash()],
+  ])("shows %s after %s", async (expected, _outage, interrupt) => {
+    const home = await openingShutter();
+    await interrupt(home);
+    expect(await positionAtRest(home)).toBe(expected);
+  });
+
+  it("stays halted if it is a gate", async () => {
+    const home = await openingShutter({ class: "gate" });
+    await home.restart();
+    expect(await positionAtRest(home)).toBe("30 % open");
+  });
+
+  it.each<[string, Step]>([
+    ["a person's stop", (home) => home.set("shutter", "stop")],
+    ["an edit", (home) => home.call(updateDevice, { name: "shutter", travelSeconds: 20 })],
+    [
+      "an emergency stop",
+      async (home) => {
+        await home.call(stopPins, { id: nodeIdOf(0) });
+        await home.call(clearStop, { id: nodeIdOf(0) });
+      },
+    ],
+  ])("stays halted if %s comes before the clock is confirmed", async (_event, intervene) => {
+    const home = await openingShutter();
+    await home.reboot(async () => void (home.isClockSet = false), "shutdown");
+    await intervene(home);
+    home.confirmTime();
+    expect(await positionAtRest(home)).toBe("30 % open");
+  });
+});
 
 describe("a condition that begins during a power cut", () => {
   const hot = { device: "air", above: 28 };

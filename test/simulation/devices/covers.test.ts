@@ -113,7 +113,7 @@ describe("a shutter", () => {
   it.each([
     ["a crash at rest", 5_000, "crash", "40 % open"],
     ["a crash while moving", 2_000, "crash", "position unknown"],
-    ["a restart while moving", 2_000, "restart", "20 % open"],
+    ["a restart at rest", 5_000, "restart", "40 % open"],
   ])(
     "does not move after %s, and knows what it can of its position",
     async (_title, afterMs, how, expected) => {

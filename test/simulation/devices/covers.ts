@@ -16,6 +16,12 @@ export async function closedShutter(settings: Partial<DeviceSettings> = {}): Pro
   return home;
 }
 
+/** A reboot as the page asks for it, which first makes the outputs safe. */
+export async function plannedReboot(home: Home): Promise<void> {
+  await home.finish(home.mesh.peer(0).parts.pins.pause("It is about to reboot"));
+  await home.reboot(() => home.run(60_000), "shutdown");
+}
+
 export async function setContact(home: Home, state: "open" | "closed"): Promise<void> {
   home.pins().set(13, state === "closed" ? "low" : "high");
   await home.run(100);

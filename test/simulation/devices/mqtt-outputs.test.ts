@@ -314,6 +314,8 @@ describe("a dimmer on MQTT", () => {
 });
 
 describe("a cover on MQTT", () => {
+  const lastOrder = ({ broker }: Home) => broker.sent.findLast((message) => message.includes("/set "));
+
   async function blind() {
     const home = await Home.start();
     await home.add("blind", { kind: "cover", travelSeconds: 10, mqtt: { zigbee2mqtt: "Blind" } });
@@ -352,7 +354,7 @@ describe("a cover on MQTT", () => {
     await home.set("blind", "close");
     await home.call(stopPins, { id: node });
     await expect(home.set("blind", "close")).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
-    expect(home.broker.sent.at(-1)).toBe('zigbee2mqtt/Blind/set {"state":"STOP"}');
+    expect(lastOrder(home)).toBe('zigbee2mqtt/Blind/set {"state":"STOP"}');
   });
 
   it("halts after an emergency stop that came while the broker was down", async () => {
@@ -361,7 +363,7 @@ describe("a cover on MQTT", () => {
     home.broker.setRunning(false);
     await home.call(stopPins, { id: node });
     await restartBroker(home, 1_000);
-    expect(home.broker.sent.at(-1)).toBe('zigbee2mqtt/Blind/set {"state":"STOP"}');
+    expect(lastOrder(home)).toBe('zigbee2mqtt/Blind/set {"state":"STOP"}');
   });
 
   it("is named in the answer to an emergency stop that cannot reach it while it moves", async () => {

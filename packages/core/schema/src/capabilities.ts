@@ -10,6 +10,8 @@ export const ownCapabilities = [
   "features-0.3",
   /** Tells other nodes its problems. */
   "problems",
+  /** Has the setting `invertPosition` of covers. */
+  "inverted-covers",
 ] as const;
 
 export type Capability = (typeof ownCapabilities)[number];

@@ -19,6 +19,12 @@ const at = (input: { readonly node: NodeId }): NodeId => input.node;
 const ownedSchema = z.object({ record: deviceRecordSchema, state: deviceStateSchema });
 export type OwnedDevice = z.infer<typeof ownedSchema>;
 
+const INVERTED_COVERS = {
+  capability: "inverted-covers",
+  to: "invert a cover",
+  fields: ["invertPosition"],
+} as const;
+
 export const createAtOwner = procedure({
   name: "device-owner.create",
   summary: "Add a device to this node",
@@ -29,7 +35,7 @@ export const createAtOwner = procedure({
   }),
   output: ownedSchema,
   right: createDevice.right,
-  needs: [{ capability: "features-0.3", to: "add this device" }],
+  needs: [{ capability: "features-0.3", to: "add this device" }, INVERTED_COVERS],
   at,
 });
 
@@ -39,7 +45,7 @@ export const updateAtOwner = procedure({
   input: updateDevice.input.omit({ secrets: true }).extend({ node }),
   output: ownedSchema,
   right: updateDevice.right,
-  needs: [{ capability: "features-0.3", to: "change this device" }],
+  needs: [{ capability: "features-0.3", to: "change this device" }, INVERTED_COVERS],
   at,
 });
 

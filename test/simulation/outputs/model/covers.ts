@@ -1,7 +1,7 @@
 // Shutters and doors, as in docs/guides/covers.md. The model does not follow a shutter's position, so a command for one
 // between the ends allows any run that could lead there.
 import { lockoutOf } from "./blocks.ts";
-import type { CoverSettings, Keep, RelayChange, SetAction } from "./events.ts";
+import type { CoverSettings, Ending, Keep, RelayChange, SetAction } from "./events.ts";
 import type { Cover, NodeState, Onset, Order } from "./state.ts";
 
 /** A run to an end takes a tenth more than the travel time. */
@@ -13,6 +13,9 @@ const ONSET_MS = 1_000;
 const SLACK_MS = 10;
 /** Longer than a contact's debounce time. */
 const SETTLED_MS = 200;
+
+/** Stands for a target that the model does not know. */
+const SOME_POSITION = 50;
 
 /** An edit halts a shutter. */
 export function saveCover(state: NodeState, name: string, settings: CoverSettings): void {
@@ -29,16 +32,37 @@ export function saveCover(state: NodeState, name: string, settings: CoverSetting
     run,
     lock,
     order: undefined,
+    unfinished: undefined,
     startedAtMs: nowMs,
   });
 }
 
-/** After an emergency stop or the end of a process, nothing that was ordered before is made up for. */
+/** After an emergency stop, nothing that was ordered before is made up for. */
 export function haltCovers({ covers, nowMs }: NodeState): void {
   for (const cover of covers.values()) {
     cover.order = undefined;
+    cover.unfinished = undefined;
     cover.run &&= { ...cover.run, earliestEndMs: nowMs, latestEndMs: nowMs };
   }
+}
+
+/** The end of a process halts a cover. A shutter may finish its movement later, unless the process has crashed. */
+export function interruptOrder(state: NodeState, cover: Cover, how: Ending): void {
+  const { order: wanted, run } = cover;
+  cover.order = undefined;
+  if (wanted === undefined || isDoor(cover) || how === "kill" || how === "hang") return;
+  if (run !== undefined || mayStart(state, cover, wanted))
+    cover.unfinished = wanted.isCertain ? wanted.value : SOME_POSITION;
+}
+
+/** Explains a run that no order of this process accounts for. */
+function finishOrder(state: NodeState, cover: Cover, relay: RelayChange["relay"]): void {
+  const { order: wanted, unfinished: value } = cover;
+  const isOpposed = wanted?.value === (relay === "open" ? "close" : "open");
+  const isOrdered = wanted !== undefined && mayStart(state, cover, wanted) && !isOpposed;
+  cover.unfinished = undefined;
+  if (value === undefined || value === "stop" || isOrdered) return;
+  cover.order = { value, runsLeft: typeof value === "number" ? 2 : 1, byMs: state.nowMs, isCertain: false };
 }
 
 /** A condition that may have held all along moves nothing. One that began unseen moves a shutter, but not a door. */
@@ -126,6 +150,7 @@ function order(state: NodeState, cover: Cover, value: Order["value"], isAccepted
     return;
   }
   const { order: before, run } = cover;
+  if (isCertain) cover.unfinished = undefined;
   // Repeating a command does not extend its run.
   if (before?.isCertain === true && before.value === value && run?.relay === value) return;
   const runsLeft = value === "stop" ? 0 : typeof value === "number" ? 2 : 1;
@@ -161,6 +186,7 @@ export function changeRelay(state: NodeState, { isOn, name, relay }: RelayChange
   const { nowMs } = state;
   const cover = state.covers.get(name);
   if (cover === undefined) return isOn ? `${name} moves, but does not exist` : undefined;
+  if (isOn) finishOrder(state, cover, relay);
   const { offAtMs, order: wanted, run, settings } = cover;
   const { deadTimeMs = 0 } = settings;
   if (!isOn) {
@@ -177,7 +203,7 @@ export function changeRelay(state: NodeState, { isOn, name, relay }: RelayChange
   if (run !== undefined) return `${subject} while its ${run.relay} relay is on`;
   if (nowMs < (offAtMs[relay === "open" ? "close" : "open"] ?? -Infinity) + deadTimeMs - SLACK_MS)
     return `${subject} within the dead time`;
-  if (wanted === undefined || wanted.runsLeft === 0 || nowMs > latestStartOf(state, cover, wanted))
+  if (wanted === undefined || !mayStart(state, cover, wanted))
     return `${subject} without a command, or a condition that has just begun`;
   const isToEnd = wanted.value === "open" || wanted.value === "close";
   if (isToEnd && !isDoor(cover) && wanted.value !== relay)
@@ -186,6 +212,10 @@ export function changeRelay(state: NodeState, { isOn, name, relay }: RelayChange
   cover.run = { relay, earliestEndMs: isToEnd || isDoor(cover) ? latestEndMs : nowMs, latestEndMs };
   cover.order = { ...wanted, runsLeft: wanted.runsLeft - 1 };
   return undefined;
+}
+
+function mayStart(state: NodeState, cover: Cover, wanted: Order): boolean {
+  return wanted.runsLeft > 0 && state.nowMs <= latestStartOf(state, cover, wanted);
 }
 
 /** Just after an emergency stop, the dead time counts from when the relays are known to be off. */

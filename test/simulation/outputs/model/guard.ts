@@ -1,6 +1,7 @@
 // Outputs without a peer: "What happens to an output" in docs/reference/output-guard.md.
 import { blocksOn } from "./blocks.ts";
 import { currentCommand, endCommands, thermostatOf } from "./commands.ts";
+import { interruptOrder } from "./covers.ts";
 import type { End, Ending } from "./events.ts";
 import { limitOf, notePin, verdictOf } from "./outputs.ts";
 import { keptValueOf } from "./standing.ts";
@@ -47,7 +48,7 @@ export function releaseOutputs(state: NodeState, how: Ending): void {
   for (const cover of state.covers.values()) {
     const { run } = cover;
     const waitMs = how === "hang" ? HANG_MS : how === "restart" && run?.relay === "pulse" ? Infinity : 0;
-    cover.order = undefined;
+    interruptOrder(state, cover, how);
     cover.run =
       run === undefined || how === "off"
         ? undefined

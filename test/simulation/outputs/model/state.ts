@@ -271,6 +271,8 @@ export interface Cover extends Protected {
   lock?: { readonly hold: Hold; readonly isSent: boolean } | undefined;
   /** When a door's latest block began, so that each block moves the door at most once. */
   onsetMs?: number | undefined;
+  /** The order that an orderly end of the last process has interrupted, and that a shutter may still finish. */
+  unfinished?: Order["value"] | undefined;
   /** A rule's order that waits for the first readings of a block. */
   waiting?: "open" | "close" | undefined;
 }

@@ -190,6 +190,7 @@ it("saves a proportional thermostat with two outputs unchanged", () => {
 
 it.each([
   { kind: "cover", class: "blind", mqtt: { tasmota: "shed", part: 2 } },
+  { kind: "cover", invertPosition: true, mqtt: { tasmota: "blind" } },
   { kind: "sensor", unit: "W", mqtt: { topic: "meter", field: "power", sleeps: true } },
 ] as const)("keeps the settings of a $kind on MQTT through an edit", (settings) => {
   expect(settingsOf(settings.kind, valuesOf(settings))).toEqual(settings);

@@ -72,7 +72,13 @@ const DOOR_SETTINGS: readonly SettingName[] = [
   "debounceMs",
   "pulseMs",
 ];
-const BOOLEAN_SETTINGS: readonly SettingName[] = ["activeLow", "contactActiveLow", "virtual", "confirm"];
+const BOOLEAN_SETTINGS: readonly SettingName[] = [
+  "activeLow",
+  "contactActiveLow",
+  "invertPosition",
+  "virtual",
+  "confirm",
+];
 /** These may be typed with the device's unit, as in `21 °C`. */
 const AMOUNT_SETTINGS: readonly SettingName[] = [
   "target",
@@ -146,7 +152,8 @@ export function acceptedSettings(
   if (kind === "sensor")
     return settingsOfSource[deviceSettingsSchema.shape.source.safeParse(source).data ?? "chip"];
   const ofOtherDrive = drive === "pulse" ? SHUTTER_SETTINGS : DOOR_SETTINGS;
-  const excluded = kind === "cover" ? ofOtherDrive : virtual === "true" ? WIRING_SETTINGS : [];
+  const excluded: readonly SettingName[] =
+    kind === "cover" ? [...ofOtherDrive, "invertPosition"] : virtual === "true" ? WIRING_SETTINGS : [];
   return settingsOfKind[kind].filter((name) => !excluded.includes(name));
 }
 

@@ -153,6 +153,13 @@ function coverOptions({ pull }: Values): readonly Option[] {
       fallback: String(pull !== "down"),
       choices: INPUT_LEVELS,
     },
+    {
+      ...advanced("invertPosition", "Its own position 100 means", "false"),
+      choices: [
+        ["false", "Open"],
+        ["true", "Closed"],
+      ],
+    },
     { ...advanced("closeTravelSeconds", "Time to close", "", "s"), hint: "By default, the travel time." },
     advanced("deadTimeMs", "Pause before reversing", defaults.deadTimeMs, "ms"),
     advanced("pulseMs", "Pulse", defaults.doorPulseMs, "ms"),

@@ -28,20 +28,23 @@ const NOTICE_ID_PREFIX = "7ZZZZZZZZZ";
 const settingsSchema = deviceRecordSchema.shape.settings.strict();
 const recordSchema = deviceRecordSchema.extend({ settings: deviceSettingsSchema });
 
+/** The settings that an earlier release lacks, but can run the device without. */
+const ignorableSchema = deviceRecordSchema.shape.settings
+  .pick({ afterMaxOn: true, invertPosition: true, unattendedSeconds: true })
+  .optional();
+
 const protectedSchema = storedProtectionSchema
-  .extend({ protected: recordSchema.strict() })
-  .transform(({ protected: record, ...protection }): StoredDevice => {
+  .extend({ protected: recordSchema.strict(), ignorable: ignorableSchema })
+  .transform(({ ignorable, protected: stored, ...protection }): StoredDevice => {
+    const record = { ...stored, settings: { ...stored.settings, ...ignorable } };
     // A thermostat's outputs have the protection.
     return { form: "protected", record, ...(record.settings.kind !== "thermostat" && { protection }) };
   });
 
-/** A setting that the previous release lacks, but can run the device without, goes into `ignorable`. */
 const guardedSchema = z
   .object({
     guarded: recordSchema,
-    ignorable: deviceRecordSchema.shape.settings
-      .pick({ afterMaxOn: true, unattendedSeconds: true })
-      .optional(),
+    ignorable: ignorableSchema,
   })
   .transform(
     ({ guarded, ignorable }): StoredDevice => ({
@@ -103,7 +106,7 @@ function encode({ form, protection, record }: StoredDevice): object {
     case "missing":
       return { missing: record };
     case "protected":
-      return { protected: record, rules: [], ...protection };
+      return { ...protectedEntryOf(record), rules: [], ...protection };
     case "guarded":
       return guardedEntryOf(record);
     case "plain":
@@ -111,11 +114,20 @@ function encode({ form, protection, record }: StoredDevice): object {
   }
 }
 
+function protectedEntryOf(record: DeviceRecord): object {
+  const { invertPosition, ...settings } = record.settings;
+  return {
+    protected: { ...record, settings },
+    ...(invertPosition !== undefined && { ignorable: { invertPosition } }),
+  };
+}
+
 function guardedEntryOf(record: DeviceRecord): z.input<typeof guardedSchema> {
-  const { afterMaxOn, unattendedSeconds, ...settings } = record.settings;
+  const { afterMaxOn, invertPosition, unattendedSeconds, ...settings } = record.settings;
+  const ignorable = { afterMaxOn, invertPosition, unattendedSeconds };
   return {
     guarded: { ...record, settings },
-    ...((afterMaxOn ?? unattendedSeconds) !== undefined && { ignorable: { afterMaxOn, unattendedSeconds } }),
+    ...(Object.values(ignorable).some((value) => value !== undefined) && { ignorable }),
   };
 }
 

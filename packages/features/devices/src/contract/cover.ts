@@ -12,6 +12,7 @@ export const coverSettingsSchema = z
     closeTravelSeconds: travelSchema.describe("How long a cover takes to close, if that differs"),
     contactGpio: gpioSchema.describe("The GPIO of the contact that reports a door as closed"),
     contactActiveLow: z.boolean().describe("A low level at a door's contact means closed"),
+    invertPosition: z.boolean().describe("A cover on MQTT counts its position from 0 (open) to 100 (closed)"),
   })
   .partial();
 

@@ -70,7 +70,8 @@ function partOf(cover: DeviceSettings, field: (typeof pinSettings)[number], own:
 }
 
 function checkDrive(settings: DeviceSettings): void {
-  const { address, bus, deadTimeMs, expander } = settings;
+  const { address, bus, deadTimeMs, expander, invertPosition } = settings;
+  if (invertPosition !== undefined) throw invalid("invertPosition", "applies only to a cover on MQTT");
   if (expander === undefined && (bus ?? address) !== undefined)
     throw invalid(bus === undefined ? "address" : "bus", "does not apply to a cover without an expander");
   const stray = isShutter(settings) ? DOOR_SETTINGS.find((name) => settings[name] !== undefined) : undefined;

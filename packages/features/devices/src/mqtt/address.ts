@@ -28,7 +28,7 @@ const OWN_SETTINGS: ByKind<SettingName> = {
   switch: [...LIMITS, "pulseMs"],
   dimmer: LIMITS,
   sensor: settingsOfSource.mqtt,
-  cover: ["travelSeconds"],
+  cover: ["travelSeconds", "invertPosition"],
 };
 
 const INPUT_FIELDS: ByKind<AddressField> = {
@@ -67,6 +67,7 @@ export function addressFieldsOf(kind: DeviceKind, preset: MqttPreset): readonly 
   if (preset === "esphome") return fields;
   if (kind !== "sensor" || preset === "shelly") fields.push("part");
   if (isOutput(kind)) fields.push("timer");
+  if (isOutput(kind) && preset === "tasmota") fields.push("stateOn", "stateOff");
   return preset === "zigbee2mqtt" ? [...fields, "baseTopic"] : fields;
 }
 

@@ -6,12 +6,14 @@ import {
   type LastCommand,
   mayMove,
 } from "@pi-controller/device-model";
+import type { Snapshot } from "@pi-controller/device-model/snapshot";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { coverAbilities, describeActor, isShutter } from "../../contract/index.ts";
 import type { Demands } from "../../demands.ts";
 import type { HandOver } from "../../hand-over.ts";
 import { type CoverPart, coverParts } from "../../kinds/cover.ts";
+import { resumeClassOf } from "../../kinds/unattended.ts";
 import type { DeviceRecord } from "../../records.ts";
 import { UNKNOWN } from "../../states.ts";
 import {
@@ -45,6 +47,7 @@ import { waitForInheritedPulse } from "./inherited-pulse.ts";
 import { allowedOrder, CoverLock, misplacementOf } from "./lock.ts";
 import { Shutter } from "./shutter.ts";
 import { type KeptPosition, KeptPositions } from "./standing.ts";
+import { type Move, moveOf, UnfinishedMove } from "./unfinished-move.ts";
 
 /** What a part does not share with the node's other devices. */
 interface PartComponents {
@@ -74,6 +77,7 @@ export class CoverController implements Controller {
   readonly #store: RuntimeStore;
   readonly #kept = new KeptPositions();
   readonly #lock = new CoverLock();
+  readonly #unfinished = new UnfinishedMove();
   readonly #protection: DeviceProtection;
   #record: DeviceRecord;
   #drive: Drive;
@@ -105,6 +109,7 @@ export class CoverController implements Controller {
   }
 
   configure(record: DeviceRecord): void {
+    if (record.revision !== this.#record.revision) this.#unfinished.drop();
     const isRewired = wiringOf(record) !== wiringOf(this.#record);
     this.#record = record;
     if (isRewired) {
@@ -162,8 +167,7 @@ export class CoverController implements Controller {
    *   the other way, or to a rule after an old card; UNAVAILABLE while it starts or has failed
    */
   async operate(command: DeviceCommand, actor: Actor): Promise<DeviceState> {
-    const cause = { by: actor, source: "command", text: `set by ${describeActor(actor)}` } as const;
-    await this.#obey(orderOf(this.#record, command), actor, cause);
+    await this.#obey(orderOf(this.#record, command), actor, "command");
     // Callers such as Home Assistant expect a report even if nothing changes.
     this.#last.reported = "";
     this.#report();
@@ -171,6 +175,14 @@ export class CoverController implements Controller {
     // The cover has obeyed even if the disk refuses, and the write is retried.
     await this.#store.save(actor).catch(() => undefined);
     return state;
+  }
+
+  snapshot(): Move | undefined {
+    return isShutter(this.#record.settings) ? moveOf(this.#drive.status) : undefined;
+  }
+
+  resume(snapshot: Snapshot): void {
+    this.#unfinished.inherit(snapshot, () => void this.#enforceLockout());
   }
 
   distrustCard({ hold }: { readonly hold: boolean }): void {
@@ -182,6 +194,7 @@ export class CoverController implements Controller {
 
   close(): void {
     this.#unfollow?.();
+    this.#unfinished.drop();
     this.#endWait(false);
     this.#drive.close();
     for (const part of this.#parts ?? []) part.close();
@@ -228,7 +241,9 @@ export class CoverController implements Controller {
       : new Door({ ...components, now, store: new DoorStore(this.#components, id, wiringOf(this.#record)) });
   }
 
-  async #obey(order: Order, actor: Actor, cause: Cause): Promise<void> {
+  async #obey(order: Order, actor: Actor, source: Move["source"]): Promise<void> {
+    const cause = causeOf(actor, source);
+    this.#unfinished.drop();
     if (order === "stop") {
       if (!this.#isBlockStarting) this.#demandUnlocked(order);
       this.#endWait(false);
@@ -275,19 +290,32 @@ export class CoverController implements Controller {
     const order = isShutter(settings)
       ? this.#lock.forShutter(lockout, canMove, this.#drive.status.target)
       : this.#lock.forDoor(lockout, canMove, this.#components.clock.monotonic());
+    this.#remote?.holdAt(this.#lock.heldAt);
     if (order === "released") {
       if (this.#kept.current !== undefined) this.#moveTo(this.#kept.current);
     } else if (order !== undefined && lockout !== undefined) {
-      const { by } = lockout;
       this.#wasMoved = true;
       this.#drive
-        .obey(order, { by, source: "standing", text: `set by ${describeActor(by)}` })
+        .obey(order, causeOf(lockout.by, "standing"))
         .catch((error: unknown) =>
           this.#components.logger.warn({ error, device: name }, "A block could not move a cover"),
         );
     }
     if (this.#isReady && !this.#isBlockStarting) this.#endWait(true);
+    if (canMove && !this.#isBlockStarting) this.#finishMove();
     this.#report();
+  }
+
+  #finishMove(): void {
+    const { name, settings } = this.#record;
+    if (this.#protection.lockout !== undefined) this.#unfinished.drop();
+    const move = this.#unfinished.take(resumeClassOf(settings));
+    if (move === undefined) return;
+    this.#drive
+      .obey(move.target, causeOf(move.by, move.source))
+      .catch((error: unknown) =>
+        this.#components.logger.warn({ error, device: name }, "A shutter could not finish its movement"),
+      );
   }
 
   #endWait(goesAhead: boolean): void {
@@ -322,9 +350,8 @@ export class CoverController implements Controller {
     const by = { type: "rule", name: rule } as const;
     const target = isShutter(settings) || position === CLOSED ? position : OPEN;
     this.lastDemand = { atMs: this.#components.clock.monotonic(), by };
-    this.#obey(target, by, { by, source: "standing", text: `set by ${describeActor(by)}` }).catch(
-      (error: unknown) =>
-        this.#components.logger.warn({ error, device: name, rule }, "A rule could not move a cover"),
+    this.#obey(target, by, "standing").catch((error: unknown) =>
+      this.#components.logger.warn({ error, device: name, rule }, "A rule could not move a cover"),
     );
   }
 
@@ -384,6 +411,10 @@ export class CoverController implements Controller {
       ...(reason !== undefined && { reason: { source: reason.source, text: reason.text } }),
     };
   }
+}
+
+function causeOf(by: Actor, source: Move["source"]): Cause {
+  return { by, source, text: `set by ${describeActor(by)}` };
 }
 
 /** Identifies a cover's pins and their roles. Its saved position is only valid while these stay the same. */

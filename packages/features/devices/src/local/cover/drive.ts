@@ -60,10 +60,16 @@ export interface RemoteDrive extends Pick<Drive, "obey" | "status"> {
   readonly health: DeviceState;
   /** @param isForeign something else has moved it */
   onChange: ((isForeign: boolean) => void) | undefined;
+  /** While a position is set, the order to go there is repeated until the cover reports it. */
+  holdAt(position: number | undefined): void;
 }
 
 /** Relays treat every command as a person's, so that none is kept for later or resumes after a stop. */
 export const RELAY_ACTOR: Actor = { type: "user" };
+
+export function isEnd(position: number): boolean {
+  return position === CLOSED || position === OPEN;
+}
 
 /** The time from one end to the other. */
 export function travelMsOf(

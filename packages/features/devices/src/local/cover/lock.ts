@@ -25,8 +25,13 @@ export function misplacementOf(
 export class CoverLock {
   /** The order of the lockout in force. */
   #order: Order | undefined;
-  #isCarriedOut = false;
+  #isSent = false;
   #lastOnsetMs: number | undefined;
+
+  /** The position to which the lockout in force has sent a shutter. */
+  get heldAt(): number | undefined {
+    return this.#isSent && typeof this.#order === "number" ? this.#order : undefined;
+  }
 
   /**
    * A shutter gets its order again after each stop or fault.
@@ -47,14 +52,14 @@ export class CoverLock {
     const before = this.#order;
     this.#order = lockout && allowedOrder(lockout);
     if (lockout === undefined) return before === undefined ? undefined : "released";
-    const isDue = canMove && (this.#order !== before || !this.#isCarriedOut);
-    this.#isCarriedOut = canMove;
+    const isDue = canMove && (this.#order !== before || !this.#isSent);
+    this.#isSent = canMove;
     return isDue ? this.#order : undefined;
   }
 
   /** Something else has moved the shutter, so its order is due again. */
   repeat(): void {
-    this.#isCarriedOut = false;
+    this.#isSent = false;
   }
 
   /** A door gets one order, as the condition begins. @param nowMs by the monotonic clock */

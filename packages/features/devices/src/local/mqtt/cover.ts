@@ -1,14 +1,14 @@
 import type { DeviceState } from "@pi-controller/device-model";
-import { SingleTimer, type Unsubscribe } from "@pi-controller/runtime";
+import { type Clock, SingleTimer, type Unsubscribe } from "@pi-controller/runtime";
 import { isShutter } from "../../contract/index.ts";
-import type { Report } from "../../mqtt/dialects/dialect.ts";
-import { isWord } from "../../mqtt/words.ts";
+import type { Origin, Report } from "../../mqtt/dialects/dialect.ts";
 import type { DeviceRecord } from "../../records.ts";
 import {
   type Cause,
   CLOSED,
   type Direction,
   type DriveStatus,
+  isEnd,
   OPEN,
   type Order,
   type RemoteDrive,
@@ -17,66 +17,85 @@ import { invalidCommand, problemOf } from "../driver.ts";
 import { NO_PIN } from "../drivers.ts";
 import type { HeldPin } from "../reservations.ts";
 import type { ConnectionComponents, MqttConnection, Stops } from "./connection.ts";
-import { Endpoint, wordOf } from "./endpoint.ts";
+import { CoverStop } from "./cover-stop.ts";
+import { Endpoint } from "./endpoint.ts";
+import { REPORTS_WITHIN_MS, ReportedCover, type Sign } from "./reported-cover.ts";
 
-/** Many motors report nothing until they have arrived. */
-const DEFAULT_TRAVEL_SECONDS = 120;
-const REPORTS_WITHIN_MS = 5_000;
-const TOLERANCE_PERCENT = 2;
+/** How often an order that shows no effect is sent again. A block's order has no such limit. */
+const MAX_REPEATS = 2;
+const MAX_REPEAT_DELAY_MS = 60_000;
 /** Nothing announces the end of an emergency stop. */
 const CHECK_STOP_MS = 1_000;
 const BY_STOP: Cause = { by: { type: "stop" }, source: "stop", text: "a safety stop ended its movement" };
 const BY_OTHERS: Cause = { by: { type: "mqtt" }, source: "command", text: "set by MQTT" };
 
-/** A cover that runs its own motor, and reports where it is. */
+/** A cover that runs its own motor. This class holds what is wanted of it, and repeats that until its reports agree. */
 export class MqttCover implements MqttConnection, RemoteDrive {
   readonly endpoint: Endpoint;
   readonly pin: HeldPin = { ...NO_PIN, drive: this };
   onChange: RemoteDrive["onChange"];
-  readonly #components: ConnectionComponents;
+  readonly #clock: Clock;
   readonly #stops: Stops;
   readonly #record: () => DeviceRecord;
+  readonly #reported: ReportedCover;
+  readonly #stop: CoverStop;
   readonly #unobserve: Unsubscribe;
   readonly #arrival: SingleTimer;
+  readonly #repeat: SingleTimer;
   readonly #stopCheck: SingleTimer;
-  #status: DriveStatus = { position: undefined, motion: "stopped", cause: undefined };
+  /** Where our current order sends it. */
+  #target: number | undefined;
+  /** Where a block wants it. */
+  #heldAt: number | undefined;
+  /** The target that it has failed to reach. */
+  #missed: number | undefined;
+  #repeats = 0;
+  #cause: Cause | undefined;
   #lastDirection: Direction = "opening";
-  #hasPositions = false;
-  /** A stop could not be sent, and is due as soon as the cover can be reached. */
-  #owesStop = false;
-  /** Whether the device itself has said that it is moving. */
-  #isSeenMoving = false;
   /** When the last of our own movements ended, by the monotonic clock. Its last reports come after that. */
   #endedAtMs = -Infinity;
 
   constructor(components: ConnectionComponents, stops: Stops, record: () => DeviceRecord) {
-    this.#components = components;
+    const { clock } = components;
+    this.#clock = clock;
     this.#stops = stops;
     this.#record = record;
-    this.#arrival = new SingleTimer(components.clock, () => {
-      this.#rest();
-      this.#changed();
-    });
-    this.#stopCheck = new SingleTimer(components.clock, () => this.#changed());
+    this.#arrival = new SingleTimer(clock, () => this.#onOverdue());
+    this.#repeat = new SingleTimer(clock, () => this.#repeatOrder());
+    this.#stopCheck = new SingleTimer(clock, () => this.#changed());
     this.#stopCheck.set(CHECK_STOP_MS);
     this.endpoint = new Endpoint(components, record().settings, {
-      onReport: (report, origin) => this.#onReport(report, origin === "replay"),
+      onReport: (report, origin) => this.#onReport(report, origin),
       onStatus: () => {
-        if (this.#owesStop) this.#sendStop();
+        this.#stop.onStatus();
         this.#changed();
       },
+    });
+    this.#reported = new ReportedCover(clock, this.endpoint.dialect, () => record().settings);
+    this.#stop = new CoverStop({
+      clock,
+      endpoint: this.endpoint,
+      reported: this.#reported,
+      isEmergency: () => this.#isStopped,
     });
     this.#unobserve = stops.observeHalts({
       onHalt: () => {
         this.#haltShutter();
         this.#changed();
       },
-      unconfirmed: () => (this.#owesStop ? record().name : undefined),
+      unconfirmed: () => (this.#isUnconfirmed ? record().name : undefined),
     });
   }
 
   get status(): DriveStatus {
-    return this.#status;
+    const { direction, position } = this.#reported;
+    return {
+      position,
+      motion: direction ?? (this.#target === undefined ? "stopped" : this.#lastDirection),
+      target: this.#target,
+      cause: this.#cause,
+      warning: this.#missed === undefined ? undefined : `It did not report reaching ${this.#missed} %`,
+    };
   }
 
   get health(): DeviceState {
@@ -96,108 +115,171 @@ export class MqttCover implements MqttConnection, RemoteDrive {
     this.#changed();
   }
 
+  holdAt(position: number | undefined): void {
+    this.#heldAt = position;
+    if (this.#unmetHold !== undefined) this.#repeat.ensure(REPORTS_WITHIN_MS);
+  }
+
   close(): void {
-    if (this.#status.target !== undefined) this.#haltShutter();
-    this.#arrival.cancel();
-    this.#stopCheck.cancel();
+    if (this.#target !== undefined) this.#haltShutter();
+    for (const each of [this.#arrival, this.#repeat, this.#stop, this.#stopCheck]) each.cancel();
     this.#unobserve();
     this.endpoint.close();
   }
 
+  get #isShutter(): boolean {
+    return isShutter(this.#record().settings);
+  }
+
+  get #isStopped(): boolean {
+    return this.#stops.stopRefusal() !== undefined;
+  }
+
+  /** A door gets no stop, because many openers would take it for a press of their button. */
+  get #isUnconfirmed(): boolean {
+    return this.#isShutter ? this.#reported.mayBeMoving : this.status.motion !== "stopped";
+  }
+
+  /** The position of a block, until the cover itself has reported it. */
+  get #unmetHold(): number | undefined {
+    if (this.#heldAt === undefined) return undefined;
+    const isDoubtful = this.#reported.isCached && this.endpoint.dialect.queries.length > 0;
+    return this.#reported.isAt(this.#heldAt) && !isDoubtful ? undefined : this.#heldAt;
+  }
+
   #move(target: number, cause: Cause): void {
-    const { motion, position } = this.#status;
-    const messages = this.endpoint.dialect.move(target);
+    const { motion } = this.status;
+    this.#send(target);
+    this.#stop.cancel();
+    this.#missed = undefined;
+    if (motion === "stopped" && this.#reported.isAt(target)) return;
+    this.#target = target;
+    this.#cause = cause;
+    this.#lastDirection = this.#directionTo(target);
+    this.#repeats = 0;
+    this.#arrival.set(this.#reported.travelMs);
+    this.#awaitProgress();
+  }
+
+  /** @throws MeshError INVALID_ARGUMENT if it cannot go to that position */
+  #send(target: number): void {
+    // The ends are ordered by words, which keep their meaning.
+    const messages = this.endpoint.dialect.move(isEnd(target) ? target : this.#converted(target));
     if (messages.length === 0)
       throw invalidCommand("value", "must be open, close or stop without mqtt.positionTopic");
+    this.#reported.expect(target);
     this.endpoint.send(messages);
-    if (motion === "stopped" && isNear(position, target)) return;
-    this.#status = { position, motion, target, cause };
-    this.#isSeenMoving = false;
-    this.#begin(target === OPEN || target > (position ?? CLOSED) ? "opening" : "closing");
   }
 
-  #begin(motion: Direction): void {
-    const { travelSeconds = DEFAULT_TRAVEL_SECONDS } = this.#record().settings;
-    this.#status = { ...this.#status, motion };
-    this.#lastDirection = motion;
-    this.#arrival.set(travelSeconds * 1_000 + REPORTS_WITHIN_MS);
+  /** Converts between our positions and the device's, in either direction. */
+  #converted(position: number): number {
+    return this.#record().settings.invertPosition === true ? OPEN - position : position;
   }
 
-  #sendStop(): void {
-    this.#owesStop &&= this.endpoint.outage !== undefined;
-    this.endpoint.send(this.endpoint.dialect.move("stop"));
+  #approaches(target: number): boolean {
+    return this.#reported.direction === this.#directionTo(target);
+  }
+
+  #directionTo(target: number): Direction {
+    return target === OPEN || target > (this.#reported.position ?? CLOSED) ? "opening" : "closing";
+  }
+
+  #awaitProgress(): void {
+    this.#repeat.set(Math.min(MAX_REPEAT_DELAY_MS, REPORTS_WITHIN_MS * 2 ** this.#repeats));
+  }
+
+  /** A door is only asked where it is, since it must never move late. */
+  #repeatOrder(): void {
+    const hold = this.#unmetHold;
+    const target = hold ?? this.#target;
+    if (target === undefined) return;
+    if (this.health.status === "ok") {
+      const seemsLost = !this.#reported.hasReceivedOrder && this.#repeats < MAX_REPEATS;
+      const isDue = hold === undefined ? seemsLost : !(this.#reported.saysItMoves && this.#approaches(hold));
+      if (isDue && this.#isShutter) this.#send(target);
+      this.endpoint.query();
+      this.#repeats++;
+    }
+    this.#awaitProgress();
   }
 
   #halt(cause: Cause): void {
-    this.#owesStop ||= this.#status.motion !== "stopped";
-    this.#sendStop();
-    if (this.#status.motion !== "stopped") this.#status = { ...this.#status, target: undefined, cause };
-    this.#endedAtMs = this.#components.clock.monotonic();
-    this.#rest();
+    if (this.status.motion !== "stopped") this.#cause = cause;
+    this.#target = undefined;
+    this.#missed = undefined;
+    this.#endedAtMs = this.#clock.monotonic();
+    this.#stop.begin();
   }
 
   /** Some motors take a stop at rest as the order to go to their favourite position. */
   #haltShutter(): void {
-    if (this.#status.motion !== "stopped" && isShutter(this.#record().settings)) this.#halt(BY_STOP);
-  }
-
-  #rest(): void {
-    const { cause, position, target } = this.#status;
-    const hasMissed = target !== undefined && !isNear(position, target);
-    if (target !== undefined) this.#endedAtMs = this.#components.clock.monotonic();
-    this.#arrival.cancel();
-    this.#isSeenMoving = false;
-    this.#status = {
-      position,
-      motion: "stopped",
-      cause,
-      warning: hasMissed ? `It did not report reaching ${target} %` : undefined,
-    };
+    if (this.#isShutter && (this.#reported.mayBeMoving || this.#target !== undefined)) this.#halt(BY_STOP);
   }
 
   #toggled(): number | "stop" {
-    const { motion, position } = this.#status;
-    if (motion !== "stopped" && isShutter(this.#record().settings)) return "stop";
+    const { motion, position } = this.status;
+    if (motion !== "stopped" && this.#isShutter) return "stop";
     if (motion === "stopped" && (position === CLOSED || position === OPEN)) return OPEN - position;
     return this.#lastDirection === "opening" ? CLOSED : OPEN;
   }
 
-  #onReport(report: Report, isOld: boolean): void {
-    const before = this.#status;
-    const word = wordOf(report)?.toLowerCase() ?? "";
-    const end = this.#endOf(word);
-    this.#hasPositions ||= report.percent !== undefined;
-    // With positions, "open" only means that it is not closed.
-    const position = report.percent ?? (this.#hasPositions ? undefined : end) ?? before.position;
-    const hasMoved = before.position !== undefined && position !== before.position;
-    const direction = !isOld && (word === "opening" || word === "closing") ? word : undefined;
-    const isOurs =
-      before.target !== undefined || this.#components.clock.monotonic() - this.#endedAtMs < REPORTS_WITHIN_MS;
-    const isForeign = !isOurs && (hasMoved || direction !== undefined);
-    this.#status = { ...before, position, ...(isForeign && { cause: BY_OTHERS, warning: undefined }) };
-    if (direction !== undefined) {
-      this.#isSeenMoving = true;
-      this.#begin(direction);
-      if (this.#stops.stopRefusal() !== undefined && isForeign) this.#haltShutter();
-    } else if (
-      this.#isSeenMoving ? end !== undefined || word.startsWith("stop") : isNear(position, before.target)
-    )
-      this.#rest();
+  #onReport({ percent, state }: Report, origin: Origin): void {
+    const reported = this.#reported;
+    const before = reported.position;
+    if (!this.#stop.isPending) this.#stop.cancel();
+    const isOurs = this.#isOurs;
+    const sign = reported.take(
+      { state, percent: percent === undefined ? undefined : this.#converted(percent) },
+      origin,
+    );
+    const isElsewhere = before !== undefined && before !== reported.position;
+    const isForeign = !isOurs && (sign === "moving" || isElsewhere);
+    if (isForeign) this.#cause = BY_OTHERS;
+    if (this.#missed !== undefined && (isForeign || reported.isAt(this.#missed))) this.#missed = undefined;
+    this.#stop.onSign(sign);
+    this.#checkArrival(sign);
+    if (sign === "moving") this.#onMovement();
     this.#changed(isForeign);
   }
 
-  #endOf(word: string): number | undefined {
-    const { stateOff = "close", stateOn = "open" } = this.#record().settings.mqtt ?? {};
-    if (isWord(word, stateOn)) return OPEN;
-    return isWord(word, stateOff) || word === "closed" ? CLOSED : undefined;
+  /** Whether a movement now would be the result of our own orders. */
+  get #isOurs(): boolean {
+    const isWanted = (this.#target ?? this.#unmetHold) !== undefined || this.#stop.isPending;
+    return isWanted || this.#clock.monotonic() - this.#endedAtMs < REPORTS_WITHIN_MS;
+  }
+
+  #checkArrival(sign: Sign | undefined): void {
+    const reported = this.#reported;
+    const isThere = this.#target === undefined || reported.isAt(this.#target);
+    // A cover that says "stopped" before it has moved may not have its order yet.
+    const hasHalted = sign === "halted" && (isThere || reported.hasMoved);
+    if (hasHalted) reported.settle();
+    if (hasHalted || (isThere && !reported.saysItMoves)) this.#endOrder();
+  }
+
+  #onMovement(): void {
+    const { direction, saysItMoves, travelMs } = this.#reported;
+    this.#lastDirection = direction ?? this.#lastDirection;
+    this.#arrival.set(saysItMoves || this.#target !== undefined ? travelMs : REPORTS_WITHIN_MS);
+    if (this.#heldAt === undefined || this.#approaches(this.#heldAt)) this.#awaitProgress();
+    if (this.#isStopped && !this.#stop.isPending) this.#haltShutter();
+  }
+
+  #onOverdue(): void {
+    this.#reported.timeOut();
+    this.#endOrder();
+    this.#changed();
+  }
+
+  #endOrder(): void {
+    if (this.#target === undefined) return;
+    this.#missed = this.#reported.isAt(this.#target) ? undefined : this.#target;
+    this.#target = undefined;
+    this.#endedAtMs = this.#clock.monotonic();
   }
 
   #changed(isForeign = false): void {
-    if (this.#stops.stopRefusal() !== undefined) this.#stopCheck.ensure(CHECK_STOP_MS);
+    if (this.#isStopped) this.#stopCheck.ensure(CHECK_STOP_MS);
     this.onChange?.(isForeign);
   }
-}
-
-function isNear(position: number | undefined, target: number | undefined): boolean {
-  return position !== undefined && target !== undefined && Math.abs(position - target) <= TOLERANCE_PERCENT;
 }

@@ -30,6 +30,8 @@ export async function connect(
   if (kind === "sensor") return new MqttSensor(parts, record);
   if (kind === "contact") return new MqttContact(parts, record);
   if (kind === "button") return new MqttButton(parts, record);
+  // The snapshots have to hear of a reboot before the device does, which halts itself.
+  await abortable(components.snapshots.loaded(), signal);
   // Only then does the node know of the emergency stops that it has missed.
   const stops = await abortable(pins.owner().then(pins.outputs), signal);
   return kind === "cover" ? new MqttCover(parts, stops, current) : new MqttOutput(parts, stops, current);

@@ -21,6 +21,30 @@ async function homeWith(settings: DeviceSettings, retained?: object) {
   return { home, presses, send };
 }
 
+describe.each(["DS18B20-2.Temperature", "B2.Temperature"])("a Tasmota probe with the path %s", (field) => {
+  const probe = (id: string, celsius: number) => ({ Id: id, Temperature: celsius });
+
+  it.each([
+    [
+      "is followed when it gets another number",
+      { "DS18B20-1": probe("B2", 56), "DS18B20-2": probe("C3", 8) },
+      56,
+    ],
+    ["is followed when it is the last one", { DS18B20: probe("B2", 56) }, 56],
+    ["has no value when another probe takes its number", { "DS18B20-2": probe("C3", 8) }, undefined],
+  ])("%s", async (_claim, later, expected) => {
+    const { home, send } = await homeWith({
+      ...AIR,
+      staleAfterSeconds: 60,
+      mqtt: { tasmota: "tank", field },
+    });
+    await send({ "DS18B20-1": probe("A1", 20), "DS18B20-2": probe("B2", 55) }, "tele/tank/SENSOR");
+    await home.restart(90_000);
+    const { status, values } = await send(later, "tele/tank/SENSOR");
+    expect(status === "ok" ? values["temperature"] : undefined).toBe(expected);
+  });
+});
+
 describe("a sensor on MQTT", () => {
   it("takes no reading from a retained message", async () => {
     const { home } = await homeWith(AIR, { temperature: 20 });

@@ -4,7 +4,7 @@ import { addressFieldsOf, settingsOnMqtt } from "../mqtt/address.ts";
 import { invalid } from "./kind.ts";
 
 const ESPHOME_COMPONENTS: Readonly<Record<string, readonly string[]>> = {
-  switch: ["switch", "light", "fan"],
+  switch: ["switch", "light", "fan", "valve"],
   dimmer: ["light"],
   contact: ["binary_sensor"],
   button: ["binary_sensor", "event"],

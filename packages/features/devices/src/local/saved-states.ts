@@ -64,7 +64,15 @@ const savedReadingSchema = z.object({
 export type SavedReading = z.infer<typeof savedReadingSchema>;
 
 /** By channel: the name and the unit with which its source writes values. */
-const notationsSchema = z.record(z.string(), z.object({ name: z.string(), unit: z.string() }));
+const notationsSchema = z.record(
+  z.string(),
+  z.object({
+    name: z.string(),
+    unit: z.string(),
+    /** The path by id of the Tasmota probe that the channel has read first. It replaces the path by number. */
+    probePath: z.string().optional(),
+  }),
+);
 export type Notations = z.infer<typeof notationsSchema>;
 
 /** A door that is moving or stuck. */

@@ -4,6 +4,7 @@ import type { PayloadFields } from "@pi-controller/schema/payload";
 import type { DeviceSettings } from "../../contract/index.ts";
 import { rangeOf } from "../../kinds/ranges.ts";
 import { DEFAULT_CHANNEL } from "../../kinds/source-channels.ts";
+import { probePathOf } from "../../mqtt/dialects/tasmota-probes.ts";
 import type { Notations } from "../saved-states.ts";
 import { isFaultCode } from "./fault-codes.ts";
 import { calibrated, deliveredChannels, readValue } from "./reading.ts";
@@ -73,7 +74,8 @@ export function readPayload(
   const notations = new Map(Object.entries(earlier.notations ?? {}));
   for (const channel of channels) {
     const last = notations.get(channel.name);
-    const name = findField(channel, names, { channels, path: paths.get(channel.name), lastName: last?.name });
+    const path = last?.probePath ?? paths.get(channel.name);
+    const name = findField(channel, names, { channels, path, lastName: last?.name });
     if (name === undefined) {
       absent.push(channel.name);
       continue;
@@ -92,6 +94,9 @@ export function readPayload(
     notations.set(channel.name, {
       name: name === DEFAULT_CHANNEL ? (last?.name ?? name) : name,
       unit: unit || (last?.unit ?? ""),
+      ...(settings.mqtt?.tasmota !== undefined && {
+        probePath: last?.probePath ?? probePathOf(name, fields),
+      }),
     });
   }
   return {

@@ -16,6 +16,7 @@ describe("a dialect", () => {
     ["switch", { shelly: "a", part: 1 }, 1, '"method":"Switch.Set","params":{"id":1,"on":true}'],
     ["cover", { shelly: "a" }, 30, '"method":"Cover.GoToPosition","params":{"id":0,"pos":30}'],
     ["dimmer", { esphome: "a/light/b" }, 100, 'a/light/b/command {"state":"ON","brightness":255}'],
+    ["switch", { esphome: "a/valve/b" }, 0, "a/valve/b/command CLOSE"],
     ["cover", { esphome: "a/cover/b" }, 0, "a/cover/b/command CLOSE"],
     ["dimmer", { ...typed, payloadOn: '{"bri":{level}}', maxLevel: 255 }, 20, 'c {"bri":51}'],
   ])("commands a %s at %j to %d", (kind, mqtt, value, expected) => {
@@ -25,6 +26,15 @@ describe("a dialect", () => {
 
   it.each<[DeviceKind, MqttAddress, string, string, object]>([
     ["switch", { tasmota: "a", part: 2 }, "stat/a/RESULT", '{"POWER1":"ON"}', { state: undefined }],
+    ["switch", { esphome: "a/valve/b" }, "a/valve/b/state", "closed", { state: "OFF" }],
+    [
+      "cover",
+      { zigbee2mqtt: "a" },
+      "zigbee2mqtt/a",
+      '{"state":"OPEN","moving":"DOWN"}',
+      { state: "closing" },
+    ],
+    ["cover", { tasmota: "a" }, "stat/a/SHUTTER", '{"Shutter1":{"Position":38}}', { percent: 38 }],
     ["button", { tasmota: "a" }, "stat/a/RESULT", '{"Button1":{"Action":"HOLD"}}', { state: "HOLD" }],
     [
       "cover",

@@ -4,6 +4,13 @@ import type { DeviceSettings, MqttAddress } from "../../contract/index.ts";
 import { coverWord, type Dialect, fromPercent, onOff, toPercent } from "./dialect.ts";
 
 const FULL_BRIGHTNESS = 255;
+/** Like a valve behind a relay, it counts as switched once its motor runs. */
+const VALVE_STATES: ReadonlyMap<unknown, string> = new Map([
+  ["open", "ON"],
+  ["opening", "ON"],
+  ["closed", "OFF"],
+  ["closing", "OFF"],
+]);
 
 export function esphome(
   settings: DeviceSettings,
@@ -11,6 +18,7 @@ export function esphome(
 ): Dialect {
   const { kind } = settings;
   const levels = entity.split("/");
+  const isValve = levels.at(-2) === "valve";
   const position = `${entity}/position/state`;
   return {
     topics: [`${entity}/state`, ...(kind === "cover" ? [position] : [])],
@@ -19,10 +27,12 @@ export function esphome(
     isInverted: attentionValueOf(settings) === 0,
     read(topic, fields) {
       if (topic === position) return { percent: toPercent(fields["value"]) };
+      if (isValve) return { state: VALVE_STATES.get(fields["value"]) };
       const state = fields[field] ?? fields["state"] ?? fields["event_type"];
       return { fields, state, percent: toPercent(fields["brightness"], FULL_BRIGHTNESS) };
     },
     set(value) {
+      if (isValve) return [[`${entity}/command`, value > 0 ? "OPEN" : "CLOSE"]];
       const state = onOff(value);
       const brightness = kind === "dimmer" && value > 0 ? fromPercent(value, FULL_BRIGHTNESS) : undefined;
       return [

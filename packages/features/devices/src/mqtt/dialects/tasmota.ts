@@ -12,6 +12,7 @@ import {
   toPercent,
   within,
 } from "./dialect.ts";
+import { withProbeIds } from "./tasmota-probes.ts";
 
 const MOTIONS: ReadonlyMap<unknown, string> = new Map([
   [1, "opening"],
@@ -60,14 +61,16 @@ export function tasmota(
     }
     const input = field ?? `${kind === "button" ? "Button" : "Switch"}${part}`;
     const coverage = topic.endsWith("/STATUS10") ? "full" : undefined;
-    return { fields, coverage, state: fields[`${input}.Action`] ?? fields[input] };
+    return { fields: withProbeIds(fields), coverage, state: fields[`${input}.Action`] ?? fields[input] };
   }
 
+  // With SetOption4, a shutter reports on a topic of its own.
+  const results = kind === "cover" ? [result, topicOf("stat", "SHUTTER")] : [result];
   const readings = kind === "button" ? [] : [topicOf("tele", "SENSOR"), topicOf("stat", "STATUS10")];
   return {
     topics: isOutput
       ? [result, ...powerTopics, topicOf("tele", "STATE")]
-      : [...readings, ...(kind === "sensor" ? [] : [result])],
+      : [...readings, ...(kind === "sensor" ? [] : results)],
     availability: [topicOf("tele", "LWT")],
     queries: kind === "button" ? [] : [isOutput ? command("STATE") : command("STATUS", 10)],
     // In older firmware, a bare POWER cancels a running PulseTime.

@@ -6,6 +6,15 @@ import { zigbeeNotices } from "./zigbee-notices.ts";
 
 export const DEFAULT_BASE_TOPIC = "zigbee2mqtt";
 const FULL_BRIGHTNESS = 254;
+/** Some covers say which way they move, in `moving` or `motor_state`. */
+const MOTIONS: ReadonlyMap<unknown, string> = new Map([
+  ["UP", "opening"],
+  ["DOWN", "closing"],
+  ["opening", "opening"],
+  ["closing", "closing"],
+  ["STOP", "stopped"],
+  ["stopped", "stopped"],
+]);
 
 /** The properties of contacts and detectors, with their classes. `true` is closed or detected. */
 export const CONTACT_PROPERTIES: ReadonlyMap<string, DeviceClass | undefined> = new Map<
@@ -49,7 +58,10 @@ export function zigbee2mqtt(settings: DeviceSettings, address: MqttAddress): Dia
       if (kind === "contact")
         return { state: fields[field ?? detectors.find((name) => name in fields) ?? ""] };
       const state = fields[own("state")];
-      if (kind === "cover") return { state, percent: toPercent(fields[own("position")]) };
+      if (kind === "cover") {
+        const motion = MOTIONS.get(fields[own("moving")] ?? fields[own("motor_state")]);
+        return { state: motion ?? state, percent: toPercent(fields[own("position")]) };
+      }
       const powerOn =
         fields[own("power_on_behavior")] ??
         fields["power_on_behavior"] ??

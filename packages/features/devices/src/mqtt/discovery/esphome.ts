@@ -55,6 +55,7 @@ function devicesOf(component: string, config: z.infer<typeof configSchema>): Dev
     return [
       { kind: config.supported_color_modes.includes("onoff") ? "switch" : "dimmer", ...place, ...LAMP },
     ];
+  if (component === "valve") return [{ kind: "switch", class: "valve", ...place }];
   const kind = KINDS.get(component);
   const known = classesOf(kind ?? "").find((each) => each === (CLASSES.get(deviceClass) ?? deviceClass));
   return kind === undefined ? [] : [{ kind, ...place, ...(known && { class: known }) }];

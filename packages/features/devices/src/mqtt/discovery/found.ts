@@ -18,6 +18,8 @@ export interface Quantity {
   readonly isTotal: boolean;
 }
 
+const MAX_NAME_LENGTH = 32;
+
 /** People also switch a lamp at the wall, and it should not go out because a Pi restarts. */
 export const LAMP = { class: "light", unattendedSeconds: "forever" } as const;
 
@@ -29,21 +31,35 @@ export function jsonOn(heard: Heard, pattern: RegExp): (readonly [group: string,
   });
 }
 
-/** One sensor with a channel for each quantity. Empty without any. */
+/** A sensor with a channel for each quantity, or several if they do not fit into one. Empty without any. */
 export function sensorWith(
   quantities: readonly Quantity[],
   others: Omit<DeviceSettings, "kind">,
 ): DeviceSettings[] {
-  const byName = new Map(
-    quantities.slice(0, MAX_CHANNELS).map((each) => [
-      each.name
-        .toLowerCase()
-        .replaceAll(/\W/g, "_")
-        .replace(/^[^a-z]+/, "")
-        .slice(0, 32),
-      each,
-    ]),
-  );
+  return Array.from({ length: Math.ceil(quantities.length / MAX_CHANNELS) }, (_, index) => {
+    const share = quantities.slice(index * MAX_CHANNELS, (index + 1) * MAX_CHANNELS);
+    const title = index > 0 && { displayName: titled(others.displayName, index + 1) };
+    return { kind: "sensor", ...others, ...title, ...channelSettingsOf(share) };
+  });
+}
+
+/** Gives each quantity a valid channel name of its own. */
+function byChannelName(quantities: readonly Quantity[]): Map<string, Quantity> {
+  const byName = new Map<string, Quantity>();
+  for (const quantity of quantities) {
+    const word = quantity.name.toLowerCase().replaceAll(/\W/g, "_").replace(/^_+/, "");
+    const base = /^[a-z]/.test(word) ? word : `value_${word}`;
+    let name = base.slice(0, MAX_NAME_LENGTH);
+    for (let count = 2; byName.has(name); count++) name = `${base.slice(0, MAX_NAME_LENGTH - 3)}_${count}`;
+    byName.set(name, quantity);
+  }
+  return byName;
+}
+
+function channelSettingsOf(
+  quantities: readonly Quantity[],
+): Pick<DeviceSettings, "channels" | "meter" | "paths"> {
+  const byName = byChannelName(quantities);
   const channels = [...byName].map(
     ([name, { isTotal, unit }]) =>
       [
@@ -56,16 +72,11 @@ export function sensorWith(
   );
   const paths = [...byName].flatMap(([name, { path }]) => (name === path ? [] : [[name, path] as const]));
   const total = [...byName.values()].find(({ isTotal }) => isTotal);
-  if (channels.length === 0) return [];
-  return [
-    {
-      kind: "sensor",
-      ...others,
-      channels: Object.fromEntries(channels),
-      ...(paths.length > 0 && { paths: Object.fromEntries(paths) }),
-      ...(isEnergy(total?.unit) && { meter: "energy" as const }),
-    },
-  ];
+  return {
+    channels: Object.fromEntries(channels),
+    ...(paths.length > 0 && { paths: Object.fromEntries(paths) }),
+    ...(isEnergy(total?.unit) && { meter: "energy" as const }),
+  };
 }
 
 export function isEnergy(unit: string | undefined): boolean {

@@ -1,5 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { describe, expect, it } from "vitest";
+import type { DeviceSettings } from "../../contract/index.ts";
 import type { Surroundings } from "../../kinds/kind.ts";
 import { planDevice } from "../../local/plan.ts";
 import { describeAddress } from "../address.ts";
@@ -18,6 +19,14 @@ async function offers(messages: Readonly<Record<string, unknown>>): Promise<stri
         : [deviceClass, kind].join(" ");
     return `${describeAddress(mqtt)}: ${what.trim()}`;
   });
+}
+
+function tasmotaWith(config: object, sensors: object = {}): DeviceSettings[] {
+  const heard = new Map([
+    ["tasmota/discovery/AB/config", JSON.stringify({ dn: "Shed", t: "shed", ...config })],
+    ["tasmota/discovery/AB/sensors", JSON.stringify({ sn: sensors })],
+  ]);
+  return devicesIn(heard).map(({ settings }) => settings);
 }
 
 describe("discovery", () => {
@@ -82,6 +91,58 @@ describe("discovery", () => {
         "Tasmota: shed/%prefix%: temperature °F",
       ]
     `);
+  });
+
+  it("inverts only the Tasmota shutters that have ShutterInvert", () => {
+    const shutters = tasmotaWith({ rl: [3, 3, 3, 3], sho: [2, 9] });
+    expect(shutters.map(({ invertPosition }) => invertPosition)).toEqual([undefined, true]);
+  });
+
+  it("adopts Tasmota's own words for on and off", () => {
+    const [relay] = tasmotaWith({ rl: [1], state: ["ZU", "AUF", "TOGGLE", "HOLD"] });
+    expect(relay?.mqtt).toMatchObject({ stateOn: "AUF", stateOff: "ZU" });
+  });
+
+  it("reads a numbered probe by its id", () => {
+    const [probe] = tasmotaWith({}, { "DS18B20-2": { Id: "0316A279B1FF", Temperature: 55 } });
+    expect(probe?.paths).toEqual({ temperature: "0316A279B1FF.Temperature" });
+  });
+
+  it.each([
+    [
+      ["1_8_0", "16.7.0"],
+      ["value_1_8_0", "value_16_7_0"],
+    ],
+    [
+      ["1_power", "2_power"],
+      ["value_1_power", "value_2_power"],
+    ],
+    [
+      ["L1 in", "L1-in"],
+      ["l1_in", "l1_in_2"],
+    ],
+    [
+      ["功率", "电压"],
+      ["value_", "value__2"],
+    ],
+  ])("gives each of a meter's fields %j a channel", (fields, channels) => {
+    const [meter] = tasmotaWith({}, { SML: Object.fromEntries(fields.map((field) => [field, 1])) });
+    expect(meter?.paths).toEqual(
+      Object.fromEntries(channels.map((name, index) => [name, `SML.${fields[index]}`])),
+    );
+  });
+
+  it("keeps the total of a meter that has more fields than a sensor has channels", () => {
+    const phases = Object.fromEntries(Array.from({ length: 16 }, (_, index) => [`P${index}`, 1]));
+    const [, second] = tasmotaWith({}, { SML: { "1_8_0": 5, ...phases } });
+    expect(second?.channels).toEqual({ value_1_8_0: { type: "total" } });
+  });
+
+  it("offers ESPHome's valve as a switch", async () => {
+    const config = { dev: { name: "shed" }, stat_t: "shed/valve/main/state", dev_cla: "water" };
+    expect(await offers({ "homeassistant/valve/shed/main/config": config })).toEqual([
+      "ESPHome: shed/valve/main: valve switch",
+    ]);
   });
 
   it("offers the components of a Shelly of either generation", async () => {

@@ -3,6 +3,7 @@ import { parsePayload } from "@pi-controller/schema/payload";
 import * as z from "zod";
 import type { DeviceSettings, MqttAddress } from "../../contract/index.ts";
 import { within } from "../dialects/dialect.ts";
+import { probePathOf } from "../dialects/tasmota-probes.ts";
 import { type Candidate, type Heard, jsonOn, LAMP, type Quantity, sensorWith, titled } from "./found.ts";
 
 const numbers = z.array(z.number()).max(64).default([]);
@@ -18,6 +19,8 @@ const configSchema = z.object({
   swc: numbers,
   swn: z.array(z.string().nullable()).default([]),
   btn: numbers,
+  sho: numbers,
+  state: z.array(z.string()).default([]),
   lt_st: z.number().default(0),
   dslp: z.number().default(0),
 });
@@ -25,10 +28,15 @@ type Config = z.infer<typeof configSchema>;
 
 /** The values of `rl`. A shutter has two relays. */
 const [RELAY, LIGHT, SHUTTER] = [1, 2, 3];
+/** The bit of `sho` that `ShutterInvert` sets. */
+const INVERTED = 1;
+/** Energy, pulse counters, and the registers of a smart meter by their usual names or OBIS codes. */
+const TOTAL = /^COUNTER\.|\.(total(_in|_out)?|ExportActive|[12][_.]8[_.]\d)(\.\d+)?$/i;
 const UNITS: ReadonlyMap<string, string> = new Map(
   Object.entries({
     Power: "W",
     Total: "kWh",
+    ExportActive: "kWh",
     Voltage: "V",
     Current: "A",
     Humidity: "%",
@@ -59,12 +67,16 @@ export function findTasmota(heard: Heard): Candidate[] {
 }
 
 function partsOf(
-  { btn, dn, fn, lt_st: lightType, rl, swc, swn }: Config,
+  { btn, dn, fn, lt_st: lightType, rl, sho, state, swc, swn }: Config,
   address: MqttAddress,
 ): DeviceSettings[] {
   const at = (index: number): MqttAddress => (index === 0 ? address : { ...address, part: index + 1 });
+  const words = stateWordsOf(state);
   const relays = rl.flatMap((type, index): DeviceSettings[] => {
-    const place = { displayName: titled(fn[index] || titled(dn, index + 1)), mqtt: at(index) };
+    const place = {
+      displayName: titled(fn[index] || titled(dn, index + 1)),
+      mqtt: { ...at(index), ...words },
+    };
     if (type === LIGHT) return [{ kind: lightType > 0 ? "dimmer" : "switch", ...place, ...LAMP }];
     return type === RELAY ? [{ kind: "switch", ...place }] : [];
   });
@@ -74,16 +86,24 @@ function partsOf(
       kind: "cover",
       displayName: titled(dn, "shutter", index + 1),
       mqtt: at(index),
+      ...(((sho[index] ?? 0) & INVERTED) !== 0 && { invertPosition: true }),
     }),
   );
   const contacts = swc.flatMap((mode, index): DeviceSettings[] => {
     const field = swn[index] ?? `Switch${index + 1}`;
-    return mode < 0 ? [] : [{ kind: "contact", displayName: titled(dn, field), mqtt: { ...address, field } }];
+    return mode < 0
+      ? []
+      : [{ kind: "contact", displayName: titled(dn, field), mqtt: { ...address, field, ...words } }];
   });
   const buttons = btn.flatMap((isUsed, index): DeviceSettings[] =>
     isUsed === 1 ? [{ kind: "button", displayName: titled(dn, "button", index + 1), mqtt: at(index) }] : [],
   );
   return [...relays, ...shutters, ...contacts, ...buttons];
+}
+
+/** `StateText` changes the words in its reports. */
+function stateWordsOf([stateOff = "OFF", stateOn = "ON"]: readonly string[]): MqttAddress {
+  return stateOff === "OFF" && stateOn === "ON" ? {} : { stateOn, stateOff };
 }
 
 /** By chip. */
@@ -103,9 +123,9 @@ function quantitiesOf(payload: string): Map<string, Quantity[]> {
     return {
       chip,
       name: [quantity, ...indexes].join("_"),
-      path,
+      path: probePathOf(path, fields) ?? path,
       unit: units.get(quantity),
-      isTotal: quantity === "Total",
+      isTotal: TOTAL.test(path),
     };
   });
   return Map.groupBy(

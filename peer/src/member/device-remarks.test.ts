@@ -88,13 +88,17 @@ it("says that active-low outputs depend on the Pi's supply during a shutdown", (
 
 it("names the devices on MQTT that can stay on", () => {
   const devices = [
-    withSettings(output("Lamp", 1), { mqtt: { topic: "lamp" }, unattendedSeconds: "forever" }),
-    withSettings(output("Pump", 1), { mqtt: { topic: "pump" } }),
-    withSettings(output("Boiler", 1), { mqtt: { tasmota: "boiler" } }),
+    withSettings(output("Lamp", 1), { mqtt: { topic: "lamp" } }),
+    withSettings(output("Pump", 1), { class: "pump", mqtt: { topic: "pump" } }),
+    withSettings(output("Boiler", 1), { class: "heater", mqtt: { tasmota: "boiler" } }),
   ];
   expect(describeDowntime(devices, "shutdown")).toEqual([
     expect.stringMatching(/go off, .*: Pump, Boiler\.$/),
     expect.stringMatching(/can stay on .*: Lamp\.$/),
     expect.stringMatching(/broker goes down first: Pump\.$/),
+  ]);
+  expect(describeDowntime(devices, "upgrade").slice(0, 2)).toEqual([
+    expect.stringMatching(/^These devices stay on.*: Boiler\.$/),
+    expect.stringMatching(/come back on .*: Pump\.$/),
   ]);
 });

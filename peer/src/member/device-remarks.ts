@@ -1,5 +1,6 @@
 import { type Device, listDevices } from "@pi-controller/devices/contract";
 import { timerWarningOf } from "@pi-controller/devices/mqtt";
+import { failsSafe, type OutputUse, unattendedMsOf } from "@pi-controller/devices/unattended";
 import type { CallContext, Procedures } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 
@@ -112,16 +113,18 @@ function commandedOutcomeOf(device: Device, action: Downtime): Outcome {
   if (!OUTPUT_KINDS.includes(kind) || (settings.gpio ?? settings.mqtt) === undefined) return "unavailable";
   const isOn = mayBeOn(device);
   if (outlastsNode(device)) return isOn ? "isLeftOn" : "unavailable";
-  // The output guard cannot hold a device on MQTT.
-  if (action === "upgrade" && settings.mqtt === undefined) return isOn ? "staysOn" : "unavailable";
+  if (action === "upgrade" && settings.mqtt !== undefined && isOn) return isCutAtUpgrade(device) ? "returns" : "staysOn";
+  if (action === "upgrade") return isOn ? "staysOn" : "unavailable";
   const { afterRestart = "off" } = settings;
+  if (settings.mqtt !== undefined && state.status !== "ok" && isOn) return "isLeftOn";
   if (isOn) return afterRestart === "off" ? "staysOff" : "returns";
   return afterRestart === "on" && state.status !== "stopped" ? "goesOn" : "unavailable";
 }
 
 /** An output whose state is unknown may be on. A servo at 0° still has a signal. */
-function mayBeOn({ channels, kind, state }: Device): boolean {
+function mayBeOn({ channels, kind, settings, state }: Device): boolean {
   const value = state.values[channels[0]?.name ?? ""];
+  if (settings.mqtt !== undefined) return value !== 0;
   return state.status === "unknown" || (value !== undefined && (value > 0 || kind === "servo"));
 }
 
@@ -133,8 +136,22 @@ function hasActiveLowOutput({ kind, settings }: Device): boolean {
   return settings.activeLow === true && (kind === "cover" || OUTPUT_KINDS.includes(kind));
 }
 
-function outlastsNode({ settings }: Device): boolean {
-  return settings.mqtt !== undefined && settings.unattendedSeconds === "forever";
+function outlastsNode(device: Device): boolean {
+  const { settings, state } = device;
+  return settings.mqtt !== undefined && state.until === undefined && unattendedMsOf(device, useOf(device)) === Infinity;
+}
+
+/** Nothing would switch such a device off if its peer did not come back. */
+function isCutAtUpgrade(device: Device): boolean {
+  return timerWarningOf(device.settings) !== undefined && failsSafe(device.settings, useOf(device));
+}
+
+/** As far as its state shows that. */
+function useOf({ state: { protection, reason } }: Device): OutputUse {
+  return {
+    isRegulated: protection !== undefined || reason?.source === "thermostat",
+    isTemporary: reason?.source === "standing" || reason?.source === "fallback",
+  };
 }
 
 /** @returns the sentence with as many of the devices' names as fit; nothing if there are no devices */

@@ -166,6 +166,14 @@ describe("a heater's plug", () => {
     expect(plug.isOn).toBe(false);
   });
 
+  it("is not said to stay off after a trip that it has not obeyed", async () => {
+    const { home, plug } = await homeWith({ ...HEATER, maxOnSeconds: 30 }, { isOn: true });
+    plug.isLocked = true;
+    await settle(home);
+    const trip = (await home.problems()).find(({ key }) => key === "trip load");
+    expect(trip?.remedy).toContain("may still be on");
+  });
+
   it("warns that it comes back on after a power cut", async () => {
     const { home } = await homeWith(HEATER, { powerOnState: 3 });
     expect((await home.set(name, "on")).warning).toContain("PowerOnState 0");

@@ -40,7 +40,7 @@ export const manifest = defineManifest({
     "devices.device.recovered": meshEvent({ name }, (data) => good(`reports that ${data.name} works again`)),
     /** Only for an output that does not trip at its limit. One that does so all the time reports only some. */
     "devices.device.timed-out": meshEvent({ name, seconds: z.number() }, (data) =>
-      info(`switched ${data.name} off, because it reached its time limit`),
+      info(`told ${data.name} to switch off, because it reached its time limit`),
     ),
     "devices.device.tripped": meshEvent({ name, cause: z.string(), text: z.string() }, (data) =>
       bad(`reports that ${data.name} was ${data.text}`),

@@ -74,17 +74,25 @@ function ownOptions(kind: DeviceKind, values: Values, tripsByDefault: boolean): 
   return inputOptions(kind, values);
 }
 
+const AS_FOUND = ["", "As it is found, where that is safe"] as const;
+
+function defaultAfterRestart({ source, virtual }: Values): string {
+  if (source === "mqtt") return AS_FOUND[0];
+  return virtual === "true" ? "last" : defaults.afterRestart;
+}
+
 function unattendedOption(kind: DeviceKind, values: Values, isRegulated: boolean): Option {
   const { interlock, maxOnSeconds, pulseMs } = values;
   const deciding = settingsOf(kind, { class: values.class, interlock, maxOnSeconds, pulseMs });
   const settings = deviceSettingsSchema.safeParse(deciding).data;
   // Only a half-typed limit or interlock is invalid, and either makes the default 0.
   const defaultMs = settings === undefined ? 0 : unattendedMsOf({ settings }, { isRegulated });
+  const isLeftOn = values.source === "mqtt" && defaultMs > 0;
   return {
     setting: "unattendedSeconds",
     label: "Time on after a crash",
     unit: "s",
-    fallback: String(defaultMs / 1_000),
+    fallback: isLeftOn ? "forever" : String(defaultMs / 1_000),
     hint:
       values.source === "mqtt"
         ? "This needs the device’s own timer, and lasts at least a minute. With forever, a restart also leaves it on."
@@ -276,8 +284,9 @@ function outputOptions(kind: DeviceKind, values: Values, tripsByDefault: boolean
       setting: "afterRestart",
       label: "After a restart",
       hint: "Applies after a reboot or power cut. An upgrade leaves the device as it is.",
-      fallback: values.virtual === "true" ? "last" : defaults.afterRestart,
+      fallback: defaultAfterRestart(values),
       choices: [
+...(values.source === "mqtt" ? [AS_FOUND] : []),
         ["off", isServo ? "Not driven" : "Off"],
         ["on", isServo ? "At its largest angle" : "On"],
         ["last", "As it was before"],

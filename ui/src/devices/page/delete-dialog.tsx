@@ -17,7 +17,15 @@ interface Properties {
   readonly onClose: () => void;
 }
 
-export function DeleteDialog({ device: { name, displayName, node, nodeName }, onClose }: Properties) {
+function effectOnHardware({ kind, nodeName, settings }: ListedDevice): string {
+  if (settings.mqtt === undefined) return `Its pins on ${nodeName} are released.`;
+  return kind === "switch" || kind === "dimmer"
+    ? "It is left as it is, unless it must not run unattended. In that case, it is told to switch off."
+    : "It stays on the MQTT broker.";
+}
+
+export function DeleteDialog({ device, onClose }: Properties) {
+const { name, displayName, node, nodeName } = device;
   const client = useClient();
   const mayListRules = useMay()("list", "rules");
   const rules = useLoaded(async (peer, call) =>
@@ -39,7 +47,7 @@ export function DeleteDialog({ device: { name, displayName, node, nodeName }, on
       onSubmit={() => client.call(deleteDevice, { name, node, ...(force && { force }) })}
       onClose={onClose}
     >
-      <p>Its pins on {nodeName} are released. Its history is kept; you can delete that on the node’s page.</p>
+      <p>{effectOnHardware(device)} Its history is kept; you can delete that on the node’s page.</p>
       <p>Family members, roles and tokens lose their access to it, even if you add it again.</p>
       {ruleNames.length > 0 && (
         <p class="warning">These rules use it, and will stop working: {ruleNames.join(", ")}.</p>

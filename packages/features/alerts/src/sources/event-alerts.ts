@@ -63,7 +63,7 @@ function timedOut({ device, field, node, period }: Facts): Description | undefin
     topic: "stops",
     severity: "warning",
     title: `${info.displayName} on ${node} reached its time limit`,
-    text: `It was switched off after ${describeSeconds(Number(field("seconds")))}, and can come on again. This is reported once a day.`,
+    text: `It was ${info.mqtt ? "told to switch" : "switched"} off after ${describeSeconds(Number(field("seconds")))}, and can come on again. This is reported once a day.`,
     page: `devices/${name}`,
     subject: [name, period(DAY_MS)],
   };

@@ -193,6 +193,7 @@ function valueText(state: DeviceState): string {
     return activity === "off" ? "off" : `target ${state.values["target"]} (${mode})`;
   }
   const [channel = "", value] = Object.entries(state.values)[0] ?? [];
+  if (value === undefined) return "no value";
   return channel === "on" ? (value === 1 ? "on" : "off") : `${channel} ${value}`;
 }
 

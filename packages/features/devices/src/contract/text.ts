@@ -66,6 +66,8 @@ export function describeState({
     const value = state.values[channel.name];
     return value === undefined ? [] : `${channel.displayName ?? ""} ${formatValue(channel, value)}`.trim();
   });
+  // An output on MQTT can be operated before it has reported its state.
+  if (values.length === 0 && state.warning !== undefined) return "unknown";
   return values.join(", ") || (shown.length === 0 ? state.status : "idle");
 }
 

@@ -28,7 +28,8 @@ export function unattendedMsOf(
   if (unattendedSeconds !== undefined) return unattendedSeconds * 1_000;
   if (isRegulated || isHazardous(settings)) return 0;
   // A plug has its own power, and may feed a freezer.
-  const isIndependent = settings.mqtt !== undefined && settings.mqtt.timer !== true && !isTemporary;
+  const { afterRestart, mqtt } = settings;
+  const isIndependent = mqtt !== undefined && mqtt.timer !== true && afterRestart !== "off" && !isTemporary;
   return isIndependent ? Infinity : HARMLESS_OUTPUT_MS;
 }
 

@@ -5,6 +5,8 @@ import type { Finding, Problem } from "@pi-controller/feature/problems";
 import { isOutput } from "../contract/index.ts";
 import { about, type Subject } from "./subject.ts";
 
+const MAY_BE_ON = "It may still be on, so check it.";
+
 export interface BlockingRules {
   /** Whether a rule is still waiting for its first readings. */
   isStarting(rule: string): boolean;
@@ -27,7 +29,8 @@ function tripOf(subject: Subject): Finding {
     const recovery = `${displayName} is no longer tripped`;
     return isKnown(subject.state) ? { key, recovery, isImmediate: true } : { undecided: key };
   }
-  const effect = kind === "cover" ? "It is held in place" : "It stays off";
+  const ofOutput = mayStillBeOn(subject) ? `${MAY_BE_ON} It is told to switch off` : "It stays off";
+  const effect = kind === "cover" ? "It is held in place" : ofOutput;
   return {
     ...about(subject, "has tripped", "needs a reset"),
     key,
@@ -44,7 +47,8 @@ function uncheckedBlock(subject: Subject, rules: BlockingRules): Finding {
   const { displayName, kind, name } = subject.info;
   const { protection } = subject.state;
   const key = `unknown block ${name}`;
-  const effect = kind === "cover" ? "held in place" : "kept off";
+  const ofOutput = mayStillBeOn(subject) ? "blocked" : "kept off";
+  const effect = kind === "cover" ? "held in place" : ofOutput;
   const claim = `${effect} by a rule that cannot be checked`;
   const unchecked = activeBlocks(protection).filter(
     ({ isUnknown, rule }) => isUnknown && !rules.isStarting(rule),
@@ -81,6 +85,11 @@ function liftedBlocks(subject: Subject): Problem[] {
       manual: "guides/protections#lift-a-block",
     },
   ];
+}
+
+/** A pin that could not be written, or a device on MQTT that has not reported "off". */
+function mayStillBeOn({ info, state }: Subject): boolean {
+  return info.mqtt ? Object.values(state.values)[0] !== 0 : state.status === "failed";
 }
 
 /** A device that is starting, or could not start, may not show its protection. */

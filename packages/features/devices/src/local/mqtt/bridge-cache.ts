@@ -80,7 +80,9 @@ export class BridgeCache {
     const echoes = this.#dueEchoes();
     const index = echoes.findIndex(({ value }) => fields[this.#echoedField] === value);
     this.#echoes = echoes.slice(index + 1);
-    return index < 0 ? "measurement" : "echo";
+    if (index >= 0) return "echo";
+    // The bridge has no link quality until it has heard from the device.
+    return fields["linkquality"] === null ? "replay" : "measurement";
   }
 
   /** A contact reports a leak only once, so it gets the benefit of the doubt. A sensor's next reading will come anyway. */

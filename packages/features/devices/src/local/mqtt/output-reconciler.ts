@@ -6,13 +6,11 @@ import type { RemoteChange } from "../reservations.ts";
 import type { ConnectionComponents } from "./connection.ts";
 import { DeviceTimer, MARGIN_MS, type TimerTerms } from "./device-timer.ts";
 import { type Doubt, responseTo } from "./output-policy.ts";
-import { ReportedState } from "./reported-state.ts";
+import { REPEATS_WITHIN_MS, ReportedState } from "./reported-state.ts";
 import { CONFIRM_WITHIN_MS, WantedState } from "./wanted-state.ts";
 
 /** Finds a change whose report was lost. */
 const POLL_EVERY_MS = 60_000;
-/** Any repeats of a report have arrived by then. */
-const VERIFY_AFTER_MS = 500;
 /** A device that answers other questions this often without naming a limit is taken to have none. */
 const MAX_QUESTIONS_FOR_LIMIT = 8;
 /** A lamp reports the levels that it passes on its way. */
@@ -96,7 +94,7 @@ export class OutputReconciler {
 
   /** Checks the device's state in a moment, and winds its timer if it is on. */
   verifySoon(): void {
-    this.#verification.ensure(VERIFY_AFTER_MS);
+    this.#verification.ensure(REPEATS_WITHIN_MS);
   }
 
   /** Call it when the owner's terms may have changed. */

@@ -11,6 +11,8 @@ const ASK_AGAIN_MS = [1_000, 2_000, 4_000, 10_000, 10_000];
 const LONGEST_PAUSE_MS = 30_000;
 /** A device that has ignored this many questions may only answer commands. */
 const MUTE_AFTER_QUESTIONS = 4;
+/** Any repeats of a message have arrived by then, so that none passes for the answer to a question. */
+export const REPEATS_WITHIN_MS = 500;
 const ANSWER_WITHIN_MS = 2_000;
 /** A device's first report after a start may precede a retained command, or come from a bridge's cache. */
 const SETTLES_WITHIN_MS = 5_000;
@@ -100,8 +102,9 @@ export class ReportedState {
   }
 
   #onStatus(): void {
-    if (this.endpoint.outage !== undefined) {
-      if (this.value !== undefined) this.suspect("absence");
+    const { outage } = this.endpoint;
+    if (outage !== undefined) {
+      if (this.value !== undefined || outage.status === "failed") this.suspect("absence");
       this.value = undefined;
       this.#unanswered.count = 0;
     } else if (this.value === undefined && this.#unanswered.count === 0) {
@@ -115,7 +118,8 @@ export class ReportedState {
     this.traits = { ...this.traits, ...report.traits };
     const value = this.#valueOf(report);
     if (value !== undefined && this.#isProof(origin)) this.#accept(value, origin);
-    else if (value !== undefined && (origin === "echo" || value !== this.value)) this.#question.set(0);
+    else if (value !== undefined && origin === "echo") this.#question.set(0);
+    else if (value !== undefined && value !== this.value) this.#question.set(REPEATS_WITHIN_MS);
     else if (report.traits !== undefined) this.#listener.onStatus();
   }
 

@@ -113,7 +113,8 @@ function commandedOutcomeOf(device: Device, action: Downtime): Outcome {
   if (!OUTPUT_KINDS.includes(kind) || (settings.gpio ?? settings.mqtt) === undefined) return "unavailable";
   const isOn = mayBeOn(device);
   if (outlastsNode(device)) return isOn ? "isLeftOn" : "unavailable";
-  if (action === "upgrade" && settings.mqtt !== undefined && isOn) return isCutAtUpgrade(device) ? "returns" : "staysOn";
+  if (action === "upgrade" && settings.mqtt !== undefined && isOn)
+    return isCutAtUpgrade(device) ? "returns" : "staysOn";
   if (action === "upgrade") return isOn ? "staysOn" : "unavailable";
   const { afterRestart = "off" } = settings;
   if (settings.mqtt !== undefined && state.status !== "ok" && isOn) return "isLeftOn";
@@ -138,7 +139,11 @@ function hasActiveLowOutput({ kind, settings }: Device): boolean {
 
 function outlastsNode(device: Device): boolean {
   const { settings, state } = device;
-  return settings.mqtt !== undefined && state.until === undefined && unattendedMsOf(device, useOf(device)) === Infinity;
+  return (
+    settings.mqtt !== undefined &&
+    state.until === undefined &&
+    unattendedMsOf(device, useOf(device)) === Infinity
+  );
 }
 
 /** Nothing would switch such a device off if its peer did not come back. */

@@ -109,6 +109,16 @@ describe("a plug", () => {
     expect((await home.state(name)).values).toEqual({});
   });
 
+  it("is no longer shown as off after an on that may come from Zigbee2MQTT's cache", async () => {
+    const { home } = await homeWith({ mqtt: { zigbee2mqtt: "plug" } });
+    home.broker.publish("zigbee2mqtt/plug", { state: "OFF" });
+    await home.run(100);
+    home.broker.publish("zigbee2mqtt/bridge/state", { state: "online" });
+    home.broker.publish("zigbee2mqtt/plug", { state: "ON", linkquality: null });
+    await home.run(100);
+    expect((await home.state(name)).values).toEqual({});
+  });
+
   it("works again although its Online was lost", async () => {
     const { home, plug } = await homeWith({});
     plug.setOnline(false);

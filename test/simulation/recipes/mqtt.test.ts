@@ -18,7 +18,8 @@ async function runDays() {
   house.everyMinute(() => {
     const solar = during("Thu", "10:00", "15:00") || during("Fri", "10:00", "15:00") ? 3_000 : 0;
     const reading = { id: 0, total_act_power: 300 + (heater.isOn ? 2_000 : 0) - solar };
-    if (!during("Fri", "11:00", "12:00")) broker.publish("em/events/rpc", { method: "NotifyStatus", params: { "em:0": reading } });
+    if (!during("Fri", "11:00", "12:00"))
+      broker.publish("em/events/rpc", { method: "NotifyStatus", params: { "em:0": reading } });
   });
   const zigbee = (atMs: number, name: string, payload: object) =>
     house.at(atMs, () => broker.publish(`zigbee2mqtt/${name}`, payload, true));
@@ -48,7 +49,7 @@ describe("two days with devices on MQTT", () => {
 
   it("heats water only while the node runs and the meter shows a surplus", async () => {
     const expected = [
-      ...times("Thu", "10:02", "13:01", "14:02", "15:00"),
+      ...times("Thu", "10:02", "11:00", "11:02", "13:01", "14:02", "15:00"),
       ...times("Fri", "10:02", "11:01", "12:02", "15:00"),
     ];
     expectTimes(

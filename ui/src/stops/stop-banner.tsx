@@ -94,7 +94,8 @@ function StopText({ hasSummary, stop }: { readonly hasSummary: boolean; readonly
       {", "}
       <Moment timestamp={stop.since} text={ageMs === null ? formatMoment(stop.since) : formatAgo(ageMs)} />
       {stop.reason === "" ? "" : `: ${stop.reason}`}.
-      {!hasSummary && " Outputs are in their safe state and cannot be changed. Any that have failed or are out of reach may still be on."}
+      {!hasSummary &&
+        " Outputs are in their safe state and cannot be changed. Any that have failed or are out of reach may still be on."}
     </p>
   );
 }

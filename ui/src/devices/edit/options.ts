@@ -286,7 +286,7 @@ function outputOptions(kind: DeviceKind, values: Values, tripsByDefault: boolean
       hint: "Applies after a reboot or power cut. An upgrade leaves the device as it is.",
       fallback: defaultAfterRestart(values),
       choices: [
-...(values.source === "mqtt" ? [AS_FOUND] : []),
+        ...(values.source === "mqtt" ? [AS_FOUND] : []),
         ["off", isServo ? "Not driven" : "Off"],
         ["on", isServo ? "At its largest angle" : "On"],
         ["last", "As it was before"],

@@ -25,7 +25,7 @@ function effectOnHardware({ kind, nodeName, settings }: ListedDevice): string {
 }
 
 export function DeleteDialog({ device, onClose }: Properties) {
-const { name, displayName, node, nodeName } = device;
+  const { name, displayName, node, nodeName } = device;
   const client = useClient();
   const mayListRules = useMay()("list", "rules");
   const rules = useLoaded(async (peer, call) =>

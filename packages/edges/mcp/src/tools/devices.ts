@@ -67,7 +67,9 @@ export const operateDevice = tool({
         device.kind === "thermostat"
           ? [
               ...thermostatTexts(device, target, seconds),
-              ...protectionTexts(device.state).map((text) => `Its output cannot be switched on: it is ${text}.`),
+              ...protectionTexts(device.state).map(
+                (text) => `Its output cannot be switched on: it is ${text}.`,
+              ),
             ]
           : device.kind === "cover"
             ? [`It is now: ${describeState(device)}.`]

@@ -16,6 +16,8 @@ const MAX_QUESTIONS_FOR_LIMIT = 8;
 /** A lamp reports the levels that it passes on its way. */
 const TRANSITION_MS = 3_000;
 
+export const SWITCHED_BY_ITSELF: RemoteChange = { type: "interrupted", fault: "It has switched by itself" };
+
 type Terms = Omit<TimerTerms, "ownLimitMs">;
 
 export interface ReconcilerOwner {
@@ -164,7 +166,7 @@ export class OutputReconciler {
     if (response === "follow") return this.#follow(value);
     if (response === "restore") return void wanted.command(wanted.value ?? 0);
     this.command(0);
-    return { type: "interrupted", fault: "It has switched by itself" };
+    return SWITCHED_BY_ITSELF;
   }
 
   #follow(value: number): RemoteChange {
@@ -179,6 +181,10 @@ export class OutputReconciler {
     const isReachable = this.reported.endpoint.outage === undefined;
     if (isReachable && !this.#wasReachable && !this.wanted.isConfirmed) this.command(this.wanted.value ?? 0);
     this.#wasReachable = isReachable;
+    // An "on" that may only be a replay.
+    const isInDoubt =
+      this.wanted.value === 0 && this.wanted.isConfirmed && (this.reported.lastValue ?? 0) > 0;
+    if (isInDoubt && this.#owner.failsSafe()) this.command(0);
     // Some Zigbee plugs have a timer, but answer no questions.
     if (this.#isWindingDue && this.reported.isMute) this.#renew();
     this.#owner.onChange({ type: "status" });

@@ -14,7 +14,7 @@ import type { HeldPin, RemoteChange } from "../reservations.ts";
 import type { ConnectionComponents, MqttConnection, Stops, Successor } from "./connection.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { returnsAfterRestart } from "./output-policy.ts";
-import { OutputReconciler } from "./output-reconciler.ts";
+import { OutputReconciler, SWITCHED_BY_ITSELF } from "./output-reconciler.ts";
 import { failureOf, shownState } from "./output-view.ts";
 import { CONFIRM_WITHIN_MS, LONGEST_PAUSE_MS } from "./wanted-state.ts";
 
@@ -235,12 +235,15 @@ export class MqttOutput implements MqttConnection, RemoteSwitch {
 
   #announce(change: RemoteChange): void {
     for (const check of this.#waiters) check();
-    // This may be a withdrawn "on" that has arrived after all.
-    const isLate =
-      change.type === "operated" &&
-      this.#components.clock.monotonic() < (this.#withdrawn?.retryAtMs ?? -Infinity) + LATE_WITHIN_MS;
-    if (isLate) this.#device.command(0);
-    this.#notify?.(isLate ? { type: "interrupted", fault: "It has switched by itself" } : change);
+    if (change.type !== "operated" || !this.#mayObeyLate) return this.#notify?.(change);
+    this.#device.command(0);
+    this.#notify?.(SWITCHED_BY_ITSELF);
+  }
+
+  /** Whether going on would be the effect of a withdrawn "on", and not somebody's wish. */
+  get #mayObeyLate(): boolean {
+    const { retryAtMs = -Infinity } = this.#withdrawn ?? {};
+    return this.#components.clock.monotonic() < retryAtMs + LATE_WITHIN_MS;
   }
 
   /** Also resolves when the device is out of reach, or the time is up. */

@@ -117,15 +117,27 @@ export class ReportedState {
   #onReport(report: Report, origin: Origin): void {
     this.traits = { ...this.traits, ...report.traits };
     const value = this.#valueOf(report);
-    if (value !== undefined && this.#isProof(origin)) this.#accept(value, origin);
-    else if (value !== undefined && origin === "echo") this.#question.set(0);
-    else if (value !== undefined && value !== this.value) this.#question.set(REPEATS_WITHIN_MS);
-    else if (report.traits !== undefined) this.#listener.onStatus();
+    if (value === undefined) {
+      if (report.traits !== undefined) this.#listener.onStatus();
+    } else if (origin === "echo") this.#onEcho(value);
+    else if (origin === "replay" && this.canAsk) this.#onReplay(value);
+    else this.#accept(value, origin);
   }
 
-  /** Anything less than a measurement counts only for a device that offers nothing better. */
-  #isProof(origin: Origin): boolean {
-    return { measurement: true, echo: !this.#hasEverAnswered, replay: !this.canAsk }[origin];
+  /** The device has received the command. "Off" also takes its own word, if it is one that answers questions. */
+  #onEcho(value: number): void {
+    if (value > 0 || !this.#hasEverAnswered) this.#accept(value, "echo");
+    if (this.#hasEverAnswered) this.#question.set(0);
+  }
+
+  /** A replay proves nothing. But a real report can look like one, so an "on" is enough to stop saying "off". */
+  #onReplay(value: number): void {
+    if (value === this.value) return;
+    this.#question.set(REPEATS_WITHIN_MS);
+    if (this.value !== 0) return;
+    this.value = undefined;
+    this.lastValue = value;
+    this.#listener.onStatus();
   }
 
   #valueOf(report: Report): number | undefined {

@@ -58,9 +58,27 @@ describe("a dialect", () => {
       '{"params":{"events":[{"component":"input:1","event":"long_push"},{"component":"input:0","event":"double_push"}]}}',
       { state: "double_push" },
     ],
-    ["switch", { tasmota: "a" }, "stat/a/RESULT", '{"PulseTime1":{"Set":111}}', { traits: { maxOnMs: 11_100 } }],
-    ["switch", { shelly: "a" }, "a/pi-controller/rpc", '{"result":{"id":0,"auto_off":true,"auto_off_delay":30,"initial_state":"restore_last"}}', { traits: { maxOnMs: 30_000, startsOff: false } }],
-    ["switch", { zigbee2mqtt: "a" }, "zigbee2mqtt/a", '{"power_on_behavior":"off"}', { traits: { startsOff: true } }],
+    [
+      "switch",
+      { tasmota: "a" },
+      "stat/a/RESULT",
+      '{"PulseTime1":{"Set":111}}',
+      { traits: { maxOnMs: 11_100 } },
+    ],
+    [
+      "switch",
+      { shelly: "a" },
+      "a/pi-controller/rpc",
+      '{"result":{"id":0,"auto_off":true,"auto_off_delay":30,"initial_state":"restore_last"}}',
+      { traits: { maxOnMs: 30_000, startsOff: false } },
+    ],
+    [
+      "switch",
+      { zigbee2mqtt: "a" },
+      "zigbee2mqtt/a",
+      '{"power_on_behavior":"off"}',
+      { traits: { startsOff: true } },
+    ],
     ["dimmer", { ...typed, field: "brightness" }, "s", '{"ison":false,"brightness":40}', { state: false }],
   ])("reads a %s at %j on %s", (kind, mqtt, topic, payload, expected) => {
     const dialect = dialectOf({ kind, mqtt });

@@ -29,7 +29,7 @@ describe("A rule that an edge fires", () => {
   it("leaves one memo between its output's write and that output's memo", async () => {
     const home = await homeWithRule();
     const memos: string[] = [];
-    vi.spyOn(home.directory().handOver, "leave").mockImplementation(() => {
+    vi.spyOn(home.directory().snapshots, "changed").mockImplementation(() => {
       memos.push(`rule: ${home.pins().level(LAMP)}`);
     });
     vi.spyOn(home.mesh.peer(0).parts.pins.outputs, "setTerms").mockImplementation((_id, { memo }) => {

@@ -249,9 +249,9 @@ describe("an interrupted pause", () => {
     expect(isOn(home, "fridge")).toBe(false);
   });
 
-  it("is only reported if another output should be on with it", async () => {
+  it("is only reported after a long outage if another output should be on with it", async () => {
     const home = await pausing([set("fan", "on"), ...pause]);
-    await home.reboot(() => home.run(2 * MINUTE_MS));
+    await home.reboot(() => home.run(61 * MINUTE_MS));
     expect([isOn(home, "fridge"), reports(home)]).toEqual([false, leftOff]);
   });
 

@@ -256,10 +256,10 @@ describe("restarts", () => {
     ]);
   });
 
-  it("leaves no valve open after a power cut, and says why it ended", async () => {
+  it("leaves no valve open after a long power cut, and says why it ended", async () => {
     const { home, onAfter } = await started(watering, { settings: { afterRestart: "last" } });
     await home.run(10_000);
-    await home.reboot();
+    await home.reboot(() => home.run(3_700_000));
     expect([await onAfter(1), await onAfter(60)]).toEqual(["", ""]);
     expect((await home.state("run")).warning).toContain("restarted");
   });

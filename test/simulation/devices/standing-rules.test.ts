@@ -201,13 +201,15 @@ describe("a sequence of actions", () => {
   const set = (value: "on" | "off") => ({ type: "set", device: "fan", value }) as const;
   const wait = { type: "wait", forSeconds: 60 } as const;
 
-  it("leaves an output off after a crash, although it restores its last value", async () => {
+  it("switches an output off on time after a crash, although it restores its last value", async () => {
     const home = await homeWith(
       { once: { when, actions: [set("on"), wait, set("off")] } },
       { afterRestart: "last" },
     );
     expect(await isOnAt(home, 30, 20)).toEqual([true, true]);
     await home.crash();
+    expect(await isOnAt(home, 20)).toEqual([true]);
+    await home.run(50_000);
     expect(await isOnAt(home, 20)).toEqual([false]);
   });
 

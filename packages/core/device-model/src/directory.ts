@@ -15,14 +15,6 @@ export interface WatchOptions {
   readonly isFirst?: boolean | undefined;
 }
 
-/** The state of an output or a rule, handed over to the next peer process. */
-export interface Memo {
-  /** It may come from another release, so validate it. */
-  readonly data: unknown;
-  /** Add this to a time on the previous process's monotonic clock to get the time on this one's. */
-  readonly shiftMs: number;
-}
-
 /** When a device was last told to do something, on the monotonic clock, and by whom. */
 export interface LastCommand extends Pick<DeviceCommand, "isShared"> {
   readonly atMs: number;
@@ -41,15 +33,12 @@ export interface RuleHandOver {
   expectOff(device: string, rule: string, deadline: Deadline | undefined): void;
   /** The time of the latest emergency stop in ms since 1970, or 0. It includes stops that came and went while the node was down. */
   lastStopMs(): Promise<number>;
-  memoOf(rule: string): Memo | undefined;
-  /** Replaces a rule's memo with JSON data, or removes it with undefined. */
-  leave(rule: string, data: unknown): void;
   /**
    * Calls `record` once, after the outputs that are changing now have been written. That is before any of them leaves its own
-   * memo, before `freeze`, and at the latest in the next turn of the event loop.
+   * snapshot, before `freeze`, and at the latest in the next turn of the event loop.
    */
   afterWrites(record: () => void): void;
-  /** Ignores all further demands and memos of rules. Rules withdraw both when the peer stops, which must switch nothing. */
+  /** Ignores all further demands and snapshots of rules. Rules withdraw both when the peer stops, which must switch nothing. */
   freeze(): void;
 }
 

@@ -1,5 +1,5 @@
 import { errorMessage } from "@pi-controller/runtime";
-import type { FormulaState, LiveFormula, LiveFormulaOptions } from "./formula/live-formula.ts";
+import type { FormulaState, LiveFormula, LiveFormulaOptions, SavedWindows } from "./formula/live-formula.ts";
 import { devicesInFormula, type FormulaUse, fillText, isDeviceName } from "./formula-names.ts";
 import { Input, type InputComponents } from "./input.ts";
 
@@ -61,6 +61,29 @@ export class Formulas {
     for (const input of this.#inputs.values()) input.stop();
   }
 
+  /** Zero without functions over a time. */
+  get longestWindowMs(): number {
+    return Math.max(0, ...this.#computed().map(([, { live }]) => live?.longestWindowMs ?? 0));
+  }
+
+  /** The recent values of the formulas that have functions over a time, as entries for `restoreWindows`. */
+  saveWindows(): [key: string, saved: SavedWindows][] {
+    return this.#computed().flatMap(([key, { live }]): [string, SavedWindows][] =>
+      live !== undefined && live.longestWindowMs > 0 ? [[key, live.saveWindows()]] : [],
+    );
+  }
+
+  /** Call it before `start`. @param atMs when they were saved, by this process's monotonic clock */
+  restoreWindows(saved: Readonly<Record<string, SavedWindows>>, atMs: number): void {
+    for (const [key, input] of this.#computed()) input.saved = saved[key] && { ...saved[key], atMs };
+  }
+
+  #computed(): [string, FormulaInput][] {
+    return [...this.#inputs].filter(
+      (entry): entry is [string, FormulaInput] => entry[1] instanceof FormulaInput,
+    );
+  }
+
   get(use: FormulaUse): NumberInput | undefined {
     return this.#inputs.get(keyOf(use));
   }
@@ -100,10 +123,11 @@ function keyOf({ as, formula }: FormulaUse): string {
 
 /** Loads the parser when it starts, so that a peer whose rules have no formulas never does. */
 class FormulaInput implements NumberInput {
+  saved: Parameters<LiveFormula["start"]>[0];
   readonly #components: InputComponents;
   readonly #options: LiveFormulaOptions;
   readonly #onUpdate: () => void;
-  #live: LiveFormula | undefined;
+  live: LiveFormula | undefined;
   #unloaded: FormulaState = {};
   #isStopped = false;
 
@@ -114,22 +138,22 @@ class FormulaInput implements NumberInput {
   }
 
   get value(): number | undefined {
-    return this.#live?.state.value;
+    return this.live?.state.value;
   }
 
   get problem(): string | undefined {
-    return (this.#live?.state ?? this.#unloaded).problem;
+    return (this.live?.state ?? this.#unloaded).problem;
   }
 
   get text(): string | undefined {
-    return this.#live?.text;
+    return this.live?.text;
   }
 
   start(): void {
     if (this.#isStopped) return;
     if (engine !== undefined) {
-      this.#live = new engine(this.#components, this.#options, this.#onUpdate);
-      this.#live.start();
+      this.live = new engine(this.#components, this.#options, this.#onUpdate);
+      this.live.start(this.saved);
       return;
     }
     loadFormulas().then(
@@ -143,6 +167,6 @@ class FormulaInput implements NumberInput {
 
   stop(): void {
     this.#isStopped = true;
-    this.#live?.stop();
+    this.live?.stop();
   }
 }

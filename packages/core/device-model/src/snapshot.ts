@@ -44,6 +44,8 @@ export interface Snapshots {
   retake(key: string): void;
   /** For a power cut: the form in which an owner saves a snapshot in its own file, within its own budget of writes. */
   stamp(data: unknown): StoredSnapshot;
+  /** The node has turned out to run from a copy of its card. */
+  distrustCard(): void;
   /** Opens a snapshot from the owner's file. */
   open(stored: StoredSnapshot): Snapshot;
   /** The previous peer's latest snapshot, once the hand-over has settled. @param stored the one in the owner's file */

@@ -1,4 +1,4 @@
-import type { Memo, RuleHandOver } from "@pi-controller/device-model";
+import type { RuleHandOver } from "@pi-controller/device-model";
 import type { Deadline, ResumeClass, Snapshot } from "@pi-controller/device-model/snapshot";
 import { SingleTimer, sleep } from "@pi-controller/runtime";
 import type { Demands } from "./demands.ts";
@@ -71,16 +71,6 @@ export class HandOver implements RuleHandOver {
   /** The snapshot of a pin that the guard has kept as it was, once the hand-over has settled. @param id its device's */
   keptPin(id: string): Snapshot | undefined {
     return this.#keptPins.get(id);
-  }
-
-  memoOf(rule: string): Memo | undefined {
-    const snapshot = this.#components.snapshots.inherited(`rule/${rule}`);
-    return snapshot && { data: snapshot.data, shiftMs: snapshot.shiftMs() };
-  }
-
-  leave(rule: string, data: unknown): void {
-    this.#components.snapshots.keep(`rule/${rule}`, () => data);
-    this.#components.snapshots.changed(`rule/${rule}`);
   }
 
   afterWrites(record: () => void): void {

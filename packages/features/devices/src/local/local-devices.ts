@@ -264,7 +264,7 @@ export class LocalDevices implements Service {
     const regulated = thermostats.flatMap(({ name }) => this.outputsOf(name));
     const classOf = ({ name, settings }: DeviceRecord): ResumeClass => {
       const isRegulated = regulated.includes(name) || this.#protections.find(name)?.canBeBlocked === true;
-      return this.#components.handOver.wasKept(name) ? "kept" : resumeClassOf(settings, { isRegulated });
+      return resumeClassOf(settings, { isRegulated });
     };
     return strictestOf(records.filter(({ name }) => names.includes(name)).map(classOf));
   }

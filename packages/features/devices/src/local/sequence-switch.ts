@@ -36,7 +36,7 @@ export class SequenceSwitch implements Controller {
     // The caller may be a rule that reacts to this sequence, or that starts before it.
     await Promise.resolve();
     const { state, switchTo } = this.#status;
-    if (state.status !== "ok")
+    if (state.status !== "ok" && switchTo === undefined)
       throw new MeshError("UNAVAILABLE", `${this.#name} is not ready: it is starting`);
     const isOn = value === "toggle" ? state.values["on"] === 0 : value === "on" || value === 1;
     if (switchTo === undefined && isOn)

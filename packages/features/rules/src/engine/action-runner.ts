@@ -19,6 +19,8 @@ export interface ActionComponents extends RuleComponents {
 interface Components extends ActionComponents {
   readonly formulas: Pick<ConditionTracker, "fill" | "secondsOf" | "valueOf"> | undefined;
   readonly guard: Pick<LoopGuard, "allowsCriticalAlert">;
+  /** Called before each command, and with undefined if the device has refused it. */
+  readonly onCommand: (device: string, command: DeviceCommand | undefined) => void;
 }
 
 /** How a run of actions came about. */
@@ -93,10 +95,12 @@ export class ActionRunner {
     const command: DeviceCommand = halts
       ? { value: "stop" }
       : { ...given, ...relations, ...(kind === "sequence" && { onset }) };
+    this.#components.onCommand(device, command);
     try {
       await this.#components.devices.operate(device, command, this.actor);
       return true;
     } catch (error) {
+      this.#components.onCommand(device, undefined);
       const problem = refusalReason(this.#components, device, command.waitsFor);
       if (problem === undefined) this.#fail(failureText(`set ${device}`, error));
       else if (!isOff(given.value)) this.#noteRefusal(device, command, problem);

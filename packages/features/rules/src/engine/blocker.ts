@@ -51,6 +51,7 @@ export class Blocker {
   /** Whether the condition was false when it was last checked, so that its next beginning is seen as it happens. */
   #sawFalse = false;
   #onsetMs: number | undefined;
+  #isBridging = false;
 
   constructor(components: BlockerComponents, spec: RuleSpec, condition: ConditionTracker) {
     this.#components = components;
@@ -65,6 +66,16 @@ export class Blocker {
 
   get isBlocking(): boolean {
     return this.#isBlocking;
+  }
+
+  /** Whether this peer has found the condition false. A verdict from the previous peer is not passed on, or a crash loop would keep it. */
+  get isClear(): boolean {
+    return this.#state === "clear" && this.#condition.hasEnded;
+  }
+
+  /** The previous peer had found the condition false, and the outputs were kept. They stay free until the first readings are due. */
+  bridgeRestart(): void {
+    this.#isBridging = true;
   }
 
   stop(): void {
@@ -87,6 +98,7 @@ export class Blocker {
   /** Called whenever the condition may have changed. */
   update(): void {
     const state = this.#stateOfCondition();
+    this.#isBridging &&= state === "starting" && this.#condition.isStarting;
     if (state !== "clear") {
       this.#ending.cancel();
       this.#enter(state);
@@ -158,7 +170,7 @@ export class Blocker {
   /** Its text has no readings, because whoever sees the output may not be allowed to see them. */
   #block(): RuleBlock | undefined {
     const { devices, label } = this.#components;
-    const [spec, state] = [this.#spec, this.#state];
+    const [spec, state] = [this.#spec, this.#isBridging ? "clear" : this.#state];
     const condition = describeCondition(spec.while ?? {}, { device: (name) => devices.get(name) });
     if (state === "starting" || state === "unknown")
       return uncheckedBlock(spec, {

@@ -15,9 +15,7 @@ import {
 } from "../contract/index.ts";
 import { describeCondition, labelOf } from "../describe-condition.ts";
 import type { RulesComponents } from "../ports.ts";
-import type { Checkpoint } from "./checkpoint.ts";
-import { LONG_DURATION_SECONDS, LongDuration } from "./long-duration.ts";
-import type { RuleMemo } from "./memo.ts";
+import { LONG_DURATION_MS, MIN_RESUMED_DURATION_MS, type Past } from "./past.ts";
 import {
   DevicePredicate,
   type Predicate,
@@ -25,11 +23,10 @@ import {
   type WindowComponents,
   WindowPredicate,
 } from "./predicates.ts";
+import type { Duration, RuleSnapshot } from "./snapshot.ts";
 import type { TimeTriggers } from "./time-triggers.ts";
 
-export interface TrackerComponents
-  extends WindowComponents,
-    Pick<RulesComponents, "clock" | "devices" | "lastRanAtMs"> {
+export interface TrackerComponents extends WindowComponents, Pick<RulesComponents, "clock" | "devices"> {
   /** Without it, windows are only looked at when something else changes. */
   readonly times?: Pick<TimeTriggers, "follow">;
   /** Without it, no values are put into texts. */
@@ -52,7 +49,10 @@ interface Part extends ConditionPart {
   sawStart?: boolean;
   /** While it is unknown: the `sinceMs` that it gets back if it holds again before `untilMs`. */
   gap?: { readonly sinceMs: number; readonly untilMs: number } | undefined;
-  long?: LongDuration | undefined;
+  /** The last known length of its duration. */
+  forMs?: number | undefined;
+  /** Its duration from before an outage, until that continues or is known not to. */
+  inherited?: { readonly duration: Duration; readonly startMs: () => number | undefined } | undefined;
 }
 
 /**
@@ -182,44 +182,26 @@ export class ConditionTracker {
     return [...new Set(lines)];
   }
 
-  memo(): RuleMemo["parts"] {
-    const nowMs = this.#components.clock.monotonic();
-    return partsOf(this.#root).map(({ condition, gap, long, predicate, sinceMs }) => ({
-      ...(long && { beganAtMs: long.beganAtMs }),
-      ...(condition.forSeconds !== undefined && {
-        sinceMs: gap !== undefined && nowMs < gap.untilMs ? gap.sinceMs : sinceMs,
-      }),
-      ...(condition.hysteresis !== undefined && { hasHeld: predicate?.hasHeld }),
-    }));
+  get formulas(): Formulas[] {
+    return [this.#formulas, this.#texts];
   }
 
-  checkpoint(): Checkpoint["parts"] {
-    const parts = partsOf(this.#root).map(({ condition: { hysteresis = 0 }, long, predicate }) => ({
-      ...(hysteresis !== 0 && { hasHeld: predicate?.hasHeld }),
-      ...(long && { beganAtMs: long.beganAtMs }),
+  snapshot(): RuleSnapshot["parts"] {
+    const nowMs = this.#components.clock.monotonic();
+    return partsOf(this.#root).map((part) => ({
+      duration: durationOf(part, nowMs),
+      hasHeld: (part.condition.hysteresis ?? 0) === 0 ? undefined : part.predicate?.hasHeld,
     }));
-    return parts.some(({ beganAtMs, hasHeld }) => hasHeld === true || beganAtMs !== undefined)
-      ? parts
-      : undefined;
   }
 
   /**
    * @param wasHolding whether it is known to have held until now, so that its hysteresis applies from the first reading
-   * @param memo from the previous peer. A duration continues if its part still holds at the first reading.
+   * @param past a duration continues from it if its part still holds at the first reading
    */
-  start(wasHolding = false, memo: RuleMemo["parts"] = []): void {
+  start(wasHolding = false, past?: Past): void {
     const root = conditionOf(this.#spec);
     this.#root = root && this.#build(root, wasHolding ? true : undefined);
-    const nowMs = this.#components.clock.monotonic();
-    for (const [index, part] of partsOf(this.#root).entries()) {
-      const { beganAtMs, hasHeld, sinceMs } = memo[index] ?? {};
-      if (sinceMs !== undefined) part.gap = { sinceMs, untilMs: nowMs + FIRST_VALUE_WITHIN_MS };
-      if (beganAtMs !== undefined) {
-        part.long = new LongDuration(this.#components, part.condition, beganAtMs);
-        part.gap = { sinceMs: sinceMs ?? nowMs, untilMs: nowMs + ALARM_GAP_MS };
-      }
-      if (hasHeld !== undefined && part.predicate !== undefined) part.predicate.hasHeld = hasHeld;
-    }
+    if (past !== undefined) this.#inherit(past, wasHolding);
     // First, so that a formula is up to date when a device that it shares with a comparison changes.
     this.#texts.start();
     this.#formulas.start();
@@ -301,6 +283,29 @@ export class ConditionTracker {
     return `“${this.#textOf(part)}” ${verdict}${detail === undefined ? "" : ` (${detail})`}`;
   }
 
+  #inherit(past: Past, wasHolding: boolean): void {
+    const nowMs = this.#components.clock.monotonic();
+    const parts = partsOf(this.#root);
+    for (const [index, part] of parts.entries()) {
+      const { duration, hasHeld } = past.state.parts?.[index] ?? {};
+      if (hasHeld !== undefined && part.predicate !== undefined && (past.carriesOn || !wasHolding))
+        part.predicate.hasHeld = hasHeld;
+      if (duration === undefined || (!past.carriesOn && duration.forMs < MIN_RESUMED_DURATION_MS)) continue;
+      part.forMs = duration.forMs;
+      const untilMs = nowMs + (this.#bridgesGaps(part) ? ALARM_GAP_MS : FIRST_VALUE_WITHIN_MS);
+      part.gap = { sinceMs: past.carriesOn ? duration.sinceMs : nowMs, untilMs };
+      const device = part.condition.is === undefined ? undefined : part.condition.device;
+      const startMs = () => past.startOf((snapshot) => snapshot.parts?.[index]?.duration, device);
+      if (!past.carriesOn) part.inherited = { duration, startMs };
+    }
+    const isWaiting = (): boolean => parts.some(({ inherited }) => inherited !== undefined);
+    if (isWaiting()) this.#subscriptions.add(past.observe(() => isWaiting() && this.#update()));
+  }
+
+  #bridgesGaps({ forMs = 0 }: Part): boolean {
+    return this.#spec.alert !== undefined || forMs >= LONG_DURATION_MS;
+  }
+
   /** The last result, had these parts been unknown. */
   #truthWithout(isLeftOut: (part: Part) => boolean): Truth {
     const truthOf = (part: Part): Truth => {
@@ -362,8 +367,9 @@ export class ConditionTracker {
     const present = part.predicate === undefined ? combine(part, truths) : part.predicate.evaluate();
     const seconds = this.secondsOf(part.condition.forSeconds ?? 0);
     const truth = present === true && seconds === undefined ? undefined : present;
+    if (seconds !== undefined) part.forMs = seconds * 1_000;
     this.#updateSince(part, truth, nowMs);
-    if ((seconds ?? 0) >= LONG_DURATION_SECONDS) this.#updateLong(part);
+    continueInherited(part);
     const endMs = (part.sinceMs ?? -Infinity) + (seconds ?? 0) * 1_000;
     if (endMs > nowMs) this.#nextDurationEndMs = Math.min(this.#nextDurationEndMs, endMs);
     if (truth !== true) part.sawStart = truth === false;
@@ -375,21 +381,15 @@ export class ConditionTracker {
   #updateSince(part: Part, truth: Truth, nowMs: number): void {
     const { gap, sinceMs } = part;
     if (truth !== undefined) part.gap = undefined;
-    else if (sinceMs !== undefined && (this.#spec.alert ?? part.long) !== undefined)
+    else if (sinceMs !== undefined && this.#bridgesGaps(part))
       part.gap = { sinceMs, untilMs: nowMs + ALARM_GAP_MS };
     const resumedMs = gap !== undefined && nowMs < gap.untilMs ? gap.sinceMs : nowMs;
     part.sinceMs = truth === true ? (sinceMs ?? resumedMs) : undefined;
-    if (truth === false || (gap !== undefined && nowMs >= gap.untilMs)) part.long = undefined;
-    if (part.long !== undefined && part.gap !== undefined)
+    const isBridged = gap === undefined || nowMs < gap.untilMs;
+    if (!isBridged || (part.sinceMs ?? part.gap) === undefined) part.inherited = undefined;
+    // The snapshot has to lose a long duration when its gap has become too long.
+    if (isBridged && part.gap !== undefined && (part.forMs ?? 0) >= LONG_DURATION_MS)
       this.#nextDurationEndMs = Math.min(this.#nextDurationEndMs, part.gap.untilMs);
-  }
-
-  #updateLong(part: Part): void {
-    if (part.sinceMs === undefined) return;
-    part.long ??= new LongDuration(this.#components, part.condition);
-    const { callAgainAtMs = Infinity, sinceMs } = part.long.update(part.sinceMs);
-    part.sinceMs = sinceMs;
-    this.#nextDurationEndMs = Math.min(this.#nextDurationEndMs, callAgainAtMs);
   }
 
   #textOf({ condition }: Part): string {
@@ -403,6 +403,21 @@ export class ConditionTracker {
     const soFar = `only for ${describeSeconds(seconds < 120 ? seconds : seconds - (seconds % 60))} so far`;
     return detail === undefined ? soFar : `${detail}, ${soFar}`;
   }
+}
+
+function continueInherited(part: Part): void {
+  if (part.sinceMs === undefined) return;
+  const startMs = part.inherited?.startMs();
+  if (startMs === undefined) return;
+  part.sinceMs = Math.min(part.sinceMs, startMs);
+  part.inherited = undefined;
+}
+
+function durationOf(part: Part, nowMs: number): Duration | undefined {
+  const { condition, forMs = 0, gap, inherited } = part;
+  const sinceMs = gap !== undefined && nowMs < gap.untilMs ? gap.sinceMs : part.sinceMs;
+  if (condition.forSeconds === undefined || sinceMs === undefined) return undefined;
+  return inherited?.duration ?? { sinceMs, forMs };
 }
 
 function combine({ condition }: Part, truths: readonly Truth[]): Truth {

@@ -30,13 +30,13 @@ async function play(when: When, steps: readonly Step[]): Promise<string[]> {
   };
   let trigger = new DeviceTrigger({ ...components, firstOnset: "resumed" }, when);
   for (const step of steps) {
-    const checkpoint = trigger.checkpoint();
+    const { settled } = trigger.snapshot();
     if (typeof step === "number") trigger.update(step, undefined);
     else if (step === "edited") trigger.reset();
     else trigger.interrupt();
     if (step === "reboot") {
       trigger = new DeviceTrigger({ ...components, firstOnset: "resumed" }, when);
-      if (checkpoint !== undefined) trigger.resume(checkpoint, { isCertain: true, isKept: false });
+      trigger.resume({ settled }, { isKept: false });
     }
     await clock.advance(1_000);
     index++;

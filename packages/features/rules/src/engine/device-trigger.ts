@@ -2,8 +2,7 @@ import { type Actor, type Channel, meansOn, type Onset } from "@pi-controller/de
 import type { Formulas } from "@pi-controller/device-model/formula-input";
 import { type Clock, SingleTimer } from "@pi-controller/runtime";
 import type { TriggerOf } from "../contract/index.ts";
-import type { Checkpoint } from "./checkpoint.ts";
-import { delayUntil, type RuleMemo } from "./memo.ts";
+import type { Duration, TriggerSnapshot } from "./snapshot.ts";
 
 type When = TriggerOf<"change" | "reading">;
 
@@ -33,8 +32,8 @@ export class DeviceTrigger {
   /** Whether it has yet to see its condition false, or to fire, since a restart. */
   #isFromRestart: boolean;
   #mustRestore = false;
-  /** The end of the current wait, or of the previous peer's until the first value. */
-  #dueMs: number | undefined;
+  /** The current wait, or the previous peer's until the first value. */
+  #duration: Duration | undefined;
   /** How a change that the next value shows will have come about, and how the current one did. */
   #nextOnset: Onset;
   #onset: Onset = "live";
@@ -57,13 +56,14 @@ export class DeviceTrigger {
     return this.#phase === "fired" && (this.#when.type === "reading" || this.#when.to !== undefined);
   }
 
-  memo(): RuleMemo["trigger"] {
+  snapshot(): TriggerSnapshot {
     const last = this.#when.type === "change" ? this.#last : undefined;
     const phase = this.#phase === "waiting" ? "idle" : this.#phase;
-    return { phase, last, dueMs: this.#dueMs, ...(this.#mustRestore && { mustRestore: true }) };
+    const current = { phase, last, ...(this.#mustRestore && { mustRestore: true }) };
+    return { current, settled: this.#settled(), duration: this.#duration };
   }
 
-  checkpoint(): Checkpoint["trigger"] {
+  #settled(): TriggerSnapshot["settled"] {
     // A condition that may be older than the rule's start must not count as new after the next one.
     if ((this.isWaiting ? this.#onset : this.#nextOnset) === "resumed") return undefined;
     const when = this.#when;
@@ -77,19 +77,25 @@ export class DeviceTrigger {
   /**
    * Compares the first value with the last one before the restart, so that only a change in between fires it.
    *
-   * @param options.isCertain whether it had a checkpoint, so that a condition which did not hold then is new
    * @param options.isKept whether the rule's outputs are as it left them
    */
-  resume(
-    { dueMs, last, mustRestore = false, phase }: NonNullable<RuleMemo["trigger"]>,
-    { isCertain, isKept }: { readonly isCertain: boolean; readonly isKept: boolean },
-  ): void {
+  resume({ current, duration, settled }: TriggerSnapshot, { isKept }: { readonly isKept: boolean }): void {
+    const before: TriggerSnapshot["current"] = current ?? settled;
+    if (before === undefined) return;
+    const { last, mustRestore = false, phase } = before;
     const describesState = this.#when.type === "reading" || this.#when.forSeconds !== undefined;
     this.#last = last;
-    this.#dueMs = dueMs;
+    this.#duration = duration;
     this.#phase = phase;
     this.#mustRestore = mustRestore || (describesState && phase === "fired" && !isKept);
-    if (isCertain) this.#nextOnset = "late";
+    // A condition that was known not to hold is new.
+    if (settled !== undefined) this.#nextOnset = "late";
+  }
+
+  /** The current wait began before an outage. @param sinceMs on the monotonic clock */
+  backdate(sinceMs: number): void {
+    const duration = this.#duration;
+    if (duration !== undefined && sinceMs < duration.sinceMs) this.#count({ ...duration, sinceMs });
   }
 
   /** The next value is a newly reported alarm. If no earlier value is known, it counts as a change from `normal`. */
@@ -144,10 +150,8 @@ export class DeviceTrigger {
     const { forSeconds, type } = this.#when;
     if (forSeconds !== undefined) {
       this.#phase = "waiting";
-      const nowMs = this.#components.clock.monotonic();
-      this.#dueMs ??= nowMs + this.#resolve(forSeconds, "secondsOf") * 1_000;
-      if (this.#dueMs <= nowMs) this.#fire();
-      else this.#wait.set(delayUntil(this.#dueMs, nowMs));
+      const forMs = this.#resolve(forSeconds, "secondsOf") * 1_000;
+      this.#count(this.#duration ?? { sinceMs: this.#components.clock.monotonic(), forMs });
     } else if (isFirstValue && type === "change") {
       // The state that a device already has is not a change.
       this.#phase = "held";
@@ -155,6 +159,13 @@ export class DeviceTrigger {
     } else {
       this.#fire();
     }
+  }
+
+  #count(duration: Duration): void {
+    const leftMs = duration.sinceMs + duration.forMs - this.#components.clock.monotonic();
+    this.#duration = duration;
+    if (leftMs <= 0) this.#fire();
+    else this.#wait.set(Math.round(leftMs));
   }
 
   /** After a firing, a reading has to go back past the threshold by the hysteresis. */
@@ -172,7 +183,7 @@ export class DeviceTrigger {
 
   #endWait(): void {
     this.#wait.cancel();
-    this.#dueMs = undefined;
+    this.#duration = undefined;
   }
 
   #fire(): void {

@@ -6,12 +6,13 @@ import {
   type Onset,
   type Press,
 } from "@pi-controller/device-model";
+import type { Formulas } from "@pi-controller/device-model/formula-input";
 import type { InputComponents } from "@pi-controller/device-model/input";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { TriggerOf } from "../contract/index.ts";
-import type { Checkpoint } from "./checkpoint.ts";
 import { DeviceTrigger } from "./device-trigger.ts";
-import type { WatchMemo } from "./memo.ts";
+import type { Past } from "./past.ts";
+import type { TriggerSnapshot } from "./snapshot.ts";
 import { TriggerInput } from "./trigger-input.ts";
 
 type When = TriggerOf<"change" | "reading">;
@@ -32,10 +33,9 @@ interface Components extends InputComponents {
   readonly onLost: () => void;
 }
 
-export interface WatchOptions {
-  readonly staleAfterSeconds: number | undefined;
-  readonly memo: WatchMemo | undefined;
-  readonly saved: Checkpoint["trigger"];
+interface ResumeOptions {
+  /** Its place among the rule's triggers that watch a device. */
+  readonly index: number;
   /** Whether the rule's outputs are as the previous peer left them. */
   readonly isKept: boolean;
 }
@@ -49,24 +49,22 @@ export class DeviceWatch {
   readonly #press: Press | undefined;
   /** Until its input starts, the problem that this had before a restart. */
   #inheritedProblem: string | undefined;
-  #saved: Checkpoint["trigger"];
+  #settled: TriggerSnapshot["settled"];
+  /** Set while a duration from before an outage may still continue; see `Past.startOf`. */
+  #inheritedStartMs: (() => number | undefined) | undefined;
+  #unobservePast: Unsubscribe | undefined;
   #unwatch: Unsubscribe | undefined;
   /** Since when it has been waiting for a first value, by the monotonic clock. */
   #waitingSinceMs: number | undefined;
 
-  constructor(components: Components, when: When, { isKept, memo, saved, staleAfterSeconds }: WatchOptions) {
+  constructor(components: Components, when: When, staleAfterSeconds: number | undefined) {
     this.#components = components;
     this.#when = when;
-    this.#saved = saved;
     this.#press = when.type === "change" ? when.press : undefined;
-    // A fallback to on must not start an output that has gone safe before the input has had its time.
-    this.#inheritedProblem = isKept ? memo?.problem : undefined;
     this.trigger = new DeviceTrigger(
       { ...components, channel: () => this.#input.info?.channels[0], formulas: () => this.#input.formulas },
       when,
     );
-    const before = memo?.trigger ?? saved;
-    if (before !== undefined) this.trigger.resume(before, { isCertain: saved !== undefined, isKept });
     this.#input = new TriggerInput(
       components,
       { ...when, staleAfterSeconds },
@@ -75,6 +73,8 @@ export class DeviceWatch {
           if (this.#isFirstAlarm(value)) this.trigger.assumePrevious(1 - value);
           this.#waitingSinceMs = undefined;
           if (this.#press === undefined) this.trigger.update(value, changedBy);
+          if (!this.trigger.isWaiting) this.#inheritedStartMs = undefined;
+          this.#continueDuration();
           components.onValue();
         },
         onReset: () => {
@@ -82,6 +82,7 @@ export class DeviceWatch {
           this.trigger.reset();
         },
         onLost: () => {
+          this.#inheritedStartMs = undefined;
           this.trigger.interrupt();
           components.onLost();
         },
@@ -93,18 +94,30 @@ export class DeviceWatch {
     return this.#inheritedProblem ?? this.#input.problem;
   }
 
-  /** Its last checkpoint. */
-  get saved(): Checkpoint["trigger"] {
-    return this.#saved;
+  get formulas(): Formulas {
+    return this.#input.formulas;
   }
 
-  /** Whether its checkpoint would make the rule set its outputs again after a boot. */
+  /** Whether its snapshot would make the rule set its outputs again after a boot. */
   get wouldRestore(): boolean {
-    return !this.#isEdge && this.#saved?.phase === "fired";
+    return !this.#isEdge && this.#settled?.phase === "fired";
   }
 
   get #isEdge(): boolean {
     return this.#when.type === "change" && this.#when.forSeconds === undefined;
+  }
+
+  /** Call it before `start`. */
+  resume(past: Past, { index, isKept }: ResumeOptions): void {
+    const before = past.state.triggers?.[index] ?? {};
+    this.#settled = before.settled;
+    // A fallback to on must not start an output that has gone safe before the input has had its time.
+    this.#inheritedProblem = isKept ? before.problem : undefined;
+    this.trigger.resume(past.carriesOn ? before : { settled: before.settled }, { isKept });
+    if (past.carriesOn || before.duration === undefined) return;
+    const device = this.#when.type === "change" ? this.#when.device : undefined;
+    this.#inheritedStartMs = () => past.startOf(({ triggers }) => triggers?.[index]?.duration, device);
+    this.#unobservePast = past.observe(() => this.#continueDuration());
   }
 
   start(): void {
@@ -117,20 +130,27 @@ export class DeviceWatch {
 
   stop(): void {
     this.#unwatch?.();
+    this.#unobservePast?.();
     this.#input.stop();
     this.trigger.interrupt();
   }
 
   /** @param isRestoring the rule has yet to give its outputs their states back */
-  memo(isRestoring: boolean): WatchMemo {
-    const trigger = this.trigger.memo();
+  snapshot(isRestoring: boolean): TriggerSnapshot {
+    const { current, duration } = this.trigger.snapshot();
     const mustRestore = isRestoring && !this.#isEdge;
-    return { trigger: trigger && { ...trigger, ...(mustRestore && { mustRestore }) }, problem: this.problem };
+    return {
+      current: current && { ...current, ...(mustRestore && { mustRestore }) },
+      settled: this.#settled,
+      duration,
+      problem: this.problem,
+    };
   }
 
-  updateCheckpoint(): void {
+  /** The rule has acted on the trigger's present state. */
+  settle(): void {
     const device = this.#components.devices.get(this.#when.device);
-    this.#saved = this.#isEdge && isFleeting(device) ? undefined : this.trigger.checkpoint();
+    this.#settled = this.#isEdge && isFleeting(device) ? undefined : this.trigger.snapshot().settled;
   }
 
   /** Whether a late firing could undo the rule for the opposite state. A press of a button still counts after its release. */
@@ -145,6 +165,14 @@ export class DeviceWatch {
     const { info, text } = this.#input;
     if (this.#when.type !== "reading" || text === undefined) return undefined;
     return `${info?.displayName ?? this.#when.device} reads ${text}.`;
+  }
+
+  #continueDuration(): void {
+    const sinceMs = this.trigger.isWaiting ? this.#inheritedStartMs?.() : undefined;
+    if (sinceMs === undefined) return;
+    this.#inheritedStartMs = undefined;
+    this.trigger.backdate(sinceMs);
+    this.#components.onValue();
   }
 
   /** Whether a first value is an alarm that was reported while the rule ran. A leak sensor sleeps until it gets wet. */

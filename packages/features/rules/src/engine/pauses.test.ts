@@ -1,8 +1,8 @@
 import type { DeviceState } from "@pi-controller/device-model";
 import { expect, it } from "vitest";
 import type { Action } from "../contract/index.ts";
+import { worstCaseOf } from "../node/card-snapshots.ts";
 import { deviceOf, set, wait } from "../testing/sample-rules.ts";
-import { worstCaseOf } from "./durable-sequence.ts";
 import { canFinishAlone, isStillPaused, type Paused, pausedBy } from "./pauses.ts";
 import { stateActionsOf } from "./sequence.ts";
 
@@ -27,7 +27,7 @@ it.each<[Action[], Paused["value"][]]>([
   [[pause, on], []],
 ])("an interruption of %j leaves a device paused at %j", (actions, values) => {
   expect(pausedBy(devices, actions, "unknown").map(({ value }) => value)).toEqual(values);
-  expect(worstCaseOf(devices, actions).pause).toBe(values.length > 0 ? "unknown" : undefined);
+  expect(worstCaseOf(devices, actions).progress?.paused ?? []).toHaveLength(values.length);
 });
 
 it.each<[Action, boolean]>([

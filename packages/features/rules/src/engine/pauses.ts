@@ -3,16 +3,38 @@ import { type DeviceState, isHazardousClass } from "@pi-controller/device-model"
 import * as z from "zod";
 import { type Action, type ActionOf, isOff, outputsOf, type RuleSpec } from "../contract/index.ts";
 import { onlyPauses } from "../fallback.ts";
-import type { Checkpoint } from "./checkpoint.ts";
 import { type Devices, firstStepsOf, holdsValue, isLasting, switchedOffBy } from "./sequence.ts";
+import type { Progress } from "./snapshot.ts";
 
 export const pausedSchema = z.object({ device: z.string(), value: z.union([z.literal("off"), z.number()]) });
 
 /** A device that a sequence has switched off, or set to a target, and was going to set back. */
 export type Paused = z.infer<typeof pausedSchema>;
 
+interface Position {
+  /** The index of the action after the current wait. */
+  readonly next: number;
+  /** The devices that are still to be set back. By default, all that the actions so far have paused. */
+  readonly devices?: readonly string[] | undefined;
+}
+
+/** The devices that a run has paused, with their values. */
+export function pausedIn(
+  devices: Devices,
+  actions: readonly Action[],
+  progress: Progress | undefined,
+): Paused[] {
+  if (progress?.paused === undefined) return [];
+  const { next, paused } = progress;
+  return pausedBy(devices, actions, next === undefined ? "unknown" : { next, devices: paused });
+}
+
 /** The devices that an interruption leaves paused. If it is unknown where the sequence was, those of all its waits. */
-export function pausedBy(devices: Devices, actions: readonly Action[], pause: Checkpoint["pause"]): Paused[] {
+export function pausedBy(
+  devices: Devices,
+  actions: readonly Action[],
+  pause: Position | "unknown" | undefined,
+): Paused[] {
   if (pause === undefined) return [];
   if (pause !== "unknown")
     return pausedAt(devices, actions, pause.next).filter(

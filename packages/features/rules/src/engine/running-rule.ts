@@ -1,23 +1,19 @@
 import { activeBlocks, type Onset } from "@pi-controller/device-model";
+import type { Formulas } from "@pi-controller/device-model/formula-input";
 import type { OutcomeType, RuleSpec } from "../contract/index.ts";
 import type { RulesComponents } from "../ports.ts";
-import type { Checkpoint } from "./checkpoint.ts";
 import type { ConditionTracker } from "./condition-tracker.ts";
-import type { RuleMemo } from "./memo.ts";
+import type { Past } from "./past.ts";
+import type { RuleSnapshot } from "./snapshot.ts";
 import type { TimeTriggers } from "./time-triggers.ts";
 
 /** A running thermostat, triggered rule or standing rule. It cannot be started a second time. */
 export interface RunningRule {
   readonly condition?: ConditionTracker | undefined;
-  /**
-   * @param memo its state in the previous peer, if at least one of its outputs was kept
-   * @param checkpoint what it knew before the restart, however that came about
-   */
-  start(memo: RuleMemo | undefined, checkpoint: Checkpoint): void;
-  memo?(): RuleMemo;
-  checkpoint?(): Checkpoint;
-  /** Its checkpoint came from an old copy of the card. */
-  distrustCard?(): void;
+  start(past: Past): void;
+  snapshot?(): RuleSnapshot;
+  /** All of its formulas, whose averages outlast a restart. */
+  formulas?(): readonly Formulas[];
   /** Called before `stop` if the next peer is to carry on. */
   beforeRestart?(): void;
   stop(): void;
@@ -46,7 +42,7 @@ export interface RuleComponents extends EngineComponents {
   /** See `InputComponents`. */
   readonly restartGraceMs: (device: string) => number;
   readonly authorMaySee: (device: string) => boolean;
-  /** Its memo or its checkpoint may have changed. */
+  /** Its snapshot may have changed. */
   readonly onProgress: () => void;
   readonly onFired: (mustRecord?: boolean) => void;
   readonly onOutcome: (type: OutcomeType, reason?: string) => void;

@@ -1,5 +1,7 @@
 import type { Actor, DeviceState, Onset, SequenceStatus } from "@pi-controller/device-model";
+import type { Formulas } from "@pi-controller/device-model/formula-input";
 import { FIRST_VALUE_WITHIN_MS } from "@pi-controller/device-model/input";
+import { Deadline } from "@pi-controller/device-model/snapshot";
 import { errorMessage, SingleTimer, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import {
@@ -13,12 +15,11 @@ import {
 import type { StoredRule } from "../node/rule-file.ts";
 import { leadOf } from "../shares.ts";
 import { type ActionComponents, ActionRunner, THROTTLED } from "./action-runner.ts";
-import { type Checkpoint, listOrNone } from "./checkpoint.ts";
 import { ConditionTracker } from "./condition-tracker.ts";
 import { DurableSequence, type SequenceComponents } from "./durable-sequence.ts";
-import { RESTARTED, STOPPED } from "./interrupted-pause.ts";
+import { RESTARTED, STOPPED } from "./interruption.ts";
 import { LoopGuard } from "./loop-guard.ts";
-import { delayUntil, type RuleMemo, type Run } from "./memo.ts";
+import type { Past } from "./past.ts";
 import { outputProblem, type RunningRule } from "./running-rule.ts";
 import { type Step, switchedOffBy } from "./sequence.ts";
 import { followSequence } from "./sequence-follower.ts";
@@ -30,6 +31,7 @@ import {
   startedOutputs,
   temporaryOutputs,
 } from "./sequence-stages.ts";
+import { listOrNone, type RuleSnapshot, type Run } from "./snapshot.ts";
 
 type Components = ActionComponents & SequenceComponents;
 
@@ -65,8 +67,10 @@ export class SequenceRule implements RunningRule {
   #run: Run | undefined;
   /** The problem that occurred in that run. */
   #warning: string | undefined;
-  /** Set while an interrupted run waits to be repeated; see `Checkpoint.rerunOfMs`. */
-  #rerunOfMs: number | undefined;
+  /** The run that a restart or a stop has interrupted, while it may still go on or be repeated. */
+  #interrupted: Run | undefined;
+  #awaitsRerun = false;
+  #past: Past | undefined;
   #unwatchInner: Unsubscribe | undefined;
   #isThrottled = false;
   #isStopped = false;
@@ -86,6 +90,7 @@ export class SequenceRule implements RunningRule {
         ...components,
         formulas: this.condition,
         guard: this.#guard,
+        onCommand: (device, command) => this.#sequence.noteCommand(device, command),
         onOutcome: (type, reason) => this.#warn(type, reason),
       },
       record,
@@ -97,55 +102,56 @@ export class SequenceRule implements RunningRule {
         run: (steps) => this.#runStage(steps),
         secondsOf: (duration) => this.#runner.secondsOf(duration),
         set: (action) => this.#runner.set(action),
+        onDecided: (goesOn) => this.#onDecided(goesOn),
         onStuck: (cause) => this.#end("interrupted", cause),
       },
       share.actions ?? [],
     );
   }
 
-  start(memo: RuleMemo | undefined, checkpoint: Checkpoint): void {
-    const { devices } = this.#components;
-    const { run, sequence: wait } = memo ?? {};
-    const isKept = run !== undefined && this.#outputs.every((each) => devices.handOver.wasKept(each));
+  start(past: Past): void {
+    const { afterRestart, placement } = this.#spec;
+    const { progress, run } = past.state;
+    const isKept = run?.phase === "running" && past.hasKept(this.#outputs);
+    // Its other nodes have ended their shares, or gone on without this one.
+    const mayResume = run !== undefined && afterRestart === undefined && placement === undefined;
+    this.#past = past;
     this.condition.start();
-    this.#run = isKept ? { ...run, onset: "resumed" } : undefined;
-    if (!isKept && checkpoint.isRunning === true) this.#warning = RESTARTED;
-    this.#rerunOfMs = isKept ? undefined : checkpoint.rerunOfMs;
     // A kept run that only waits for its timed actions has nothing to clean up.
-    this.#sequence.resume(isKept ? wait : undefined, isKept ? { pause: checkpoint.pause } : checkpoint);
+    const carriesOn =
+      (isKept && progress === undefined) || this.#sequence.resume(past, { isKept, mayResume });
+    if (carriesOn) this.#run = run && { ...run, onset: "resumed" };
+    else this.#interrupted = run;
+    if (this.#interrupted !== undefined) this.#warning = RESTARTED;
     this.#subscriptions.add(this.#lastEnd, this.#watchOutputs(), () => this.#unwatchInner?.());
     if (!this.#isLead) this.#follow();
     this.#sequence.catchUp();
-    if (this.#rerunOfMs !== undefined) this.#planRerun();
+    if (this.#interrupted !== undefined && afterRestart === "rerun" && this.#isLead) this.#planRerun(past);
     this.#report();
     this.#finishIfOver();
     this.#watchInnerOutputs();
   }
 
-  memo(): RuleMemo {
-    return { run: this.#active, sequence: this.#sequence.memo() };
+  snapshot(): RuleSnapshot {
+    const snapshot = this.#sequence.snapshot();
+    if (this.#active === undefined) {
+      const run = this.#awaitsRerun || this.#sequence.outlook !== undefined ? this.#interrupted : undefined;
+      return { ...snapshot, run: run && { ...run, phase: "interrupted" } };
+    }
+    // All of its timed outputs, so that the list is still right if a step is not saved.
+    const timed = this.#ownActions(Infinity).filter(({ forSeconds }) => forSeconds !== undefined);
+    const pendingOff = [...switchedOffBy(this.#components.devices, timed), ...(snapshot.pendingOff ?? [])];
+    return { ...snapshot, run: { ...this.#active }, pendingOff: listOrNone(pendingOff) };
   }
 
-  checkpoint(): Checkpoint {
-    const checkpoint = this.#sequence.checkpoint();
-    if (this.#active === undefined) return { ...checkpoint, rerunOfMs: this.#rerunOfMs };
-    // All of its timed outputs, so that its steps cost no writes.
-    const timed = this.#ownActions(Infinity).filter(({ forSeconds }) => forSeconds !== undefined);
-    const pendingOff = [...switchedOffBy(this.#components.devices, timed), ...(checkpoint.pendingOff ?? [])];
-    const reruns = this.#spec.afterRestart === "rerun" && this.#isLead;
-    const rerunOfMs = reruns ? Date.parse(this.#active.changedAt) : undefined;
-    return { ...checkpoint, isRunning: true, rerunOfMs, pendingOff: listOrNone(pendingOff) };
+  formulas(): Formulas[] {
+    return this.condition.formulas;
   }
 
   beforeRestart(): void {
     this.#isStopped = true;
     this.#run = undefined;
-    this.#sequence.beforeRestart();
-  }
-
-  distrustCard(): void {
-    this.#dropRerun();
-    this.#sequence.distrustCard();
+    this.#sequence.leave();
   }
 
   clearFailure(): void {
@@ -187,14 +193,27 @@ export class SequenceRule implements RunningRule {
     return leadOf(this.#spec, self) === self;
   }
 
-  #planRerun(): void {
+  #onDecided(goesOn: boolean): void {
+    const run = goesOn ? this.#past?.reread().run : undefined;
+    if (run !== undefined) {
+      this.#run = { ...run, phase: "running", onset: "resumed" };
+      this.#warning = undefined;
+    }
+    this.#report();
+    this.#finishIfOver();
+    this.#watchInnerOutputs();
+  }
+
+  #planRerun(past: Past): void {
     const { allSpecs, clock, devices } = this.#components;
     const outputs = [...outputsOf(this.#spec), ...innerOutputsOf(this.#spec, allSpecs())];
     const timer = new SingleTimer(clock, () => void this.#rerun());
     timer.set(RERUN_AFTER_MS);
+    this.#awaitsRerun = true;
     this.#warning = `${RESTARTED}. It is about to start again`;
     this.#untilRerun.add(
       timer,
+      past.observe(() => past.isFromOldCard && this.#dropRerun()),
       devices.watch(outputs, (_output, { status }) => {
         if (status === "stopped") this.#dropRerun();
       }),
@@ -205,9 +224,9 @@ export class SequenceRule implements RunningRule {
   async #rerun(): Promise<void> {
     // Without pins there is no output to stop.
     const lastStopMs = await this.#components.devices.handOver.lastStopMs().catch(() => 0);
-    const beganMs = this.#rerunOfMs;
+    const run = this.#awaitsRerun ? this.#interrupted : undefined;
     this.#dropRerun();
-    if (beganMs === undefined || lastStopMs >= beganMs) return;
+    if (run === undefined || lastStopMs >= Date.parse(run.changedAt)) return;
     try {
       this.#switchTo(true, { type: "restart" }, "resumed");
     } catch (error) {
@@ -217,8 +236,8 @@ export class SequenceRule implements RunningRule {
 
   #dropRerun(): void {
     this.#untilRerun.end();
-    if (this.#rerunOfMs === undefined) return;
-    this.#rerunOfMs = undefined;
+    if (!this.#awaitsRerun) return;
+    this.#awaitsRerun = false;
     this.#warning = RESTARTED;
     this.#report();
   }
@@ -226,7 +245,9 @@ export class SequenceRule implements RunningRule {
   /** A safety stop ends it if that holds one of its outputs, or ends a sequence among them. */
   #watchOutputs(): Unsubscribe {
     const running = new Set<string>();
-    return this.#guard.watch(this.#components.devices, ({ changedBy, sequence, status }, output) => {
+    return this.#guard.watch(this.#components.devices, (state, output) => {
+      const { changedBy, sequence, status } = state;
+      this.#sequence.noteState(output, state);
       const wasRunning = running.delete(output);
       if (sequence?.phase === "running") running.add(output);
       if (status === "stopped" || (wasRunning && changedBy?.type === "stop")) this.#onSafetyStop();
@@ -263,6 +284,10 @@ export class SequenceRule implements RunningRule {
     const { name } = this.#spec;
     if (this.#isStopped) throw new MeshError("UNAVAILABLE", `${name} is not ready: its node is stopping`);
     this.#dropRerun();
+    if (!isOn && this.#sequence.outlook !== undefined) {
+      this.#sequence.reduceToPause();
+      this.#report();
+    }
     if (isOn === (this.#active !== undefined)) return;
     if (!isOn) {
       this.#end("stopped", "It was stopped", by);
@@ -288,8 +313,8 @@ export class SequenceRule implements RunningRule {
   }
 
   #begin(run: Pick<Run, "changedBy" | "onset" | "run">): void {
-    const { clock, onFired, onOutcome } = this.#components;
-    this.#run = { ...run, phase: "running", stage: -1, changedAt: this.#timeIn(0), dueMs: clock.monotonic() };
+    const { onFired, onOutcome } = this.#components;
+    this.#run = { ...run, phase: "running", stage: -1, changedAt: this.#timeIn(0) };
     this.#runner.failure = this.#isThrottled ? THROTTLED : undefined;
     this.#warning = this.#runner.failure;
     onFired();
@@ -306,7 +331,8 @@ export class SequenceRule implements RunningRule {
     for (const action of this.#stages[run.stage] ?? []) {
       if (action.type !== "set") continue;
       const seconds = action.wait === true ? 0 : (this.#runner.secondsOf(lengthOf(action) ?? 0) ?? 0);
-      run.dueMs = Math.max(run.dueMs, clock.monotonic() + seconds * 1_000);
+      const end = Deadline.in(clock, seconds * 1_000);
+      if (end.atMs > (run.dueMs?.atMs ?? -Infinity)) run.dueMs = end;
       if (!this.#outputs.includes(action.device) && devices.stateOf(action.device).status === "unknown")
         this.#warning = `Could not set ${action.device}: its node is out of reach`;
     }
@@ -318,21 +344,22 @@ export class SequenceRule implements RunningRule {
 
   #finishIfOver(): void {
     const run = this.#active;
-    if (run === undefined || this.#sequence.memo() !== undefined) return;
-    const leftMs = delayUntil(run.dueMs, this.#components.clock.monotonic());
+    if (run === undefined || this.#sequence.wait !== undefined) return;
+    const leftMs = run.dueMs?.leftMs(this.#components.clock) ?? 0;
     if (leftMs > 0) this.#lastEnd.set(leftMs);
     else this.#close(run, "finished", this.#runner.actor);
   }
 
   #onSafetyStop(): void {
     const run = this.#active;
-    const isWaiting = this.#sequence.memo() !== undefined;
+    const isWaiting = this.#sequence.wait !== undefined;
     this.#sequence.noteStop();
     if (run === undefined) return;
     const unfinished = { name: this.#spec.name, done: this.#ownActions(run.stage), pendingOff: [] };
     this.#switchOff(temporaryOutputs(this.#components.devices, unfinished));
     if (!isWaiting) this.#components.onOutcome("interrupted", STOPPED);
     this.#warning = STOPPED;
+    this.#interrupted = run;
     this.#close(run, "interrupted", { type: "stop" });
   }
 
@@ -349,12 +376,11 @@ export class SequenceRule implements RunningRule {
     const overrides = phase === "stopped" ? runningOverrides(devices, unfinished) : [];
     const goingOff = [...new Set([...started, ...temporaryOutputs(devices, unfinished)])];
     for (const action of overrides) void this.#runner.set({ ...action, forSeconds: MOMENT_SECONDS });
-    if (this.#sequence.memo() === undefined) {
+    if (this.#sequence.wait === undefined) {
       this.#switchOff(goingOff);
       onOutcome("interrupted", cause);
-    } else {
-      this.#sequence.abort(cause, goingOff);
     }
+    this.#sequence.abort(cause, goingOff);
     if (phase === "interrupted") this.#warning = cause;
     this.#close(run, phase, by);
   }
@@ -401,11 +427,13 @@ export class SequenceRule implements RunningRule {
       at: this.#timeIn(0),
       ...(this.#warning !== undefined && { warning: this.#warning.slice(0, 500) }),
     };
+    // "Off" would fire the rules that wait for its end, and "on" would start a pump that follows it.
+    if (this.#sequence.outlook === "undecided") return { status: "unknown", values: {} };
     if (this.#run === undefined) return idle;
     const { changedAt, changedBy, dueMs, ...sequence } = this.#run;
     const state = { ...idle, changedAt, changedBy, sequence };
     if (sequence.phase !== "running") return state;
-    const until = this.#timeIn(delayUntil(this.#sequence.memo()?.dueMs ?? dueMs, clock.monotonic()));
+    const until = this.#timeIn((this.#sequence.wait?.due ?? dueMs)?.leftMs(clock) ?? 0);
     const text = describeStage(devices, this.#stages, sequence.stage);
     return { ...state, values: { on: 1 }, reason: { source: "sequence", text, until } };
   }

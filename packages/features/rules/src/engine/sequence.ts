@@ -1,12 +1,18 @@
 import type { DeviceDirectory } from "@pi-controller/device-model";
+import { Deadline } from "@pi-controller/device-model/snapshot";
 import { type Clock, SingleTimer } from "@pi-controller/runtime";
 import { type Action, type ActionOf, isOff, lengthOf } from "../contract/index.ts";
-import { delayUntil, type RuleMemo } from "./memo.ts";
 
 /** An action that takes no time. */
 export type Step = Exclude<Action, { type: "wait" }>;
 
 export type Devices = Pick<DeviceDirectory, "get">;
+
+export interface Wait {
+  /** The index of the action after it. */
+  readonly next: number;
+  readonly due: Deadline;
+}
 
 interface Components {
   readonly devices: Devices;
@@ -61,6 +67,27 @@ export function stateActionsOf(actions: readonly Action[]): ActionOf<"set">[] {
     .filter(({ device }) => !sets(actions.slice(first.length), device));
 }
 
+/** When the remaining actions switch off each output that the earlier ones have set. A later wait with a formula hides that. */
+export function offTimesOf(
+  devices: Devices,
+  actions: readonly Action[],
+  { due, next }: Wait,
+): Map<string, Deadline> {
+  const times = new Map<string, Deadline>();
+  const done = actions.slice(0, next);
+  let { atMs } = due;
+  for (const action of actions.slice(next)) {
+    if (action.type === "wait") {
+      if (typeof action.forSeconds !== "number") break;
+      atMs += action.forSeconds * 1_000;
+    }
+    if (action.type !== "set" || times.has(action.device) || holdsValue(devices, action.device)) continue;
+    if (isOff(action.value) && lengthOf(action) === undefined && sets(done, action.device))
+      times.set(action.device, new Deadline(atMs));
+  }
+  return times;
+}
+
 /** Runs a rule's actions in order, with their waits. At most one run is in progress. */
 export class Sequence {
   readonly #components: Components;
@@ -69,7 +96,7 @@ export class Sequence {
   readonly #timer: SingleTimer;
   /** The index of the action after the current wait. */
   #next: number | undefined;
-  #dueMs = 0;
+  #due = new Deadline(0);
 
   constructor(components: Components, actions: readonly Action[]) {
     this.#components = components;
@@ -100,40 +127,21 @@ export class Sequence {
     return switchedOffBy(this.#components.devices, this.#actions.slice(from));
   }
 
-  memo(): RuleMemo["sequence"] {
-    return this.#next === undefined ? undefined : { next: this.#next, dueMs: this.#dueMs };
+  get wait(): Wait | undefined {
+    return this.#next === undefined ? undefined : { next: this.#next, due: this.#due };
   }
 
   /** Continues the previous peer's wait. If that is overdue, the later waits still get their full length. */
-  resume({ dueMs, next }: NonNullable<RuleMemo["sequence"]>): void {
+  resume({ due, next }: Wait): void {
     this.#next = next;
-    this.#waitUntil(dueMs);
+    this.#waitUntil(due);
   }
 
   /** Ends an overdue wait at once. Its timer would fire only after the first write to the pins. */
   catchUp(): void {
-    if (this.#next === undefined || this.#dueMs > this.#components.clock.monotonic()) return;
+    if (this.#next === undefined || this.#due.atMs > this.#components.clock.monotonic()) return;
     this.#timer.cancel();
     this.#runFrom(this.#next);
-  }
-
-  /** Leaves the remaining actions to the next peer. @returns the outputs that it has set and that go off after the current wait, and how soon */
-  leave(): { readonly devices: readonly string[]; readonly inMs: number } {
-    const steps = firstStepsOf(this.#actions.slice(this.#next ?? this.#actions.length));
-    const done = this.#actions.slice(0, this.#next);
-    const endings = new Map(
-      steps
-        .filter((step) => step.type === "set")
-        .map((step) => [step.device, isOff(step.value) && lengthOf(step) === undefined]),
-    );
-    this.#timer.cancel();
-    this.#next = undefined;
-    return {
-      devices: [...endings].flatMap(([device, goesOff]) =>
-        goesOff && sets(done, device) && !holdsValue(this.#components.devices, device) ? device : [],
-      ),
-      inMs: Math.max(1, this.#dueMs - this.#components.clock.monotonic()),
-    };
   }
 
   /** Drops the remaining actions, and switches outputs off. */
@@ -150,15 +158,15 @@ export class Sequence {
     const { clock, onProgress, onUnknownWait, run, secondsOf } = this.#components;
     const duration = wait && lengthOf(wait);
     const seconds = duration === undefined ? undefined : secondsOf(duration);
-    if (wait !== undefined) this.#waitUntil(clock.monotonic() + (seconds ?? 0) * 1_000);
+    if (wait !== undefined) this.#waitUntil(Deadline.in(clock, (seconds ?? 0) * 1_000));
     run(steps);
     if (steps.length < this.#actions.length) onProgress();
     if (typeof duration === "string" && seconds === undefined) onUnknownWait(duration);
   }
 
-  #waitUntil(dueMs: number): void {
-    this.#dueMs = dueMs;
-    this.#timer.set(delayUntil(dueMs, this.#components.clock.monotonic()));
+  #waitUntil(due: Deadline): void {
+    this.#due = due;
+    this.#timer.set(due.leftMs(this.#components.clock));
   }
 }
 

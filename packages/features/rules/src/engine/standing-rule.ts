@@ -1,16 +1,18 @@
-import { isHazardousClass, type StandingDemand } from "@pi-controller/device-model";
+import { type DeviceState, isHazardousClass, type StandingDemand } from "@pi-controller/device-model";
+import type { Formulas } from "@pi-controller/device-model/formula-input";
 import { FIRST_VALUE_WITHIN_MS } from "@pi-controller/device-model/input";
+import { Deadline } from "@pi-controller/device-model/snapshot";
 import { SingleTimer, Subscriptions } from "@pi-controller/runtime";
-import { isCommandWord, isOff, type Keep, outputsOf, type RuleSpec } from "../contract/index.ts";
+import { blocksOf, isCommandWord, isOff, type Keep, outputsOf, type RuleSpec } from "../contract/index.ts";
 import { appliesWhileUnknown, takesFallback } from "../fallback.ts";
 import { Alarm, type AlarmComponents } from "./alarm.ts";
 import { Blocker, type BlockerComponents } from "./blocker.ts";
-import type { Checkpoint } from "./checkpoint.ts";
 import { ConditionTracker } from "./condition-tracker.ts";
 import { CoverDemands } from "./cover-demands.ts";
 import { LoopGuard } from "./loop-guard.ts";
-import { delayUntil, type RuleMemo } from "./memo.ts";
+import type { Past } from "./past.ts";
 import { outputProblem, type RuleComponents, type RunningRule } from "./running-rule.ts";
+import type { RuleSnapshot } from "./snapshot.ts";
 
 /** `delayed`: the condition has ended, but its off delay has not. `stale`: the condition is unknown, and `onStale` applies. */
 type Phase = "idle" | "holding" | "delayed" | "stale";
@@ -29,7 +31,11 @@ export class StandingRule implements RunningRule {
   /** By output. */
   readonly #demanded = new Map<string, StandingDemand["value"] | undefined>();
   #phase: Phase = "idle";
-  #delayEndsMs: number | undefined;
+  #delayEnd: Deadline | undefined;
+  /** The outputs that a command or a time limit has set otherwise, and that an off delay must not bring back after a boot. */
+  readonly #overridden = new Set<string>();
+  /** Set while an off delay from before an outage is to resume, or has. `outputs` are those that it applies to so far. */
+  #inherited: { readonly past: Past; outputs: readonly string[]; isDecided: boolean } | undefined;
   #waitingSinceMs: number | undefined;
   /** Whether earlier peers have used up its time for first readings. Otherwise a crash loop would renew that forever. */
   #isOverdue = false;
@@ -48,37 +54,46 @@ export class StandingRule implements RunningRule {
     this.#alarm = spec.alert && new Alarm(components, spec, spec.alert, this.condition);
   }
 
-  start(memo: RuleMemo | undefined, checkpoint: Checkpoint): void {
-    const { parts = checkpoint.parts, standing } = memo ?? {};
-    if (checkpoint.wasFalse === true) this.#covers.catchUp();
+  start(past: Past): void {
+    const { offDelay, wasClear, wasFalse } = past.state;
+    const standing = past.carriesOn ? past.state.standing : undefined;
+    if (wasFalse === true) this.#covers.catchUp();
+    if (wasClear === true && past.hasKept(blocksOf(this.#spec).map(({ device }) => device)))
+      this.#blocker?.bridgeRestart();
+    if (offDelay !== undefined && !past.carriesOn) {
+      this.#inherited = { past, outputs: [], isDecided: false };
+      this.#subscriptions.add(past.observe(() => this.#inherited && this.#update()));
+    }
     const nowMs = this.#components.clock.monotonic();
     this.#waitingSinceMs = standing?.waitingSinceMs ?? nowMs;
     this.#isOverdue = nowMs - this.#waitingSinceMs >= FIRST_VALUE_WITHIN_MS;
-    this.#subscriptions.add(this.#offDelay, this.#guard.watch(this.#components.devices));
-    this.condition.start(this.#blocker?.isBlocking === true || this.#alarm?.isRaised, parts);
+    this.#subscriptions.add(
+      this.#offDelay,
+      this.#guard.watch(this.#components.devices, (state, output) => this.#noteState(output, state)),
+    );
+    this.condition.start(this.#blocker?.isBlocking === true || this.#alarm?.isRaised, past);
     if (standing !== undefined) this.#resume(standing);
     this.#update();
   }
 
-  memo(): RuleMemo {
+  snapshot(): RuleSnapshot {
     const demands = [...this.#demanded].filter(
       (entry): entry is [string, StandingDemand["value"]] => entry[1] !== undefined,
     );
     const { isStarting, truth } = this.condition;
     const waitingSinceMs = isStarting && truth === undefined ? this.#waitingSinceMs : undefined;
+    const hasCovers = this.#spec.keep?.some(({ device }) => this.#isCover(device)) === true;
     return {
-      parts: this.condition.memo(),
-      standing: { phase: this.#phase, dueMs: this.#delayEndsMs, waitingSinceMs, demands },
+      parts: this.condition.snapshot(),
+      standing: { phase: this.#phase, dueMs: this.#delayEnd, waitingSinceMs, demands },
+      offDelay: this.#owedDelay(demands.map(([device]) => device)),
+      ...(hasCovers && this.#covers.wasFalse && this.#phase !== "delayed" && { wasFalse: true }),
+      ...(this.#blocker?.isClear === true && { wasClear: true }),
     };
   }
 
-  checkpoint(): Checkpoint {
-    const outputs = this.#spec.keep?.map(({ device }) => device) ?? [];
-    // Alarms and blocks have their own records, which no budget of writes may drop.
-    if (outputs.length === 0) return {};
-    const hasCovers = outputs.some((each) => this.#components.devices.get(each)?.kind === "cover");
-    const wasFalse = hasCovers && this.#covers.wasFalse && this.#phase !== "delayed";
-    return { parts: this.condition.checkpoint(), ...(wasFalse && { wasFalse }) };
+  formulas(): Formulas[] {
+    return this.condition.formulas;
   }
 
   stop(): void {
@@ -121,9 +136,9 @@ export class StandingRule implements RunningRule {
   }
 
   /** Repeats its demands until its inputs report or time out. An output that has gone safe needs a reading to go on again. */
-  #resume({ demands, dueMs, phase }: NonNullable<RuleMemo["standing"]>): void {
+  #resume({ demands, dueMs, phase }: NonNullable<RuleSnapshot["standing"]>): void {
     const { clock, devices } = this.#components;
-    if (dueMs !== undefined && dueMs <= clock.monotonic() && this.condition.truth !== true) return;
+    if (dueMs !== undefined && dueMs.atMs <= clock.monotonic() && this.condition.truth !== true) return;
     this.#phase = phase;
     if (dueMs !== undefined) this.#delayUntil(dueMs);
     for (const [device, value] of demands) {
@@ -133,10 +148,57 @@ export class StandingRule implements RunningRule {
     }
   }
 
-  #delayUntil(dueMs: number): void {
+  #owedDelay(demanded: readonly string[]): RuleSnapshot["offDelay"] {
+    if (this.#spec.offDelaySeconds === undefined || this.#phase === "stale") return undefined;
+    const outputs = demanded.filter((device) => !this.#overridden.has(device) && !this.#isCover(device));
+    return outputs.length > 0 ? { outputs, due: this.#delayEnd } : undefined;
+  }
+
+  #noteState(output: string, { reason, status }: DeviceState): void {
+    if (this.#spec.offDelaySeconds === undefined || status !== "ok") return;
+    if (reason?.source === "time-limit" || reason?.overruled !== undefined) this.#overridden.add(output);
+    else this.#overridden.delete(output);
+    this.#components.onProgress();
+  }
+
+  /** What is kept off stays off after any outage. What is kept on comes back only after a short one, and if nobody has set it since. */
+  #resumeDelay(): void {
+    const { clock, devices } = this.#components;
+    const inherited = this.#inherited;
+    if (inherited === undefined || (inherited.isDecided && !inherited.past.isFromOldCard)) return;
+    const { past } = inherited;
+    const { due = this.#delayEndAfter(past), outputs = [] } = past.reread().offDelay ?? {};
+    const owed = this.#spec.keep?.filter(({ device }) => outputs.includes(device)) ?? [];
+    const started = owed.filter(({ value }) => !isOff(value)).map(({ device }) => device);
+    const verdict = past.verdictOn(started);
+    const goesOn =
+      verdict === "continue" && started.every((each) => devices.lastCommandOf(each) === undefined);
+    inherited.outputs = outputs.filter((each) => goesOn || !started.includes(each));
+    inherited.isDecided = verdict !== "wait" && past.unseenMs !== undefined;
+    if (due.leftMs(clock) === 0 || (verdict !== "wait" && inherited.outputs.length === 0)) {
+      this.#enter("idle");
+      return;
+    }
+    this.#delayUntil(due);
+    this.#demand();
+  }
+
+  /** A condition that has ended unseen counts as having ended at the start of the outage. */
+  #delayEndAfter({ unseenMs = Infinity }: Past): Deadline {
+    const { clock } = this.#components;
+    const delayMs = this.condition.offDelaySeconds * 1_000;
+    if (unseenMs < Infinity) return Deadline.in(clock, delayMs - unseenMs);
+    return this.#delayEnd ?? Deadline.in(clock, delayMs);
+  }
+
+  #delayUntil(due: Deadline): void {
     this.#phase = "delayed";
-    this.#delayEndsMs = dueMs;
-    this.#offDelay.set(delayUntil(dueMs, this.#components.clock.monotonic()));
+    this.#delayEnd = due;
+    this.#offDelay.set(due.leftMs(this.#components.clock));
+  }
+
+  #isCover(device: string): boolean {
+    return this.#components.devices.get(device)?.kind === "cover";
   }
 
   #update(): void {
@@ -155,8 +217,10 @@ export class StandingRule implements RunningRule {
       this.#enter("holding");
     } else if (truth === undefined) {
       if ((!isStarting || this.#isOverdue) && onStale !== "keep") this.#enter("stale");
+    } else if (this.#inherited !== undefined) {
+      this.#resumeDelay();
     } else if (this.#phase === "holding" && offDelaySeconds > 0) {
-      this.#delayUntil(this.#components.clock.monotonic() + offDelaySeconds * 1_000);
+      this.#delayUntil(Deadline.in(this.#components.clock, offDelaySeconds * 1_000));
     } else if (this.#phase !== "delayed") {
       this.#enter("idle");
     }
@@ -166,7 +230,8 @@ export class StandingRule implements RunningRule {
     const { clock, onFired, onOutcome, onRunaway } = this.#components;
     const before = this.#phase;
     this.#offDelay.cancel();
-    this.#delayEndsMs = undefined;
+    this.#delayEnd = undefined;
+    this.#inherited = undefined;
     this.#phase = phase;
     if (before === "stale" && phase === "holding") this.#withdrawOffDemands();
     if (!this.#demand() && phase === before) return;
@@ -196,7 +261,7 @@ export class StandingRule implements RunningRule {
     const { keep = [], name } = this.#spec;
     let hasChanged = false;
     for (const entry of keep) {
-      const isCover = this.#components.devices.get(entry.device)?.kind === "cover";
+      const isCover = this.#isCover(entry.device);
       // Neither end is a cover's safe state, so `onStale` does not apply.
       if (isCover && this.#phase === "stale") continue;
       const value = this.#applies(entry) ? this.#valueOf(entry) : undefined;
@@ -218,6 +283,7 @@ export class StandingRule implements RunningRule {
   }
 
   #applies(entry: Keep): boolean {
+    if (this.#inherited?.outputs.includes(entry.device) === false) return false;
     if (this.#phase !== "stale") return this.#phase !== "idle";
     return appliesWhileUnknown(this.#spec, entry, this.#components.devices.get(entry.device));
   }

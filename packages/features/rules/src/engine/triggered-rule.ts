@@ -1,4 +1,5 @@
 import { type Actor, type Demand } from "@pi-controller/device-model";
+import type { Formulas } from "@pi-controller/device-model/formula-input";
 import { Subscriptions } from "@pi-controller/runtime";
 import type { MeshEvent } from "@pi-controller/schema";
 import {
@@ -15,17 +16,17 @@ import {
 import { type Fallback, fallbackOf, takesFallback } from "../fallback.ts";
 import type { StoredRule } from "../node/rule-file.ts";
 import { type ActionComponents, ActionRunner, type Occasion, THROTTLED } from "./action-runner.ts";
-import { type Checkpoint, listOrNone } from "./checkpoint.ts";
 import { ConditionTracker } from "./condition-tracker.ts";
-import { DeviceWatch, type WatchOptions } from "./device-watch.ts";
+import { DeviceWatch } from "./device-watch.ts";
 import { DurableSequence, type SequenceComponents } from "./durable-sequence.ts";
 import { HeldOutputs } from "./held-outputs.ts";
 import { LoopGuard } from "./loop-guard.ts";
-import type { RuleMemo } from "./memo.ts";
 import { shutterMovesOf } from "./missed-moves.ts";
+import type { Past } from "./past.ts";
 import { finishesWithoutInput } from "./pauses.ts";
 import { outputProblem, type RunningRule } from "./running-rule.ts";
 import { type Step, stateActionsOf } from "./sequence.ts";
+import { listOrNone, type RuleSnapshot } from "./snapshot.ts";
 
 interface Components extends ActionComponents, SequenceComponents {
   /** One of its times has passed without its actions. @param atMs in ms since 1970 */
@@ -71,7 +72,7 @@ export class TriggeredRule implements RunningRule {
   readonly #outputs: readonly string[];
   /** The phase that the outputs were last told about. */
   #phase: Phase = "idle";
-  #watches: readonly DeviceWatch[] = [];
+  readonly #watches: readonly DeviceWatch[];
   #lastDue: { readonly dueMs: number; readonly when: TriggerOf<"time"> } | undefined;
   /** A firing that waits for the first readings of its `if`. */
   #deferred: Firing | undefined;
@@ -94,7 +95,15 @@ export class TriggeredRule implements RunningRule {
     this.condition = readsMore
       ? new ConditionTracker(components, spec, () => this.#onConditionUpdate())
       : undefined;
-    this.#runner = new ActionRunner({ ...components, formulas: this.condition, guard: this.#guard }, record);
+    this.#runner = new ActionRunner(
+      {
+        ...components,
+        formulas: this.condition,
+        guard: this.#guard,
+        onCommand: (device, command) => this.#sequence.noteCommand(device, command),
+      },
+      record,
+    );
     this.#sequence = new DurableSequence(
       {
         ...components,
@@ -105,36 +114,35 @@ export class TriggeredRule implements RunningRule {
       },
       actions,
     );
+    this.#watches = triggersOf(record.spec)
+      .filter((when) => "device" in when)
+      .map((when) => this.#watchOf(when));
   }
 
-  start(memo: RuleMemo | undefined, checkpoint: Checkpoint): void {
-    const triggers = triggersOf(this.#record.spec);
-    const isKept =
-      memo !== undefined && this.#outputs.every((each) => this.#components.devices.handOver.wasKept(each));
-    this.#sequence.resume(isKept ? memo.sequence : undefined, checkpoint);
-    this.#watches = triggers
-      .filter((when) => "device" in when)
-      .map((when, index) =>
-        this.#watchOf(when, {
-          isKept,
-          memo: index === 0 ? memo : memo?.otherTriggers?.[index - 1],
-          saved: (index === 0 ? checkpoint : checkpoint.otherTriggers?.[index - 1])?.trigger,
-          staleAfterSeconds: this.#record.spec.staleAfterSeconds,
-        }),
-      );
-    this.#wasSkipped = memo === undefined ? checkpoint.wasSkipped === true : memo.firing !== undefined;
-    for (const device of checkpoint.overridden ?? []) this.#held.overridden.add(device);
+  start(past: Past): void {
+    const { spec } = this.#record;
+    const triggers = triggersOf(spec);
+    const {
+      carriesOn,
+      state: { firing, held },
+    } = past;
+    const isKept = past.hasKept(this.#outputs);
+    this.#sequence.resume(past, { isKept, mayResume: spec.placement === undefined });
+    for (const [index, watch] of this.#watches.entries()) watch.resume(past, { index, isKept });
+    this.#wasSkipped = carriesOn ? firing !== undefined : held?.wasSkipped === true;
+    for (const device of held?.overridden ?? []) this.#held.overridden.add(device);
     this.#subscriptions.add(
-      this.#guard.watch(this.#components.devices, ({ status }, output) => {
-        if (status === "stopped") this.#sequence.noteStop();
+      this.#guard.watch(this.#components.devices, (state, output) => {
+        if (state.status === "stopped") this.#sequence.noteStop();
+        this.#sequence.noteState(output, state);
         this.#held.observe(output);
         this.#components.onProgress();
       }),
     );
     // Before the trigger, so that a device that is in both reaches the condition first.
-    this.condition?.start(false, memo?.parts ?? checkpoint.parts);
+    this.condition?.start(false, past);
     this.#sequence.catchUp();
-    if (memo?.firing === "deferred") {
+    if (carriesOn && firing === "deferred") {
       const mustRecord = triggers.some(({ type }) => type === "time");
       const watches = this.#watches.length === triggers.length ? this.#watches : [];
       this.#deferred = { isChained: false, isFromRestart: true, onset: "resumed", mustRecord, watches };
@@ -142,46 +150,33 @@ export class TriggeredRule implements RunningRule {
     for (const when of triggers) if (when.type === "time") this.#watchTime(when);
     this.#watchEvents(triggers.filter((when) => when.type === "event"));
     for (const watch of this.#watches) if (!this.#isStopped) watch.start();
-    if (memo !== undefined) this.#onConditionUpdate();
+    if (carriesOn) this.#onConditionUpdate();
   }
 
-  memo(): RuleMemo {
+  snapshot(): RuleSnapshot {
     // The next peer would run all actions of a deferred firing.
     const isPartial = this.#deferred === RESTORING || this.#deferred?.only !== undefined;
     const firing = this.#deferred !== undefined ? "deferred" : this.#wasSkipped ? "skipped" : undefined;
-    const isRestoring =
-      this.#deferred === RESTORING || (this.#run.isRestoring === true && this.#sequence.memo() !== undefined);
-    const [first, ...others] = this.#watches.map((watch) => watch.memo(isRestoring));
+    const isRestoringRun = this.#run.isRestoring === true && this.#sequence.wait !== undefined;
+    // The triggers stay unsettled during a deferred firing, so that another restart does not lose it.
+    if (this.#deferred === undefined) for (const watch of this.#watches) watch.settle();
+    const { pendingOff, progress } = this.#sequence.snapshot();
     return {
-      parts: this.condition?.memo(),
-      ...first,
-      ...(others.length > 0 && { otherTriggers: others }),
+      triggers: this.#watches.map((watch) => watch.snapshot(isRestoringRun || this.#deferred === RESTORING)),
       firing: isPartial ? undefined : firing,
-      sequence: isRestoring ? undefined : this.#sequence.memo(),
+      held: this.#heldSnapshot(),
+      parts: this.condition?.snapshot(),
+      pendingOff,
+      progress: this.#run.isRestoring === true ? undefined : progress,
     };
   }
 
-  checkpoint(): Checkpoint {
-    // The triggers' checkpoints lag during a deferred firing, so that another restart does not lose it.
-    if (this.#deferred === undefined) for (const watch of this.#watches) watch.updateCheckpoint();
-    const [first, ...others] = this.#watches.map(({ saved }) => ({ trigger: saved }));
-    const isHolding = this.#watches.some(({ wouldRestore }) => wouldRestore);
-    return {
-      ...this.#sequence.checkpoint(),
-      parts: this.condition?.checkpoint(),
-      ...first,
-      ...(others.some(({ trigger }) => trigger !== undefined) && { otherTriggers: others }),
-      ...(isHolding && { overridden: listOrNone(this.#held.overridden) }),
-      ...(isHolding && this.#wasSkipped && this.#deferred !== RESTORING && { wasSkipped: true }),
-    };
+  formulas(): Formulas[] {
+    return [...(this.condition?.formulas ?? []), ...this.#watches.map(({ formulas }) => formulas)];
   }
 
   beforeRestart(): void {
-    this.#sequence.beforeRestart();
-  }
-
-  distrustCard(): void {
-    this.#sequence.distrustCard();
+    this.#sequence.leave();
   }
 
   clearFailure(): void {
@@ -237,7 +232,14 @@ export class TriggeredRule implements RunningRule {
     return undefined;
   }
 
-  #watchOf(when: TriggerOf<"change" | "reading">, options: WatchOptions): DeviceWatch {
+  #heldSnapshot(): RuleSnapshot["held"] {
+    if (!this.#watches.some(({ wouldRestore }) => wouldRestore)) return undefined;
+    const overridden = listOrNone(this.#held.overridden);
+    if (this.#wasSkipped && this.#deferred !== RESTORING) return { wasSkipped: true, overridden };
+    return overridden && { overridden };
+  }
+
+  #watchOf(when: TriggerOf<"change" | "reading">): DeviceWatch {
     const watch: DeviceWatch = new DeviceWatch(
       {
         ...this.#components,
@@ -268,7 +270,7 @@ export class TriggeredRule implements RunningRule {
         },
       },
       when,
-      options,
+      this.#record.spec.staleAfterSeconds,
     );
     return watch;
   }
@@ -380,9 +382,12 @@ export class TriggeredRule implements RunningRule {
   #restore(): void {
     const { actions: only, isWhole } = this.#held;
     if (only.length === 0) return;
-    this.#run = { ...RESTORING, only };
-    if (isWhole) this.#sequence.start();
-    else this.#runSteps(only);
+    if (isWhole) {
+      this.#run = { ...RESTORING, only };
+      this.#sequence.start();
+    } else {
+      this.#runner.run(only, RESTORING);
+    }
   }
 
   #fire(firing: Firing): void {
@@ -422,7 +427,7 @@ export class TriggeredRule implements RunningRule {
     const { onStale } = this.#share;
     const cause = "It lost its input before the last action";
     if (onStale === "off") this.#sequence.abort(cause);
-    if (onStale !== undefined || finishesWithoutInput(devices, this.#share, this.#sequence.memo()?.next))
+    if (onStale !== undefined || finishesWithoutInput(devices, this.#share, this.#sequence.wait?.next))
       return;
     // The fallback deals with the other outputs, and spares those that someone else has switched on.
     const goingOff = this.#sequence.pendingOff().filter((output) => !takesFallback(devices.get(output)));

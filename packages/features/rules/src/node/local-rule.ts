@@ -1,7 +1,6 @@
 import type { Demand, Onset } from "@pi-controller/device-model";
 import { FIRST_VALUE_WITHIN_MS } from "@pi-controller/device-model/input";
 import { LazyModule } from "@pi-controller/device-model/lazy-module";
-import type { RateLimiter } from "@pi-controller/runtime";
 import { deviceProblems, movedOutput } from "../check-rule.ts";
 import {
   conditionOf,
@@ -16,9 +15,8 @@ import {
   watchedBy,
 } from "../contract/index.ts";
 import { uncheckedBlock } from "../engine/blocker.ts";
-import { worstCaseOf } from "../engine/durable-sequence.ts";
-import { type RuleMemo, readMemo } from "../engine/memo.ts";
-import { type Paused, pausedBy } from "../engine/pauses.ts";
+import { OLD_CARD } from "../engine/interruption.ts";
+import { type Paused, pausedIn } from "../engine/pauses.ts";
 import type { EngineComponents, RuleComponents, RunningRule } from "../engine/running-rule.ts";
 import { StandingRule } from "../engine/standing-rule.ts";
 import { SUSPENDED, Thermostat } from "../engine/thermostat.ts";
@@ -29,11 +27,11 @@ import { type RuleStatus, viewOf } from "../published.ts";
 import { shareOf } from "../shares.ts";
 import type { RuleAlarms } from "./alarms.ts";
 import type { AnnouncedRestarts } from "./announced-restarts.ts";
-import { CheckpointStore } from "./checkpoint-store.ts";
 import { LeftOffNotice } from "./left-off.ts";
 import { changedDevice, meaningsOf } from "./meanings.ts";
 import { addOutcome, viewOfOutcomes } from "./outcomes.ts";
 import type { StoredRule } from "./rule-file.ts";
+import { SnapshotKeeper, type WriteBudget } from "./snapshot-keeper.ts";
 
 /** Has to be loaded before a sequence is activated. */
 export const sequenceCode = new LazyModule(() => import("../engine/sequence-rule.ts"));
@@ -41,7 +39,7 @@ export const sequenceCode = new LazyModule(() => import("../engine/sequence-rule
 interface LocalRuleComponents extends EngineComponents {
   readonly alarms: RuleAlarms;
   readonly restarts: Pick<AnnouncedRestarts, "graceMs">;
-  readonly checkpointWrites: RateLimiter;
+  readonly budget: WriteBudget;
   /** Asks for the record to be written: at once, or within hours. */
   readonly save: (isUrgent: boolean) => void;
 }
@@ -59,7 +57,7 @@ export class LocalRule {
   readonly #components: LocalRuleComponents;
   /** The part of the rule that this node runs. */
   readonly #share: RuleSpec;
-  readonly #checkpoints: CheckpointStore;
+  readonly #snapshots: SnapshotKeeper;
   readonly #leftOff: LeftOffNotice;
   #running: RunningRule | undefined;
   /** When it last began to run, by the monotonic clock. */
@@ -69,18 +67,19 @@ export class LocalRule {
   #firstOnset: Onset = "resumed";
   /** It does not run before `start`. */
   #isWaiting = true;
-  /** The peer is stopping, and the next one carries on from the checkpoint. */
+  /** The peer is stopping, and the next one carries on from the snapshot. */
   #isFrozen = false;
   #hasUnrecordedProgress = false;
-  /** Only set during `start`. */
-  #memo: RuleMemo | undefined;
 
   constructor(components: LocalRuleComponents, record: StoredRule) {
     this.#components = components;
     this.record = record;
     this.#share = shareOf(record.spec, components.nodes.self);
-    const worstCase = () => worstCaseOf(components.devices, this.#share.actions ?? []);
-    this.#checkpoints = new CheckpointStore({ ...components, worstCase }, record);
+    this.#snapshots = new SnapshotKeeper(
+      { ...components, running: () => this.#running },
+      record,
+      this.#share,
+    );
     this.#leftOff = new LeftOffNotice(components, record);
   }
 
@@ -98,12 +97,6 @@ export class LocalRule {
     return this.#running?.lostInput();
   }
 
-  /** The devices together with which it can carry on in the next peer. */
-  get #handedOver(): string[] {
-    const { kind, name } = this.#share;
-    return [...outputsOf(this.#share), ...(kind === "sequence" ? [name] : [])];
-  }
-
   /** Puts its block in force until it can check its condition. Call it before `start`. */
   declareBlock(): void {
     this.#blockUnchecked("starting", "which is starting");
@@ -111,34 +104,28 @@ export class LocalRule {
 
   /** Lets it run. It carries on from the previous peer if one of its outputs does. */
   start(): void {
-    const { handOver } = this.#components.devices;
-    const memo = handOver.memoOf(this.record.spec.name);
-    if (memo !== undefined && this.#handedOver.some((output) => handOver.wasKept(output)))
-      this.#memo = readMemo(memo, this.record.revision);
     this.#isWaiting = false;
     this.#leftOff.start();
     if (!this.record.spec.enabled) this.#showUnavailable("It is disabled");
     this.reconcile();
-    this.#memo = undefined;
   }
 
-  /** Saves its exact checkpoint for the next peer, and ignores what its own stop does to that. */
+  /** Saves its exact snapshot for the next peer, and ignores what its own stop does to that. */
   freeze(): void {
-    this.#flushProgress();
+    this.#recordProgress();
     this.#isFrozen = true;
-    this.#checkpoints.flush();
+    if (this.#running !== undefined) this.#snapshots.flush();
   }
 
-  /** Brings the record's checkpoint up to date, so that a firing is not saved without the outputs that it has to switch off. */
+  /** Brings the record's snapshot up to date, so that a firing is not saved without the outputs that it has to switch off. */
   beforeSave(): void {
     this.#flushProgress();
-    this.#checkpoints.applyPending();
+    this.#snapshots.applyPending();
   }
 
-  /** See `RunningRule.distrustCard`. */
+  /** Its snapshot came from an old copy of the card. A running rule learns that from its `Past`. */
   distrustCard(): void {
-    if (this.#running === undefined) this.#dropCheckpoint("Its node started from an old copy of its card");
-    else this.#running.distrustCard?.();
+    if (this.#running === undefined) this.#dropSnapshot(OLD_CARD);
   }
 
   /** See `RunningRule.beforeRestart`. */
@@ -183,20 +170,22 @@ export class LocalRule {
       this.#blockUnchecked("unknown", "which is suspended");
       this.#demand(suspension);
       this.#showUnavailable(suspension.problem);
-      this.#dropCheckpoint("It was suspended before the last action");
+      this.#dropSnapshot("It was suspended before the last action");
       this.#withdrawAlarm("The rule was suspended.");
       return;
     }
     this.#startedMs = this.#components.clock.monotonic();
     this.#running = this.#create();
-    this.#running.start(this.#memo, this.#memo?.checkpoint ?? this.#checkpoints.stored);
+    const past = this.#snapshots.takePast();
+    this.#snapshots.restoreAverages(this.#running.formulas?.() ?? []);
+    this.#running.start(past);
     this.#recordProgress();
   }
 
   /** Withdraws its demands. A thermostat's output then goes off, unless another takes over in the same turn of the event loop. */
   stop(): void {
     this.#halt();
-    this.#dropCheckpoint("It was changed or stopped before the last action");
+    this.#dropSnapshot("It was changed or stopped before the last action");
     this.#leftOff.stop();
   }
 
@@ -204,8 +193,6 @@ export class LocalRule {
     this.#running?.stop();
     this.#flushProgress();
     this.#running = undefined;
-    this.#recordProgress();
-    this.#checkpoints.flush();
     if (this.#suspension !== undefined) this.#demand(undefined);
     this.#suspension = undefined;
   }
@@ -438,11 +425,8 @@ export class LocalRule {
 
   #recordProgress(): void {
     this.#hasUnrecordedProgress = false;
-    const { revision, spec } = this.record;
-    const memo = this.#handedOver.length > 0 ? this.#running?.memo?.() : undefined;
-    const checkpoint = this.#running?.checkpoint?.();
-    this.#components.devices.handOver.leave(spec.name, memo && { ...memo, checkpoint, revision });
-    if (checkpoint !== undefined && !this.#isFrozen) this.#checkpoints.update(checkpoint);
+    const snapshot = this.#isFrozen ? undefined : this.#running?.snapshot?.();
+    if (snapshot !== undefined) this.#snapshots.update(snapshot);
   }
 
   #withdrawAlarm(reason: string): void {
@@ -463,12 +447,11 @@ export class LocalRule {
   }
 
   /** A rule that does not run misses changes, so it starts afresh. Its outputs still have to go off then. */
-  #dropCheckpoint(cause: string): void {
+  #dropSnapshot(cause: string): void {
     if (this.#isFrozen) return;
-    const { pause, pendingOff } = this.#checkpoints.stored;
-    this.#reportLeftOff(pausedBy(this.#components.devices, this.#share.actions ?? [], pause), cause);
-    this.#checkpoints.update({ pendingOff });
-    this.#checkpoints.flush();
+    const { progress } = this.#snapshots.latest;
+    this.#reportLeftOff(pausedIn(this.#components.devices, this.#share.actions ?? [], progress), cause);
+    this.#snapshots.forget();
   }
 
   #reportLeftOff(paused: readonly Paused[], cause: string): void {

@@ -3,14 +3,7 @@ import { type Collection, canonicalJson } from "@pi-controller/document";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
 import type { WriteOptions } from "@pi-controller/feature/state";
 import { type CallContext, demand } from "@pi-controller/procedures";
-import {
-  RateLimiter,
-  Reconciler,
-  SerialQueue,
-  type Service,
-  SingleTimer,
-  Subscriptions,
-} from "@pi-controller/runtime";
+import { Reconciler, SerialQueue, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import { MeshError, parseInput, parseJson } from "@pi-controller/schema";
 import { checkRule, movedOutput } from "../check-rule.ts";
 import {
@@ -41,12 +34,12 @@ import { leadOf, shareOf } from "../shares.ts";
 import { digestOf } from "../signature.ts";
 import { RuleAlarms } from "./alarms.ts";
 import { AnnouncedRestarts } from "./announced-restarts.ts";
-import { WRITES_PER_NODE } from "./checkpoint-store.ts";
 import { isRenaming, thermostatsFirst } from "./comparisons.ts";
 import { LocalRule, sequenceCode } from "./local-rule.ts";
 import type { LostRules } from "./lost-rules.ts";
 import { meaningsOf } from "./meanings.ts";
 import { type RuleFile, readRules, type StoredRule } from "./rule-file.ts";
+import { nodeBudget } from "./snapshot-keeper.ts";
 import { followWithdrawals } from "./withdrawal-follower.ts";
 
 export { rulesFormat } from "./rule-file.ts";
@@ -84,7 +77,7 @@ export class LocalRules implements Service {
   readonly #alarms: RuleAlarms;
   readonly #restarts: AnnouncedRestarts;
   readonly #times: TimeTriggers;
-  readonly #checkpointWrites = new RateLimiter(WRITES_PER_NODE);
+  readonly #budget = nodeBudget();
   readonly #changes = new SerialQueue();
   readonly #subscriptions = new Subscriptions();
   readonly #saveTimer: SingleTimer;
@@ -164,8 +157,8 @@ export class LocalRules implements Service {
     this.#subscriptions.end();
     this.#listing.stop();
     await this.#changes.drained();
-    if (wasRunning) this.#components.devices.handOver.freeze();
     for (const rule of this.#rules.values()) rule.freeze();
+    if (wasRunning) this.#components.devices.handOver.freeze();
     if (this.#components.stopping()?.comesBack === true) {
       for (const rule of this.#rules.values()) rule.beforeRestart();
     }
@@ -267,6 +260,7 @@ export class LocalRules implements Service {
    */
   async applyNewerCopy(copy: NewerCopy): Promise<void> {
     this.#markOutdated(this.#recordsExcept(undefined), copy);
+    this.#components.devices.snapshots.distrustCard();
     for (const rule of this.#rules.values()) rule.distrustCard();
     for (const rule of this.#inOrder()) rule.reconcile();
     await this.#changes.run(() => this.#file.replace(this.#recordsExcept(undefined), DURABLY));
@@ -287,7 +281,7 @@ export class LocalRules implements Service {
     const { suspension: _suspension, isOutdated: _isOutdated, ...record } = this.#existing(name).record;
     this.#demandControl(name, call);
     return this.#commit(
-      { ...record, checkpoint: undefined, spec: { ...record.spec, enabled: false }, ...this.#stamp() },
+      { ...record, snapshot: undefined, spec: { ...record.spec, enabled: false }, ...this.#stamp() },
       { mustReachDisk: false },
     );
   }
@@ -434,7 +428,7 @@ export class LocalRules implements Service {
       {
         ...this.#components,
         alarms: this.#alarms,
-        checkpointWrites: this.#checkpointWrites,
+        budget: this.#budget,
         restarts: this.#restarts,
         times: this.#times,
         allSpecs: () => this.#allSpecs(),

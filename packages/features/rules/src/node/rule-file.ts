@@ -1,8 +1,9 @@
+import { storedSnapshotSchema } from "@pi-controller/device-model/snapshot";
 import { type StateList, stateList } from "@pi-controller/feature/state";
 import * as z from "zod";
+import { checkpointFields, withCheckpoint, withoutCheckpoint } from "../compat/snapshots.ts";
 import { withoutNamesakes, withoutReminders, withReminders } from "../compat/stored-rules.ts";
 import { outcomeSchema } from "../contract/index.ts";
-import { checkpointSchema } from "../engine/checkpoint.ts";
 import { pausedSchema } from "../engine/pauses.ts";
 import { ruleRecordSchema } from "../published.ts";
 
@@ -21,19 +22,18 @@ const storedRuleSchema = ruleRecordSchema.extend({
   isOutdated: z.literal(true).optional(),
   /** The faults that have been reported and still last, so that a restart does not report them again. */
   reportedFaults: z.array(z.string()).optional(),
-  /** Whether its block holds, so that its hysteresis, durations and off delay still apply after a restart. */
+  /** Whether its block holds, so that its hysteresis, durations and off delay still apply after a restart or an edit. */
   isBlocking: z.boolean().optional(),
   lastFiredAtMs: timeMsSchema.optional(),
   /** When its time was last due without firing it. */
   lastSkippedAtMs: timeMsSchema.optional(),
-  checkpoint: checkpointSchema.omit({ pendingOff: true }).optional().catch(undefined),
+  /** For a power cut; see `SnapshotKeeper`. */
+  snapshot: storedSnapshotSchema.optional().catch(undefined),
   /** What an interrupted sequence has not set back, until something else does. */
   leftOff: z
     .object({ cause: z.string(), paused: z.array(pausedSchema) })
     .optional()
     .catch(undefined),
-  /** A part of the checkpoint, stored where 0.2.0 and 0.3.0 read and write it. */
-  pendingOff: z.array(z.string()).optional(),
   /** Oldest first. */
   outcomes: z.array(outcomeSchema.omit({ at: true }).extend({ atMs: timeMsSchema })).optional(),
 });
@@ -41,10 +41,14 @@ export type StoredRule = z.infer<typeof storedRuleSchema>;
 
 export type RuleFile = StateList<StoredRule>;
 
-export const rulesFormat = stateList<StoredRule>(storedRuleSchema.transform(withReminders), {
+const entrySchema = storedRuleSchema
+  .extend(checkpointFields)
+  .transform((rule) => withReminders(withoutCheckpoint(rule)));
+
+export const rulesFormat = stateList<StoredRule>(entrySchema, {
   field: "rules",
   isRemovedWhenEmpty: true,
-  encode: withoutReminders,
+  encode: (rule) => withoutReminders(withCheckpoint(rule)),
 });
 
 /** @throws MeshError UNAVAILABLE if the file is unreadable */

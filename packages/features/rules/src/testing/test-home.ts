@@ -76,6 +76,8 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
   jobError: MeshError | undefined;
   readonly #raised = new Set<string>();
   readonly #definitions = new Emitter<void>(rethrow);
+  readonly #outageNews = new Emitter<void>(rethrow);
+  #cause: "crash" | "old-card" = "crash";
   readonly #states = new Map<string, DeviceState>();
   readonly #changes = new Emitter<[string, DeviceState]>(rethrow);
 
@@ -103,6 +105,10 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
       keep: () => () => {},
       changed() {},
       retake() {},
+      distrustCard: () => {
+        this.#cause = "old-card";
+        this.#outageNews.emit();
+      },
       stamp: (data) => ({
         data,
         clockOffsetMs: 0,
@@ -111,8 +117,8 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
       open: ({ at, data }) => ({
         data,
         shiftMs: () => 0,
-        outage: () => ({ cause: "crash", lengthMs: this.clock.now() - at.wallMs, wasStopped: false }),
-        observe: () => () => {},
+        outage: () => ({ cause: this.#cause, lengthMs: this.clock.now() - at.wallMs, wasStopped: false }),
+        observe: (listener) => this.#outageNews.on(listener),
       }),
       inherited: (_key, stored) => stored && this.devices.snapshots.open(stored),
     },
@@ -122,8 +128,6 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
       settled: async () => {},
       wasKept: () => false,
       lastStopMs: async () => 0,
-      memoOf: () => undefined,
-      leave() {},
       afterWrites: (record) => void this.clock.setTimer(record, 0),
       freeze() {},
     },

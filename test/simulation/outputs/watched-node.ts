@@ -22,6 +22,7 @@ import {
   unitOf,
 } from "./house.ts";
 import type { Effect, Ending, NodeEvent, RuleSpec } from "./model/events.ts";
+import { stateTextOn } from "./state-files.ts";
 import { WatchedCard } from "./watched-card.ts";
 
 export interface Moment {
@@ -64,6 +65,8 @@ export class WatchedNode {
   #process: Process | undefined;
   /** How its last process ended. */
   #ending: Ending = "off";
+  /** Whether its card had snapshots when the process began, which removes them. */
+  #hasSnapshots = false;
   #sharedRevision: string | undefined;
 
   constructor(world: World, machine: SimulatedMachine) {
@@ -160,6 +163,7 @@ export class WatchedNode {
   #createFeatures(parts: FeatureParts, clock: Clock, pins: PinsFeature): Feature[] {
     const { card, machine, room } = this;
     card.onStart(parts);
+    this.#hasSnapshots = stateTextOn(machine, "snapshots.json") !== undefined;
     this.#sharedRevision = storedRule(machine, SHARED_RULE)?.revision;
     const { devices, rules } = homeFeatures({
       ...{ machine, room, parts, clock, pins },
@@ -214,6 +218,7 @@ export class WatchedNode {
     this.note({
       type: "started",
       bootId: this.machine.clock.bootId,
+      hasSnapshots: this.#hasSnapshots,
       namePrefix: nameOn(this.machine, ""),
       checkpoints: Object.fromEntries(
         rulesOn(this.machine).map(({ checkpoint = {}, spec }) => [spec.name, Object.keys(checkpoint)]),

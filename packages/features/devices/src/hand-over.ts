@@ -2,16 +2,20 @@ import type { RuleHandOver } from "@pi-controller/device-model";
 import type { Deadline, ResumeClass, Snapshot } from "@pi-controller/device-model/snapshot";
 import { SingleTimer, sleep } from "@pi-controller/runtime";
 import type { Demands } from "./demands.ts";
-import type { LocalDevices } from "./local/local-devices.ts";
 import type { DevicesContext, DevicesPorts } from "./ports.ts";
 import type { DeviceRecord } from "./records.ts";
 import type { SnapshotStore } from "./snapshots/store.ts";
+
+interface RunningDevices {
+  resumeClassOf(names: readonly string[]): ResumeClass;
+  running(name: string): { expectOff(rule: string, deadline: Deadline | undefined): void } | undefined;
+}
 
 interface Components extends Pick<DevicesContext, "clock" | "logger">, Pick<DevicesPorts, "pins"> {
   readonly demands: Pick<Demands, "freeze">;
   readonly snapshots: SnapshotStore;
   /** Undefined until this node has devices. */
-  readonly local: () => Pick<LocalDevices, "resumeClassOf" | "running"> | undefined;
+  readonly local: () => RunningDevices | undefined;
 }
 
 /** @returns whether the output has taken over the previous peer's state */
@@ -25,7 +29,10 @@ type Adopt = () => boolean;
 export class HandOver implements RuleHandOver {
   readonly #components: Components;
   /** The outputs that existed at the start, by name. */
-  readonly #outputs = new Map<string, { readonly adopt: Adopt; wasKept: boolean }>();
+  readonly #outputs = new Map<
+    string,
+    { readonly record: DeviceRecord; readonly adopt: Adopt; wasKept: boolean }
+  >();
   readonly #recorders: (() => void)[] = [];
   readonly #recordTimer: SingleTimer;
   #keptPins = new Map<string, Snapshot>();
@@ -39,8 +46,13 @@ export class HandOver implements RuleHandOver {
   }
 
   /** Calls `adopt` before `settled` resolves. All outputs have to register in one turn of the event loop. */
-  register({ name }: DeviceRecord, adopt: Adopt): void {
-    this.#outputs.set(name, { adopt, wasKept: false });
+  register(record: DeviceRecord, adopt: Adopt): void {
+    this.#outputs.set(record.name, { record, adopt, wasKept: false });
+  }
+
+  /** The outputs that existed at the start. */
+  outputs(): DeviceRecord[] {
+    return Array.from(this.#outputs.values(), ({ record }) => record);
   }
 
   settled(): Promise<void> {

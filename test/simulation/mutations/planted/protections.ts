@@ -80,7 +80,7 @@ export const protectionMutations: readonly Mutation[] = [
   {
     name: "protections-outlasts-kill",
     file: `${devices}/local/output/guarded-output.ts`,
-    find: " || this.#components.protection.canBeBlocked",
+    find: " || protection.canBeBlocked",
     replace: "",
     why: "An output that can be blocked goes off as soon as its peer is killed.",
     invariant: "outputs",

@@ -151,6 +151,8 @@ export type NodeEvent =
       readonly bootId: string;
       readonly namePrefix: string;
       readonly ruleOrder: readonly string[];
+      /** Whether the last process got as far as saving its snapshots. The model predicts their content. */
+      readonly hasSnapshots: boolean;
       /** By rule, the names of the fields of its checkpoint. The model predicts their values. */
       readonly checkpoints: Readonly<Record<string, readonly string[]>>;
     }

@@ -10,7 +10,16 @@ import { applyToInput } from "./inputs.ts";
 import { limitOf, reachLimit } from "./outputs.ts";
 import { finishPause, noteReport, pauseEndOf } from "./pauses.ts";
 import { enforceProtections, lift, protectedDevices, reset, tripOnOldCard } from "./protections.ts";
-import { becomeReady, copyCard, distrustCard, end, restoreCard, resume, start } from "./restarts.ts";
+import {
+  becomeReady,
+  copyCard,
+  distrustCard,
+  end,
+  forgetSnapshots,
+  restoreCard,
+  resume,
+  start,
+} from "./restarts.ts";
 import { riseDeadlineOf, tripWithoutRise } from "./rise.ts";
 import { changeFeed, fire, loseInput, outputsOf, rejudge, reviewRules, runningRules } from "./rules.ts";
 import { haltSequence, isUnderWay, runFrom, switchSequence } from "./sequences.ts";
@@ -127,6 +136,7 @@ export function apply(state: NodeState, event: NodeEvent, either: Either): void 
       state.ruleOrder = event.ruleOrder;
       for (const [name, rule] of state.rules) rule.onCard = event.checkpoints[name];
       recallBlocks(state, either);
+      if (!event.hasSnapshots) forgetSnapshots(state);
       start(state, event.bootId, either);
       break;
     case "ended":
@@ -271,6 +281,7 @@ function setStop(state: NodeState, isStopped: boolean, either: Either): void {
     output.beforeStop =
       state.phase === "starting" ? { atMs: state.nowMs, command: output.command } : undefined;
     if (isStopped && state.phase === "ready") output.last = undefined;
+    if (isStopped && state.phase === "ready" && output.override?.command.isOn) output.override = undefined;
     if (isStopped) interrupt(output);
     else
       output.wentOff = {

@@ -39,10 +39,7 @@ export function verdictOf(state: NodeState, output: Output): Verdict {
   if (lockout !== undefined) return { isOn: false, why: lockout.why };
   if (output.mustGoOff) return { isOn: false, why: "it was rewired, or has reached a time limit" };
   const command = currentCommand(state, output);
-  const wish =
-    command === undefined
-      ? withoutCommand(state, output)
-      : { isOn: command.isOn, why: `that is the latest command, by ${command.rule ?? "a user"}` };
+  const wish = command === undefined ? withoutCommand(state, output) : byCommand(state, output, command);
   const { interlock } = output.settings;
   if (wish.isOn === false || interlock === undefined) return wish;
   const rivals = rivalsOf(state, output);
@@ -59,6 +56,14 @@ export function verdictOf(state: NodeState, output: Output): Verdict {
     state.nowMs < (state.pauses.get(interlock)?.[bound] ?? 0);
   if (isDead("earliestMs")) return { isOn: false, why: "the dead time has not passed" };
   return isDead("latestMs") ? { isOn: undefined, why: "the dead time may have passed" } : wish;
+}
+
+/** An override from before a reboot waits for the shortest time off that began with the start. */
+function byCommand(state: NodeState, output: Output, { isOn, isResumed, rule = "a user" }: Command): Verdict {
+  const wish = { isOn, why: `that is the latest command, by ${rule}` };
+  const thermostat = thermostatOf(state, output)?.spec.thermostat;
+  const mustWait = isOn && isResumed === true && output.switched.earliestMs <= state.startedAtMs;
+  return mustWait && thermostat !== undefined ? afterShortestTime(state, output, thermostat, wish) : wish;
 }
 
 /** A thermostat that runs, as a rule or as a device. */

@@ -1,4 +1,5 @@
 // "After a restart" in docs/reference/devices.md, and "Old cards" in docs/guides/cards.md.
+
 import { isDeepStrictEqual } from "node:util";
 import { endAlarmProcess } from "./alarms.ts";
 import { noteLastTarget, startClimate } from "./climate.ts";
@@ -8,6 +9,8 @@ import type { End, NodeEvent } from "./events.ts";
 import { loseFeed } from "./feeds.ts";
 import { adoptOutputs, keepOutputs, releaseOutputs } from "./guard.ts";
 import { limitOf } from "./outputs.ts";
+import { beginOverride, dropOverride, overrideOf, settleOverride } from "./overrides.ts";
+import { leaveRise } from "./rise.ts";
 import { reviewRules } from "./rules.ts";
 import { abortSequence, isUnderWay, timeSequence } from "./sequences.ts";
 import { keptValueOf } from "./standing.ts";
@@ -45,6 +48,11 @@ export function end(state: NodeState, ended: End, either: Either): void {
   if (ended.how === "off") state.isHandingOver = false;
 }
 
+export function forgetSnapshots({ climate, outputs }: NodeState): void {
+  for (const output of outputs.values()) output.override = undefined;
+  if (climate !== undefined) climate.earlierRise = undefined;
+}
+
 function forgetRules(state: NodeState): void {
   for (const rule of state.rules.values()) rule.before = undefined;
 }
@@ -70,6 +78,9 @@ function endProcess(state: NodeState, ended: End, either: Either): void {
       climate.savedOverride !== undefined && either() ? climate.savedOverride : climate.override;
     Object.assign(climate, { override: override && { ...override, ended: [] }, savedOverride: undefined });
   }
+  leaveRise(state, ended.how);
+  for (const output of state.outputs.values())
+    output.override = state.phase === "ready" ? overrideOf(state, output) : undefined;
   state.demands = [];
   state.alarm = endAlarmProcess(state);
   for (const output of state.outputs.values()) {
@@ -143,6 +154,9 @@ export function becomeReady(state: NodeState, hasMissedStop: boolean, either: Ei
     takeOver(state, isStopped || (state.mayRecallStop ? either() : hasMissedStop), either);
   state.phase = "ready";
   const outputs = [...state.outputs.values()].filter(({ kept }) => kept === undefined);
+  const wasStopped = hasMissedStop || isStopped || (state.mayRecallStop && either());
+  if (wasStopped && state.climate?.earlierRise !== undefined && either())
+    state.climate.earlierRise = undefined;
   for (const output of outputs) {
     output.mayRestore &&= !hasMissedStop && !isStopped && !(state.mayRecallStop && either());
     output.switched = { earliestMs: startedAtMs, latestMs: nowMs };
@@ -152,11 +166,17 @@ export function becomeReady(state: NodeState, hasMissedStop: boolean, either: Ei
   readyCovers(state);
   // If two outputs of an interlock are to come back, either one does.
   for (const output of either() ? outputs : outputs.toReversed()) restore(state, output, either);
+  for (const output of state.outputs.values()) {
+    if (output.kept !== undefined) output.override = undefined;
+    beginOverride(state, output, wasStopped);
+    settleOverride(state, output, either);
+  }
 }
 
 /** The commands that have waited for the time come back, unless something else has switched their outputs on. */
 export function resume(state: NodeState, either: Either): void {
   if (state.phase !== "ready" || !state.clock.isKnown) return;
+  for (const output of state.outputs.values()) settleOverride(state, output, either);
   const waiting = [...state.outputs.values()].filter(({ last }) => last !== undefined);
   for (const output of waiting.length > 1 && either() ? waiting.toReversed() : waiting) {
     // A window that opens in the same moment may reach the pin first.
@@ -243,6 +263,7 @@ export function distrustCard(
   }
   for (const output of state.outputs.values()) {
     const { cardSettings, name, settings } = output;
+    dropOverride(output);
     if (cardSettings === undefined) continue;
     output.isHeld ||= isSame(settings, cardSettings) && !isSame(settings, newer.switches[name] ?? {});
     if (state.phase === "ready") output.last = undefined;

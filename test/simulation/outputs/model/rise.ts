@@ -1,5 +1,6 @@
 // A thermostat's `riseWithinSeconds`: "Trips" in docs/guides/protections.md.
 import { isSuspended, nextTargetChange, targetOf } from "./climate.ts";
+import type { Ending } from "./events.ts";
 import type { Climate, NodeClock, NodeState, Output, Rise } from "./state.ts";
 
 const MIN_RISE = 0.5;
@@ -27,7 +28,16 @@ export function followRise(state: NodeState): void {
   else if (rise === undefined || nowMs >= rise.looksAtMs || rise.facts !== factsBy(rise.clock)) {
     const looksAtMs = nextTargetChange(state, climate);
     climate.rise = { ...heatingOf(state, climate, heater), clock, facts: factsBy(clock), looksAtMs };
+    climate.earlierRise = undefined;
   }
+}
+
+/** Only a planned restart carries the count on. The time without a peer does not count. */
+export function leaveRise({ climate, nowMs }: NodeState, how: Ending): void {
+  if (climate === undefined) return;
+  const rise = how === "restart" ? climate.rise : undefined;
+  const runMs = nowMs - (rise?.sinceMs ?? nowMs);
+  climate.earlierRise = rise && { ...rise, heatedMs: rise.heatedMs + runMs, sinceMs: undefined };
 }
 
 function heatingOf(
@@ -36,7 +46,7 @@ function heatingOf(
   heater: Output,
 ): Pick<Rise, "hasRisen" | "heatedMs" | "lowest" | "sinceMs"> {
   const { nowMs } = state;
-  const { feed, rise, settings } = climate;
+  const { earlierRise, feed, rise = earlierRise, settings } = climate;
   const target = targetOf(state, climate);
   if (target === "off" || heater.trip !== undefined || isSuspended(state, climate)) return NO_HEATING;
   const { hasRisen, heatedMs: earlierMs, lowest } = rise ?? NO_HEATING;

@@ -60,7 +60,9 @@ export function demand(state: NodeState, rule: string, { device, value }: Keep):
   withdraw(state, rule, device);
   state.demands = [...state.demands, { rule, device, value, isExpired: false }];
   const output = state.outputs.get(device);
-  if (output !== undefined) beginDemand(state, output, value);
+  const { rules = [], untilMs = 0 } = output?.overruled ?? {};
+  const isOverruled = value === "on" && output?.command?.isResumed === true && rules.includes(rule);
+  if (output !== undefined && !(isOverruled && state.nowMs < untilMs)) beginDemand(state, output, value);
   if (device === state.climate?.name) keepOnClimate(state.climate, rule, value);
 }
 
@@ -80,6 +82,10 @@ export function withdraw(state: NodeState, rule: string, device?: string): void 
   );
   if (ending.length === 0) return;
   state.demands = state.demands.filter((each) => !ending.includes(each));
+  for (const output of ending.flatMap((each) => state.outputs.get(each.device) ?? [])) {
+    const { overruled } = output;
+    output.overruled = overruled && { ...overruled, rules: overruled.rules.filter((each) => each !== rule) };
+  }
   const { climate } = state;
   if (climate?.override === undefined || !ending.some((each) => each.device === climate.name)) return;
   climate.override = { ...climate.override, ended: [...climate.override.ended, rule] };

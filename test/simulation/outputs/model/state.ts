@@ -36,6 +36,16 @@ export interface Command {
   readonly sinceMs?: number | undefined;
   /** Only after a restart: what the longest time on counts from. */
   readonly onSinceMs?: number | undefined;
+  /** It is an override from before a reboot. */
+  readonly isResumed?: boolean;
+}
+
+/** A person's command that overruled a thermostat or standing rules when a process ended. */
+export interface Override extends Omit<LastCommand, "offsetMs"> {
+  readonly clock: NodeClock;
+  readonly isRegulated: boolean;
+  /** The rules that wanted the output on. */
+  readonly rules: readonly string[];
 }
 
 /** The command to be on that was in force when a process ended. */
@@ -101,6 +111,9 @@ export interface Output extends Protected {
   claims: readonly Command[];
   last?: LastCommand | undefined;
   kept?: Kept | undefined;
+  override?: Override | undefined;
+  /** The rules whose first demands after a start do not end a resumed override. */
+  overruled?: { readonly rules: readonly string[]; readonly untilMs: number } | undefined;
   /** Its settings at the start. Undefined if it was added, or a person has operated it, since. */
   cardSettings?: SwitchSettings | undefined;
   /** After an old card, until a person operates it. */
@@ -307,6 +320,8 @@ export interface Climate {
   /** Whether it had lost its sensor when the last process ended. */
   wasBlind?: boolean;
   rise?: Rise | undefined;
+  /** What a planned restart passes on to the next process. */
+  earlierRise?: Rise | undefined;
   isOff: boolean;
   isManual: boolean;
   /** The last target of its schedule while the time was known. */

@@ -12,3 +12,9 @@ export function fromGuardMemo(
   const parsed = memoSchema.safeParse(memo).data;
   return parsed && { ...parsed, at: parsed.at ?? assumedAt };
 }
+
+/** Whether release 0.3.0 wrote it. That release leaves `snapshots.json` on the card, so after a rollback the file is outdated. */
+export function isUndated(memo: unknown): boolean {
+  const parsed = memoSchema.safeParse(memo).data;
+  return parsed !== undefined && parsed.at === undefined;
+}

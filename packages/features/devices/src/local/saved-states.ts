@@ -15,6 +15,8 @@ const savedOutputSchema = z.object({
   onForMs: z.number(),
   /** The remaining time of a timed command. */
   leftMs: z.number().optional(),
+  /** `untilMs` counts from `at`. */
+  pause: z.object({ by: actorSchema, untilMs: z.number() }).optional(),
   changedBy: actorSchema.optional(),
   changedAt: timestampSchema.optional(),
   /** When this was noted, by the wall clock and by the machine's monotonic clock. */

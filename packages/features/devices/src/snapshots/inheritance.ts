@@ -8,8 +8,12 @@ import { type StateValue, stateValue } from "@pi-controller/feature/state";
 import type { SupervisedOutputs } from "@pi-controller/hardware";
 import { Emitter, type Subscriptions } from "@pi-controller/runtime";
 import * as z from "zod";
-import { fromGuardMemo } from "../compat/guard-memo.ts";
-import type { StoreComponents } from "./store.ts";
+import { fromGuardMemo, isUndated } from "../compat/guard-memo.ts";
+import type { DevicesContext, DevicesPorts } from "../ports.ts";
+
+export interface StoreComponents
+  extends Pick<DevicesContext, "clock" | "logger" | "now" | "state" | "trust">,
+    Pick<DevicesPorts, "machineTime" | "pins"> {}
 
 interface Components extends StoreComponents {
   readonly clockOffsetMs: number;
@@ -62,7 +66,9 @@ export class Inheritance {
       this.#notes.set(key, note);
       if (isRecent) this.#recent.add(note);
     }
-    this.#card = await this.#takeFromCard();
+    const wasRolledBack = [...(outputs?.memos().values() ?? [])].some(isUndated);
+    const card = await this.#takeFromCard();
+    this.#card = wasRolledBack ? undefined : card;
     if (this.#card?.cause !== "restart") return;
     for (const stored of Object.values(this.#card.snapshots))
       if (this.#isThisBoot(stored) && stored.at.uptimeMs > this.#ago(RESTART_MS).uptimeMs)

@@ -1,12 +1,7 @@
 import type { Snapshot, Snapshots, StoredSnapshot } from "@pi-controller/device-model/snapshot";
 import type { SupervisedOutputs } from "@pi-controller/hardware";
 import { type Service, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
-import type { DevicesContext, DevicesPorts } from "../ports.ts";
-import type { Inheritance } from "./inheritance.ts";
-
-export interface StoreComponents
-  extends Pick<DevicesContext, "clock" | "logger" | "now" | "state" | "trust">,
-    Pick<DevicesPorts, "machineTime" | "pins"> {}
+import type { Inheritance, StoreComponents } from "./inheritance.ts";
 
 /** Takes the snapshots of rules and devices: for the guard when they change, and for the card when the peer stops. */
 export class SnapshotStore implements Snapshots, Service {

@@ -116,7 +116,7 @@ export class Commands {
       this.#latest = { ...command, isApplied: true, sinceMs: nowMs };
     } else if (!command.isApplied) {
       command.isApplied = true;
-      if (isOn(command)) command.sinceMs = nowMs;
+      if (isOn(command) && command.isResumed !== true) command.sinceMs = nowMs;
       // Otherwise a timed command that was replaced at once would begin when it comes back.
       if (command === this.#latest) for (const each of this.#replaced) this.markApplied(each, nowMs);
     }

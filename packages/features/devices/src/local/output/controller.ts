@@ -38,7 +38,8 @@ import type { Interlocks } from "./interlocks.ts";
 import { OutputPin } from "./output-pin.ts";
 import { Passes } from "./passes.ts";
 import { fullValue, isPause, maxOnMsOf, onValueOf, type Position, targetOf } from "./position.ts";
-import { afterRestartOf, PositionRestorer, PositionSaver, positionToRestore } from "./restart.ts";
+import { afterRestartOf, PositionRestorer, PositionSaver } from "./restart.ts";
+import { ResumedCommands } from "./resumed-commands.ts";
 import type { OutputSnapshot } from "./snapshot.ts";
 import { fingerprintOf, interlockWarningOf, type Outcome, stateOf } from "./state.ts";
 
@@ -70,6 +71,7 @@ export class OutputController implements Controller {
   readonly #adoption: Adoption;
   readonly #saver: PositionSaver;
   readonly #restorer: PositionRestorer;
+  readonly #resumed: ResumedCommands;
   readonly #passes: Passes;
   readonly #timer: SingleTimer;
   #record: DeviceRecord;
@@ -102,9 +104,11 @@ export class OutputController implements Controller {
     this.#adoption = new Adoption(output);
     this.#saver = new PositionSaver(components, record);
     this.#restorer = new PositionRestorer(components, (position) => this.#resume(position));
+    const requestPass = (): void => this.#passes.request();
+    this.#resumed = new ResumedCommands({ ...output, requestPass });
     this.#passes = new Passes(components, () => this.#pass());
     this.#admission = new Admission({ ...output, passes: this.#passes, facts: () => this.#facts() });
-    this.#timer = new SingleTimer(components.clock, () => this.#passes.request());
+    this.#timer = new SingleTimer(components.clock, requestPass);
   }
 
   /** Takes the device's settings, and from then on the commands and demands of rules. Call it while no driver runs. */
@@ -149,6 +153,7 @@ export class OutputController implements Controller {
       },
       stop: async () => {
         this.#restorer.cancel();
+        this.#resumed.stop();
         this.#pin.held = undefined;
         await this.#passes.run();
         this.#timer.cancel();
@@ -212,7 +217,8 @@ export class OutputController implements Controller {
   }
 
   snapshot(): OutputSnapshot | undefined {
-    return this.#pin.held === undefined && !this.#guard.isAdopted ? undefined : this.#guard.snapshot();
+    if (this.#pin.held === undefined && !this.#guard.isAdopted) return undefined;
+    return { ...this.#guard.snapshot(), usedMs: this.#usedMs };
   }
 
   expectOff(rule: string, deadline: Deadline | undefined): void {
@@ -256,6 +262,7 @@ export class OutputController implements Controller {
     if (this.#record.settings.mqtt !== undefined) this.#pin.isInSync = false;
     if (actor.type !== "mqtt") this.#pin.held?.remote?.resendNextWrite();
     if (this.#pin.outage === undefined) return command;
+    if (!isOn(command) && !isPause(request)) this.#components.snapshots.retake(this.#record.id);
     if (this.#pin.held === undefined) this.#interrupt();
     // The stop may be the pause before a planned restart, which must not undo this.
     else if (!isOn(command) && !isPause(request) && this.#afterRestart === "last")
@@ -280,10 +287,12 @@ export class OutputController implements Controller {
 
   async #restore(held: HeldPin): Promise<void> {
     if (this.#guard.isAdopted) return this.#takeOver(held);
-    const position = this.#restorer.begin(this.#record, await this.#components.reservations.lastStopMs());
+    await abortable(this.#components.snapshots.inheritance.refresh(), this.#components.shutdown);
+    const position = this.#restorer.begin(this.#record);
     const cause = isOn(position) ? ({ changedBy: { type: "restart" } } as const) : {};
     this.#pin.position = { ...position, ...cause, value: this.#pin.position.value, timedUntilMs: undefined };
     this.#intent.restore(position);
+    this.#resumed.start();
   }
 
   #resume(position: Position): void {
@@ -389,8 +398,7 @@ export class OutputController implements Controller {
     this.#adoption.afterPass(facts);
     this.#interlock?.announce();
     // Outputs are also stopped for a planned restart, which they should survive. The time of the last stop reveals an emergency.
-    if (this.#afterRestart !== "off" && outage?.status !== "stopped")
-      this.#saver.update(positionToRestore(this.#intent, position));
+    if (outage?.status !== "stopped") this.#saver.update(this.#intent, position, this.#record.settings);
     if (!isBusy) this.#report(facts, isSettled ? next : applied);
   }
 

@@ -45,6 +45,8 @@ export interface Command extends Pick<DeviceCommand, "isShared" | "waitsFor"> {
   readonly problem?: string | undefined;
   /** Set if it comes from before a restart: the output's position at that time. */
   readonly restores?: Position;
+  /** Set if it had reached the pin before a restart, so that its time has been running since `sinceMs`. */
+  readonly isResumed?: boolean | undefined;
   fade?: Fade | undefined;
   /** Whether it has reached the pin. */
   isApplied: boolean;
@@ -143,7 +145,7 @@ export function deadlineOf({ command, maxOnMs, position }: Facts): number {
 
 /** A timed command runs from when it takes effect, so a dead time does not shorten it. */
 export function timedEndOf(command: Command | undefined): number {
-  return command?.isApplied === true ? command.sinceMs + command.forMs : Infinity;
+  return command !== undefined && hasBegun(command) ? command.sinceMs + command.forMs : Infinity;
 }
 
 /** When a command that waits for a block counts as refused. */
@@ -152,12 +154,24 @@ export function waitEndOf(command: Command | undefined): number {
 }
 
 /** When a thermostat takes over from a command. A command always reaches the pin first. */
-export function overrideEndOf({ isApplied, sinceMs }: Command, thermostat: Thermostat | undefined): number {
-  return isApplied && thermostat !== undefined ? sinceMs + thermostat.overrideSeconds * 1_000 : Infinity;
+export function overrideEndOf(command: Command, thermostat: Thermostat | undefined): number {
+  if (thermostat === undefined || !hasBegun(command)) return Infinity;
+  return command.sinceMs + thermostat.overrideSeconds * 1_000;
+}
+
+function hasBegun({ isApplied, isResumed = false }: Command): boolean {
+  return isApplied || isResumed;
 }
 
 function byWishes(facts: Facts): Decision {
-  return byPause(facts) ?? byCommand(facts) ?? byStanding(facts) ?? byThermostat(facts) ?? facts.rest;
+  return (
+    byPause(facts) ??
+    byResumedOverride(facts) ??
+    byCommand(facts) ??
+    byStanding(facts) ??
+    byThermostat(facts) ??
+    facts.rest
+  );
 }
 
 function byPause({ nowMs, pause }: Facts): Decision | undefined {
@@ -212,6 +226,14 @@ function byInterlock({ command, interlock, nowMs, position }: Facts, wish: Decis
   return deadUntilMs > nowMs
     ? { ...held, text: "its interlock's dead time", untilMs: deadUntilMs }
     : undefined;
+}
+
+/** Unlike a person, a reboot does not restart a thermostat's compressor early. */
+function byResumedOverride(facts: Facts): Decision | undefined {
+  const { command, thermostat } = facts;
+  if (command?.isResumed !== true || command.isApplied || thermostat === undefined) return undefined;
+  const wish = byCommand(facts);
+  return wish && afterShortestTime(facts, thermostat, wish);
 }
 
 function byCommand(facts: Facts): Decision | undefined {

@@ -36,6 +36,9 @@ interface Components extends Pick<DevicesContext, "clock" | "now"> {
   readonly claim: (by: Actor) => void;
 }
 
+/** How long after a boot a rule may need for its first readings. */
+const REPEAT_WITHIN_MS = 120_000;
+
 type Obstacles = Pick<DeviceProtection, "isTripped" | "lockout" | "view">;
 
 /** Whether the only blocks that hold are ones which the command's own rule can release. */
@@ -55,6 +58,8 @@ export class Intent {
   readonly #fallingBack = new Set<string>();
   /** The rules whose demands come from the previous peer, and have not been repeated yet. */
   readonly #inherited = new Set<string>();
+  /** The standing rules that a resumed command had overruled, and until when their demands count as repeated. */
+  readonly #overruled = new Map<string, number>();
   readonly #standing = new StandingDemands();
   #thermostat: Thermostat | undefined;
   /** The previous peer's thermostat, if it had lost its sensor, until this peer knows better. */
@@ -104,10 +109,7 @@ export class Intent {
     const [from, to] = [position.value, targetOf(this.#components.record(), request, position)];
     const { settings } = this.#components.record();
     const { forSeconds = Infinity, isShared, overSeconds, waitsFor } = request;
-    if (isPause(request)) {
-      this.commands.pause = this.#command(0, by, { forMs: forSeconds * 1_000, canResume: false });
-      return this.commands.pause;
-    }
+    if (isPause(request)) return this.pause(by, forSeconds * 1_000);
     const canResume = isRepeatable(request) && by.type === "rule" && to !== restingValue(settings);
     const forMs = to === 0 ? Infinity : forSeconds * 1_000;
     const command: Command = { ...this.#command(to, by, { forMs, canResume }), isShared, waitsFor };
@@ -121,6 +123,7 @@ export class Intent {
         startMs: command.sinceMs,
         lengthMs: overSeconds * 1_000,
       });
+    this.#overruled.clear();
     this.#supersededAtMs = Infinity;
     if (isOn(command)) this.#components.claim(by);
     this.commands.give(command);
@@ -132,6 +135,11 @@ export class Intent {
     const hasMissedOff = Number.isFinite(this.#supersededAtMs);
     if (!hasMissedOff)
       this.commands.give({ ...this.give({ value }, { type: "mqtt" }, position), givenAtMs: 0 });
+  }
+
+  pause(by: Actor, forMs: number): Command {
+    this.commands.pause = this.#command(0, by, { forMs, canResume: false });
+    return this.commands.pause;
   }
 
   /** See `Commands.defer`. */
@@ -224,21 +232,31 @@ export class Intent {
     if (value === null || value === 0) {
       if (this.#supersededAtMs !== Infinity)
         this.commands.rest = { value, by: changedBy, ...describeCommand(changedBy) };
-    } else if (
-      givenAtMs >= this.#supersededAtMs &&
-      this.thermostat === undefined &&
-      this.standing?.value !== 0 &&
-      !this.#isSuspended(changedBy) &&
-      !(changedBy.type === "rule" && this.#fallingBack.has(changedBy.name ?? ""))
-    ) {
+    } else if (this.thermostat === undefined) {
       const forMs = timedUntilMs - clock.monotonic();
       const command = this.#command(value, changedBy, { forMs, canResume: false });
-      this.#components.claim(changedBy);
-      const { pause } = this.commands;
-      this.commands.give({ ...command, givenAtMs, restores: position });
-      // A rule may have paused the output while it was starting.
-      this.commands.pause = pause;
+      this.resume({ ...command, givenAtMs, restores: position });
     }
+  }
+
+  /** Gives a command from before a restart, unless something newer controls the output. @param standing the demands then */
+  resume(command: Command, standing: readonly Standing[] = []): void {
+    const { by, givenAtMs } = command;
+    const isWithdrawn = this.#isSuspended(by) || (by.type === "rule" && this.#fallingBack.has(by.name ?? ""));
+    if (givenAtMs < this.#supersededAtMs || isWithdrawn) return;
+    if (isOn(command)) {
+      if (this.standing?.value === 0) return;
+      this.#components.claim(by);
+    } else {
+      // `afterRestart: on`, or a fallback.
+      if (this.commands.current !== undefined) return;
+      const untilMs = this.#components.clock.monotonic() + REPEAT_WITHIN_MS;
+      for (const { rule } of standing) this.#overruled.set(rule, untilMs);
+    }
+    const { pause } = this.commands;
+    this.commands.give(command);
+    // The output may have been paused before the restart, or while it was starting.
+    this.commands.pause = pause;
   }
 
   snapshot(): IntentSnapshot {
@@ -280,15 +298,21 @@ export class Intent {
     if (!this.#standing.set({ rule, value: level })) return;
     if (level === 0) {
       commands.end(commands.rest, isOn);
-    } else if (this.standing?.value !== 0) {
+    } else if (this.standing?.value !== 0 && !this.#isStillOverruled(rule)) {
       // The fallback of a rule that has lost its input stays off.
       commands.end(commands.rest, (command) => !isOn(command) && command.problem === undefined);
       this.#components.claim({ type: "rule", name: rule });
     }
   }
 
+  #isStillOverruled(rule: string): boolean {
+    const untilMs = this.#overruled.get(rule);
+    return untilMs !== undefined && this.#components.clock.monotonic() < untilMs;
+  }
+
   #release(rule: string, why = "no longer applies"): void {
     if (!this.#standing.delete(rule)) return;
+    this.#overruled.delete(rule);
     const by = { type: "rule", name: rule } as const;
     const value = restingValue(this.#components.record().settings);
     this.commands.rest = { value, by, source: "standing", text: `${describeActor(by)} ${why}` };

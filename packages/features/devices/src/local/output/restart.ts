@@ -1,18 +1,21 @@
-// Output state that survives a restart. Times that end in `Ms` are on the process's monotonic clock, unless they say
-// otherwise.
+// `afterRestart`: what an output saves for it, and where the output starts. Times that end in `Ms` are on the process's
+// monotonic clock, unless they say otherwise.
 
 import type { Actor } from "@pi-controller/device-model";
+import { followResume, type Outage, type Snapshot } from "@pi-controller/device-model/snapshot";
 import type { Unsubscribe } from "@pi-controller/runtime";
-import { type DeviceSettings, MAX_DURATION_SECONDS, settingDefaults } from "../../contract/index.ts";
-import type { DevicesContext } from "../../ports.ts";
+import { fromSavedOutput, toSavedOutput } from "../../compat/saved-output.ts";
+import { type DeviceSettings, settingDefaults } from "../../contract/index.ts";
+import { failsSafe } from "../../kinds/unattended.ts";
 import type { DeviceRecord } from "../../records.ts";
 import { type DriverComponents, timestamp } from "../driver.ts";
 import type { SavedOutput } from "../saved-states.ts";
 import { isOn, type OutputValue, restingValue } from "../signals.ts";
 import type { Intent } from "./intent.ts";
 import { fullValue, maxOnMsOf, moved, type Position } from "./position.ts";
+import { pauseOf, readSavedPosition, type SavedPosition } from "./snapshot.ts";
 
-type Components = Pick<DriverComponents, "clock" | "machineTime" | "now" | "reservations" | "saved">;
+type Components = Pick<DriverComponents, "clock" | "now" | "reservations" | "saved" | "snapshots">;
 
 /** A virtual switch exists to remember its state. */
 export function afterRestartOf({
@@ -23,66 +26,89 @@ export function afterRestartOf({
   return afterRestart ?? (virtual === true && pulseMs === undefined ? "last" : settingDefaults.afterRestart);
 }
 
-type RestorerComponents = Components & Pick<DevicesContext, "logger" | "trust">;
+/** Whether it is a plug that a restart leaves as it is. During a pause it is off, so only the card knows that it was on. */
+export function keepsOwnState(settings: DeviceSettings): boolean {
+  const { afterRestart, mqtt } = settings;
+  return mqtt !== undefined && afterRestart === undefined && !failsSafe(settings, { isRegulated: false });
+}
 
 /** Finds an output's position after a restart. If that depends on the length of an outage, the output rests until the time is known. */
 export class PositionRestorer {
-  readonly #components: RestorerComponents;
+  readonly #components: Components;
   readonly #onResume: (position: Position) => void;
-  /** Set while it waits for the time. */
-  #unobserve: Unsubscribe | undefined;
+  #unfollow: Unsubscribe | undefined;
 
   /** @param onResume called with the position that had to wait for the time */
-  constructor(components: RestorerComponents, onResume: (position: Position) => void) {
+  constructor(components: Components, onResume: (position: Position) => void) {
     this.#components = components;
     this.#onResume = onResume;
   }
 
-  /** The position to start with. @param lastStopMs the latest emergency stop, in ms since 1970 */
-  begin(record: DeviceRecord, lastStopMs: number): Position {
-    const { clock, logger, machineTime, now, trust } = this.#components;
-    const saved = this.#components.saved.get(record.id).output;
+  /** The position to start with. Call it once the snapshots know of the latest emergency stop. */
+  begin(device: DeviceRecord): Position {
+    const saved = this.#components.saved.get(device.id).output;
+    const wasPausedPlug = saved?.pause !== undefined && keepsOwnState(device.settings);
+    const record: DeviceRecord = wasPausedPlug
+      ? { ...device, settings: { ...device.settings, afterRestart: "last" } }
+      : device;
+    const afterRestart = afterRestartOf(record.settings);
+    const resting = restingValue(record.settings);
     this.cancel();
-    if (
-      saved === undefined ||
-      saved.at.bootId === machineTime.bootId ||
-      trust.clock.isKnown() ||
-      !dependsOnTime(record, saved)
-    )
-      return positionAfterRestart(this.#components, record, { lastStopMs, saved });
-    this.#unobserve = trust.clock.observe(() => {
-      this.#resume(record, saved).catch((error: unknown) =>
-        logger.warn({ device: record.name, error }, "Could not resume a command"),
-      );
-    });
-    return {
-      value: restingValue(record.settings),
-      onSinceMs: clock.monotonic(),
-      changedBy: { type: "restart" },
-      changedAt: timestamp(now()),
+    if (afterRestart === "off" || saved === undefined)
+      return this.#fresh(afterRestart === "on" ? fullValue(record) : resting, "restart");
+    let first = this.#fresh(resting, "restart");
+    const settle = (position: Position): void => {
+      if (this.#unfollow === undefined) first = position;
+      else this.#onResume(position);
     };
+    const snapshot = this.#components.snapshots.open(fromSavedOutput(saved));
+    const outage = (): Outage => relevantOutage(snapshot.outage(), record, saved);
+    this.#unfollow = followResume({ ...snapshot, outage }, "wanted", {
+      onContinue: () => settle(this.#continued(record, snapshot)),
+      onDrop: () => settle(this.#fresh(resting, "stop")),
+    });
+    return first;
   }
 
   /** Drops the position that waits for the time. */
   cancel(): void {
-    this.#unobserve?.();
-    this.#unobserve = undefined;
+    this.#unfollow?.();
+    this.#unfollow = undefined;
   }
 
-  async #resume(record: DeviceRecord, saved: SavedOutput): Promise<void> {
-    const { reservations, trust } = this.#components;
-    // The rules learn of the time in the same turn, so they have caught up on a missed "off" when this continues.
-    const lastStopMs = await reservations.lastStopMs();
-    if (this.#unobserve === undefined || !trust.clock.isKnown()) return;
-    this.cancel();
-    this.#onResume(positionAfterRestart(this.#components, record, { lastStopMs, saved }));
+  /** Time limits keep running while the node is down. An outage that the clocks cannot measure exceeds them all. */
+  #continued(record: DeviceRecord, snapshot: Snapshot): Position {
+    const nowMs = this.#components.clock.monotonic();
+    const resting = this.#fresh(restingValue(record.settings), "timer");
+    const { pause: _pause, ...saved }: SavedPosition = readSavedPosition(snapshot) ?? resting;
+    const wanted =
+      afterRestartOf(record.settings) === "on" ? this.#fresh(fullValue(record), "restart") : saved;
+    if (!isOn(saved)) return { ...wanted, onSinceMs: nowMs };
+    const endMs = Math.min(saved.onSinceMs + maxOnMsOf(record.settings), wanted.timedUntilMs ?? Infinity);
+    const isOver = snapshot.outage().lengthMs === Infinity ? endMs < Infinity : endMs <= nowMs;
+    return isOver ? resting : { ...wanted, onSinceMs: saved.onSinceMs };
   }
+
+  #fresh(value: OutputValue, type: Actor["type"]): Position {
+    const { clock, now } = this.#components;
+    return { value, onSinceMs: clock.monotonic(), changedBy: { type }, changedAt: timestamp(now()) };
+  }
+}
+
+/** Leaves out what does not concern this output, so that a freezer does not wait for the clock. */
+function relevantOutage(outage: Outage, record: DeviceRecord, saved: SavedOutput): Outage {
+  return {
+    // An old card ends only `last`, whose value `OutputController.distrustCard` erases.
+    cause: outage.cause === "old-card" ? "power-cut" : outage.cause,
+    lengthMs: dependsOnTime(record, saved) ? outage.lengthMs : 0,
+    wasStopped: record.settings.virtual !== true && outage.wasStopped,
+  };
 }
 
 /** Whether an output that was on may have been due to go off during an outage. */
 function dependsOnTime({ settings }: DeviceRecord, saved: SavedOutput): boolean {
   const afterRestart = afterRestartOf(settings);
-  if (afterRestart === "off" || !isOn(saved)) return false;
+  if (!isOn(saved)) return false;
   // One rule opens a valve, and another closes it at a time that may have passed.
   const mayEndByRule = saved.changedBy?.type === "rule" && settings.virtual !== true;
   return (
@@ -91,53 +117,26 @@ function dependsOnTime({ settings }: DeviceRecord, saved: SavedOutput): boolean 
   );
 }
 
-/**
- * An output's position when its node starts. Time limits keep running while the node is down.
- */
-function positionAfterRestart(
-  components: Components,
-  record: DeviceRecord,
-  { lastStopMs, saved }: { readonly lastStopMs: number; readonly saved: SavedOutput | undefined },
-): Position {
-  const afterRestart = afterRestartOf(record.settings);
-  const nowMs = components.clock.monotonic();
-  const fresh = (value: OutputValue, type: Actor["type"]): Position => {
-    return { value, onSinceMs: nowMs, changedBy: { type }, changedAt: timestamp(components.now()) };
-  };
-  const resting = restingValue(record.settings);
-  if (afterRestart === "off") return fresh(resting, "restart");
-  if (saved === undefined) return fresh(afterRestart === "on" ? fullValue(record) : resting, "restart");
-  if (lastStopMs > saved.lastStopMs && record.settings.virtual !== true) return fresh(resting, "stop");
-
-  const savedMs = nowMs - elapsedSince(saved.at, clocksOf(components));
-  const onSinceMs = isOn(saved) ? savedMs - saved.onForMs : nowMs;
-  const { changedAt, changedBy, lastLevel, leftMs, value } = saved;
-  const timedUntilMs = leftMs === undefined ? undefined : savedMs + leftMs;
-  const position: Position =
-    afterRestart === "on"
-      ? { ...fresh(fullValue(record), "restart"), onSinceMs }
-      : { value, lastLevel, onSinceMs, timedUntilMs, changedBy, changedAt };
-  const endMs = Math.min(onSinceMs + maxOnMsOf(record.settings), position.timedUntilMs ?? Infinity);
-  return isOn(position) && endMs <= nowMs ? fresh(resting, "timer") : position;
-}
-
 /** Persists the position to restore after a restart. */
 export class PositionSaver {
   /** Resolves once the latest position is saved. Never rejects. */
   saved: Promise<void> = Promise.resolve();
   readonly #components: Components;
   readonly #id: string;
-  #position: Position | undefined;
+  #position: SavedPosition | undefined;
 
   constructor(components: Components, { id }: DeviceRecord) {
     this.#components = components;
     this.#id = id;
   }
 
-  /** Saves a position if it differs from the last. */
-  update(position: Position): void {
+  /** Saves what a restart needs, if that has changed. */
+  update(intent: Intent, current: Position, settings: DeviceSettings): void {
     const last = this.#position;
-    if (last?.value === position.value && last.timedUntilMs === position.timedUntilMs) return;
+    const position = this.#toSave(intent, current, settings);
+    if (position === undefined) return;
+    const isSame = last?.value === position.value && last.timedUntilMs === position.timedUntilMs;
+    if (isSame && last.pause?.untilMs === position.pause?.untilMs) return;
     this.#position = position;
     this.saved = this.#save(() => this.#position);
   }
@@ -152,32 +151,32 @@ export class PositionSaver {
     this.saved = this.#save(() => position);
   }
 
-  async #save(current: () => Position | undefined): Promise<void> {
-    const { clock, reservations, saved } = this.#components;
+  #toSave(intent: Intent, position: Position, settings: DeviceSettings): SavedPosition | undefined {
+    const { clock, saved } = this.#components;
+    const latest = pauseOf(intent.commands);
+    const pause = latest !== undefined && latest.untilMs > clock.monotonic() ? latest : undefined;
+    if (afterRestartOf(settings) !== "off" || (pause !== undefined && keepsOwnState(settings)))
+      return { ...positionToRestore(intent, position), pause };
+    // An output that starts off writes only for a person's pause, because a rule may pause it all day.
+    const resting = { ...position, value: restingValue(settings) };
+    if (pause !== undefined && pause.by.type !== "rule") return { ...resting, pause };
+    return (this.#position ?? saved.get(this.#id).output)?.pause === undefined ? undefined : resting;
+  }
+
+  async #save(current: () => SavedPosition | undefined): Promise<void> {
+    const { clock, reservations, saved, snapshots } = this.#components;
     // If that is unknown, any stop counts as later, which is the safe side.
     const lastStopMs = await reservations.lastStopMs().catch(() => 0);
     const latest = current();
     if (latest === undefined) return;
-    const { onSinceMs, timedUntilMs, ...position } = latest;
-    const nowMs = clock.monotonic();
-    const leftMs = timedUntilMs === undefined ? undefined : timedUntilMs - nowMs;
-    const at = clocksOf(this.#components);
-    await saved.saveOutput(this.#id, { ...position, onForMs: nowMs - onSinceMs, leftMs, at, lastStopMs });
+    const { at } = snapshots.stamp(latest);
+    const output = toSavedOutput(latest, { at, lastStopMs }, clock.monotonic());
+    await saved.saveOutput(this.#id, { ...output, isDueOff: saved.get(this.#id).output?.isDueOff });
   }
 }
 
-function clocksOf({ machineTime, now }: Components): SavedOutput["at"] {
-  return { wallMs: now(), bootId: machineTime.bootId, uptimeMs: machineTime.uptimeMs() };
-}
-
-/** If the wall clock has gone back across a reboot, the time is unknown, and taken to exceed every limit. */
-function elapsedSince(then: SavedOutput["at"], now: SavedOutput["at"]): number {
-  const elapsedMs = then.bootId === now.bootId ? now.uptimeMs - then.uptimeMs : now.wallMs - then.wallMs;
-  return elapsedMs >= 0 ? elapsedMs : MAX_DURATION_SECONDS * 1_000;
-}
-
 /** Only a command is restored. A thermostat may be gone after the restart, so its output is saved as off. */
-export function positionToRestore({ commands, thermostat }: Intent, position: Position): Position {
+function positionToRestore({ commands, thermostat }: Intent, position: Position): Position {
   const { latest, rest } = commands;
   if (thermostat !== undefined || latest === undefined) return { ...position, value: rest.value };
   const endMs = latest.sinceMs + latest.forMs;

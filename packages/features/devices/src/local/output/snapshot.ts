@@ -1,7 +1,7 @@
 // What an output's controller leaves for the next peer.
 // That peer may be a later or an earlier release, so only add optional fields.
 
-import { actorSchema, type ReasonSource } from "@pi-controller/device-model";
+import { type Actor, actorSchema, type ReasonSource } from "@pi-controller/device-model";
 import { readSnapshot, type Snapshot, type Times } from "@pi-controller/device-model/snapshot";
 import * as z from "zod";
 import type { Command, Decision, Standing, Thermostat } from "./decision.ts";
@@ -31,7 +31,30 @@ export interface OutputSnapshot extends IntentSnapshot {
   readonly position: Position;
   readonly switchedMs: number;
   readonly offSinceMs: number;
+  /** See `usedBeforePause`. */
+  readonly usedMs?: number | undefined;
 }
+
+/** An "off" for a time. */
+export interface Pause {
+  readonly by: Actor;
+  readonly untilMs: number;
+}
+
+/** The part of the snapshot that is worth a write to the card when it changes, and so survives a power cut. */
+export interface SavedPosition extends Position {
+  readonly pause?: Pause | undefined;
+}
+
+const positionSchema = (instant: Times["instant"]) =>
+  z.object({
+    value: z.number().nullable(),
+    lastLevel: z.number().optional(),
+    fadeLevel: z.number().optional(),
+    onSinceMs: instant,
+    changedBy: actorSchema.optional(),
+    changedAt: z.string().optional(),
+  });
 
 // JSON turns an infinite number into null, which `catch` undoes.
 const commandSchema = ({ instant }: Times): z.ZodType<Command> =>
@@ -54,21 +77,16 @@ const commandSchema = ({ instant }: Times): z.ZodType<Command> =>
       })
       .optional(),
     isApplied: z.boolean(),
+    isResumed: z.boolean().optional(),
     sinceMs: instant,
   });
 
 const snapshotSchema = ({ instant }: Times, command: z.ZodType<Command>): z.ZodType<OutputSnapshot> =>
   z.object({
-    position: z.object({
-      value: z.number().nullable(),
-      lastLevel: z.number().optional(),
-      fadeLevel: z.number().optional(),
-      onSinceMs: instant,
-      changedBy: actorSchema.optional(),
-      changedAt: z.string().optional(),
-    }),
+    position: positionSchema(instant),
     switchedMs: instant.catch(-Infinity),
     offSinceMs: instant.catch(-Infinity),
+    usedMs: z.number().optional(),
     commands: z.object({
       latest: command.optional(),
       pause: command.optional(),
@@ -102,4 +120,18 @@ const snapshotSchema = ({ instant }: Times, command: z.ZodType<Command>): z.ZodT
 /** @returns undefined if it is unreadable */
 export function readOutput(snapshot: Snapshot): OutputSnapshot | undefined {
   return readSnapshot(snapshot, (times) => snapshotSchema(times, commandSchema(times)));
+}
+
+/** @returns undefined if it is unreadable */
+export function readSavedPosition(snapshot: Snapshot): SavedPosition | undefined {
+  return readSnapshot(snapshot, ({ instant }) =>
+    positionSchema(instant).extend({
+      timedUntilMs: instant.optional(),
+      pause: z.object({ by: actorSchema, untilMs: instant }).optional(),
+    }),
+  );
+}
+
+export function pauseOf({ pause }: Pick<CommandsSnapshot, "pause">): Pause | undefined {
+  return pause && { by: pause.by, untilMs: pause.sinceMs + pause.forMs };
 }

@@ -9,8 +9,10 @@ import {
   followsSun,
   type Regulation,
 } from "@pi-controller/device-model";
+import { followResume, readSnapshot, type Snapshot } from "@pi-controller/device-model/snapshot";
 import { isTimeZone, SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import { MeshError, standardUnit } from "@pi-controller/schema";
+import * as z from "zod";
 import { sidesOf } from "../../contract/index.ts";
 import type { Demands } from "../../demands.ts";
 import { reachableTargets, regulatorSettingsOf } from "../../kinds/thermostat.ts";
@@ -23,6 +25,7 @@ import type { Protections } from "../protection/protections.ts";
 import { HELD, RuntimeStore, type RuntimeStoreComponents } from "../runtime-store.ts";
 import { DeviceRegulator } from "./device-regulator.ts";
 import { type Fault, faultOf, rivalRuleOf } from "./faults.ts";
+import { riseSchema } from "./rise-check.ts";
 import { PeriodCache } from "./schedule.ts";
 import { protectionOf, stateOf } from "./state.ts";
 import { afterCommand, afterDemand, decideTarget, type Facts, hasOverrideEnded } from "./target.ts";
@@ -43,6 +46,9 @@ export interface ThermostatComponents
 
 /** Timers follow the monotonic clock, so the wall clock and the time zone are looked at again this often. */
 const CHECK_EVERY_MS = 30_000;
+
+/** The target and its override are not in it, because each command saves those. */
+const snapshotSchema = z.object({ rises: z.record(z.string(), riseSchema) });
 
 /** Computes a thermostat's target, and passes it to a regulator: its own, or that of the rule that defines it. */
 export class ThermostatController implements Controller {
@@ -106,6 +112,20 @@ export class ThermostatController implements Controller {
     const state = this.#state;
     await this.#store.save(actor);
     return state;
+  }
+
+  snapshot(): unknown {
+    return this.#ownRegulator && { rises: this.#ownRegulator.snapshot() };
+  }
+
+  /** A heater that a reboot has switched off needs its whole time to warm up again, so only a planned restart counts. */
+  resume(snapshot: Snapshot): void {
+    if (snapshot.outage().cause !== "restart") return;
+    const onContinue = (): void => {
+      this.#ownRegulator?.resume(readSnapshot(snapshot, () => snapshotSchema)?.rises ?? {});
+      this.#update();
+    };
+    this.#subscriptions.add(followResume(snapshot, "hazardous", { onContinue }));
   }
 
   distrustCard({ hold }: { readonly hold: boolean }): void {

@@ -8,7 +8,7 @@ import { pidCode, proportionalCode } from "../lazy-code.ts";
 import type { Protections } from "../protection/protections.ts";
 import type { SavedStates } from "../saved-states.ts";
 import type { Pid } from "./pid.ts";
-import { RiseCheck } from "./rise-check.ts";
+import { type Rise, RiseCheck } from "./rise-check.ts";
 
 /** How often the integrals may cause a write to the card. They are also saved when the peer stops. */
 const SAVE_EVERY_MS = 3_600_000;
@@ -69,6 +69,18 @@ export class DeviceRegulator implements Regulation {
     for (const { regulator, riseCheck } of this.#sides) {
       riseCheck.reset();
       regulator.stop();
+    }
+  }
+
+  /** The progress of the rise checks, by output. */
+  snapshot(): Record<string, Rise | undefined> {
+    return Object.fromEntries(this.#sides.map(({ output, riseCheck }) => [output, riseCheck.snapshot()]));
+  }
+
+  resume(rises: Readonly<Record<string, Rise>>): void {
+    for (const { output, riseCheck } of this.#sides) {
+      const rise = rises[output];
+      if (rise !== undefined) riseCheck.resume(rise);
     }
   }
 

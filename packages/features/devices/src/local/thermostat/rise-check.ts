@@ -1,10 +1,14 @@
 import { type Clock, SingleTimer } from "@pi-controller/runtime";
+import * as z from "zod";
 import { type DeviceSettings, settingDefaults } from "../../contract/index.ts";
 import { regulatorSettingsOf } from "../../kinds/thermostat.ts";
 import { tidy } from "../driver.ts";
 
 /** After a rise, a fall of up to this many times `minRise` is noise, so that recovering from it is no new rise. */
 const NOISE_FACTOR = 3;
+
+export const riseSchema = z.object({ lowest: z.number(), hasRisen: z.boolean(), heatedMs: z.number() });
+export type Rise = z.infer<typeof riseSchema>;
 
 export interface Observation {
   readonly settings: DeviceSettings;
@@ -52,6 +56,20 @@ export class RiseCheck {
     if (!isActive || isAtTarget) return;
     this.#onSinceMs = this.#clock.monotonic();
     this.#timer.set(Math.max(0, Math.ceil(riseWithinSeconds * 1_000 - this.#heatedMs)));
+  }
+
+  /** Undefined while the reading is at its target, or there has been none. */
+  snapshot(): Rise | undefined {
+    if (this.#lowest === Infinity) return undefined;
+    const runMs = this.#onSinceMs === undefined ? 0 : this.#clock.monotonic() - this.#onSinceMs;
+    return { lowest: this.#lowest, hasRisen: this.#hasRisen, heatedMs: this.#heatedMs + runMs };
+  }
+
+  /** Counts the heating from before a restart, from the next observation on. */
+  resume({ hasRisen, heatedMs, lowest }: Rise): void {
+    this.#lowest = lowest;
+    this.#hasRisen = hasRisen;
+    this.#heatedMs += heatedMs;
   }
 
   reset(): void {

@@ -17,11 +17,12 @@ export class Board {
   readonly chips = new Map<string, (source: SensorSource) => Record<string, number>>();
   /** A peer saves the time once an hour, so this is the last full hour before the power went. */
   lastRanAtMs: number | undefined;
+  /** Undefined while the power is off. */
+  simulation: PinSimulation | undefined;
   readonly #clock: Clock;
   readonly #inputs = new Map<number, Level>();
   readonly #edges = new Map<number, number[]>();
   readonly #listeners: ((gpio: number, isOn: boolean) => void)[] = [];
-  #pins: PinSimulation["pins"] | undefined;
   #leases: Uint8Array = new Uint8Array();
 
   /** @param clock the true time */
@@ -42,7 +43,7 @@ export class Board {
 
   drive(gpio: number, level: Level): void {
     this.#inputs.set(gpio, level);
-    this.#pins?.set(gpio, level);
+    this.simulation?.pins.set(gpio, level);
   }
 
   /** The times at which a relay went on, off, on and so forth. */
@@ -61,7 +62,7 @@ export class Board {
 
   powerOff(): void {
     this.lastRanAtMs = this.#clock.now() - (this.#clock.now() % 3_600_000);
-    this.#pins = undefined;
+    this.simulation = undefined;
     this.#sample();
   }
 
@@ -88,7 +89,7 @@ export class Board {
         const start = hardware.start.bind(hardware);
         hardware.start = async (signal) => {
           await start(signal);
-          this.#pins = hardware.simulation?.pins;
+          this.simulation = hardware.simulation;
           for (const [gpio, level] of this.#inputs) this.drive(gpio, level);
         };
         return watchedPins(hardware, () => {
@@ -102,7 +103,7 @@ export class Board {
 
   #sample(): void {
     for (const gpio of RELAY_PINS) {
-      const isOn = !this.#inputs.has(gpio) && this.#pins?.level(gpio) === "high";
+      const isOn = !this.#inputs.has(gpio) && this.simulation?.pins.level(gpio) === "high";
       if (isOn === this.isOn(gpio)) continue;
       this.#edges.set(gpio, [...this.edgesOf(gpio), this.#clock.now()]);
       for (const listener of this.#listeners) listener(gpio, isOn);

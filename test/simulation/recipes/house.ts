@@ -30,7 +30,8 @@ export class House {
   readonly mesh: TestMesh<typeof manifests.devices, HouseFeatures>;
   readonly #agenda: { readonly atMs: number; readonly act: () => unknown }[] = [];
 
-  constructor(calendar: Calendar) {
+  /** @param startMs the Pis start ten minutes before this */
+  constructor(calendar: Calendar, startMs = calendar.startMs) {
     const transport: Transport = {
       probe: async () => {},
       deliver: async (_destination, { alerts }) => {
@@ -41,7 +42,7 @@ export class House {
     this.calendar = calendar;
     this.mesh = new TestMesh({
       manifests: [manifests.devices, manifests.pins, manifests.history, manifests.alerts, manifests.rules],
-      startMs: calendar.startMs - 10 * MINUTE_MS,
+      startMs: startMs - 10 * MINUTE_MS,
       features: (_context, peer) => {
         peer.node.setPlace(BERLIN);
         return createFeatures(peer, this.boards[peer.node.name as Pi], transport, this.broker);
@@ -113,7 +114,7 @@ export class House {
   /** Carries out the plans, by default until the end of the week. */
   async live(untilMs = this.calendar.endMs): Promise<void> {
     this.plan(untilMs, () => {});
-    for (const { act, atMs } of this.#agenda.toSorted((one, other) => one.atMs - other.atMs)) {
+    for (const { act, atMs } of this.#agenda.splice(0).toSorted((one, other) => one.atMs - other.atMs)) {
       await this.mesh.clock.advance(Math.max(0, atMs - this.nowMs));
       await act();
     }

@@ -125,3 +125,17 @@ it("names the line of a mistyped interval", async () => {
   const rule = `when: { at: "06:00",\n      every: 2 dys }, ${toggle("lamp")}`;
   await expect(houseWith(rule)).rejects.toThrow(/line 8: .* when\.every\w*: must be a duration/);
 });
+
+it.each(["24:00", "23:59:59"])(
+  "keeps an output on until midnight for a window that ends at %s",
+  async (end) => {
+    const { house } = await houseWith(
+      `while: { after: 0:00, before: ${end}, days: Thu }, keep: [{ device: lamp, value: on }]`,
+      `while: { after: 11pm, before: ${end}, days: Thu }, keep: [{ device: pump, value: on }]`,
+    );
+    const midnightMs = spring.at("Fri", "00:00");
+    await house.live(spring.at("Fri", "00:05"));
+    expectTimes(house.boards["pi-a"].edgesOf(LAMP), [at("00:00"), midnightMs], 500);
+    expectTimes(house.boards["pi-a"].edgesOf(PUMP), [at("23:00"), midnightMs], 500);
+  },
+);

@@ -245,3 +245,21 @@ it("a person's off overrules a standing rule through a reboot, until its conditi
   await home.run(100);
   expect(isOn(home)).toBe(true);
 });
+
+it("an upgrade from release 0.3.0, whose snapshots have no time, switches nothing early", async () => {
+  const home = await homeWith({ class: "valve" }, true);
+  await home.set("load", "on", 100);
+  const edges = home.board.record();
+  await home.end(0, { comesBack: true });
+  const guard = home.board.guard.connect(home.clock);
+  await guard.open();
+  for (const [name, { dueMs, note = "" }] of [...guard.inherited]) {
+    const undated = note.replace(/,"at":\{[^}]*\},"lastStopMs":0/, "");
+    expect(undated).not.toBe(note);
+    guard.watch(name, { dueMs, graceMs: Infinity, note: undated });
+  }
+  await home.run(10_000);
+  await home.begin();
+  await home.run(100_000);
+  expect(edges()).toEqual(["17 off at 100 s"]);
+});

@@ -17,8 +17,6 @@ export interface Outage {
 
 /** What is at stake if something resumes, from the least to the most. */
 const RESUME_CLASSES = [
-  // Its outputs have stayed as they were.
-  "kept",
   // It switches nothing on, like a reading, an average or a pause.
   "passive",
   // The owner has asked for it to come back, as with `afterRestart: last`.
@@ -39,7 +37,6 @@ const MAX_OUTAGE_MS = { hazardous: 10 * 60_000, harmless: 60 * 60_000, wanted: I
 /** Whether the work in a snapshot goes on. Its own deadlines, and its outputs' blocks and limits, apply in any case. */
 export function resume({ cause, lengthMs, wasStopped }: Outage, resumeClass: ResumeClass): Verdict {
   if (cause === "old-card" || resumeClass === "never") return "drop";
-  if (resumeClass === "kept") return "continue";
   if (resumeClass === "passive") {
     if (lengthMs === undefined) return "wait";
     return lengthMs < Infinity ? "continue" : "drop";

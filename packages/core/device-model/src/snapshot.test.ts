@@ -27,15 +27,14 @@ it.each<[ResumeClass, Partial<Outage>, Verdict]>([
   ["passive", { wasStopped: true }, "continue"],
   ["passive", { lengthMs: undefined }, "wait"],
   ["passive", { lengthMs: Infinity }, "drop"],
-  ["kept", { cause: "crash" }, "continue"],
-  ["kept", { cause: "old-card" }, "drop"],
+  ["passive", { cause: "old-card" }, "drop"],
   ["never", {}, "drop"],
 ])("the verdict on %s work after %o is %s", (resumeClass, outage, verdict) => {
   expect(resume({ ...reboot, ...outage }, resumeClass)).toBe(verdict);
 });
 
 it("work on several outputs has the class of the most dangerous", () => {
-  expect(strictestOf(["kept", "hazardous", "harmless"])).toBe("hazardous");
+  expect(strictestOf(["passive", "hazardous", "harmless"])).toBe("hazardous");
 });
 
 it("a deadline in a snapshot arrives on the reader's clock", () => {

@@ -114,8 +114,9 @@ export const outputMutations: readonly Mutation[] = [
   {
     name: "outputs-idle-off-ignored",
     file: `${devices}/local/output/intent.ts`,
-    find: "    this.commands.give(command);\n",
-    replace: "    if (isOn(command) || this.thermostat?.value !== 'off') this.commands.give(command);\n",
+    find: "    this.commands.give(command);\n    return",
+    replace:
+      "    if (isOn(command) || this.thermostat?.value !== 'off') this.commands.give(command);\n    return",
     why: "A command overrides a thermostat even if it does not change the value.",
     invariant: "outputs",
     hunt: alone,

@@ -125,8 +125,8 @@ export const protectionMutations: readonly Mutation[] = [
   {
     name: "protections-heats-without-rise",
     file: `${devices}/local/thermostat/rise-check.ts`,
-    find: "this.#heatedMs += ",
-    replace: "this.#heatedMs = ",
+    find: "this.#heatedMs += this",
+    replace: "this.#heatedMs = this",
     why: "A thermostat trips when it has heated for its set time without a rise.",
     invariant: "trips",
     hunt: alone,

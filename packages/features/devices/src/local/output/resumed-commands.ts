@@ -55,10 +55,11 @@ export class ResumedCommands {
 
   #resumeLatest(snapshot: Snapshot, before: OutputSnapshot): void {
     const { latest } = before.commands;
-    if (latest === undefined) return;
+    // A rule resumes its own commands, because only it knows which outputs belong together.
+    if (latest === undefined || latest.by.type === "rule") return;
     if (isOn(latest)) {
       if (isUnderWay(this.#components.record(), before)) this.#resumeOn(snapshot, before);
-    } else if (isManual(latest) && (before.thermostat !== undefined || before.standing.some(isOn)))
+    } else if (before.thermostat !== undefined || before.standing.some(isOn))
       this.#resumeOff(snapshot, before, latest);
   }
 
@@ -121,7 +122,7 @@ export class ResumedCommands {
     return isOn(pin.position) ? command : { ...command, restores: { ...position, onSinceMs } };
   }
 
-  /** A pump may need the valve, and a heater the fan, that the same person or rule had switched on, and that now stays off. */
+  /** A pump may need the valve, and a heater the fan, that the same person had switched on, and that now stays off. */
   #lacksCompanion({ commands, thermostat }: OutputSnapshot): boolean {
     const { handOver, record, snapshots } = this.#components;
     if (thermostat !== undefined || record().settings.class === "valve") return false;
@@ -161,16 +162,12 @@ export class ResumedCommands {
   }
 }
 
-function isManual({ by }: Command): boolean {
-  return by.type !== "rule";
-}
-
 /** Whether an output was on for a command that ends by itself, and that `afterRestart` does not decide on. */
 function isUnderWay(
   { settings }: DeviceRecord,
   { commands: { latest }, position, thermostat }: OutputSnapshot,
 ): boolean {
   if (latest?.isApplied !== true || !isOn(position) || resumeClassOf(settings) === "never") return false;
-  if (thermostat !== undefined) return isManual(latest);
+  if (thermostat !== undefined) return true;
   return latest.forMs < Infinity && afterRestartOf(settings) === "off";
 }

@@ -184,6 +184,13 @@ describe("a heater's plug", () => {
     expect(trip?.remedy).toContain("may still be on");
   });
 
+  it("is shown as on while it is being told to go off again", async () => {
+    const { home, plug } = await homeWith(HEATER);
+    Object.assign(plug, { isOn: true, isLocked: true }).setOnline(true);
+    await home.run(500);
+    expect((await home.state(name)).values).toEqual({ on: 1 });
+  });
+
   it("warns that it comes back on after a power cut", async () => {
     const { home } = await homeWith(HEATER, { powerOnState: 3 });
     expect((await home.set(name, "on")).warning).toContain("PowerOnState 0");

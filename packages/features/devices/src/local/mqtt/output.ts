@@ -217,7 +217,10 @@ export class MqttOutput implements MqttConnection, RemoteSwitch {
     const { wanted } = this.#device;
     const isResent = this.#mustResend && (value === 0 || this.endpoint.outage === undefined);
     this.#mustResend = false;
-    if (value !== wanted.value || isResent) this.#device.command(value);
+    if (value !== wanted.value || isResent) {
+      this.#device.command(value);
+      this.#notify?.({ type: "status" });
+    }
     await this.#until(() => wanted.progress !== "sent" || wanted.value !== value, 2 * CONFIRM_WITHIN_MS);
     if (wanted.isOn && wanted.isConfirmed) this.#withdrawn = undefined;
   }

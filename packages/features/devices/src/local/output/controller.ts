@@ -311,12 +311,24 @@ export class OutputController implements Controller {
   }
 
   #onRemoteChange(change: RemoteChange): void {
+    this.#retractOff();
     this.#pin.follow(change);
     if (change.type === "interrupted") this.#interrupt();
     // If the command is refused, the next write undoes the change.
     if (change.type === "operated" && this.#pin.outage === undefined)
       this.operate(change, { type: "mqtt" }).catch(() => undefined);
     this.#passes.request();
+  }
+
+  /** A pass can wait for a device on MQTT for seconds, and an outdated "off" must not be shown for that long. */
+  #retractOff(): void {
+    const remote = this.#pin.held?.remote;
+    if (remote === undefined || Object.values(this.#state.values)[0] !== 0) return;
+    // The pass reports a wanted "on", together with its cause.
+    if (remote.reported === 0 || (remote.reported !== undefined && !remote.isDueOff)) return;
+    this.#reported = "";
+    this.#state = remote.shown(this.#state);
+    this.#components.report(this.#state);
   }
 
   /** After a stall, the pin's owner also reports a stop. */

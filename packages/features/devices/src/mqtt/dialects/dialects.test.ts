@@ -79,6 +79,7 @@ describe("a dialect", () => {
       '{"power_on_behavior":"off"}',
       { traits: { startsOff: true } },
     ],
+    ["switch", { tasmota: "a" }, "stat/a/STATE", '{"POWER":"ON"}', { state: "ON" }],
     ["dimmer", { ...typed, field: "brightness" }, "s", '{"ison":false,"brightness":40}', { state: false }],
   ])("reads a %s at %j on %s", (kind, mqtt, topic, payload, expected) => {
     const dialect = dialectOf({ kind, mqtt });

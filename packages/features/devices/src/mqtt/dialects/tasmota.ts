@@ -20,6 +20,8 @@ const MOTIONS: ReadonlyMap<unknown, string> = new Map([
   [-1, "closing"],
 ]);
 
+/** With SetOption4, these commands answer on a topic of their own instead of RESULT. */
+const OWN_ANSWERS = ["STATE", "PULSETIME", "POWERONSTATE", "DIMMER", "CHANNEL"];
 /** With this PowerOnState, PulseTime switches the relay on instead of off. */
 const INVERTED_PULSE_TIME = 5;
 
@@ -69,7 +71,12 @@ export function tasmota(
   const readings = kind === "button" ? [] : [topicOf("tele", "SENSOR"), topicOf("stat", "STATUS10")];
   return {
     topics: isOutput
-      ? [result, ...powerTopics, topicOf("tele", "STATE")]
+      ? [
+          result,
+          ...powerTopics,
+          ...OWN_ANSWERS.map((each) => topicOf("stat", each)),
+          topicOf("tele", "STATE"),
+        ]
       : [...readings, ...(kind === "sensor" ? [] : results)],
     availability: [topicOf("tele", "LWT")],
     queries: kind === "button" ? [] : [isOutput ? command("STATE") : command("STATUS", 10)],

@@ -1,5 +1,5 @@
 // When a rule blocks, and what that means for a device: "Blocks" in docs/guides/protections.md.
-import { dependsOnPast } from "./conditions.ts";
+import { dependsOnPast, isAwaiting } from "./conditions.ts";
 import type { Hold } from "./events.ts";
 import type { BlockStatus, Either, NodeState, Protected, Rule, RunningRule } from "./state.ts";
 
@@ -26,6 +26,7 @@ export interface Lockout extends Pick<Block, "hold" | "onsetMs"> {
 export function followBlock(state: NodeState, rule: RunningRule): void {
   const { isBlocking, run, spec } = rule;
   const status = findingOf(state, rule);
+  run.isBridging &&= status === "starting" && run.judgement !== undefined && isAwaiting(run.judgement);
   if (status !== "clear" || !isBlocking || spec.offDelaySeconds === undefined)
     enterBlock(state, rule, status);
   else enterBlock(state, rule, "holds", run.block?.endsAtMs ?? state.nowMs + 1_000 * spec.offDelaySeconds);
@@ -73,6 +74,7 @@ export function recallBlocks({ rules }: NodeState, either: Either): void {
 }
 
 function statusOf({ isBlocking, run, spec, status }: Rule): BlockStatus {
+  if (run?.isBridging === true) return "clear";
   const found =
     run?.block?.status ?? (status === "inactive" || status === "running" ? "starting" : "unknown");
   const isUnchecked = found === "unknown" || (found === "starting" && !isBlocking);

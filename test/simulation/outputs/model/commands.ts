@@ -111,6 +111,7 @@ export function operate(
     return;
   }
   if (rule === undefined) Object.assign(output, { isHeld: false, cardSettings: undefined });
+  overtakeRuns(state, device, rule);
   const values = valuesFor(state.rules.get(rule ?? "")?.spec, device);
   if (rule !== undefined && value === "off" && values[0] !== "off" && leaveToOthers(state, output, rule))
     return;
@@ -125,6 +126,17 @@ export function operate(
     output.claims = [...output.claims.filter((claim) => claim.rule !== rule), command];
   }
   if (state.isStopped) interrupt(output);
+}
+
+/** Someone else's command keeps an interrupted run from going on. */
+function overtakeRuns({ rules }: NodeState, device: string, by: string | undefined): void {
+  for (const { run, spec } of rules.values()) {
+    if (run === undefined || spec.name === by || valuesFor(spec, device).length === 0) continue;
+    run.interrupted = undefined;
+    run.effects &&= run.effects.map((each) =>
+      each.device === device ? { ...each, isCertain: false } : each,
+    );
+  }
 }
 
 /** The values that a rule gives a device, in order. */

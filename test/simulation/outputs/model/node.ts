@@ -7,6 +7,7 @@ import { deleteSwitch, replaceRule, saveSwitch } from "./edits.ts";
 import type { NodeEvent } from "./events.ts";
 import { loseFeed } from "./feeds.ts";
 import { applyToInput } from "./inputs.ts";
+import { decideRun, isDecidable, repeatEffects } from "./outages.ts";
 import { limitOf, reachLimit } from "./outputs.ts";
 import { finishPause, noteReport, pauseEndOf } from "./pauses.ts";
 import { enforceProtections, lift, protectedDevices, reset, tripOnOldCard } from "./protections.ts";
@@ -23,7 +24,7 @@ import {
 import { riseDeadlineOf, tripWithoutRise } from "./rise.ts";
 import { changeFeed, fire, loseInput, outputsOf, rejudge, reviewRules, runningRules } from "./rules.ts";
 import { haltSequence, isUnderWay, runFrom, switchSequence } from "./sequences.ts";
-import { enterPhase } from "./standing.ts";
+import { enterPhase, followWhile, isDelayDecidable } from "./standing.ts";
 import { type Either, type NodeState, type Output, type RunningRule } from "./state.ts";
 import { checkTimes, nextTimeCheck } from "./time-rules.ts";
 
@@ -101,6 +102,15 @@ function ruleDeadlinesOf(state: NodeState, rule: RunningRule, either: Either): D
     { atMs: lostAtMs, happen: () => loseInput(state, rule, either) },
     { atMs: firesAtMs, happen: () => fire(state, rule, either) },
     { atMs: wait?.endsAtMs ?? Infinity, happen: () => runFrom(state, rule, wait?.next ?? 0, either) },
+    { atMs: isDecidable(state, rule) ? state.nowMs : Infinity, happen: () => decideRun(state, rule, either) },
+    {
+      atMs: isDelayDecidable(state, rule) ? state.nowMs : Infinity,
+      happen: () => followWhile(state, rule, either),
+    },
+    ...(rule.run.effects ?? []).map(({ repeatsAtMs = Infinity }) => ({
+      atMs: repeatsAtMs,
+      happen: () => repeatEffects(state, rule, either),
+    })),
     { atMs: pauseEndOf(state, rule), happen: () => finishPause(state, rule, either) },
     { atMs: delayEndsAtMs, happen: () => enterPhase(state, rule, "idle") },
     { atMs: rule.run.block?.endsAtMs ?? Infinity, happen: () => enterBlock(state, rule, "clear") },
@@ -268,7 +278,7 @@ function setStop(state: NodeState, isStopped: boolean, either: Either): void {
   state.graceEndsAtMs = state.nowMs + GRACE_MS;
   if (isStopped) haltCovers(state);
   for (const rule of runningRules(state)) {
-    rule.run.pause = undefined;
+    Object.assign(rule.run, { interrupted: undefined, pause: undefined });
     if (!isUnderWay(state, rule) || outputsOf(state, rule.spec).length === 0) continue;
     if (isStopped || either()) haltSequence(state, rule, either);
   }

@@ -46,8 +46,12 @@ export function inheritPause(
   run.pause = { ...wait, devices, endsAtMs: waitOf(state, actions, next - 1)?.endsAtMs ?? 0 };
 }
 
-export function pauseEndOf({ clock, outputs, phase }: NodeState, { run: { pause } }: RunningRule): number {
-  if (pause === undefined || phase !== "ready" || !clock.isKnown) return Infinity;
+export function pauseEndOf(
+  { clock, outputs, phase }: NodeState,
+  { run: { interrupted, pause } }: RunningRule,
+): number {
+  if (pause === undefined || interrupted !== undefined || phase !== "ready" || !clock.isKnown)
+    return Infinity;
   if (!pause.devices.every((device) => outputs.has(device))) return Infinity;
   return Math.min(pause.endsAtMs, pause.endsAtWallMs - clock.offsetMs);
 }

@@ -8,10 +8,11 @@ import { readyCovers } from "./covers.ts";
 import type { End, NodeEvent } from "./events.ts";
 import { loseFeed } from "./feeds.ts";
 import { adoptOutputs, keepOutputs, releaseOutputs } from "./guard.ts";
+import { leaveRun } from "./outages.ts";
 import { limitOf } from "./outputs.ts";
 import { beginOverride, dropOverride, overrideOf, settleOverride } from "./overrides.ts";
 import { leaveRise } from "./rise.ts";
-import { reviewRules } from "./rules.ts";
+import { reviewRules, runningRules } from "./rules.ts";
 import { abortSequence, isUnderWay, timeSequence } from "./sequences.ts";
 import { keptValueOf } from "./standing.ts";
 import {
@@ -58,7 +59,7 @@ function forgetRules(state: NodeState): void {
 }
 
 function endProcess(state: NodeState, ended: End, either: Either): void {
-  for (const rule of state.rules.values()) if (rule.run !== undefined) rule.memory = { ...rule.run };
+  for (const rule of runningRules(state)) rule.memory = leaveRun(state, rule, ended.how);
   const waiting = [...state.rules.values()].filter((rule) => isUnderWay(state, rule));
   // A starting node's writes can queue, and a power cut before the write repeats the firing; see "Card writes".
   for (const { memory } of ended.how === "off" && state.phase === "starting" ? waiting : []) {
@@ -70,7 +71,7 @@ function endProcess(state: NodeState, ended: End, either: Either): void {
     abortSequence(state, rule, either);
     rule.unfinished = "certainly";
   }
-  if (ended.how !== "off" && state.phase === "ready") handOver(state, ended, either);
+  if (ended.how !== "off" && state.phase === "ready") handOver(state, ended);
   noteLastTarget(state, either);
   const { climate } = state;
   if (climate !== undefined) {
@@ -93,10 +94,10 @@ function endProcess(state: NodeState, ended: End, either: Either): void {
   state.phase = "down";
 }
 
-function handOver(state: NodeState, ended: End, either: Either): void {
+function handOver(state: NodeState, ended: End): void {
   for (const rule of state.rules.values()) {
     const { run, spec, status } = rule;
-    if (ended.how === "restart") timeSequence(state, rule, either);
+    timeSequence(state, rule);
     noteEffects(state);
     rule.before = { run, status, demands: state.demands.filter((each) => each.rule === spec.name) };
   }

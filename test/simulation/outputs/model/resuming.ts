@@ -1,6 +1,7 @@
 // Rules that carry on with their outputs: "Restarts" in docs/reference/rules.md.
 import { isAwaiting } from "./conditions.ts";
 import { FIRST_REPORT_MS, loseFeed } from "./feeds.ts";
+import { offTimesOf } from "./sequences.ts";
 import { demand } from "./standing.ts";
 import type { Either, Judgement, NodeState, Rule, RuleRun, RunningRule } from "./state.ts";
 
@@ -55,12 +56,18 @@ export function resumeRun(state: NodeState, rule: RunningRule, old: RuleRun): Ju
   const { delayEndsAtMs, isDeferred, phase, wait, wasSkipped } = old;
   const isWhole = keptDevicesOf(state, rule).every(Boolean);
   const firesAtMs = old.firesAtMs ?? old.resumed?.firesAtMs;
+  // The guard may have switched off an output that the steps after the wait still need.
+  const offTimes = [...offTimesOf(spec.actions ?? [], wait).values()];
+  const isIntact = isWhole && offTimes.every((atMs) => atMs === wait?.endsAtMs || atMs > state.nowMs);
   Object.assign(run, {
+    effects: isIntact ? old.effects?.map((each) => ({ ...each, repeatsAtMs: undefined })) : undefined,
+    isBridging: isWhole && old.block?.status === "clear" && old.judgement?.hasEnded === true,
+    stepped: old.stepped,
     delayEndsAtMs,
     isDeferred,
     phase,
-    started: isWhole ? old.started : undefined,
-    wait: isWhole && old.only === undefined ? wait : undefined,
+    started: isIntact ? old.started : undefined,
+    wait: isIntact && old.only === undefined ? wait : undefined,
     wasSkipped,
   });
   if (old.judgement !== undefined && old.judgement.truth === undefined && isAwaiting(old.judgement))

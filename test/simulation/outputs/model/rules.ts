@@ -3,6 +3,7 @@ import { endCommands, fallBack, fallbackFor, forgetLast } from "./commands.ts";
 import { conditionInputsOf, firstJudgement, isAwaiting, judge } from "./conditions.ts";
 import type { RuleSpec } from "./events.ts";
 import { awaitedFeed, feedReading, loseFeed } from "./feeds.ts";
+import { extendLateOutputs, inheritRun } from "./outages.ts";
 import { inheritPause } from "./pauses.ts";
 import { keptDevicesOf, recallRun, resumeRun } from "./resuming.ts";
 import {
@@ -13,7 +14,7 @@ import {
   runFrom,
   startSequence,
 } from "./sequences.ts";
-import { followWhile, keepOffWhileSuspended, withdraw } from "./standing.ts";
+import { followWhile, isOwedDelay, keepOffWhileSuspended, withdraw } from "./standing.ts";
 import {
   type Either,
   type Feed,
@@ -156,10 +157,15 @@ function start(state: NodeState, rule: Rule, either: Either): void {
     old === undefined ? memory && recallRun(running, memory, either) : resumeRun(state, running, old);
   finishSequence(state, rule, memory, either);
   if (memory !== undefined && run.wait === undefined) inheritPause(state, running, memory);
+  if (memory !== undefined && (run.wait ?? run.effects) === undefined)
+    inheritRun(state, running, memory, either);
+  if (old === undefined && isOwedDelay(rule, memory) && either()) run.owedDelay = memory;
   run.judgement = firstJudgement(state, rule, parts);
-  if (run.wait !== undefined && run.wait.endsAtMs <= state.nowMs)
+  if (run.wait !== undefined && run.wait.endsAtMs <= state.nowMs) {
+    extendLateOutputs(state, running, either);
     runFrom(state, running, run.wait.next, either);
-  if (rule.spec.while !== undefined) followWhile(state, running);
+  }
+  if (rule.spec.while !== undefined) followWhile(state, running, either);
   const input = state.inputs.get(name ?? "");
   if (input !== undefined && takeReading(state, running, input)) fire(state, running, either);
   if (run.isDeferred) rejudge(state, running, either);
@@ -235,7 +241,7 @@ function actIfAllowed(state: NodeState, rule: RunningRule, either: Either): void
 export function rejudge(state: NodeState, rule: RunningRule, either: Either): void {
   const { run, spec } = rule;
   run.judgement &&= judge(state, spec, run.judgement);
-  if (spec.while !== undefined) followWhile(state, rule);
+  if (spec.while !== undefined) followWhile(state, rule, either);
   const canEnd =
     spec.when?.type === "reading" || (spec.when?.type === "change" && spec.when.to !== undefined);
   if (canEnd && run.condition !== "fired") run.isDeferred = false;

@@ -1,9 +1,10 @@
 // Actions with `wait`, and sequence devices, as in docs/reference/rules.md and docs/guides/sequences.md.
-import { currentCommand, fallbackFor, operate, stateActionsOf, thermostatOf } from "./commands.ts";
+import { fallbackFor, operate, stateActionsOf } from "./commands.ts";
 import { moveByRule } from "./covers.ts";
-import type { Action } from "./events.ts";
-import { limitOf } from "./outputs.ts";
+import type { Action, SetAction } from "./events.ts";
 import type { Either, NodeState, Rule, RuleRun, RunningRule, Wait } from "./state.ts";
+
+const NOTHING_LEFT = { effects: undefined, interrupted: undefined, pause: undefined };
 
 /** The index of the first wait from `index` on, or else the number of actions. */
 export function nextWait(actions: readonly Action[], index: number): number {
@@ -53,7 +54,7 @@ export function startSequence(state: NodeState, rule: RunningRule, either: Eithe
     (each) => sets(actions.slice(0, next), each) && !sets(first, each),
   );
   switchOff(state, rule, leftOn, either);
-  Object.assign(rule.run, { pause: undefined, only: undefined });
+  Object.assign(rule.run, { ...NOTHING_LEFT, only: undefined });
   runFrom(state, rule, 0, either);
 }
 
@@ -61,9 +62,12 @@ export function runFrom(state: NodeState, rule: RunningRule, index: number, eith
   const { run, spec } = rule;
   const { actions = [], name } = spec;
   const end = nextWait(actions, index);
+  const hasWaits = nextWait(actions, 0) < actions.length;
+  if (hasWaits) run.stepped = { atMs: state.nowMs, offsetMs: state.clock.offsetMs };
   for (const action of actions.slice(index, end)) {
     if (action.type === "set" && run.only?.includes(action.device) === false) continue;
     if (action.type === "set") operate(state, { ...action, rule: name }, either);
+    if (action.type === "set" && hasWaits) noteStep(state, run, action);
     if (action.type === "set") moveByRule(state, action, run.onset);
     const endMs = state.nowMs + 1_000 * (action.forSeconds ?? 0);
     run.started &&= { ...run.started, timedUntilMs: Math.max(run.started.timedUntilMs, endMs) };
@@ -82,6 +86,7 @@ export function isUnderWay({ nowMs }: NodeState, { run }: Rule): boolean {
 
 /** A person starts or stops a sequence device. */
 export function switchSequence(state: NodeState, rule: RunningRule, isOn: boolean, either: Either): void {
+  rule.run.interrupted = undefined;
   if (isOn === isUnderWay(state, rule)) return;
   if (!isOn) {
     endRun(state, rule, { isByCommand: true }, either);
@@ -116,7 +121,7 @@ function endRun(state: NodeState, rule: Rule, { isByCommand = false }, either: E
     goingOff.map(([device]) => device),
     either,
   );
-  Object.assign(run, { started: undefined, wait: undefined });
+  Object.assign(run, { effects: undefined, started: undefined, wait: undefined });
   rule.unfinished = "perhaps";
 }
 
@@ -130,7 +135,7 @@ export function abortSequence(state: NodeState, rule: Rule, either: Either): voi
 export function dropUnlessPausing(state: NodeState, rule: RunningRule, either: Either): void {
   const { run, spec } = rule;
   const { actions = [] } = spec;
-  if (run.wait === undefined && run.pause === undefined) return;
+  if ((run.wait ?? run.pause ?? run.interrupted) === undefined) return;
   const outputs = [...state.outputs.values()].filter(({ name }) => sets(actions, name));
   const mayGoOn =
     outputs.every(({ settings }) => settings.class === undefined) &&
@@ -138,7 +143,7 @@ export function dropUnlessPausing(state: NodeState, rule: RunningRule, either: E
   const isPlainPause =
     actions.length === 3 && actions.every((each) => each.type === "wait" || each.value !== "toggle");
   if (mayGoOn && (isPlainPause || either())) return;
-  Object.assign(run, { pause: undefined, wait: undefined });
+  Object.assign(run, { ...NOTHING_LEFT, wait: undefined });
   rule.unfinished = "perhaps";
 }
 
@@ -153,44 +158,49 @@ export function haltSequence(state: NodeState, rule: Rule, either: Either): void
 /** Drops the remaining actions, and switches off what they would have switched off. */
 function dropActions(state: NodeState, rule: Rule, either: Either): void {
   const { run, spec } = rule;
-  if (run !== undefined) run.pause = undefined;
+  if (run !== undefined) Object.assign(run, NOTHING_LEFT);
   if (run?.wait === undefined) return;
   switchOff(state, rule, pendingOff(spec.actions ?? [], run.wait.next), either);
   run.wait = undefined;
   rule.unfinished = "perhaps";
 }
 
-/** At a planned restart, what a sequence has switched on still goes off at the end of the current wait. */
-export function timeSequence(
-  state: NodeState,
-  { run, spec: { actions = [], name } }: Rule,
-  either: Either,
-): void {
-  if (run?.wait === undefined) return;
-  const { endsAtMs, next } = run.wait;
-  const steps = actions.slice(next, nextWait(actions, next)).filter((step) => step.type === "set");
-  for (const output of state.outputs.values()) {
-    const { fallbacks, isOn, name: device } = output;
-    const command = currentCommand(state, output);
-    const goesOff =
-      steps.findLast((step) => step.device === device)?.value === "off" &&
-      sets(actions.slice(0, next), device);
-    if (
-      !goesOff ||
-      !isOn ||
-      command === undefined ||
-      fallbacks.length > 0 ||
-      limitOf(output, command) <= endsAtMs
+/** When the remaining actions switch off each output that the earlier ones have set. */
+export function offTimesOf(actions: readonly Action[], wait: Wait | undefined): Map<string, number> {
+  const times = new Map<string, number>();
+  const { next = actions.length } = wait ?? {};
+  let atMs = wait?.endsAtMs ?? 0;
+  for (const action of actions.slice(next)) {
+    if (action.type === "wait") atMs += 1_000 * action.forSeconds;
+    else if (
+      action.value === "off" &&
+      sets(actions.slice(0, next), action.device) &&
+      !times.has(action.device)
     )
-      continue;
-    // That need not apply to a command of `afterRestart`, or to an override that ends sooner.
-    if ((command.rule === undefined || thermostatOf(state, output) !== undefined) && either()) continue;
-    operate(
-      state,
-      { type: "set", device, value: "on", forSeconds: (endsAtMs - state.nowMs) / 1_000, rule: name },
-      either,
-    );
+      times.set(action.device, atMs);
   }
+  return times;
+}
+
+/** However a process ends, what a sequence has switched on still goes off on time. */
+export function timeSequence({ outputs }: NodeState, { run, spec: { actions = [], name } }: Rule): void {
+  for (const [device, atMs] of offTimesOf(actions, run?.wait)) {
+    const output = outputs.get(device);
+    if (output?.command?.isOn !== true || output.command.rule !== name) continue;
+    const { forMs = Infinity, givenAtMs, sinceMs = givenAtMs } = output.command;
+    output.command = { ...output.command, forMs: Math.min(forMs, atMs - sinceMs) };
+  }
+}
+
+/** A later step for a device replaces the effect of an earlier one. */
+function noteStep(
+  { nowMs, outputs }: NodeState,
+  run: RuleRun,
+  { device, forSeconds, value }: SetAction,
+): void {
+  const others = run.effects?.filter((each) => each.device !== device) ?? [];
+  const effect = { device, isCertain: true, untilMs: forSeconds && nowMs + 1_000 * forSeconds };
+  run.effects = value === "on" && outputs.has(device) ? [...others, effect] : others;
 }
 
 /**
@@ -226,7 +236,7 @@ export function restoreStates(state: NodeState, rule: RunningRule, either: Eithe
   };
   const only = devices.filter((device) => !mayBeOverridden(device) || either());
   if (isWhole && only.length === devices.length) {
-    run.only = only;
+    Object.assign(run, { ...NOTHING_LEFT, only });
     runFrom(state, rule, 0, either);
     return;
   }

@@ -5,10 +5,11 @@ import { endCommands, takeInterlock } from "./commands.ts";
 import { isAwaiting } from "./conditions.ts";
 import { moveByRule } from "./covers.ts";
 import type { Keep } from "./events.ts";
-import type { NodeState, Output, Rule, RuleRun, RunningRule } from "./state.ts";
+import { errorOf, isMeasured, mayGoOnAgain } from "./outages.ts";
+import type { Either, NodeState, Output, Rule, RuleRun, RunningRule } from "./state.ts";
 
 /** Lets a standing rule follow the latest judgement of its condition. */
-export function followWhile(state: NodeState, rule: RunningRule): void {
+export function followWhile(state: NodeState, rule: RunningRule, either: Either): void {
   const { run, spec } = rule;
   if (spec.block !== undefined) followBlock(state, rule);
   if (run.judgement === undefined || spec.block !== undefined) return;
@@ -19,7 +20,10 @@ export function followWhile(state: NodeState, rule: RunningRule): void {
   } else if (truth === undefined) {
     const mayWait = isAwaiting(run.judgement) && run.isOverdue !== true;
     if (!mayWait && spec.onStale !== "keep") enterPhase(state, rule, "stale");
+  } else if (run.owedDelay !== undefined) {
+    resumeDelay(state, rule, either);
   } else if (run.phase === "holding" && spec.offDelaySeconds !== undefined) {
+    run.stepped = { atMs: state.nowMs, offsetMs: state.clock.offsetMs };
     Object.assign(run, { phase: "delayed", delayEndsAtMs: state.nowMs + 1_000 * spec.offDelaySeconds });
   } else if (run.phase !== "delayed") enterPhase(state, rule, "idle");
   // A duration that began with a start or after a gap proves nothing about the time before.
@@ -27,9 +31,48 @@ export function followWhile(state: NodeState, rule: RunningRule): void {
   else if (truth !== true && run.onset === "live") run.onset = "late";
 }
 
+export function isOwedDelay({ spec }: Rule, old: RuleRun | undefined): boolean {
+  return spec.offDelaySeconds !== undefined && (old?.phase === "holding" || old?.phase === "delayed");
+}
+
+/** Whether an off delay from before an outage has all that it was waiting for. */
+export function isDelayDecidable(state: NodeState, { run: { judgement, owedDelay } }: RunningRule): boolean {
+  return (
+    owedDelay?.outage !== undefined &&
+    judgement?.truth === false &&
+    state.phase === "ready" &&
+    isMeasured(state, owedDelay.outage)
+  );
+}
+
+/** What it kept off stays off at once. It runs in full if it had not begun, or while nobody knows how much of it is left. */
+function resumeDelay(state: NodeState, rule: RunningRule, either: Either): void {
+  const { run, spec } = rule;
+  const old = run.owedDelay;
+  if (old?.outage === undefined) return;
+  const { delayEndsAtMs, outage } = old;
+  const isDecidable = isDelayDecidable(state, rule);
+  if (run.phase === "delayed" && !isDecidable) return;
+  const errorMs = isMeasured(state, outage) && either() ? errorOf(state, old, either) : undefined;
+  const fullMs = run.delayEndsAtMs ?? state.nowMs + 1_000 * (spec.offDelaySeconds ?? 0);
+  const endsAtMs = delayEndsAtMs === undefined || errorMs === undefined ? fullMs : delayEndsAtMs - errorMs;
+  if (endsAtMs <= state.nowMs || (run.phase === "delayed" && either())) {
+    enterPhase(state, rule, "idle");
+    return;
+  }
+  const mayStart = ({ device }: Keep): boolean =>
+    isDecidable && errorMs !== undefined && mayGoOnAgain(state, outage, device, errorMs);
+  for (const keep of spec.keep ?? []) {
+    const isDue = keep.value === "off" ? run.phase !== "delayed" : mayStart(keep);
+    const isOwed = outage.demanded.includes(keep.device) && !state.covers.has(keep.device);
+    if (isDue && isOwed && either()) demand(state, spec.name, keep);
+  }
+  Object.assign(run, { phase: "delayed", delayEndsAtMs: endsAtMs, owedDelay: isDecidable ? undefined : old });
+}
+
 export function enterPhase(state: NodeState, { run, spec }: RunningRule, phase: RuleRun["phase"]): void {
   const isAfterGap = run.phase === "stale" && phase === "holding";
-  Object.assign(run, { phase, delayEndsAtMs: undefined });
+  Object.assign(run, { phase, delayEndsAtMs: undefined, owedDelay: undefined });
   for (const keep of spec.keep ?? []) {
     const { device, value } = keep;
     const isCover = state.covers.has(device);

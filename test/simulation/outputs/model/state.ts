@@ -2,6 +2,7 @@ import type {
   ClimateSettings,
   CoverCommand,
   CoverSettings,
+  Ending,
   Hold,
   InputSettings,
   Keep,
@@ -202,6 +203,24 @@ export interface Wait {
   readonly endsAtWallMs: number;
 }
 
+/** An "on" that a rule's actions have given, and not taken back. */
+export interface Effect {
+  readonly device: string;
+  readonly untilMs: number | undefined;
+  /** When a limit or another command was going to end it sooner. */
+  readonly limitMs?: number | undefined;
+  /** False if something else may have ended it. */
+  readonly isCertain: boolean;
+  readonly repeatsAtMs?: number | undefined;
+}
+
+/** How a rule's process ended. */
+export interface Outage extends Omit<LastCommand, "command"> {
+  readonly how: Ending;
+  /** The devices that the rule kept at a value then. */
+  readonly demanded: readonly string[];
+}
+
 /** Its feed is that of its trigger or sensor. */
 export interface RuleRun extends Feed {
   judgement?: Judgement | undefined;
@@ -209,6 +228,16 @@ export interface RuleRun extends Feed {
   isDeferred: boolean;
   wasSkipped: boolean;
   wait?: Wait | undefined;
+  effects?: readonly Effect[] | undefined;
+  /** When its actions or its phase last moved on, and the node's `clock.offsetMs` then. */
+  stepped?: { readonly atMs: number; readonly offsetMs: number } | undefined;
+  /** Only once its process has ended. */
+  outage?: Outage;
+  /** Its run in the last process, while its actions or its off delay may still go on. */
+  interrupted?: RuleRun | undefined;
+  owedDelay?: RuleRun | undefined;
+  /** Its block was clear before a restart, which counts until its first readings. */
+  isBridging?: boolean;
   /** Set once a sequence device has been started. It is on while it waits, and until `timedUntilMs`. */
   started?: { readonly atMs: number; readonly timedUntilMs: number } | undefined;
   /** An "off, wait, on" from before the restart. `endsAtMs` is the latest that its wait can end. */

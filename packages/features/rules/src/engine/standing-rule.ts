@@ -167,7 +167,8 @@ export class StandingRule implements RunningRule {
     const inherited = this.#inherited;
     if (inherited === undefined || (inherited.isDecided && !inherited.past.isFromOldCard)) return;
     const { past } = inherited;
-    const { due = this.#delayEndAfter(past), outputs = [] } = past.reread().offDelay ?? {};
+    const { outputs = [] } = past.state.offDelay ?? {};
+    const due = this.#delayEndAfter(past);
     const owed = this.#spec.keep?.filter(({ device }) => outputs.includes(device)) ?? [];
     const started = owed.filter(({ value }) => !isOff(value)).map(({ device }) => device);
     const verdict = past.verdictOn(started);
@@ -183,12 +184,12 @@ export class StandingRule implements RunningRule {
     this.#demand();
   }
 
-  /** A condition that has ended unseen counts as having ended at the start of the outage. */
-  #delayEndAfter({ unseenMs = Infinity }: Past): Deadline {
-    const { clock } = this.#components;
-    const delayMs = this.condition.offDelaySeconds * 1_000;
-    if (unseenMs < Infinity) return Deadline.in(clock, delayMs - unseenMs);
-    return this.#delayEnd ?? Deadline.in(clock, delayMs);
+  /** It runs in full if the condition has ended unseen, or while nobody knows how much of it is left. */
+  #delayEndAfter(past: Past): Deadline {
+    const due = Number.isFinite(past.unseenMs) ? past.reread().offDelay?.due : undefined;
+    return (
+      due ?? this.#delayEnd ?? Deadline.in(this.#components.clock, this.condition.offDelaySeconds * 1_000)
+    );
   }
 
   #delayUntil(due: Deadline): void {

@@ -15,7 +15,7 @@ const DAY_GROUPS: ReadonlyMap<string, string> = new Map([
 const NAMED_TIME = /^(?:12(?::00)? ?)?(midnight|noon|midday)$/;
 const HALF_OF_DAY = / ?([ap])\.? ?m\.?$/;
 /** An `h` counts only after minutes, because `2h` is a duration. */
-const CLOCK_WORD = / ?(?:uhr|o['’]clock)$|(?<=[:.]\d\d) ?(?:h|hrs)$/;
+const CLOCK_WORD = / ?(?:uhr|o['\u2019]clock)$|(?<=[:.]\d\d) ?(?:h|hrs)$/;
 const CLOCK_DIGITS = /^(\d{1,2})(?: ?[:.h] ?([0-5]\d)(?: ?[:.] ?([0-5]\d(?:\.\d+)?))?)?$/;
 
 const START_OF_DAY = "00:00";

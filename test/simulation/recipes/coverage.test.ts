@@ -5,8 +5,8 @@ import { expect, it } from "vitest";
 import yaml from "yaml";
 import { repositoryRoot } from "../../../scripts/processes.ts";
 import { type Example, examplesOfManual } from "../../support/examples.ts";
+import { findExample, isYaml } from "./examples/find-example.ts";
 import { runElsewhere, scenarios } from "./examples/index.ts";
-import { findExample, isYaml } from "./examples/scenario.ts";
 
 const SWITCHING_KEYS: readonly string[] = ["set", "keep", "block", "thermostat", "dutyCycle"];
 const SWITCHING_VALUES: Readonly<Record<string, readonly unknown[]>> = {

@@ -1,6 +1,6 @@
 import { expect } from "vitest";
 import { BUTTON, CLOSE_RELAY, INPUT, OPEN_RELAY, SHUTTER } from "./parts.ts";
-import type { Scenario } from "./scenario.ts";
+import type { Scenario } from "./trial.ts";
 
 const page = "docs/guides/covers.md";
 

@@ -1,7 +1,6 @@
 import { expect } from "vitest";
 import { RELAY, relay, SECOND_RELAY, THERMOMETER } from "./parts.ts";
-import type { Scenario } from "./scenario.ts";
-import type { Trial } from "./trial.ts";
+import type { Scenario, Trial } from "./trial.ts";
 
 /** Models 10 litres of water with a 1 kW heater, which lose 6 W/K to a room at 20 °C. */
 function heatWater(trial: Trial): void {

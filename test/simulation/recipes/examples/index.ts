@@ -3,8 +3,8 @@ import { deviceScenarios } from "./devices.ts";
 import { protectionScenarios } from "./protections.ts";
 import { recipeScenarios } from "./recipes.ts";
 import { ruleScenarios } from "./rules.ts";
-import type { Scenario } from "./scenario.ts";
 import { sequenceScenarios } from "./sequences.ts";
+import type { Scenario } from "./trial.ts";
 
 export const scenarios: readonly Scenario[] = [
   ...coverScenarios,

@@ -1,7 +1,7 @@
 import { liftBlocks } from "@pi-controller/devices/contract";
 import { expect } from "vitest";
 import { RELAY, relay } from "./parts.ts";
-import type { Scenario } from "./scenario.ts";
+import type { Scenario } from "./trial.ts";
 
 const page = "docs/guides/protections.md";
 

@@ -1,5 +1,5 @@
 import { DOOR, RELAY, relay, THERMOMETER } from "./parts.ts";
-import type { Scenario } from "./scenario.ts";
+import type { Scenario } from "./trial.ts";
 
 export const recipeScenarios: readonly Scenario[] = [
   {

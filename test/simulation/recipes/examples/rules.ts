@@ -1,5 +1,5 @@
 import { BUTTON, DOOR, INPUT, RELAY, relay, SECOND_RELAY, THERMOMETER } from "./parts.ts";
-import type { Scenario } from "./scenario.ts";
+import type { Scenario } from "./trial.ts";
 
 const page = "docs/guides/rules.md";
 

@@ -1,6 +1,6 @@
 import { expect } from "vitest";
 import { CLOSE_RELAY, INPUT, RELAY, relay, SECOND_RELAY, SHUTTER, THIRD_RELAY } from "./parts.ts";
-import type { Scenario } from "./scenario.ts";
+import type { Scenario } from "./trial.ts";
 
 const page = "docs/guides/sequences.md";
 

@@ -6,7 +6,15 @@ import { repositoryRoot } from "../../../../scripts/processes.ts";
 import type { Board } from "../board.ts";
 import { type Day, expectTimes, SECOND_MS, spring } from "../calendar.ts";
 import { House, type Pi } from "../house.ts";
-import { findExample, type Scenario } from "./scenario.ts";
+import { type ExampleKey, findExample } from "./find-example.ts";
+
+/** What a page says about one of its examples. */
+export interface Scenario extends ExampleKey {
+  /** The devices that the example takes for granted: their settings in YAML, by name. */
+  readonly given?: Readonly<Record<string, string>>;
+  /** Tests by title. Each gets a house of its own. */
+  readonly claims: Readonly<Record<string, (trial: Trial) => Promise<void>>>;
+}
 
 /** @param time such as `07:30` on Thursday 26 March, or `Sat 07:30`. On Thursday, the sun rises at 05:55:06 and sets at 18:30 */
 function at(time: string): number {

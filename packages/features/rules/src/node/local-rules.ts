@@ -29,7 +29,7 @@ import {
   versionOf,
   type Withdrawal,
 } from "../published.ts";
-import { demandEffects } from "../rights.ts";
+import { demandEffects, demandTakeOver } from "../rights.ts";
 import { leadOf, shareOf } from "../shares.ts";
 import { digestOf } from "../signature.ts";
 import { RuleAlarms } from "./alarms.ts";
@@ -237,8 +237,7 @@ export class LocalRules implements Service {
       const rule = this.#existing(submission.name);
       const { record } = rule;
       const { spec, ...signed } = await this.#verify(submission, call);
-      // The signer becomes its author, who may end its blocks.
-      if (this.#authorIdOf(signed) !== this.#authorIdOf(record)) this.#demandControl(submission.name, call);
+      demandTakeOver(this.#components, call.requester, record);
       if (canonicalJson(spec) === canonicalJson(record.spec)) await this.#amend(rule, signed);
       return { rule: rule.view(), revision: record.revision };
     });
@@ -367,10 +366,6 @@ export class LocalRules implements Service {
         isDeepStrictEqual(neededInputsOf(earlier.spec), neededInputsOf(spec)) && { isBlocking: true }),
       ...this.#stamp(),
     };
-  }
-
-  #authorIdOf({ signature }: Pick<StoredRule, "signature">): string {
-    return this.#components.evidence.recallIntent(signature).userId;
   }
 
   #demandUnused(name: string): void {

@@ -1,5 +1,4 @@
 import { type Example, examplesOf } from "../../../support/examples.ts";
-import type { Trial } from "./trial.ts";
 
 /** Identifies a YAML example of the manual. */
 export interface ExampleKey {
@@ -7,14 +6,6 @@ export interface ExampleKey {
   readonly page: string;
   /** A text that no other YAML example on the page contains. */
   readonly contains: string;
-}
-
-/** What a page says about one of its examples. */
-export interface Scenario extends ExampleKey {
-  /** The devices that the example takes for granted: their settings in YAML, by name. */
-  readonly given?: Readonly<Record<string, string>>;
-  /** Tests by title. Each gets a house of its own. */
-  readonly claims: Readonly<Record<string, (trial: Trial) => Promise<void>>>;
 }
 
 export function isYaml({ language }: Example): boolean {

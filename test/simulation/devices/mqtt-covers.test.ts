@@ -1,5 +1,5 @@
 // Covers on MQTT whose messages are echoed, late or lost.
-import type { DeviceSettings } from "@pi-controller/devices/contract";
+import { type DeviceSettings, updateDevice } from "@pi-controller/devices/contract";
 import { stopPins } from "@pi-controller/pins/contract";
 import { nodeIdOf } from "@pi-controller/pins/testing";
 import { describe, expect, it } from "vitest";
@@ -117,6 +117,14 @@ describe("a block of a cover on MQTT", () => {
     expect(count("CLOSE")).toBe(before);
   });
 
+  it("repeats its order although the bridge is stuck at the last direction", async () => {
+    const { count, home, publish } = await homeWith();
+    await block(home);
+    for (let report = 0; report < 25; report++)
+      await publish("zigbee2mqtt/Blind", { position: 50, moving: "DOWN" }, 4_000);
+    expect(count("CLOSE")).toBeGreaterThan(1);
+  });
+
   it("does not trust a position from the bridge's cache", async () => {
     const { count, home, publish, report } = await homeWith();
     await publish("zigbee2mqtt/bridge/state", { state: "online" });
@@ -185,6 +193,12 @@ describe("the emergency stop of a cover on MQTT", () => {
 });
 
 describe("a cover with invertPosition", () => {
+  it("forgets the position that it read before the setting was changed", async () => {
+    const { home } = await homeWith();
+    await home.call(updateDevice, { name: "blind", invertPosition: true });
+    expect((await home.state("blind")).values).toEqual({});
+  });
+
   it("is closed at its own 100", async () => {
     const { count, home, tasmotaReports } = await homeWith({ ...TASMOTA, invertPosition: true });
     await home.set("blind", "close");

@@ -78,7 +78,13 @@ export function editOf(before: DeviceRecord, after: DeviceRecord, update: Device
 
 /** Equal for records that can share a connection to the broker. An input's class chooses its field and polarity, and a cover's how it moves. */
 export function addressOf({ settings }: DeviceRecord): unknown {
-  return settings.mqtt && [settings.mqtt, isOutput(settings.kind) ? undefined : settings.class];
+  return (
+    settings.mqtt && [
+      settings.mqtt,
+      isOutput(settings.kind) ? undefined : settings.class,
+      settings.invertPosition,
+    ]
+  );
 }
 
 /** Like `addressOf`, but equal for two addresses of a switch or dimmer that lead to the same relay. */

@@ -32,6 +32,7 @@ export class ReportedCover {
   readonly #settings: () => DeviceSettings;
   readonly #hasBridge: boolean;
   #hasPositions = false;
+  #lastWord = "";
   #motion: { readonly direction: Direction; readonly isStated: boolean } | undefined;
   #order: { readonly target: number; readonly atMs: number } | undefined;
   /** The target, while the bridge presents it as the position. */
@@ -108,8 +109,12 @@ export class ReportedCover {
     const word = wordOf(report)?.toLowerCase() ?? "";
     const before = this.position;
     const hasPosition = this.#takePosition(report.percent, word, origin);
+    const isRepeat = word === this.#lastWord && before === this.position;
+    this.#lastWord = word;
     if (origin === "replay") return undefined;
     if (word === "opening" || word === "closing") {
+      // A bridge that has missed the end of a movement goes on reporting its direction.
+      if (this.#hasBridge && isRepeat) return undefined;
       this.#motion = { direction: word, isStated: true };
       this.#noteMovement();
       return "moving";

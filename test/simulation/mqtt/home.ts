@@ -66,10 +66,11 @@ export class MqttHome implements Network {
     return isReachable && this.node.isListening && !this.interference.isActive;
   }
 
-  /** Whether the node can tell that a message about a device is a replay. One whose notice it has missed looks like a report. */
-  isKnownReplay(device: string, { isStored, replayAfter }: Message): boolean {
+  /** Whether the node can tell that a message about a device is a replay. One whose notice it has missed may look like a report. */
+  isKnownReplay(device: string, { isStored, payload, replayAfter }: Message): boolean {
+    if (isStored === true || payload.includes('"linkquality":null')) return true;
     const noticedAtMs = replayAfter && this.#audible.get(replayAfter);
-    return isStored === true || (noticedAtMs ?? -Infinity) > this.resident.addedAtMs(device);
+    return (noticedAtMs ?? -Infinity) > this.resident.addedAtMs(device);
   }
 
   log(text: string): void {

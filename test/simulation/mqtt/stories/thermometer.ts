@@ -94,7 +94,7 @@ export class Thermometer implements Story {
     if (!topic.includes(this.#name) || !/temperature/i.test(payload)) return;
     if (home.isKnownReplay(this.#name, message)) {
       if (this.#isDead) home.count("deadSensorReplayed");
-    } else if (!payload.includes("null")) {
+    } else if (!payload.includes('"Temperature":null')) {
       this.#measuredAtMs = home.nowMs;
       this.#emptyReports = 0;
     } else if (topic.startsWith("tele/") && !home.interference.isActive) this.#emptyReports++;

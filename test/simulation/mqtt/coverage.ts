@@ -13,6 +13,7 @@ export const situations = [
   "sensorExpired",
   "deadSensorReplayed",
   "probeMissing",
+  "readingOutlastsNode",
   "shownOff",
   "onButUnheard",
   "gestureFired",

@@ -82,3 +82,10 @@ export class Relay {
     for (const watcher of this.watchers) watcher(cause);
   }
 }
+
+/** Cuts a plug's power for an instant, unless it has none anyway. */
+export function flicker(plug: Plug): void {
+  if (!plug.relay.hasPower) return;
+  plug.end("power-off");
+  plug.start();
+}

@@ -1,5 +1,5 @@
 import { oneOf } from "../../outputs/wishes.ts";
-import type { Cause, Plug } from "../equipment/plug.ts";
+import { type Cause, flicker, type Plug } from "../equipment/plug.ts";
 import type { Firmware, MqttHome } from "../home.ts";
 import { type Story, Streak } from "./story.ts";
 
@@ -57,6 +57,7 @@ export class Freezer implements Story {
     const { name, relay } = this.#plug;
     const chance = random.next();
     if (chance < 0.1 && relay.isOn) relay.press();
+    else if (chance > 0.8) flicker(this.#plug);
     else if (chance < 0.2) {
       this.#noteAsked();
       await resident.set(name, "off");

@@ -1,6 +1,6 @@
 import { oneOf } from "../../outputs/wishes.ts";
 import type { Message } from "../equipment/broker.ts";
-import type { Plug } from "../equipment/plug.ts";
+import { flicker, type Plug } from "../equipment/plug.ts";
 import type { Firmware, MqttHome } from "../home.ts";
 import { type Story, Streak } from "./story.ts";
 
@@ -68,7 +68,8 @@ export class Heater implements Story {
 
   async #operate(): Promise<void> {
     const { name, relay } = this.#plug;
-    const action = oneOf(this.#home.random, ["on", "off", "press"]);
+    const action = oneOf(this.#home.random, ["on", "off", "press", "flicker"]);
+    if (action === "flicker") return flicker(this.#plug);
     this.#mayBeWanted ||= action !== "off";
     if (action === "press") relay.press();
     else if (await this.#home.resident.set(name, action)) this.#mayBeWanted = action === "on" || relay.isOn;

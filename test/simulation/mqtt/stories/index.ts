@@ -7,6 +7,7 @@ import { Leak } from "./leak.ts";
 import { NewPlug } from "./new-plug.ts";
 import { shownState } from "./shown-state.ts";
 import { Shutter } from "./shutter.ts";
+import { sleepySensor } from "./sleepy-sensor.ts";
 import type { Story } from "./story.ts";
 import { Thermometer } from "./thermometer.ts";
 import { Valve } from "./valve.ts";
@@ -23,6 +24,7 @@ export function furnish(home: MqttHome): readonly Story[] {
     ]),
     ...buttons.map((button) => new Gestures(home, button)),
     new Valve(home),
+    sleepySensor(home),
     new Leak(home),
     new Shutter(home),
   ];

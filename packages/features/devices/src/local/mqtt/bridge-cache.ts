@@ -10,6 +10,8 @@ const SLOWEST_REPLAY_MS = 60_000;
 const PUNCTUAL_REPLAY_MS = 3_000;
 /** The radio gives up on a command after ten seconds. */
 const ECHO_WITHIN_MS = 12_000;
+/** A copy of a message comes sooner than this, and the echo of a repeated command later. */
+const COPIES_WITHIN_MS = 500;
 /** The fields that the bridge adds itself, or leaves out of its cache. */
 const UNCACHED = /^(linkquality$|elapsed$|no_occupancy_since$|action|update|device\.)/;
 
@@ -18,6 +20,8 @@ interface Replay {
   readonly fromMs: number;
   /** Whether no message has come since then. */
   readonly isAwaited: boolean;
+  /** Otherwise its time is only a guess. */
+  readonly isAnnounced: boolean;
 }
 
 interface Echo {
@@ -35,6 +39,8 @@ export class BridgeCache {
   #lastContent: string | undefined;
   #connectedAtMs = -Infinity;
   #awaitsAnswer = false;
+  /** Since when messages have had no link quality. The first of them is the replay of a bridge that has started. */
+  #unheardSinceMs: number | undefined;
 
   constructor(clock: Pick<Clock, "monotonic">, echoedField: string, { isContact = false } = {}) {
     this.#isContact = isContact;
@@ -42,15 +48,16 @@ export class BridgeCache {
     this.#clock = clock;
   }
 
-  expectReplay(afterMs: number): void {
+  expectReplay(afterMs: number, { isAnnounced = true } = {}): void {
     this.#replays = [
       ...this.#recentReplays(),
-      { fromMs: this.#clock.monotonic() + afterMs, isAwaited: true },
+      { fromMs: this.#clock.monotonic() + afterMs, isAwaited: true, isAnnounced },
     ];
   }
 
   /** A replay may have been announced while the broker was out of reach. */
   onReconnect(): void {
+    this.#unheardSinceMs = undefined;
     if (this.#lastContent !== undefined) this.#connectedAtMs = this.#clock.monotonic();
   }
 
@@ -73,16 +80,17 @@ export class BridgeCache {
     const nowMs = this.#clock.monotonic();
     // The cache never holds a button's action.
     if (fields["action"]) return "measurement";
+    // The bridge has no link quality until it has heard from the device.
+    this.#unheardSinceMs = fields["linkquality"] === null ? (this.#unheardSinceMs ?? nowMs) : undefined;
     const isReplay = !this.#isContactNews(fields, content) && this.#isReplay(content, "last_seen" in fields);
-    this.#replays = this.#recentReplays().map(({ fromMs }) => ({ fromMs, isAwaited: fromMs > nowMs }));
+    this.#replays = this.#recentReplays().map((each) => ({ ...each, isAwaited: each.fromMs > nowMs }));
     this.#awaitsAnswer = false;
     if (isReplay) return "replay";
     const echoes = this.#dueEchoes();
     const index = echoes.findIndex(({ value }) => fields[this.#echoedField] === value);
     this.#echoes = echoes.slice(index + 1);
-    if (index >= 0) return "echo";
-    // The bridge has no link quality until it has heard from the device.
-    return fields["linkquality"] === null ? "replay" : "measurement";
+    if (this.#unheardSinceMs === undefined) return index < 0 ? "measurement" : "echo";
+    return index < 0 || nowMs - this.#unheardSinceMs < COPIES_WITHIN_MS ? "replay" : "echo";
   }
 
   /** A contact reports a leak only once, so it gets the benefit of the doubt. A sensor's next reading will come anyway. */
@@ -90,7 +98,9 @@ export class BridgeCache {
     if (!this.#isContact || typeof fields["linkquality"] !== "number" || content === this.#lastContent)
       return false;
     const nowMs = this.#clock.monotonic();
-    return this.#replays.every(({ fromMs }) => nowMs < fromMs || nowMs - fromMs > PUNCTUAL_REPLAY_MS);
+    return this.#replays.every(
+      ({ fromMs, isAnnounced }) => !isAnnounced || nowMs < fromMs || nowMs - fromMs > PUNCTUAL_REPLAY_MS,
+    );
   }
 
   #isReplay(content: string, hasTimestamp: boolean): boolean {

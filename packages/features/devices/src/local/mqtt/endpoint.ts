@@ -145,7 +145,7 @@ export class Endpoint {
 
   #onReport(topic: string, fields: PayloadFields, isOld: boolean): void {
     // A bridge that speaks has started, and begins with its cache.
-    if (!isOld && this.#endOffline(isOfBridge)) this.#cache?.expectReplay(0);
+    if (!isOld && this.#endOffline(isOfBridge)) this.#cache?.expectReplay(0, { isAnnounced: false });
     const origin = this.#cache?.classify(fields, isOld) ?? (isOld ? "replay" : "measurement");
     if (origin === "measurement") this.#endOffline(() => true);
     if (!isOld) this.#setGone(undefined);

@@ -103,6 +103,13 @@ export class MqttOutput implements MqttConnection, RemoteSwitch {
     this.#mustResend = true;
   }
 
+  abandonOn(): void {
+    const { isConfirmed, isOn } = this.#device.wanted;
+    if (!isOn || isConfirmed) return;
+    this.#device.command(0);
+    this.#announce({ type: "status" });
+  }
+
   demandReachable(): void {
     const { outage } = this.endpoint;
     if (outage !== undefined) throw unavailable(outage.problem);

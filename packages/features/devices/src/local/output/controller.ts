@@ -125,7 +125,11 @@ export class OutputController implements Controller {
     }
     this.#adoption.begin(start);
     this.#joinInterlock();
-    this.#protection.follow(() => this.#passes.run());
+    this.#protection.follow(() => {
+      // The current pass may go on repeating an "on" for seconds.
+      if (this.#protection.lockout?.state === "holds") this.#pin.held?.remote?.abandonOn();
+      return this.#passes.run();
+    });
     this.#unfollow ??= demands.follow(record.name, (rule, demand) => {
       this.#intent.setDemand(rule, demand);
       this.#passes.request();

@@ -17,6 +17,8 @@ export interface RemoteSwitch {
   adopt(value: number): void;
   /** Has the next write reach the device even if its value is unchanged. */
   resendNextWrite(): void;
+  /** Replaces an "on" that the device has not confirmed with "off", and ends the write that waits for it. */
+  abandonOn(): void;
   /** @throws MeshError UNAVAILABLE */
   demandReachable(): void;
   /** @throws MeshError UNAVAILABLE if the device has failed to confirm the last write */

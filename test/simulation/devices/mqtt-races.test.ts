@@ -1,0 +1,48 @@
+// Coincidences that the scenario `mqtt` meets only about once in a hundred seeds.
+import { describe, expect, it } from "vitest";
+import { Home } from "./home.ts";
+
+const HEATER = { kind: "switch", class: "heater", mqtt: { zigbee2mqtt: "heater" } } as const;
+
+describe("a Zigbee heater that does not answer", () => {
+  it("is not told on again once a block has begun", async () => {
+    const home = await Home.start();
+    await home.add("heater", HEATER);
+    await home.add("window", { kind: "switch", virtual: true });
+    await home.addRule("airing", { while: { device: "window", is: "on" }, block: [{ device: "heater" }] });
+    home.broker.publish("zigbee2mqtt/heater", { state: "OFF", linkquality: 90 });
+    await home.run(2_000);
+    const switching = home.set("heater", "on").catch(() => undefined);
+    await home.until(() => home.broker.sent.some((message) => message.includes("ON")));
+    await home.set("window", "on");
+    home.broker.sent.length = 0;
+    await switching;
+    await home.run(5_000);
+    const commands = new Set(home.broker.sent.filter((message) => message.includes("/set")));
+    expect([...commands]).toEqual(['zigbee2mqtt/heater/set {"state":"OFF"}']);
+  });
+
+  it("is not shown as off because of a replay that follows the command", async () => {
+    const home = await Home.start();
+    await home.add("heater", HEATER);
+    await home.reboot();
+    await home.until(() => home.broker.sent.some((message) => message.includes("OFF")));
+    home.broker.publish("zigbee2mqtt/heater", { state: "OFF", linkquality: null });
+    await home.run(5_000);
+    expect((await home.state("heater")).values).toEqual({});
+  });
+});
+
+it("fires on a first wet although the bridge's online was lost", async () => {
+  const home = await Home.start();
+  await home.add("leak", { kind: "contact", class: "leak", mqtt: { zigbee2mqtt: "leak" } });
+  await home.addRule("flood", {
+    when: { type: "change", device: "leak", to: "wet" },
+    actions: [{ type: "alert", title: "Flood" }],
+  });
+  home.broker.publish("zigbee2mqtt/bridge/state", { state: "offline" });
+  await home.run(30_000);
+  home.broker.publish("zigbee2mqtt/leak", { water_leak: true, linkquality: 90 });
+  await home.run(1_000);
+  expect(home.events.filter(({ type }) => type === "alert")).toHaveLength(1);
+});

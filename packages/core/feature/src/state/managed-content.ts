@@ -137,7 +137,7 @@ export class ManagedContent<Value> {
 
   async #loaded(): Promise<Content<Value>> {
     if (this.#content !== undefined) return this.#content;
-    const text = await this.#intactText(await this.#read());
+    const text = await this.#intactText(await this.#read(this.#components.stored));
     const content = text === undefined ? EMPTY : this.#decode(text);
     this.#content = content;
     const wasUnreadable = this.#readFailure !== undefined;
@@ -150,8 +150,8 @@ export class ManagedContent<Value> {
     return content;
   }
 
-  async #read(): Promise<string | undefined> {
-    const { logger, onUnreadable, stored } = this.#components;
+  async #read(stored: Pick<StoredText, "read">): Promise<string | undefined> {
+    const { logger, onUnreadable } = this.#components;
     try {
       return await stored.read();
     } catch (error) {
@@ -172,7 +172,8 @@ export class ManagedContent<Value> {
     if (spare === undefined) return text;
     // Other layouts remove the file when it is empty, and a release without spare copies may have done so.
     const isLost = text === undefined ? this.#codec.layout.shape === "map" : this.#unseal(text) === undefined;
-    const copy = isLost ? await spare.read() : undefined;
+    // A read error must not get the only intact copy overwritten.
+    const copy = isLost ? await this.#read(spare) : undefined;
     if (copy === undefined || this.#unseal(copy) === undefined) {
       await spare.catchUp(text);
       return text;

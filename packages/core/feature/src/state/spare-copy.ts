@@ -11,7 +11,7 @@ export function spareNameOf({ isSealed, name, whenFull }: ManagedFile): string |
   return isSealed && whenFull === "refuse" ? `${name}.spare` : undefined;
 }
 
-/** The second copy of a sealed file. Its methods never reject, because the file works without it. */
+/** The second copy of a sealed file. Writing it never rejects, because the file works without it. */
 export class SpareCopy {
   readonly #stored: StoredText;
 
@@ -28,14 +28,14 @@ export class SpareCopy {
     return this.#stored.exists();
   }
 
-  /** @returns undefined if it is missing or unreadable */
+  /** @returns undefined if it is missing. Rejects with the disk's error. */
   async read(): Promise<string | undefined> {
-    return this.exists() ? this.#stored.read().catch(() => undefined) : undefined;
+    return this.exists() ? this.#stored.read() : undefined;
   }
 
   /** Updates a copy that is damaged, or that a power cut or an older release has left behind the file. */
   async catchUp(text: string | undefined): Promise<void> {
-    if ((await this.read()) !== text) await this.replace(text);
+    if ((await this.read().catch(() => undefined)) !== text) await this.replace(text);
   }
 
   /** @param text undefined removes the copy */

@@ -200,6 +200,14 @@ describe("the spare copy of a sealed file", () => {
     expect(disk.texts.size).toBe(0);
   });
 
+  it("survives a read error while it is the only copy", async () => {
+    const { disk, store } = await start("");
+    disk.texts.set("notes.spare", '{"a":{"text":"a"}}').delete("notes");
+    disk.unreadable.add("notes.spare");
+    await expect(store.open(sealed, map, vault).load()).rejects.toMatchObject({ code: "UNAVAILABLE" });
+    expect(disk.texts.has("notes.spare")).toBe(true);
+  });
+
   it("is removed if the disk has room only for the file itself", async () => {
     const { disk, store } = await start('{"a":{"text":"a"}}');
     const file = store.open(sealed, map, vault);

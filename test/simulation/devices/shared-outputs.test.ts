@@ -127,6 +127,13 @@ describe.each<[string, (seconds: number) => Action[]]>([
     expect(await valuesAfter(home, "pump", 30, 40)).toEqual([1, 0]);
   });
 
+  it("runs on if the shorter one ends during a restart", async () => {
+    const home = await running();
+    await home.run(15_000);
+    await home.restart(10_000);
+    expect(await valuesAfter(home, "pump", 1, 40)).toEqual([1, 0]);
+  });
+
   it("runs until both are stopped", async () => {
     const home = await running();
     await home.set("long", "off");
@@ -179,16 +186,17 @@ describe("a thermostat", () => {
     expect(await valuesAfter(home, "heater", 30)).toEqual([1]);
   });
 
-  it.each(["on", "off"] as const)(
-    "that was %s ends a command for its heater when it is switched off",
-    async (before) => {
-      const home = await room({ heat: "heater" });
-      await home.set("climate", before);
-      await home.set("heater", "on");
-      await home.set("climate", "off");
-      expect(await valuesAfter(home, "heater", 1)).toEqual([0]);
-    },
-  );
+  it.each([
+    ["on", "off"],
+    ["off", "off"],
+    ["on", "toggle"],
+  ] as const)("that was %s ends a command for its heater when it gets %s", async (before, command) => {
+    const home = await room({ heat: "heater" });
+    await home.set("climate", before);
+    await home.set("heater", "on");
+    await home.set("climate", command);
+    expect(await valuesAfter(home, "heater", 1)).toEqual([0]);
+  });
 
   it("leaves its block to its heater when it is deleted, even across a reboot", async () => {
     const home = await room({ heat: "heater" });

@@ -24,7 +24,9 @@ export function keepOutputs(state: NodeState, { how, stopped }: End): void {
     const waitMs = how === "hang" && !output.isOn ? Infinity : outlastsKill ? UNATTENDED_MS : HANG_MS;
     const command = keptValueOf(state, output) === "on" ? undefined : currentCommand(state, output);
     const until = { earliestMs: nowMs + waitMs - EARLY_MS, latestMs: nowMs + waitMs };
-    output.kept = { until, outlastsKill, limitMs: output.isOn ? limitOf(output, command) : Infinity };
+    const sharing = command?.isShared === true ? (command.earlier ?? []).filter((each) => each.isShared) : [];
+    const limitMs = Math.max(...[command, ...sharing].map((each) => limitOf(output, each)));
+    output.kept = { until, outlastsKill, limitMs: output.isOn ? limitMs : Infinity };
   }
 }
 

@@ -2,7 +2,7 @@
 import { fallbackFor, operate, stateActionsOf } from "./commands.ts";
 import { moveByRule } from "./covers.ts";
 import type { Action, SetAction } from "./events.ts";
-import type { Either, NodeState, Rule, RuleRun, RunningRule, Wait } from "./state.ts";
+import type { Command, Either, NodeState, Rule, RuleRun, RunningRule, Wait } from "./state.ts";
 
 const NOTHING_LEFT = { effects: undefined, interrupted: undefined, pause: undefined };
 
@@ -186,9 +186,13 @@ export function offTimesOf(actions: readonly Action[], wait: Wait | undefined): 
 export function timeSequence({ outputs }: NodeState, { run, spec: { actions = [], name } }: Rule): void {
   for (const [device, atMs] of offTimesOf(actions, run?.wait)) {
     const output = outputs.get(device);
-    if (output?.command?.isOn !== true || output.command.rule !== name) continue;
-    const { forMs = Infinity, givenAtMs, sinceMs = givenAtMs } = output.command;
-    output.command = { ...output.command, forMs: Math.min(forMs, atMs - sinceMs) };
+    if (output?.command?.isOn !== true) continue;
+    const timed = (command: Command): Command => {
+      const { forMs = Infinity, givenAtMs, rule, sinceMs = givenAtMs } = command;
+      return rule === name ? { ...command, forMs: Math.min(forMs, atMs - sinceMs) } : command;
+    };
+    const { earlier } = output.command;
+    output.command = { ...timed(output.command), ...(earlier && { earlier: earlier.map(timed) }) };
   }
 }
 

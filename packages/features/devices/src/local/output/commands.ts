@@ -34,6 +34,12 @@ export class Commands {
     return this.#latest;
   }
 
+  /** The commands of other rules that keep the output on once the current one has ended. */
+  get sharing(): Command[] {
+    const isShared = this.current === this.#latest && this.#latest?.isShared === true;
+    return isShared ? this.#replaced.filter((each) => each.isShared === true) : [];
+  }
+
   snapshot(): CommandsSnapshot {
     return {
       latest: this.#latest,

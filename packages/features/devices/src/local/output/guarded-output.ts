@@ -53,7 +53,8 @@ export class GuardedOutput {
     const { offSinceMs, position, switchedMs } = this.#components.pin;
     const { commands, ...demands } = this.#components.intent.snapshot();
     const latest = this.#withExpectedEnd(commands.latest);
-    return { position, switchedMs, offSinceMs, ...demands, commands: { ...commands, latest } };
+    const replaced = commands.replaced?.flatMap((each) => this.#withExpectedEnd(each) ?? []);
+    return { position, switchedMs, offSinceMs, ...demands, commands: { ...commands, latest, replaced } };
   }
 
   /** The guard gets the deadline first, because the peer can hang right after the write. */
@@ -123,15 +124,22 @@ export class GuardedOutput {
     return unattendedMsOf(record(), { isRegulated: thermostat !== undefined || protection.canBeBlocked });
   }
 
+  /** A command that has not reached the pin has no end yet, so it counts from now. */
+  #sharingAt(nowMs: number): Command[] {
+    const { sharing } = this.#components.intent.commands;
+    return sharing.map((each) => (each.isApplied ? each : { ...each, isApplied: true, sinceMs: nowMs }));
+  }
+
   #termsOf(facts: Facts): OutputTerms {
     const { position, standing, thermostat } = facts;
     const record = this.#components.record();
     // See `Intent.handOverToRules`.
-    const command =
-      standing !== undefined && isOn(standing) ? undefined : this.#withExpectedEnd(facts.command);
+    const isKeptOn = standing !== undefined && isOn(standing);
+    const commands = isKeptOn ? [undefined] : [facts.command, ...this.#sharingAt(facts.nowMs)];
+    const deadlines = commands.map((each) => deadlineOf({ ...facts, command: this.#withExpectedEnd(each) }));
     return {
       isOn: position.value !== restingValue(record.settings),
-      untilMs: deadlineOf({ ...facts, command }) + this.#components.snapshots.clockOffsetMs,
+      untilMs: Math.max(...deadlines) + this.#components.snapshots.clockOffsetMs,
       unattendedMs: this.#unattendedMs(thermostat),
     };
   }

@@ -106,7 +106,8 @@ export class ThermostatController implements Controller {
     if (problem !== undefined && command.value !== "off")
       throw new MeshError("FAILED_PRECONDITION", `${name} cannot be set. ${problem}`);
     this.#store.accept({ ...runtime, ...this.#basis(), changedAt }, actor);
-    if (command.value === "off" && this.#regulation !== undefined) this.#endOutputCommands(actor);
+    const goesOff = command.value === "off" || (command.value === "toggle" && runtime.isOff === true);
+    if (goesOff && this.#regulation !== undefined) this.#endOutputCommands(actor);
     this.#fingerprint = "";
     this.#update();
     const state = this.#state;

@@ -53,6 +53,15 @@ describe("a rule without onStale that loses its input", () => {
     expect(await valuesAt(home, 30, "unplugged")).toEqual([80, 30]);
   });
 
+  it("does not turn up a heater that it has turned down", async () => {
+    const home = await homeWith(
+      { when, actions: [{ ...on, value: 20 }] },
+      { kind: "dimmer", class: "heater" },
+    );
+    await home.set("load", 100);
+    expect(await valuesAt(home, 30, "unplugged")).toEqual([20, 0]);
+  });
+
   it("does not bring back a timed command that has run out", async () => {
     const home = await homeWith({ when, actions: [on] });
     await home.set("load", "on", 10);
@@ -64,8 +73,8 @@ describe("a rule without onStale that loses its input", () => {
     ["switches off", { when, actions: [off] }],
     ["pauses", { when, actions: [{ ...off, forSeconds: 5 }] }],
     ["keeps off", keepOff],
-  ])("is a problem, but leaves alone an outlet that it %s at other times", async (_verb, rule) => {
-    const home = await homeWith(rule, { class: "outlet" });
+  ])("is a problem, but leaves alone a light that it %s at other times", async (_verb, rule) => {
+    const home = await homeWith(rule, { class: "light" });
     await home.set("load", "on");
     expect(await valuesAt(home, "unplugged")).toEqual([1]);
     expect((await home.problems()).map(({ key }) => key)).toContain("rule input rule");
@@ -82,7 +91,7 @@ describe("a rule without onStale that loses its input", () => {
     expect(await valuesAt(home, 30, "unplugged", "unplugged")).toEqual([0, 0, 0]);
   });
 
-  describe.each(["heater", "pump", "valve", undefined] as const)(
+  describe.each(["heater", "pump", "valve", "outlet", undefined] as const)(
     "on an output of class %s",
     (deviceClass) => {
       it.each<[string, Body]>([
@@ -123,5 +132,34 @@ describe("onStale: on with a formula that has no value", () => {
   ] as const)("runs a %s that was at 40 percent at %d percent", async (deviceClass, level) => {
     const home = await homeWith(curve, { kind: "dimmer", class: deviceClass });
     expect(await valuesAt(home, 30, "unplugged")).toEqual([40, level]);
+  });
+});
+
+describe.each<[string, (device: string, value: number) => Body]>([
+  ["triggered", (device, value) => ({ when, actions: [{ type: "set", device, value }] })],
+  ["standing", (device, value) => ({ while: hot, keep: [{ device, value }] })],
+])("a %s rule that loses its input", (_form, setting) => {
+  const shutter = { kind: "cover", gpio: undefined, openGpio: 5, closeGpio: 6, travelSeconds: 5 } as const;
+
+  it.each([
+    ["on", 0],
+    ["off", 100],
+  ] as const)("with onStale: %s leaves an open shutter at %d percent", async (onStale, position) => {
+    const home = await homeWith({ ...setting("load", 0), onStale }, shutter);
+    await home.set("load", "open");
+    await valuesAt(home, 20, "unplugged", "unplugged");
+    expect((await home.state("load")).values["position"]).toBe(position);
+  });
+
+  it("with onStale: on gives a thermostat its target until the input is back", async () => {
+    const home = await homeWith(keepOff);
+    await home.add("heater", { kind: "switch", gpio: 17 });
+    await home.add("room", { kind: "sensor", source: "api", unit: "°C" });
+    await home.add("climate", { kind: "thermostat", sensor: "room", heat: "heater", target: 20 });
+    await home.addRule("saving", { ...setting("climate", 16), onStale: "on" });
+    await valuesAt(home, 20, "unplugged");
+    expect((await home.state("climate")).values["target"]).toBe(16);
+    await valuesAt(home, 20);
+    expect((await home.state("climate")).values["target"]).toBe(20);
   });
 });

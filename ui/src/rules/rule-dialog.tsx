@@ -259,7 +259,7 @@ function FallbackFields({ devices, draft, onChange }: EditorProperties) {
         {hasFallback && (
           <SelectField
             label="Outputs"
-            hint={covers.length > 0 ? "Covers stay where they are." : undefined}
+            hint={covers.length > 0 && draft.onStale !== "on" ? "Covers stay where they are." : undefined}
             choices={choicesOf<RuleDraft["onStale"]>(isStanding ? standingFallbacks : fallbacks)}
             {...field("onStale")}
           />

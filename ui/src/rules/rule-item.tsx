@@ -79,7 +79,7 @@ export function RuleItem({ names, onChange, onEdit, rule }: Properties) {
           <strong>{title}</strong> <span class={`badge badge-${badges[status]}`}>{status}</span>
         </p>
         <p>
-          {describeRule(rule, names)} <span class="muted">{describeFallback(rule, names)}</span>
+          {describeRule(rule, names)} <span class="muted">{describeFallback(specOf(rule), names)}</span>
         </p>
         {rule.alarm && rule.alert && <Alarms alarms={[{ ...rule.alert, ...rule.alarm }]} />}
         {problem !== null && <p class="problem">{problem}</p>}

@@ -1,5 +1,5 @@
 import { listDevices } from "@pi-controller/devices/contract";
-import { listRules, type Rule } from "@pi-controller/rules/contract";
+import { listRules, type Rule, specOf } from "@pi-controller/rules/contract";
 import { describeRule, type Names } from "@pi-controller/rules/describe";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
@@ -64,7 +64,7 @@ export function RuleList({ device, draft, empty, onDraft }: Properties) {
                       key={`${rule.runsOn} ${rule.name}`}
                       rule={rule}
                       names={names}
-                      onEdit={() => onDraft(draftOf(rule))}
+                      onEdit={() => onDraft(draftOf(specOf(rule)))}
                       onChange={loaded.reload}
                     />
                   ))}

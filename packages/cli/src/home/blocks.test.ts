@@ -101,3 +101,13 @@ it("warns in a dry run of a rule that outlasts its output's time limit", async (
   const late = "name: late, while: { device: pump, is: on, for: 2h }, alert: { title: Late }";
   expect(await notesOf(DEVICES, home(late))).toMatch(/rule late \(line 8\): .* pump goes off after 1 hour/);
 });
+
+it.each([
+  ["keeps", "cut-off", "", true],
+  ["removes", "pause", ", for: 10s", false],
+])("%s the onStale: off that release 0.3.0 gave a %s", async (_verb, _rule, time, isKept) => {
+  const { apply } = createMesh();
+  const rule = `name: dry, when: { device: float, to: open }, actions: [{ set: pump, value: off${time} }]`;
+  await apply(home(`${rule}, onStale: off`));
+  expect((await apply(home(rule))) === "Nothing to change.\n").toBe(isKept);
+});

@@ -60,6 +60,7 @@ export async function makePlan(
       section,
       compare(current, section.inOrderOfSaving?.(wanted) ?? wanted, {
         prunes: (item) => prune && isListed(section, item),
+        section,
         unfinished: [...unfinished, ...displaced, ...reduced],
       }),
     );
@@ -132,15 +133,22 @@ function compare(
   wanted: readonly FileItem[],
   {
     prunes,
+    section,
     unfinished,
-  }: { readonly prunes: (item: Item) => boolean; readonly unfinished: readonly string[] },
+  }: {
+    readonly section: Section;
+    readonly prunes: (item: Item) => boolean;
+    readonly unfinished: readonly string[];
+  },
 ): SectionPlan {
   const byName = new Map(current.map((item) => [item.name, item]));
   const items = wanted.map((item) => ({ ...item, before: byName.get(item.spec.name) }));
   const wantedNames = new Set(wanted.map(({ spec }) => spec.name));
   const missing = current.filter(({ name }) => !wantedNames.has(name));
   const isSame = ({ before, spec }: Save): boolean =>
-    isDeepStrictEqual(before, spec) && !unfinished.includes(spec.name);
+    before !== undefined &&
+    (isDeepStrictEqual(before, spec) || section.satisfies?.(before, spec) === true) &&
+    !unfinished.includes(spec.name);
   return {
     saves: items.filter((item) => !isSame(item)),
     unchanged: items.filter(isSame),

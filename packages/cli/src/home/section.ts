@@ -18,6 +18,8 @@ export interface Section<Spec extends Item = Item> {
   withTimeZone?(spec: Spec, timeZone: string): Spec;
   /** Puts each item after those that it refers to, or that protect it. */
   inOrderOfSaving?<Entry extends { readonly spec: Spec }>(items: readonly Entry[]): Entry[];
+  /** Whether a stored item stays as it is, although the file's differs from it. */
+  satisfies?(stored: Spec, wanted: Spec): boolean;
   load(mesh: Caller): Promise<readonly Spec[]>;
   /** The names of the items that must be saved again even if they are unchanged. */
   unfinished?(mesh: Caller): Promise<readonly string[]>;

@@ -29,6 +29,8 @@ import {
   createRule,
   deleteRule,
   listRules,
+  onlyPauses,
+  outputsOf,
   type RuleSpec,
   ruleInTimeZone,
   ruleRequestSchema,
@@ -36,6 +38,7 @@ import {
   specOf,
   timeZoneOfRule,
   updateRule,
+  withOnStale,
 } from "@pi-controller/rules/contract";
 import { MeshError, standardUnit } from "@pi-controller/schema";
 import * as z from "zod";
@@ -86,6 +89,10 @@ export const rules: Section<RuleSpec> = {
   inTimeZone: (rule, timeZone) => ruleInTimeZone(rule, timeZone),
   withTimeZone: (rule, timeZone) => ruleWithTimeZone(rule, () => timeZone),
   load: async (mesh) => (await mesh.call(listRules, {})).items.map(specOf),
+  // Release 0.3.0 filled in `onStale: off`. An unchanged file takes that away only from a pause, which it would make endless.
+  satisfies: (stored, wanted) =>
+    isDeepStrictEqual(stored, withOnStale(wanted)) &&
+    !outputsOf(wanted).some((output) => onlyPauses(wanted, output)),
   unfinished: async (mesh) =>
     (await mesh.call(listRules, {})).items
       .filter(({ needsSaving }) => needsSaving === true)

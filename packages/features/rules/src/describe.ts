@@ -32,7 +32,14 @@ import {
   describeList as list,
   type Names,
 } from "./describe-condition.ts";
-import { appliesWhileUnknown, type Fallback, fallbackOf, takesFallback } from "./fallback.ts";
+import {
+  appliesWhileUnknown,
+  type Fallback,
+  fallbackOf,
+  fallbackValueOf,
+  fallsBackToValue,
+  takesFallback,
+} from "./fallback.ts";
 
 export { channelOf, describeCondition, describeQuantity, describeSeconds, type Names };
 
@@ -81,7 +88,6 @@ export function describeFallback(spec: RuleSpec, names: Names = {}): string | un
   if (spec.while !== undefined) return describeStandingFallback(spec, names);
   const inputs = watchedBy(spec).map((name) => labelOf(name, names));
   const outputs = outputsOf(spec).filter((name) => takesFallback(names.device?.(name)));
-  if (inputs.length === 0 || outputs.length === 0) return undefined;
   const fallbackFor = (name: string): Fallback =>
     spec.thermostat === undefined ? fallbackOf(spec, name, names.device?.(name)) : (spec.onStale ?? "off");
   const outcomes = [...new Set(outputs.map(fallbackFor))].map((fallback) => {
@@ -91,15 +97,25 @@ export function describeFallback(spec: RuleSpec, names: Names = {}): string | un
     if (fallback === "withdraw") return `switch ${labels} off if switched on by this rule`;
     return fallback === "keep" ? `leave ${labels} unchanged` : `switch ${labels} ${fallback}`;
   });
+  for (const device of outputsOf(spec)) {
+    const value = fallbackValueOf(spec, device, (name) => names.device?.(name));
+    if (value !== undefined) outcomes.push(`keep ${describeKeep({ device, value }, names)}`);
+  }
+  if (inputs.length === 0 || outcomes.length === 0) return undefined;
   return `If ${describeChoices(inputs)} fails or goes stale, ${outcomes.join("; ")}.`;
 }
 
 function describeStandingFallback(spec: RuleSpec, names: Names): string | undefined {
   const { block, keep = [], onStale, whileUnknown } = spec;
   if (inputsOf(spec).length === 0 || outputsOf(spec).length === 0) return undefined;
-  const switched = onStale === "keep" ? [] : keep.filter(({ device }) => !isCover(device, names));
+  const deviceOf = (name: string) => names.device?.(name);
+  const follows = (device: string): boolean =>
+    !isCover(device, names) || fallsBackToValue(spec, device, deviceOf);
+  const switched = onStale === "keep" ? [] : keep.filter(({ device }) => follows(device));
   const kept = switched
-    .filter((entry) => appliesWhileUnknown(spec, entry, names.device?.(entry.device)))
+    .filter(
+      (entry) => isCover(entry.device, names) || appliesWhileUnknown(spec, entry, deviceOf(entry.device)),
+    )
     .map((each) => describeKeep(each, names));
   const outcomes = [
     ...(block === undefined ? [] : [`the block ${whileUnknown === "allow" ? "does not apply" : "applies"}`]),
@@ -122,7 +138,6 @@ function describeBlocks(spec: RuleSpec, names: Names): string[] {
   return parts.length === 0 ? [] : [list(parts) + latch];
 }
 
-/** `onStale` does not apply to covers. */
 function isCover(device: string, names: Names): boolean {
   return names.device?.(device)?.kind === "cover";
 }

@@ -1,7 +1,7 @@
 // What a rule does with each of its outputs while its input is lost. Safe to import in a browser.
 import { type DeviceInfo, type FallbackDemand, isHazardousClass } from "@pi-controller/device-model";
 import type { Keep, RuleSpec } from "./contract/schemas.ts";
-import { isOff, settingsOf } from "./contract/uses.ts";
+import { isOff, onlyPauses, settingsOf } from "./contract/uses.ts";
 
 export type Fallback = FallbackDemand["value"] | "keep";
 
@@ -12,9 +12,12 @@ export type Fallback = FallbackDemand["value"] | "keep";
 export function fallbackOf(spec: RuleSpec, output: string, info: DeviceInfo | undefined): Fallback {
   if (spec.onStale !== undefined) return spec.onStale;
   if (onlyPauses(spec, output)) return "keep";
-  const isCutOff = settingsOf(spec).every(({ device, value }) => device !== output || isOff(value));
-  if (!isCutOff) return "withdraw";
-  return mayDoDamage(info) ? "off" : "keep";
+  const values = settingsOf(spec)
+    .filter(({ device }) => device === output)
+    .map(({ value }) => value);
+  if (values.every(isOff)) return mayDoDamage(info) ? "off" : "keep";
+  // The rule may have turned a heater down, and withdrawing that would turn it up again.
+  return info?.kind === "dimmer" && isHazardousClass(info.class) ? "off" : "withdraw";
 }
 
 /** Whether an entry of `keep` applies while the condition is unknown. With `onStale: keep`, that depends on the past instead. */
@@ -27,21 +30,39 @@ export function appliesWhileUnknown(
   return isOff(value) === (onStale === "off");
 }
 
-/** Whether the rule switches an output off only for a while: for a given time, or until a later action. */
-export function onlyPauses(spec: RuleSpec, output: string): boolean {
-  const settings = settingsOf(spec).filter(({ device }) => device === output);
-  const [first, last] = [settings.at(0), settings.at(-1)];
-  if (first === undefined || last === undefined || !isOff(first.value)) return false;
-  if (!isOff(last.value)) return last.forSeconds === undefined;
-  return settings.every(({ forSeconds, value }) => isOff(value) && forSeconds !== undefined);
-}
-
 /** Whether a device follows the fallback of a triggered rule. An unknown device is taken for a switch. */
 export function takesFallback(info: DeviceInfo | undefined): boolean {
   return ["switch", "dimmer", "servo"].includes(info?.kind ?? "switch");
 }
 
-/** An output without a class may be a heater, pump or valve, and a thermostat may run one. */
+/**
+ * Whether `onStale: on` gives a shutter or a thermostat the rule's value. In a rule that also has a switch, dimmer or servo,
+ * it means only those. A door never moves unexpectedly.
+ */
+export function fallsBackToValue(
+  spec: RuleSpec,
+  output: string,
+  deviceOf: (name: string) => DeviceInfo | undefined,
+): boolean {
+  if (spec.onStale !== "on" || settingsOf(spec).some(({ device }) => takesFallback(deviceOf(device))))
+    return false;
+  const { cover, kind } = deviceOf(output) ?? {};
+  return kind === "thermostat" || cover?.canStop === true;
+}
+
+/** The position or target that a triggered rule asks for without its input: its last one for the output, if that is fixed and lasts. */
+export function fallbackValueOf(
+  spec: RuleSpec,
+  output: string,
+  deviceOf: (name: string) => DeviceInfo | undefined,
+): number | "open" | "close" | undefined {
+  const { forSeconds, value } = settingsOf(spec).findLast(({ device }) => device === output) ?? {};
+  if (forSeconds !== undefined || !fallsBackToValue(spec, output, deviceOf)) return undefined;
+  return typeof value === "number" || value === "open" || value === "close" ? value : undefined;
+}
+
+/** An outlet, a thermostat or an output without a class may run a heater, pump or valve. */
 export function mayDoDamage(info: DeviceInfo | undefined): boolean {
-  return info?.class === undefined ? info?.kind !== "number" : isHazardousClass(info.class);
+  if (info?.class === undefined) return info?.kind !== "number";
+  return info.class === "outlet" || isHazardousClass(info.class);
 }

@@ -1,7 +1,7 @@
 // Combines what the nodes of a rule say about their shares into one status and one list of outcomes.
 import { canonicalJson } from "@pi-controller/document";
 import type { NodeId } from "@pi-controller/schema";
-import { MAX_OUTCOMES, type Outcome, type Rule, specOf } from "./contract/index.ts";
+import { MAX_OUTCOMES, type Outcome, type Rule, specOf, withOnStale } from "./contract/index.ts";
 import type { RulesContext } from "./ports.ts";
 
 type Nodes = Pick<RulesContext["nodes"], "all" | "nameOf">;
@@ -19,7 +19,7 @@ export interface ShareView {
 export function mergeViews(views: readonly ShareView[], nodes: Nodes): Rule {
   if (views[0] === undefined) throw new RangeError("A rule has at least one node");
   const { node: first, rule: latest } = views[0];
-  const versionOf = (rule: Rule) => canonicalJson({ ...specOf(rule), nodes: rule.nodes ?? [] });
+  const versionOf = (rule: Rule) => canonicalJson({ ...withOnStale(specOf(rule)), nodes: rule.nodes ?? [] });
   const current = views.filter(({ rule }) => versionOf(rule) === versionOf(latest));
   const missing = (latest.nodes ?? [first]).filter((node) => !views.some((view) => view.node === node));
   const gaps = [

@@ -25,9 +25,15 @@ export function ruleProcedures(
     }),
     implement(contract.getRule, ({ name }, call) => described(call, (rules) => rules.get(name, call))),
     implement(contract.explainRule, async ({ name }, call) => (await registry()).explain(name, call)),
-    implement(contract.previewRule, async (spec, call) => (await registry()).preview(spec, call)),
-    implement(contract.createRule, (spec, call) => described(call, (rules) => rules.create(spec, call))),
-    implement(contract.updateRule, (spec, call) => described(call, (rules) => rules.update(spec, call))),
+    implement(contract.previewRule, async (spec, call) =>
+      (await registry()).preview(contract.withoutDefaultOnStale(spec), call),
+    ),
+    implement(contract.createRule, (spec, call) =>
+      described(call, (rules) => rules.create(contract.withoutDefaultOnStale(spec), call)),
+    ),
+    implement(contract.updateRule, (spec, call) =>
+      described(call, (rules) => rules.update(contract.withoutDefaultOnStale(spec), call)),
+    ),
     implement(contract.enableRule, ({ name }, call) => described(call, (rules) => rules.enable(name, call))),
     implement(contract.disableRule, ({ name }, call) =>
       described(call, (rules) => rules.disable(name, call)),

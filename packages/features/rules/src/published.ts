@@ -2,7 +2,15 @@ import { deviceAlarmSchema, deviceNameSchema } from "@pi-controller/device-model
 import { defineCollection } from "@pi-controller/document";
 import { type NodeId, nodeIdSchema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { MAX_ACTIONS, type Rule, type RuleSpec, ruleNameSchema, ruleSpecSchema } from "./contract/index.ts";
+import {
+  isOff,
+  MAX_ACTIONS,
+  type Rule,
+  type RuleSpec,
+  ruleNameSchema,
+  ruleSpecSchema,
+  settingsOf,
+} from "./contract/index.ts";
 import type { RulesContext } from "./ports.ts";
 
 const shareSchema = z.strictObject({
@@ -166,6 +174,7 @@ export function viewOf({ alarm, author, node, spec, updatedAt }: PlacedRule, sta
   const nodes = spec.placement?.shares.map((share) => share.node);
   return {
     ...withoutPlacement(spec),
+    ...shownFallback(spec),
     runsOn: nodes?.[0] ?? node,
     ...(nodes && { nodes }),
     author,
@@ -173,4 +182,13 @@ export function viewOf({ alarm, author, node, spec, updatedAt }: PlacedRule, sta
     ...status,
     ...(alarm && { alarm: { since: alarm.since } }),
   };
+}
+
+/** Released clients save the `onStale` that they were shown, so the default appears as the closest value that is as safe. */
+function shownFallback(spec: RuleSpec): Pick<Rule, "defaultOnStale" | "onStale"> {
+  if (spec.onStale !== undefined) return { onStale: spec.onStale };
+  const settings = spec.when === undefined ? [] : settingsOf(spec);
+  const arePauses = settings.every(({ forSeconds, value }) => isOff(value) && forSeconds !== undefined);
+  const onStale = settings.length > 0 && arePauses ? "keep" : "off";
+  return { onStale, defaultOnStale: onStale };
 }

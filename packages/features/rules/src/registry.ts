@@ -17,6 +17,7 @@ import {
   specOf,
   timeZoneOfRule,
   triggersOf,
+  withOnStale,
 } from "./contract/index.ts";
 import { describeRule, describeUnreachable } from "./describe.ts";
 import { mergeOutcomes, mergeViews } from "./merge.ts";
@@ -198,7 +199,7 @@ export class Registry {
       const theirs = await definitionAt(node).catch((error: unknown) => {
         if (!hasCode(error, "NOT_FOUND")) throw error;
       });
-      if (theirs === undefined || canonicalJson(theirs) !== canonicalJson(spec))
+      if (theirs === undefined || canonicalJson(withOnStale(theirs)) !== canonicalJson(withOnStale(spec)))
         throw new MeshError(
           "FAILED_PRECONDITION",
           `${nodes.nameOf(node)} does not have this version of the rule. Check the rule, and save it as enabled`,

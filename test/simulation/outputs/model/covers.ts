@@ -65,6 +65,11 @@ function finishOrder(state: NodeState, cover: Cover, relay: RelayChange["relay"]
   cover.order = { value, runsLeft: typeof value === "number" ? 2 : 1, byMs: state.nowMs, isCertain: false };
 }
 
+export function isShutter(state: NodeState, device: string): boolean {
+  const cover = state.covers.get(device);
+  return cover !== undefined && !isDoor(cover);
+}
+
 /** A condition that may have held all along moves nothing. One that began unseen moves a shutter, but not a door. */
 export function moveByRule(state: NodeState, given: Keep | SetAction, onset: Onset): void {
   const { device, value } = given;

@@ -1,6 +1,8 @@
 // Triggers, lost inputs and suspensions, as in docs/reference/rules.md.
+
 import { endCommands, fallBack, fallbackFor, forgetLast } from "./commands.ts";
 import { conditionInputsOf, firstJudgement, isAwaiting, judge } from "./conditions.ts";
+import { moveByRule } from "./covers.ts";
 import type { RuleSpec } from "./events.ts";
 import { awaitedFeed, feedReading, loseFeed } from "./feeds.ts";
 import { extendLateOutputs, inheritRun } from "./outages.ts";
@@ -270,6 +272,8 @@ export function loseInput(state: NodeState, rule: RunningRule, either: Either): 
   if (run.firesAtMs !== undefined) Object.assign(run, { condition: "unmet", firesAtMs: undefined });
   if (spec.onStale === "keep") return;
   const isOn = spec.onStale === "on";
+  for (const action of spec.actions ?? [])
+    if (isOn && action.type === "set") moveByRule(state, action, "late");
   for (const output of outputsOf(state, spec)) {
     if (spec.thermostat === undefined) fallBack(state, output, spec);
     else endCommands(output, (each) => each.isOn !== isOn && (each.isOn || !output.fallbacks.includes(each)));

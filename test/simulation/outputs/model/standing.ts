@@ -3,7 +3,7 @@ import { followBlock } from "./blocks.ts";
 import { keepOnClimate } from "./climate.ts";
 import { endCommands, takeInterlock } from "./commands.ts";
 import { isAwaiting } from "./conditions.ts";
-import { moveByRule } from "./covers.ts";
+import { isShutter, moveByRule } from "./covers.ts";
 import type { Keep } from "./events.ts";
 import { errorOf, isMeasured, mayGoOnAgain } from "./outages.ts";
 import type { Either, NodeState, Output, Rule, RuleRun, RunningRule } from "./state.ts";
@@ -76,7 +76,7 @@ export function enterPhase(state: NodeState, { run, spec }: RunningRule, phase: 
   for (const keep of spec.keep ?? []) {
     const { device, value } = keep;
     const isCover = state.covers.has(device);
-    if (isCover && phase === "stale") continue;
+    if (isCover && phase === "stale" && !(spec.onStale === "on" && isShutter(state, device))) continue;
     const applies = phase === "stale" ? (value === "off") === (spec.onStale !== "on") : phase !== "idle";
     if (!applies) withdraw(state, spec.name, device);
     else if (isAfterGap && value === "off") demand(state, spec.name, keep);

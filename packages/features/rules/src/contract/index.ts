@@ -2,7 +2,7 @@ import { deviceNameSchema } from "@pi-controller/device-model";
 import { LARGE_BODY_BYTES, procedure } from "@pi-controller/procedures/contract";
 import * as z from "zod";
 import { explanationSchema } from "./explanation.ts";
-import { basicRuleSchema, type Rule, ruleRequestSchema, ruleSchema, ruleSpecSchema } from "./schemas.ts";
+import { basicRuleSchema, type Rule, ruleBodySchema, ruleSchema, ruleSpecSchema } from "./schemas.ts";
 import { isBasicRule } from "./uses.ts";
 
 export * from "./as-block.ts";
@@ -61,7 +61,7 @@ export const previewRule = procedure({
   name: "rules.preview",
   summary: "Check and explain a rule without saving it",
   description: "Durations count from now, so a part with one does not hold yet.",
-  input: ruleRequestSchema,
+  input: ruleBodySchema,
   output: explanationSchema,
   right: { verb: "list", resource: "rules" },
   effect: "read",
@@ -75,7 +75,7 @@ export const createRule = procedure({
   description:
     "It runs on the nodes of its outputs, with your rights: you must be allowed to do everything that it does. Rules that " +
     "would trigger each other in a loop are refused.",
-  input: ruleRequestSchema,
+  input: ruleBodySchema,
   output: ruleSchema,
   right: { verb: "create", resource: "rules" },
   changes: "configuration",
@@ -88,7 +88,7 @@ export const updateRule = procedure({
   summary: "Replace a rule",
   description:
     "Fields that you leave out get their defaults, but a time trigger keeps its zone. From then on, the rule has your rights.",
-  input: ruleRequestSchema,
+  input: ruleBodySchema,
   output: ruleSchema,
   right: mayUpdate,
   changes: "configuration",

@@ -156,6 +156,8 @@ export const thermostatSchema = z.strictObject({
 export type ThermostatSpec = z.infer<typeof thermostatSchema>;
 
 /** A rule as users write it. It has either `when` and `actions`, or `while` with `keep`, `block` or `alert`, or `thermostat`. A sequence has only `actions`. */
+const onStaleSchema = z.enum(["off", "on", "keep"]);
+
 export const ruleSpecSchema = z.strictObject({
   name: ruleNameSchema.describe("The rule's name"),
   displayName: displayNameSchema.optional().describe("A name for people"),
@@ -224,8 +226,7 @@ export const ruleSpecSchema = z.strictObject({
     .optional()
     .describe("How long outputs, blocks and the alarm stay after the condition has ended"),
   thermostat: thermostatSchema.optional().describe("A thermostat, instead of a trigger and actions"),
-  onStale: z
-    .enum(["off", "on", "keep"])
+  onStale: onStaleSchema
     .optional()
     .describe("What its outputs do when its input is lost; by default, it withdraws what it has done"),
   staleAfterSeconds: z
@@ -268,6 +269,21 @@ export const ruleRequestSchema = ruleSpecSchema.extend({
 export type RuleRequest = z.infer<typeof ruleRequestSchema>;
 export type RuleInput = z.input<typeof ruleRequestSchema>;
 
+const defaultOnStale = onStaleSchema
+  .optional()
+  .describe("Given for a rule that names no onStale. An onStale with this same value counts as left out");
+
+/** Also takes the `defaultOnStale` of a response, so that a rule can be sent back as it came. */
+export const ruleBodySchema = ruleRequestSchema.extend({ defaultOnStale });
+
+/** Removes the `onStale` that a response has filled in, unless the client has changed it. */
+export function withoutDefaultOnStale<Body extends z.infer<typeof ruleBodySchema>>(
+  body: Body,
+): Omit<Body, "defaultOnStale" | "onStale"> & Pick<RuleSpec, "onStale"> {
+  const { defaultOnStale: filledIn, onStale, ...others } = body;
+  return onStale === undefined || onStale === filledIn ? others : { ...others, onStale };
+}
+
 /** Undefined for a rule without a time trigger. All time triggers of a rule share one zone. */
 export function timeZoneOfRule(rule: RuleRequest): string | undefined {
   return triggersOf(rule).flatMap((when) => (when.type === "time" ? (when.timeZone ?? []) : []))[0];
@@ -300,6 +316,9 @@ export type RuleWarning = z.infer<typeof ruleWarningSchema>;
 
 export const ruleSchema = z.object({
   ...ruleSpecSchema.shape,
+  /** Always given, as released clients expect. `specOf` tells whether the rule names it. */
+  onStale: onStaleSchema.default("off").describe("What its outputs do when its input is lost"),
+  defaultOnStale,
   /** Its node or, if it has several, the one that runs its jobs, alerts and alarms. */
   runsOn: nodeIdSchema,
   /** Only for a rule with outputs on several nodes: all of them, beginning with `runsOn`. */
@@ -374,5 +393,5 @@ export const basicRuleSchema = z.lazy(() => {
 
 /** The part of a rule that `rules.create` and `rules.update` accept. */
 export function specOf(rule: Rule): RuleSpec {
-  return z.object(ruleSpecSchema.shape).parse(rule);
+  return z.object(ruleSpecSchema.shape).parse(withoutDefaultOnStale(rule));
 }

@@ -53,6 +53,20 @@ export function settingsOf({ actions = [], keep = [] }: RuleSpec): Omit<ActionOf
   return [...actions.filter((action) => action.type === "set"), ...keep];
 }
 
+/** Whether the rule switches an output off only for a while: for a given time, or until a later action. */
+export function onlyPauses(spec: RuleSpec, output: string): boolean {
+  const settings = settingsOf(spec).filter(({ device }) => device === output);
+  const [first, last] = [settings.at(0), settings.at(-1)];
+  if (first === undefined || last === undefined || !isOff(first.value)) return false;
+  if (!isOff(last.value)) return last.forSeconds === undefined;
+  return settings.every(({ forSeconds, value }) => isOff(value) && forSeconds !== undefined);
+}
+
+/** For comparing copies of a rule, since release 0.3.0 fills in `onStale` wherever it reads one. */
+export function withOnStale<Spec extends RuleSpec>(spec: Spec): Spec {
+  return { ...spec, onStale: spec.onStale ?? "off" };
+}
+
 /** The entries of its `block`, in their long form. */
 export function blocksOf({ block = [] }: Pick<RuleSpec, "block">): BlockEntry[] {
   return block.map((entry) => (typeof entry === "string" ? { device: entry } : entry));

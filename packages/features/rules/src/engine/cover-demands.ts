@@ -39,6 +39,8 @@ export class CoverDemands {
     if (truth === true) this.#onset = this.#next;
     if (truth !== undefined) this.#next = truth ? "resumed" : "live";
     else if (this.#next === "live") this.#next = "late";
+    // For a move by `onStale: on`.
+    if (truth === undefined) this.#onset = this.#next;
   }
 
   /** @param before the value that was demanded until now, which a number device may have changed */

@@ -1,8 +1,14 @@
 // What a sequence such as "off, wait, on" leaves behind if it is interrupted.
 import { type DeviceState, isHazardousClass } from "@pi-controller/device-model";
 import * as z from "zod";
-import { type Action, type ActionOf, isOff, outputsOf, type RuleSpec } from "../contract/index.ts";
-import { onlyPauses } from "../fallback.ts";
+import {
+  type Action,
+  type ActionOf,
+  isOff,
+  onlyPauses,
+  outputsOf,
+  type RuleSpec,
+} from "../contract/index.ts";
 import { type Devices, firstStepsOf, holdsValue, isLasting, switchedOffBy } from "./sequence.ts";
 import type { Progress } from "./snapshot.ts";
 

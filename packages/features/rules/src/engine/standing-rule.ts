@@ -4,7 +4,7 @@ import { FIRST_VALUE_WITHIN_MS } from "@pi-controller/device-model/input";
 import { Deadline } from "@pi-controller/device-model/snapshot";
 import { SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import { blocksOf, isCommandWord, isOff, type Keep, outputsOf, type RuleSpec } from "../contract/index.ts";
-import { appliesWhileUnknown, takesFallback } from "../fallback.ts";
+import { appliesWhileUnknown, fallsBackToValue, takesFallback } from "../fallback.ts";
 import { Alarm, type AlarmComponents } from "./alarm.ts";
 import { Blocker, type BlockerComponents } from "./blocker.ts";
 import { ConditionTracker } from "./condition-tracker.ts";
@@ -263,8 +263,8 @@ export class StandingRule implements RunningRule {
     let hasChanged = false;
     for (const entry of keep) {
       const isCover = this.#isCover(entry.device);
-      // Neither end is a cover's safe state, so `onStale` does not apply.
-      if (isCover && this.#phase === "stale") continue;
+      // Neither end is a cover's safe state, so only `onStale: on` can move it.
+      if (isCover && this.#phase === "stale" && !this.#fallsBack(entry.device)) continue;
       const value = this.#applies(entry) ? this.#valueOf(entry) : undefined;
       const before = this.#demanded.get(entry.device);
       if (value === before) continue;
@@ -283,9 +283,16 @@ export class StandingRule implements RunningRule {
     return hasChanged;
   }
 
+  #fallsBack(cover: string): boolean {
+    const { allSpecs, devices } = this.#components;
+    const wholeRule = allSpecs().find(({ name }) => name === this.#spec.name) ?? this.#spec;
+    return this.#spec.onStale === "on" && fallsBackToValue(wholeRule, cover, (name) => devices.get(name));
+  }
+
   #applies(entry: Keep): boolean {
     if (this.#inherited?.outputs.includes(entry.device) === false) return false;
     if (this.#phase !== "stale") return this.#phase !== "idle";
+    if (this.#isCover(entry.device)) return this.#fallsBack(entry.device);
     return appliesWhileUnknown(this.#spec, entry, this.#components.devices.get(entry.device));
   }
 

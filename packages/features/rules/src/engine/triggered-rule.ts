@@ -13,7 +13,7 @@ import {
   type TriggerOf,
   triggersOf,
 } from "../contract/index.ts";
-import { type Fallback, fallbackOf, takesFallback } from "../fallback.ts";
+import { type Fallback, fallbackOf, fallbackValueOf, takesFallback } from "../fallback.ts";
 import type { StoredRule } from "../node/rule-file.ts";
 import { type ActionComponents, ActionRunner, type Occasion, THROTTLED } from "./action-runner.ts";
 import { ConditionTracker } from "./condition-tracker.ts";
@@ -266,6 +266,7 @@ export class TriggeredRule implements RunningRule {
         onLost: () => {
           this.#dropDeferred();
           this.#cutRunShort();
+          this.#moveToFallback();
           this.#demand();
         },
       },
@@ -434,6 +435,17 @@ export class TriggeredRule implements RunningRule {
     this.#sequence.abort(cause, goingOff);
   }
 
+  #moveToFallback(): void {
+    for (const device of this.#outputs) {
+      const value = this.#fallbackValueOf(device);
+      if (value !== undefined && this.#isCover(device)) void this.#runner.set({ device, value });
+    }
+  }
+
+  #fallbackValueOf(output: string): ReturnType<typeof fallbackValueOf> {
+    return fallbackValueOf(this.#record.spec, output, (name) => this.#components.devices.get(name));
+  }
+
   #goSafe(): void {
     for (const device of this.#outputs) {
       const fallback = this.#fallbackOf(device);
@@ -461,6 +473,8 @@ export class TriggeredRule implements RunningRule {
     const problem = this.#inputProblem;
     if (problem === undefined)
       return this.#stateActions.some(({ device }) => device === output) ? HOLDING : undefined;
+    const target = this.#isCover(output) ? undefined : this.#fallbackValueOf(output);
+    if (target !== undefined) return { type: "standing", value: target };
     const value = this.#fallbackOf(output);
     return value === "keep" ? undefined : { type: "fallback", value, problem };
   }

@@ -1,4 +1,5 @@
 import { canonicalJson } from "@pi-controller/document";
+import { withOnStale } from "../contract/index.ts";
 import type { StoredRule } from "./rule-file.ts";
 
 /** A thermostat that starts or stops ends the commands for its output. That must not include those of rules that start with it. */
@@ -11,4 +12,9 @@ export function isRenaming(before: StoredRule["spec"], after: StoredRule["spec"]
   const behaviourOf = ({ displayName: _displayName, placement, ...spec }: StoredRule["spec"]) =>
     canonicalJson({ ...spec, shares: placement?.shares ?? [] });
   return before.displayName !== after.displayName && behaviourOf(before) === behaviourOf(after);
+}
+
+/** Whether two nodes mean the same rule, even if one of them runs release 0.3.0. */
+export function isSameRule(one: StoredRule["spec"], other: StoredRule["spec"]): boolean {
+  return canonicalJson(withOnStale(one)) === canonicalJson(withOnStale(other));
 }

@@ -34,7 +34,7 @@ import { leadOf, shareOf } from "../shares.ts";
 import { digestOf } from "../signature.ts";
 import { RuleAlarms } from "./alarms.ts";
 import { AnnouncedRestarts } from "./announced-restarts.ts";
-import { isRenaming, thermostatsFirst } from "./comparisons.ts";
+import { isRenaming, isSameRule, thermostatsFirst } from "./comparisons.ts";
 import { LocalRule, sequenceCode } from "./local-rule.ts";
 import type { LostRules } from "./lost-rules.ts";
 import { meaningsOf } from "./meanings.ts";
@@ -238,7 +238,7 @@ export class LocalRules implements Service {
       const { record } = rule;
       const { spec, ...signed } = await this.#verify(submission, call);
       demandTakeOver(this.#components, call.requester, record);
-      if (canonicalJson(spec) === canonicalJson(record.spec)) await this.#amend(rule, signed);
+      if (isSameRule(spec, record.spec)) await this.#amend(rule, signed);
       return { rule: rule.view(), revision: record.revision };
     });
   }

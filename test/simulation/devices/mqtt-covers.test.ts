@@ -30,7 +30,7 @@ async function homeWith(settings: Partial<DeviceSettings> = {}) {
       publish("stat/blind/RESULT", { Shutter1: { Position: position, Direction: direction } }),
     count: (text: string) => home.broker.sent.filter((message) => message.includes(text)).length,
     /** @param answers what the cover publishes meanwhile, by the delay in ms */
-    async emergencyStop(answers: Record<number, object> = {}, topic = "zigbee2mqtt/Blind") {
+    emergencyStop: async (answers: Record<number, object> = {}, topic = "zigbee2mqtt/Blind") => {
       for (const [delayMs, payload] of Object.entries(answers))
         home.clock.setTimer(() => home.broker.publish(topic, payload), Number(delayMs));
       return (await home.call(stopPins, { id: nodeIdOf(0) })).summary;

@@ -2,22 +2,49 @@ import { expect, it } from "vitest";
 import { Home } from "./home.ts";
 
 const BRIDGE = "zigbee2mqtt/bridge/state";
+const TOPIC = "zigbee2mqtt/cellar";
 
-it.each([
-  ["sounds the siren soon after the bridge has started", BRIDGE, 5_000, 120, 1],
-  ["sounds no siren if a starting bridge replays it", BRIDGE, 5_000, undefined, 0],
-  ["sounds no siren if it is replayed for Home Assistant", "homeassistant/status", 30_000, 120, 0],
-])("a leak sensor's first wet %s", async (_claim, topic, delayMs, linkquality, on) => {
+async function homeWithSiren(sensorClass: "leak" | "window"): Promise<Home> {
   const home = await Home.start();
-  await home.add("leak", { kind: "contact", class: "leak", mqtt: { zigbee2mqtt: "leak" } });
+  await home.add("cellar", { kind: "contact", class: sensorClass, mqtt: { zigbee2mqtt: "cellar" } });
   await home.add("siren", { kind: "switch", gpio: 17 });
-  await home.addRule("flood", {
-    when: { type: "change", device: "leak", to: "wet" },
+  await home.addRule("alarm", {
+    when: { type: "change", device: "cellar", to: sensorClass === "leak" ? "wet" : "open" },
     actions: [{ type: "set", device: "siren", value: "on" }],
   });
+  return home;
+}
+
+it.each([
+  ["just as the bridge comes online", BRIDGE, 100, 120],
+  ["from a bridge that sends no link quality", BRIDGE, 5_000, undefined],
+  ["when the replay for Home Assistant is due", "homeassistant/status", 30_000, 120],
+])("a leak sensor's first wet sounds the siren %s", async (_claim, topic, delayMs, linkquality) => {
+  const home = await homeWithSiren("leak");
   home.broker.publish(topic, "online");
   await home.run(delayMs);
-  home.broker.publish("zigbee2mqtt/leak", { water_leak: true, linkquality });
+  home.broker.publish(TOPIC, { water_leak: true, linkquality });
   await home.run(1_000);
-  expect((await home.state("siren")).values).toEqual({ on });
+  expect((await home.state("siren")).values).toEqual({ on: 1 });
+});
+
+it("the replay of a known leak does not sound the siren again", async () => {
+  const home = await homeWithSiren("leak");
+  home.broker.publish(TOPIC, { water_leak: true, linkquality: 120 });
+  await home.run(1_000);
+  await home.set("siren", "off");
+  await home.restart();
+  home.broker.publish(BRIDGE, "online");
+  home.broker.publish(TOPIC, { water_leak: true, linkquality: null });
+  await home.run(1_000);
+  expect((await home.state("siren")).values).toEqual({ on: 0 });
+});
+
+it("an open window in the cache of a starting bridge sounds no siren", async () => {
+  const home = await homeWithSiren("window");
+  home.broker.publish(BRIDGE, "online");
+  await home.run(1_000);
+  home.broker.publish(TOPIC, { contact: false, linkquality: null });
+  await home.run(1_000);
+  expect((await home.state("siren")).values).toEqual({ on: 0 });
 });

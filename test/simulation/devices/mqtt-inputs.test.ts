@@ -110,6 +110,35 @@ describe("a sensor on MQTT", () => {
     expect((await send({ temperature: 20 })).values).toEqual({ temperature: 20 });
   });
 
+  it.each([{ battery: 79, voltage: 2_900 }, { update: { state: "available" } }])(
+    "takes no temperature from a Zigbee message whose only news is %j",
+    async (news) => {
+      const { home, send } = await homeWith({ ...AIR, staleAfterSeconds: 300 });
+      const cache = { temperature: 20, battery: 80, voltage: 3_000 };
+      await send({ ...cache, linkquality: 90 });
+      await home.run(301_000);
+      expect((await send({ ...cache, ...news, linkquality: 91 })).status).toBe("failed");
+      expect((await send({ ...cache, ...news, linkquality: 92 })).status).toBe("ok");
+    },
+  );
+
+  it("takes the battery's level from a Zigbee battery report", async () => {
+    const { send } = await homeWith({ kind: "sensor", channels: { temperature: {}, battery: {} } });
+    const { at } = await send({ temperature: 20, battery: 80 });
+    expect(await send({ temperature: 20, battery: 79 })).toMatchObject({
+      values: { temperature: 20, battery: 79 },
+      channelsAt: { temperature: at },
+    });
+  });
+
+  it("keeps a value that comes in only every fifth message", async () => {
+    const { home, send } = await homeWith(PROBE);
+    for (let uptime = 0; uptime < 15; uptime++) {
+      await home.run(60_000);
+      expect((await send({ uptime, ...(uptime % 5 === 0 && { temperature: 15 }) })).status).toBe("ok");
+    }
+  });
+
   it("ends a flood with its last value", async () => {
     const { home } = await homeWith(AIR);
     for (let temperature = 1; temperature <= 200; temperature++) home.broker.publish(TOPIC, { temperature });
@@ -131,7 +160,7 @@ describe("a sensor on MQTT", () => {
     expect((await send({ state: "offline" }, `${TOPIC}/availability`)).status).toBe(status);
   });
 
-  it.each(["nan", "null", "unavailable", "inf", "-127", "85.0", "-327.68"])(
+  it.each(["nan", "null", "unavailable", "inf", "-127", "-327.68"])(
     "fails once it has sent %s for 90 seconds",
     async (payload) => {
       const { home, send } = await homeWith(PROBE);
@@ -263,6 +292,13 @@ describe("a contact on MQTT", () => {
     expect((await send({ water_leak: false })).values).toEqual({ closed: 1 });
   });
 
+  it("takes a leak that follows a recent change and its bridge's return", async () => {
+    const { send } = await homeWith({ kind: "contact", class: "leak" });
+    await send({ water_leak: false, linkquality: 90 });
+    for (const state of ["offline", "online"]) await send({ state }, "zigbee2mqtt/bridge/state");
+    expect((await send({ water_leak: true, linkquality: 90 })).values).toEqual({ closed: 1 });
+  });
+
   it("adopts the answer to its first query without a time", async () => {
     const { send } = await homeWith({ kind: "contact", mqtt: { tasmota: "t" } });
     expect(await send({ StatusSNS: { Switch1: "ON" } }, "stat/t/STATUS10")).toEqual({
@@ -293,9 +329,28 @@ describe("a first-generation Shelly's button", () => {
     expect(presses).toHaveLength(expected);
   });
 
-  it("counts the first message of one that has slept", async () => {
-    const { home, presses, send } = await homeWith(SHELLY);
-    await home.run(60_000);
+  it("is asked for its last event, so that its first press counts", async () => {
+    const topic = "shellies/hall/input_event/0";
+    const { home, presses, send } = await homeWith({ ...SHELLY, mqtt: { ...SHELLY.mqtt, topic } });
+    expect(home.broker.sent).toEqual(["shellies/hall/command update"]);
+    for (const count of [4, 5]) await send({ event: "S", event_cnt: count }, topic);
+    expect(presses).toEqual(["short"]);
+  });
+
+  it("is not pressed by reconnecting a minute after a power cut", async () => {
+    const { home, send } = await homeWith(SHELLY);
+    await send({ event: "S", event_cnt: 4 });
+    await home.reboot();
+    await home.run(55_000);
+    expect(await send({ event: "S", event_cnt: 4 })).not.toHaveProperty("press");
+  });
+
+  it.each([
+    ["has long been silent", false, 70_000],
+    ["sleeps", true, 0],
+  ])("counts the first message of one that %s", async (_claim, sleeps, silenceMs) => {
+    const { home, presses, send } = await homeWith({ ...SHELLY, mqtt: { ...SHELLY.mqtt, sleeps } });
+    await home.run(silenceMs);
     await send({ event: "S", event_cnt: 4 });
     expect(presses).toEqual(["short"]);
   });

@@ -12,6 +12,9 @@ const MISSING_PROBLEM =
 /** The state of a device with `isMissing`. */
 export const MISSING: DeviceState = Object.freeze({ ...UNKNOWN, problem: MISSING_PROBLEM });
 
+/** How the problem of a formula sensor begins after an input has changed its unit. Other nodes recognise it by that. */
+export const UNIT_PROBLEM_PREFIX = "The unit of its input";
+
 export function deviceIsMissing(name: string): MeshError {
   return new MeshError("FAILED_PRECONDITION", `${name}: ${MISSING_PROBLEM}`);
 }

@@ -1,22 +1,14 @@
 import type { Message } from "../equipment/broker.ts";
-import { HOME_ASSISTANT_STATUS } from "../equipment/home-assistant.ts";
 import type { MqttHome } from "../home.ts";
 import { type Story, Streak } from "./story.ts";
 
 const NAME = "leak";
 const FIRES_WITHIN_SECONDS = 5;
-/** A report this soon after a replay is due looks exactly like the replay for Home Assistant. */
-const AMBIGUOUS_FOR_MS = 3_000;
-const REPLAY_DELAYS_MS = new Map([
-  ["zigbee2mqtt/bridge/state", 0],
-  [HOME_ASSISTANT_STATUS, 28_000],
-]);
 
 /** A "wet" that reaches the node fires its rule, even if it is the first word of a sensor that has slept until then. */
 export class Leak implements Story {
   readonly #home: MqttHome;
   readonly #waiting = new Streak();
-  readonly #replaysDueMs: number[] = [];
   #isWet = false;
   /** Whether the node may hold the sensor to be wet already. */
   #hasHeardWet = false;
@@ -27,8 +19,7 @@ export class Leak implements Story {
   constructor(home: MqttHome) {
     this.#home = home;
     home.node.watchers.add({
-      onReceived: (message) =>
-        message.topic === `zigbee2mqtt/${NAME}` ? this.#onReport(message) : this.#onNotice(message),
+      onReceived: (message) => message.topic === `zigbee2mqtt/${NAME}` && this.#onReport(message),
       onAlert: (title) => title === NAME && this.#onFired(),
       onExit: () => {
         this.#isKnown = false;
@@ -56,19 +47,9 @@ export class Leak implements Story {
       this.#home.breach("leaks", NAME, 'has reported "wet", but its rule did not fire');
   }
 
-  #onNotice({ isStored, payload, topic }: Message): void {
-    const delayMs = REPLAY_DELAYS_MS.get(topic);
-    if (delayMs !== undefined && isStored !== true && payload.includes("online"))
-      this.#replaysDueMs.push(this.#home.nowMs + delayMs);
-  }
-
   #onReport({ isStored, payload, replayAfter }: Message): void {
     const isWet = payload.includes("true");
-    const { nowMs } = this.#home;
-    const isAmbiguous = this.#replaysDueMs.some(
-      (dueMs) => nowMs >= dueMs && nowMs - dueMs <= AMBIGUOUS_FOR_MS,
-    );
-    const isLive = isStored !== true && replayAfter === undefined && !isAmbiguous;
+    const isLive = isStored !== true && replayAfter === undefined;
     if (isLive && isWet && !this.#hasHeardWet) this.#due = this.#isKnown ? "laterWetFired" : "firstWetFired";
     if (isLive || isWet) this.#hasHeardWet = isWet;
     this.#isKnown = true;

@@ -31,7 +31,13 @@ import {
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
 import { requestStates, unreachableState } from "../remote/protocol.ts";
 import { updatedSettings, withExplicitRemovals } from "../settings-update.ts";
-import { deviceIsDefinedByRule, deviceNotFound, deviceTakesNoReports, UNKNOWN } from "../states.ts";
+import {
+  deviceIsDefinedByRule,
+  deviceNotFound,
+  deviceTakesNoReports,
+  UNIT_PROBLEM_PREFIX,
+  UNKNOWN,
+} from "../states.ts";
 import { prepareCommand } from "./command-signing.ts";
 import { DeviceFeed, type DeviceFeedComponents } from "./device-feed.ts";
 import { ruleLinksOf, viewOf, visibleDevices, withAlarms } from "./views.ts";
@@ -323,8 +329,12 @@ function checkRemoval({ record }: CatalogEntry): void {
   if (record.definedByRule !== undefined) throw deviceIsDefinedByRule(record.name, record.definedByRule);
 }
 
-/** Blocks and trips are kept on a device's node, so a move would leave them behind. */
+/** Blocks, trips and the units of a formula's inputs are kept on a device's node, so a move would leave them behind. */
 function checkMove(name: string, state: DeviceState | undefined): void {
+  if (state?.problem?.startsWith(UNIT_PROBLEM_PREFIX) === true)
+    throw new MeshError("FAILED_PRECONDITION", `${name} cannot be moved yet. ${state.problem}`, {
+      manual: "guides/formulas",
+    });
   const { rules = [], trip } = state?.protection ?? {};
   if (rules.length === 0 && trip === undefined) return;
   const message =

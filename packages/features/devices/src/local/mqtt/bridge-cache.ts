@@ -6,8 +6,6 @@ import type { FieldValue, Message, Origin } from "../../mqtt/dialects/dialect.ts
 /** The bridge says that it is online, starts its extensions, and then sends its cache. */
 const USUAL_REPLAY_MS = 15_000;
 const SLOWEST_REPLAY_MS = 60_000;
-/** The replay for Home Assistant comes on time. It is the only one with link qualities, which a restart erases. */
-const PUNCTUAL_REPLAY_MS = 3_000;
 /** The radio gives up on a command after ten seconds. */
 const ECHO_WITHIN_MS = 12_000;
 /** A copy of a message comes sooner than this, and the echo of a repeated command later. */
@@ -20,8 +18,6 @@ interface Replay {
   readonly fromMs: number;
   /** Whether no message has come since then. */
   readonly isAwaited: boolean;
-  /** Otherwise its time is only a guess. */
-  readonly isAnnounced: boolean;
 }
 
 interface Echo {
@@ -33,7 +29,6 @@ interface Echo {
 export class BridgeCache {
   readonly #clock: Pick<Clock, "monotonic">;
   readonly #echoedField: string;
-  readonly #isContact: boolean;
   #replays: Replay[] = [];
   #echoes: Echo[] = [];
   #lastContent: string | undefined;
@@ -42,16 +37,15 @@ export class BridgeCache {
   /** Since when messages have had no link quality. The first of them is the replay of a bridge that has started. */
   #unheardSinceMs: number | undefined;
 
-  constructor(clock: Pick<Clock, "monotonic">, echoedField: string, { isContact = false } = {}) {
-    this.#isContact = isContact;
+  constructor(clock: Pick<Clock, "monotonic">, echoedField: string) {
     this.#echoedField = echoedField;
     this.#clock = clock;
   }
 
-  expectReplay(afterMs: number, { isAnnounced = true } = {}): void {
+  expectReplay(afterMs: number): void {
     this.#replays = [
       ...this.#recentReplays(),
-      { fromMs: this.#clock.monotonic() + afterMs, isAwaited: true, isAnnounced },
+      { fromMs: this.#clock.monotonic() + afterMs, isAwaited: true },
     ];
   }
 
@@ -82,7 +76,7 @@ export class BridgeCache {
     if (fields["action"]) return "measurement";
     // The bridge has no link quality until it has heard from the device.
     this.#unheardSinceMs = fields["linkquality"] === null ? (this.#unheardSinceMs ?? nowMs) : undefined;
-    const isReplay = !this.#isContactNews(fields, content) && this.#isReplay(content, "last_seen" in fields);
+    const isReplay = this.#isReplay(content, "last_seen" in fields);
     this.#replays = this.#recentReplays().map((each) => ({ ...each, isAwaited: each.fromMs > nowMs }));
     this.#awaitsAnswer = false;
     if (isReplay) return "replay";
@@ -91,16 +85,6 @@ export class BridgeCache {
     this.#echoes = echoes.slice(index + 1);
     if (this.#unheardSinceMs === undefined) return index < 0 ? "measurement" : "echo";
     return index < 0 || nowMs - this.#unheardSinceMs < COPIES_WITHIN_MS ? "replay" : "echo";
-  }
-
-  /** A contact reports a leak only once, so it gets the benefit of the doubt. A sensor's next reading will come anyway. */
-  #isContactNews(fields: PayloadFields, content: string): boolean {
-    if (!this.#isContact || typeof fields["linkquality"] !== "number" || content === this.#lastContent)
-      return false;
-    const nowMs = this.#clock.monotonic();
-    return this.#replays.every(
-      ({ fromMs, isAnnounced }) => !isAnnounced || nowMs < fromMs || nowMs - fromMs > PUNCTUAL_REPLAY_MS,
-    );
   }
 
   #isReplay(content: string, hasTimestamp: boolean): boolean {

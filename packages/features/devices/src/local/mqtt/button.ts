@@ -32,10 +32,10 @@ export class MqttButton implements MqttConnection {
   constructor(components: ConnectionComponents, { settings }: DeviceRecord) {
     const { clock } = components;
     this.#components = components;
-    this.#repeats = new Repeats(clock);
+    this.#repeats = new Repeats(clock, settings.mqtt ?? {});
     this.#gestures = new Gestures({ clock, onPress: (press) => this.#onPress(press) }, settings.mqtt ?? {});
     this.endpoint = new Endpoint(components, settings, {
-      onReport: (...report) => this.#onReport(...report),
+      onReport: (report, origin, { fields }) => this.#onReport(report, origin, fields),
       onStatus: () => this.#onStatus(),
     });
   }

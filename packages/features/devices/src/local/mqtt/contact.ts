@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { DeviceState } from "@pi-controller/device-model";
+import type { DeviceClass, DeviceState } from "@pi-controller/device-model";
 import type { MqttAddress } from "../../contract/index.ts";
 import type { Origin, Report } from "../../mqtt/dialects/dialect.ts";
 import { readState } from "../../mqtt/words.ts";
@@ -7,17 +7,19 @@ import type { DeviceRecord } from "../../records.ts";
 import { type Driver, type DriverComponents, failedState, timestamp } from "../driver.ts";
 import { meansFailure, quoted } from "../sources/payload-reader.ts";
 import type { ConnectionComponents, MqttConnection } from "./connection.ts";
-import { Endpoint, wordOf } from "./endpoint.ts";
+import { Endpoint, type Received, wordOf } from "./endpoint.ts";
 
 const UNCONFIRMED = "It has not reported since it was out of reach, so it may have changed";
 /** Zigbee2MQTT saves its cache every five minutes, and the broker needs up to 90 seconds to notice that it is gone. */
 const CACHE_LAGS_BY_MS = 390_000;
+const DANGERS: ReadonlySet<string | undefined> = new Set<DeviceClass>(["leak", "smoke", "gas"]);
 
 /** A contact or detector on the broker. Only a state that it has just reported has a time. */
 export class MqttContact implements MqttConnection {
   readonly endpoint: Endpoint;
   readonly #components: ConnectionComponents;
   readonly #address: MqttAddress;
+  readonly #detectsDanger: boolean;
   #report: DriverComponents["report"] | undefined;
   #state: DeviceState | undefined;
   #shown: DeviceState | undefined;
@@ -31,8 +33,9 @@ export class MqttContact implements MqttConnection {
   constructor(components: ConnectionComponents, { settings }: DeviceRecord) {
     this.#components = components;
     this.#address = settings.mqtt ?? {};
+    this.#detectsDanger = DANGERS.has(settings.class);
     this.endpoint = new Endpoint(components, settings, {
-      onReport: (report, origin) => this.#onReport(report, origin),
+      onReport: (...report) => this.#onReport(...report),
       onStart: () => {
         this.#hasWoken = true;
       },
@@ -57,7 +60,7 @@ export class MqttContact implements MqttConnection {
     this.endpoint.close();
   }
 
-  #onReport(report: Report, origin: Origin): void {
+  #onReport(report: Report, origin: Origin, message: Received): void {
     const { bridge, isInverted } = this.endpoint.dialect;
     // A bridge sends null for whatever its cache lacks.
     const word = report.state === null && bridge === undefined ? "null" : wordOf(report);
@@ -65,10 +68,19 @@ export class MqttContact implements MqttConnection {
     const isClosed = readState(word, this.#address, isInverted);
     // The answer to the first query is the state that it already had, unless the device has woken up to report.
     const isAdopted = this.#state === undefined && report.coverage === "full" && !this.#hasWoken;
+    const isNew = origin === "measurement" ? !isAdopted : this.#mayBeNew(isClosed === true, message);
     if (isClosed === undefined) this.#onOtherWord(word);
-    else if (origin === "measurement" && !isAdopted) this.#onMeasurement(Number(isClosed));
+    else if (isNew) this.#onMeasurement(Number(isClosed));
     else this.#onEarlierState(Number(isClosed));
     this.#show();
+  }
+
+  /** A real report can look like a bridge's replay. It is sent only once, so missing it is worse than acting on a cached state. */
+  #mayBeNew(isClosed: boolean, { fields, isOld }: Received): boolean {
+    if (isOld) return false;
+    // A bridge has a link quality only once it has heard from the device, but its owner may filter that out.
+    if (typeof fields["linkquality"] === "number") return true;
+    return this.#detectsDanger && isClosed && !this.#isCacheBehind;
   }
 
   #onMeasurement(closed: number): void {

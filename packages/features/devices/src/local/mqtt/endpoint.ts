@@ -15,9 +15,15 @@ const PROBE_EVERY_MS = 10_000;
 /** A message that follows an "offline" this closely may have been sent before it. */
 const STRAGGLES_WITHIN_MS = 2_000;
 
+/** The message behind a report. */
+export interface Received {
+  readonly fields: PayloadFields;
+  /** Whether the broker has stored it, or it has come too late to count. */
+  readonly isOld: boolean;
+}
+
 export interface EndpointListener {
-  /** @param message all the fields of the message */
-  onReport(report: Report, origin: Origin, message: PayloadFields): void;
+  onReport(report: Report, origin: Origin, message: Received): void;
   /** The device has booted or reconnected, so it may have lost its state and its timer. It is asked for its state next. */
   onStart?(): void;
   /** `outage` may have changed. */
@@ -49,8 +55,7 @@ export class Endpoint {
     this.#clock = clock;
     this.#listener = listener;
     const isContact = settings.kind === "contact";
-    this.#cache =
-      this.dialect.bridge && new BridgeCache(clock, this.dialect.bridge.echoedField, { isContact });
+    this.#cache = this.dialect.bridge && new BridgeCache(clock, this.dialect.bridge.echoedField);
     this.#patience = new SingleTimer(clock, () => {
       this.#isOverdue = true;
       listener.onStatus();
@@ -145,11 +150,11 @@ export class Endpoint {
 
   #onReport(topic: string, fields: PayloadFields, isOld: boolean): void {
     // A bridge that speaks has started, and begins with its cache.
-    if (!isOld && this.#endOffline(isOfBridge)) this.#cache?.expectReplay(0, { isAnnounced: false });
+    if (!isOld && this.#endOffline(isOfBridge)) this.#cache?.expectReplay(0);
     const origin = this.#cache?.classify(fields, isOld) ?? (isOld ? "replay" : "measurement");
     if (origin === "measurement") this.#endOffline(() => true);
     if (!isOld) this.#setGone(undefined);
-    this.#listener.onReport(this.dialect.read(topic, fields), origin, fields);
+    this.#listener.onReport(this.dialect.read(topic, fields), origin, { fields, isOld });
   }
 
   #onProbe(): void {

@@ -1,10 +1,11 @@
 import type { Clock } from "@pi-controller/runtime";
 import type { PayloadFields } from "@pi-controller/schema/payload";
+import type { MqttAddress } from "../../contract/index.ts";
 
 /** The fields with which Shelly and Zigbee2MQTT tell one event from the next. */
 const EVENT_ID = /(^|\.)event_cnt$|^params\.(events\.\d+\.)?ts$|^last_seen$/;
-/** A first-generation Shelly repeats its last event every 30 seconds. */
-const SHELLY_REPEATS_WITHIN_MS = 35_000;
+/** A first-generation Shelly repeats its last event every 30 seconds, and when it reconnects, which can take a minute. */
+const SHELLY_REPEATS_WITHIN_MS = 65_000;
 /** Short, because a counter starts again when its device does. */
 const LATE_COUNTS_WITHIN_MS = 10_000;
 /** A press during a shorter gap still counts when the device repeats it. */
@@ -21,6 +22,8 @@ interface Heard {
 /** Recognises a message that repeats an earlier event of a button. */
 export class Repeats {
   readonly #clock: Pick<Clock, "monotonic">;
+  /** A button that sleeps sends nothing until it is pressed. */
+  readonly #sleeps: boolean;
   #lastId: string | undefined;
   #recent: Heard[] = [];
   /** Since when nobody has been listening, by the monotonic clock. */
@@ -28,8 +31,9 @@ export class Repeats {
   /** Until then, an unknown count may be that of a press during the gap. */
   #doubtsUntilMs = -Infinity;
 
-  constructor(clock: Pick<Clock, "monotonic">) {
+  constructor(clock: Pick<Clock, "monotonic">, { sleeps = false }: MqttAddress) {
     this.#clock = clock;
+    this.#sleeps = sleeps;
   }
 
   /** Identifies the newest event, if the device numbers or dates its events. */
@@ -60,7 +64,9 @@ export class Repeats {
     if (stamps.length === 0) return this.#wasHeard(action, COPIES_WITHIN_MS);
     const id = JSON.stringify([action, ...stamps.map(([, value]) => value)]);
     const isCounted = stamps.some(([name]) => name.endsWith("event_cnt"));
-    const isDoubtful = isCounted && this.#clock.monotonic() < this.#doubtsUntilMs;
+    // The answer to the first query can come before the driver has started.
+    this.setListening(true);
+    const isDoubtful = isCounted && !this.#sleeps && this.#clock.monotonic() < this.#doubtsUntilMs;
     this.#doubtsUntilMs = -Infinity;
     // The device has restarted, and will use its counts again.
     if (message["event_cnt"] === 0) this.#recent = [];

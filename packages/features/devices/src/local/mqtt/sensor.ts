@@ -1,6 +1,7 @@
 import type { DeviceState } from "@pi-controller/device-model";
 import type { Snapshot } from "@pi-controller/device-model/snapshot";
 import { SingleTimer } from "@pi-controller/runtime";
+import type { PayloadFields } from "@pi-controller/schema/payload";
 import type { DeviceSettings } from "../../contract/index.ts";
 import { defaultStaleSeconds } from "../../mqtt/address.ts";
 import type { Origin, Report } from "../../mqtt/dialects/dialect.ts";
@@ -12,6 +13,10 @@ import { Endpoint } from "./endpoint.ts";
 
 /** A Shelly reports only changes, and Tasmota only every five minutes. */
 const QUERY_EVERY_SECONDS = 30;
+/** The fields in which Zigbee2MQTT describes a device's battery and firmware. */
+const UPKEEP_FIELD = /^(battery|update[._])/;
+/** The fields that Zigbee2MQTT renews with any message. */
+const LINK_FIELD = /^(linkquality|last_seen|elapsed)$/;
 
 /** A sensor's connection to the broker. It outlasts edits, each of which brings a new driver. */
 export class MqttSensor implements MqttConnection {
@@ -45,6 +50,8 @@ class SensorDriver implements Driver {
   /** Undefined unless the source is running. */
   #sourceState: DeviceState | undefined;
   #shown: DeviceState | undefined;
+  /** The last message, if the device is behind a bridge. */
+  #cached: PayloadFields | undefined;
 
   constructor(components: DriverComponents, endpoint: Endpoint) {
     const { clock, record, report } = components;
@@ -88,8 +95,11 @@ class SensorDriver implements Driver {
 
   take({ coverage, fields }: Report, origin: Origin): void {
     if (fields === undefined || this.#sourceState === undefined) return;
-    if (origin === "measurement") this.#source.takeMeasurement(fields, coverage);
-    else this.#source.takeReplay(fields);
+    const upkeep = this.#cached && upkeepFieldsOf(fields, this.#cached);
+    if (this.#endpoint.dialect.bridge !== undefined) this.#cached = fields;
+    if (origin !== "measurement") this.#source.takeReplay(fields);
+    else if (upkeep === undefined) this.#source.takeMeasurement(fields, coverage);
+    else this.#source.takeOnly(fields, upkeep);
   }
 
   /** An outage hides the readings, unless it is only a short loss of the broker. */
@@ -107,6 +117,23 @@ class SensorDriver implements Driver {
     this.#poll.set(this.#queryEveryMs);
     this.#endpoint.query();
   }
+}
+
+/**
+ * A bridge fills each message up from its cache, so a battery report repeats an old temperature.
+ *
+ * @returns the names of the fresh fields, if only the battery or firmware has changed; otherwise undefined
+ */
+function upkeepFieldsOf(fields: PayloadFields, cached: PayloadFields): string[] | undefined {
+  const names = Object.keys(fields);
+  const upkeep = names.filter(
+    (name) => UPKEEP_FIELD.test(name) || (name === "voltage" && "battery" in fields),
+  );
+  const link = names.filter((name) => LINK_FIELD.test(name));
+  const changed = names.filter((name) => fields[name] !== cached[name] && !link.includes(name));
+  return changed.length > 0 && changed.every((name) => upkeep.includes(name))
+    ? [...upkeep, ...link]
+    : undefined;
 }
 
 /** Asks three times within a value's lifetime, so that a lost answer does no harm. */

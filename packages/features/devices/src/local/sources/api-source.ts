@@ -129,6 +129,17 @@ export class ApiSource implements Driver {
     this.#publishSoon();
   }
 
+  /** Takes a message in which only the fields with these names are measurements. */
+  takeOnly(fields: ReportedValues, names: readonly string[]): void {
+    const reading = this.#read(fields);
+    const fresh = [...reading.values].filter(([channel]) =>
+      names.includes(reading.notations[channel]?.name ?? ""),
+    );
+    if (fresh.length === 0) return;
+    this.#take(fields, { ...reading, values: new Map(fresh) });
+    this.#publishSoon();
+  }
+
   /** A stored message gives no reading, but may show that a probe has failed while the peer was down. */
   takeReplay(fields: ReportedValues): void {
     const failed = this.#read(fields).failed.filter((channel) => !this.#readings.hasHeard(channel));

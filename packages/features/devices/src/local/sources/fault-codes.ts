@@ -14,13 +14,17 @@ interface Sample {
 }
 
 const CELSIUS_CODES: readonly number[] = [
-  // A DS18B20 that is disconnected, has just powered up, or has too little power.
-  -127, 85, 127.94,
+  // A DS18B20 that is disconnected.
+  -127,
   // Aqara, and the first generation of Shelly.
   -100, -99.5, 999,
   // The limits of 16 bits, in hundredths of a degree.
   -327.68, 327.67, 655.35,
 ];
+/** A DS18B20 has just powered up, or has too little power. From any other thermometer, these may be an overheating. */
+const DS18B20_CODES: readonly number[] = [85, 127.94];
+/** The chip's names, or the id by which a Tasmota probe is read. */
+const DS18B20_NAME = /ds18|dallas|^[\da-f]{12}\.temperature$/i;
 /** Allows for rounding to one decimal, but is less than a DS18B20's step of 0.0625 °C. */
 const ROUNDING_CELSIUS = 0.055;
 const NEAR_CELSIUS = 10;
@@ -34,21 +38,26 @@ const PERCENT_CODES: readonly number[] = [655.35, 655.4, 655.3];
 const NEAR_SHARE = 0.1;
 const TEMPERATURE_NAME = /(^|[._])(temp(erature)?\d*_?[cf]?|t[cf])$/i;
 
-/** Whether a value means "no probe". A channel that has its own range is judged only by that. */
+/** Whether a value means "no probe". */
 export function isFaultCode(settings: DeviceSettings, channel: Channel, sample: Sample): boolean {
-  if (Object.hasOwn(settings.ranges ?? {}, channel.name)) return false;
   const { previous = Infinity, value } = sample;
   const toCelsius = celsiusConverterOf(settings, channel, sample.field);
   if (toCelsius !== undefined) {
-    // Without a unit, 85 may be a warm day in °F.
-    if (channel.unit === "" && value === 85) return false;
-    const isCode = CELSIUS_CODES.some((code) => Math.abs(toCelsius(value) - code) < ROUNDING_CELSIUS);
+    const isCode = celsiusCodesOf(settings, channel, sample.field).some(
+      (code) => Math.abs(toCelsius(value) - code) < ROUNDING_CELSIUS,
+    );
     return isCode && Math.abs(toCelsius(value) - toCelsius(previous)) > NEAR_CELSIUS;
   }
   const isCode =
     (channel.unit.startsWith("%") && PERCENT_CODES.includes(value)) ||
     (settings.mqtt?.zigbee2mqtt !== undefined && ZIGBEE_CODES.includes(value));
   return isCode && Math.abs(value - previous) > Math.abs(value) * NEAR_SHARE;
+}
+
+function celsiusCodesOf({ mqtt }: DeviceSettings, { unit }: Channel, field: string): readonly number[] {
+  const isDs18b20 = [field, mqtt?.esphome, mqtt?.topic].some((name) => DS18B20_NAME.test(name ?? ""));
+  // Without a unit, 85 may be a warm day in °F.
+  return isDs18b20 && unit !== "" ? [...CELSIUS_CODES, ...DS18B20_CODES] : CELSIUS_CODES;
 }
 
 /** Converts what the probe has sent, so it leaves out a calibration's small corrections. Undefined for other quantities. */

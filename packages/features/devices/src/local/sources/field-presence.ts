@@ -7,6 +7,7 @@ const MISSES = 3;
 export class FieldPresence {
   /** The names in the last message that had the field. */
   #companions: ReadonlySet<string> = new Set();
+  /** How many messages in a row had the field. One that is sent only now and then cannot be said to vanish. */
   #sightings = 0;
   #misses = 0;
   #isInFullReports = false;
@@ -18,20 +19,20 @@ export class FieldPresence {
     this.#isOccasional ||= this.#misses > 0 && this.#misses < MISSES;
     this.#isInFullReports ||= coverage === "full";
     this.#companions = new Set(names);
-    this.#sightings++;
+    this.#sightings = this.#misses > 0 ? 1 : this.#sightings + 1;
     this.#misses = 0;
   }
 
   /** Takes a message that lacks the field. @returns whether the field has vanished */
   noteAbsent(names: readonly string[], coverage: Coverage | undefined): boolean {
-    if (this.#isExpectedIn(names, coverage)) this.#misses++;
-    return this.#misses >= MISSES;
+    if (!this.#isExpectedIn(names, coverage)) return false;
+    this.#misses++;
+    return this.#misses >= MISSES && (coverage === "full" || (this.#sightings > 1 && !this.#isOccasional));
   }
 
   #isExpectedIn(names: readonly string[], coverage: Coverage | undefined): boolean {
     if (coverage !== undefined) return coverage === "full" && this.#isInFullReports;
     // A message with other fields is about something else: many devices use one topic for everything.
-    const isSameKind = names.length > 0 && names.every((name) => this.#companions.has(name));
-    return isSameKind && this.#sightings > 1 && !this.#isOccasional;
+    return names.length > 0 && names.every((name) => this.#companions.has(name));
   }
 }

@@ -208,6 +208,15 @@ describe("the unit of a formula sensor", () => {
     await expect(home.update("smooth", { room: "Shed" })).rejects.toThrow("now gives °F");
   });
 
+  it("has to be checked before the sensor can move to another node", async () => {
+    const home = await DeviceMesh.start({ air: PROBE, frost: formula("air < 3") }, { nodes: 2 });
+    await home.update("air", { unit: "°F" });
+    await expect(home.update("frost", { node: home.id("b") })).rejects.toThrow("from °C to °F");
+    await home.update("frost", { formula: "air < 37" });
+    await home.update("frost", { node: home.id("b") });
+    expect(home.directory().get("frost")?.node).toBe(home.id("b"));
+  });
+
   it("is right again when the input is converted back", async () => {
     const home = await convertedHome();
     const seen = valuesSeen(home, "smooth");

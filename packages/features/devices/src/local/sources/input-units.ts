@@ -1,6 +1,7 @@
 // The units of a formula's inputs when it was saved. Its constants and its own unit only suit those.
 import { channelOf, channelsInFormula, type DeviceDirectory } from "@pi-controller/device-model";
 import { standardUnit } from "@pi-controller/schema";
+import { UNIT_PROBLEM_PREFIX } from "../../states.ts";
 
 /** By input, such as `tank` or `air.humidity`. */
 export type InputUnits = Readonly<Record<string, string>>;
@@ -29,6 +30,6 @@ export function unitChanges(saved: InputUnits | undefined, current: InputUnits):
 }
 
 export function describeUnitChange({ from, input, to }: UnitChange): string {
-  const change = `The unit of its input ${input} has changed from ${from || "none"} to ${to || "none"}`;
+  const change = `${UNIT_PROBLEM_PREFIX} ${input} has changed from ${from || "none"} to ${to || "none"}`;
   return `${change}. Check its formula and its unit, and save it again`;
 }

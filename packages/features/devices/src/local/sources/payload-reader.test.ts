@@ -134,15 +134,17 @@ it.each(["100", "5..1", "..5", "0..1..2", "a..b"])("refuses the range %s", (valu
 
 it.each<[string, Partial<DeviceSettings>]>([
   ["-127.00", { unit: "°C" }],
-  ["85", { unit: "°C" }],
+  ["-127", { unit: "°C", ranges: { value: "-200..1000" } }],
+  ["ds18b20=85", { unit: "°C", ranges: { value: "0..100" } }],
+  ['{"0316A279B1FF":{"Temperature":85}}', { unit: "°C" }],
   ["-99.5", { unit: "°C" }],
   ["327.7", { unit: "°C" }],
   ["-196.6", { unit: "°F" }],
-  ["185", { unit: "°F" }],
+  ["185", { unit: "°F", mqtt: { esphome: "tank/sensor/dallas_1" } }],
   ["temperature=-127", {}],
   ["-127", { unit: "°C", calibration: { value: { offset: 0.5, scale: 1.02 } } }],
   ["-127", { unit: "°F", calibration: { value: { offset: 32, scale: 1.8 } } }],
-  ["85000", { unit: "°C", calibration: { value: { scale: 0.001 } } }],
+  ["ds18b20=85000", { unit: "°C", calibration: { value: { scale: 0.001 } } }],
   ["655.35", { unit: "%" }],
   ["-3276.8", { unit: "hPa", mqtt: { zigbee2mqtt: "air" } }],
 ])("refuses the fault code %s with %j", (text, settings) => {
@@ -150,13 +152,15 @@ it.each<[string, Partial<DeviceSettings>]>([
 });
 
 it.each<[number, string, Partial<DeviceSettings>]>([
-  [85, "82", { unit: "°C" }],
+  [85, "", { unit: "°C" }],
+  [85, "45", { unit: "°C", mqtt: { topic: "sauna" } }],
+  [85, "82", { unit: "°C", mqtt: { topic: "ds18b20" } }],
   [999, "995", { unit: "°C" }],
-  [85.0625, "20", { unit: "°C" }],
-  [85, "20", { unit: "°F" }],
+  [85.0625, "20", { unit: "°C", mqtt: { topic: "ds18b20" } }],
+  [85, "20", { unit: "°F", mqtt: { topic: "ds18b20" } }],
   [-127, "20", { unit: "W" }],
-  [85, "20", { unit: "°C", calibration: { value: { scale: 0.1 } } }],
-  [-127, "20", { unit: "°C", ranges: { value: "-200..30" } }],
+  [-127, "20", { unit: "°C", calibration: { value: { scale: 0.1 } } }],
+  [-127, "-125", { unit: "°C" }],
 ])("believes %d after %s with %j", (value, earlier, settings) => {
   expect(readOutput({ kind: "sensor", ...settings }, String(value), earlier)).toEqual(
     new Map([["value", value]]),

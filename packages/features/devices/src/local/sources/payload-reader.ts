@@ -136,10 +136,7 @@ function readField(
   if (value < min || value > max)
     return { refusal: `must be from ${min} to ${max} (see the setting ranges)`, hasFailed: true };
   if (isFaultCode(settings, channel, { value: read.amount, previous, field: name }))
-    return {
-      refusal: "that is what a faulty probe sends (if it is real, allow it with the setting ranges)",
-      hasFailed: true,
-    };
+    return { refusal: "that is what a faulty probe sends", hasFailed: true };
   return read;
 }
 

@@ -5,6 +5,8 @@ import { coverWord, type Dialect, fromPercent, onOff, toPercent } from "./dialec
 /** Stands for a dimmer's level in `payloadOn`. */
 const LEVEL = "{level}";
 const STATE_FIELDS = ["state", "ison"];
+/** The topic of a first-generation Shelly's button. Only its last event's count tells the next press from a repeat. */
+const SHELLY_EVENTS = /^(shellies\/.+)\/input_event\/\d+$/;
 
 export function typed({ kind }: DeviceSettings, address: MqttAddress): Dialect {
   const {
@@ -17,10 +19,11 @@ export function typed({ kind }: DeviceSettings, address: MqttAddress): Dialect {
     positionTopic,
     topic = "",
   } = address;
+  const shelly = kind === "button" && address.sleeps !== true ? SHELLY_EVENTS.exec(topic)?.[1] : undefined;
   return {
     topics: [topic],
     availability: [],
-    queries: [],
+    queries: shelly === undefined ? [] : [[`${shelly}/command`, "update"]],
     read(_topic, fields) {
       const word = STATE_FIELDS.map((name) => fields[name]).find((each) => each !== undefined);
       const value = field === undefined ? (fields["value"] ?? fields["action"] ?? word) : fields[field];

@@ -131,6 +131,12 @@ describe("a sensor on MQTT", () => {
     });
   });
 
+  it("takes a Zigbee battery report as a sign that a total still holds", async () => {
+    const { send } = await homeWith({ kind: "sensor", channels: { rain: { type: "total" } } });
+    const { at } = await send({ rain: 20, battery: 80 });
+    expect((await send({ rain: 20, battery: 79 })).at).not.toBe(at);
+  });
+
   it("keeps a value that comes in only every fifth message", async () => {
     const { home, send } = await homeWith(PROBE);
     for (let uptime = 0; uptime < 15; uptime++) {

@@ -99,7 +99,7 @@ class SensorDriver implements Driver {
     if (this.#endpoint.dialect.bridge !== undefined) this.#cached = fields;
     if (origin !== "measurement") this.#source.takeReplay(fields);
     else if (upkeep === undefined) this.#source.takeMeasurement(fields, coverage);
-    else this.#source.takeOnly(fields, upkeep);
+    else this.#source.takeHeartbeat(fields, upkeep);
   }
 
   /** An outage hides the readings, unless it is only a short loss of the broker. */

@@ -129,12 +129,16 @@ export class ApiSource implements Driver {
     this.#publishSoon();
   }
 
-  /** Takes a message in which only the fields with these names are measurements. */
-  takeOnly(fields: ReportedValues, names: readonly string[]): void {
+  /**
+   * Takes a message in which only the fields with these names are measurements. It also confirms states and totals, since a
+   * device reports those only when they change.
+   */
+  takeHeartbeat(fields: ReportedValues, names: readonly string[]): void {
     const reading = this.#read(fields);
-    const fresh = [...reading.values].filter(([channel]) =>
-      names.includes(reading.notations[channel]?.name ?? ""),
-    );
+    const isFresh = (channel: string): boolean =>
+      names.includes(reading.notations[channel]?.name ?? "") ||
+      this.#components.record.channels.some(({ name, type }) => name === channel && type !== "gauge");
+    const fresh = [...reading.values].filter(([channel]) => isFresh(channel));
     if (fresh.length === 0) return;
     this.#take(fields, { ...reading, values: new Map(fresh) });
     this.#publishSoon();

@@ -45,8 +45,8 @@ it("irrigation waters its zones in turn on every second dry day", async () => {
   hold(RAIN, "low", at("Mon 12:00"), 86_400);
   await house.live(at("Tue 08:00"));
   expectEdges(LAWN, "Thu 01:00", "Thu 01:05", "Fri 06:00", "Fri 06:20", "Sun 06:00", "Sun 06:20");
-  expectEdges(BEDS, "Fri 06:20", "Fri 06:40", "Sun 06:20", "Sun 06:30");
-  expectEdges(POTS, "Fri 06:40", "Fri 06:50");
+  expectEdges(BEDS, "Fri 06:20", "Fri 06:40", "Sun 06:20", "Sun 06:30", "Sun 06:32", "Sun 06:40");
+  expectEdges(POTS, "Fri 06:40", "Fri 06:50", "Sun 06:40", "Sun 06:50");
 });
 
 it("the alarm sounds only if nobody disarms it in time", async () => {
@@ -125,7 +125,7 @@ it("an aquarium keeps its day, its feeding pauses and its water level", async ()
     "Thu 18:00",
     "Thu 18:04",
     "Fri 08:08",
-    "Fri 08:12",
+    "Fri 08:18",
   );
   expectEdges(TOP_UP, "Thu 12:00", "Thu 12:02");
 });

@@ -67,7 +67,7 @@ export interface RuleDraft extends TriggerValues {
   /** Only for a sequence. */
   readonly room: string;
   readonly confirm: boolean;
-  readonly reruns: boolean;
+  readonly afterRestart: "off" | "rerun" | "resume";
   /** Its further triggers. They share the rule's time zone. */
   readonly orWhen: readonly TriggerDraft[];
   /** The `if` of a trigger, or the `while` of a standing rule. */
@@ -117,7 +117,7 @@ export function newDraft(type: RuleDraft["type"]): RuleDraft {
     enabled: true,
     room: "",
     confirm: false,
-    reruns: false,
+    afterRestart: "resume",
     type,
     ...BLANK_TRIGGER,
     hysteresis: type === "thermostat" ? "1" : "",
@@ -214,7 +214,7 @@ export function draftOf(rule: RuleSpec): RuleDraft {
     isNew: false,
     room: rule.room ?? "",
     confirm: rule.confirm === true,
-    reruns: rule.afterRestart === "rerun",
+    afterRestart: rule.afterRestart ?? "resume",
     name,
     displayName,
     enabled,
@@ -325,7 +325,7 @@ function behaviourOf(draft: RuleDraft, unitOf: UnitOf): object {
       kind: type,
       room: draft.room.trim(),
       confirm: draft.confirm || undefined,
-      afterRestart: draft.reruns ? "rerun" : undefined,
+      afterRestart: draft.afterRestart === "resume" ? undefined : draft.afterRestart,
       actions: actions.map((action) => actionOf(action, unitOf)),
     });
   const condition = draft.condition && conditionRequest(draft.condition, unitOf);

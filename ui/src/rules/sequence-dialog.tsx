@@ -6,13 +6,19 @@ import { useState } from "preact/hooks";
 import { MissingChannel } from "../alerts/missing-channel.tsx";
 import { useClient } from "../context.ts";
 import { derivedName } from "../forms/derived-name.ts";
-import { Checkbox, Field, useDraft } from "../forms/fields.tsx";
+import { Checkbox, Field, SelectField, useDraft } from "../forms/fields.tsx";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { NameField } from "../forms/name-field.tsx";
 import { ActionFields } from "./action-fields.tsx";
 import { NodeField } from "./controls.tsx";
 import { hasOutputs, newDraft, type RuleDraft, requestOf, sendsAlerts } from "./draft.ts";
 import "./rules.css";
+
+const AFTER_RESTART = [
+  ["resume", "Go on after a short outage"],
+  ["rerun", "Start again"],
+  ["off", "Stay off"],
+] as const;
 
 interface Properties extends Pick<DialogCallbacks, "onClose">, Partial<Pick<DialogCallbacks, "onDone">> {
   /** Without it, the dialog adds a sequence. */
@@ -69,7 +75,11 @@ export function SequenceDialog({ devices, initial = newDraft("sequence"), ...cal
       />
       {sendsAlerts(draft) && <MissingChannel topic="rules" />}
       <Checkbox {...field("confirm")}>Ask before starting or stopping it</Checkbox>
-      <Checkbox {...field("reruns")}>Start again if a power cut interrupts it</Checkbox>
+      <SelectField
+        label="If a reboot or power cut interrupts it"
+        choices={AFTER_RESTART}
+        {...field("afterRestart")}
+      />
       {(!hasOutputs(draft) || draft.node !== "") && (
         <NodeField label="Runs on" none="Automatic" {...field("node")} />
       )}

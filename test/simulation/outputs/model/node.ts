@@ -7,9 +7,9 @@ import { deleteSwitch, replaceRule, saveSwitch } from "./edits.ts";
 import type { NodeEvent } from "./events.ts";
 import { loseFeed } from "./feeds.ts";
 import { applyToInput } from "./inputs.ts";
-import { decideRun, isDecidable, repeatEffects } from "./outages.ts";
+import { decideRun, isDecidable, repeatEffects } from "./interrupted-runs.ts";
 import { limitOf, reachLimit } from "./outputs.ts";
-import { finishPause, noteReport, pauseEndOf } from "./pauses.ts";
+import { finishPause, noteReport, pauseEndOf, settlePause } from "./pauses.ts";
 import { enforceProtections, lift, protectedDevices, reset, tripOnOldCard } from "./protections.ts";
 import {
   becomeReady,
@@ -172,6 +172,7 @@ export function apply(state: NodeState, event: NodeEvent, either: Either): void 
       setStop(state, event.isStopped, either);
       break;
     case "clock":
+      for (const rule of runningRules(state)) settlePause(state, rule);
       forgetEndedOverride(state);
       if (!event.isKnown) noteLastTarget(state, either);
       state.oldClock = { ...state.clock, untilMs: state.nowMs + NOTICE_JUMP_MS };

@@ -43,17 +43,29 @@ export function inheritPause(
     pendingOff(actions, next).some((each) => endingOn.includes(each))
   )
     return;
-  run.pause = { ...wait, devices, endsAtMs: waitOf(state, actions, next - 1)?.endsAtMs ?? 0 };
+  run.pause = {
+    ...wait,
+    devices,
+    isSettled: false,
+    endsAtMs: waitOf(state, actions, next - 1)?.endsAtMs ?? 0,
+  };
 }
 
 export function pauseEndOf(
   { clock, outputs, phase }: NodeState,
   { run: { interrupted, pause } }: RunningRule,
 ): number {
+  if (pause?.isSettled === true) return pause.endsAtMs;
   if (pause === undefined || interrupted !== undefined || phase !== "ready" || !clock.isKnown)
     return Infinity;
   if (!pause.devices.every((device) => outputs.has(device))) return Infinity;
   return Math.min(pause.endsAtMs, pause.endsAtWallMs - clock.offsetMs);
+}
+
+/** Call it before the clock jumps. A pause whose end was already known keeps that end. */
+export function settlePause(state: NodeState, rule: RunningRule): void {
+  const endsAtMs = pauseEndOf(state, rule);
+  if (endsAtMs < Infinity) rule.run.pause &&= { ...rule.run.pause, endsAtMs, isSettled: true };
 }
 
 export function noteReport({ rules }: NodeState, name: string): void {
@@ -95,5 +107,5 @@ export function finishPause(state: NodeState, { onCard, run, spec }: RunningRule
   for (const device of pause.devices.filter((each) => due.has(each)))
     operate(state, { type: "set", device, value: "on", rule: name }, either);
   const wait = waitOf(state, actions, end);
-  run.pause = wait && { ...wait, devices: pause.devices.filter((each) => !due.has(each)) };
+  run.pause = wait && { ...wait, isSettled: true, devices: pause.devices.filter((each) => !due.has(each)) };
 }

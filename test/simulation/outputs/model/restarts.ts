@@ -8,7 +8,7 @@ import { readyCovers } from "./covers.ts";
 import type { End, NodeEvent } from "./events.ts";
 import { loseFeed } from "./feeds.ts";
 import { adoptOutputs, keepOutputs, releaseOutputs } from "./guard.ts";
-import { leaveRun } from "./outages.ts";
+import { leaveRun } from "./interrupted-runs.ts";
 import { limitOf } from "./outputs.ts";
 import { beginOverride, dropOverride, overrideOf, settleOverride } from "./overrides.ts";
 import { leaveRise } from "./rise.ts";

@@ -5,7 +5,7 @@ import { conditionInputsOf, firstJudgement, isAwaiting, judge } from "./conditio
 import { moveByRule } from "./covers.ts";
 import type { RuleSpec } from "./events.ts";
 import { awaitedFeed, feedReading, loseFeed } from "./feeds.ts";
-import { extendLateOutputs, inheritRun } from "./outages.ts";
+import { extendLateOutputs, inheritRun } from "./interrupted-runs.ts";
 import { inheritPause } from "./pauses.ts";
 import { keptDevicesOf, recallRun, resumeRun } from "./resuming.ts";
 import {
@@ -161,7 +161,7 @@ function start(state: NodeState, rule: Rule, either: Either): void {
   if (memory !== undefined && run.wait === undefined) inheritPause(state, running, memory);
   if (memory !== undefined && (run.wait ?? run.effects) === undefined)
     inheritRun(state, running, memory, either);
-  if (old === undefined && isOwedDelay(rule, memory) && either()) run.owedDelay = memory;
+  if (old === undefined && isOwedDelay(state, rule, memory) && either()) run.owedDelay = memory;
   run.judgement = firstJudgement(state, rule, parts);
   if (run.wait !== undefined && run.wait.endsAtMs <= state.nowMs) {
     extendLateOutputs(state, running, either);

@@ -31,8 +31,9 @@ export function followWhile(state: NodeState, rule: RunningRule, either: Either)
   else if (truth !== true && run.onset === "live") run.onset = "late";
 }
 
-export function isOwedDelay({ spec }: Rule, old: RuleRun | undefined): boolean {
-  return spec.offDelaySeconds !== undefined && (old?.phase === "holding" || old?.phase === "delayed");
+export function isOwedDelay({ covers }: NodeState, { spec }: Rule, old: RuleRun | undefined): boolean {
+  const hasOutputs = old?.outage?.demanded.some((device) => !covers.has(device)) === true;
+  return spec.offDelaySeconds !== undefined && hasOutputs && old.phase !== "stale";
 }
 
 /** Whether an off delay from before an outage has all that it was waiting for. */
@@ -53,7 +54,8 @@ function resumeDelay(state: NodeState, rule: RunningRule, either: Either): void 
   const { delayEndsAtMs, outage } = old;
   const isDecidable = isDelayDecidable(state, rule);
   if (run.phase === "delayed" && !isDecidable) return;
-  const errorMs = isMeasured(state, outage) && either() ? errorOf(state, old, either) : undefined;
+  const isKnown = outage.bootId === state.bootId || (state.clock.isKnown && either());
+  const errorMs = isKnown ? errorOf(state, old, either) : undefined;
   const fullMs = run.delayEndsAtMs ?? state.nowMs + 1_000 * (spec.offDelaySeconds ?? 0);
   const endsAtMs = delayEndsAtMs === undefined || errorMs === undefined ? fullMs : delayEndsAtMs - errorMs;
   if (endsAtMs <= state.nowMs || (run.phase === "delayed" && either())) {

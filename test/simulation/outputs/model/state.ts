@@ -241,7 +241,7 @@ export interface RuleRun extends Feed {
   /** Set once a sequence device has been started. It is on while it waits, and until `timedUntilMs`. */
   started?: { readonly atMs: number; readonly timedUntilMs: number } | undefined;
   /** An "off, wait, on" from before the restart. `endsAtMs` is the latest that its wait can end. */
-  pause?: (Wait & { readonly devices: readonly string[] }) | undefined;
+  pause?: (Wait & { readonly devices: readonly string[]; readonly isSettled: boolean }) | undefined;
   /** It has not finished that pause. */
   owesReport?: boolean;
   /** It held before the restart, so its next firing only gives its outputs their states back. */

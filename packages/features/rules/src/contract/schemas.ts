@@ -170,7 +170,9 @@ export const ruleSpecSchema = z.strictObject({
   afterRestart: z
     .enum(["off", "rerun"])
     .optional()
-    .describe("Whether a sequence that a power cut has interrupted stays off, the default, or starts again"),
+    .describe(
+      "Whether a sequence that a power cut has interrupted stays off or starts again. By default it goes on after a short outage",
+    ),
   enabled: z.boolean().default(true).describe("Whether it runs"),
   when: triggerSchema.optional().describe("The trigger: a change, reading, event or time"),
   orWhen: z

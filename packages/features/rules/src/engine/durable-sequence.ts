@@ -393,7 +393,7 @@ interface EndedWait extends Wait {
   readonly waitedMs: number;
 }
 
-/** After a reboot these would resume by themselves, even if the rest of their run does not. */
+/** With `afterRestart: last` these would resume by themselves, even if the rest of their run does not. */
 function timedOutputsOf(progress: Progress | undefined): string[] {
   const effects = progress?.next === undefined ? [] : (progress.effects ?? []);
   return effects.flatMap(({ device, until, value }) => (until === undefined || isOff(value) ? [] : device));

@@ -1,6 +1,12 @@
 import { canonicalJson } from "@pi-controller/document";
 import { withOnStale } from "../contract/index.ts";
+import type { NewerCopy } from "@pi-controller/feature/old-card";
+import { rulesCollection } from "../published.ts";
 import type { StoredRule } from "./rule-file.ts";
+
+const OUTDATED =
+  "Suspended because its node started from an old copy of its card, and the rule was changed or deleted after that copy " +
+  "was made. Enable it to run this version";
 
 /** A thermostat that starts or stops ends the commands for its output. That must not include those of rules that start with it. */
 export function thermostatsFirst(one: StoredRule, other: StoredRule): number {
@@ -17,4 +23,14 @@ export function isRenaming(before: StoredRule["spec"], after: StoredRule["spec"]
 /** Whether two nodes mean the same rule, even if one of them runs release 0.3.0. */
 export function isSameRule(one: StoredRule["spec"], other: StoredRule["spec"]): boolean {
   return canonicalJson(withOnStale(one)) === canonicalJson(withOnStale(other));
+}
+
+/** Suspends the enabled rules of an old card that the newer copy lacks, or has in another version. */
+export function markOutdated(records: readonly StoredRule[], copy: NewerCopy): void {
+  const confirmed = new Set(copy.all(rulesCollection).map(({ spec }) => canonicalJson(spec)));
+  for (const record of records) {
+    if (!record.spec.enabled || confirmed.has(canonicalJson(record.spec))) continue;
+    record.suspension = OUTDATED;
+    record.isOutdated = true;
+  }
 }

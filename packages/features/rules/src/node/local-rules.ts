@@ -34,7 +34,7 @@ import { leadOf, shareOf } from "../shares.ts";
 import { digestOf } from "../signature.ts";
 import { RuleAlarms } from "./alarms.ts";
 import { AnnouncedRestarts } from "./announced-restarts.ts";
-import { isRenaming, isSameRule, thermostatsFirst } from "./comparisons.ts";
+import { isRenaming, isSameRule, markOutdated, thermostatsFirst } from "./comparisons.ts";
 import { LocalRule, sequenceCode } from "./local-rule.ts";
 import type { LostRules } from "./lost-rules.ts";
 import { meaningsOf } from "./meanings.ts";
@@ -49,9 +49,6 @@ const SAVE_FIRINGS_AFTER_MS = 6 * 3_600_000;
 /** Time to replace a device or to apply a whole file, before the rules that it breaks are reported. */
 const REPORT_FAULTS_AFTER_MS = 30_000;
 
-const OUTDATED =
-  "Suspended because its node started from an old copy of its card, and the rule was changed or deleted after that copy " +
-  "was made. Enable it to run this version";
 const DURABLY: WriteOptions = { mustReachDisk: true };
 
 type Caller = Pick<CallContext, "requester">;
@@ -131,7 +128,7 @@ export class LocalRules implements Service {
     );
     this.#fromCard = new WeakSet(stored);
     const copy = this.#components.newerCopy();
-    if (copy !== undefined) this.#markOutdated(stored, copy);
+    if (copy !== undefined) markOutdated(stored, copy);
     this.#defineDevices(stored);
     this.#alarms.start(stored.map(({ spec }) => spec.name));
     for (const record of stored) this.#activate(record);
@@ -258,7 +255,10 @@ export class LocalRules implements Service {
    * @throws MeshError UNAVAILABLE if that cannot be saved; it has taken effect nevertheless
    */
   async applyNewerCopy(copy: NewerCopy): Promise<void> {
-    this.#markOutdated(this.#recordsExcept(undefined), copy);
+    markOutdated(
+      this.#recordsExcept(undefined).filter((record) => this.#fromCard.has(record)),
+      copy,
+    );
     this.#components.devices.snapshots.distrustCard();
     for (const rule of this.#rules.values()) rule.distrustCard();
     for (const rule of this.#inOrder()) rule.reconcile();
@@ -310,16 +310,6 @@ export class LocalRules implements Service {
       if (record === undefined || versionOf(record) !== version) return;
       await (action === "disable" ? this.#disable(name, signer) : this.#delete(name, signer));
     });
-  }
-
-  #markOutdated(records: readonly StoredRule[], copy: NewerCopy): void {
-    const confirmed = new Set(copy.all(rulesCollection).map(({ spec }) => canonicalJson(spec)));
-    for (const record of records) {
-      if (!this.#fromCard.has(record) || !record.spec.enabled || confirmed.has(canonicalJson(record.spec)))
-        continue;
-      record.suspension = OUTDATED;
-      record.isOutdated = true;
-    }
   }
 
   async #verify(

@@ -1,6 +1,12 @@
 import { type Device, listDevices } from "@pi-controller/devices/contract";
 import { timerWarningOf } from "@pi-controller/devices/mqtt";
-import { failsSafe, type OutputUse, unattendedMsOf } from "@pi-controller/devices/unattended";
+import {
+  failsSafe,
+  type OutputUse,
+  reliesOnOffRule,
+  returnsDespiteBlocks,
+  unattendedMsOf,
+} from "@pi-controller/devices/unattended";
 import type { CallContext, Procedures } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 
@@ -116,7 +122,7 @@ function commandedOutcomeOf(device: Device, action: Downtime): Outcome {
   if (action === "upgrade" && settings.mqtt !== undefined && isOn)
     return isCutAtUpgrade(device) ? "returns" : "staysOn";
   if (action === "upgrade") return isOn ? "staysOn" : "unavailable";
-  const { afterRestart = "off" } = settings;
+  const { afterRestart = isReturningPlug(device, action) ? "last" : "off" } = settings;
   if (settings.mqtt !== undefined && state.status !== "ok" && isOn) return "isLeftOn";
   if (isOn) return afterRestart === "off" ? "staysOff" : "returns";
   return afterRestart === "on" && state.status !== "stopped" ? "goesOn" : "unavailable";
@@ -146,16 +152,26 @@ function outlastsNode(device: Device): boolean {
   );
 }
 
+/** A plug that goes off only because of a rule comes back on after a restart, or after any outage if that rule is a block. */
+function isReturningPlug(device: Device, action: Downtime): boolean {
+  const { settings, state } = device;
+  if (!returnsDespiteBlocks(settings) || state.reason?.source !== "command" || state.until !== undefined)
+    return false;
+  const { isRegulated, isTemporary } = useOf(device);
+  return isTemporary === true ? action === "restart" : isRegulated;
+}
+
 /** Nothing would switch such a device off if its peer did not come back. */
 function isCutAtUpgrade(device: Device): boolean {
   return timerWarningOf(device.settings) !== undefined && failsSafe(device.settings, useOf(device));
 }
 
 /** As far as its state shows that. */
-function useOf({ state: { protection, reason } }: Device): OutputUse {
+function useOf({ hasOffRule = false, settings, state: { protection, reason } }: Device): OutputUse {
+  const isKeptByRule = reason?.source === "standing" || reason?.source === "fallback";
   return {
     isRegulated: protection !== undefined || reason?.source === "thermostat",
-    isTemporary: reason?.source === "standing" || reason?.source === "fallback",
+    isTemporary: isKeptByRule || (hasOffRule && reliesOnOffRule(settings)),
   };
 }
 

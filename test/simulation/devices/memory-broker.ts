@@ -1,5 +1,6 @@
 import type { BrokerListener, BrokerProblem, DeviceBroker } from "@pi-controller/device-model";
 import type { Clock } from "@pi-controller/runtime";
+import { ShellyRelay } from "../../support/shelly-relay.ts";
 import { TasmotaPlug } from "../../support/tasmota-plug.ts";
 
 const LATENCY_MS = 10;
@@ -10,13 +11,19 @@ export class MemoryBroker {
   readonly sent: string[] = [];
   readonly #retained = new Map<string, string>();
   readonly #clients = new Set<BrokerListener>();
-  readonly #plugs: TasmotaPlug[] = [];
+  readonly #plugs: (ShellyRelay | TasmotaPlug)[] = [];
   #problem: BrokerProblem | undefined;
 
   addPlug(name: string, clock: Clock): TasmotaPlug {
     const plug = new TasmotaPlug(name, clock, (...message) => this.publish(...message));
     this.#plugs.push(plug);
     return plug;
+  }
+
+  addShelly(prefix: string, clock: Clock): ShellyRelay {
+    const relay = new ShellyRelay(prefix, clock, (...message) => this.publish(...message));
+    this.#plugs.push(relay);
+    return relay;
   }
 
   publish(topic: string, payload: string | object, isRetained = false): void {

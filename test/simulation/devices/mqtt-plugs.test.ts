@@ -82,6 +82,158 @@ describe("a freezer's plug", () => {
   });
 });
 
+describe("a freezer's plug that a rule can block", () => {
+  async function blockable() {
+    const { home, plug } = await homeWith({}, { isOn: true });
+    await home.add("flood", { kind: "switch", virtual: true });
+    await home.addRule("dry", { while: { device: "flood", is: "on" }, block: [name] });
+    await home.set(name, "on");
+    await settle(home);
+    return { home, plug };
+  }
+
+  it.each<[string, Act]>([
+    ["an outage of the broker", loseBroker],
+    ["a power cut of its node", (home) => home.reboot(() => home.run(200_000))],
+    ["a shutdown of its node", (home) => home.reboot(() => home.run(200_000), "shutdown")],
+    [
+      "a start without the broker",
+      (home) => home.reboot(async () => home.broker.setRunning(false)).then(() => loseBroker(home)),
+    ],
+  ])("goes off during %s, and then comes back on", async (_what, act) => {
+    const { home, plug } = await blockable();
+    await act(home);
+    await settle(home);
+    expect(plug.switchings.map(({ isOn }) => isOn)).toEqual([false, true]);
+  });
+
+  it.each([
+    [name, "off"],
+    ["flood", "on"],
+  ] as const)("stays off after a power cut once %s was switched %s", async (device, value) => {
+    const { home, plug } = await blockable();
+    await home.set(device, value);
+    await settle(home);
+    await home.reboot();
+    await settle(home);
+    expect(plug.switchings.map(({ isOn }) => isOn)).toEqual([false]);
+  });
+});
+
+describe("a plug without a class that a rule switches off", () => {
+  async function ruled(forSeconds?: number, nodes = 1) {
+    const { home, plug } = await homeWith({}, { isOn: true }, nodes);
+    await home.add("warm", { kind: "switch", virtual: true });
+    await home.addRule("enough", {
+      when: { type: "change", device: "warm", to: "on" },
+      actions: [{ type: "set", device: name, value: "off", forSeconds }],
+    });
+    await settle(home);
+    return { home, plug };
+  }
+
+  it.each([
+    ["goes off when its node dies", undefined, false],
+    ["stays on without its node if the rule only pauses it", 10, true],
+  ])("%s", async (_claim, forSeconds, isOn) => {
+    const { home, plug } = await ruled(forSeconds);
+    expect(plug.isOn).toBe(true);
+    home.kill();
+    await home.run(91_000);
+    expect(plug.isOn).toBe(isOn);
+  });
+
+  it.each([
+    ["comes back on after a short reboot", 60_000, true],
+    ["stays off after a long shutdown", 900_000, false],
+  ])("%s", async (_claim, downMs, isOn) => {
+    const { home, plug } = await ruled();
+    await home.reboot(() => home.run(downMs), "shutdown");
+    await settle(home);
+    expect(plug.isOn).toBe(isOn);
+  });
+
+  it("stays on through a move if no rule has switched it on", async () => {
+    const { home, plug } = await ruled(undefined, 2);
+    await home.call(updateDevice, { name, node: nodeIdOf(1) });
+    await settle(home);
+    expect(plug.switchings).toEqual([]);
+    expect((await home.problems()).filter(({ key }) => key.includes("enough"))).not.toEqual([]);
+  });
+
+  it("says why it was switched off after a power cut", async () => {
+    const { home } = await ruled();
+    await home.reboot();
+    await settle(home);
+    expect(await home.state(name)).toMatchObject({
+      values: { on: 0 },
+      warning: expect.stringContaining("outage"),
+    });
+  });
+});
+
+describe("a plug that release 0.3.0 has switched off", () => {
+  it("is a problem until somebody operates it", async () => {
+    const { home } = await homeWith({});
+    const problemsAfterReboot = async (meanwhile?: () => Promise<void>) => {
+      await home.reboot(meanwhile);
+      await settle(home);
+      return (await home.problems()).filter(({ text }) => text.includes("upgrade"));
+    };
+    expect(await problemsAfterReboot()).toEqual([]);
+    const forgetStates = () => home.machine().statesFile.write("{}");
+    expect(await problemsAfterReboot(forgetStates)).toMatchObject([{ alert: { topic: "sensors" } }]);
+    expect(await problemsAfterReboot()).toHaveLength(1);
+    await home.set(name, "off");
+    await settle(home);
+    expect(await problemsAfterReboot()).toEqual([]);
+  });
+
+  it("is not switched off again by the timer that was left running", async () => {
+    const { home, plug } = await homeWith({ afterRestart: "on" });
+    await home.reboot(async () => {
+      plug.onMessage("cmnd/plug/TimedPower1", "90000");
+      plug.switch(false);
+    });
+    await settle(home);
+    expect(plug.isOn).toBe(true);
+  });
+});
+
+it.each([
+  ["fails if it was renamed while its node was down", "cellar", "other", "failed"],
+  ["keeps working if the bridge lists it", "leak", "other", "ok"],
+  ["keeps working if it is a group", "cellar", "leak", "ok"],
+])("a silent Zigbee device %s", async (_claim, device, group, status) => {
+  const { home } = await homeWith({ kind: "button", mqtt: { zigbee2mqtt: "leak" } });
+  await home.reboot(async () => {
+    home.broker.publish("zigbee2mqtt/bridge/devices", [{ friendly_name: device }], true);
+    home.broker.publish("zigbee2mqtt/bridge/groups", [{ friendly_name: group }], true);
+  });
+  await settle(home);
+  expect((await home.state(name)).status).toBe(status);
+});
+
+describe.each([30, 200])("a Shelly valve with an auto_off of %d s", (seconds) => {
+  it.each(["its button", "a command"])(
+    "closes in time without its node after %s has opened it",
+    async (by) => {
+      const home = await Home.start();
+      const relay = home.broker.addShelly("valve", home.clock);
+      relay.autoOffSeconds = seconds;
+      await home.add(name, { kind: "switch", class: "valve", mqtt: { shelly: "valve" } });
+      await home.run(10_000);
+      if (by === "its button") relay.switch(true);
+      else await home.set(name, "on");
+      await home.run((seconds - 2) * 1_000);
+      expect(relay.isOn).toBe(true);
+      home.kill();
+      await home.run(3_000);
+      expect(relay.isOn).toBe(false);
+    },
+  );
+});
+
 describe("a plug", () => {
   it.each([
     ["resumes", { unattendedSeconds: 60 }, true],

@@ -9,6 +9,8 @@ export interface DeviceUse {
     readonly displayName: string | undefined;
     /** The outputs that a sequence switches on for a time. Empty for other rules. */
     readonly runs: readonly string[];
+    /** The outputs that it switches off, and leaves off. */
+    readonly switchesOff?: readonly string[];
   };
   readonly inputs: readonly string[];
   /** The devices that it sets or blocks. */

@@ -44,11 +44,11 @@ export function withAlarms(device: Device, alarms: ReadonlyMap<string, DeviceAla
   return own === undefined ? device : { ...device, alarms: own };
 }
 
-export type RuleLinks = ReadonlyMap<string, Pick<Device, "ruleNames" | "runBy">>;
+export type RuleLinks = ReadonlyMap<string, Pick<Device, "hasOffRule" | "ruleNames" | "runBy">>;
 
 /** By device. A family member may not list rules, so their tiles get these facts with the devices. */
 export function ruleLinksOf(uses: readonly DeviceUse[]): RuleLinks {
-  const links = new Map<string, Pick<Device, "ruleNames" | "runBy">>();
+  const links = new Map<string, Pick<Device, "hasOffRule" | "ruleNames" | "runBy">>();
   for (const { outputs, rule } of uses) {
     for (const output of outputs) {
       const link = links.get(output) ?? {};
@@ -56,6 +56,7 @@ export function ruleLinksOf(uses: readonly DeviceUse[]): RuleLinks {
         link.ruleNames = { ...link.ruleNames, [rule.name]: rule.displayName };
       // Each node of a sequence has a copy of it.
       if (rule?.runs.includes(output)) link.runBy = [...new Set(link.runBy).add(rule.name)];
+      if (rule?.switchesOff?.includes(output)) link.hasOffRule = true;
       if (Object.keys(link).length > 0) links.set(output, link);
     }
   }

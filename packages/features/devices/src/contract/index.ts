@@ -32,6 +32,8 @@ export const deviceSchema = deviceInfoSchema.extend({
   bootWarning: z.string().optional(),
   /** The raised alarms of the rules whose conditions read it, oldest first. Left out if there are none. */
   alarms: z.array(deviceAlarmSchema).optional(),
+  /** Only in lists: whether an enabled rule switches it off, and leaves it off. */
+  hasOffRule: z.boolean().optional(),
   /** Only in lists: the display names of the enabled rules that set or block it, which its reasons mention by name. */
   ruleNames: z.record(dnsLabelSchema, displayNameSchema).optional(),
   /** Only in lists: the sequences that switch it on for a time. */

@@ -9,8 +9,12 @@ const HARMLESS_OUTPUT_MS = 90_000;
 export interface OutputUse {
   /** Whether a thermostat switches it, or a rule can block it. */
   readonly isRegulated: boolean;
-  /** Whether it is on only for a time, or for as long as a rule says so. */
+  /** Whether it is on only for a time, or until a rule ends its run. */
   readonly isTemporary?: boolean;
+  /** Whether its command to be on outlasts any outage although it fails safe. See `returnsDespiteBlocks`. */
+  readonly isLasting?: boolean;
+  /** Whether it was found on, or somebody has switched it on without a time. */
+  readonly isManual?: boolean;
 }
 
 /**
@@ -39,6 +43,25 @@ export function failsSafe(settings: DeviceSettings, { isRegulated }: OutputUse):
   if ((interlock ?? pulseMs) !== undefined || unattendedSeconds === 0) return true;
   return unattendedSeconds !== "forever" && (isRegulated || isHazardous(settings));
 }
+
+/** Whether an output on MQTT that a rule switches off relies on that rule. Without a class that says so, it may still be a heater. */
+export function reliesOnOffRule(settings: DeviceSettings): boolean {
+  return settings.class !== "light" && settings.unattendedSeconds !== "forever";
+}
+
+/** Whether an output on MQTT that fails safe only for its blocks comes back on once they can be checked again. It may be a freezer. */
+export function returnsDespiteBlocks(settings: DeviceSettings): boolean {
+  const { afterRestart, mqtt, unattendedSeconds } = settings;
+  if (mqtt === undefined || afterRestart === "off" || unattendedSeconds === "forever") return false;
+  return !failsSafe(settings, { isRegulated: false });
+}
+
+/** Warnings about a plug that is off although nobody has asked for that. */
+export const LEFT_OFF = {
+  upgrade: "It is off, and may have been switched off by the upgrade from 0.3.0",
+  restart:
+    "It was switched off after an outage, in case a rule would have done so meanwhile. For a freezer, set unattended: forever",
+} as const;
 
 export const UNATTENDED_FOREVER =
   "With unattended: forever, nothing switches it off if its node fails. Remove that setting, or set maxOn";

@@ -3,7 +3,7 @@ import { type DeviceInfo, devicesInFormula, regulatedBy } from "@pi-controller/d
 import { LOST_INPUT_GRACE_MS } from "@pi-controller/device-model/input";
 import { type Finding, finding, type Problem } from "@pi-controller/feature/problems";
 import { asSentence } from "@pi-controller/feature/sentence";
-import { UNATTENDED_FOREVER } from "../kinds/unattended.ts";
+import { LEFT_OFF, UNATTENDED_FOREVER } from "../kinds/unattended.ts";
 import { NO_TIMER } from "../mqtt/address.ts";
 import { about, type Subject } from "./subject.ts";
 
@@ -123,6 +123,7 @@ function otherWarning(subject: Subject): Finding[] {
   const { info, state } = subject;
   const key = `warning ${info.name}`;
   if (state.warning === undefined) return state.status === "unknown" ? [{ undecided: key }] : [];
+  if (Object.values<string>(LEFT_OFF).includes(state.warning)) return [leftOff(subject, key)];
   return [
     {
       ...about(subject, "needs checking"),
@@ -133,6 +134,17 @@ function otherWarning(subject: Subject): Finding[] {
       causes: causesOf(info),
     },
   ];
+}
+
+function leftOff(subject: Subject, key: string): Problem {
+  return {
+    ...about(subject, "may need switching on"),
+    key,
+    text: asSentence(subject.state.warning ?? ""),
+    remedy: "Switch it on, or switch it off to confirm that it should be off.",
+    manual: "guides/mqtt-devices",
+    alert: { topic: "sensors" },
+  };
 }
 
 function oldCardHold(subject: Subject): Problem[] {

@@ -189,11 +189,23 @@ export function usesOf(specs: readonly RuleSpec[], rights: RuleRights): DeviceUs
     .filter(({ enabled }) => enabled)
     .map((spec) => ({
       label: `the rule ${spec.name}`,
-      rule: { name: spec.name, displayName: spec.displayName, runs: timedOutputsOf(spec) },
+      rule: {
+        name: spec.name,
+        displayName: spec.displayName,
+        runs: timedOutputsOf(spec),
+        switchesOff: outputsLeftOff(spec),
+      },
       inputs: neededInputsOf(spec),
       outputs: outputsOf(spec),
       rights: rightsToChange(spec, rights),
     }));
+}
+
+function outputsLeftOff(spec: RuleSpec): string[] {
+  const lastSettings = new Map(settingsOf(spec).map((setting) => [setting.device, setting]));
+  return [...lastSettings.values()].flatMap(({ device, forSeconds, value }) =>
+    isOff(value) && forSeconds === undefined ? device : [],
+  );
 }
 
 function timedOutputsOf(spec: RuleSpec): string[] {

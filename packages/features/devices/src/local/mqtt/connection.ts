@@ -2,7 +2,7 @@ import type { DeviceBroker } from "@pi-controller/device-model";
 import type { SupervisedOutputs } from "@pi-controller/hardware";
 import type { Driver, DriverComponents } from "../driver.ts";
 import type { HeldPin } from "../reservations.ts";
-import type { Endpoint } from "./endpoint.ts";
+import type { BridgeLookup, Endpoint } from "./endpoint.ts";
 
 /** Who controls the same relay next: after an edit of its address, a move, or a planned restart. */
 export type Successor = "same-controller" | "other-node" | "next-peer";
@@ -21,6 +21,8 @@ export interface MqttConnection {
 export interface ConnectionComponents
   extends Pick<DriverComponents, "clock" | "machineTime" | "now" | "shutdown" | "snapshots"> {
   readonly broker: DeviceBroker;
+  /** See `namesAtBridge`. */
+  readonly namesAtBridge: BridgeLookup;
 }
 
 export type Stops = Pick<SupervisedOutputs, "observeHalts" | "stopRefusal">;

@@ -14,6 +14,16 @@ const RECONNECTS_WITHIN_MS = 30_000;
 const PROBE_EVERY_MS = 10_000;
 /** A message that follows an "offline" this closely may have been sent before it. */
 const STRAGGLES_WITHIN_MS = 2_000;
+/** A Zigbee device that is silent for this long after a connection may have been renamed while nobody was listening. */
+const LOOK_UP_AFTER_MS = 5_000;
+
+export type BridgeLookup = (baseTopic: string) => Promise<ReadonlySet<string> | undefined>;
+
+interface Components {
+  readonly broker: DeviceBroker;
+  readonly clock: Clock;
+  readonly namesAtBridge: BridgeLookup;
+}
 
 /** The message behind a report. */
 export interface Received {
@@ -38,6 +48,7 @@ export class Endpoint {
   readonly #listener: EndpointListener;
   readonly #patience: SingleTimer;
   readonly #probe: SingleTimer;
+  readonly #lookup: SingleTimer;
   readonly #connected = Promise.withResolvers<void>();
   /** The availability topics that say offline, and since when, by the monotonic clock. */
   readonly #offline = new Map<string, number>();
@@ -45,9 +56,10 @@ export class Endpoint {
   /** Why the address no longer leads to the device. Any sign of life ends that. */
   #gone: string | undefined;
   #isOverdue = false;
+  #isNameInDoubt = false;
 
   constructor(
-    { broker, clock }: { readonly broker: DeviceBroker; readonly clock: Clock },
+    { broker, clock, namesAtBridge }: Components,
     settings: DeviceSettings,
     listener: EndpointListener,
   ) {
@@ -61,6 +73,7 @@ export class Endpoint {
       listener.onStatus();
     });
     this.#probe = new SingleTimer(clock, () => this.#onProbe());
+    this.#lookup = new SingleTimer(clock, () => void this.#checkName(namesAtBridge));
     this.#client = broker.open(topicsOf(settings), {
       // A leak that is reported late is still news, unlike a reading or a press.
       onMessage: (topic, payload, isOld, isRetained = isOld) =>
@@ -123,6 +136,7 @@ export class Endpoint {
   }
 
   close(): void {
+    this.#trustName();
     this.#probe.cancel();
     this.#patience.cancel();
     this.#connected.resolve();
@@ -136,7 +150,26 @@ export class Endpoint {
     this.#patience.cancel();
     this.#isOverdue = false;
     this.#cache?.onReconnect();
+    this.#doubtName();
     this.query();
+  }
+
+  #doubtName(): void {
+    this.#isNameInDoubt = true;
+    if (this.dialect.bridge !== undefined) this.#lookup.set(LOOK_UP_AFTER_MS);
+  }
+
+  #trustName(): void {
+    this.#isNameInDoubt = false;
+    this.#lookup.cancel();
+  }
+
+  async #checkName(namesAtBridge: BridgeLookup): Promise<void> {
+    const { baseTopic = "", friendlyName = "" } = this.dialect.bridge ?? {};
+    const names = await namesAtBridge(baseTopic);
+    if (names === undefined || !this.#isNameInDoubt) return;
+    const problem = `Zigbee2MQTT has no device called "${friendlyName}". If it was renamed, put its new name in mqtt.zigbee2mqtt`;
+    this.#setGone(names.has(friendlyName) ? undefined : (this.#gone ?? problem));
   }
 
   #onMessage(topic: string, payload: string, isOld: boolean): void {
@@ -153,7 +186,10 @@ export class Endpoint {
     if (!isOld && this.#endOffline(isOfBridge)) this.#cache?.expectReplay(0);
     const origin = this.#cache?.classify(fields, isOld) ?? (isOld ? "replay" : "measurement");
     if (origin === "measurement") this.#endOffline(() => true);
-    if (!isOld) this.#setGone(undefined);
+    if (!isOld) {
+      this.#trustName();
+      this.#setGone(undefined);
+    }
     this.#listener.onReport(this.dialect.read(topic, fields), origin, { fields, isOld });
   }
 
@@ -191,6 +227,8 @@ export class Endpoint {
       this.#offline.set(topic, this.#clock.monotonic());
       this.#probe.ensure(PROBE_EVERY_MS);
     } else if (this.#offline.delete(topic) || !isOld) {
+      // Its configuration file may have been edited while it was down.
+      if (isOfBridge(topic)) this.#doubtName();
       // A bridge also says "online" for devices that were never away.
       if (!isOld && fields !== undefined && this.#cache === undefined) this.#listener.onStart?.();
       this.query();

@@ -7,6 +7,7 @@ import { invalid } from "../../kinds/kind.ts";
 import { topicsOf, typicalCommandsOf } from "../../mqtt/dialects/index.ts";
 import type { DevicesPorts } from "../../ports.ts";
 import type { DeviceRecord } from "../../records.ts";
+import { namesAtBridge } from "./bridge-names.ts";
 import { MqttButton } from "./button.ts";
 import type { ConnectionComponents, MqttConnection } from "./connection.ts";
 import { MqttContact } from "./contact.ts";
@@ -14,7 +15,8 @@ import { MqttCover } from "./cover.ts";
 import { MqttOutput } from "./output.ts";
 import { MqttSensor } from "./sensor.ts";
 
-type Components = Omit<ConnectionComponents, "broker"> & Pick<DevicesPorts, "broker" | "pins">;
+type Components = Omit<ConnectionComponents, "broker" | "namesAtBridge"> &
+  Pick<DevicesPorts, "broker" | "pins">;
 
 /** @throws MeshError UNIMPLEMENTED without the port; the signal's reason; as `DevicePins.owner` */
 export async function connect(
@@ -26,7 +28,12 @@ export async function connect(
   const record = current();
   const { kind } = record.settings;
   if (broker === undefined) throw new MeshError("UNIMPLEMENTED", "This node has no MQTT");
-  const parts = { ...components, broker: await abortable(broker("devices"), signal) };
+  const survey = await abortable(broker("survey"), signal);
+  const parts: ConnectionComponents = {
+    ...components,
+    broker: await abortable(broker("devices"), signal),
+    namesAtBridge: (baseTopic) => namesAtBridge({ ...components, survey }, baseTopic),
+  };
   if (kind === "sensor") return new MqttSensor(parts, record);
   if (kind === "contact") return new MqttContact(parts, record);
   if (kind === "button") return new MqttButton(parts, record);

@@ -1,5 +1,6 @@
 // What an output on MQTT does when contact is lost, or the device does something unexpected. These are pure functions.
 import { type DeviceSettings, isHazardousClass } from "../../contract/index.ts";
+import { failsSafe, type OutputUse } from "../../kinds/unattended.ts";
 import type { Traits } from "../../mqtt/dialects/dialect.ts";
 
 /**
@@ -22,8 +23,7 @@ export interface Surprise {
 export interface Profile {
   readonly settings: DeviceSettings;
   readonly traits: Traits;
-  /** See `failsSafe`. */
-  readonly failsSafe: boolean;
+  readonly use: OutputUse;
 }
 
 /** `follow` takes the change as a command, `restore` sends the wanted state again, and `interrupt` treats it like a pin's fault. */
@@ -31,7 +31,10 @@ export type Response = "follow" | "restore" | "interrupt";
 
 export function responseTo(surprise: Surprise, profile: Profile): Response {
   if (surprise.doubt === undefined) return "follow";
-  if (profile.failsSafe) return "interrupt";
+  if (failsSafe(profile.settings, profile.use)) {
+    if (profile.use.isLasting !== true) return "interrupt";
+    if (surprise.isOn) return "restore";
+  }
   const isAccident = surprise.isOn ? wentOnByAccident : wentOffByAccident;
   return isAccident(surprise, profile) ? "restore" : "follow";
 }

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { SingleTimer } from "@pi-controller/runtime";
 import type { DeviceSettings } from "../../contract/index.ts";
+import { failsSafe, type OutputUse } from "../../kinds/unattended.ts";
 import { usesTimer } from "../../mqtt/address.ts";
 import type { RemoteChange } from "../reservations.ts";
 import type { ConnectionComponents } from "./connection.ts";
@@ -23,7 +24,7 @@ type Terms = Omit<TimerTerms, "ownLimitMs">;
 export interface ReconcilerOwner {
   settings(): DeviceSettings;
   terms(): Terms;
-  failsSafe(): boolean;
+  use(): OutputUse;
   onChange(change: RemoteChange): void;
 }
 
@@ -41,6 +42,7 @@ export class OutputReconciler {
   /** The terms that the timer last followed. */
   #terms: Terms | undefined;
   #questionsForLimit = 0;
+  #mayHaveInheritedTimer = true;
   #wasReachable = true;
   #previousValue: number | undefined;
 
@@ -123,6 +125,18 @@ export class OutputReconciler {
     this.reported.close();
   }
 
+  get #failsSafe(): boolean {
+    return failsSafe(this.#owner.settings(), this.#owner.use());
+  }
+
+  /** Tasmota's timer outlasts the "off" of a peer that stops, and would end the first run of the next peer. */
+  #clearInheritedTimer(): void {
+    const { endpoint } = this.reported;
+    if (!this.#mayHaveInheritedTimer || !this.hasTimer) return;
+    this.#mayHaveInheritedTimer = false;
+    if (!this.#timer.isSet) endpoint.send(endpoint.dialect.clearTimer ?? []);
+  }
+
   #compare(value: number, doubt: Doubt | undefined): RemoteChange | undefined {
     const { reported, wanted } = this;
     if (wanted.value === undefined) return undefined;
@@ -141,8 +155,9 @@ export class OutputReconciler {
 
   #onConfirmed(): void {
     this.wanted.confirm();
-    if (!this.wanted.isOn) this.#timer.clear();
-    else if (this.#isWindingDue) this.#renew();
+    if (!this.wanted.isOn) return this.#timer.clear();
+    this.#clearInheritedTimer();
+    if (this.#isWindingDue) this.#renew();
   }
 
   #wasDimmed(value: number): boolean {
@@ -161,7 +176,7 @@ export class OutputReconciler {
       return void wanted.accept(0, "commanded");
     const response = responseTo(
       { isOn, doubt: cause, wasCommanded: wanted.source === "commanded" },
-      { settings: owner.settings(), traits: reported.traits, failsSafe: owner.failsSafe() },
+      { settings: owner.settings(), traits: reported.traits, use: owner.use() },
     );
     if (response === "follow") return this.#follow(value);
     if (response === "restore") return void wanted.command(wanted.value ?? 0);
@@ -184,7 +199,7 @@ export class OutputReconciler {
     // An "on" that may only be a replay.
     const isInDoubt =
       this.wanted.value === 0 && this.wanted.isConfirmed && (this.reported.lastValue ?? 0) > 0;
-    if (isInDoubt && this.#owner.failsSafe()) this.command(0);
+    if (isInDoubt && this.#failsSafe) this.command(0);
     // Some Zigbee plugs have a timer, but answer no questions.
     if (this.#isWindingDue && this.reported.isMute) this.#renew();
     this.#owner.onChange({ type: "status" });
@@ -206,7 +221,7 @@ export class OutputReconciler {
 
   #onPoll(): void {
     this.#poll.set(POLL_EVERY_MS);
-    if (this.reported.isMute && this.wanted.value === 0 && this.#owner.failsSafe()) this.wanted.send();
+    if (this.reported.isMute && this.wanted.value === 0 && this.#failsSafe) this.wanted.send();
     this.reported.ask({ withTraits: true });
   }
 

@@ -52,7 +52,7 @@ export class MqttOutput implements MqttConnection, RemoteSwitch {
     this.#device = new OutputReconciler(components, {
       settings: () => this.#settings,
       terms: () => ({ unattendedMs: this.#unattendedMs, untilMs: this.#untilMs }),
-      failsSafe: () => failsSafe(this.#settings, this.use),
+      use: () => this.use,
       onChange: (change) => this.#announce(change),
     });
     this.endpoint = this.#device.reported.endpoint;
@@ -143,12 +143,16 @@ export class MqttOutput implements MqttConnection, RemoteSwitch {
   }
 
   #staysOnFor(successor: Successor | undefined): boolean {
-    const { isRegulated, isTemporary } = this.use;
     if (this.#settings.pulseMs !== undefined) return false;
     if (this.#outlastsNode || successor === "same-controller") return true;
-    // The other node knows nothing of the command or rule that would have ended the run.
-    if (successor === "other-node") return !isRegulated && isTemporary !== true;
+    if (successor === "other-node") return this.#outlastsMove;
     return successor === "next-peer" && (this.#device.hasTimer || !failsSafe(this.#settings, this.use));
+  }
+
+  /** The other node does not take over the command or rule that would have ended the run. */
+  get #outlastsMove(): boolean {
+    const { isManual = false, isRegulated, isTemporary = false } = this.use;
+    return isTemporary ? isManual && !failsSafe(this.#settings, this.use) : !isRegulated;
   }
 
   get #settings(): DeviceSettings {
@@ -192,6 +196,7 @@ export class MqttOutput implements MqttConnection, RemoteSwitch {
 
   /** `afterRestart` applies when the device can first be reached, however long that takes. */
   #needsConfirmation(): boolean {
+    if (this.use.isLasting === true) return false;
     const settings = this.#settings;
     const isAwaited = this.#device.reported.lastValue === undefined && returnsAfterRestart(settings);
     return failsSafe(settings, this.use) && (!isAwaited || settings.interlock !== undefined);

@@ -1,4 +1,12 @@
-import { failsSafe, type OutputUse } from "../../kinds/unattended.ts";
+import type { DeviceSettings } from "../../contract/index.ts";
+import {
+  failsSafe,
+  LEFT_OFF,
+  type OutputUse,
+  reliesOnOffRule,
+  returnsDespiteBlocks,
+} from "../../kinds/unattended.ts";
+import type { DevicesPorts } from "../../ports.ts";
 import type { DeviceRecord } from "../../records.ts";
 import type { DriverComponents, OutputStart } from "../driver.ts";
 import type { DeviceProtection } from "../protection/device-protection.ts";
@@ -7,8 +15,11 @@ import type { Facts } from "./decision.ts";
 import type { Intent } from "./intent.ts";
 import type { OutputPin } from "./output-pin.ts";
 import type { RemoteSwitch } from "./remote-switch.ts";
+import { keepsOwnState } from "./restart.ts";
 
-interface Components extends Pick<DriverComponents, "machineTime" | "now" | "saved"> {
+interface Components
+  extends Pick<DriverComponents, "machineTime" | "now" | "saved">,
+    Pick<DevicesPorts, "ruleUses"> {
   readonly record: () => DeviceRecord;
   readonly intent: Intent;
   readonly pin: OutputPin;
@@ -17,6 +28,8 @@ interface Components extends Pick<DriverComponents, "machineTime" | "now" | "sav
 
 /** A pin starts off, but a device on MQTT has a state already. Unless something wants another, that state becomes its first command. */
 export class Adoption {
+  /** One of `LEFT_OFF`, until something next sets the output. */
+  warning: string | undefined;
   readonly #components: Components;
   /** Set from the start of the output until it has a wanted state. */
   #start: OutputStart | undefined;
@@ -31,6 +44,25 @@ export class Adoption {
     return this.#start !== undefined;
   }
 
+  /** The settings by which its position is saved and restored. A lasting run implies `afterRestart: last`. */
+  get restartSettings(): DeviceSettings {
+    const { protection, record, saved } = this.#components;
+    const { id, settings } = record();
+    if (!protection.canBeBlocked || !returnsDespiteBlocks(settings)) return settings;
+    const isSavedOn = (saved.get(id).output?.value ?? 0) > 0;
+    const isRestored = this.#use.isLasting === true || isSavedOn;
+    return isRestored ? { ...settings, afterRestart: settings.afterRestart ?? "last" } : settings;
+  }
+
+  /** Whether its node is needed to switch it off, because a rule does that. */
+  get awaitsOffRule(): boolean {
+    const { name, settings } = this.#components.record();
+    return (
+      reliesOnOffRule(settings) &&
+      this.#components.ruleUses().some(({ rule }) => rule?.switchesOff?.includes(name))
+    );
+  }
+
   begin(start: OutputStart): void {
     if (start === "keep") return;
     // An edit must not turn a run that was going to end into a lasting one.
@@ -40,9 +72,9 @@ export class Adoption {
 
   /** Adopts the device's state if the time has come, and tells the device how it is used. */
   beforePass(remote: RemoteSwitch, facts: Facts): void {
-    const isRegulated = facts.thermostat !== undefined || this.#components.protection.canBeBlocked;
-    this.#use = { isRegulated, isTemporary: isTemporary(facts) };
+    this.#use = this.#useOf(facts);
     remote.use = this.#use;
+    if (hasWish(facts)) this.warning = undefined;
     if (!this.isWaiting) return;
     const { reported } = remote;
     if (this.#mayLeaveAlone(remote, facts)) {
@@ -50,6 +82,7 @@ export class Adoption {
       if (reported === undefined || facts.lockout?.state === "starting") return;
       if (!hasWish(facts)) this.#adopt(remote, reported);
     }
+    if (this.#start === "restart" && !hasWish(facts)) this.warning = this.#warningAtRestart(reported, facts);
     this.#start = undefined;
   }
 
@@ -57,18 +90,48 @@ export class Adoption {
    * Notes on the card whether the device's latest run was meant to end, so that it is not adopted after a power cut.
    * That changes only with the way in which the device is used, and not with each run.
    */
-  afterPass({ command }: Facts): void {
+  afterPass(facts: Facts): void {
     const { machineTime, now, pin, record, saved } = this.#components;
     const remote = pin.held?.remote;
     const { id, settings } = record();
-    if (remote === undefined || settings.afterRestart !== undefined || failsSafe(settings, this.#use)) return;
-    const isCommandedOn = command !== undefined && isOn(command);
-    const isDueOff = isCommandedOn
-      ? command.forMs !== Infinity
-      : remote.isDueOff || (this.#use.isTemporary === true && settings.unattendedSeconds !== "forever");
-    if (!(isDueOff || isCommandedOn) || isDueOff === (saved.get(id).output?.isDueOff === true)) return;
+    // Without the note, the warning about the upgrade outlasts a restart.
+    if (remote === undefined || !keepsOwnState(settings) || this.warning !== undefined) return;
+    const { output } = saved.get(id);
+    const isDueOff = this.#isDueOff(remote, facts) ?? output?.isDueOff ?? false;
+    if (isDueOff === output?.isDueOff) return;
     const at = { wallMs: now(), bootId: machineTime.bootId, uptimeMs: machineTime.uptimeMs() };
-    void saved.saveOutput(id, { value: 0, onForMs: 0, at, lastStopMs: 0, isDueOff });
+    void saved.saveOutput(id, { value: 0, onForMs: 0, at, lastStopMs: 0, ...output, isDueOff });
+  }
+
+  /** Undefined between runs. */
+  #isDueOff(remote: RemoteSwitch, { command }: Facts): boolean | undefined {
+    const { unattendedSeconds } = this.#components.record().settings;
+    if (this.#use.isTemporary === true && unattendedSeconds !== "forever") return true;
+    if (command !== undefined && isOn(command)) return command.forMs !== Infinity;
+    return remote.isDueOff ? true : undefined;
+  }
+
+  #useOf(facts: Facts): OutputUse {
+    const { protection, record } = this.#components;
+    const isCommandedOn = facts.command !== undefined && isOn(facts.command);
+    const isTemporary = endsByItself(facts) || (isCommandedOn && this.awaitsOffRule);
+    const mayReturn = protection.canBeBlocked && returnsDespiteBlocks(record().settings);
+    return {
+      isRegulated: facts.thermostat !== undefined || protection.canBeBlocked,
+      isTemporary,
+      isLasting: mayReturn && isCommandedOn && !isTemporary,
+      isManual: isCommandedOn && facts.command.by.type !== "rule" && !endsByItself(facts),
+    };
+  }
+
+  #warningAtRestart(reported: number | undefined, { safety }: Facts): string | undefined {
+    const { id, settings } = this.#components.record();
+    if (!keepsOwnState(settings) || !reliesOnOffRule(settings) || safety !== undefined) return undefined;
+    const { isDueOff } = this.#components.saved.get(id).output ?? {};
+    const isFoundOn = (reported ?? 0) > 0;
+    // 0.3.0 writes no such note. It switches a plug off as it stops, and keeps no record of that.
+    if (isDueOff === undefined) return isFoundOn ? undefined : LEFT_OFF.upgrade;
+    return isDueOff && isFoundOn && this.awaitsOffRule ? LEFT_OFF.restart : undefined;
   }
 
   #mayLeaveAlone(remote: RemoteSwitch, facts: Facts): boolean {
@@ -106,7 +169,7 @@ function hasWish({ command, pause, standing, thermostat }: Facts): boolean {
 }
 
 /** Whether the output is wanted on only for a time, or for as long as a rule says so. */
-function isTemporary({ command, standing, thermostat }: Facts): boolean {
+function endsByItself({ command, standing, thermostat }: Facts): boolean {
   if (thermostat !== undefined) return true;
   if (command === undefined) return standing !== undefined && isOn(standing);
   return isOn(command) && (command.forMs !== Infinity || command.problem !== undefined);

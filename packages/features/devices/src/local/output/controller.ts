@@ -46,7 +46,7 @@ import { fingerprintOf, interlockWarningOf, type Outcome, stateOf } from "./stat
 export interface ControllerComponents
   extends Omit<DriverComponents, "record">,
     Pick<DevicesContext, "random" | "trust">,
-    Pick<DevicesPorts, "rulesStarted"> {
+    Pick<DevicesPorts, "rulesStarted" | "ruleUses"> {
   readonly demands: Pick<Demands, "follow">;
   readonly handOver: HandOver;
   readonly interlocks: Interlocks;
@@ -105,7 +105,7 @@ export class OutputController implements Controller {
     this.#saver = new PositionSaver(components, record);
     this.#restorer = new PositionRestorer(components, (position) => this.#resume(position));
     const requestPass = (): void => this.#passes.request();
-    this.#resumed = new ResumedCommands({ ...output, requestPass });
+    this.#resumed = new ResumedCommands({ ...output, adoption: this.#adoption, requestPass });
     this.#passes = new Passes(components, () => this.#pass());
     this.#admission = new Admission({ ...output, passes: this.#passes, facts: () => this.#facts() });
     this.#timer = new SingleTimer(components.clock, requestPass);
@@ -292,7 +292,7 @@ export class OutputController implements Controller {
   async #restore(held: HeldPin): Promise<void> {
     if (this.#guard.isAdopted) return this.#takeOver(held);
     await abortable(this.#components.snapshots.inheritance.refresh(), this.#components.shutdown);
-    const position = this.#restorer.begin(this.#record);
+    const position = this.#restorer.begin({ ...this.#record, settings: this.#adoption.restartSettings });
     const cause = isOn(position) ? ({ changedBy: { type: "restart" } } as const) : {};
     this.#pin.position = { ...position, ...cause, value: this.#pin.position.value, timedUntilMs: undefined };
     this.#intent.restore(position);
@@ -414,7 +414,8 @@ export class OutputController implements Controller {
     this.#adoption.afterPass(facts);
     this.#interlock?.announce();
     // Outputs are also stopped for a planned restart, which they should survive. The time of the last stop reveals an emergency.
-    if (outage?.status !== "stopped") this.#saver.update(this.#intent, position, this.#record.settings);
+    if (outage?.status !== "stopped")
+      this.#saver.update(this.#intent, position, this.#adoption.restartSettings);
     if (!isBusy) this.#report(facts, isSettled ? next : applied);
   }
 
@@ -426,7 +427,10 @@ export class OutputController implements Controller {
       decision,
       deadlineMs: deadlineOf(facts),
       protection: this.#protection.view,
-      warning: interlockWarningOf(this.#record, facts) ?? unattendedWarningOf(this.#record.settings),
+      warning:
+        interlockWarningOf(this.#record, facts) ??
+        this.#adoption.warning ??
+        unattendedWarningOf(this.#record.settings),
     };
     const own = stateOf(this.#record, outcome, { monotonicMs: clock.monotonic(), wallMs: now() });
     const shown = this.#pin.held?.remote?.shown(own);
@@ -442,7 +446,7 @@ export class OutputController implements Controller {
   }
 
   get #afterRestart(): NonNullable<DeviceRecord["settings"]["afterRestart"]> {
-    return afterRestartOf(this.#record.settings);
+    return afterRestartOf(this.#adoption.restartSettings);
   }
 
   #facts(nowMs = this.#components.clock.monotonic()): Facts {

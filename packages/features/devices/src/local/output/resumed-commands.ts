@@ -7,6 +7,7 @@ import { resumeClassOf } from "../../kinds/unattended.ts";
 import type { DeviceRecord } from "../../records.ts";
 import type { DriverComponents } from "../driver.ts";
 import { isOn } from "../signals.ts";
+import type { Adoption } from "./adoption.ts";
 import { type Command, overrideEndOf, timedEndOf } from "./decision.ts";
 import type { Intent } from "./intent.ts";
 import type { OutputPin } from "./output-pin.ts";
@@ -17,6 +18,7 @@ import { type OutputSnapshot, type Pause, pauseOf, readOutput, readSavedPosition
 interface Components extends Pick<DriverComponents, "clock" | "saved" | "snapshots"> {
   readonly handOver: Pick<HandOver, "classOf" | "outputs">;
   readonly record: () => DeviceRecord;
+  readonly adoption: Pick<Adoption, "awaitsOffRule">;
   readonly intent: Intent;
   readonly pin: OutputPin;
   readonly requestPass: () => void;
@@ -55,12 +57,22 @@ export class ResumedCommands {
 
   #resumeLatest(snapshot: Snapshot, before: OutputSnapshot): void {
     const { latest } = before.commands;
+    if (this.#isInterruptedPlug(before)) return this.#resumeOn(snapshot, before, "hazardous");
     // A rule resumes its own commands, because only it knows which outputs belong together.
     if (latest === undefined || latest.by.type === "rule") return;
     if (isOn(latest)) {
       if (isUnderWay(this.#components.record(), before)) this.#resumeOn(snapshot, before);
     } else if (before.thermostat !== undefined || before.standing.some(isOn))
       this.#resumeOff(snapshot, before, latest);
+  }
+
+  /** Whether it is a plug that was on with no end in sight, and went off only because its node could not run its rules. */
+  #isInterruptedPlug({ commands: { latest }, position, thermostat }: OutputSnapshot): boolean {
+    const { adoption, record } = this.#components;
+    const wasLeftOn = latest?.forMs === Infinity && isOn(latest) && isOn(position);
+    return (
+      wasLeftOn && thermostat === undefined && keepsOwnState(record().settings) && adoption.awaitsOffRule
+    );
   }
 
   #resumePause(snapshot: Snapshot, read: () => Pause | undefined): void {
@@ -97,9 +109,9 @@ export class ResumedCommands {
     );
   }
 
-  #resumeOn(snapshot: Snapshot, before: OutputSnapshot): void {
+  #resumeOn(snapshot: Snapshot, before: OutputSnapshot, givenClass?: ResumeClass): void {
     const { handOver, intent, pin, record } = this.#components;
-    const resumeClass = handOver.classOf([record().name]);
+    const resumeClass = givenClass ?? handOver.classOf([record().name]);
     if (resumeClass === "hazardous" && this.#lacksCompanion(before)) return;
     this.#follow(snapshot, resumeClass, () => {
       const command = this.#restOf(readOutput(snapshot) ?? before);

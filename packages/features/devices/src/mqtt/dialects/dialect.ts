@@ -69,8 +69,12 @@ export interface Dialect {
   readonly clearTimer?: readonly Message[];
   /** Whether a contact reports "on" for open. */
   readonly isInverted?: boolean;
-  /** Set if a bridge with a cache speaks for the device. It publishes this field of a command as the state. */
-  readonly bridge?: { readonly echoedField: string };
+  /** Set if a bridge with a cache speaks for the device. It publishes a command's `echoedField` as the state. */
+  readonly bridge?: {
+    readonly baseTopic: string;
+    readonly friendlyName: string;
+    readonly echoedField: string;
+  };
   /** Further topics for `notice`. The device also works if the broker denies them. */
   readonly noticeTopics?: readonly string[];
   /** Sees each live message on any of the device's topics. @param fields undefined for an empty message */

@@ -34,8 +34,8 @@ export const CONTACT_PROPERTIES: ReadonlyMap<string, DeviceClass | undefined> = 
 
 export function zigbee2mqtt(settings: DeviceSettings, address: MqttAddress): Dialect {
   const { kind } = settings;
-  const { baseTopic = DEFAULT_BASE_TOPIC, field, part } = address;
-  const topic = `${baseTopic}/${address.zigbee2mqtt}`;
+  const { baseTopic = DEFAULT_BASE_TOPIC, field, part, zigbee2mqtt: friendlyName = "" } = address;
+  const topic = `${baseTopic}/${friendlyName}`;
   const own = (property: string): string => (part === undefined ? property : `${property}_${part}`);
   const send = (verb: "get" | "set", properties: object): Message[] => {
     const entries = Object.entries(properties).map(([name, value]): [string, unknown] => [own(name), value]);
@@ -51,8 +51,8 @@ export function zigbee2mqtt(settings: DeviceSettings, address: MqttAddress): Dia
     availability: [`${baseTopic}/bridge/state`, `${topic}/availability`],
     queries: isInput ? [] : send("get", kind === "cover" ? { position: "" } : { state: "" }),
     powerOnAdvice: "Set its power_on_behavior or power_outage_memory to off in Zigbee2MQTT",
-    bridge: { echoedField: own(kind === "cover" ? "position" : "state") },
-    ...zigbeeNotices(baseTopic, address.zigbee2mqtt ?? ""),
+    bridge: { baseTopic, friendlyName, echoedField: own(kind === "cover" ? "position" : "state") },
+    ...zigbeeNotices(baseTopic, friendlyName),
     read(_topic, fields) {
       if (kind === "button") return { state: fields[field ?? "action"] };
       if (kind === "contact")

@@ -31,6 +31,7 @@ export function situationsIn(state: NodeState): string[] {
     awaitingTime: state.phase === "ready" && !state.clock.isKnown,
     commandAwaitingTime:
       state.phase === "ready" && [...state.outputs.values()].some(({ last }) => last !== undefined),
+    resumedOverride: [...state.outputs.values()].some(({ command }) => command?.isResumed === true),
     heating: state.outputs.get(climate?.settings.output ?? "")?.isOn === true,
     thermostatOverride: climate?.override !== undefined,
     thermostatKept: state.demands.some(({ device }) => device === climate?.name),

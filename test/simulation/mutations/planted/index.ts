@@ -2,9 +2,11 @@ import type { Mutation } from "../mutation.ts";
 import { connectorMutations } from "./connector.ts";
 import { documentMutations } from "./documents.ts";
 import { gpioMutations } from "./gpio.ts";
+import { interruptionMutations } from "./interruptions.ts";
 import { jobMutations } from "./jobs.ts";
 import { lockMutations } from "./locks.ts";
 import { membershipMutations } from "./membership.ts";
+import { mqttMutations } from "./mqtt.ts";
 import { nodesMutations } from "./nodes.ts";
 import { operationMutations } from "./operations.ts";
 import { outputMutations } from "./outputs.ts";
@@ -27,6 +29,8 @@ export const mutations: readonly Mutation[] = [
   ...jobMutations,
   ...outputMutations,
   ...protectionMutations,
+  ...interruptionMutations,
+  ...mqttMutations,
 ];
 
 /** @throws RangeError when there is none of this name */

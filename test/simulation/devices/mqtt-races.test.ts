@@ -22,6 +22,21 @@ describe("a Zigbee heater that does not answer", () => {
     expect([...commands]).toEqual(['zigbee2mqtt/heater/set {"state":"OFF"}']);
   });
 
+  it("is told off, and no longer shown as off, after it has announced a start", async () => {
+    const home = await Home.start();
+    await home.add("heater", HEATER);
+    home.broker.publish("zigbee2mqtt/heater", { state: "OFF", linkquality: 90 });
+    await home.run(10_000);
+    home.broker.sent.length = 0;
+    home.broker.publish("zigbee2mqtt/bridge/event", {
+      type: "device_announce",
+      data: { friendly_name: "heater" },
+    });
+    await home.run(2_500);
+    expect((await home.state("heater")).values).toEqual({});
+    expect(home.broker.sent).toContain('zigbee2mqtt/heater/set {"state":"OFF"}');
+  });
+
   it("is not shown as off because of a replay that follows the command", async () => {
     const home = await Home.start();
     await home.add("heater", HEATER);

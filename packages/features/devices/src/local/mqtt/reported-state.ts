@@ -49,6 +49,8 @@ export class ReportedState {
     this.#settings = settings;
     this.#listener = listener;
     this.#question = new SingleTimer(components.clock, () => {
+      // It has said nothing since it started, and may have come on with its power.
+      if (this.canAsk && this.#doubt?.untilMs === Infinity) this.#distrustOff(1);
       this.ask();
       listener.onStatus();
     });
@@ -134,9 +136,13 @@ export class ReportedState {
   #onReplay(value: number): void {
     if (value === this.value) return;
     this.#question.set(REPEATS_WITHIN_MS);
+    this.#distrustOff(value);
+  }
+
+  #distrustOff(possibleValue: number): void {
     if (this.value !== 0) return;
     this.value = undefined;
-    this.lastValue = value;
+    this.lastValue = possibleValue;
     this.#listener.onStatus();
   }
 

@@ -7,8 +7,8 @@ export const interruptionMutations: readonly Mutation[] = [
   {
     name: "interruptions-lost-input-switches-off",
     file: `${rules}/fallback.ts`,
-    find: 'if (!isCutOff) return "withdraw";',
-    replace: 'if (!isCutOff) return "off";',
+    find: '? "off" : "withdraw";',
+    replace: '? "off" : "off";',
     why: "A rule that loses its input undoes only its own effects.",
     invariant: "outputs",
     hunt: alone,

@@ -80,8 +80,8 @@ export const mqttMutations: readonly Mutation[] = [
   {
     name: "mqtt-replay-is-fresh",
     file: `${devices}/local/mqtt/sensor.ts`,
-    find: 'if (origin === "measurement")',
-    replace: 'if (origin !== "echo")',
+    find: 'if (origin !== "measurement")',
+    replace: 'if (origin === "echo")',
     why: "A replay from a bridge's cache is no measurement.",
     invariant: "readings",
     hunt,

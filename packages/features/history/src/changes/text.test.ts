@@ -30,3 +30,12 @@ it("does not call a trip of the output guard an emergency stop", () => {
   expect(causeText(tripped, WORDING)).toBe(tripped.note);
   expect(changeText(working, tripped, lamp)).toBe("Safety stop ended");
 });
+
+it("calls an emergency stop by its name", () => {
+  const lamp = { channels: [LEVEL], wording: WORDING };
+  const working = { status: "ok", values: {} } as const;
+  const note = `Outputs were stopped at ${new Date(0).toISOString()} by ada: smoke`;
+  const stopped = { status: "stopped", values: {}, note } as const;
+  expect(changeText(stopped, working, lamp)).toBe("Held by the emergency stop");
+  expect(changeText(working, stopped, lamp)).toBe("Emergency stop cleared");
+});

@@ -18,7 +18,8 @@ export interface Subject {
 
 const STATUS_TEXTS = {
   failed: "Failed",
-  // The note says by what: an emergency stop, the output guard, or a wait for other nodes.
+  emergency: "Held by the emergency stop",
+  // The note says by what: the output guard, or a wait for other nodes.
   stopped: "Stopped for safety",
   offline: "Node off",
   removed: "Deleted or moved",
@@ -27,6 +28,7 @@ const STATUS_TEXTS = {
 /** By the status that has ended. */
 const RESUMED_TEXTS = {
   failed: "Working again",
+  emergency: "Emergency stop cleared",
   stopped: "Safety stop ended",
   offline: "Node started",
   removed: "Recording started",
@@ -47,12 +49,12 @@ export function differences(one: Snapshot, other: Snapshot): string[] {
 
 /** Such as `Opened`, `Target 18 °C` or `Node started: closed`. A state that was merely found is not called a change. */
 export function changeText(snapshot: Snapshot, before: Snapshot | undefined, subject: Subject): string {
-  if (snapshot.status !== "ok") return STATUS_TEXTS[snapshot.status];
+  if (snapshot.status !== "ok") return STATUS_TEXTS[isEmergencyStop(snapshot) ? "emergency" : snapshot.status];
   if (isCover(subject) && before?.status === "ok") return coverText(snapshot, before);
   const parts = partsOf(snapshot, subject);
   const all = [...parts.values()].join(", ");
   if (before?.status !== "ok") {
-    const resumed = RESUMED_TEXTS[before?.status ?? "removed"];
+    const resumed = RESUMED_TEXTS[isEmergencyStop(before) ? "emergency" : (before?.status ?? "removed")];
     return all === "" ? resumed : `${resumed}: ${all}`;
   }
   const changed = differences(snapshot, before).flatMap((name) => parts.get(name) ?? []);
@@ -64,6 +66,11 @@ export function causeText({ by, note }: Snapshot, { describeActor }: Wording): s
   if (by === undefined) return note;
   if (by.type === "timer" && by.name === "schedule") return "by its schedule";
   return by.type === "restart" ? "after a restart" : `by ${describeActor(by)}`;
+}
+
+/** All safety stops are stored with one status, so only the note tells them apart. Its end may be cut off. */
+function isEmergencyStop(snapshot: Snapshot | undefined): boolean {
+  return snapshot?.status === "stopped" && snapshot.note?.startsWith("Outputs were stopped at ") === true;
 }
 
 /** Only a cover has words for the ends of a range. */

@@ -331,6 +331,7 @@ export class ActiveStops {
     const reason = stop.reason === "" ? "" : `: ${stop.reason}`;
     return new MeshError(
       "FAILED_PRECONDITION",
+      // The history recognises an emergency stop by the first words.
       `Outputs were stopped at ${stop.since} by ${stop.by}${reason}. Clear the emergency stop first`,
       { manual: "guides/pins#emergency-stop" },
     );

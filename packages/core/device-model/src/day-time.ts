@@ -1,6 +1,6 @@
 // Times of day, by the clock or by the sun, for rules and for thermostats' schedules.
 
-import { MINUTE_MS, parseTimeOfDay, standardEndTime, standardTimeOfDay } from "@pi-controller/schema";
+import { MINUTE_MS, orEndOfDay, parseTimeOfDay, readDayTime } from "@pi-controller/schema";
 import * as z from "zod";
 
 export const MAX_SUN_OFFSET_MINUTES = 12 * 60;
@@ -10,12 +10,14 @@ const DAY_TIME =
 
 const DAY_TIME_FORM = "must be a time of day such as 07:30, sunrise or sunset-30m";
 
-export const dayTimeSchema = z.string().overwrite(standardTimeOfDay).regex(DAY_TIME, DAY_TIME_FORM);
-/** The end of a window, which may also be given as 24:00. */
-export const endTimeSchema = z.string().overwrite(standardEndTime).regex(DAY_TIME, DAY_TIME_FORM);
+/** Takes the usual spellings. The enclosing object must go through `withStandardMidnight`. */
+export const dayTimeSchema = z
+  .string()
+  // A valid text may have been signed, so `sunset-1h` must not become `sunset-60m`.
+  .overwrite((text) => (DAY_TIME.test(text) ? text : (readDayTime(text) ?? text)))
+  .regex(DAY_TIME, orEndOfDay(DAY_TIME_FORM));
 export const clockTimeSchema = z
   .string()
-  .overwrite(standardTimeOfDay)
   .regex(/^([01]\d|2[0-3]):[0-5]\d$/, DAY_TIME_FORM);
 /** Equal to `dayTimeSchema`, but keeps the released pattern in the OpenAPI document. */
 export const triggerTimeSchema = z.union([clockTimeSchema, dayTimeSchema], DAY_TIME_FORM);

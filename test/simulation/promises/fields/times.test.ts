@@ -62,10 +62,11 @@ it("finds the times of rules, thermostats and the update window", () => {
 
 describe.each(SPELLINGS)("$typed is stored as $standard", ({ standard, typed }) => {
   it("by the API", () => {
-    for (const { field, label } of inCommands) {
-      // A start at 24:00 is on another weekday, which one field's schema cannot change.
-      const isRefused = END_OF_DAY.includes(typed) && field.path.at(-1) !== "before";
-      expect(field.schema.safeParse(typed).data, label).toBe(isRefused ? undefined : standard);
+    for (const { command, field, label } of inCommands) {
+      // The update window moves 24:00 to the next day as it is signed.
+      const isLeft = command.name === "debian-updates.schedule" && END_OF_DAY.includes(typed);
+      const input = command.input.parse(field.inputWith(typed));
+      expect(valueAt(input, field.path), label).toBe(isLeft ? "24:00" : standard);
     }
   });
 
@@ -117,6 +118,14 @@ it.each(END_OF_DAY)(
     });
   },
 );
+
+it.each([
+  ["30 min before Sunset", { after: "sunset-30m", days: ["fri"] }],
+  ["sunset-1h", { after: "sunset-1h", days: ["fri"] }],
+  ["24:00", { after: "00:00", days: ["sat"] }],
+])("the API stores a start at %s on Friday as %o", (after, stored) => {
+  expect(conditionSchema.parse({ after, days: ["fri"] })).toEqual(stored);
+});
 
 it("moves only 24:00 to the next day in a list of times", async () => {
   const rule = await readHomeItem("rules: [{ name: a, when: { at: [7.30, 24:00], days: Fri } }]");

@@ -68,10 +68,9 @@ export function standardTimeOfDay(typed: string): string {
   return readTimeOfDay(typed) ?? typed;
 }
 
-/** Like `standardTimeOfDay`, for the end of a window. There, `00:00` is the end of the day. */
-export function standardEndTime(typed: string): string {
-  const time = standardTimeOfDay(typed);
-  return time === END_OF_DAY ? START_OF_DAY : time;
+/** Options for a time's `regex` check, which let 24:00 pass. The enclosing object must go through `withStandardMidnight`. */
+export function orEndOfDay(error: string): { error: string; when: (parsed: { value: unknown }) => boolean } {
+  return { error, when: ({ value }) => typeof value === "string" && value !== END_OF_DAY };
 }
 
 /** The fields of a time trigger, a window or an entry of a schedule. They have not been validated. */
@@ -83,10 +82,10 @@ type TimedFields = { [Name in "after" | "at" | "before" | "days" | "everySeconds
  *
  * @param fields with times from `readTimeOfDay`
  */
-export function withStandardMidnight<Fields extends TimedFields>(fields: Fields): Fields {
+export function withStandardMidnight<Fields extends object>(fields: Fields): Fields {
   const standard: TimedFields = { ...fields };
   for (const start of ["at", "after"] as const) {
-    if (fields[start] === END_OF_DAY) Object.assign(standard, oneDayLater(fields), { [start]: START_OF_DAY });
+    if (standard[start] === END_OF_DAY) Object.assign(standard, oneDayLater(fields), { [start]: START_OF_DAY });
   }
   if (standard.before === END_OF_DAY) standard.before = START_OF_DAY;
   if (standard.after === START_OF_DAY && standard.before === START_OF_DAY) delete standard.before;

@@ -1,3 +1,4 @@
+import { withStandardMidnight } from "@pi-controller/schema";
 import {
   channelNameSchema,
   clockTimeSchema,
@@ -68,7 +69,7 @@ export const thermostatSettingsSchema = z
     mode: z.enum(["heat", "cool"]).describe("Whether a thermostat's output heats or cools"),
     target: z.number().describe("The value that a thermostat keeps, unless it follows a schedule"),
     schedule: z
-      .array(switchPointSchema)
+      .array(switchPointSchema.overwrite(withStandardMidnight))
       .min(1)
       .max(56)
       .describe("A thermostat's targets, by time of day in the mesh's time zone"),

@@ -4,7 +4,6 @@ import {
   type DeviceInfo,
   dayTimeSchema,
   deviceNameSchema,
-  endTimeSchema,
   formulaSchema,
 } from "@pi-controller/device-model";
 import { withStandardMidnight } from "@pi-controller/schema";
@@ -87,7 +86,7 @@ const simpleFields = {
   after: dayTimeSchema
     .optional()
     .describe("From this time, such as 07:30 or sunset-30m; by default midnight"),
-  before: endTimeSchema
+  before: dayTimeSchema
     .optional()
     .describe("Until this time, which may be on the next day; by default midnight"),
   days: daysSchema.optional().describe("The days on which the window starts; by default, every day"),

@@ -1,3 +1,4 @@
+import { withStandardMidnight } from "@pi-controller/schema";
 import {
   channelNameSchema,
   commandWords,
@@ -41,7 +42,7 @@ const durationOrZero = z.number().min(0).max(WEEK_SECONDS);
 
 export const ruleNameSchema = dnsLabelSchema;
 
-export const triggerSchema = z.discriminatedUnion("type", [
+const triggerForms = z.discriminatedUnion("type", [
   z.strictObject({
     type: z.literal("change"),
     device: deviceNameSchema,
@@ -81,6 +82,7 @@ export const triggerSchema = z.discriminatedUnion("type", [
     startDate: z.iso.date().optional().describe("The first day, from which the interval is counted"),
   }),
 ]);
+export const triggerSchema = triggerForms.overwrite(withStandardMidnight);
 export type Trigger = z.infer<typeof triggerSchema>;
 export type TriggerOf<Type extends Trigger["type"]> = Extract<Trigger, { type: Type }>;
 
@@ -256,7 +258,7 @@ const triggerRequestSchema = z.discriminatedUnion("type", [
       .optional()
       .describe("An IANA time zone such as Europe/Berlin; by default the rule's present one, or the mesh's"),
   }),
-]);
+]).overwrite(withStandardMidnight);
 
 /** A rule to save. Unlike a stored one, it may leave out its time zone. */
 export const ruleRequestSchema = ruleSpecSchema.extend({

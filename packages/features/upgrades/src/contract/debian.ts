@@ -2,7 +2,7 @@ import { operationViewSchema } from "@pi-controller/operations/contract";
 import { procedure } from "@pi-controller/procedures/contract";
 import {
   nodeIdSchema,
-  passwordSchema,
+  orEndOfDay, passwordSchema,
   standardTimeOfDay,
   timestampSchema,
   timeZoneSchema,
@@ -79,7 +79,7 @@ export const updateWindowSchema = z.object({
   at: z
     .string()
     .overwrite(standardTimeOfDay)
-    .regex(/^(?:[01]\d|2[0-3]):[0-5]\d$/, "must be a time of day, such as 03:00")
+    .regex(/^(?:[01]\d|2[0-3]):[0-5]\d$/, orEndOfDay("must be a time of day, such as 03:00"))
     .describe("When the window opens, such as 03:00"),
   hours: z.int().min(1).max(8).default(4).describe("How long it stays open. No node begins its update later"),
   timeZone: timeZoneSchema,

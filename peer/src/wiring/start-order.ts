@@ -47,6 +47,7 @@ export const START_ORDER = {
     devices: "rules read and switch them",
     jobs: "rules trigger schedules",
     location: "rules follow sunrise and sunset",
+    timeZone: "rules fire at local times",
   },
   ruleSignatures: {},
   mqtt: { devices: "it publishes their states", rules: "it publishes their alarms" },

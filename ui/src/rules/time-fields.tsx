@@ -65,8 +65,8 @@ export function DayTimeFields({ clockHint, clockLabel, label, name, onChange, va
           {(attributes) => (
             <input
               {...attributes}
-// A touch screen gets its time picker. With a keyboard, text also allows 24:00 and 7pm.
-{...(window.matchMedia("(pointer: coarse)").matches ? { type: "time" } : { type: "text" })}
+              // A touch screen gets its time picker. With a keyboard, text also allows 24:00 and 7pm.
+              {...(window.matchMedia("(pointer: coarse)").matches ? { type: "time" } : { type: "text" })}
               autoComplete="off"
               value={value}
               onInput={(event) => onChange(event.currentTarget.value)}

@@ -55,7 +55,7 @@ export function TimeZonePanel() {
             name="timeZone"
             value={chosen}
             onChange={setChosen}
-            hint="For alerts, history and CSV files. Schedules and time rules without a zone of their own follow it, and then run with your rights."
+            hint="For alerts, history and CSV files. Time rules and your own schedules follow it, unless they name a zone."
           />
         </FormDialog>
       )}

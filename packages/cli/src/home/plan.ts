@@ -50,7 +50,7 @@ export async function makePlan(
   const of = <Spec extends Item>(section: Section<Spec>) =>
     (plans.get(section) ?? NOTHING) as SectionPlan<Spec>;
   for (const section of sections.filter((each) => each !== apps && isNeeded(each))) {
-    const current = afterZoneChange(section, await section.load(mesh), zones);
+    const current = afterZoneChange(section, await section.load(mesh), zones, file.get(section));
     const wanted = withTimeZones(section, file.get(section) ?? [], { current, meshZone: zones.after });
     const unfinished = current.length === 0 ? [] : ((await section.unfinished?.(mesh)) ?? []);
     const displaced = section === rules ? displacedRules(current as readonly RuleSpec[], of(devices)) : [];
@@ -101,15 +101,23 @@ function viewsWith(deleted: readonly string[], current: readonly ViewSpec[]): st
     .map(({ name }) => name);
 }
 
-/** The mesh's items as they will be once its time zone is set, which is a plan's first step. */
+/**
+ * The mesh's items as they will be once its time zone is set, which is a plan's first step. Only the nodes know which items
+ * follow, so one that the file puts into the new zone counts as staying behind, and is saved.
+ */
 export function afterZoneChange(
   section: Section,
   items: readonly Item[],
   { after, before = "UTC" }: Readonly<Record<"after" | "before", string | undefined>>,
+  inFile: readonly FileItem[] = [],
 ): readonly Item[] {
   if (after === undefined || after === before) return items;
+  const namesNewZone = ({ name }: Item): boolean =>
+    inFile.some(({ spec }) => spec.name === name && section.timeZoneOf?.(spec) === after);
   return items.map((item) =>
-    section.timeZoneOf?.(item) === before ? (section.inTimeZone?.(item, after) ?? item) : item,
+    section.timeZoneOf?.(item) === before && !namesNewZone(item)
+      ? (section.inTimeZone?.(item, after) ?? item)
+      : item,
   );
 }
 

@@ -16,9 +16,7 @@ export const dayTimeSchema = z
   // A valid text may have been signed, so `sunset-1h` must not become `sunset-60m`.
   .overwrite((text) => (DAY_TIME.test(text) ? text : (readDayTime(text) ?? text)))
   .regex(DAY_TIME, orEndOfDay(DAY_TIME_FORM));
-export const clockTimeSchema = z
-  .string()
-  .regex(/^([01]\d|2[0-3]):[0-5]\d$/, DAY_TIME_FORM);
+export const clockTimeSchema = z.string().regex(/^([01]\d|2[0-3]):[0-5]\d$/, DAY_TIME_FORM);
 /** Equal to `dayTimeSchema`, but keeps the released pattern in the OpenAPI document. */
 export const triggerTimeSchema = z.union([clockTimeSchema, dayTimeSchema], DAY_TIME_FORM);
 

@@ -6,13 +6,13 @@ import type { Host, RootClientFactory } from "@pi-controller/hosts";
 import type { PackageSource } from "@pi-controller/hosts/package";
 import type { Gossip, Network, SelfReportSigner } from "@pi-controller/mesh";
 import type { Operations, StepAction } from "@pi-controller/operations";
-import {
-  type CallContext,
-  type EarlierMethod,
-  type Implementation,
-  type MeshNodes,
-  type Procedures,
-  type UserEvidence,
+import type {
+  CallContext,
+  EarlierMethod,
+  Implementation,
+  MeshNodes,
+  Procedures,
+  UserEvidence,
 } from "@pi-controller/procedures";
 import type { DownloadImplementation } from "@pi-controller/procedures/download";
 import type { RelayImplementation } from "@pi-controller/procedures/relay";
@@ -85,8 +85,8 @@ export interface Feature {
   /** Called first when the peer stops, before anything waits for the disk or the network. `comesBack` marks a planned restart. */
   readonly beforeStop?: (stop: { readonly comesBack: boolean }) => void;
 
-  /** Called on the node where a user has changed the mesh's time zone. Moves its schedules as that user; see `NamedZones`. */
-  readonly followTimeZone?: (change: TimeZoneChange, call: CallContext) => Promise<void>;
+  /** Called on the node where a user has set the mesh's time zone. Moves that user's schedules; see `ZoneFollowers`. */
+  readonly followTimeZone?: (timeZone: string, call: CallContext) => Promise<void>;
   /** Called with each sample of this machine's metrics. */
   readonly onMetricsSample?: (sample: MetricsSample) => void;
   /** Listed by `/healthz` and `/readyz`. They do not affect the peer's readiness, since everything else still works. */
@@ -212,10 +212,4 @@ export interface KnownNodes {
   /** The node's name, or its id if it has none. */
   nameOf(node: NodeId): string;
   isAlive(node: NodeId): boolean;
-}
-
-/** Both are IANA names. A mesh without a zone counts as being in UTC. */
-export interface TimeZoneChange {
-  readonly from: string;
-  readonly to: string;
 }

@@ -12,6 +12,8 @@ export const ownCapabilities = [
   "problems",
   /** Has the setting `invertPosition` of covers. */
   "inverted-covers",
+  /** Runs a rule that names no time zone in the mesh's current one. */
+  "rules-follow-zone",
 ] as const;
 
 export type Capability = (typeof ownCapabilities)[number];

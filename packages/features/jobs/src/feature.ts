@@ -126,8 +126,8 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
       ...terminals.services,
       containerSweep,
     ],
-    async followTimeZone(change, call) {
-      if (loader.isInUse) await (await loader.load()).api.submissions.followTimeZone(change, call);
+    async followTimeZone(timeZone, call) {
+      if (loader.isInUse) await (await loader.load()).api.submissions.followTimeZone(timeZone, call);
     },
     backupParts: [jobsBackupPart(() => loader.loaded?.standingJobs() ?? [], context.nodes)],
     signedRecords: [

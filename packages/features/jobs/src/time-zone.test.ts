@@ -38,10 +38,10 @@ describe("a schedule that names no time zone", () => {
 });
 
 describe("a change of the mesh's time zone", () => {
-  async function moveToTokyo(mesh: JobMesh): Promise<void> {
+  async function moveToTokyo(mesh: JobMesh, call = mesh.caller()): Promise<void> {
     mesh.node("pi-a").timeZone = "Asia/Tokyo";
     const { submissions } = mesh.scheduler("pi-a").api;
-    await submissions.followTimeZone({ from: "UTC", to: "Asia/Tokyo" }, mesh.caller());
+    await submissions.followTimeZone("Asia/Tokyo", call);
   }
 
   it("moves a schedule that names no zone, without running a time that has passed there", async () => {
@@ -62,6 +62,15 @@ describe("a change of the mesh's time zone", () => {
       state: "paused",
       schedule: { timeZone: "Asia/Tokyo" },
     });
+  });
+
+  it("leaves another user's schedule for that user to move", async () => {
+    const mesh = await meshIn("UTC");
+    const { submittedBy } = await mesh.submit(morning);
+    await moveToTokyo(mesh, mesh.caller({ user: "bob" }));
+    expect(await mesh.job("morning")).toMatchObject({ submittedBy, schedule: { timeZone: "UTC" } });
+    await moveToTokyo(mesh);
+    expect((await mesh.job("morning")).schedule?.timeZone).toBe("Asia/Tokyo");
   });
 
   it("leaves a schedule that names the former zone", async () => {

@@ -10,8 +10,8 @@ const items: readonly ZonedItem[] = [
 ];
 
 async function startMesh() {
-  const changes: object[] = [];
-  const follower = { followTimeZone: async (change: object) => void changes.push(change) };
+  const changes: string[] = [];
+  const follower = { followTimeZone: async (change: string) => void changes.push(change) };
   const mesh = new TestMesh({
     manifests: [manifest],
     features: (context) => ({
@@ -41,14 +41,11 @@ describe("the mesh's time zone", () => {
     expect((await mesh.call(setTimeZone, { timeZone: "Europe/Berlin" })).inOtherZones).toEqual([items[0]]);
   });
 
-  it("tells the features of each change once", async () => {
+  it("tells the features of the zone even if it is unchanged, so that schedules can catch up", async () => {
     const { changes, mesh } = await startMesh();
     for (const timeZone of ["Asia/Tokyo", "Asia/Tokyo", "Europe/Berlin"])
       await mesh.call(setTimeZone, { timeZone });
-    expect(changes).toEqual([
-      { from: "UTC", to: "Asia/Tokyo" },
-      { from: "Asia/Tokyo", to: "Europe/Berlin" },
-    ]);
+    expect(changes).toEqual(["Asia/Tokyo", "Asia/Tokyo", "Europe/Berlin"]);
   });
 
   it("causes an event only when it changes", async () => {

@@ -69,11 +69,8 @@ export function timeZoneFeature(
     procedures: [
       implement(getTimeZone, () => ({ timeZone: current() ?? null })),
       implement(setTimeZone, async (input, call) => {
-        const from = current() ?? "UTC";
         const timeZone = await set(input.timeZone, call);
-        if (timeZone !== from) {
-          for (const feature of features()) await feature.followTimeZone?.({ from, to: timeZone }, call);
-        }
+        for (const feature of features()) await feature.followTimeZone?.(timeZone, call);
         const items = await zonedItems(call);
         return { timeZone, inOtherZones: items.filter((item) => item.timeZone !== timeZone) };
       }),

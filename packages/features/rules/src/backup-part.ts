@@ -14,9 +14,11 @@ import {
 import type { RulesContext } from "./ports.ts";
 import {
   type Copies,
+  currentSpec,
   groupCopies,
   isComplete,
   type PlacedRule,
+  type PublishedRule,
   publishedRules,
   rulesCollection,
   withoutPlacement,
@@ -32,12 +34,12 @@ const savedSchema = z.object({
 });
 type Saved = z.infer<typeof savedSchema>;
 
+type Components = Pick<RulesContext, "documents" | "timeZone"> & VerifierComponents;
+
 const UNVERIFIED = ", disabled because its signature could not be verified: review it, then enable it";
 
 /** There is no `restore`, because a rule needs the signature of a user who is logged in. */
-export function rulesBackupPart(
-  context: Pick<RulesContext, "documents"> & VerifierComponents,
-): BackupPart<Saved> {
+export function rulesBackupPart(context: Components): BackupPart<Saved> {
   const current = () => groupCopies(publishedRules(context));
   return {
     name: "rules",
@@ -62,7 +64,7 @@ export function rulesBackupPart(
     },
 
     fromNewerCopy: (copy) => ({
-      rules: copy.all(rulesCollection).map(({ spec }) => withoutPlacement(spec)),
+      rules: copy.all(rulesCollection).map((rule) => specToSave(context, rule)),
       nodeNames: {},
     }),
 
@@ -74,7 +76,7 @@ export function rulesBackupPart(
         const now = existing.get(spec.name);
         const isUnverified = unverified.includes(spec.name) || suspects.includes(spec.name);
         const restored = isUnverified ? { ...spec, enabled: false } : spec;
-        const present = now !== undefined && isComplete(now) ? withoutPlacement(now[0].spec) : undefined;
+        const present = now !== undefined && isComplete(now) ? specToSave(context, now[0]) : undefined;
         if (isDeepStrictEqual(present, spec) || isDeepStrictEqual(present, restored)) return [];
         const change = now === undefined ? "Create the rule" : "Replace the rule with the saved one";
         return [
@@ -103,14 +105,18 @@ function inRestoringOrder(rules: readonly RuleSpec[]): RuleSpec[] {
   return rules.flatMap(withUsed);
 }
 
-async function savedOf(context: VerifierComponents, all: readonly Copies[]): Promise<Saved> {
+function specToSave({ timeZone }: Components, rule: PublishedRule): RuleSpec {
+  return withoutPlacement(currentSpec(rule, timeZone()));
+}
+
+async function savedOf(context: Components, all: readonly Copies[]): Promise<Saved> {
   const rules: RuleSpec[] = [];
   const unverified: string[] = [];
   for (const [latest] of all) {
     const { verifiedSpec } = await import("./verified-spec.ts");
     const spec = latest.spec.enabled ? await verifiedSpec(context, latest) : latest.spec;
     if (spec === undefined) unverified.push(latest.spec.name);
-    rules.push(withoutPlacement(spec ?? latest.spec));
+    rules.push(specToSave(context, { ...latest, spec: spec ?? latest.spec }));
   }
   const ids = rules.flatMap((rule) => [rule.node, ...watchedNodesOf(rule)]);
   const nodeNames = Object.fromEntries(

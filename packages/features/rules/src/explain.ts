@@ -1,5 +1,5 @@
 import { sleepUntilWoken } from "@pi-controller/runtime";
-import { type Explanation, type RuleSpec, triggersOf } from "./contract/index.ts";
+import { type Explanation, type RuleSpec, timeZoneOfRule, triggersOf } from "./contract/index.ts";
 import { describeRule } from "./describe.ts";
 import { ConditionTracker } from "./engine/condition-tracker.ts";
 import { nextDueTime } from "./engine/due-times.ts";
@@ -20,7 +20,8 @@ export async function explain(
 ): Promise<Explanation> {
   if (running !== undefined) return explanationOf(components, spec, running);
   let onUpdate = (): void => {};
-  const tracker = new ConditionTracker(components, spec, () => onUpdate());
+  const timeZone = () => timeZoneOfRule(spec) ?? components.timeZone();
+  const tracker = new ConditionTracker({ ...components, timeZone }, spec, () => onUpdate());
   tracker.start();
   try {
     if (tracker.isStarting) {

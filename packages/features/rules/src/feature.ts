@@ -91,8 +91,6 @@ export function rulesFeature(
     beforeStop(stop) {
       stopping = stop;
     },
-    followTimeZone: async (change, call) =>
-      (await import("./follow-time-zone.ts")).followTimeZone(components, change, call),
     backupParts: [rulesBackupPart(components)],
     oldCardPart: {
       name: "rules",

@@ -1,28 +1,71 @@
 import { expect, it } from "vitest";
-import { disableRule, specOf, timeZoneOfRule, updateRule } from "./contract/index.ts";
-import { set } from "./testing/sample-rules.ts";
-import { HOUSE, TestHome } from "./testing/test-home.ts";
+import { disableRule, explainRule, specOf, timeZoneOfRule, updateRule } from "./contract/index.ts";
+import { set, wait } from "./testing/sample-rules.ts";
+import { HOUSE, MINUTE, TestHome } from "./testing/test-home.ts";
 
 const [FROM, TO] = ["Europe/London", "Asia/Tokyo"];
 
 async function homeWithRule(timeZone?: string): Promise<TestHome> {
   const home = await TestHome.start();
   home.node(HOUSE).setPlace({ timeZone: FROM });
-  await home.create({ when: { type: "time", at: "07:00", timeZone }, actions: [set("lamp", "on")] }, "bob");
+  await home.create(
+    {
+      when: { type: "time", at: "07:00", timeZone },
+      actions: [set("lamp", "on"), wait(1_200), set("lamp", "off")],
+    },
+    "bob",
+  );
   return home;
 }
 
 /** @returns the rule's zone afterwards */
-async function changeZone(home: TestHome, from = FROM, to = TO): Promise<string | undefined> {
+async function changeZone(home: TestHome, to = TO): Promise<string | undefined> {
   home.node(HOUSE).setPlace({ timeZone: to });
-  await home.peer(HOUSE).features.rules.followTimeZone?.({ from, to }, home.caller({ at: HOUSE }));
+  await home.clock.advance(0);
   return timeZoneOfRule(await home.rule());
 }
+
+async function runUntilItFires(home: TestHome): Promise<string | null> {
+  const { nextFiringAt } = await home.call(explainRule, { name: "rule" });
+  await home.clock.advance(Date.parse(nextFiringAt ?? "") - home.componentsOf(HOUSE).now() + 1_000);
+  return (await home.rule()).lastFiredAt;
+}
+
+it("fires at the same time on the new zone's clock", async () => {
+  const home = await homeWithRule();
+  await changeZone(home);
+  expect(await runUntilItFires(home)).toContain("T22:00:00");
+});
+
+it("keeps the author of a rule that it moves", async () => {
+  const home = await homeWithRule();
+  await changeZone(home);
+  expect((await home.rule()).author).toBe("bob");
+});
+
+it.each([TO, "Europe/Berlin", "Atlantic/Azores"])(
+  "finishes running actions after a move to %s",
+  async (to) => {
+    const home = await homeWithRule();
+    await runUntilItFires(home);
+    await changeZone(home, to);
+    await home.clock.advance(19 * MINUTE);
+    expect(home.isOn("lamp")).toBe(true);
+    await home.clock.advance(MINUTE);
+    expect(home.isOn("lamp")).toBe(false);
+  },
+);
+
+it("still follows after a restart of its node", async () => {
+  const home = await homeWithRule();
+  await home.restart(HOUSE);
+  expect(await changeZone(home)).toBe(TO);
+});
 
 it("moves a rule without a zone at each change of the mesh's", async () => {
   const home = await homeWithRule();
   expect(await changeZone(home)).toBe(TO);
-  expect(await changeZone(home, TO, "UTC")).toBe("UTC");
+  expect(await changeZone(home, "UTC")).toBe("UTC");
 });
 
 it("moves a rule that a client has read and saved again", async () => {
@@ -46,6 +89,6 @@ it("does not revive the rule of a deleted user", async () => {
   const home = await homeWithRule();
   home.removeUser("bob");
   await home.clock.advance(1_000);
-  expect(await changeZone(home)).toBe(FROM);
+  await changeZone(home);
   expect((await home.rule()).status).toBe("suspended");
 });

@@ -3,7 +3,7 @@ import { procedure, type Right } from "@pi-controller/procedures/contract";
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { explanationSchema, ruleNameSchema, ruleSchema } from "./contract/index.ts";
-import { signedRuleSchema } from "./published.ts";
+import { ruleRecordSchema, signedRuleSchema } from "./published.ts";
 
 const at = ({ node }: { node: NodeId }): NodeId => node;
 const target = z.strictObject({ node: nodeIdSchema, name: ruleNameSchema });
@@ -11,7 +11,11 @@ const savedSchema = z.object({ rule: ruleSchema, revision: z.string().max(64) })
 export type Saved = z.infer<typeof savedSchema>;
 const may = (verb: Right["verb"]): Right => ({ verb, resource: "rules", name: "name" });
 
-const submissionSchema = target.extend(signedRuleSchema.shape);
+const submissionSchema = target.extend({
+  ...signedRuleSchema.shape,
+  /** Only for nodes with the capability `rules-follow-zone`. */
+  followsZone: ruleRecordSchema.shape.followsZone,
+});
 export type Submission = z.infer<typeof submissionSchema>;
 
 const replacementSchema = submissionSchema.extend({

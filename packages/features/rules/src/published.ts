@@ -7,9 +7,11 @@ import {
   MAX_ACTIONS,
   type Rule,
   type RuleSpec,
+  ruleInTimeZone,
   ruleNameSchema,
   ruleSpecSchema,
   settingsOf,
+  timeZoneOfRule,
 } from "./contract/index.ts";
 import type { RulesContext } from "./ports.ts";
 
@@ -43,7 +45,18 @@ export const ruleRecordSchema = z.object({
   updatedAt: timestampSchema,
   /** Changes with every save, even while the clock stands still. */
   revision: z.string().max(64),
+  /** Its author has named no time zone. The zone in `spec` is the mesh's at that time, and only 0.3.0 keeps to it. */
+  followsZone: z.literal(true).optional(),
 });
+
+/** A rule with the time zone that it runs in, which may differ from the signed one. */
+export function currentSpec(
+  { followsZone, spec }: Pick<PublishedRule, "followsZone" | "spec">,
+  meshZone: string | undefined,
+): PlacedSpec {
+  const hasMoved = followsZone === true && meshZone !== undefined && meshZone !== timeZoneOfRule(spec);
+  return hasMoved ? ruleInTimeZone(spec, meshZone) : spec;
+}
 
 const MAX_RULE_TEXT_LENGTH = 32 * 1024;
 
@@ -170,10 +183,11 @@ export function isComplete(copies: Copies): boolean {
 
 export type RuleStatus = Pick<Rule, "activity" | "lastFiredAt" | "problem" | "status">;
 
-export function viewOf({ alarm, author, node, spec, updatedAt }: PlacedRule, status: RuleStatus): Rule {
+export function viewOf(rule: PlacedRule, meshZone: string | undefined, status: RuleStatus): Rule {
+  const { alarm, author, node, spec, updatedAt } = rule;
   const nodes = spec.placement?.shares.map((share) => share.node);
   return {
-    ...withoutPlacement(spec),
+    ...withoutPlacement(currentSpec(rule, meshZone)),
     ...shownFallback(spec),
     runsOn: nodes?.[0] ?? node,
     ...(nodes && { nodes }),

@@ -1,7 +1,7 @@
 import { canonicalJson } from "@pi-controller/document";
-import { NamedZones } from "@pi-controller/feature/named-zones";
 import { signRecord } from "@pi-controller/feature/signing";
-import { type CallContext, demand, requireCapability } from "@pi-controller/procedures";
+import { followsAfterSave } from "@pi-controller/feature/zone-followers";
+import { type CallContext, demand, hasCapability, requireCapability } from "@pi-controller/procedures";
 import { errorMessage } from "@pi-controller/runtime";
 import { type ErrorCode, fieldError, MeshError, type NodeId, problemText } from "@pi-controller/schema";
 import { placeProblems } from "./check-condition.ts";
@@ -26,6 +26,7 @@ import { awaitDocument, awaitSequence, briefly, hasCode } from "./node-calls.ts"
 import type { RulesComponents } from "./ports.ts";
 import {
   type Copies,
+  currentSpec,
   groupCopies,
   isShared,
   type PlacedRule,
@@ -51,13 +52,11 @@ export class Registry {
   readonly #components: RulesComponents;
   readonly #shared: SharedRules;
   readonly #warnings: MeshWarnings;
-  readonly #zones: NamedZones;
 
   constructor(components: RulesComponents) {
     this.#components = components;
     this.#shared = new SharedRules(components);
     this.#warnings = new MeshWarnings(components);
-    this.#zones = new NamedZones(components, "rule");
   }
 
   async list(device: string | undefined, call: CallContext): Promise<Rule[]> {
@@ -134,12 +133,12 @@ export class Registry {
     const spec = ruleWithTimeZone(request, () => this.#meshTimeZone());
     if (publishedRules(this.#components).some((rule) => rule.spec.name === spec.name))
       throw new MeshError("ALREADY_EXISTS", `There is already a rule named ${spec.name}`);
-    const submissions = await this.#checkAndSign(spec, this.#components.nodes.self, call);
+    const signed = await this.#checkAndSign(spec, this.#components.nodes.self, call);
+    const submissions = this.#withZoneChoice(signed, request);
     const rule =
       submissions.length > 1
         ? await this.#shared.save(submissions, [], call)
         : await this.#synced(await this.#components.calls.call(messages.addAtNode, submissions[0], call));
-    await this.#zones.record(spec.name, { named: timeZoneOfRule(request), before: undefined });
     await awaitSequence(this.#components, rule);
     return rule;
   }
@@ -147,9 +146,7 @@ export class Registry {
   /** A rule whose outputs are now on other nodes moves there. */
   async update(request: RuleRequest, call: CallContext): Promise<Rule> {
     const device = deviceOfRule(this.#components, request.name);
-    const before = timeZoneOfRule(this.#find(request.name)[0].spec);
     const rule = await this.#replace(request, call);
-    await this.#zones.record(rule.name, { named: timeZoneOfRule(request), before });
     const keepsDevice = (device === rule.name ? rule.kind : rule.thermostat) !== undefined;
     if (device !== undefined && !keepsDevice) await this.#components.endGrants?.("devices", device);
     await awaitSequence(this.#components, rule);
@@ -160,11 +157,12 @@ export class Registry {
     const { calls } = this.#components;
     const { name } = request;
     const copies = this.#find(name);
-    const [{ node: from, spec: before }] = copies;
+    const [{ node: from }] = copies;
+    const before = currentSpec(copies[0], this.#components.timeZone());
     if (call.isFromOlderClient === true) checkNothingDropped(before, request);
     const spec = ruleWithTimeZone(request, () => timeZoneOfRule(before) ?? this.#meshTimeZone());
     this.#demandControl(copies, call, spec);
-    const submissions = await this.#checkAndSign(spec, from, call);
+    const submissions = this.#withZoneChoice(await this.#checkAndSign(spec, from, call), request, copies[0]);
     if (submissions.length > 1 || isShared(copies)) return this.#shared.save(submissions, copies, call);
     const [{ node }] = submissions;
     const saved = await calls.call(messages.replaceAtNode, submissions[0], call);
@@ -234,7 +232,7 @@ export class Registry {
     const [latest] = this.#find(name);
     const { nodes } = this.#components;
     const down = copies.filter((copy) => !nodes.isAlive(copy.node)).map((copy) => nodes.nameOf(copy.node));
-    return viewOf(latest, {
+    return viewOf(latest, this.#components.timeZone(), {
       status: "disabled",
       problem: describeUnreachable(down),
       activity: null,
@@ -261,7 +259,6 @@ export class Registry {
     if (endsFirst) await end();
     await this.#delete(copies, call);
     if (!endsFirst) await end();
-    await this.#zones.forget(name);
   }
 
   /** Deletes only these nodes' copies, so that removing a forged copy leaves the genuine rule alone. */
@@ -305,6 +302,26 @@ export class Registry {
       "when.timeZone",
       "is required, because the mesh has no time zone",
     );
+  }
+
+  /** Marks a rule that follows the mesh's zone. All its nodes must be able to, or their shares would run hours apart. */
+  #withZoneChoice(submissions: Submissions, request: RuleRequest, earlier?: PlacedRule): Submissions {
+    const { membership, timeZone } = this.#components;
+    if (triggersOf(request).every(({ type }) => type !== "time")) return submissions;
+    if (submissions.some(({ node }) => !hasCapability(membership, node, "rules-follow-zone")))
+      return submissions;
+    const zones = {
+      named: timeZoneOfRule(request),
+      before: earlier && timeZoneOfRule(currentSpec(earlier, timeZone())),
+      wasFollowing: earlier?.followsZone === true,
+    };
+    if (!followsAfterSave(zones, timeZone())) return submissions;
+    const [lead, ...others] = submissions;
+    const mark = (submission: messages.Submission): messages.Submission => ({
+      ...submission,
+      followsZone: true,
+    });
+    return [mark(lead), ...others.map(mark)];
   }
 
   /** @param fallback the node for a rule that names neither a node nor a device */
@@ -411,7 +428,12 @@ export class Registry {
     const { nodes } = this.#components;
     const name = nodes.nameOf(copy.node);
     const published = (status: Rule["status"], problem: string): Rule =>
-      viewOf(copy, { status, problem: problem.slice(0, 1_000), activity: null, lastFiredAt: null });
+      viewOf(copy, this.#components.timeZone(), {
+        status,
+        problem: problem.slice(0, 1_000),
+        activity: null,
+        lastFiredAt: null,
+      });
     try {
       const rule = (await answer).find((each) => each?.name === copy.spec.name);
       const lost = `${name} does not have this rule. Save it again, or delete it`;

@@ -85,7 +85,8 @@ type TimedFields = { [Name in "after" | "at" | "before" | "days" | "everySeconds
 export function withStandardMidnight<Fields extends object>(fields: Fields): Fields {
   const standard: TimedFields = { ...fields };
   for (const start of ["at", "after"] as const) {
-    if (standard[start] === END_OF_DAY) Object.assign(standard, oneDayLater(fields), { [start]: START_OF_DAY });
+    if (standard[start] === END_OF_DAY)
+      Object.assign(standard, oneDayLater(fields), { [start]: START_OF_DAY });
   }
   if (standard.before === END_OF_DAY) standard.before = START_OF_DAY;
   if (standard.after === START_OF_DAY && standard.before === START_OF_DAY) delete standard.before;

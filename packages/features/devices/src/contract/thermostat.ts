@@ -1,10 +1,10 @@
-import { withStandardMidnight } from "@pi-controller/schema";
 import {
   channelNameSchema,
   clockTimeSchema,
   deviceNameSchema,
   triggerTimeSchema,
 } from "@pi-controller/device-model";
+import { withStandardMidnight } from "@pi-controller/schema";
 import * as z from "zod";
 
 export const scheduleDays = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"] as const;

@@ -49,7 +49,8 @@ export function differences(one: Snapshot, other: Snapshot): string[] {
 
 /** Such as `Opened`, `Target 18 °C` or `Node started: closed`. A state that was merely found is not called a change. */
 export function changeText(snapshot: Snapshot, before: Snapshot | undefined, subject: Subject): string {
-  if (snapshot.status !== "ok") return STATUS_TEXTS[isEmergencyStop(snapshot) ? "emergency" : snapshot.status];
+  if (snapshot.status !== "ok")
+    return STATUS_TEXTS[isEmergencyStop(snapshot) ? "emergency" : snapshot.status];
   if (isCover(subject) && before?.status === "ok") return coverText(snapshot, before);
   const parts = partsOf(snapshot, subject);
   const all = [...parts.values()].join(", ");

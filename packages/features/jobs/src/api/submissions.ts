@@ -1,6 +1,5 @@
-import { type TimeZoneChange } from "@pi-controller/feature";
-import { NamedZones } from "@pi-controller/feature/named-zones";
 import { signRecord } from "@pi-controller/feature/signing";
+import { ZoneFollowers } from "@pi-controller/feature/zone-followers";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { abortable } from "@pi-controller/runtime";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
@@ -72,11 +71,11 @@ export interface SubmissionComponents
 /** Turns users' requests into signed jobs and revisions. */
 export class Submissions {
   readonly #components: SubmissionComponents;
-  readonly #zones: NamedZones;
+  readonly #zones: ZoneFollowers;
 
   constructor(components: SubmissionComponents) {
     this.#components = components;
-    this.#zones = new NamedZones(components, "job");
+    this.#zones = new ZoneFollowers(components, "job");
   }
 
   /** @throws MeshError INVALID_ARGUMENT, NOT_FOUND, RESOURCE_EXHAUSTED; as `CallContext.signIntent` */
@@ -114,25 +113,30 @@ export class Submissions {
   async submitRequest(request: z.output<typeof submitJob.input>, call: CallContext): Promise<AcceptedJob> {
     const before = this.#storedZoneOf(request);
     const job = await this.submit(this.withTimeZone(request), call);
-    if (isStanding(job)) await this.#zones.record(job.id, { named: request.schedule?.timeZone, before });
+    if (request.schedule !== undefined)
+      await this.#zones.record(job.id, { named: request.schedule.timeZone, before });
     return job;
   }
 
-  /** Signs the schedules that follow the mesh's zone again, with the new zone. */
-  followTimeZone(change: TimeZoneChange, call: CallContext): Promise<void> {
-    const schedules = this.#components.store.standingJobs().map((job) => ({
+  /** Signs the caller's schedules that follow the mesh's zone again, with the new zone. */
+  followTimeZone(timeZone: string, call: CallContext): Promise<void> {
+    const own = this.#components.store
+      .standingJobs()
+      .filter(({ submittedBy }) => submittedBy === call.requester.userName);
+    const schedules = own.map((job) => ({
       name: job.id,
       timeZone: job.spec.schedule?.timeZone,
-      move: () => this.#moveToZone(job, change.to, call),
+      move: () => this.#moveToZone(job, timeZone, call),
     }));
-    return this.#zones.moveFollowers(schedules, change);
+    return this.#zones.move(schedules, timeZone);
   }
 
   async #moveToZone(job: AcceptedJob, timeZone: string, call: CallContext): Promise<void> {
     const { admission, store } = this.#components;
     demand(call.requester, RUN_JOBS);
     // A new signature would start a suspended job, or undo a change that was made meanwhile.
-    if (!(await admission.isSignatureValid(job)) || store.job(job.id)?.revision !== job.revision) return;
+    if (!(await admission.isSignatureValid(job)) || store.job(job.id)?.revision !== job.revision)
+      throw new MeshError("FAILED_PRECONDITION", "The job is suspended, or has just been changed");
     const { signed: _signed, spec, ...header } = job;
     const moved = { ...header, ...this.#stamp(job.id, call), spec: jobInTimeZone(spec, timeZone) };
     await this.#dispatch(await this.#sign(moved, call));

@@ -24,7 +24,7 @@ export const setTimeZone = procedure({
   name: "time-zone.set",
   summary: "Set the mesh's time zone",
   description:
-    "Alerts, history and CSV files use it at once. Schedules and time rules that name no zone follow it, and then run with your rights.",
+    "Alerts, history and CSV files use it at once. Time rules and your own schedules follow it, unless they name a zone.",
   input: z.strictObject({ timeZone: timeZoneSchema.describe("An IANA time zone, such as Europe/Berlin") }),
   output: z.object({ timeZone: z.string(), inOtherZones: z.array(zonedItemSchema) }),
   returns:

@@ -1,4 +1,3 @@
-import { withStandardMidnight } from "@pi-controller/schema";
 import {
   channelNameSchema,
   commandWords,
@@ -12,6 +11,7 @@ import {
   eventSchema,
   nodeIdSchema,
   timestampSchema,
+  withStandardMidnight,
 } from "@pi-controller/schema";
 import * as z from "zod";
 import {
@@ -249,16 +249,20 @@ export type RuleSpec = z.infer<typeof ruleSpecSchema>;
 
 const [changeTrigger, readingTrigger, eventTrigger, timeTrigger] = triggerSchema.options;
 
-const triggerRequestSchema = z.discriminatedUnion("type", [
-  changeTrigger,
-  readingTrigger,
-  eventTrigger,
-  timeTrigger.extend({
-    timeZone: timeTrigger.shape.timeZone
-      .optional()
-      .describe("An IANA time zone such as Europe/Berlin; by default the rule's present one, or the mesh's"),
-  }),
-]).overwrite(withStandardMidnight);
+const triggerRequestSchema = z
+  .discriminatedUnion("type", [
+    changeTrigger,
+    readingTrigger,
+    eventTrigger,
+    timeTrigger.extend({
+      timeZone: timeTrigger.shape.timeZone
+        .optional()
+        .describe(
+          "An IANA time zone such as Europe/Berlin; by default the rule's present one, or the mesh's",
+        ),
+    }),
+  ])
+  .overwrite(withStandardMidnight);
 
 /** A rule to save. Unlike a stored one, it may leave out its time zone. */
 export const ruleRequestSchema = ruleSpecSchema.extend({

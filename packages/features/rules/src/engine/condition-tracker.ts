@@ -11,7 +11,6 @@ import {
   isWindow,
   type RuleFormula,
   type RuleSpec,
-  timeZoneOfRule,
 } from "../contract/index.ts";
 import { describeCondition, labelOf } from "../describe-condition.ts";
 import type { RulesComponents } from "../ports.ts";
@@ -333,8 +332,7 @@ export class ConditionTracker {
             );
       return { ...part, children, predicate, truth: undefined };
     }
-    const timeZone = () => timeZoneOfRule(this.#spec) ?? this.#components.timeZone();
-    const predicate = new WindowPredicate({ ...this.#components, timeZone }, condition);
+    const predicate = new WindowPredicate(this.#components, condition);
     this.#windows.push(predicate);
     return { ...part, children, predicate, truth: undefined };
   }

@@ -37,6 +37,8 @@ export interface EngineComponents extends RulesComponents {
 
 /** How a triggered or standing rule reports to its record. */
 export interface RuleComponents extends EngineComponents {
+  /** The zone that the rule runs in: its own, or else the mesh's. */
+  readonly timeZone: () => string | undefined;
   /** How a condition that holds from the start counts: `late` for a rule that has just been saved, otherwise `resumed`. */
   readonly firstOnset: Onset;
   /** See `InputComponents`. */

@@ -83,7 +83,7 @@ class Timetable<Rule extends Pick<TimedRule, "doneUntilMs" | "when"> = TimedRule
 
   #after(fromMs: number): number {
     const location = this.#location();
-    const key = `${fromMs} ${location?.latitude} ${location?.longitude}`;
+    const key = `${fromMs} ${this.rule.when.timeZone} ${location?.latitude} ${location?.longitude}`;
     if (this.#known?.key !== key)
       this.#known = { key, nextMs: nextDueTime(this.rule.when, fromMs, location) };
     return this.#known.nextMs;

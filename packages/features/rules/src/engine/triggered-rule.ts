@@ -291,14 +291,17 @@ export class TriggeredRule implements RunningRule {
   }
 
   #watchTime(when: TriggerOf<"time">): void {
-    const { devices, now, times } = this.#components;
+    const { devices, now, times, timeZone } = this.#components;
     const startedMs = now();
     const record = this.#record;
     const mustRecord = (when.everySeconds ?? Infinity) >= RECORDED_FROM_SECONDS;
     this.#subscriptions.add(
       times.add({
         name: record.spec.name,
-        when,
+        // A change of the mesh's zone then works like a jump of the clock.
+        get when() {
+          return { ...when, timeZone: timeZone() ?? when.timeZone };
+        },
         doneUntilMs: () => {
           // Without a record, a time from before the start may have fired already.
           const lastMs = Math.max(

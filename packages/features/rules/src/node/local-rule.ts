@@ -12,6 +12,7 @@ import {
   type Rule,
   type RuleSpec,
   rightsToRun,
+  timeZoneOfRule,
   watchedBy,
 } from "../contract/index.ts";
 import { uncheckedBlock } from "../engine/blocker.ts";
@@ -23,7 +24,7 @@ import { SUSPENDED, Thermostat } from "../engine/thermostat.ts";
 import { TriggeredRule } from "../engine/triggered-rule.ts";
 import { explain } from "../explain.ts";
 import { fallbackOf } from "../fallback.ts";
-import { type RuleStatus, viewOf } from "../published.ts";
+import { currentSpec, type PlacedSpec, type RuleStatus, viewOf } from "../published.ts";
 import { shareOf } from "../shares.ts";
 import type { RuleAlarms } from "./alarms.ts";
 import type { AnnouncedRestarts } from "./announced-restarts.ts";
@@ -81,6 +82,10 @@ export class LocalRule {
       this.#share,
     );
     this.#leftOff = new LeftOffNotice(components, record);
+  }
+
+  get currentSpec(): PlacedSpec {
+    return currentSpec(this.record, this.#components.timeZone());
   }
 
   get isRunning(): boolean {
@@ -214,14 +219,15 @@ export class LocalRule {
     const { problem, ...status } = this.status();
     return viewOf(
       { ...this.record, node: nodes.self, alarm: alarms.get(spec.name, "alarm") },
+      this.#components.timeZone(),
       { ...status, problem: problem?.slice(0, 1_000) ?? null, lastFiredAt },
     );
   }
 
   async explain(): Promise<Explanation> {
-    const { outcomes = [], spec } = this.record;
+    const { outcomes = [] } = this.record;
     return {
-      ...(await explain(this.#components, spec, this.#running?.condition)),
+      ...(await explain(this.#components, this.currentSpec, this.#running?.condition)),
       outcomes: viewOfOutcomes(outcomes),
     };
   }
@@ -375,6 +381,7 @@ export class LocalRule {
       return new Thermostat({ ...this.#components, onFired }, record.spec, thermostat);
     const components: RuleComponents = {
       ...this.#components,
+      timeZone: () => timeZoneOfRule(this.currentSpec) ?? this.#components.timeZone(),
       firstOnset: this.#firstOnset,
       restartGraceMs: (device) => this.#components.restarts.graceMs(this.#share, device),
       authorMaySee: (device) => this.#authorMaySee(device),

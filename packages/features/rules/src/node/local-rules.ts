@@ -38,7 +38,7 @@ import { isRenaming, isSameRule, markOutdated, thermostatsFirst } from "./compar
 import { LocalRule, sequenceCode } from "./local-rule.ts";
 import type { LostRules } from "./lost-rules.ts";
 import { meaningsOf } from "./meanings.ts";
-import { type RuleFile, readRules, type StoredRule } from "./rule-file.ts";
+import { publicationOf, type RuleFile, readRules, type StoredRule } from "./rule-file.ts";
 import { nodeBudget } from "./snapshot-keeper.ts";
 import { followWithdrawals } from "./withdrawal-follower.ts";
 
@@ -214,9 +214,9 @@ export class LocalRules implements Service {
         throw new MeshError("FAILED_PRECONDITION", "Someone else changed the rule at the same time");
       const record = await this.#admit(submission, call);
       const rule = this.#rules.get(submission.name);
-      if (rule?.isRunning !== true || !isRenaming(rule.record.spec, record.spec)) return this.#commit(record);
-      const { author, jobGrants, signature, spec, text } = record;
-      await this.#amend(rule, { author, jobGrants, signature, spec, text });
+      if (rule?.isRunning !== true || !isRenaming(rule.currentSpec, record.spec)) return this.#commit(record);
+      const { author, followsZone, jobGrants, signature, spec, text } = record;
+      await this.#amend(rule, { author, followsZone, jobGrants, signature, spec, text });
       this.#defineDevices(this.#recordsExcept(undefined));
       return { rule: rule.view(), revision: rule.record.revision };
     });
@@ -349,6 +349,7 @@ export class LocalRules implements Service {
       throw new MeshError("RESOURCE_EXHAUSTED", `A node can run at most ${MAX_RULES_PER_NODE} rules`);
     return {
       ...signed,
+      ...(submission.followsZone && { followsZone: true }),
       meanings: meaningsOf(this.#components.devices, share),
       lastFiredAtMs: earlier?.lastFiredAtMs,
       ...(earlier?.isBlocking === true &&
@@ -431,15 +432,14 @@ export class LocalRules implements Service {
   }
 
   async #publish(record: StoredRule): Promise<void> {
-    const { author, jobGrants, revision, signature, spec, text = JSON.stringify(spec), updatedAt } = record;
-    // Enabling a rule signs it again, so the signatures of a disabled one do not matter.
-    const signed = spec.enabled ? { text, signature, jobGrants } : undefined;
+    const publication = publicationOf(record);
+    const { revision, signed, spec } = publication;
     const published = this.#records.get(spec.name);
     // Release 0.2.0 publishes the same revision without its reminders.
     const isSame =
       published?.revision === revision && published.spec.remindEverySeconds === spec.remindEverySeconds;
     if (isSame && published.signed?.signature === signed?.signature) return;
-    await this.#records.put(spec.name, { author, revision, spec, updatedAt, ...(signed && { signed }) });
+    await this.#records.put(spec.name, publication);
   }
 
   async #publishOrRetry(record: StoredRule): Promise<void> {

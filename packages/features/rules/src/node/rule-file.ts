@@ -5,7 +5,7 @@ import { checkpointFields, withCheckpoint, withoutCheckpoint } from "../compat/s
 import { withoutNamesakes, withoutReminders, withReminders } from "../compat/stored-rules.ts";
 import { outcomeSchema } from "../contract/index.ts";
 import { pausedSchema } from "../engine/pauses.ts";
-import { ruleRecordSchema } from "../published.ts";
+import { type PublishedRule, ruleRecordSchema } from "../published.ts";
 
 const timeMsSchema = z.int().min(0).max(Date.UTC(9999, 0));
 
@@ -38,6 +38,21 @@ const storedRuleSchema = ruleRecordSchema.extend({
   outcomes: z.array(outcomeSchema.omit({ at: true }).extend({ atMs: timeMsSchema })).optional(),
 });
 export type StoredRule = z.infer<typeof storedRuleSchema>;
+
+/** What other nodes get to see of a rule. */
+export function publicationOf(record: StoredRule): PublishedRule {
+  const { author, followsZone, jobGrants, revision, signature, spec, updatedAt } = record;
+  // Enabling a rule signs it again, so the signatures of a disabled one do not matter.
+  const signed = spec.enabled && { text: record.text ?? JSON.stringify(spec), signature, jobGrants };
+  return {
+    author,
+    revision,
+    spec,
+    updatedAt,
+    ...(followsZone && { followsZone }),
+    ...(signed && { signed }),
+  };
+}
 
 export type RuleFile = StateList<StoredRule>;
 

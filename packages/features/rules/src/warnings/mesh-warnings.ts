@@ -1,9 +1,10 @@
+import { isDeepStrictEqual } from "node:util";
 import type { DeviceInfo } from "@pi-controller/device-model";
 import type { Requester } from "@pi-controller/procedures";
 import { type Access, DAY_MS } from "@pi-controller/schema";
 import type { RuleSpec, RuleWarning } from "../contract/index.ts";
 import type { RulesComponents } from "../ports.ts";
-import { groupCopies, publishedRules } from "../published.ts";
+import { currentSpec, groupCopies, publishedRules } from "../published.ts";
 import { Analysis } from "./analysis.ts";
 import { Year } from "./year.ts";
 
@@ -66,14 +67,14 @@ export class MeshWarnings {
     const may = (access: Access): boolean => requester.refusal(access) === undefined;
     const seesAll = may({ verb: "list", resource: "rules" });
     const rules = groupCopies(publishedRules(this.#components))
-      .map(([{ spec }]) => spec)
+      .map(([latest]) => currentSpec(latest, this.#components.timeZone()))
       .filter(({ name }) => seesAll || shown.includes(name) || may({ verb: "get", resource: "rules", name }));
     const devices = this.#components.devices
       .list()
       .filter(({ name }) => may(this.#components.rights.seeing(name)));
     const year = this.#yearFor(may(SEEING_LOCATION));
     const view = this.#views.find(
-      (each) => each.year === year && isSame(each.devices, devices) && isSame(each.rules, rules),
+      (each) => each.year === year && isSame(each.devices, devices) && isDeepStrictEqual(each.rules, rules),
     ) ?? { year, devices, rules, warnings: new Map() };
     this.#views = [view, ...this.#views.filter((each) => each !== view)].slice(0, MAX_VIEWS);
     return view;

@@ -2,7 +2,8 @@ import { operationViewSchema } from "@pi-controller/operations/contract";
 import { procedure } from "@pi-controller/procedures/contract";
 import {
   nodeIdSchema,
-  orEndOfDay, passwordSchema,
+  orEndOfDay,
+  passwordSchema,
   standardTimeOfDay,
   timestampSchema,
   timeZoneSchema,

@@ -1,9 +1,14 @@
-import { type TimeZoneChange } from "@pi-controller/feature";
-import { NamedZones } from "@pi-controller/feature/named-zones";
+import { ZoneFollowers } from "@pi-controller/feature/zone-followers";
 import type { OperationPlan, OperationView } from "@pi-controller/operations";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { isTimeZone, type Service, startAll, stopAll, timeZoneOrUtc } from "@pi-controller/runtime";
-import { fieldError, MeshError, standardTimeZone, TIME_ZONE_FORM } from "@pi-controller/schema";
+import {
+  fieldError,
+  MeshError,
+  standardTimeZone,
+  TIME_ZONE_FORM,
+  withStandardMidnight,
+} from "@pi-controller/schema";
 import type * as z from "zod";
 import {
   beginDebianCheck,
@@ -100,33 +105,38 @@ export class DebianUpdates implements Service {
     if (nodeUpdates(this.#components, { labels }).length === 0)
       throw fieldError("Invalid window: labels", "labels", "must match at least one node");
     const window = {
-      ...wanted,
+      ...withStandardMidnight(wanted),
       ...(labels !== undefined && { labels }),
       timeZone,
       setAt: new Date(now()).toISOString(),
     };
     const before = (await windows.read()).inEffect[0]?.timeZone;
     await windows.put(window, call);
-    await this.#zones.record(WINDOW_KEY, { named: typed === undefined ? undefined : timeZone, before });
+    // A window that names no zone never keeps that of the one it replaces.
+    await this.#zones.record(WINDOW_KEY, typed === undefined ? {} : { named: timeZone, before });
     return windowView(window, true, now());
   }
 
-  /** Signs a valid window again with the mesh's new zone, unless it names a zone. */
-  async followTimeZone(change: TimeZoneChange, call: CallContext): Promise<void> {
-    const { inEffect } = await this.#components.windows.read();
-    const schedules = inEffect.map(({ at, days, hours, labels, restart, timeZone }) => ({
+  /** Signs the caller's window again with the mesh's new zone, unless it names a zone. */
+  async followTimeZone(to: string, call: CallContext): Promise<void> {
+    const { evidence, windows } = this.#components;
+    const { inEffect } = await windows.read();
+    const own = inEffect.filter(
+      ({ signature }) => evidence.recallIntent(signature).userId === call.requester.userId,
+    );
+    const schedules = own.map(({ at, days, hours, labels, restart, timeZone }) => ({
       name: WINDOW_KEY,
       timeZone,
       move: () => {
         demand(call.requester, MAY_UPDATE);
-        return this.schedule({ at, days, hours, labels, restart, timeZone: change.to }, call);
+        return this.schedule({ at, days, hours, labels, restart, timeZone: to }, call);
       },
     }));
-    await this.#zones.moveFollowers(schedules, change);
+    await this.#zones.move(schedules, to);
   }
 
-  get #zones(): NamedZones {
-    return new NamedZones(this.#components, "update-window");
+  get #zones(): ZoneFollowers {
+    return new ZoneFollowers(this.#components, "update-window");
   }
 
   async #checkOn(node: NodeUpdatesView, call: CallContext): Promise<NodeUpdatesView> {

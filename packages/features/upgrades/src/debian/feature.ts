@@ -81,8 +81,8 @@ export function debianUpdatesFeature(
     storageServices: [scheduleCheck, updates],
     services: [starter(components, load), windows],
     problems: { onRequest: async () => (await import("../problems.ts")).debianProblems(await list()) },
-    async followTimeZone(change, call) {
-      if ((await windows.read()).inEffect.length > 0) await (await load()).followTimeZone(change, call);
+    async followTimeZone(timeZone, call) {
+      if ((await windows.read()).inEffect.length > 0) await (await load()).followTimeZone(timeZone, call);
     },
     signedRecords: [windows],
     backupParts: [backupPart(windows)],

@@ -114,14 +114,18 @@ describe("a weekly window", () => {
   });
 
   it.each([
-    [{}, "Asia/Tokyo"],
-    [{ timeZone: "UTC" }, "UTC"],
-  ])("with %o is in %s once the mesh has moved from UTC to Tokyo", async (wanted, expected) => {
+    [{}, "Asia/Tokyo", "bob"],
+    [{}, "UTC", "ada"],
+    [{ timeZone: "UTC" }, "UTC", "bob"],
+  ])("of bob's with %o is in %s once %s has moved the mesh to Tokyo", async (wanted, expected, user) => {
     const { list, mesh } = await withWindow(["a"], wanted);
-    await mesh
-      .peer("a")
-      .features["updates"]?.followTimeZone?.({ from: "UTC", to: "Asia/Tokyo" }, mesh.caller());
+    await mesh.peer("a").features["updates"]?.followTimeZone?.("Asia/Tokyo", mesh.caller({ user }));
     expect((await list()).window).toMatchObject({ at: "01:10", timeZone: expected });
+  });
+
+  it("opens on the next day if it is set for 24:00", async () => {
+    const { list } = await withWindow(["a"], { at: "24:00", days: ["sun"] });
+    expect((await list()).window).toMatchObject({ at: "00:00", days: ["mon"] });
   });
 
   it("is restored from a backup, but only with the user's password", async () => {

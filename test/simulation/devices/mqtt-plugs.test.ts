@@ -120,6 +120,36 @@ describe("a freezer's plug that a rule can block", () => {
   });
 });
 
+describe("a freezer's plug with a thermostat", () => {
+  async function regulated(nodes = 1) {
+    const { home, plug } = await homeWith({}, { isOn: true }, nodes);
+    await home.add("air", { kind: "sensor", chip: "bme280" });
+    const control = { sensor: "air", output: name, target: 4, minOnSeconds: 0, minOffSeconds: 0 };
+    await home.addRule("cold", { thermostat: { ...control, mode: "cool" } });
+    await settle(home);
+    return { home, plug };
+  }
+
+  it.each<[string, Act]>([
+    ["an outage of the broker", loseBroker],
+    ["a power cut of its node", (home) => home.reboot(() => home.run(200_000))],
+  ])("cools again after %s", async (_what, act) => {
+    const { home, plug } = await regulated();
+    await act(home);
+    await settle(home);
+    expect(plug.isOn).toBe(true);
+  });
+
+  it("makes the thermostat report a failure when it is moved away", async () => {
+    const { home } = await regulated(2);
+    await home.call(updateDevice, { name, node: nodeIdOf(1) });
+    await settle(home);
+    const problem = (await home.problems()).find(({ key }) => key === "rule cold");
+    expect(problem?.text).toContain("Save the rule again");
+    expect(home.events.map(({ type }) => type)).toContain("rules.rule.failed");
+  });
+});
+
 describe("a plug without a class that a rule switches off", () => {
   async function ruled(forSeconds?: number, nodes = 1) {
     const { home, plug } = await homeWith({}, { isOn: true }, nodes);

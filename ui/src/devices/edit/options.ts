@@ -7,7 +7,7 @@ import {
   type SettingName,
 } from "@pi-controller/devices/contract";
 import { defaultStaleSeconds } from "@pi-controller/devices/mqtt";
-import { unattendedMsOf } from "@pi-controller/devices/unattended";
+import { reliesOnOffRule, unattendedMsOf } from "@pi-controller/devices/unattended";
 import { capitalized, exactDuration } from "../texts.ts";
 import {
   acceptedSettings,
@@ -42,6 +42,8 @@ export interface Option {
 export interface OptionContext {
   /** Whether a thermostat switches this output, or a rule can block it. */
   readonly isRegulated: boolean;
+  /** See `Device.hasOffRule`. */
+  readonly hasOffRule?: boolean;
   /** False for a device that was added before trips existed. */
   readonly tripsByDefault: boolean;
 }
@@ -51,15 +53,11 @@ export interface OptionContext {
  *
  * @param values they decide some defaults, and which options apply
  */
-export function optionsOf(
-  kind: DeviceKind,
-  values: Values,
-  { isRegulated, tripsByDefault }: OptionContext,
-): readonly Option[] {
+export function optionsOf(kind: DeviceKind, values: Values, context: OptionContext): readonly Option[] {
   const accepted = acceptedSettings(kind, values);
   return [
-    ...ownOptions(kind, values, tripsByDefault),
-    unattendedOption(kind, values, isRegulated),
+    ...ownOptions(kind, values, context.tripsByDefault),
+    unattendedOption(kind, values, context),
     CONFIRM,
   ].filter(({ setting }) => accepted.includes(setting) && !lacksPrerequisite(setting, values));
 }
@@ -81,13 +79,18 @@ function defaultAfterRestart({ source, virtual }: Values): string {
   return virtual === "true" ? "last" : defaults.afterRestart;
 }
 
-function unattendedOption(kind: DeviceKind, values: Values, isRegulated: boolean): Option {
+function unattendedOption(
+  kind: DeviceKind,
+  values: Values,
+  { hasOffRule = false, isRegulated }: OptionContext,
+): Option {
   const { interlock, maxOnSeconds, pulseMs } = values;
   const deciding = settingsOf(kind, { class: values.class, interlock, maxOnSeconds, pulseMs });
   const settings = deviceSettingsSchema.safeParse(deciding).data;
   // Only a half-typed limit or interlock is invalid, and either makes the default 0.
   const defaultMs = settings === undefined ? 0 : unattendedMsOf({ settings }, { isRegulated });
-  const isLeftOn = values.source === "mqtt" && defaultMs > 0;
+  const awaitsOffRule = hasOffRule && settings !== undefined && reliesOnOffRule(settings);
+  const isLeftOn = values.source === "mqtt" && defaultMs > 0 && !awaitsOffRule;
   return {
     setting: "unattendedSeconds",
     label: "Time on after a crash",

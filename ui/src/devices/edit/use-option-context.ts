@@ -11,6 +11,7 @@ export function useOptionContext(device: ListedDevice | undefined): OptionContex
   const blockingRules = store.stateOf(device.name).protection?.rules ?? [];
   return {
     isRegulated: hasThermostat || blockingRules.length > 0,
+    hasOffRule: device.hasOffRule === true,
     tripsByDefault: device.tripsByDefault === true,
   };
 }

@@ -285,7 +285,7 @@ describe("a time rule that names no zone", () => {
     await expect(home.create(rule)).rejects.toThrow("is required, because the mesh has no time zone");
   });
 
-  it("gets the mesh's zone, and keeps it when edited after the mesh's changes", async () => {
+  it("is in the mesh's new zone when it is edited after a change", async () => {
     const home = await TestHome.start();
     home.node(HOUSE).timeZone = "Asia/Tokyo";
     await home.create(rule);
@@ -295,6 +295,6 @@ describe("a time rule that names no zone", () => {
       { ...rule, when: { type: "time", at: "08:00" } },
       { at: HOUSE },
     );
-    expect(edited.when).toEqual({ type: "time", at: "08:00", timeZone: "Asia/Tokyo" });
+    expect(edited.when).toEqual({ type: "time", at: "08:00", timeZone: "Europe/Berlin" });
   });
 });

@@ -134,7 +134,7 @@ function overtakeRuns({ rules }: NodeState, device: string, by: string | undefin
     if (run === undefined || spec.name === by || valuesFor(spec, device).length === 0) continue;
     run.interrupted = undefined;
     run.effects &&= run.effects.map((each) =>
-      each.device === device ? { ...each, isCertain: false } : each,
+      each.device === device && each.repeatsAtMs !== undefined ? { ...each, isCertain: false } : each,
     );
   }
 }

@@ -82,7 +82,7 @@ export function decideRun(state: NodeState, rule: RunningRule, either: Either): 
     .filter(({ untilMs = Infinity }) => untilMs > state.nowMs);
   if (old.wait === undefined && effects.every(({ untilMs }) => untilMs === undefined)) return;
   run.pause = undefined;
-  run.stepped = { atMs: state.nowMs, offsetMs: state.clock.offsetMs };
+  run.stepOffsetMs = state.clock.offsetMs;
   run.started = started && { ...started, timedUntilMs: started.timedUntilMs - errorMs };
   run.wait = old.wait && { ...old.wait, endsAtMs: old.wait.endsAtMs - errorMs };
   planRepeats(state, rule, effects);

@@ -9,9 +9,9 @@ export function isMeasured(state: NodeState, { bootId }: Outage): boolean {
 }
 
 /** How much longer than the truth the outage seems. The snapshot has the clock of the rule's last step, or a later one. */
-export function errorOf(state: NodeState, { outage, stepped }: RuleRun, either: Either): number {
+export function errorOf(state: NodeState, { outage, stepOffsetMs }: RuleRun, either: Either): number {
   if (outage === undefined || outage.bootId === state.bootId) return 0;
-  const { offsetMs = outage.offsetMs } = stepped ?? {};
+  const offsetMs = stepOffsetMs ?? outage.offsetMs;
   return (
     state.clock.offsetMs - (Math.abs(offsetMs - outage.offsetMs) > 2 && either() ? offsetMs : outage.offsetMs)
   );

@@ -62,7 +62,7 @@ export function resumeRun(state: NodeState, rule: RunningRule, old: RuleRun): Ju
   Object.assign(run, {
     effects: isIntact ? old.effects?.map((each) => ({ ...each, repeatsAtMs: undefined })) : undefined,
     isBridging: isWhole && old.block?.status === "clear" && old.judgement?.hasEnded === true,
-    stepped: old.stepped,
+    stepOffsetMs: old.stepOffsetMs,
     delayEndsAtMs,
     isDeferred,
     phase,

@@ -63,7 +63,7 @@ export function runFrom(state: NodeState, rule: RunningRule, index: number, eith
   const { actions = [], name } = spec;
   const end = nextWait(actions, index);
   const hasWaits = nextWait(actions, 0) < actions.length;
-  if (hasWaits) run.stepped = { atMs: state.nowMs, offsetMs: state.clock.offsetMs };
+  if (hasWaits) run.stepOffsetMs = state.clock.offsetMs;
   for (const action of actions.slice(index, end)) {
     if (action.type === "set" && run.only?.includes(action.device) === false) continue;
     if (action.type === "set") operate(state, { ...action, rule: name }, either);

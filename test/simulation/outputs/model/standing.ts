@@ -23,7 +23,7 @@ export function followWhile(state: NodeState, rule: RunningRule, either: Either)
   } else if (run.owedDelay !== undefined) {
     resumeDelay(state, rule, either);
   } else if (run.phase === "holding" && spec.offDelaySeconds !== undefined) {
-    run.stepped = { atMs: state.nowMs, offsetMs: state.clock.offsetMs };
+    run.stepOffsetMs = state.clock.offsetMs;
     Object.assign(run, { phase: "delayed", delayEndsAtMs: state.nowMs + 1_000 * spec.offDelaySeconds });
   } else if (run.phase !== "delayed") enterPhase(state, rule, "idle");
   // A duration that began with a start or after a gap proves nothing about the time before.

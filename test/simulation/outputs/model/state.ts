@@ -229,8 +229,8 @@ export interface RuleRun extends Feed {
   wasSkipped: boolean;
   wait?: Wait | undefined;
   effects?: readonly Effect[] | undefined;
-  /** When its actions or its phase last moved on, and the node's `clock.offsetMs` then. */
-  stepped?: { readonly atMs: number; readonly offsetMs: number } | undefined;
+  /** The node's `clock.offsetMs` when its actions or its phase last moved on. */
+  stepOffsetMs?: number | undefined;
   /** Only once its process has ended. */
   outage?: Outage;
   /** Its run in the last process, while its actions or its off delay may still go on. */

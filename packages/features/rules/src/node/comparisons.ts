@@ -1,6 +1,6 @@
 import { canonicalJson } from "@pi-controller/document";
-import { withOnStale } from "../contract/index.ts";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
+import { withOnStale } from "../contract/index.ts";
 import { rulesCollection } from "../published.ts";
 import type { StoredRule } from "./rule-file.ts";
 

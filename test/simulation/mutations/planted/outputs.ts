@@ -142,7 +142,7 @@ export const outputMutations: readonly Mutation[] = [
   },
   {
     name: "outputs-old-card-rules-run",
-    file: `${rules}/node/local-rules.ts`,
+    file: `${rules}/node/comparisons.ts`,
     find: "record.suspension = OUTDATED;",
     replace: "",
     why: "After an old card, a rule that has changed since is suspended.",

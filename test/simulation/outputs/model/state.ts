@@ -319,7 +319,7 @@ export interface Cover extends Protected {
   waiting?: "open" | "close" | undefined;
 }
 
-interface Override {
+interface TargetOverride {
   readonly target: number | "off";
   readonly sinceWallMs: number;
   readonly untilWallMs: number;
@@ -356,9 +356,9 @@ export interface Climate {
   /** The last target of its schedule while the time was known. */
   lastTarget?: number | undefined;
   manualTarget?: number | undefined;
-  override?: Override | undefined;
+  override?: TargetOverride | undefined;
   /** An override that has ended, but may still be on the card. */
-  savedOverride?: Override | undefined;
+  savedOverride?: TargetOverride | undefined;
   /** After an old card, until a person sets or edits it. */
   isHeld: boolean;
 }

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { type Collection, canonicalJson } from "@pi-controller/document";
+import type { Collection } from "@pi-controller/document";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
 import type { WriteOptions } from "@pi-controller/feature/state";
 import { type CallContext, demand } from "@pi-controller/procedures";

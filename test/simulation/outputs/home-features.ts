@@ -32,7 +32,7 @@ export interface HomeComponents {
   /** Called when an alarm begins or ends. */
   readonly onAlarm?: (isRaised: boolean) => void;
   readonly onInterrupted?: (rule: string) => void;
-  /** Called whenever the rules ask for the time. */
+  /** Called whenever the rules look for times that are due. */
   readonly onClockRead?: () => void;
   /** Called when the rules are on the disk, which is when a change takes effect. */
   readonly onRulesWritten?: () => void;
@@ -94,7 +94,8 @@ export function homeFeatures(components: HomeComponents): { devices: DevicesFeat
         },
       },
       now() {
-        onClockRead?.();
+        // Other reads fire no time rule, and after a jump of the clock each would double the states of the model.
+        if (new Error().stack?.includes("TimeTriggers.check") === true) onClockRead?.();
         return context.now();
       },
       evidence: {

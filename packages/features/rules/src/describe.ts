@@ -38,6 +38,7 @@ import {
   fallbackOf,
   fallbackValueOf,
   fallsBackToValue,
+  outlastsInput,
   takesFallback,
 } from "./fallback.ts";
 
@@ -87,9 +88,12 @@ export function describeRule(spec: RuleSpec, names: Names = {}): string {
 export function describeFallback(spec: RuleSpec, names: Names = {}): string | undefined {
   if (spec.while !== undefined) return describeStandingFallback(spec, names);
   const inputs = watchedBy(spec).map((name) => labelOf(name, names));
-  const outputs = outputsOf(spec).filter((name) => takesFallback(names.device?.(name)));
-  const fallbackFor = (name: string): Fallback =>
-    spec.thermostat === undefined ? fallbackOf(spec, name, names.device?.(name)) : (spec.onStale ?? "off");
+  const deviceOf = (name: string) => names.device?.(name);
+  const outputs = outputsOf(spec).filter((name) => takesFallback(deviceOf(name)));
+  const fallbackFor = (name: string): Fallback => {
+    if (spec.thermostat !== undefined) return spec.onStale ?? "off";
+    return outlastsInput(spec, name, deviceOf) ? "keep" : fallbackOf(spec, name, deviceOf(name));
+  };
   const outcomes = [...new Set(outputs.map(fallbackFor))].map((fallback) => {
     const labels = list(
       outputs.filter((name) => fallbackFor(name) === fallback).map((name) => labelOf(name, names)),
@@ -98,7 +102,7 @@ export function describeFallback(spec: RuleSpec, names: Names = {}): string | un
     return fallback === "keep" ? `leave ${labels} unchanged` : `switch ${labels} ${fallback}`;
   });
   for (const device of outputsOf(spec)) {
-    const value = fallbackValueOf(spec, device, (name) => names.device?.(name));
+    const value = fallbackValueOf(spec, device, deviceOf);
     if (value !== undefined) outcomes.push(`keep ${describeKeep({ device, value }, names)}`);
   }
   if (inputs.length === 0 || outcomes.length === 0) return undefined;

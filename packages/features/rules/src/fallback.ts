@@ -1,7 +1,7 @@
 // What a rule does with each of its outputs while its input is lost. Safe to import in a browser.
 import { type DeviceInfo, type FallbackDemand, isHazardousClass } from "@pi-controller/device-model";
 import type { Keep, RuleSpec } from "./contract/schemas.ts";
-import { isOff, onlyPauses, settingsOf } from "./contract/uses.ts";
+import { isOff, onlyPauses, settingsOf, watchedBy } from "./contract/uses.ts";
 
 export type Fallback = FallbackDemand["value"] | "keep";
 
@@ -18,6 +18,17 @@ export function fallbackOf(spec: RuleSpec, output: string, info: DeviceInfo | un
   if (values.every(isOff)) return mayDoDamage(info) ? "off" : "keep";
   // The rule may have turned a heater down, and withdrawing that would turn it up again.
   return info?.kind === "dimmer" && isHazardousClass(info.class) ? "off" : "withdraw";
+}
+
+/** Whether a lost input leaves an output alone by default. A press is a person's wish, which does not depend on the button later. */
+export function outlastsInput(
+  spec: RuleSpec,
+  output: string,
+  deviceOf: (name: string) => DeviceInfo | undefined,
+): boolean {
+  const info = deviceOf(output);
+  if (spec.onStale !== undefined || !takesFallback(info) || mayDoDamage(info)) return false;
+  return watchedBy(spec).every((name) => deviceOf(name)?.kind === "button");
 }
 
 /** Whether an entry of `keep` applies while the condition is unknown. With `onStale: keep`, that depends on the past instead. */

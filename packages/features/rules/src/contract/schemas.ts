@@ -157,9 +157,9 @@ export const thermostatSchema = z.strictObject({
 });
 export type ThermostatSpec = z.infer<typeof thermostatSchema>;
 
-/** A rule as users write it. It has either `when` and `actions`, or `while` with `keep`, `block` or `alert`, or `thermostat`. A sequence has only `actions`. */
 const onStaleSchema = z.enum(["off", "on", "keep"]);
 
+/** A rule as users write it. It has either `when` and `actions`, or `while` with `keep`, `block` or `alert`, or `thermostat`. A sequence has only `actions`. */
 export const ruleSpecSchema = z.strictObject({
   name: ruleNameSchema.describe("The rule's name"),
   displayName: displayNameSchema.optional().describe("A name for people"),

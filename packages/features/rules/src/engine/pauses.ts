@@ -9,6 +9,7 @@ import {
   outputsOf,
   type RuleSpec,
 } from "../contract/index.ts";
+import { outlastsInput } from "../fallback.ts";
 import { type Devices, firstStepsOf, holdsValue, isLasting, switchedOffBy } from "./sequence.ts";
 import type { Progress } from "./snapshot.ts";
 
@@ -78,7 +79,7 @@ export function canFinishAlone(
 
 /**
  * Whether a run goes on after the rule has lost its input, because ending a pause is how the rule undoes it. It does not if the
- * rule has a heater, pump or valve, or would switch anything else on.
+ * rule has a heater, pump or valve, or would switch anything else on, unless all its outputs outlast the input.
  *
  * @param next the index of the action after the current wait, if it is waiting
  */
@@ -86,6 +87,8 @@ export function finishesWithoutInput(devices: Devices, spec: RuleSpec, next: num
   const { actions = [] } = spec;
   const outputs = outputsOf(spec);
   if (outputs.some((output) => isHazardousClass(devices.get(output)?.class))) return false;
+  const outlasts = (output: string): boolean => outlastsInput(spec, output, (name) => devices.get(name));
+  if (outputs.length > 0 && outputs.every(outlasts)) return true;
   if (next === undefined) return outputs.every((output) => onlyPauses(spec, output));
   const paused = pausedAt(devices, actions, next)
     .map(({ device }) => device)

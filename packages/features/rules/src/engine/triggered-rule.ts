@@ -13,7 +13,7 @@ import {
   type TriggerOf,
   triggersOf,
 } from "../contract/index.ts";
-import { type Fallback, fallbackOf, fallbackValueOf, takesFallback } from "../fallback.ts";
+import { fallbackOf, fallbackValueOf, outlastsInput, takesFallback } from "../fallback.ts";
 import type { StoredRule } from "../node/rule-file.ts";
 import { type ActionComponents, ActionRunner, type Occasion, THROTTLED } from "./action-runner.ts";
 import { ConditionTracker } from "./condition-tracker.ts";
@@ -434,8 +434,8 @@ export class TriggeredRule implements RunningRule {
     if (onStale !== undefined || finishesWithoutInput(devices, this.#share, this.#sequence.wait?.next))
       return;
     // The fallback deals with the other outputs, and spares those that someone else has switched on.
-    const goingOff = this.#sequence.pendingOff().filter((output) => !takesFallback(devices.get(output)));
-    this.#sequence.abort(cause, goingOff);
+    const lacksFallback = (output: string) => !takesFallback(devices.get(output)) || this.#outlasts(output);
+    this.#sequence.abort(cause, this.#sequence.pendingOff().filter(lacksFallback));
   }
 
   #moveToFallback(): void {
@@ -451,13 +451,13 @@ export class TriggeredRule implements RunningRule {
 
   #goSafe(): void {
     for (const device of this.#outputs) {
-      const fallback = this.#fallbackOf(device);
+      const fallback = fallbackOf(this.#share, device, this.#components.devices.get(device));
       if (fallback !== "keep") void this.#runner.set({ device, value: fallback === "on" ? "on" : "off" });
     }
   }
 
-  #fallbackOf(output: string): Fallback {
-    return fallbackOf(this.#share, output, this.#components.devices.get(output));
+  #outlasts(output: string): boolean {
+    return outlastsInput(this.#share, output, (name) => this.#components.devices.get(name));
   }
 
   /** Sends the current demands to the outputs' controllers. */
@@ -478,8 +478,8 @@ export class TriggeredRule implements RunningRule {
       return this.#stateActions.some(({ device }) => device === output) ? HOLDING : undefined;
     const target = this.#isCover(output) ? undefined : this.#fallbackValueOf(output);
     if (target !== undefined) return { type: "standing", value: target };
-    const value = this.#fallbackOf(output);
-    return value === "keep" ? undefined : { type: "fallback", value, problem };
+    const value = fallbackOf(this.#share, output, this.#components.devices.get(output));
+    return value === "keep" || this.#outlasts(output) ? undefined : { type: "fallback", value, problem };
   }
 
   #phaseNow(): Phase {

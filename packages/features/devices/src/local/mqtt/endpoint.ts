@@ -8,7 +8,7 @@ import { dialectOf, topicsOf } from "../../mqtt/dialects/index.ts";
 import { problemOf } from "../driver.ts";
 import { BridgeCache } from "./bridge-cache.ts";
 
-/** A broker that restarts within this time causes no alert. */
+/** A broker, or an input's bridge, that restarts within this time causes no alert. */
 const RECONNECTS_WITHIN_MS = 30_000;
 /** A device that is said to be offline is still asked, since its "online" can get lost. */
 const PROBE_EVERY_MS = 10_000;
@@ -47,6 +47,8 @@ export class Endpoint {
   readonly #client: BrokerClient;
   readonly #listener: EndpointListener;
   readonly #patience: SingleTimer;
+  /** Only for inputs, since an output that cannot be switched off has failed at once. */
+  readonly #bridgePatience: SingleTimer | undefined;
   readonly #probe: SingleTimer;
   readonly #lookup: SingleTimer;
   readonly #connected = Promise.withResolvers<void>();
@@ -56,6 +58,7 @@ export class Endpoint {
   /** Why the address no longer leads to the device. Any sign of life ends that. */
   #gone: string | undefined;
   #isOverdue = false;
+  #awaitsBridge = false;
   #isNameInDoubt = false;
 
   constructor(
@@ -72,6 +75,11 @@ export class Endpoint {
       this.#isOverdue = true;
       listener.onStatus();
     });
+    if (isContact || settings.kind === "button" || settings.kind === "sensor")
+      this.#bridgePatience = new SingleTimer(clock, () => {
+        this.#awaitsBridge = false;
+        listener.onStatus();
+      });
     this.#probe = new SingleTimer(clock, () => this.#onProbe());
     this.#lookup = new SingleTimer(clock, () => void this.#checkName(namesAtBridge));
     this.#client = broker.open(topicsOf(settings), {
@@ -104,10 +112,10 @@ export class Endpoint {
       return { status, values: {}, problem: problemOf(problem.text) };
     }
     if (this.#gone !== undefined) return { status: "failed", values: {}, problem: problemOf(this.#gone) };
-    const [topic] = this.#offline.keys();
-    return topic === undefined
-      ? undefined
-      : { status: "failed", values: {}, problem: `It is offline, according to ${topic}` };
+    const topics = [...this.#offline.keys()];
+    if (topics.length === 0) return undefined;
+    const status = this.#awaitsBridge && topics.every(isOfBridge) ? "unknown" : "failed";
+    return { status, values: {}, problem: `It is offline, according to ${topics[0]}` };
   }
 
   /** The device's state until its first report. */
@@ -138,6 +146,7 @@ export class Endpoint {
   close(): void {
     this.#trustName();
     this.#probe.cancel();
+    this.#bridgePatience?.cancel();
     this.#patience.cancel();
     this.#connected.resolve();
     this.#client.close();
@@ -221,9 +230,15 @@ export class Endpoint {
     this.#listener.onStatus();
   }
 
+  #awaitBridge(): void {
+    this.#awaitsBridge = this.#bridgePatience !== undefined;
+    this.#bridgePatience?.set(RECONNECTS_WITHIN_MS);
+  }
+
   #onAvailability(topic: string, fields: PayloadFields | undefined, isOld: boolean): void {
     const word = String(fields?.["state"] ?? fields?.["value"]);
     if (/^(offline|lost|disconnected)$/i.test(word) || yesOrNo(word) === false) {
+      if (isOfBridge(topic) && !isOld && !this.#offline.has(topic)) this.#awaitBridge();
       this.#offline.set(topic, this.#clock.monotonic());
       this.#probe.ensure(PROBE_EVERY_MS);
     } else if (this.#offline.delete(topic) || !isOld) {

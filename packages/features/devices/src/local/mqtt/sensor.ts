@@ -102,7 +102,7 @@ class SensorDriver implements Driver {
     else this.#source.takeHeartbeat(fields, upkeep);
   }
 
-  /** An outage hides the readings, unless it is only a short loss of the broker. */
+  /** An outage hides the readings, unless it is only a short loss of the broker or bridge. */
   show(): void {
     if (this.#sourceState === undefined) return;
     const { outage } = this.#endpoint;

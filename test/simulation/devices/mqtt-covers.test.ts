@@ -142,12 +142,30 @@ describe("the emergency stop of a cover on MQTT", () => {
     expect([await emergencyStop(), count("STOP")]).toEqual([expect.stringMatching(UNCONFIRMED), 1]);
   });
 
-  it("leaves alone one that was seen to arrive", async () => {
+  it("needs no confirmation from one that was seen to arrive", async () => {
     const { count, emergencyStop, home, report } = await homeWith();
     await home.set("blind", 10);
     await report(10, 60, 20, 10);
-    expect([await emergencyStop(), count("STOP")]).toEqual([expect.stringMatching(SAFE), 0]);
+    expect([await emergencyStop(), count("STOP")]).toEqual([expect.stringMatching(SAFE), 1]);
   });
+
+  it("reaches a silent motor once the broker is back", async () => {
+    const { count, emergencyStop, home } = await homeWith();
+    home.broker.setRunning(false);
+    await emergencyStop();
+    home.broker.setRunning(true);
+    await home.run(60_000);
+    expect(count("STOP")).toBe(1);
+  });
+
+  it.each([{ esphome: "hall/cover/blind" }, { topic: "rts", commandTopic: "rts/set" }])(
+    "does not send the resting motor %j to its favourite position",
+    async (mqtt) => {
+      const { count, emergencyStop } = await homeWith({ mqtt });
+      await emergencyStop();
+      expect(count("STOP")).toBe(0);
+    },
+  );
 
   it.each([
     ["succeeds if the position stays the same for a second", [10, 90], 90, SAFE],

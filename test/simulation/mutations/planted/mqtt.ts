@@ -124,9 +124,9 @@ export const mqttMutations: readonly Mutation[] = [
   },
   {
     name: "mqtt-stop-misses-shutter",
-    file: `${devices}/local/mqtt/cover.ts`,
-    find: "(this.#reported.mayBeMoving || this.#target !== undefined)",
-    replace: "this.#reported.direction !== undefined",
+    file: `${devices}/local/mqtt/cover-stop.ts`,
+    find: "reported.expectStop();",
+    replace: "if (reported.direction === undefined) return this.cancel(); reported.expectStop();",
     why: "A shutter may be moving although its reports do not show it.",
     invariant: "shutters",
     hunt,

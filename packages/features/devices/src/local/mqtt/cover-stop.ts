@@ -80,9 +80,8 @@ export class CoverStop {
   #onCheck(): void {
     const { endpoint, reported } = this.#components;
     if (!this.isPending) return this.cancel();
-    // Silence means nothing from a cover that cannot be asked, and a second stop may send it to its favourite position.
-    const owesAnswer = endpoint.dialect.queries.length > 0 || reported.saysItMoves;
-    if (this.#checks > 0 && owesAnswer) this.#send();
+    const isHarmless = endpoint.dialect.ignoresStopAtRest === true || reported.saysItMoves;
+    if (this.#checks > 0 && isHarmless) this.#send();
     endpoint.query();
     this.#check.set(Math.min(MAX_CHECK_DELAY_MS, STILL_FOR_MS * 2 ** this.#checks++));
   }

@@ -50,6 +50,8 @@ export class MqttCover implements MqttConnection, RemoteDrive {
   /** The target that it has failed to reach. */
   #missed: number | undefined;
   #repeats = 0;
+  /** Whether the current emergency stop has gone out since the cover was last out of reach. */
+  #hasSentEmergencyStop = false;
   #cause: Cause | undefined;
   #lastDirection: Direction = "opening";
   /** When the last of our own movements ended, by the monotonic clock. Its last reports come after that. */
@@ -80,6 +82,7 @@ export class MqttCover implements MqttConnection, RemoteDrive {
     });
     this.#unobserve = stops.observeHalts({
       onHalt: () => {
+        this.#hasSentEmergencyStop = false;
         this.#haltShutter();
         this.#changed();
       },
@@ -216,6 +219,15 @@ export class MqttCover implements MqttConnection, RemoteDrive {
     if (this.#isShutter && (this.#reported.mayBeMoving || this.#target !== undefined)) this.#halt(BY_STOP);
   }
 
+  /** A motor may report nothing on its way, and its remote or a peer that has crashed since may have started it. */
+  #stopUnseenMovement(): void {
+    const { dialect, outage } = this.endpoint;
+    if (!this.#isShutter || dialect.ignoresStopAtRest !== true) return;
+    const isDue = outage === undefined && this.#stops.stopRefusal({ ignoresPause: true }) !== undefined;
+    if (isDue && !this.#hasSentEmergencyStop && !this.#stop.isPending) this.#stop.begin();
+    this.#hasSentEmergencyStop = isDue;
+  }
+
   #toggled(): number | "stop" {
     const { motion, position } = this.status;
     if (motion !== "stopped" && this.#isShutter) return "stop";
@@ -279,6 +291,7 @@ export class MqttCover implements MqttConnection, RemoteDrive {
   }
 
   #changed(isForeign = false): void {
+    this.#stopUnseenMovement();
     if (this.#isStopped) this.#stopCheck.ensure(CHECK_STOP_MS);
     this.onChange?.(isForeign);
   }

@@ -57,6 +57,10 @@ export class OutputReconciler {
         if (value === 0 && this.wanted.isConfirmed) this.wanted.mayHaveSwitchedOn = false;
         owner.onChange(change ?? { type: "status" });
       },
+      onStuck: () => {
+        this.command(0);
+        owner.onChange({ type: "interrupted", fault: "It did not close" });
+      },
       onStatus: () => this.#onStatus(),
     });
     this.wanted = new WantedState({

@@ -42,11 +42,12 @@ function withValue(own: DeviceState, reported: ReportedState, warning: string | 
   const [channel = "", value = 0] = Object.entries(own.values)[0] ?? [];
   const actual = reported.value ?? 0;
   const state = { ...own, ...(warning && { warning: problemOf(warning) }) };
+  // The reason explains the wanted value.
+  const { reason: _reason, ...others } = state;
+  if (reported.travel.phase === "closing") return { ...others, values: { [channel]: 1 } };
   if (reported.has(value)) return state;
   const values = { [channel]: actual };
   if (actual > 0 && value > 0) return { ...state, values, warning: `It was set to ${Math.round(value)} %` };
-  // The reason explains the wanted value.
-  const { reason: _reason, ...others } = state;
   return { ...others, values };
 }
 

@@ -80,6 +80,10 @@ export class MqttOutput implements MqttConnection, RemoteSwitch {
     return this.#device.reported.value;
   }
 
+  get travel(): RemoteSwitch["travel"] {
+    return this.#device.reported.travel;
+  }
+
   get ownLimitMs(): number {
     return this.#device.ownLimitMs;
   }
@@ -175,7 +179,7 @@ export class MqttOutput implements MqttConnection, RemoteSwitch {
   /** A device that was unplugged while it was off counts as off. */
   get #mayBeOn(): boolean {
     const { reported, wanted } = this.#device;
-    if (reported.lastValue !== 0 || wanted.mayHaveSwitchedOn) return true;
+    if (reported.lastValue !== 0 || wanted.mayHaveSwitchedOn || this.travel.phase === "closing") return true;
     return !wanted.isConfirmed && !this.endpoint.isDeviceOffline;
   }
 

@@ -5,6 +5,7 @@ import { readState } from "../../mqtt/words.ts";
 import type { ConnectionComponents } from "./connection.ts";
 import { Endpoint, wordOf } from "./endpoint.ts";
 import type { Doubt } from "./output-policy.ts";
+import { ValveTravel } from "./valve-travel.ts";
 
 /** The pauses between questions while the state is unknown. */
 const ASK_AGAIN_MS = [1_000, 2_000, 4_000, 10_000, 10_000];
@@ -22,6 +23,8 @@ const TOLERANCE_PERCENT = 1;
 interface Listener {
   /** The device has said what its state is. */
   onValue(value: number, doubt: Doubt | undefined): void;
+  /** A valve has not finished closing, and counts as on again. */
+  onStuck(): void;
   /** Anything else may have changed. */
   onStatus(): void;
 }
@@ -29,6 +32,7 @@ interface Listener {
 /** What a switch or dimmer has said about itself. It asks the device until it knows, and never commands it. */
 export class ReportedState {
   readonly endpoint: Endpoint;
+  readonly travel: ValveTravel;
   /** 0 or 1, or a level in %. Undefined before the first report, and from a loss of contact until the next. */
   value: number | undefined;
   /** The latest value, however old. */
@@ -53,6 +57,11 @@ export class ReportedState {
       if (this.canAsk && this.#doubt?.untilMs === Infinity) this.#distrustOff(1);
       this.ask();
       listener.onStatus();
+    });
+    this.travel = new ValveTravel(components.clock, () => {
+      if (this.value !== undefined) this.value = 1;
+      this.lastValue = 1;
+      listener.onStuck();
     });
     this.endpoint = new Endpoint(components, settings, {
       onReport: (report, origin) => this.#onReport(report, origin),
@@ -93,6 +102,7 @@ export class ReportedState {
 
   close(): void {
     this.#question.cancel();
+    this.travel.cancel();
     this.endpoint.close();
   }
 
@@ -118,7 +128,8 @@ export class ReportedState {
 
   #onReport(report: Report, origin: Origin): void {
     this.traits = { ...this.traits, ...report.traits };
-    const value = this.#valueOf(report);
+    if (report.state !== undefined) this.travel.take(report);
+    const value = this.travel.phase === "stuck" ? 1 : this.#valueOf(report);
     if (value === undefined) {
       if (report.traits !== undefined) this.#listener.onStatus();
     } else if (origin === "echo") this.#onEcho(value);

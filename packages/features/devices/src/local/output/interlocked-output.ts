@@ -59,10 +59,12 @@ export class InterlockedOutput implements InterlockMember {
 
   status(): InterlockStatus {
     const { intent, isLockedOut, pin } = this.#components;
-    const { isEnergized, offSinceMs, outage } = pin;
+    const { endMs = -Infinity, phase = "idle" } = pin.held?.remote?.travel ?? {};
+    const isEnergized = pin.isEnergized || phase !== "idle";
+    const offSinceMs = Math.max(pin.offSinceMs, endMs);
     const command = intent.commands.current;
     const commandedBy = command !== undefined && isOn(command) && !isLockedOut() ? command.by : undefined;
-    return { commandedBy, isEnergized, isFailed: outage?.status === "failed", offSinceMs };
+    return { commandedBy, isEnergized, isFailed: pin.outage?.status === "failed", offSinceMs };
   }
 
   yieldTo(name: string, by: Actor): void {

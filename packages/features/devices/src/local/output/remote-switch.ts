@@ -1,5 +1,6 @@
 import type { DeviceState } from "@pi-controller/device-model";
 import type { OutputUse } from "../../kinds/unattended.ts";
+import type { ValveTravel } from "../mqtt/valve-travel.ts";
 
 /** What a switch or dimmer on MQTT has that a pin lacks: a state and a limit of its own, and a link that can fail. */
 export interface RemoteSwitch {
@@ -7,6 +8,8 @@ export interface RemoteSwitch {
   use: OutputUse;
   /** Undefined while its state is unknown. */
   readonly reported: number | undefined;
+  /** A motorised valve confirms "off" before it is closed. */
+  readonly travel: Pick<ValveTravel, "endMs" | "phase">;
   /** The longest time on that is set in the device itself, or Infinity. */
   readonly ownLimitMs: number;
   /** Whether a stop applies, or it has yet to confirm an "off". */

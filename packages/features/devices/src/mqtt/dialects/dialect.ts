@@ -32,6 +32,8 @@ export interface Report {
   readonly coverage?: Coverage | undefined;
   /** The word for on or off, a button's action, or a cover's movement. */
   readonly state?: FieldValue;
+  /** A valve has obeyed "off", but is not closed yet. */
+  readonly isClosing?: boolean;
   /** A dimmer's level or a cover's position. */
   readonly percent?: number | undefined;
   readonly traits?: Traits | undefined;
@@ -67,6 +69,8 @@ export interface Dialect {
   readonly powerOnAdvice?: string;
   /** Cancels the timer of an output that is off, if going off does not. */
   readonly clearTimer?: readonly Message[];
+  /** Whether a cover at rest ignores a stop. Radio motors such as Somfy RTS go to their favourite position instead. */
+  readonly ignoresStopAtRest?: boolean;
   /** Whether a contact reports "on" for open. */
   readonly isInverted?: boolean;
   /** Set if a bridge with a cache speaks for the device. It publishes a command's `echoedField` as the state. */

@@ -4,7 +4,7 @@ import type { DeviceSettings, MqttAddress } from "../../contract/index.ts";
 import { coverWord, type Dialect, fromPercent, onOff, toPercent } from "./dialect.ts";
 
 const FULL_BRIGHTNESS = 255;
-/** Like a valve behind a relay, it counts as switched once its motor runs. */
+/** A running motor confirms the command. */
 const VALVE_STATES: ReadonlyMap<unknown, string> = new Map([
   ["open", "ON"],
   ["opening", "ON"],
@@ -27,7 +27,8 @@ export function esphome(
     isInverted: attentionValueOf(settings) === 0,
     read(topic, fields) {
       if (topic === position) return { percent: toPercent(fields["value"]) };
-      if (isValve) return { state: VALVE_STATES.get(fields["value"]) };
+      if (isValve)
+        return { state: VALVE_STATES.get(fields["value"]), isClosing: fields["value"] === "closing" };
       const state = fields[field] ?? fields["state"] ?? fields["event_type"];
       return { fields, state, percent: toPercent(fields["brightness"], FULL_BRIGHTNESS) };
     },

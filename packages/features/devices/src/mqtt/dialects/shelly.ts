@@ -45,6 +45,7 @@ export function shelly({ kind }: DeviceSettings, { field, part, shelly: prefix =
     availability: [`${prefix}/online`],
     queries: kind === "button" ? [] : [shellyRequest(prefix, "Shelly.GetStatus")],
     traitQueries: isOutput(kind) ? [call(`${namespace}.GetConfig`)] : [],
+    ignoresStopAtRest: true,
     powerOnAdvice: "Set its action on power on (initial_state) to off",
     read(topic, message) {
       if (message["result.id"] === Number(id) && "result.auto_off" in message)

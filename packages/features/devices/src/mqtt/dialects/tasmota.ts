@@ -83,6 +83,7 @@ export function tasmota(
     // In older firmware, a bare POWER cancels a running PulseTime.
     fallbackQueries: [command(power)],
     traitQueries: isOutput ? [command("PowerOnState"), command(`PulseTime${part}`)] : [],
+    ignoresStopAtRest: true,
     powerOnAdvice: "Enter PowerOnState 0 in its console",
     clearTimer: [command(`TimedPower${part}`)],
     noticeTopics: [bootInfo],

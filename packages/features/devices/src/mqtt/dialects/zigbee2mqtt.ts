@@ -50,6 +50,7 @@ export function zigbee2mqtt(settings: DeviceSettings, address: MqttAddress): Dia
     topics: [topic],
     availability: [`${baseTopic}/bridge/state`, `${topic}/availability`],
     queries: isInput ? [] : send("get", kind === "cover" ? { position: "" } : { state: "" }),
+    ignoresStopAtRest: true,
     powerOnAdvice: "Set its power_on_behavior or power_outage_memory to off in Zigbee2MQTT",
     bridge: { baseTopic, friendlyName, echoedField: own(kind === "cover" ? "position" : "state") },
     ...zigbeeNotices(baseTopic, friendlyName),

@@ -100,7 +100,7 @@ export class Broker implements Part {
 
   #route(message: Message, delayMs: number): void {
     for (const [client, { filters }] of this.#sessions) {
-      if (filters.values().some((filter) => matches(filter, message.topic)))
+      if ([...filters].some((filter) => matches(filter, message.topic)))
         this.#deliver(client, message, delayMs);
     }
   }

@@ -5,11 +5,15 @@ import { type Story, Streak } from "./story.ts";
 
 const RESTORED_WITHIN_SECONDS = 30;
 
+interface Restart {
+  readonly afterRestart?: "on" | "last";
+}
+
 /** A freezer is never switched off unasked. If its plug starts off after a power cut, it is switched on again. */
 export class Freezer implements Story {
   readonly #home: MqttHome;
   readonly #plug: Plug;
-  readonly #restart: { readonly afterRestart?: "on" | "last" };
+  readonly #restart: Restart;
   readonly #thawing = new Streak();
   /** When it was last asked to go off, by a command, its button or a stop. Undefined once a later "on" has succeeded. */
   #askedAtMs: number | undefined;
@@ -19,7 +23,7 @@ export class Freezer implements Story {
   constructor(home: MqttHome, firmware: Firmware) {
     const afterPowerCut = oneOf(home.random, ["previous", "previous", "on", "off"]);
     this.#home = home;
-    this.#restart = oneOf(home.random, [{ afterRestart: "on" }, { afterRestart: "last" }, {}]);
+    this.#restart = oneOf<Restart>(home.random, [{ afterRestart: "on" }, { afterRestart: "last" }, {}]);
     this.#plug = home.plugIn(firmware, { name: `${firmware}-freezer`, isOn: true, afterPowerCut });
     this.#plug.relay.watchers.add((cause) => this.#onSwitched(cause));
     home.resident.stopWatchers.add(() => this.#noteAsked());

@@ -2,6 +2,8 @@ import type { HuntScale, Mutation } from "../mutation.ts";
 
 const devices = "packages/features/devices/src";
 const hunt: HuntScale = { scenario: "mqtt", peers: 1, minutes: 4 };
+/** The stories cut the power of their own plugs, and other faults would only excuse the outcome. */
+const calm: HuntScale = { ...hunt, faultsPerPeerMinute: 0 };
 const lossy: HuntScale = { ...hunt, faultsPerPeerMinute: 5, weights: { "bad-link": 1 } };
 
 export const mqttMutations: readonly Mutation[] = [
@@ -39,7 +41,7 @@ export const mqttMutations: readonly Mutation[] = [
     replace: 'if (response !== "interrupt")',
     why: "A freezer whose plug starts off is switched on again.",
     invariant: "freezers",
-    hunt,
+    hunt: calm,
   },
   {
     name: "mqtt-renewal-extends-limit",
@@ -66,7 +68,7 @@ export const mqttMutations: readonly Mutation[] = [
     replace: "if (surprise.doubt === undefined || surprise.isOn)",
     why: "Nobody has asked for a heater that comes on with its power.",
     invariant: "heaters",
-    hunt,
+    hunt: calm,
   },
   {
     name: "mqtt-shows-wanted-state",

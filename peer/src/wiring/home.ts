@@ -67,6 +67,7 @@ export function createHomeFeatures(
     commands: jobs.sensorCommands,
     sensors: sensors.sensors,
     machineTime: member.hardware.pinMachine.time,
+    lastRanAtMs: member.trust.clock.lastRanAtMs,
     rulesStarted: () => rules.started,
     alarms: () => rules.alarms,
     userMay(userId, access) {

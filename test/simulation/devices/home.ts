@@ -99,6 +99,8 @@ export class Home {
   commands: DevicesPorts["commands"];
   timeZone: string | undefined;
   isClockSet = true;
+  /** See `DevicesPorts.lastRanAtMs`. */
+  lastRanAtMs: number | undefined;
   readonly #timeConfirmed = new Emitter<void>((error) => {
     throw error;
   });
@@ -376,6 +378,7 @@ export class Home {
       commands: () => this.commands?.() ?? Promise.reject(new MeshError("UNAVAILABLE", "There are no jobs")),
       editBootLevels: (edit) =>
         machine.bootLevelsFile.write(JSON.stringify(edit(JSON.parse(machine.bootLevelsFile.text ?? "[]")))),
+      lastRanAtMs: this.lastRanAtMs,
       rulesStarted: () => rules.started,
       alarms: () => rules.alarms,
       endGrants: async (name) => void this.endedGrants.add(`devices/${name}`),

@@ -62,16 +62,6 @@ describe("a timed command", () => {
     expect(isOn(home)).toBe(true);
   });
 
-  it("ends if a rule switches the output off during that pause", async () => {
-    const home = await watering();
-    home.mesh.peer(0).parts.pins.beforeStop({ comesBack: false });
-    await home.run(1_000);
-    const off = home.directory().operate("load", { value: "off" }, { type: "rule", name: "rain" });
-    await expect(home.finish(off)).rejects.toThrow(/shutting down/);
-    await reboot(home);
-    expect(isOn(home)).toBe(false);
-  });
-
   it("still obeys the maximum on-time from before the reboot", async () => {
     const home = await watering({ maxOnSeconds: 100 });
     await reboot(home);
@@ -116,6 +106,18 @@ describe("a timed command", () => {
   });
 
   it.each([
+    ["resumes if the peer took a while to stop", 20, true],
+    ["does not resume if an older release has run since", 300, false],
+  ])("%s", async (_title, seconds, resumes) => {
+    const home = await watering();
+    await home.end();
+    await home.run(seconds * 1_000);
+    home.lastRanAtMs = home.clock.now();
+    await home.begin();
+    expect(isOn(home)).toBe(resumes);
+  });
+
+  it.each([
     [undefined, false],
     [3_600, true],
   ])("restarts a pump only together with its valve (open for %s s)", async (seconds, resumes) => {
@@ -130,6 +132,39 @@ describe("a timed command", () => {
     const home = await watering();
     await home.end();
     expect(home.machine().snapshotsFile.writes + home.machine().statesFile.writes).toBe(1);
+  });
+});
+
+describe.each(["a person", "a rule"])("a watering that %s has started", (starter) => {
+  async function watering(): Promise<Home> {
+    const home = await homeWith({ class: "valve" });
+    await home.add("start", { kind: "switch", virtual: true });
+    await home.addRule("water", {
+      when: { type: "change", device: "start", to: "on" },
+      actions: [
+        { type: "set", device: "load", value: "on" },
+        { type: "wait", forSeconds: 3_600 },
+        { type: "set", device: "load", value: "off" },
+      ],
+    });
+    await (starter === "a rule" ? home.set("start", "on") : home.set("load", "on", 3_600));
+    await home.run(1_000);
+    return home;
+  }
+
+  it.each([
+    ["ends with a person's off", "user", { value: "off" }, false],
+    ["ends with a rule's off", "rule", { value: "off" }, false],
+    ["ends with a rule's pause", "rule", { value: "off", forSeconds: 600 }, false],
+    ["outlasts a person's on", "user", { value: "on" }, true],
+  ] as const)("%s while the node shuts down", async (_title, type, command, resumes) => {
+    const home = await watering();
+    home.mesh.peer(0).parts.pins.beforeStop({ comesBack: false });
+    await home.run(1_000);
+    const late = home.directory().operate("load", command, { type, name: "other" });
+    await expect(home.finish(late)).rejects.toThrow(/shutting down/);
+    await reboot(home);
+    expect(isOn(home)).toBe(resumes);
   });
 });
 
@@ -164,6 +199,19 @@ describe.each(["shutdown", "power cut"] as const)("a pause, after a %s,", (how) 
     expect(plug.isOn).toBe(false);
     await home.run(20_000);
     expect(plug.isOn).toBe(true);
+  });
+
+  it("does not switch a plug on from a copied card", async () => {
+    const home = await Home.start();
+    const plug = home.broker.addPlug("plug", home.clock);
+    await home.add("iron", { kind: "switch", mqtt: { tasmota: "plug" } });
+    await home.set("iron", "on");
+    await home.set("iron", "off", 100);
+    await reboot(home, 30, how);
+    await home.run(5_000);
+    await home.feature().oldCardPart?.applyChangedCard?.();
+    await home.run(120_000);
+    expect(plug.isOn).toBe(false);
   });
 
   it("does not return once it is over", async () => {
@@ -252,7 +300,7 @@ it("an upgrade from release 0.3.0, whose snapshots have no time, switches nothin
   const edges = home.board.record();
   await home.end(0, { comesBack: true });
   const guard = home.board.guard.connect(home.clock);
-  await guard.open();
+  await guard.open(() => undefined);
   for (const [name, { dueMs, note = "" }] of [...guard.inherited]) {
     const undated = note.replace(/,"at":\{[^}]*\},"lastStopMs":0/, "");
     expect(undated).not.toBe(note);

@@ -48,8 +48,8 @@ export interface Snapshots {
   distrustCard(): void;
   /** Opens a snapshot from the owner's file. */
   open(stored: StoredSnapshot): Snapshot;
-  /** The previous peer's latest snapshot, once the hand-over has settled. @param stored the one in the owner's file */
-  inherited(key: string, stored?: StoredSnapshot): Snapshot | undefined;
+  /** The previous peer's latest snapshot, once the hand-over has settled. */
+  inherited(key: string): Snapshot | undefined;
 }
 
 /** @returns the data with its times on this process's clock, or undefined if it fails the schema */

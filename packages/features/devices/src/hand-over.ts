@@ -67,9 +67,8 @@ export class HandOver implements RuleHandOver {
     return this.#outputs.get(device)?.wasKept ?? this.#isRecent;
   }
 
-  async lastStopMs(): Promise<number> {
-    const { lastStopAt } = await (await this.#components.pins.owner()).describe();
-    return lastStopAt === undefined ? 0 : Date.parse(lastStopAt);
+  lastStopMs(): Promise<number> {
+    return this.#components.snapshots.lastStopMs();
   }
 
   classOf(devices: readonly string[]): ResumeClass {

@@ -117,6 +117,8 @@ export interface DevicesPorts {
   readonly pins: DevicePins;
   readonly sensors: Sensors;
   readonly machineTime: MachineTime;
+  /** When this node was last running before this start, in ms since 1970. It can be an hour too early. */
+  readonly lastRanAtMs?: number | undefined;
   /** Resolves once the rules that this node had stored have made their demands. */
   readonly rulesStarted: () => Promise<void>;
   readonly alarms: () => MeshAlarms;

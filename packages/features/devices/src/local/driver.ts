@@ -8,7 +8,7 @@ import type { ReportedValues } from "../contract/index.ts";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
 import type { DeviceRecord } from "../records.ts";
 import type { SnapshotStore } from "../snapshots/store.ts";
-import type { HeldPin, RemoteChange, Reservations } from "./reservations.ts";
+import type { HeldPin, RemoteChange } from "./reservations.ts";
 import type { SavedStates } from "./saved-states.ts";
 
 /** A driver or controller whose work goes on after the peer was down. */
@@ -64,7 +64,6 @@ export interface Controller extends Resumable {
 export interface DriverComponents
   extends Pick<DevicesContext, "clock" | "logger" | "network" | "now">,
     Pick<DevicesPorts, "commands" | "machineTime" | "sensors"> {
-  readonly reservations: Pick<Reservations, "lastStopMs">;
   readonly saved: Pick<SavedStates, "get" | "saveNow" | "saveOutput" | "set" | "setInPassing">;
   readonly snapshots: SnapshotStore;
   /** Aborted when the peer begins to stop. */

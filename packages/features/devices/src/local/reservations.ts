@@ -138,12 +138,6 @@ export class Reservations {
     });
   }
 
-  /** When the latest emergency stop was set, in ms since 1970, even if this node was off at the time. 0 if there was none. */
-  async lastStopMs(): Promise<number> {
-    const { lastStopAt } = await (await this.#components.pins.owner()).describe();
-    return lastStopAt === undefined ? 0 : Date.parse(lastStopAt);
-  }
-
   #heldPin(owner: PinOwner, outputs: SupervisedOutputs, { id, token }: ReservationRecord): HeldPin {
     async function write(value: GpioValue): Promise<void> {
       const [result] = await owner.write([{ id, token: token ?? "", value }], origin);

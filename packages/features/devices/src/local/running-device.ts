@@ -31,10 +31,10 @@ import type { HeldPin, Reservations } from "./reservations.ts";
 import { signalOf } from "./signals.ts";
 
 export interface RunningDeviceComponents
-  extends Omit<RunnerComponents, "createPart" | "report" | "reservations" | "saved">,
+  extends Omit<RunnerComponents, "createPart" | "report" | "saved">,
     Pick<DevicesPorts, "broker" | "pins"> {
   readonly saved: RunnerComponents["saved"] & MeteringComponents["saved"];
-  readonly reservations: Pick<Reservations, "hold" | "holdAll" | "lastStopMs">;
+  readonly reservations: Pick<Reservations, "hold" | "holdAll">;
   readonly report: (device: DeviceRecord, state: DeviceState, before: DeviceState) => void;
 }
 
@@ -159,18 +159,23 @@ export class RunningDevice {
   }
 
   async operate(command: DeviceCommand, actor: Actor): Promise<DeviceState> {
-    const { name, settings } = this.#record;
+    const { clock, snapshots } = this.#components;
+    const { id, name, settings } = this.#record;
     if (this.#controller === undefined)
       throw fieldError(`${name} is a ${settings.kind}`, "name", "it can be read, but not set");
     if (command.overSeconds !== undefined && commandsOf(settings)?.canFade !== true)
       throw invalidCommand("overSeconds", "applies only to a dimmer or servo");
     const before = this.#lastCommand;
-    const given = { atMs: this.#components.clock.monotonic(), by: actor, isShared: command.isShared };
+    const given = { atMs: clock.monotonic(), by: actor, isShared: command.isShared };
     this.#lastCommand = given;
+    // A node that shuts down refuses an "off", but must not resume the run that it was meant to end.
+    const isLateOff = (command.value === "off" || command.value === 0) && snapshots.canRetake(id);
     try {
-      return await this.#controller.operate(command, actor);
+      const outcome = this.#controller.operate(command, actor);
+      if (isLateOff) snapshots.retake(id);
+      return await outcome;
     } catch (error) {
-      if (this.#lastCommand === given) this.#lastCommand = before;
+      if (this.#lastCommand === given && !isLateOff) this.#lastCommand = before;
       throw error;
     }
   }

@@ -13,15 +13,18 @@ import type { DevicesContext, DevicesPorts } from "../ports.ts";
 
 export interface StoreComponents
   extends Pick<DevicesContext, "clock" | "logger" | "now" | "state" | "trust">,
-    Pick<DevicesPorts, "machineTime" | "pins"> {}
+    Pick<DevicesPorts, "lastRanAtMs" | "machineTime" | "pins"> {}
 
 interface Components extends StoreComponents {
   readonly clockOffsetMs: number;
   readonly isCardOld: () => boolean;
+  readonly lastStopMs: () => Promise<number>;
 }
 
 const fileSchema = z.object({
   cause: z.enum(["restart", "reboot"]),
+  /** The latest time that the writer had seen, in ms since 1970. */
+  writtenAtMs: z.number(),
   snapshots: z.record(z.string(), storedSnapshotSchema),
 });
 type SnapshotFile = z.infer<typeof fileSchema>;
@@ -29,6 +32,8 @@ export const snapshotsFormat = stateValue(fileSchema);
 
 /** How long the guard waits for the next peer. */
 const RESTART_MS = 90_000;
+/** How long a peer may go on stopping after it has written the file. */
+const STOPPING_MS = 90_000;
 /** The assumed age of a note that is overdue, and has no time. */
 const LONG_AGO_MS = 24 * 3_600_000;
 
@@ -66,9 +71,8 @@ export class Inheritance {
       this.#notes.set(key, note);
       if (isRecent) this.#recent.add(note);
     }
-    const wasRolledBack = [...(outputs?.memos().values() ?? [])].some(isUndated);
     const card = await this.#takeFromCard();
-    this.#card = wasRolledBack ? undefined : card;
+    if (card !== undefined && !this.#isOutdated(card, outputs)) this.#card = card;
     if (this.#card?.cause !== "restart") return;
     for (const stored of Object.values(this.#card.snapshots))
       if (this.#isThisBoot(stored) && stored.at.uptimeMs > this.#ago(RESTART_MS).uptimeMs)
@@ -87,8 +91,7 @@ export class Inheritance {
   /** Resolves once `lastStopMs` is up to date. Never rejects. */
   async refresh(): Promise<void> {
     try {
-      const { lastStopAt } = await (await this.#components.pins.owner()).describe();
-      this.lastStopMs = lastStopAt === undefined ? 0 : Date.parse(lastStopAt);
+      this.lastStopMs = await this.#components.lastStopMs();
     } catch {
       // Without pins there is no output to stop.
       this.lastStopMs ??= 0;
@@ -102,8 +105,8 @@ export class Inheritance {
   }
 
   /** See `Snapshots.inherited`. */
-  latest(key: string, stored?: StoredSnapshot): Snapshot | undefined {
-    const latest = this.#left(key) ?? stored;
+  latest(key: string): Snapshot | undefined {
+    const latest = this.#left(key);
     return latest && this.open(latest);
   }
 
@@ -135,9 +138,11 @@ export class Inheritance {
   ): Promise<void> {
     const entries = [...taken].flatMap(([key, stored]) => (stored ? [[key, stored] as const] : []));
     if (entries.length === 0) return;
+    const { lastRanAtMs = 0, now } = this.#components;
+    const writtenAtMs = Math.max(now(), lastRanAtMs);
     try {
       await this.#file.load();
-      await this.#file.set({ cause, snapshots: Object.fromEntries(entries) });
+      await this.#file.set({ cause, writtenAtMs, snapshots: Object.fromEntries(entries) });
     } catch (error) {
       this.#components.logger.warn({ error }, "Failed to save the snapshots before stopping");
     }
@@ -154,6 +159,15 @@ export class Inheritance {
       this.#components.logger.warn({ error }, "Resuming nothing from the snapshots on the card");
       return undefined;
     }
+  }
+
+  /** Whether another peer has run since, and has left the file: release 0.3.0, or one whose card was read-only. */
+  #isOutdated({ writtenAtMs }: SnapshotFile, outputs: SupervisedOutputs | undefined): boolean {
+    const { lastRanAtMs = 0 } = this.#components;
+    if (lastRanAtMs > writtenAtMs + STOPPING_MS) return true;
+    if (outputs === undefined) return false;
+    const notes = Array.from(outputs.notes.inherited.values(), ({ data }) => data);
+    return [...outputs.memos().values(), ...notes].some(isUndated);
   }
 
   /** The guard's note comes first, because a release that ignores the file may have run since that was written. */

@@ -62,8 +62,19 @@ export class SnapshotStore implements Snapshots, Service {
     this.#outputs?.notes.set(key, snapshot && { key, ...snapshot });
   }
 
+  /** Whether its snapshot for a coming reboot has been taken, and can still be replaced. */
+  canRetake(key: string): boolean {
+    return this.#final.has(key) && !this.#sealed.has(key);
+  }
+
   retake(key: string): void {
-    if (this.#final.has(key) && !this.#sealed.has(key)) this.#takeFinal(key);
+    if (this.canRetake(key)) this.#takeFinal(key);
+  }
+
+  /** When the latest emergency stop was set, in ms since 1970, even if this node was off at the time. 0 if there was none. */
+  async lastStopMs(): Promise<number> {
+    const { lastStopAt } = await (await this.#components.pins.owner()).describe();
+    return lastStopAt === undefined ? 0 : Date.parse(lastStopAt);
   }
 
   stamp(data: unknown): StoredSnapshot {
@@ -81,8 +92,8 @@ export class SnapshotStore implements Snapshots, Service {
     return this.inheritance.open(stored);
   }
 
-  inherited(key: string, stored?: StoredSnapshot): Snapshot | undefined {
-    return this.#inheritance?.latest(key, stored);
+  inherited(key: string): Snapshot | undefined {
+    return this.#inheritance?.latest(key);
   }
 
   /** The node has turned out to run from a copy of its card. */
@@ -124,6 +135,7 @@ export class SnapshotStore implements Snapshots, Service {
       ...this.#components,
       clockOffsetMs: this.clockOffsetMs,
       isCardOld: () => this.#isCardOld,
+      lastStopMs: () => this.lastStopMs(),
     });
     if (!this.#isStopped) await inheritance.load(outputs);
     this.#inheritance = inheritance;

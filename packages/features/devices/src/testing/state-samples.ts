@@ -39,8 +39,16 @@ export const stateSamples: StateSamples<typeof manifest> = {
     { device: "2".repeat(26), sha256: "b".repeat(64), createdBy: "kim", userId: null, createdAt: since },
   ]),
   snapshots: stateSample(snapshotsFormat, [
-    { cause: "restart", snapshots: { "rule/fan": { data: { dueMs: 60_000 }, clockOffsetMs: 500, at } } },
-    { cause: "reboot", snapshots: { "rule/lawn": { data: { dueMs: 30_000 }, clockOffsetMs: 700, at } } },
+    {
+      cause: "restart",
+      writtenAtMs: 1_000,
+      snapshots: { "rule/fan": { data: { dueMs: 60_000 }, clockOffsetMs: 500, at } },
+    },
+    {
+      cause: "reboot",
+      writtenAtMs: 1_000,
+      snapshots: { "rule/lawn": { data: { dueMs: 30_000 }, clockOffsetMs: 700, at } },
+    },
   ]),
   states: stateSample(statesFormat, [{ trip }, { counter: { pulses: 1_200, startCount: 35 } }]),
 };

@@ -120,7 +120,7 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
         outage: () => ({ cause: this.#cause, lengthMs: this.clock.now() - at.wallMs, wasStopped: false }),
         observe: (listener) => this.#outageNews.on(listener),
       }),
-      inherited: (_key, stored) => stored && this.devices.snapshots.open(stored),
+      inherited: () => undefined,
     },
     handOver: {
       classOf: () => "hazardous",

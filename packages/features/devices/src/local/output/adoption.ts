@@ -44,14 +44,22 @@ export class Adoption {
     return this.#start !== undefined;
   }
 
-  /** The settings by which its position is saved and restored. A lasting run implies `afterRestart: last`. */
-  get restartSettings(): DeviceSettings {
+  /** The settings by which its position is saved. A lasting run implies `afterRestart: last`. */
+  get settingsForSaving(): DeviceSettings {
     const { protection, record, saved } = this.#components;
     const { id, settings } = record();
     if (!protection.canBeBlocked || !returnsDespiteBlocks(settings)) return settings;
     const isSavedOn = (saved.get(id).output?.value ?? 0) > 0;
     const isRestored = this.#use.isLasting === true || isSavedOn;
     return isRestored ? { ...settings, afterRestart: settings.afterRestart ?? "last" } : settings;
+  }
+
+  /** The settings by which its position is restored. A plug that was saved during a pause comes back as with `last`. */
+  get settingsForRestoring(): DeviceSettings {
+    const { record, saved } = this.#components;
+    const settings = this.settingsForSaving;
+    const wasPausedPlug = saved.get(record().id).output?.pause !== undefined && keepsOwnState(settings);
+    return wasPausedPlug ? { ...settings, afterRestart: "last" } : settings;
   }
 
   /** Whether its node is needed to switch it off, because a rule does that. */

@@ -105,7 +105,8 @@ export class OutputController implements Controller {
     this.#saver = new PositionSaver(components, record);
     this.#restorer = new PositionRestorer(components, (position) => this.#resume(position));
     const requestPass = (): void => this.#passes.request();
-    this.#resumed = new ResumedCommands({ ...output, adoption: this.#adoption, requestPass });
+    const distrustCard = (): void => this.distrustCard({ hold: false });
+    this.#resumed = new ResumedCommands({ ...output, adoption: this.#adoption, distrustCard, requestPass });
     this.#passes = new Passes(components, () => this.#pass());
     this.#admission = new Admission({ ...output, passes: this.#passes, facts: () => this.#facts() });
     this.#timer = new SingleTimer(components.clock, requestPass);
@@ -266,7 +267,6 @@ export class OutputController implements Controller {
     if (this.#record.settings.mqtt !== undefined) this.#pin.isInSync = false;
     if (actor.type !== "mqtt") this.#pin.held?.remote?.resendNextWrite();
     if (this.#pin.outage === undefined) return command;
-    if (!isOn(command) && !isPause(request)) this.#components.snapshots.retake(this.#record.id);
     if (this.#pin.held === undefined) this.#interrupt();
     // The stop may be the pause before a planned restart, which must not undo this.
     else if (!isOn(command) && !isPause(request) && this.#afterRestart === "last")
@@ -292,7 +292,8 @@ export class OutputController implements Controller {
   async #restore(held: HeldPin): Promise<void> {
     if (this.#guard.isAdopted) return this.#takeOver(held);
     await abortable(this.#components.snapshots.inheritance.refresh(), this.#components.shutdown);
-    const position = this.#restorer.begin({ ...this.#record, settings: this.#adoption.restartSettings });
+    const settings = this.#adoption.settingsForRestoring;
+    const position = this.#restorer.begin({ ...this.#record, settings });
     const cause = isOn(position) ? ({ changedBy: { type: "restart" } } as const) : {};
     this.#pin.position = { ...position, ...cause, value: this.#pin.position.value, timedUntilMs: undefined };
     this.#intent.restore(position);
@@ -415,7 +416,7 @@ export class OutputController implements Controller {
     this.#interlock?.announce();
     // Outputs are also stopped for a planned restart, which they should survive. The time of the last stop reveals an emergency.
     if (outage?.status !== "stopped")
-      this.#saver.update(this.#intent, position, this.#adoption.restartSettings);
+      this.#saver.update(this.#intent, position, this.#adoption.settingsForSaving);
     if (!isBusy) this.#report(facts, isSettled ? next : applied);
   }
 
@@ -446,7 +447,7 @@ export class OutputController implements Controller {
   }
 
   get #afterRestart(): NonNullable<DeviceRecord["settings"]["afterRestart"]> {
-    return afterRestartOf(this.#adoption.restartSettings);
+    return afterRestartOf(this.#adoption.settingsForRestoring);
   }
 
   #facts(nowMs = this.#components.clock.monotonic()): Facts {

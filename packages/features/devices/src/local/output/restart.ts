@@ -15,7 +15,7 @@ import type { Intent } from "./intent.ts";
 import { fullValue, maxOnMsOf, moved, type Position } from "./position.ts";
 import { pauseOf, readSavedPosition, type SavedPosition } from "./snapshot.ts";
 
-type Components = Pick<DriverComponents, "clock" | "now" | "reservations" | "saved" | "snapshots">;
+type Components = Pick<DriverComponents, "clock" | "now" | "saved" | "snapshots">;
 
 /** A virtual switch exists to remember its state. */
 export function afterRestartOf({
@@ -45,12 +45,8 @@ export class PositionRestorer {
   }
 
   /** The position to start with. Call it once the snapshots know of the latest emergency stop. */
-  begin(device: DeviceRecord): Position {
-    const saved = this.#components.saved.get(device.id).output;
-    const wasPausedPlug = saved?.pause !== undefined && keepsOwnState(device.settings);
-    const record: DeviceRecord = wasPausedPlug
-      ? { ...device, settings: { ...device.settings, afterRestart: "last" } }
-      : device;
+  begin(record: DeviceRecord): Position {
+    const saved = this.#components.saved.get(record.id).output;
     const afterRestart = afterRestartOf(record.settings);
     const resting = restingValue(record.settings);
     this.cancel();
@@ -164,9 +160,9 @@ export class PositionSaver {
   }
 
   async #save(current: () => SavedPosition | undefined): Promise<void> {
-    const { clock, reservations, saved, snapshots } = this.#components;
+    const { clock, saved, snapshots } = this.#components;
     // If that is unknown, any stop counts as later, which is the safe side.
-    const lastStopMs = await reservations.lastStopMs().catch(() => 0);
+    const lastStopMs = await snapshots.lastStopMs().catch(() => 0);
     const latest = current();
     if (latest === undefined) return;
     const { at } = snapshots.stamp(latest);

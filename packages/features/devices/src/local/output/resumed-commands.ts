@@ -1,5 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
-import { followResume, type ResumeClass, type Snapshot } from "@pi-controller/device-model/snapshot";
+import {
+  followResume,
+  type Outage,
+  type ResumeClass,
+  type Snapshot,
+} from "@pi-controller/device-model/snapshot";
 import { Subscriptions } from "@pi-controller/runtime";
 import { fromSavedOutput } from "../../compat/saved-output.ts";
 import type { HandOver } from "../../hand-over.ts";
@@ -22,6 +27,8 @@ interface Components extends Pick<DriverComponents, "clock" | "saved" | "snapsho
   readonly intent: Intent;
   readonly pin: OutputPin;
   readonly requestPass: () => void;
+  /** Drops the value that the output has restored from the card. */
+  readonly distrustCard: () => void;
 }
 
 /**
@@ -165,8 +172,12 @@ export class ResumedCommands {
       command = carryOn();
       this.#components.requestPass();
     };
-    const onDrop = (): void => {
-      if (commands.pause === command) commands.pause = undefined;
+    const onDrop = ({ cause }: Outage): void => {
+      if (command !== undefined && commands.pause === command) {
+        // Otherwise the end of the pause would switch the output on for a command from the same card.
+        if (cause === "old-card") this.#components.distrustCard();
+        commands.pause = undefined;
+      }
       commands.end(commands.rest, (each) => each === command);
       this.#components.requestPass();
     };

@@ -32,8 +32,7 @@ export interface HomeComponents {
   /** Called when an alarm begins or ends. */
   readonly onAlarm?: (isRaised: boolean) => void;
   readonly onInterrupted?: (rule: string) => void;
-  /** Called whenever the rules look for times that are due. */
-  readonly onClockRead?: () => void;
+  readonly onTimeCheck?: RulesPorts["onTimeCheck"];
   /** Called when the rules are on the disk, which is when a change takes effect. */
   readonly onRulesWritten?: () => void;
 }
@@ -45,8 +44,8 @@ export function homeFeatures(components: HomeComponents): { devices: DevicesFeat
     broker,
     machine,
     onAlarm,
-    onClockRead,
     onRulesWritten,
+    onTimeCheck,
     parts,
     pins,
   } = components;
@@ -93,11 +92,6 @@ export function homeFeatures(components: HomeComponents): { devices: DevicesFeat
           return context.events.emit(type, event);
         },
       },
-      now() {
-        // Other reads fire no time rule, and after a jump of the clock each would double the states of the model.
-        if (new Error().stack?.includes("TimeTriggers.check") === true) onClockRead?.();
-        return context.now();
-      },
       evidence: {
         ...context.evidence,
         // Simulated signatures are valid for ever, whatever has become of their users.
@@ -114,6 +108,7 @@ export function homeFeatures(components: HomeComponents): { devices: DevicesFeat
       devices: devices.directory,
       alerts,
       jobs: { grant: noJobs, run: noJobs },
+      onTimeCheck,
     },
   );
   return { devices, rules };
@@ -128,8 +123,11 @@ export function storedRule(machine: SimulatedMachine, rule: string): StoredRule 
   return rulesOn(machine).find(({ spec }) => spec.name === rule);
 }
 
-export function rulesOn(machine: SimulatedMachine): StoredRule[] {
-  return (JSON.parse(stateTextOn(machine, "rules.json") ?? "{}") as { rules?: StoredRule[] }).rules ?? [];
+/** The file also holds each snapshot in the format of 0.3.0. */
+type RuleOnCard = StoredRule & { readonly checkpoint?: object };
+
+export function rulesOn(machine: SimulatedMachine): RuleOnCard[] {
+  return (JSON.parse(stateTextOn(machine, "rules.json") ?? "{}") as { rules?: RuleOnCard[] }).rules ?? [];
 }
 
 function sensorsIn({ clock, machine, random, room }: HomeComponents): Sensors {

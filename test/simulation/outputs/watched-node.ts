@@ -170,7 +170,7 @@ export class WatchedNode {
       random: this.#world.random(`reads ${machine.name} ${machine.worldMs()}`),
       onAlarm: (isRaised) => this.note({ type: "alarm", isRaised }),
       onInterrupted: (name) => this.note({ type: "interruption-reported", name }),
-      onClockRead: () => this.note({ type: "clock-read" }),
+      onTimeCheck: () => this.note({ type: "clock-read" }),
       onRulesWritten: () => {
         this.#noteSharedRule();
         this.onRulesWritten();

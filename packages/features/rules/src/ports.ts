@@ -73,6 +73,8 @@ export interface RulesPorts {
   readonly rights: RuleRights;
   /** When this node was last running before this start, in ms since 1970. It can be an hour too early. */
   readonly lastRanAtMs?: number | undefined;
+  /** Called before the rules look for times that are due. It shows a simulation when they notice a jump of the clock. */
+  readonly onTimeCheck?: (() => void) | undefined;
   /** Takes the name of a deleted rule, or of its thermostat, out of all roles and token scopes. */
   readonly endGrants?: (kind: "devices" | "rules", name: string) => Promise<void>;
 }

@@ -17,7 +17,7 @@ const LOOK_BACK_DAYS = 8;
 /** A corrected location moves today's sunset, which must not make it due a second time. */
 const SUN_REPEATS_AFTER_MS = 12 * 3_600_000;
 
-type Components = Pick<RulesComponents, "clock" | "devices" | "location" | "now" | "trust">;
+type Components = Pick<RulesComponents, "clock" | "devices" | "location" | "now" | "onTimeCheck" | "trust">;
 /** Called with every look at the wall clock. @returns when it has to be called next, in ms since 1970 */
 type Follower = () => number;
 
@@ -145,6 +145,7 @@ export class TimeTriggers {
   /** Handles whatever is due now. */
   check(): void {
     if (this.#isIdle) return;
+    this.#components.onTimeCheck?.();
     // Windows go first, so that a trigger at the edge of one finds it up to date.
     const edges = Array.from(this.#followers, (follower) => follower());
     const nowMs = this.#components.now();

@@ -15,6 +15,13 @@ const closed = { device: "door", is: "on" } as const;
 const set = (device: string, value: string): ActionOf<"set"> => ({ type: "set", device, value });
 const wait = (forSeconds: number): Action => ({ type: "wait", forSeconds });
 const zone = (device: string): Action => ({ ...set(device, "on"), forSeconds: 1_200, wait: true });
+const timed = (device: string, forSeconds: number): Action => ({ ...set(device, "on"), forSeconds });
+const pumping = (valve: string, seconds: number): Action[] => [
+  timed(valve, seconds),
+  timed("pump", seconds),
+  wait(seconds),
+  set("pump", "off"),
+];
 const watering = [set("pump", "on"), zone("lawn"), zone("beds"), set("pump", "off")];
 const runOn = { while: closed, keep: [{ device: "pump", value: "on" }], offDelaySeconds: 1_200 };
 
@@ -55,6 +62,10 @@ async function onAfter(home: Home, minutes: number): Promise<string> {
     .join(" ");
 }
 
+function reportsOf(home: Home): unknown[] {
+  return home.events.filter(({ type }) => type === "rules.rule.interrupted");
+}
+
 async function interrupt(home: Home, how: Outage, minutes = 1): Promise<void> {
   if (how === "planned reboot")
     await home.finish(home.mesh.peer(0).parts.pins.pause("It is about to reboot"));
@@ -70,6 +81,42 @@ describe.each<Outage>(["power cut", "shutdown", "planned reboot"])("after a %s",
     expect([await onAfter(home, 0), await onAfter(home, 2)]).toEqual(["pump lawn", "pump beds"]);
     expect(await onAfter(home, 20)).toBe("");
     expect((await home.state("watering")).sequence?.phase).toBe("finished");
+  });
+
+  it("two waterings that share a pump both go on", async () => {
+    const home = await garden();
+    await home.addRule("other", { when: closing, actions: pumping("beds", 1_200) });
+    await triggered({ when: closing, actions: pumping("lawn", 300) }, home);
+    await interrupt(home, how);
+    expect([await onAfter(home, 0), await onAfter(home, 5)]).toEqual(["pump lawn beds", "pump beds"]);
+    expect([await onAfter(home, 15), reportsOf(home)]).toEqual(["", []]);
+  });
+
+  it("a pump stays off if the rule that started its sequence had opened its valve", async () => {
+    const home = await garden();
+    await home.addRule("pumping", { kind: "sequence", actions: [zone("pump")] });
+    await home.run(1_000);
+    await triggered({ when: closing, actions: [timed("lawn", 1_260), set("pumping", "on")] }, home);
+    expect(await onAfter(home, 0)).toBe("pump lawn");
+    await interrupt(home, how);
+    expect(await onAfter(home, 0)).toBe("");
+  });
+
+  it.each([
+    ["with waits", watering],
+    ["of one timed action", [timed("lawn", 300)]],
+  ])("a rule reports once that it has dropped a watering %s", async (_kind, actions) => {
+    const home = await triggered({ when: closing, actions });
+    await interrupt(home, how, 11);
+    await interrupt(home, how, 11);
+    expect(reportsOf(home)).toHaveLength(1);
+  });
+
+  it("a watering that was over is not reported", async () => {
+    const home = await triggered({ when: closing, actions: [timed("lawn", 120)] });
+    await home.run(3 * MINUTE_MS);
+    await interrupt(home, how, 11);
+    expect(reportsOf(home)).toEqual([]);
   });
 
   it("a watering stays off if the outage was long", async () => {
@@ -200,9 +247,27 @@ it("does not resume a sequence with afterRestart: off", async () => {
 it("does not resume a watering whose valve another rule closes at the start", async () => {
   const home = await garden();
   await home.addRule("rain", { when: { ...closing, to: "off" }, actions: [set("lawn", "off")] });
+  await home.addRule("other", { when: closing, actions: pumping("lawn", 300) });
   await triggered({ when: closing, actions: watering }, home);
   await home.reboot(() => home.setContact(DOOR, "open"));
   expect(await onAfter(home, 1)).toBe("");
+});
+
+it("resumes a watering after a power cut in its fourth hour", async () => {
+  const home = await triggered({ when: closing, actions: pumping("lawn", 4 * 3_600) });
+  await home.run(200 * MINUTE_MS);
+  await interrupt(home, "power cut");
+  expect(await onAfter(home, 0)).toBe("pump lawn");
+});
+
+it.each<[string, Omit<RuleInput, "name">]>([
+  ["condition", { while: { ...closed, forSeconds: 24 }, keep: runOn.keep }],
+  ["trigger", { when: { ...closing, forSeconds: 24 }, actions: [set("pump", "on")] }],
+])("counts the short duration of a %s through a planned restart without a guard", async (_kind, rule) => {
+  const home = await triggered(rule);
+  await home.run(10_000);
+  await home.restart(5_000);
+  expect([await onAfter(home, 0.1), await onAfter(home, 0.1)]).toEqual(["", "pump"]);
 });
 
 it("resumes a pump that is blocked while its valves are closed", async () => {

@@ -31,6 +31,7 @@ export interface HomeComponents {
   readonly alerts?: RulesPorts["alerts"];
   /** Called when an alarm begins or ends. */
   readonly onAlarm?: (isRaised: boolean) => void;
+  /** Called when a rule reports the outputs that it has left off. */
   readonly onInterrupted?: (rule: string) => void;
   readonly onTimeCheck?: RulesPorts["onTimeCheck"];
   /** Called when the rules are on the disk, which is when a change takes effect. */
@@ -87,8 +88,10 @@ export function homeFeatures(components: HomeComponents): { devices: DevicesFeat
         ...context.events,
         emit(type, event) {
           if (type.startsWith("rules.alarm.")) onAlarm?.(type === "rules.alarm.raised");
-          if (type === "rules.rule.interrupted")
-            components.onInterrupted?.((event as { data: { name: string } }).data.name);
+          if (type === "rules.rule.interrupted") {
+            const { name, reason } = (event as { data: { name: string; reason: string } }).data;
+            if (reason.startsWith("It left")) components.onInterrupted?.(name);
+          }
           return context.events.emit(type, event);
         },
       },

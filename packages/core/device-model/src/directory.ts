@@ -16,9 +16,11 @@ export interface WatchOptions {
 }
 
 /** When a device was last told to do something, on the monotonic clock, and by whom. */
-export interface LastCommand extends Pick<DeviceCommand, "isShared"> {
+export interface LastCommand extends Pick<DeviceCommand, "forSeconds" | "isShared"> {
   readonly atMs: number;
   readonly by: Actor;
+  /** If this command is shared, the latest earlier one that was not. */
+  readonly lastUnshared?: LastCommand | undefined;
 }
 
 /** Lets this node's rules carry on across a restart of the peer, together with their outputs. */

@@ -6,7 +6,7 @@ import { awaitedFeed, feedReading } from "./feeds.ts";
 import { formulaInputsOf, resultOf } from "./formulas.ts";
 import { type Judgement, type NodeState, type Rule, type Truth, wallTimeOf } from "./state.ts";
 
-const ALARM_GAP_MS = 5 * 60_000;
+export const ALARM_GAP_MS = 5 * 60_000;
 
 function childrenOf({ all = [], any = [], not }: Condition): Condition[] {
   return [...all, ...any, ...(not === undefined ? [] : [not])];
@@ -28,6 +28,10 @@ export function hasFormula(spec: RuleSpec): boolean {
 
 export function hasWindow(spec: RuleSpec): boolean {
   return partsOf(spec.while ?? spec.if).some(({ after }) => after !== undefined);
+}
+
+export function hasDuration(spec: RuleSpec): boolean {
+  return partsOf(spec.while ?? spec.if).some(({ forSeconds }) => forSeconds !== undefined);
 }
 
 export function dependsOnPast(spec: RuleSpec): boolean {
@@ -53,7 +57,7 @@ export function firstJudgement(
 }
 
 /** The parts of a condition that is known to have held, so that its hysteresis applies from the first reading. */
-function heldParts(condition: Condition, hasHeld: boolean): Judgement["parts"] {
+export function heldParts(condition: Condition, hasHeld: boolean): Judgement["parts"] {
   const inner = childrenOf(condition).flatMap((child) =>
     heldParts(child, hasHeld === (condition.not === undefined)),
   );

@@ -1,5 +1,5 @@
 // Rules that carry on with their outputs: "Restarts" in docs/reference/rules.md.
-import { isAwaiting } from "./conditions.ts";
+import { ALARM_GAP_MS, hasDuration, heldParts, isAwaiting } from "./conditions.ts";
 import { FIRST_REPORT_MS, loseFeed } from "./feeds.ts";
 import { offTimesOf } from "./sequences.ts";
 import { demand } from "./standing.ts";
@@ -34,7 +34,12 @@ function recallOnset(run: RuleRun, old: RuleRun): void {
 }
 
 /** Gives a rule whose outputs were not kept what its checkpoint says. @returns the parts of its condition */
-export function recallRun(rule: RunningRule, old: RuleRun, either: Either): Judgement["parts"] {
+export function recallRun(
+  state: NodeState,
+  rule: RunningRule,
+  old: RuleRun,
+  either: Either,
+): Judgement["parts"] {
   const { onCard = [], run } = rule;
   if (onCard.includes("wasFalse") || onCard.includes("trigger")) recallOnset(run, old);
   if (onCard.includes("trigger")) {
@@ -45,6 +50,15 @@ export function recallRun(rule: RunningRule, old: RuleRun, either: Either): Judg
     if (!isOpen && old.firesAtMs === undefined) run.condition = old.condition;
     if (run.condition === "fired" && describesState(rule))
       Object.assign(run, { restores: "awaited", wasSkipped: old.wasSkipped && old.restores !== "due" });
+  }
+  // Durations count on through a planned restart, unless a safety stop or a full card has lost the snapshots.
+  const isPlanned = old.outage?.how === "restart" && old.outage.bootId === state.bootId;
+  const firesAtMs = old.firesAtMs ?? old.resumed?.firesAtMs;
+  if (isPlanned && firesAtMs !== undefined && either())
+    run.resumed = { value: run.resumed?.value, firesAtMs };
+  if (isPlanned && hasDuration(rule.spec) && either()) {
+    const held = rule.isBlocking ? heldParts(rule.spec.while ?? {}, true) : [];
+    return resumedParts(state, rule, old).map((part, index) => ({ ...part, ...held[index] }));
   }
   const parts = onCard.includes("parts") ? old.judgement?.parts : undefined;
   return (parts ?? []).map(({ hasHeld }) => ({ hasHeld, wasFalse: false }));
@@ -85,9 +99,14 @@ export function resumeRun(state: NodeState, rule: RunningRule, old: RuleRun): Ju
     if (state.outputs.get(each.device)?.kept !== undefined) continue;
     if (each.value === "off" || isKept(state, each.device)) demand(state, spec.name, each);
   }
+  return resumedParts(state, rule, old);
+}
+
+function resumedParts({ nowMs }: NodeState, { spec }: Rule, old: RuleRun): Judgement["parts"] {
+  const untilMs = nowMs + (spec.alert === undefined ? FIRST_REPORT_MS : ALARM_GAP_MS);
   return (old.judgement?.parts ?? []).map(({ hasHeld, resumed, sinceMs = resumed?.sinceMs }) => ({
     hasHeld,
     wasFalse: false,
-    resumed: sinceMs === undefined ? undefined : { sinceMs, untilMs: state.nowMs + FIRST_REPORT_MS },
+    resumed: sinceMs === undefined ? undefined : { sinceMs, untilMs },
   }));
 }

@@ -156,7 +156,7 @@ function start(state: NodeState, rule: Rule, either: Either): void {
   const { memory } = rule;
   rule.memory = undefined;
   const parts =
-    old === undefined ? memory && recallRun(running, memory, either) : resumeRun(state, running, old);
+    old === undefined ? memory && recallRun(state, running, memory, either) : resumeRun(state, running, old);
   finishSequence(state, rule, memory, either);
   if (memory !== undefined && run.wait === undefined) inheritPause(state, running, memory);
   if (memory !== undefined && (run.wait ?? run.effects) === undefined)

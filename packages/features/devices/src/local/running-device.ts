@@ -73,6 +73,11 @@ export class RunningDevice {
     return this.#state;
   }
 
+  get #lastUnshared(): LastCommand | undefined {
+    const last = this.lastCommand;
+    return last?.isShared === true ? last.lastUnshared : last;
+  }
+
   /** See `DeviceDirectory.lastCommandOf`. */
   get lastCommand(): LastCommand | undefined {
     return laterOf(this.#lastCommand, this.#controller?.lastDemand);
@@ -166,7 +171,9 @@ export class RunningDevice {
     if (command.overSeconds !== undefined && commandsOf(settings)?.canFade !== true)
       throw invalidCommand("overSeconds", "applies only to a dimmer or servo");
     const before = this.#lastCommand;
-    const given = { atMs: clock.monotonic(), by: actor, isShared: command.isShared };
+    const { forSeconds, isShared } = command;
+    const lastUnshared = isShared === true ? this.#lastUnshared : undefined;
+    const given = { atMs: clock.monotonic(), by: actor, forSeconds, isShared, lastUnshared };
     this.#lastCommand = given;
     // A node that shuts down refuses an "off", but must not resume the run that it was meant to end.
     const isLateOff = (command.value === "off" || command.value === 0) && snapshots.canRetake(id);

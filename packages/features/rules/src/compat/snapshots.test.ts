@@ -37,6 +37,11 @@ it("gives 0.3.0 its memo back after a rollback", () => {
   expect(JSON.parse(JSON.stringify(toMemo(read(memo) ?? {}, rule)))).toMatchObject(memo);
 });
 
+it("gives 0.3.0 the time that it requires of a sequence which begins with a wait", () => {
+  const run = { run: "1", onset: "live", phase: "running", stage: 0, changedAt: "" } as const;
+  expect(toMemo({ run }, rule).run).toEqual({ ...run, dueMs: 0 });
+});
+
 it("ignores the memo of another revision", () => {
   expect(read({ ...memo, revision: "other" })).toBeUndefined();
 });

@@ -108,7 +108,7 @@ export function toMemo(snapshot: RuleSnapshot, rule: Stored): Memo {
     sequence: isInterrupted || next === undefined ? undefined : due && { next, dueMs: due.atMs },
     standing,
     firing,
-    run: run?.phase === "running" ? run : undefined,
+    run: run?.phase === "running" ? { ...run, dueMs: run.dueMs ?? 0 } : undefined,
   };
 }
 

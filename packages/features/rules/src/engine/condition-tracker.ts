@@ -14,7 +14,7 @@ import {
 } from "../contract/index.ts";
 import { describeCondition, labelOf } from "../describe-condition.ts";
 import type { RulesComponents } from "../ports.ts";
-import { LONG_DURATION_MS, MIN_RESUMED_DURATION_MS, type Past } from "./past.ts";
+import { LONG_DURATION_MS, type Past } from "./past.ts";
 import {
   DevicePredicate,
   type Predicate,
@@ -289,7 +289,7 @@ export class ConditionTracker {
       const { duration, hasHeld } = past.state.parts?.[index] ?? {};
       if (hasHeld !== undefined && part.predicate !== undefined && (past.carriesOn || !wasHolding))
         part.predicate.hasHeld = hasHeld;
-      if (duration === undefined || (!past.carriesOn && duration.forMs < MIN_RESUMED_DURATION_MS)) continue;
+      if (duration === undefined || !past.mayCountOn(duration.forMs)) continue;
       part.forMs = duration.forMs;
       const untilMs = nowMs + (this.#bridgesGaps(part) ? ALARM_GAP_MS : FIRST_VALUE_WITHIN_MS);
       part.gap = { sinceMs: past.carriesOn ? duration.sinceMs : nowMs, untilMs };

@@ -4,7 +4,7 @@ import type { Unsubscribe } from "@pi-controller/runtime";
 import { DAY_MS } from "@pi-controller/schema";
 import { type Action, type ActionOf, isOff } from "../contract/index.ts";
 import { noDuration } from "./action-runner.ts";
-import { Effects, endOf, wasSetByOthers } from "./effects.ts";
+import { Effects, endOf, wasSetByOthers, wasTakenOver } from "./effects.ts";
 import { Interruption, OLD_CARD, RESTARTED, STOPPED } from "./interruption.ts";
 import type { Past } from "./past.ts";
 import { canFinishAlone, isStillPaused, type Paused, pausedBy, pausedIn } from "./pauses.ts";
@@ -18,6 +18,8 @@ const MIN_TIMED_MS = 60_000;
 export interface SequenceComponents extends RuleComponents {
   /** An interrupted sequence has not set these devices back. The list may be empty. */
   readonly onLeftOff: (paused: readonly Paused[], cause: string) => void;
+  /** An outage has ended a run, and people have to be told. */
+  readonly onDropped: (cause: string) => void;
 }
 
 interface Components extends SequenceComponents {
@@ -50,7 +52,8 @@ export class DurableSequence {
   #finishing: { readonly devices: readonly string[]; readonly wait: Wait } | undefined;
   /** When the latest actions ran, in ms since 1970 and on the monotonic clock. */
   #stepped = { wallMs: 0, wasTimeKnown: false, atMs: 0 };
-  #beganDuringStop = false;
+  /** The run's effects may lack commands: it began during a safety stop, or under a peer that did not pass them on. */
+  #lacksEffects = false;
   /** Outputs that were told to go off at the start. They cannot save that until they have their pins. */
   #goingOff: readonly string[] = [];
   /** When the remaining actions switch each output off, as the guard was last told. */
@@ -92,7 +95,7 @@ export class DurableSequence {
   start(): void {
     const { devices } = this.#components;
     this.#forgetRun();
-    this.#beganDuringStop = this.#actions.some(
+    this.#lacksEffects = this.#actions.some(
       (action) => action.type === "set" && devices.stateOf(action.device).status === "stopped",
     );
     this.#sequence.start();
@@ -110,13 +113,14 @@ export class DurableSequence {
     const { pendingOff = [], progress } = past.state;
     if (isKept && progress !== undefined && this.#isIntact(progress)) {
       this.#effects.reset(progress.effects);
+      this.#lacksEffects = progress.effects === undefined;
       this.#adopt(progress, waitOf(progress));
       this.#extendLateOutputs();
       return true;
     }
     // Asked first, because its own "off" would hide that of a rule which has started earlier.
     const isOvertaken = this.#actions.some(
-      (each) => each.type === "set" && wasSetByOthers(this.#components, each.device),
+      (each) => each.type === "set" && wasTakenOver(this.#components, each.device),
     );
     // What was switched on before a crash may come back with `afterRestart: last`, or may be virtual.
     this.#goingOff = [...new Set([...pendingOff, ...timedOutputsOf(progress)])];
@@ -203,7 +207,7 @@ export class DurableSequence {
     const { devices } = this.#components;
     const sets = this.#actions.filter((action) => action.type === "set");
     const hasInner = sets.some(({ device }) => devices.get(device)?.kind === "sequence");
-    if (this.#beganDuringStop || (hasInner && this.#effects.list().length > 0)) return false;
+    if (this.#lacksEffects || (hasInner && this.#effects.list().length > 0)) return false;
     return sets.every(({ value }) => value !== "toggle");
   }
 
@@ -211,7 +215,8 @@ export class DurableSequence {
   #isIntact(progress: Progress): boolean {
     const { clock, devices } = this.#components;
     const wait = waitOf(progress);
-    if (progress.isInterrupted === true || wait === undefined) return progress.isInterrupted !== true;
+    if (progress.isInterrupted === true) return false;
+    if (wait === undefined) return true;
     const offTimes = [...offTimesOf(devices, this.#actions, wait).values()];
     return offTimes.every(({ atMs }) => atMs === wait.due.atMs || atMs > clock.monotonic());
   }
@@ -258,6 +263,7 @@ export class DurableSequence {
       onContinue: (rest: Progress) =>
         rest.effects === undefined ? this.#finishPause(rest, sinceMs) : this.#goOn(rest),
       onDrop: (cause: string) => this.abort(cause),
+      onCutShort: () => this.#reportDropped(progress),
       onOverdue: (cause: string) => {
         this.#report(this.#paused(), cause);
         this.#components.onDecided?.(false);
@@ -342,6 +348,15 @@ export class DurableSequence {
     const isLeft = (each: Paused): boolean =>
       goingOff.includes(each.device) || isStillPaused(each, devices.stateOf(each.device));
     onLeftOff(paused.filter(isLeft), cause);
+  }
+
+  /** A light is not worth an alert. Nor is a harmless timed command, which may have been over before a power cut. */
+  #reportDropped({ next }: Progress): void {
+    const { devices, onDropped } = this.#components;
+    const steps = this.#actions.filter((action) => action.type !== "wait");
+    const started = steps.flatMap((step) => (step.type === "set" && !isOff(step.value) ? step.device : []));
+    if (steps.every((step) => step.type === "set" && devices.get(step.device)?.class === "light")) return;
+    if (next !== undefined || devices.handOver.classOf(started) === "hazardous") onDropped(RESTARTED);
   }
 
   #giveUp(cause: string): void {

@@ -1,4 +1,4 @@
-import type { DeviceCommand, DeviceState } from "@pi-controller/device-model";
+import type { DeviceCommand, DeviceState, LastCommand } from "@pi-controller/device-model";
 import { Deadline } from "@pi-controller/device-model/snapshot";
 import { SingleTimer } from "@pi-controller/runtime";
 import { type Action, type ActionOf, isOff } from "../contract/index.ts";
@@ -28,7 +28,20 @@ export function wasSetByOthers(
   device: string,
   sinceMs = -Infinity,
 ): boolean {
+  return isByOthers(devices.lastCommandOf(device), rule, sinceMs);
+}
+
+/** Like `wasSetByOthers`, but ignores the commands of runs that only share the device, as two waterings share a pump. */
+export function wasTakenOver(
+  { devices, rule }: Pick<Components, "devices" | "rule">,
+  device: string,
+  sinceMs = -Infinity,
+): boolean {
   const last = devices.lastCommandOf(device);
+  return isByOthers(last?.isShared === true ? last.lastUnshared : last, rule, sinceMs);
+}
+
+function isByOthers(last: LastCommand | undefined, rule: string, sinceMs: number): boolean {
   return last !== undefined && last.atMs >= sinceMs && !(last.by.type === "rule" && last.by.name === rule);
 }
 
@@ -79,18 +92,20 @@ export class Effects {
    * @param offTime when a later action switches the device off
    */
   observe(device: string, { reason, status, values }: DeviceState, offTime: Deadline | undefined): void {
-    const { clock, now } = this.#components;
+    const { clock, devices, now } = this.#components;
     const effect = this.#byDevice.get(device);
     if (effect === undefined || status !== "ok" || isOff(effect.value)) return;
     const leftMs = ((effect.until ?? offTime)?.leftMs(clock) ?? Infinity) - SLACK_MS;
     if (Object.values(values)[0] === 0) {
-      const hasEnded = this.#seenOn.has(device) || wasSetByOthers(this.#components, device);
+      const isShared = devices.lastCommandOf(device)?.isShared === true;
+      const hasEnded = this.#seenOn.has(device) || (!isShared && wasSetByOthers(this.#components, device));
       if (hasEnded && (effect.until === undefined || leftMs > 0)) this.#byDevice.delete(device);
       return;
     }
     this.#seenOn.add(device);
     const limitMs = reason?.source === "command" ? Date.parse(reason.until ?? "") - now() : Infinity;
-    if (limitMs < leftMs) this.#byDevice.set(device, { ...effect, until: Deadline.in(clock, limitMs) });
+    if (limitMs < leftMs && !this.#isEndOfOtherRun(device, limitMs))
+      this.#byDevice.set(device, { ...effect, until: Deadline.in(clock, limitMs) });
   }
 
   /**
@@ -122,6 +137,15 @@ export class Effects {
   /** Gives these devices their commands again at once. */
   renew(devices: readonly string[]): void {
     for (const effect of this.list()) if (devices.includes(effect.device)) this.#repeat(effect);
+  }
+
+  /** An output shows the end of its latest command, even if an earlier run that shares it keeps it on for longer. */
+  #isEndOfOtherRun(device: string, inMs: number): boolean {
+    const { clock, devices } = this.#components;
+    const { atMs = 0, forSeconds, isShared } = devices.lastCommandOf(device) ?? {};
+    if (isShared !== true || forSeconds === undefined) return false;
+    const leftMs = atMs + forSeconds * 1_000 - clock.monotonic();
+    return leftMs > 0 && inMs > leftMs - SLACK_MS;
   }
 
   /** A wait that only leads up to further outputs is repeated, as in "valve on, wait, pump on". */

@@ -2,7 +2,7 @@ import { activeBlocks } from "@pi-controller/device-model";
 import type { Verdict } from "@pi-controller/device-model/snapshot";
 import { SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import { type Action, isOff } from "../contract/index.ts";
-import { endOf, wasSetByOthers } from "./effects.ts";
+import { endOf, wasTakenOver } from "./effects.ts";
 import type { Past } from "./past.ts";
 import { relationsOf } from "./related-steps.ts";
 import { type EngineComponents, outputProblem } from "./running-rule.ts";
@@ -14,6 +14,8 @@ interface Components extends Pick<EngineComponents, "allSpecs" | "clock" | "devi
   /** The run goes on: all of it if `progress` has effects, and otherwise only the end of its pause. */
   readonly onContinue: (progress: Progress) => void;
   readonly onDrop: (cause: string) => void;
+  /** Called before `onDrop` if the outage has cost the run some of its work. */
+  readonly onCutShort: () => void;
   /** The run is over but for its pause, which cannot end yet. */
   readonly onOverdue: (cause: string) => void;
 }
@@ -60,7 +62,7 @@ export class Interruption {
 
   /** Whether more than its pause may yet go on. */
   get isWhole(): boolean {
-    const isOvertaken = this.#outputs.some((each) => wasSetByOthers(this.#components, each, this.#sinceMs));
+    const isOvertaken = this.#outputs.some((each) => wasTakenOver(this.#components, each, this.#sinceMs));
     return this.#progress.effects !== undefined && !isOvertaken;
   }
 
@@ -102,12 +104,13 @@ export class Interruption {
   }
 
   #decide(past: Past): void {
-    const { clock, onContinue, onDrop } = this.#components;
+    const { clock, onContinue, onCutShort, onDrop } = this.#components;
     const { next, paused } = this.#progress;
     const verdict = this.#verdict(past);
     if (verdict === "wait") return;
     const { due, effects } = past.reread().progress ?? {};
     const hasWorkLeft = next !== undefined || endOf(effects) > clock.monotonic();
+    if (verdict === "drop" && paused === undefined) onCutShort();
     if (verdict === "continue" && hasWorkLeft) onContinue({ ...this.#progress, due, effects });
     else if (paused === undefined) onDrop(RESTARTED);
     else if (this.#awaited() === undefined) onContinue({ ...this.#progress, effects: undefined });

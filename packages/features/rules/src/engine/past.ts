@@ -11,7 +11,7 @@ import { MINUTE_MS } from "@pi-controller/schema";
 import type { RulesComponents } from "../ports.ts";
 import { type Duration, type RuleSnapshot, ruleSnapshotSchema } from "./snapshot.ts";
 
-/** A shorter duration filters out noise, so the rule has to see all of it. */
+/** A shorter duration filters out noise, so it counts on only through a planned restart. */
 export const MIN_RESUMED_DURATION_MS = 30_000;
 /** A duration such as "dry for 24 hours" also outlasts gaps in its inputs, and longer outages. */
 export const LONG_DURATION_MS = 60 * MINUTE_MS;
@@ -78,6 +78,11 @@ export class Past {
     return resume(resumeClass === "harmless" ? { ...outage, lengthMs: this.unseenMs } : outage, resumeClass);
   }
 
+  /** Whether a duration of this length may count on through this kind of outage. */
+  mayCountOn(forMs: number): boolean {
+    return this.carriesOn || forMs >= MIN_RESUMED_DURATION_MS || this.#snapshot.outage().cause === "restart";
+  }
+
   /**
    * Since when a duration counts whose condition held before the outage, and holds again.
    *
@@ -90,9 +95,10 @@ export class Past {
     const { forMs = 0, sinceMs = Infinity } = pick(this.reread()) ?? {};
     const isLong = forMs >= LONG_DURATION_MS;
     const mayHaveEnded = (this.unseenMs ?? Infinity) > (isLong ? MAX_UNSEEN_MS : forMs + REBOOT_MS);
-    if (verdict === "drop" || mayHaveEnded || forMs < MIN_RESUMED_DURATION_MS) return Infinity;
+    if (verdict === "drop" || mayHaveEnded || !this.mayCountOn(forMs)) return Infinity;
     if (device === undefined) return sinceMs;
-    return !isLong && this.#wasCutOff(device) ? Infinity : Math.max(sinceMs, this.#lastChangeMs(device));
+    if (!isLong && this.#wasCutOff(device)) return Infinity;
+    return forMs < MIN_RESUMED_DURATION_MS ? sinceMs : Math.max(sinceMs, this.#lastChangeMs(device));
   }
 
   /** "The fan has run for a minute" must not count a time in which it stood still. */

@@ -29,6 +29,7 @@ import {
   runningOverrides,
   stagesOf,
   startedOutputs,
+  startsEquipment,
   temporaryOutputs,
 } from "./sequence-stages.ts";
 import { listOrNone, type RuleSnapshot, type Run } from "./snapshot.ts";
@@ -103,6 +104,10 @@ export class SequenceRule implements RunningRule {
         secondsOf: (duration) => this.#runner.secondsOf(duration),
         set: (action) => this.#runner.set(action),
         onDecided: (goesOn) => this.#onDecided(goesOn),
+        // The lead's device shows a warning instead.
+        onDropped: (cause) => {
+          if (!this.#isLead) components.onDropped(cause);
+        },
         onStuck: (cause) => this.#end("interrupted", cause),
       },
       share.actions ?? [],
@@ -114,7 +119,8 @@ export class SequenceRule implements RunningRule {
     const { progress, run } = past.state;
     const isKept = run?.phase === "running" && past.hasKept(this.#outputs);
     // Its other nodes have ended their shares, or gone on without this one.
-    const mayResume = run !== undefined && afterRestart === undefined && placement === undefined;
+    const standsAlone = run !== undefined && placement === undefined && !this.#needsStarter(run);
+    const mayResume = standsAlone && afterRestart === undefined;
     this.#past = past;
     this.condition.start();
     // A kept run that only waits for its timed actions has nothing to clean up.
@@ -191,6 +197,14 @@ export class SequenceRule implements RunningRule {
   get #isLead(): boolean {
     const { self } = this.#components.nodes;
     return leadOf(this.#spec, self) === self;
+  }
+
+  /** Whether the rule that started a run may have opened a valve for it, or started a fan. That rule does not resume. */
+  #needsStarter({ changedBy }: Run): boolean {
+    const { allSpecs, devices } = this.#components;
+    const starter = allSpecs().find(({ name }) => changedBy?.type === "rule" && name === changedBy.name);
+    if (starter === undefined || devices.handOver.classOf(this.#outputs) !== "hazardous") return false;
+    return startsEquipment(devices, starter);
   }
 
   #onDecided(goesOn: boolean): void {

@@ -38,6 +38,15 @@ export function innerOutputsOf(outer: RuleSpec, all: readonly RuleSpec[]): strin
   return [...outputs];
 }
 
+/** Whether a rule's actions switch on a real output other than a light. */
+export function startsEquipment(devices: Devices, { actions = [] }: RuleSpec): boolean {
+  return actions.some((action) => {
+    if (action.type !== "set" || isOff(action.value) || holdsValue(devices, action.device)) return false;
+    const info = devices.get(action.device);
+    return info?.kind !== "sequence" && info?.virtual !== true && info?.class !== "light";
+  });
+}
+
 /** A run that ends early, as one of its nodes sees it. */
 export interface Unfinished {
   readonly name: string;

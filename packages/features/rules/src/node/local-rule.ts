@@ -409,6 +409,7 @@ export class LocalRule {
         ...components,
         onJob: (job, refusal) => this.#noteFault(`job ${job}`, refusal),
         onLeftOff: (paused, cause) => this.#reportLeftOff(paused, cause),
+        onDropped: (cause) => this.#reportInterruption(cause),
         onSkipped: (atMs) => {
           record.lastSkippedAtMs = Math.floor(atMs);
           save(true);
@@ -463,12 +464,16 @@ export class LocalRule {
 
   #reportLeftOff(paused: readonly Paused[], cause: string): void {
     if (paused.length === 0 || this.#isFrozen) return;
-    const { events, nodes } = this.#components;
     const before = this.#leftOff.text;
     this.#leftOff.add(paused, cause);
     const reason = this.#leftOff.text ?? cause;
     if (reason === before) return;
     this.#noteOutcome("interrupted", reason);
+    this.#reportInterruption(reason);
+  }
+
+  #reportInterruption(reason: string): void {
+    const { events, nodes } = this.#components;
     events.emit("rules.rule.interrupted", { node: nodes.self, data: this.#faultData(reason) });
   }
 

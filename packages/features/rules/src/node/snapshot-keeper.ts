@@ -4,7 +4,7 @@ import { canonicalJson } from "@pi-controller/document";
 import { RateLimiter, SingleTimer, type Unsubscribe } from "@pi-controller/runtime";
 import { MINUTE_MS } from "@pi-controller/schema";
 import { fromMemo, toMemo } from "../compat/snapshots.ts";
-import { inputsOf, outputsOf, type RuleSpec } from "../contract/index.ts";
+import { inputsOf, isOff, outputsOf, type RuleSpec, settingsOf } from "../contract/index.ts";
 import { Past } from "../engine/past.ts";
 import type { RunningRule } from "../engine/running-rule.ts";
 import { type RuleSnapshot, ruleSnapshotSchema } from "../engine/snapshot.ts";
@@ -51,6 +51,8 @@ export class SnapshotKeeper {
   readonly #share: RuleSpec;
   readonly #key: string;
   readonly #budget = budgetOf({ all: 20, timers: 16 }, 900);
+  /** Enough for a run of six hours, or four hours every day. Renewals also count against the node's budget. */
+  readonly #renewals = new RateLimiter({ burst: 72, perSecond: 1 / 1_800, maxSenders: 1 });
   /** Set while the record has a more cautious snapshot than the latest. */
   readonly #quiet: SingleTimer;
   /** Lets the changes of one turn of the event loop count as one. */
@@ -170,7 +172,15 @@ export class SnapshotKeeper {
     return followsMotion ? withoutTimers(wanted) : wanted;
   }
 
+  get #startsHazardousOutput(): boolean {
+    const started = settingsOf(this.#share).flatMap(({ device, value }) => (isOff(value) ? [] : device));
+    return this.#components.devices.handOver.classOf(started) === "hazardous";
+  }
+
   #isWritten(snapshot: RuleSnapshot): boolean {
+    // The end of a watering is saved, or the next power cut would seem to have interrupted it.
+    const hasEnded = snapshot.progress === undefined && this.#written.progress !== undefined;
+    if (hasEnded && this.#startsHazardousOutput) return false;
     return textOf(snapshot) === textOf(withTimers(this.#written, this.#components.clock.monotonic()));
   }
 
@@ -199,7 +209,10 @@ export class SnapshotKeeper {
     if (this.#isOverBudget) this.#quiet.set(QUIET_MS);
     const { actions = [] } = this.#share;
     const snapshot = this.#isOverBudget ? worstCaseOf(this.#components.devices, actions) : affordable;
-    if (!this.#isWritten(snapshot)) this.#write(snapshot);
+    if (this.#isWritten(snapshot)) return;
+    this.#write(snapshot);
+    this.#renewal.cancel();
+    this.#planRenewal();
   }
 
   #planRenewal(): void {
@@ -209,11 +222,10 @@ export class SnapshotKeeper {
   }
 
   #renewalMs(): number | undefined {
-    const { devices, running } = this.#components;
-    const { offDelay, progress } = this.#latest;
+    const { running } = this.#components;
+    const { offDelay, progress } = this.#wanted();
     const isUnderWay = (progress?.effects ?? offDelay?.due) !== undefined;
-    if (isUnderWay && devices.handOver.classOf(outputsOf(this.#share)) === "hazardous")
-      return RENEW_HAZARDOUS_MS;
+    if (isUnderWay && this.#startsHazardousOutput) return RENEW_HAZARDOUS_MS;
     const hasLongAverage = running()
       ?.formulas?.()
       .some((each) => each.longestWindowMs >= LONG_AVERAGE_MS);
@@ -221,16 +233,18 @@ export class SnapshotKeeper {
   }
 
   #renew(): void {
-    this.#hasWritten = true;
-    if (!this.#isOverBudget && this.#take("timers") && this.#take("all")) this.#write(this.#wanted());
+    const { all, timers } = this.#components.budget;
+    if (!this.#isOverBudget && this.#takeFrom([this.#renewals, timers, all])) this.#write(this.#wanted());
     this.#planRenewal();
   }
 
   /** The first write is free, because all rules of a node may start together. */
   #take(share: keyof WriteBudget): boolean {
-    const { budget, clock } = this.#components;
-    if (!this.#hasWritten) return true;
-    return [this.#budget, budget].every((each) => each[share].take("", clock.monotonic()) === 0);
+    return !this.#hasWritten || this.#takeFrom([this.#budget[share], this.#components.budget[share]]);
+  }
+
+  #takeFrom(limiters: readonly RateLimiter[]): boolean {
+    return limiters.every((each) => each.take("", this.#components.clock.monotonic()) === 0);
   }
 
   #averages(): RuleSnapshot["averages"] {

@@ -121,13 +121,14 @@ describe("a shutter", () => {
     expect((await home.state("shutter")).values["position"]).toBe(position);
   });
 
-  it("stops for a planned restart, and keeps its position", async () => {
+  it("pauses for a planned restart", async () => {
     const home = await closedShutter();
     await home.set("shutter", "open");
     const edges = home.board.record();
     await home.run(4_000);
     await home.restart();
-    expect([describeCover(await home.state("shutter")), edges()]).toEqual(["40 % open", ["5 off at 4 s"]]);
+    expect([describeCover(await home.state("shutter")), edges()]).toEqual(["opening", ["5 off at 4 s"]]);
+    expect((await home.state("shutter")).values["position"]).toBe(40);
   });
 });
 

@@ -366,6 +366,27 @@ describe("a heater's plug", () => {
     expect(trip?.remedy).toContain("may still be on");
   });
 
+  it("is a critical problem while it does not switch off", async () => {
+    const { home, plug } = await homeWith(HEATER, { isOn: true });
+    plug.isLocked = true;
+    await expect(home.set(name, "off")).rejects.toThrow("did not switch off");
+    await settle(home);
+    const problem = (await home.problems()).find(({ key }) => key === "device load");
+    expect(problem).toMatchObject({
+      severity: "critical",
+      title: expect.stringContaining("may be stuck on"),
+    });
+  });
+
+  it("is not called off by its thermostat while it does not switch off", async () => {
+    const { home, plug } = await homeWith(HEATER, { isOn: true });
+    plug.isLocked = true;
+    await home.add("air", { kind: "sensor", chip: "bme280" });
+    await home.add("climate", { kind: "thermostat", sensor: "air", output: name, target: 10 });
+    await home.run(600_000);
+    expect((await home.state("climate")).reason?.overruled?.text).toBe("load may be on or off");
+  });
+
   it("is shown as on while it is being told to go off again", async () => {
     const { home, plug } = await homeWith(HEATER);
     Object.assign(plug, { isOn: true, isLocked: true }).setOnline(true);

@@ -40,11 +40,11 @@ function noteFor(whole: Device, ...states: DeviceState[]): string | undefined {
 }
 
 it.each([climate, watering])("reports a failed part of a $kind", (whole) => {
-  expect(noteFor(whole, FAILED)).toBe("Zone 1 has failed");
+  expect(noteFor(whole, FAILED)).toBe("Zone 1 has failed, and may be on");
 });
 
 it("puts a part's failure before other news", () => {
-  expect(noteFor(watering, ON, FAILED)).toBe("Zone 2 has failed (and 1 more)");
+  expect(noteFor(watering, ON, FAILED)).toBe("Zone 2 has failed, and may be on (and 1 more)");
 });
 
 it("reports an open valve only while its sequence is not running", () => {

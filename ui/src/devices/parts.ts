@@ -73,7 +73,10 @@ function partNoteOf(whole: Reported, parts: readonly Reported[]): PartNote | und
 
 function noteOfPart(whole: Reported, { device, state }: Reported): PartNote | undefined {
   const title = titleOf(device);
-  if (state.status === "failed") return { note: [`${title} has failed`], isFault: true };
+  if (state.status === "failed") {
+    const mayBeOn = device.kind === "switch" || device.kind === "dimmer";
+    return { note: [`${title} has failed${mayBeOn ? ", and may be on" : ""}`], isFault: true };
+  }
   // A thermostat reports the blocks, trips and overrides of its outputs itself.
   if (whole.device.kind === "thermostat" && state.status !== "unknown" && state.warning === undefined)
     return undefined;

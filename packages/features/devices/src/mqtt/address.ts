@@ -80,6 +80,9 @@ export function usesTimer({ shelly, tasmota, timer }: MqttAddress): boolean {
   return timer ?? (tasmota ?? shelly) !== undefined;
 }
 
+/** Begins the problem of an output that is in reach, but has not confirmed an "off". */
+export const NOT_SWITCHED_OFF = "It did not switch off";
+
 export const NO_TIMER = "It has no timer of its own, so it stays on if its node or the broker fails";
 
 /** Undefined unless it is an output that nothing switches off once its node has died. */

@@ -1,11 +1,16 @@
 // What a device's status and warning mean for the list of problems.
-import { type DeviceInfo, devicesInFormula, regulatedBy } from "@pi-controller/device-model";
+import {
+  type DeviceInfo,
+  devicesInFormula,
+  isHazardousClass,
+  regulatedBy,
+} from "@pi-controller/device-model";
 import { LOST_INPUT_GRACE_MS } from "@pi-controller/device-model/input";
 import { type Finding, finding, type Problem } from "@pi-controller/feature/problems";
 import { asSentence } from "@pi-controller/feature/sentence";
 import { LEFT_OFF, UNATTENDED_FOREVER } from "../kinds/unattended.ts";
-import { NO_TIMER } from "../mqtt/address.ts";
-import { about, type Subject } from "./subject.ts";
+import { NO_TIMER, NOT_SWITCHED_OFF } from "../mqtt/address.ts";
+import { about, type Subject, withThermostats } from "./subject.ts";
 
 /** @param isProven whether a sensor's lack of a warning shows that it is reliable. A restart also clears the warning */
 export function healthFindings(subject: Subject, isProven: boolean): Finding[] {
@@ -39,9 +44,21 @@ function failure(subject: Subject): Finding {
     remedy: remedyFor(info),
     causes: causesOf(info),
     alert: { topic: "sensors" },
+    ...(isDangerouslyOn(subject) && {
+      ...about(subject, "may be stuck on"),
+      severity: "critical",
+      remedy: "Switch it off by hand, or unplug it. Then check its connection to the MQTT broker.",
+    }),
   };
   const isBad = state.status === "unknown" ? undefined : state.status === "failed";
   return finding(isBad, problem, `${info.displayName} is working again`);
+}
+
+function isDangerouslyOn(subject: Subject): boolean {
+  const { info, state } = subject;
+  if (state.problem?.startsWith(NOT_SWITCHED_OFF) !== true) return false;
+  const hasThermostat = withThermostats(subject).length > 1;
+  return isHazardousClass(info.class) || hasThermostat || state.protection !== undefined;
 }
 
 function warningFindings(subject: Subject, isProven: boolean): Finding[] {

@@ -1,5 +1,6 @@
 // What people see of an output on MQTT. Its value is always one that the device has reported.
 import type { DeviceState } from "@pi-controller/device-model";
+import { NOT_SWITCHED_OFF } from "../../mqtt/address.ts";
 import { problemOf } from "../driver.ts";
 import type { ReportedState } from "./reported-state.ts";
 import type { WantedState } from "./wanted-state.ts";
@@ -17,7 +18,7 @@ export function failureOf({ reported, wanted }: Sides): string | undefined {
   if (wanted.progress !== "overdue") return undefined;
   const isContradicted = reported.value !== undefined && reported.value > 0 !== wanted.isOn;
   const detail = isContradicted ? `it last reported ${wordFor(!wanted.isOn)}` : `it ${silenceOf(reported)}`;
-  return `It did not switch ${wordFor(wanted.isOn)}: ${detail}`;
+  return `${wanted.isOn ? "It did not switch on" : NOT_SWITCHED_OFF}: ${detail}`;
 }
 
 /** Corrects the controller's state by the device's reports. @param warning outranks the controller's own */

@@ -68,11 +68,13 @@ function reasonOf({ channels }: DeviceRecord, outcome: Outcome): Reason {
 }
 
 function obstacleOf(
-  { output: name, state: { reason, values } }: Output,
+  { output: name, state: { reason, status, values } }: Output,
   { regulation, target }: Outcome,
 ): string | undefined {
   const { reading, sensorProblem } = regulation;
-  const position = `${name} is ${(values["on"] ?? values["level"] ?? 0) > 0 ? "on" : "off"}`;
+  const value = values["on"] ?? values["level"];
+  if (value === undefined || status === "failed") return `${name} may be on or off`;
+  const position = `${name} is ${value > 0 ? "on" : "off"}`;
   if (reason !== undefined && !["thermostat", "default", "restart"].includes(reason.source))
     return `${position}: ${reason.text}`;
   if (reading !== undefined || target.isOff) return undefined;

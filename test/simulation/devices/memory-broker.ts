@@ -33,6 +33,11 @@ export class MemoryBroker {
     for (const client of this.#clients) client.onMessage(topic, text, false);
   }
 
+  /** A live message that the link takes to be old, as it does after a lost heartbeat. */
+  publishLate(topic: string, payload: string): void {
+    for (const client of this.#clients) client.onMessage(topic, payload, true, false);
+  }
+
   setRunning(isRunning: boolean): void {
     this.#problem = isRunning ? undefined : { text: "Lost the connection", isPermanent: false };
     for (const client of this.#clients) {
@@ -51,8 +56,8 @@ export class MemoryBroker {
         const later = (deliver: () => void): void =>
           void clock.setTimer(() => this.#clients.has(client) && deliver(), LATENCY_MS);
         const client: BrokerListener = {
-          onMessage(topic, payload, isOld) {
-            if (read.includes(topic)) later(() => listener.onMessage(topic, payload, isOld));
+          onMessage(topic, ...message) {
+            if (read.includes(topic)) later(() => listener.onMessage(topic, ...message));
           },
           onStatus: () => later(() => listener.onStatus()),
         };

@@ -61,3 +61,13 @@ it("fires on a first wet although the bridge's online was lost", async () => {
   await home.run(1_000);
   expect(home.events.filter(({ type }) => type === "alert")).toHaveLength(1);
 });
+
+it("takes no reading from a replay whose notice has come late", async () => {
+  const home = await Home.start();
+  await home.add("air", { kind: "sensor", channels: { temperature: {} }, mqtt: { zigbee2mqtt: "air" } });
+  home.broker.publishLate("homeassistant/status", "online");
+  await home.run(30_000);
+  home.broker.publish("zigbee2mqtt/air", { temperature: 20, linkquality: 90 });
+  await home.run(1_000);
+  expect((await home.state("air")).values).toEqual({});
+});

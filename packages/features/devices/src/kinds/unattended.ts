@@ -15,6 +15,8 @@ export interface OutputUse {
   readonly isLasting?: boolean;
   /** Whether it was found on, or somebody has switched it on without a time. */
   readonly isManual?: boolean;
+  /** Whether a thermostat's minimum off time applies before it goes on again. */
+  readonly needsRest?: boolean;
 }
 
 /**

@@ -75,6 +75,14 @@ describe("what is listed", () => {
     ]);
   });
 
+  it("does not blame a safety stop for an output that comes back off after an outage", async () => {
+    const node = await started();
+    const cause = { changedBy: { type: "stop" }, changedAt: iso(START_MS) } as const;
+    node.changes.record(lamp, { status: "unknown", values: {}, problem: "Lost the connection" });
+    node.changes.record(lamp, { status: "ok", values: { on: 0 }, ...cause });
+    expect(JSON.stringify(await query(node, lamp))).not.toContain("stop");
+  });
+
   it("does not blame a user for the state after a restart", async () => {
     const node = await started();
     node.changes.record(lamp, {

@@ -131,6 +131,8 @@ function actorOf(
   before: DeviceState | undefined,
 ): Actor | undefined {
   if (before === undefined) return changedBy?.type === "restart" ? changedBy : undefined;
+  // An output that went off while it was out of reach has had a fault, as its reason says.
+  if (before.status === "unknown" && changedBy?.type === "stop") return undefined;
   const isNew = changedAt !== before.changedAt || (changedAt !== undefined && changedAt === at);
   return isNew && before.status !== "failed" ? changedBy : undefined;
 }

@@ -1,5 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import type { DeviceClass, DeviceState } from "@pi-controller/device-model";
+import { followResume, readSnapshot, type Snapshot } from "@pi-controller/device-model/snapshot";
+import { SingleTimer, type Unsubscribe } from "@pi-controller/runtime";
+import * as z from "zod";
 import type { MqttAddress } from "../../contract/index.ts";
 import type { Origin, Report } from "../../mqtt/dialects/dialect.ts";
 import { readState } from "../../mqtt/words.ts";
@@ -13,6 +16,12 @@ const UNCONFIRMED = "It has not reported since it was out of reach, so it may ha
 /** Zigbee2MQTT saves its cache every five minutes, and the broker needs up to 90 seconds to notice that it is gone. */
 const CACHE_LAGS_BY_MS = 390_000;
 const DANGERS: ReadonlySet<string | undefined> = new Set<DeviceClass>(["leak", "smoke", "gas"]);
+/** Covers an upgrade or a quick reboot. After that, a block must not rely on a state that may have changed unseen. */
+const LONGEST_UNSEEN_MS = 120_000;
+/** A retained state or an answer is newer than a snapshot, and has arrived by then. */
+const ANSWERS_WITHIN_MS = 2_000;
+
+const snapshotSchema = z.object({ closed: z.literal([0, 1]) });
 
 /** A contact or detector on the broker. Only a state that it has just reported has a time. */
 export class MqttContact implements MqttConnection {
@@ -20,6 +29,9 @@ export class MqttContact implements MqttConnection {
   readonly #components: ConnectionComponents;
   readonly #address: MqttAddress;
   readonly #detectsDanger: boolean;
+  readonly #firstAnswer: SingleTimer;
+  #inherited: Snapshot | undefined;
+  #stopResuming: Unsubscribe | undefined;
   #report: DriverComponents["report"] | undefined;
   #state: DeviceState | undefined;
   #shown: DeviceState | undefined;
@@ -34,6 +46,7 @@ export class MqttContact implements MqttConnection {
     this.#components = components;
     this.#address = settings.mqtt ?? {};
     this.#detectsDanger = DANGERS.has(settings.class);
+    this.#firstAnswer = new SingleTimer(components.clock, () => this.#resume());
     this.endpoint = new Endpoint(components, settings, {
       onReport: (...report) => this.#onReport(...report),
       onStart: () => {
@@ -45,6 +58,11 @@ export class MqttContact implements MqttConnection {
 
   driverFor({ report }: DriverComponents): Driver {
     return {
+      resume: (snapshot) => {
+        this.#inherited = snapshot;
+        this.#awaitFirstAnswer();
+      },
+      snapshot: () => (this.#shown?.status === "ok" ? this.#shown.values : undefined),
       start: async () => {
         this.#report = report;
         this.#shown = undefined;
@@ -57,7 +75,32 @@ export class MqttContact implements MqttConnection {
   }
 
   close(): void {
+    this.#firstAnswer.cancel();
+    this.#stopResuming?.();
     this.endpoint.close();
+  }
+
+  #awaitFirstAnswer(): void {
+    if (this.endpoint.outage !== undefined) this.#firstAnswer.cancel();
+    else if (this.#inherited !== undefined) this.#firstAnswer.ensure(ANSWERS_WITHIN_MS);
+  }
+
+  #resume(): void {
+    const snapshot = this.#inherited;
+    this.#inherited = undefined;
+    if (snapshot !== undefined)
+      this.#stopResuming = followResume(snapshot, "passive", { onContinue: () => this.#restore(snapshot) });
+  }
+
+  #restore(snapshot: Snapshot): void {
+    const { cause, lengthMs = Infinity } = snapshot.outage();
+    // Only an orderly stop saves the latest state.
+    const isRecent = (cause === "restart" || cause === "reboot") && lengthMs <= LONGEST_UNSEEN_MS;
+    const values = readSnapshot(snapshot, () => snapshotSchema);
+    if (!isRecent || values === undefined || this.#state !== undefined) return;
+    this.#state = { status: "ok", values };
+    this.#warning ??= UNCONFIRMED;
+    this.#show();
   }
 
   #onReport(report: Report, origin: Origin, message: Received): void {
@@ -116,6 +159,7 @@ export class MqttContact implements MqttConnection {
     if (!hasBroker) [this.#changedMs, this.#isCacheBehind] = [-Infinity, false];
     else if (outage !== undefined && dialect.bridge !== undefined)
       this.#isCacheBehind ||= this.#components.clock.monotonic() - this.#changedMs < CACHE_LAGS_BY_MS;
+    this.#awaitFirstAnswer();
     this.#show();
   }
 

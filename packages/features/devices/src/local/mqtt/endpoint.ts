@@ -7,9 +7,12 @@ import type { Dialect, Message, Notice, Origin, Report } from "../../mqtt/dialec
 import { dialectOf, topicsOf } from "../../mqtt/dialects/index.ts";
 import { problemOf } from "../driver.ts";
 import { BridgeCache } from "./bridge-cache.ts";
+import { WillGrace } from "./will-grace.ts";
 
-/** A broker, or an input's bridge, that restarts within this time causes no alert. */
+/** A broker that restarts within this time causes no alert. */
 const RECONNECTS_WITHIN_MS = 30_000;
+/** A thermostat switches off when its sensor fails, so a sensor waits about as long as a plug's own timer does. */
+const SENSOR_RECONNECTS_WITHIN_MS = 50_000;
 /** A device that is said to be offline is still asked, since its "online" can get lost. */
 const PROBE_EVERY_MS = 10_000;
 /** A message that follows an "offline" this closely may have been sent before it. */
@@ -23,6 +26,10 @@ interface Components {
   readonly broker: DeviceBroker;
   readonly clock: Clock;
   readonly namesAtBridge: BridgeLookup;
+}
+
+interface Age extends Pick<Received, "isOld"> {
+  readonly isRetained: boolean;
 }
 
 /** The message behind a report. */
@@ -47,8 +54,9 @@ export class Endpoint {
   readonly #client: BrokerClient;
   readonly #listener: EndpointListener;
   readonly #patience: SingleTimer;
+  readonly #patienceMs: number;
   /** Only for inputs, since an output that cannot be switched off has failed at once. */
-  readonly #bridgePatience: SingleTimer | undefined;
+  readonly #grace: WillGrace | undefined;
   readonly #probe: SingleTimer;
   readonly #lookup: SingleTimer;
   readonly #connected = Promise.withResolvers<void>();
@@ -58,7 +66,6 @@ export class Endpoint {
   /** Why the address no longer leads to the device. Any sign of life ends that. */
   #gone: string | undefined;
   #isOverdue = false;
-  #awaitsBridge = false;
   #isNameInDoubt = false;
 
   constructor(
@@ -71,21 +78,20 @@ export class Endpoint {
     this.#listener = listener;
     const isContact = settings.kind === "contact";
     this.#cache = this.dialect.bridge && new BridgeCache(clock, this.dialect.bridge.echoedField);
+    this.#patienceMs = settings.kind === "sensor" ? SENSOR_RECONNECTS_WITHIN_MS : RECONNECTS_WITHIN_MS;
     this.#patience = new SingleTimer(clock, () => {
       this.#isOverdue = true;
+      this.#grace?.cancel();
       listener.onStatus();
     });
     if (isContact || settings.kind === "button" || settings.kind === "sensor")
-      this.#bridgePatience = new SingleTimer(clock, () => {
-        this.#awaitsBridge = false;
-        listener.onStatus();
-      });
+      this.#grace = new WillGrace(clock, () => listener.onStatus());
     this.#probe = new SingleTimer(clock, () => this.#onProbe());
     this.#lookup = new SingleTimer(clock, () => void this.#checkName(namesAtBridge));
     this.#client = broker.open(topicsOf(settings), {
       // A leak that is reported late is still news, unlike a reading or a press.
       onMessage: (topic, payload, isOld, isRetained = isOld) =>
-        this.#onMessage(topic, payload, isContact ? isRetained : isOld),
+        this.#onMessage(topic, payload, { isOld: isContact ? isRetained : isOld, isRetained }),
       onStatus: () => {
         this.#followConnection();
         listener.onStatus();
@@ -114,7 +120,8 @@ export class Endpoint {
     if (this.#gone !== undefined) return { status: "failed", values: {}, problem: problemOf(this.#gone) };
     const topics = [...this.#offline.keys()];
     if (topics.length === 0) return undefined;
-    const status = this.#awaitsBridge && topics.every(isOfBridge) ? "unknown" : "failed";
+    const isAwaited = this.#grace?.isActive === true && topics.every((topic) => this.#isWill(topic));
+    const status = isAwaited ? "unknown" : "failed";
     return { status, values: {}, problem: `It is offline, according to ${topics[0]}` };
   }
 
@@ -146,7 +153,7 @@ export class Endpoint {
   close(): void {
     this.#trustName();
     this.#probe.cancel();
-    this.#bridgePatience?.cancel();
+    this.#grace?.cancel();
     this.#patience.cancel();
     this.#connected.resolve();
     this.#client.close();
@@ -155,7 +162,11 @@ export class Endpoint {
   #followConnection(): void {
     const { problem } = this.#client;
     if (problem?.isPermanent !== false) this.#connected.resolve();
-    if (problem !== undefined) return this.#patience.ensure(RECONNECTS_WITHIN_MS);
+    if (problem !== undefined) {
+      this.#grace?.onBrokerLost();
+      return this.#patience.ensure(this.#patienceMs);
+    }
+    this.#grace?.onBrokerBack();
     this.#patience.cancel();
     this.#isOverdue = false;
     this.#cache?.onReconnect();
@@ -181,10 +192,11 @@ export class Endpoint {
     this.#setGone(names.has(friendlyName) ? undefined : (this.#gone ?? problem));
   }
 
-  #onMessage(topic: string, payload: string, isOld: boolean): void {
+  #onMessage(topic: string, payload: string, { isOld, isRetained }: Age): void {
     // An empty message deletes a retained one.
     const fields = payload === "" ? undefined : parsePayload(payload);
-    const notice = isOld ? undefined : this.dialect.notice?.(topic, fields);
+    // A start or a replay has its effects even if the notice comes late.
+    const notice = isRetained ? undefined : this.dialect.notice?.(topic, fields);
     if (notice !== undefined) this.#onNotice(notice);
     if (this.dialect.availability.includes(topic)) this.#onAvailability(topic, fields, isOld);
     if (fields !== undefined && this.dialect.topics.includes(topic)) this.#onReport(topic, fields, isOld);
@@ -196,6 +208,7 @@ export class Endpoint {
     const origin = this.#cache?.classify(fields, isOld) ?? (isOld ? "replay" : "measurement");
     if (origin === "measurement") this.#endOffline(() => true);
     if (!isOld) {
+      this.#grace?.onSignOfLife();
       this.#trustName();
       this.#setGone(undefined);
     }
@@ -230,15 +243,16 @@ export class Endpoint {
     this.#listener.onStatus();
   }
 
-  #awaitBridge(): void {
-    this.#awaitsBridge = this.#bridgePatience !== undefined;
-    this.#bridgePatience?.set(RECONNECTS_WITHIN_MS);
+  /** The availability of a device behind a bridge comes from that bridge, and not from the broker. */
+  #isWill(availabilityTopic: string): boolean {
+    return this.dialect.bridge === undefined || isOfBridge(availabilityTopic);
   }
 
   #onAvailability(topic: string, fields: PayloadFields | undefined, isOld: boolean): void {
     const word = String(fields?.["state"] ?? fields?.["value"]);
     if (/^(offline|lost|disconnected)$/i.test(word) || yesOrNo(word) === false) {
-      if (isOfBridge(topic) && !isOld && !this.#offline.has(topic)) this.#awaitBridge();
+      if (this.#isWill(topic) && !this.#offline.has(topic))
+        this.#grace?.onWill({ isOfBridge: isOfBridge(topic), isOld });
       this.#offline.set(topic, this.#clock.monotonic());
       this.#probe.ensure(PROBE_EVERY_MS);
     } else if (this.#offline.delete(topic) || !isOld) {

@@ -35,6 +35,7 @@ export function responseTo(surprise: Surprise, profile: Profile): Response {
     if (profile.use.isLasting !== true) return "interrupt";
     if (surprise.isOn) return "restore";
   }
+  if (!surprise.isOn && profile.use.needsRest === true) return "interrupt";
   const isAccident = surprise.isOn ? wentOnByAccident : wentOffByAccident;
   return isAccident(surprise, profile) ? "restore" : "follow";
 }

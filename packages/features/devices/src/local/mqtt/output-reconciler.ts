@@ -32,6 +32,8 @@ export interface ReconcilerOwner {
 export class OutputReconciler {
   readonly reported: ReportedState;
   readonly wanted: WantedState;
+  /** See `RemoteSwitch.switchedMs`. */
+  switchedMs = -Infinity;
   readonly #components: ConnectionComponents;
   readonly #owner: ReconcilerOwner;
   readonly #timer: DeviceTimer;
@@ -53,6 +55,7 @@ export class OutputReconciler {
     this.reported = new ReportedState(components, owner.settings(), {
       onValue: (value, doubt) => {
         const change = this.#compare(value, doubt);
+        if (this.#hasSwitched(value, doubt)) this.switchedMs = clock.monotonic();
         this.#previousValue = value;
         if (value === 0 && this.wanted.isConfirmed) this.wanted.mayHaveSwitchedOn = false;
         owner.onChange(change ?? { type: "status" });
@@ -115,6 +118,7 @@ export class OutputReconciler {
   wind(terms = this.#owner.terms()): void {
     const { ownLimitMs, wanted } = this;
     this.#isWindingDue = false;
+    this.reported.mayHaveLostTimer = false;
     this.#terms = terms;
     // Nobody knows how much of its own limit such a run has used.
     const wouldExtend = wanted.source === "found" && ownLimitMs !== Infinity;
@@ -141,6 +145,13 @@ export class OutputReconciler {
     if (!this.#timer.isSet) endpoint.send(endpoint.dialect.clearTimer ?? []);
   }
 
+  /** Also true for an "off" that may end a run that was never reported. */
+  #hasSwitched(value: number, doubt: Doubt | undefined): boolean {
+    if (value === 0 && this.wanted.isConfirmed && this.wanted.mayHaveSwitchedOn) return true;
+    if (this.#previousValue === undefined) return value === 0 && doubt === "absence";
+    return value > 0 !== this.#previousValue > 0;
+  }
+
   #compare(value: number, doubt: Doubt | undefined): RemoteChange | undefined {
     const { reported, wanted } = this;
     if (wanted.value === undefined) return undefined;
@@ -151,9 +162,7 @@ export class OutputReconciler {
     }
     if (value > 0 !== wanted.isOn) return this.#onSurprise(value, doubt);
     if (this.#isWindingDue) this.#renew();
-    // A device that has been away may have lost its timer.
-    else if (wanted.isOn && this.#timer.isSet && (doubt === "start" || doubt === "absence"))
-      this.verifySoon();
+    else if (wanted.isOn && this.#timer.isSet && reported.mayHaveLostTimer) this.verifySoon();
     return this.#wasDimmed(value) ? this.#follow(value) : undefined;
   }
 

@@ -80,6 +80,10 @@ export class MqttOutput implements MqttConnection, RemoteSwitch {
     return this.#device.reported.value;
   }
 
+  get switchedMs(): number {
+    return this.#device.switchedMs;
+  }
+
   get travel(): RemoteSwitch["travel"] {
     return this.#device.reported.travel;
   }

@@ -38,6 +38,8 @@ export class ReportedState {
   /** The latest value, however old. */
   lastValue: number | undefined;
   traits: Traits = {};
+  /** Set when it starts or is out of reach. Whoever winds its timer clears this. */
+  mayHaveLostTimer = false;
   readonly #clock: ConnectionComponents["clock"];
   readonly #settings: DeviceSettings;
   readonly #listener: Listener;
@@ -96,6 +98,7 @@ export class ReportedState {
 
   /** Doubts that the next reports show somebody's wish, and checks the state once it has settled. */
   suspect(cause: Doubt): void {
+    this.mayHaveLostTimer = true;
     this.#doubt = { cause, untilMs: Infinity };
     this.#question.set(ANSWER_WITHIN_MS);
   }

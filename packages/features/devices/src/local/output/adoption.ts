@@ -127,6 +127,7 @@ export class Adoption {
     return {
       isRegulated: facts.thermostat !== undefined || protection.canBeBlocked,
       isTemporary,
+      needsRest: !isCommandedOn && (facts.thermostat?.minOffSeconds ?? 0) > 0,
       isLasting: mayReturn && isCommandedOn && !isTemporary,
       isManual: isCommandedOn && facts.command.by.type !== "rule" && !endsByItself(facts),
     };

@@ -35,7 +35,7 @@ import { GuardedOutput } from "./guarded-output.ts";
 import { canWaitOut, Intent } from "./intent.ts";
 import { InterlockedOutput } from "./interlocked-output.ts";
 import type { Interlocks } from "./interlocks.ts";
-import { OutputPin } from "./output-pin.ts";
+import { OUTAGE_REASONS, OutputPin } from "./output-pin.ts";
 import { Passes } from "./passes.ts";
 import { fullValue, isPause, maxOnMsOf, onValueOf, type Position, targetOf } from "./position.ts";
 import { afterRestartOf, PositionRestorer, PositionSaver } from "./restart.ts";
@@ -208,6 +208,8 @@ export class OutputController implements Controller {
     if (actor.type !== "rule" && (this.#pin.held === undefined || this.#pin.outage !== undefined)) {
       // A stop may have been cleared since the last attempt.
       await this.#passes.run();
+      // A block's own "off" may be what has failed.
+      if (this.#pin.outage?.status === "failed") this.#admission.demandUnlocked(request, actor);
       this.#admission.demandWritable();
     }
     if (!canWaitOut(request, this.#protection)) this.#admission.demandUnlocked(request, actor);
@@ -349,7 +351,7 @@ export class OutputController implements Controller {
     const isFault = this.#pin.outage?.status === "failed";
     if (!isFault) this.#saver.reset();
     const text = isFault
-      ? "it had a fault"
+      ? OUTAGE_REASONS.failed
       : this.#hasStalled
         ? "its node stopped responding"
         : describeCommand(by).text;
@@ -462,7 +464,7 @@ export class OutputController implements Controller {
       // The hold comes first, because it outlasts a stop: nothing resumes when that is cleared.
       safety:
         this.#hold.decision() ??
-        (outage && this.#resting({ type: "stop" }, "stop", "a safety stop is active")),
+        (outage && this.#resting({ type: "stop" }, "stop", OUTAGE_REASONS[outage.status])),
       lockout: this.#protection.lockout,
       interlock: this.#interlock?.facts(),
       pause: commands.pause,

@@ -167,6 +167,7 @@ function byWishes(facts: Facts): Decision {
   return (
     byPause(facts) ??
     byResumedOverride(facts) ??
+    byEndedPause(facts) ??
     byCommand(facts) ??
     byStanding(facts) ??
     byThermostat(facts) ??
@@ -180,6 +181,14 @@ function byPause({ nowMs, pause }: Facts): Decision | undefined {
   const untilMs = sinceMs + forMs;
   if (pause.isApplied && untilMs <= nowMs) return undefined;
   return { value: 0, by, command: pause, source: "command", text: `paused by ${describeActor(by)}`, untilMs };
+}
+
+/** The command from before a pause applies again, but "by MQTT" would suggest that a message has ended the pause. */
+function byEndedPause(facts: Facts): Decision | undefined {
+  const { command, pause } = facts;
+  if (pause === undefined || command?.by.type !== "mqtt" || !isOn(command)) return undefined;
+  const wish = byCommand(facts);
+  return wish && { ...wish, by: pause.by, text: "its pause has ended" };
 }
 
 function byLockout({ lockout, position }: Facts, wish: Decision): Decision | undefined {
@@ -318,7 +327,9 @@ function wishOf(thermostat: Thermostat, { maxValue, position }: Facts): Decision
 
 /** "Set by ann" would be wrong for a command that has not switched anything on. */
 function asOverruled(wish: Decision): Decision {
-  return wish.command === undefined ? wish : { ...wish, text: `${describeActor(wish.by)} wants it on` };
+  return wish.command === undefined
+    ? wish
+    : { ...wish, text: `${describeActor(wish.command.by)} wants it on` };
 }
 
 /** The reason for a value that an actor has set. */

@@ -17,13 +17,14 @@ export interface Outage {
   readonly error: MeshError;
 }
 
+/** By the status of the outage. Each completes "Off: ". */
+export const OUTAGE_REASONS = { stopped: "a safety stop is active", failed: "it had a fault" } as const;
+
 /** An output's pin, and what is known about it. During an outage it counts as off, so that it never jumps back on by itself. */
 export class OutputPin {
   /** Undefined while the device starts, is being changed, or has no reservation. */
   held: HeldPin | undefined;
   position: Position;
-  /** When it last went on or off, by the monotonic clock. */
-  switchedMs = Number.NEGATIVE_INFINITY;
   outage: Outage | undefined;
   /** Whether the pin is known to have the value of `position`. */
   isInSync = false;
@@ -33,10 +34,20 @@ export class OutputPin {
   readonly #components: Components;
   /** Lets a write detect that the pin was made safe while the write was in flight. */
   #resets = 0;
+  #switchedMs = Number.NEGATIVE_INFINITY;
 
   constructor(components: Components) {
     this.#components = components;
     this.position = { value: restingValue(components.record().settings), onSinceMs: 0 };
+  }
+
+  /** When it last went on or off, by the monotonic clock. A device on MQTT may do so long after it was told to. */
+  get switchedMs(): number {
+    return Math.max(this.#switchedMs, this.held?.remote?.switchedMs ?? -Infinity);
+  }
+
+  set switchedMs(atMs: number) {
+    this.#switchedMs = atMs;
   }
 
   /** Never rejects: a failure sets `outage`, and a success clears it. `busy` means that the hardware's queue is full, and nothing has changed. */

@@ -8,6 +8,8 @@ export interface RemoteSwitch {
   use: OutputUse;
   /** Undefined while its state is unknown. */
   readonly reported: number | undefined;
+  /** When it last reported having gone on or off, by the monotonic clock. */
+  readonly switchedMs: number;
   /** A motorised valve confirms "off" before it is closed. */
   readonly travel: Pick<ValveTravel, "endMs" | "phase">;
   /** The longest time on that is set in the device itself, or Infinity. */

@@ -71,3 +71,32 @@ it("takes no reading from a replay whose notice has come late", async () => {
   await home.run(1_000);
   expect((await home.state("air")).values).toEqual({});
 });
+
+it("switches off a Tasmota heater that has booted on, although only its last boot message arrives", async () => {
+  const home = await Home.start();
+  const plug = home.broker.addPlug("plug", home.clock);
+  await home.add("heater", { ...HEATER, mqtt: { tasmota: "plug" } });
+  await home.run(10_000);
+  home.broker.publish("tele/plug/INFO3", { Info3: { RestartReason: "Power On" } });
+  plug.switch(true);
+  await home.run(1_000);
+  expect(plug.isOn).toBe(false);
+});
+
+it("does not extend a valve's own limit after a restart, although the first questions about it are lost", async () => {
+  const home = await Home.start();
+  const plug = Object.assign(home.broker.addPlug("plug", home.clock), { pulseSeconds: 20 });
+  await home.add("valve", { kind: "switch", class: "valve", mqtt: { tasmota: "plug" } });
+  await home.set("valve", "on");
+  const obey = plug.onMessage.bind(plug);
+  plug.onMessage = (topic, payload) => (topic.includes("PulseTime") ? undefined : obey(topic, payload));
+  home.broker.sent.length = 0;
+  await home.restart();
+  await home.run(1_000);
+  plug.onMessage = obey;
+  await home.run(5_000);
+  expect(plug.isOn).toBe(true);
+  expect(home.broker.sent).not.toContain("cmnd/plug/POWER ON");
+  await home.run(5_000);
+  expect(plug.isOn).toBe(false);
+});

@@ -96,7 +96,9 @@ export class OutputReconciler {
   command(value: number): void {
     const { reported, wanted } = this;
     const isKnown = wanted.isConfirmed && reported.value === Math.round(value);
-    if (isKnown && value > 0 && !this.#mayRepeatOn())
+    // A run from before a restart may be under a limit that the device has yet to name.
+    const mayRestartLimit = wanted.value === undefined && this.#isLimitUnknown;
+    if (isKnown && value > 0 && (mayRestartLimit || !this.#mayRepeatOn()))
       return wanted.accept(value, wanted.value === undefined ? "commanded" : wanted.source);
     wanted.command(value);
     // ESPHome, for one, does not answer a command that changes nothing.
@@ -131,6 +133,11 @@ export class OutputReconciler {
     this.#verification.cancel();
     this.wanted.close();
     this.reported.close();
+  }
+
+  get #isLimitUnknown(): boolean {
+    const { endpoint, traits } = this.reported;
+    return traits.maxOnMs === undefined && endpoint.dialect.traitQueries !== undefined;
   }
 
   get #failsSafe(): boolean {
@@ -225,10 +232,9 @@ export class OutputReconciler {
   }
 
   #renew(): void {
-    const { endpoint, traits, value = 0 } = this.reported;
+    const { value = 0 } = this.reported;
     if (value === 0 || this.#owner.settings().pulseMs !== undefined) return;
-    const mayHaveLimit = traits.maxOnMs === undefined && endpoint.dialect.traitQueries !== undefined;
-    if (mayHaveLimit && this.#questionsForLimit++ < MAX_QUESTIONS_FOR_LIMIT) this.verifySoon();
+    if (this.#isLimitUnknown && this.#questionsForLimit++ < MAX_QUESTIONS_FOR_LIMIT) this.verifySoon();
     else this.wind();
   }
 

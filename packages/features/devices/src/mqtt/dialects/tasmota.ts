@@ -40,7 +40,8 @@ export function tasmota(
   const power = Number(part) === 1 ? "POWER" : `POWER${part}`;
   const powerTopics = [...new Set([power, `POWER${part}`])].map((each) => topicOf("stat", each));
   const result = topicOf("stat", "RESULT");
-  const bootInfo = topicOf("tele", "INFO1");
+  // Either can get lost.
+  const bootTopics = [topicOf("tele", "INFO1"), topicOf("tele", "INFO3")];
   const isOutput = kind === "switch" || kind === "dimmer";
 
   function readOutput(topic: string, fields: PayloadFields): Report {
@@ -86,8 +87,8 @@ export function tasmota(
     ignoresStopAtRest: true,
     powerOnAdvice: "Enter PowerOnState 0 in its console",
     clearTimer: [command(`TimedPower${part}`)],
-    noticeTopics: [bootInfo],
-    notice: (topic) => (topic === bootInfo ? { type: "started" } : undefined),
+    noticeTopics: bootTopics,
+    notice: (topic) => (bootTopics.includes(topic) ? { type: "started" } : undefined),
     read: isOutput ? readOutput : readInput,
     set: (value, traits) => [
       ...(kind === "dimmer" && value > 0

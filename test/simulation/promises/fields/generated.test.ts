@@ -117,6 +117,7 @@ const DEVICE_CONTEXTS: readonly Input[] = [
     riseWithinSeconds: 600,
   })),
   { kind: "cover", openGpio: 1, closeGpio: 2 },
+  { kind: "cover", mqtt: { tasmota: "blind" } },
   { kind: "thermostat", heat: "heater", cool: "fan" },
 ];
 const STATE = { device: "door", is: "on" };
@@ -127,11 +128,7 @@ const RULE_CONTEXTS: readonly Input[] = [
   {},
 ];
 /** The page saves these defaults by leaving them out. */
-const RULE_DEFAULTS: readonly string[] = [
-  "confirm = false",
-  'afterRestart = "off"',
-  "actions.0.wait = false",
-];
+const RULE_DEFAULTS: readonly string[] = ["confirm = false", "actions.0.wait = false"];
 
 /** A duration needs a state to stay in, and a job's name needs an event about jobs. */
 function withCompleteTrigger(rule: Input): Input {

@@ -131,6 +131,8 @@ export class MqttNode {
   }
 
   #onExit(): void {
+    // A reboot cuts the power after the process has ended, which must not look like a crash.
+    if (this.machine.state === "off") return;
     if (this.#session !== undefined) this.#broker.disconnect(this.#session.client);
     this.directory = undefined;
     for (const watcher of this.watchers) watcher.onExit?.();

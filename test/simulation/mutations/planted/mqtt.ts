@@ -104,7 +104,7 @@ export const mqttMutations: readonly Mutation[] = [
     replace: "",
     why: "A fresh reading survives an orderly reboot.",
     invariant: "readings",
-    hunt,
+    hunt: { ...hunt, weights: { stop: 1 } },
   },
   {
     name: "mqtt-button-presses-itself",

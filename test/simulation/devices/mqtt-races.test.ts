@@ -100,3 +100,17 @@ it("does not extend a valve's own limit after a restart, although the first ques
   await home.run(5_000);
   expect(plug.isOn).toBe(false);
 });
+
+it("leaves a valve closed whose own limit has run out during a restart, although it does not name that limit again", async () => {
+  const home = await Home.start();
+  const plug = Object.assign(home.broker.addPlug("plug", home.clock), { pulseSeconds: 20 });
+  await home.add("valve", { kind: "switch", class: "valve", mqtt: { tasmota: "plug" } });
+  await home.set("valve", "on");
+  const obey = plug.onMessage.bind(plug);
+  plug.onMessage = (topic, payload) => (topic.includes("PulseTime") ? undefined : obey(topic, payload));
+  home.broker.sent.length = 0;
+  await home.restart(30_000);
+  await home.run(5_000);
+  expect(home.broker.sent).not.toContain("cmnd/plug/POWER ON");
+  expect(plug.isOn).toBe(false);
+});

@@ -107,6 +107,11 @@ export class MqttOutput implements MqttConnection, RemoteSwitch {
     if (value > 0) this.#device.verifySoon();
   }
 
+  assumeOwnLimit(limitMs: number): void {
+    const { reported } = this.#device;
+    reported.traits = { maxOnMs: limitMs, ...reported.traits };
+  }
+
   resendNextWrite(): void {
     this.#mustResend = true;
   }

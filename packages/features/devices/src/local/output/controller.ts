@@ -225,7 +225,7 @@ export class OutputController implements Controller {
 
   snapshot(): OutputSnapshot | undefined {
     if (this.#pin.held === undefined && !this.#guard.isAdopted) return undefined;
-    return { ...this.#guard.snapshot(), usedMs: this.#usedMs };
+    return { ...this.#guard.snapshot(), usedMs: this.#usedMs, ownLimitMs: this.#ownLimitMs };
   }
 
   expectOff(rule: string, deadline: Deadline | undefined): void {
@@ -292,6 +292,7 @@ export class OutputController implements Controller {
   }
 
   async #restore(held: HeldPin): Promise<void> {
+    if (held.remote !== undefined) this.#resumed.recallOwnLimit(held.remote);
     if (this.#guard.isAdopted) return this.#takeOver(held);
     await abortable(this.#components.snapshots.inheritance.refresh(), this.#components.shutdown);
     const settings = this.#adoption.settingsForRestoring;

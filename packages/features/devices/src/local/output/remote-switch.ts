@@ -20,6 +20,8 @@ export interface RemoteSwitch {
   firstReport(): Promise<void>;
   /** Makes the reported value the wanted one, without a command to the device. */
   adopt(value: number): void;
+  /** Sets `ownLimitMs`, unless the device has named its limit. */
+  assumeOwnLimit(limitMs: number): void;
   /** Has the next write reach the device even if its value is unchanged. */
   resendNextWrite(): void;
   /** Replaces an "on" that the device has not confirmed with "off", and ends the write that waits for it. */

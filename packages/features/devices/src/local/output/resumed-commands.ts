@@ -17,6 +17,7 @@ import { type Command, overrideEndOf, timedEndOf } from "./decision.ts";
 import type { Intent } from "./intent.ts";
 import type { OutputPin } from "./output-pin.ts";
 import { maxOnMsOf } from "./position.ts";
+import type { RemoteSwitch } from "./remote-switch.ts";
 import { afterRestartOf, keepsOwnState } from "./restart.ts";
 import { type OutputSnapshot, type Pause, pauseOf, readOutput, readSavedPosition } from "./snapshot.ts";
 
@@ -56,6 +57,14 @@ export class ResumedCommands {
       const fromCard = snapshots.open(fromSavedOutput(output));
       this.#resumePause(fromCard, () => readSavedPosition(fromCard)?.pause);
     }
+  }
+
+  /** A run must not come back after the device's own limit, even if the question about that limit gets lost. */
+  recallOwnLimit(remote: RemoteSwitch): void {
+    const { record, snapshots } = this.#components;
+    const snapshot = snapshots.inherited(record().id);
+    const { ownLimitMs = Infinity } = (snapshot && readOutput(snapshot)) ?? {};
+    if (ownLimitMs !== Infinity) remote.assumeOwnLimit(ownLimitMs);
   }
 
   stop(): void {

@@ -33,6 +33,8 @@ export interface OutputSnapshot extends IntentSnapshot {
   readonly offSinceMs: number;
   /** See `usedBeforePause`. */
   readonly usedMs?: number | undefined;
+  /** See `RemoteSwitch.ownLimitMs`. */
+  readonly ownLimitMs?: number | undefined;
 }
 
 /** An "off" for a time. */
@@ -87,6 +89,7 @@ const snapshotSchema = ({ instant }: Times, command: z.ZodType<Command>): z.ZodT
     switchedMs: instant.catch(-Infinity),
     offSinceMs: instant.catch(-Infinity),
     usedMs: z.number().optional(),
+    ownLimitMs: z.number().catch(Infinity).optional(),
     commands: z.object({
       latest: command.optional(),
       pause: command.optional(),

@@ -37,6 +37,19 @@ describe("a Zigbee heater that does not answer", () => {
     expect(home.broker.sent).toContain('zigbee2mqtt/heater/set {"state":"OFF"}');
   });
 
+  it("is not shown as off for longer because it repeats its announcement", async () => {
+    const home = await Home.start();
+    await home.add("heater", HEATER);
+    home.broker.publish("zigbee2mqtt/heater", { state: "OFF", linkquality: 90 });
+    await home.run(10_000);
+    const announcement = { type: "device_announce", data: { friendly_name: "heater" } };
+    home.broker.publish("zigbee2mqtt/bridge/event", announcement);
+    await home.run(1_500);
+    home.broker.publish("zigbee2mqtt/bridge/event", announcement);
+    await home.run(1_000);
+    expect((await home.state("heater")).values).toEqual({});
+  });
+
   it("is not shown as off because of a replay that follows the command", async () => {
     const home = await Home.start();
     await home.add("heater", HEATER);

@@ -55,8 +55,7 @@ export class ReportedState {
     this.#settings = settings;
     this.#listener = listener;
     this.#question = new SingleTimer(components.clock, () => {
-      // It has said nothing since it started, and may have come on with its power.
-      if (this.canAsk && this.#doubt?.untilMs === Infinity) this.#distrustOff(1);
+      if (this.#isOffInDoubt) this.#distrustOff(1);
       this.ask();
       listener.onStatus();
     });
@@ -98,15 +97,21 @@ export class ReportedState {
 
   /** Doubts that the next reports show somebody's wish, and checks the state once it has settled. */
   suspect(cause: Doubt): void {
+    // A device that repeats its announcement must not be shown as off for longer.
+    if (!this.#isOffInDoubt) this.#question.set(ANSWER_WITHIN_MS);
     this.mayHaveLostTimer = true;
     this.#doubt = { cause, untilMs: Infinity };
-    this.#question.set(ANSWER_WITHIN_MS);
   }
 
   close(): void {
     this.#question.cancel();
     this.travel.cancel();
     this.endpoint.close();
+  }
+
+  /** It was off, has said nothing since it started, and may have come on with its power. */
+  get #isOffInDoubt(): boolean {
+    return this.value === 0 && this.canAsk && this.#doubt?.untilMs === Infinity;
   }
 
   #awaitAnswer(): void {

@@ -58,6 +58,10 @@ const corrected: readonly { readonly at: RegExp; readonly why: string }[] = [
     why: "The default is still UTC in a mesh without a time zone, as those of earlier releases are.",
   },
   {
+    at: /^(POST|PUT) \/api\/v1\/(rules|rules\/\{name\}|rule-previews): body\.onStale: default:/,
+    why: "The old default switched off outputs that the rule had not switched on, such as a paused router. Cut-offs still apply.",
+  },
+  {
     at: /^GET \/api\/v1\/backups: body\.items: was \[\]/,
     why: "A restored mesh lists the backup that it came from. Without it, rules, jobs and other signed parts could not be restored.",
   },

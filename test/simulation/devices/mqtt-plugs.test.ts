@@ -208,7 +208,7 @@ describe("a plug that release 0.3.0 has switched off", () => {
     const problemsAfterReboot = async (meanwhile?: () => Promise<void>) => {
       await home.reboot(meanwhile);
       await settle(home);
-      return (await home.problems()).filter(({ text }) => text.includes("upgrade"));
+      return (await home.problems()).filter(({ text }) => text?.includes("upgrade"));
     };
     expect(await problemsAfterReboot()).toEqual([]);
     const forgetStates = () => home.machine().statesFile.write("{}");

@@ -89,7 +89,7 @@ export class Board {
         const start = hardware.start.bind(hardware);
         hardware.start = async (signal) => {
           await start(signal);
-          this.simulation = hardware.simulation;
+          this.simulation = hardware.simulation ?? undefined;
           for (const [gpio, level] of this.#inputs) this.drive(gpio, level);
         };
         return watchedPins(hardware, () => {

@@ -192,14 +192,19 @@ export class OutputReconciler {
     const cause = !isOn && this.#timer.hasRunOut ? "timer" : doubt;
     this.#timer.clear();
     // The controller is about to end the run as well, and knows why.
-    if (!isOn && owner.terms().untilMs - this.#components.machineTime.uptimeMs() < MARGIN_MS)
-      return void wanted.accept(0, "commanded");
+    if (!isOn && owner.terms().untilMs - this.#components.machineTime.uptimeMs() < MARGIN_MS) {
+      wanted.accept(0, "commanded");
+      return undefined;
+    }
     const response = responseTo(
       { isOn, doubt: cause, wasCommanded: wanted.source === "commanded" },
       { settings: owner.settings(), traits: reported.traits, use: owner.use() },
     );
     if (response === "follow") return this.#follow(value);
-    if (response === "restore") return void wanted.command(wanted.value ?? 0);
+    if (response === "restore") {
+      wanted.command(wanted.value ?? 0);
+      return undefined;
+    }
     this.command(0);
     return SWITCHED_BY_ITSELF;
   }

@@ -127,3 +127,13 @@ it("leaves a valve closed whose own limit has run out during a restart, although
   expect(home.broker.sent).not.toContain("cmnd/plug/POWER ON");
   expect(plug.isOn).toBe(false);
 });
+
+it("does not send a bare POWER, which can cancel a limit, to a valve whose state is lost", async () => {
+  const home = await Home.start();
+  const plug = Object.assign(home.broker.addPlug("plug", home.clock), { pulseSeconds: 20 });
+  const obey = plug.onMessage.bind(plug);
+  plug.onMessage = (topic, payload) => (topic.endsWith("STATE") ? undefined : obey(topic, payload));
+  await home.add("valve", { kind: "switch", class: "valve", mqtt: { tasmota: "plug" } });
+  await home.run(60_000);
+  expect(home.broker.sent.map((message) => message.trim())).not.toContain("cmnd/plug/POWER");
+});

@@ -91,7 +91,7 @@ export class ReportedState {
     const { fallbackQueries = [], queries, traitQueries = [] } = this.endpoint.dialect;
     if (withTraits || this.traits.maxOnMs === undefined) this.endpoint.send(traitQueries);
     this.endpoint.send(queries);
-    if (this.#unanswered.count > 0 && !this.#hasEverAnswered) this.endpoint.send(fallbackQueries);
+    if (this.#needsFallback) this.endpoint.send(fallbackQueries);
     this.#awaitAnswer();
   }
 
@@ -107,6 +107,13 @@ export class ReportedState {
     this.#question.cancel();
     this.travel.cancel();
     this.endpoint.close();
+  }
+
+  /** The fallback question can cancel the device's own limit, so it is a last resort unless there is known to be none. */
+  get #needsFallback(): boolean {
+    const { maxOnMs } = this.traits;
+    if (this.#hasEverAnswered) return false;
+    return maxOnMs === undefined ? this.isMute : maxOnMs === Infinity && this.#unanswered.count > 0;
   }
 
   /** It was off, has said nothing since it started, and may have come on with its power. */

@@ -2,12 +2,14 @@
 import { execFileSync } from "node:child_process";
 import { getRootStatus, replaceRoot } from "@pi-controller/access/contract";
 import { createClient } from "@pi-controller/client";
+import { getClock } from "@pi-controller/nodes/contract";
 import { opensslVerify } from "@pi-controller/trust/certificates-testing";
 import { afterEach, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { uncorrected } from "./corrected.ts";
 import { legacyRelease, recordings, releases } from "./releases.ts";
+import type { Player } from "./session.ts";
 import { startFor } from "./stored-data.ts";
 
 const CLAIMS = [
@@ -19,12 +21,24 @@ const CLAIMS = [
 const ADMIN_PASSWORD = "correct-horse-battery";
 const isSkipped = skipWithout(capabilities.fakeTime) || skipWithout(capabilities.mounts);
 
+function clientOf(player: Player) {
+  const credentials = { bearer: player.names.get("program") ?? "" };
+  return createClient({ baseUrl: player.peer().url, credentials });
+}
+
+/** The data is from another boot, so the peer first waits for the time. Until then it refuses to restore history. */
+async function untilTimeIsKnown(player: Player) {
+  const client = clientOf(player);
+  await expect.poll(() => client.call(getClock, {})).toMatchObject({ source: expect.any(String) });
+}
+
 describe.skipIf(isSkipped).each(recordings("data.json"))("data stored by $commit", ({ commit, recorded }) => {
   const cleanup = new Cleanup();
   afterEach(() => cleanup.run());
 
   it.each(CLAIMS.filter(([, occasion]) => occasion in recorded))("%s", async (_claim, occasion) => {
     const player = await startFor(cleanup, { ...recorded, commit }, occasion);
+    if (occasion === "recent") await untilTimeIsKnown(player);
     expect(uncorrected(await player.differences(recorded[occasion] ?? []))).toEqual([]);
   });
 
@@ -35,7 +49,7 @@ describe.skipIf(isSkipped).each(recordings("data.json"))("data stored by $commit
   it("serves the release's root certificate until an admin replaces it", async () => {
     const player = await startFor(cleanup, { ...recorded, commit }, "found");
     const { url } = player.peer();
-    const client = createClient({ baseUrl: url, credentials: { bearer: player.names.get("program") ?? "" } });
+    const client = clientOf(player);
     const servedRoot = async () => (await fetch(`${url}/root.pem`)).text();
     const verifyWith = async (root: string) => {
       const peerTimeMs = Date.parse((await fetch(`${url}/healthz`)).headers.get("date") ?? "");

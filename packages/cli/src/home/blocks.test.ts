@@ -111,3 +111,25 @@ it.each([
   await apply(home(`${rule}, onStale: off`));
   expect((await apply(home(rule))) === "Nothing to change.\n").toBe(isKept);
 });
+
+it.each([
+  ["without", "keeps an output on", WATER],
+  ["without", "blocks", dry()],
+  [
+    "without",
+    "pauses at a time of day",
+    'name: rest, when: { at: "03:00", timeZone: UTC }, actions: [{ set: pump, value: off, for: 10s }]',
+  ],
+  ["with", "keeps an output off", dry("keep: [{ device: pump, value: off }]")],
+  [
+    "with",
+    "switches by an input",
+    "name: fill, when: { device: float, to: open }, actions: [{ set: pump, value: on }]",
+  ],
+])("exports %s onStale: off a rule that %s", async (form, _does, rule) => {
+  const { apply, mesh } = createMesh();
+  await apply(home(`${rule}, onStale: off`));
+  const exported = await exportHome(mesh);
+  expect(/rules:.*onStale/s.test(exported)).toBe(form === "with");
+  expect(await apply(exported)).toBe("Nothing to change.\n");
+});

@@ -23,7 +23,8 @@ export async function exportHome(mesh: Pick<Mesh, "call" | "names" | "timeZone">
   const home: Record<string, unknown> = { ...(timeZone && { timeZone }), ...(location && { location }) };
   const lists = new Map<string, object[]>();
   for (const section of [devices, rules, views, jobs, apps] as readonly Section[]) {
-    const items = await section.load(patientCaller(mesh));
+    const stored = await section.load(patientCaller(mesh));
+    const items = stored.map((item) => section.shortened?.(item) ?? item);
     // 0.1.0 would refuse both sections, and 0.2.0 the views.
     if ((section === apps || section === views) && items.length === 0) continue;
     const sorted = items.toSorted((one, other) => one.name.localeCompare(other.name, "en"));

@@ -20,6 +20,8 @@ export interface Section<Spec extends Item = Item> {
   inOrderOfSaving?<Entry extends { readonly spec: Spec }>(items: readonly Entry[]): Entry[];
   /** Whether a stored item stays as it is, although the file's differs from it. */
   satisfies?(stored: Spec, wanted: Spec): boolean;
+  /** Leaves out of an export the settings that make no difference to this item. */
+  shortened?(spec: Spec): Spec;
   load(mesh: Caller): Promise<readonly Spec[]>;
   /** The names of the items that must be saved again even if they are unchanged. */
   unfinished?(mesh: Caller): Promise<readonly string[]>;

@@ -39,6 +39,7 @@ import {
   timeZoneOfRule,
   updateRule,
   withOnStale,
+  withoutNeedlessOnStale,
 } from "@pi-controller/rules/contract";
 import { MeshError, standardUnit } from "@pi-controller/schema";
 import * as z from "zod";
@@ -79,6 +80,13 @@ export function isSequence(item: Item): boolean {
   return "kind" in item && item.kind === "sequence";
 }
 
+/** Release 0.3.0 filled in `onStale: off`. An unchanged file takes that away only from a pause, which it would make endless. */
+function ruleSatisfies(stored: RuleSpec, wanted: RuleSpec): boolean {
+  if (isDeepStrictEqual(withoutNeedlessOnStale(stored), wanted)) return true;
+  const pauses = outputsOf(wanted).some((output) => onlyPauses(wanted, output));
+  return !pauses && isDeepStrictEqual(stored, withOnStale(wanted));
+}
+
 export const rules: Section<RuleSpec> = {
   key: "rules",
   noun: "rule",
@@ -89,10 +97,8 @@ export const rules: Section<RuleSpec> = {
   inTimeZone: (rule, timeZone) => ruleInTimeZone(rule, timeZone),
   withTimeZone: (rule, timeZone) => ruleWithTimeZone(rule, () => timeZone),
   load: async (mesh) => (await mesh.call(listRules, {})).items.map(specOf),
-  // Release 0.3.0 filled in `onStale: off`. An unchanged file takes that away only from a pause, which it would make endless.
-  satisfies: (stored, wanted) =>
-    isDeepStrictEqual(stored, withOnStale(wanted)) &&
-    !outputsOf(wanted).some((output) => onlyPauses(wanted, output)),
+  shortened: withoutNeedlessOnStale,
+  satisfies: ruleSatisfies,
   unfinished: async (mesh) =>
     (await mesh.call(listRules, {})).items
       .filter(({ needsSaving }) => needsSaving === true)

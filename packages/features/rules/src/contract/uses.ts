@@ -67,6 +67,16 @@ export function withOnStale<Spec extends RuleSpec>(spec: Spec): Spec {
   return { ...spec, onStale: spec.onStale ?? "off" };
 }
 
+/** Leaves out an `onStale: off` where the rule does the same without it, whatever its devices are. */
+export function withoutNeedlessOnStale(spec: RuleSpec): RuleSpec {
+  const { onStale, ...others } = spec;
+  const { actions = [], keep = [] } = spec;
+  const keepsOff = keep.some(({ value }) => isOff(value));
+  const hasRunToEnd =
+    watchedBy(spec).length > 0 && actions.some(({ type }) => type === "set" || type === "wait");
+  return onStale === "off" && !keepsOff && !hasRunToEnd ? others : spec;
+}
+
 /** The entries of its `block`, in their long form. */
 export function blocksOf({ block = [] }: Pick<RuleSpec, "block">): BlockEntry[] {
   return block.map((entry) => (typeof entry === "string" ? { device: entry } : entry));

@@ -1,7 +1,7 @@
 // Zigbee devices that follow the Zigbee Cluster Library. They live in the test's process, so they outlast the bridge.
 import type { Attributes, Notification, Request } from "./frames.ts";
 
-/** What Zigbee2MQTT has learned of a device while pairing it. */
+/** Zigbee2MQTT's record of a paired device. */
 interface Model {
   readonly modelId: string;
   readonly hasBattery: boolean;

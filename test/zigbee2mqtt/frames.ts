@@ -1,4 +1,4 @@
-// What the radio and the devices send each other, as lines of JSON. Clusters, commands and attributes have zigbee-herdsman's names.
+// Frames between the radio and the devices, as lines of JSON. Clusters, commands and attributes have zigbee-herdsman's names.
 
 export type Attributes = Readonly<Record<string, number>>;
 
@@ -11,7 +11,7 @@ export interface Request {
   readonly payload: Attributes;
 }
 
-/** What a device sends unasked. */
+/** An unsolicited frame from a device. */
 export type Notification =
   | { readonly type: "announce" }
   | { readonly type: "report"; readonly cluster: string; readonly attributes: Attributes }

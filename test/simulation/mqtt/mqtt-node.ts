@@ -28,7 +28,7 @@ const CONNECTS_IN_MS = 10;
 /** This long after it has connected, a node has had time to subscribe. */
 const LISTENS_AFTER_MS = 3_000;
 
-/** What can be seen of a node from outside. */
+/** A node's observable state. */
 export interface NodeWatcher {
   onReceived?(message: Message): void;
   /** Also called for a message that is then lost. */

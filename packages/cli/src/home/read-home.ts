@@ -29,7 +29,7 @@ import { homeTokenLimit } from "./token-limit.ts";
 
 export interface FileItem<Spec extends Item = Item> extends Place {
   readonly spec: Spec;
-  /** What to send instead of `spec`: the item without the time zone that the plan has filled in. */
+  /** Sent instead of `spec`: the item without the time zone that the plan has filled in. */
   readonly request?: Spec;
 }
 

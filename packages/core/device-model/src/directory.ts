@@ -29,7 +29,7 @@ export interface RuleHandOver {
   settled(): Promise<void>;
   /** Whether a device is as the previous peer left it. */
   wasKept(device: string): boolean;
-  /** What is at stake if a rule that sets these devices resumes. Devices of other nodes do not count. */
+  /** The risk if a rule that sets these devices resumes. Devices of other nodes do not count. */
   classOf(devices: readonly string[]): ResumeClass;
   /** Tells the output guard when a rule is going to end its own command, in case the peer dies first. Undefined withdraws that. */
   expectOff(device: string, rule: string, deadline: Deadline | undefined): void;

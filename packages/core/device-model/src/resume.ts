@@ -3,7 +3,7 @@
 /** `restart` is a planned one, as for an upgrade. `reboot` is any other orderly stop, which makes the outputs safe. */
 export type OutageCause = "restart" | "crash" | "reboot" | "power-cut" | "old-card";
 
-/** What has happened since a snapshot was taken. */
+/** The interruption since a snapshot was taken. */
 export interface Outage {
   readonly cause: OutageCause;
   /**
@@ -15,7 +15,7 @@ export interface Outage {
   readonly wasStopped: boolean | undefined;
 }
 
-/** What is at stake if something resumes, from the least to the most. */
+/** The risk if something resumes, from the least to the most. */
 const RESUME_CLASSES = [
   // It switches nothing on, like a reading, an average or a pause.
   "passive",

@@ -1,4 +1,4 @@
-// What this node's rules ask of its outputs: demands and blocks.
+// The demands and blocks that this node's rules place on its outputs.
 import { isDeepStrictEqual } from "node:util";
 import type { Demand, RuleBlock, RuleBlocks } from "@pi-controller/device-model";
 import type { Unsubscribe } from "@pi-controller/runtime";

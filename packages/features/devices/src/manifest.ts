@@ -72,7 +72,7 @@ export const manifest = defineManifest({
       needsRealDisk: true,
       ifLost: "this node's sensors need new report URLs",
     },
-    /** What this node's rules and devices were doing at an orderly stop. The next start removes it. */
+    /** The state of this node's rules and devices at an orderly stop. The next start removes it. */
     snapshots: {
       name: "snapshots.json",
       whenFull: "spill",

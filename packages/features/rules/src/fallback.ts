@@ -1,4 +1,4 @@
-// What a rule does with each of its outputs while its input is lost. Safe to import in a browser.
+// How a rule treats each of its outputs while its input is lost. Safe to import in a browser.
 import { type DeviceInfo, type FallbackDemand, isHazardousClass } from "@pi-controller/device-model";
 import type { Keep, RuleSpec } from "./contract/schemas.ts";
 import { isOff, onlyPauses, settingsOf, watchedBy } from "./contract/uses.ts";

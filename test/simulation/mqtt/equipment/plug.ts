@@ -19,9 +19,9 @@ export interface Plug extends Part {
   readonly address: { readonly tasmota: string } | { readonly zigbee2mqtt: string };
   /** Whether messages can pass between it and the broker. */
   readonly isReachable: boolean;
-  /** What a message says about this plug, if anything. */
+  /** This plug's state according to a message, if any. */
   reportIn(message: Message): "on" | "off" | "started" | undefined;
-  /** What a message tells this plug to do, if anything. */
+  /** A message's command for this plug, if any. */
   commandIn(message: Message): "on" | "off" | undefined;
 }
 

@@ -7,7 +7,7 @@ import { type Plug, Relay, type RelayOptions } from "./plug.ts";
 const TELE_PERIOD_MS = 300_000;
 const POWER_ON_STATES = { off: 0, on: 1, previous: 3 } as const;
 
-/** What all Tasmota devices have in common. Without more, it can stand for a button. */
+/** The behaviour of all Tasmota devices. Without more, it can stand for a button. */
 export class Tasmota implements Part {
   readonly name: string;
   readonly address: { readonly tasmota: string };

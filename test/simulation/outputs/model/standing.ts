@@ -46,7 +46,7 @@ export function isDelayDecidable(state: NodeState, { run: { judgement, owedDelay
   );
 }
 
-/** What it kept off stays off at once. It runs in full if it had not begun, or while nobody knows how much of it is left. */
+/** An output that it kept off stays off at once. It runs in full if it had not begun, or while nobody knows how much of it is left. */
 function resumeDelay(state: NodeState, rule: RunningRule, either: Either): void {
   const { run, spec } = rule;
   const old = run.owedDelay;

@@ -349,7 +349,7 @@ export interface Climate {
   /** Whether it had lost its sensor when the last process ended. */
   wasBlind?: boolean;
   rise?: Rise | undefined;
-  /** What a planned restart passes on to the next process. */
+  /** The state that a planned restart passes on to the next process. */
   earlierRise?: Rise | undefined;
   isOff: boolean;
   isManual: boolean;

@@ -8,7 +8,7 @@ import { type Day, expectTimes, SECOND_MS, spring } from "../calendar.ts";
 import { House, type Pi } from "../house.ts";
 import { type ExampleKey, findExample } from "./find-example.ts";
 
-/** What a page says about one of its examples. */
+/** A page's claims about one of its examples. */
 export interface Scenario extends ExampleKey {
   /** The devices that the example takes for granted: their settings in YAML, by name. */
   readonly given?: Readonly<Record<string, string>>;
@@ -24,7 +24,7 @@ function at(time: string): number {
 
 /** One example in a house, with which a test acts like a reader of the page: step by step. */
 export class Trial {
-  /** What every BME280 and DS18B20 reads. NaN is a failure. */
+  /** The reading of every BME280 and DS18B20. NaN is a failure. */
   celsius = 20;
   readonly #scenario: Scenario;
   #text: string;

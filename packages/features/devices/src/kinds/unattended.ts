@@ -75,7 +75,7 @@ export function unattendedWarningOf(settings: DeviceSettings): string | undefine
   return isUnlimited && isHazardousClass(settings.class) ? UNATTENDED_FOREVER : undefined;
 }
 
-/** What is at stake if a device resumes its work after an outage. @param options as for `unattendedMsOf` */
+/** The risk if a device resumes its work after an outage. @param options as for `unattendedMsOf` */
 export function resumeClassOf(settings: DeviceSettings, { isRegulated = false } = {}): ResumeClass {
   const isDoor = settings.kind === "cover" && ["door", "garage", "gate"].includes(settings.class ?? "");
   if (isDoor || settings.pulseMs !== undefined || settings.afterRestart === "off") return "never";

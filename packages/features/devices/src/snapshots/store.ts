@@ -32,7 +32,7 @@ export class SnapshotStore implements Snapshots, Service {
     return this.#isRestarting;
   }
 
-  /** What the previous peer has left. @throws before `loaded` has resolved */
+  /** The previous peer's snapshots. @throws before `loaded` has resolved */
   get inheritance(): Inheritance {
     if (this.#inheritance === undefined) throw new TypeError("The snapshots are not loaded yet");
     return this.#inheritance;

@@ -143,7 +143,7 @@ export class Interruption {
     return status !== "ok" || activeBlocks(protection).some(({ isUnknown }) => isUnknown === true);
   }
 
-  /** What its pause is waiting for. */
+  /** The event that ends its pause. */
   #awaited(): string | undefined {
     const { devices, trust } = this.#components;
     const starting = this.#progress.paused?.find((device) => devices.stateOf(device).status === "unknown");

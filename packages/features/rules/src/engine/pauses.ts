@@ -96,7 +96,7 @@ export function finishesWithoutInput(devices: Devices, spec: RuleSpec, next: num
   const isHarmless = (action: Action): boolean =>
     action.type !== "set" || isOff(action.value) || paused.includes(action.device);
   const done = lastSetsOf(actions.slice(0, next));
-  // What it has switched on is withdrawn, and without a class that may be the valve which a paused pump needs.
+  // Its on commands are withdrawn, and an output without a class may be the valve which a paused pump needs.
   const mayBeNeeded = ({ device, value }: ActionOf<"set">): boolean =>
     !isOff(value) &&
     !paused.includes(device) &&

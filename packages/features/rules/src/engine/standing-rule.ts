@@ -161,7 +161,7 @@ export class StandingRule implements RunningRule {
     this.#components.onProgress();
   }
 
-  /** What is kept off stays off after any outage. What is kept on comes back only after a short one, and if nobody has set it since. */
+  /** An output kept off stays off after any outage. One kept on comes back only after a short one, and if nobody has set it since. */
   #resumeDelay(): void {
     const { clock, devices } = this.#components;
     const inherited = this.#inherited;

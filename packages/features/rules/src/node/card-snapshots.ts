@@ -1,4 +1,4 @@
-// What the card holds of a rule's snapshot in case of a power cut. Each change costs a write, so readings are left out.
+// The part of a rule's snapshot that is saved in case of a power cut. Each change costs a write, so readings are left out.
 import { MINUTE_MS } from "@pi-controller/schema";
 import type { Action } from "../contract/index.ts";
 import { endOf } from "../engine/effects.ts";
@@ -7,7 +7,7 @@ import { pausedBy } from "../engine/pauses.ts";
 import { type Devices, firstStepsOf, switchedOffBy } from "../engine/sequence.ts";
 import { type Duration, listOrNone, type RuleSnapshot } from "../engine/snapshot.ts";
 
-/** What matters after a boot. A time that has run out is left out, so that its end costs no write. */
+/** The state needed after a boot. A time that has run out is left out, so that its end costs no write. */
 export function withTimers(snapshot: RuleSnapshot, nowMs: number): RuleSnapshot {
   const { held, offDelay, pendingOff, progress, run, wasFalse } = snapshot;
   const isUnderWay = (progress?.next ?? progress?.paused) !== undefined || endOf(progress?.effects) > nowMs;

@@ -39,7 +39,7 @@ const storedRuleSchema = ruleRecordSchema.extend({
 });
 export type StoredRule = z.infer<typeof storedRuleSchema>;
 
-/** What other nodes get to see of a rule. */
+/** The published form of a rule. */
 export function publicationOf(record: StoredRule): PublishedRule {
   const { author, followsZone, jobGrants, revision, signature, spec, updatedAt } = record;
   // Enabling a rule signs it again, so the signatures of a disabled one do not matter.

@@ -61,7 +61,7 @@ export class SnapshotKeeper {
   readonly #renewal: SingleTimer;
   #latest: RuleSnapshot;
   #written: RuleSnapshot;
-  /** What the card should hold, as of the last update. */
+  /** The snapshots to save, as of the last update. */
   #wantedText = "";
   #unkeep: Unsubscribe | undefined;
   #isInherited = true;
@@ -88,7 +88,7 @@ export class SnapshotKeeper {
     return this.#latest;
   }
 
-  /** What a rule that starts now begins with. Only the first start inherits from the previous peer. */
+  /** The initial state of a rule that starts now. Only the first start inherits from the previous peer. */
   takePast(): Past {
     const { handOver, snapshots } = this.#components.devices;
     const { snapshot: stored } = this.#record;

@@ -1,10 +1,10 @@
-// What an output on MQTT does when contact is lost, or the device does something unexpected. These are pure functions.
+// How an output on MQTT reacts when contact is lost, or the device does something unexpected. These are pure functions.
 import { type DeviceSettings, isHazardousClass } from "../../contract/index.ts";
 import { failsSafe, type OutputUse } from "../../kinds/unattended.ts";
 import type { Traits } from "../../mqtt/dialects/dialect.ts";
 
 /**
- * What may explain a change, other than somebody's wish:
+ * Possible causes of a change, other than somebody's wish:
  * - `start`: the device has booted or reconnected. It then also obeys any command that the broker has retained.
  * - `absence`: it was out of reach.
  * - `timer`: the timer that we had set has run out.

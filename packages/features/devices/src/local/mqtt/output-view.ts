@@ -1,4 +1,4 @@
-// What people see of an output on MQTT. Its value is always one that the device has reported.
+// The displayed state of an output on MQTT. Its value is always one that the device has reported.
 import type { DeviceState } from "@pi-controller/device-model";
 import { NOT_SWITCHED_OFF } from "../../mqtt/address.ts";
 import { problemOf } from "../driver.ts";

@@ -14,14 +14,14 @@ const ECHOES_WITHIN_MS = 3_000;
 const TOLERANCE_PERCENT = 2;
 
 /**
- * What a report shows about the motor.
+ * The motor's state according to a report.
  * - `moving`: it says so, or its position has changed.
  * - `halted`: it says that it has stopped.
  * - `unchanged`: it has measured the same position again.
  */
 export type Sign = "moving" | "halted" | "unchanged";
 
-/** What a cover has said about itself, and whether it may be moving. It does no I/O. Times are by the monotonic clock. */
+/** A cover's reported state, and whether it may be moving. It does no I/O. Times are by the monotonic clock. */
 export class ReportedCover {
   position: number | undefined;
   /** Whether the position has come from a cache. */

@@ -29,7 +29,7 @@ interface Listener {
   onStatus(): void;
 }
 
-/** What a switch or dimmer has said about itself. It asks the device until it knows, and never commands it. */
+/** The reported state of a switch or dimmer. It asks the device until it knows, and never commands it. */
 export class ReportedState {
   readonly endpoint: Endpoint;
   readonly travel: ValveTravel;

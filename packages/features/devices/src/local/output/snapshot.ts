@@ -1,4 +1,4 @@
-// What an output's controller leaves for the next peer.
+// The state that an output's controller leaves for the next peer.
 // That peer may be a later or an earlier release, so only add optional fields.
 
 import { type Actor, actorSchema, type ReasonSource } from "@pi-controller/device-model";

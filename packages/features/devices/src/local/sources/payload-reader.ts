@@ -24,7 +24,7 @@ export interface PayloadReading {
   readonly notations: Notations;
 }
 
-/** What a sensor has sent before. */
+/** A sensor's earlier messages. */
 export interface Earlier {
   /** Where the settings fix no name or unit, a change of either is refused. */
   readonly notations?: Notations | undefined;

@@ -34,6 +34,7 @@ import type {
 import type { EventBus } from "@pi-controller/telemetry";
 import type { Trust } from "@pi-controller/trust";
 import type { BackupPart } from "./backup.ts";
+import type { ConflictSource } from "./conflicts.ts";
 import type { MetricsCollector } from "./metrics.ts";
 import type { OldCardPart } from "./old-card.ts";
 import type { ProblemSource } from "./problems.ts";
@@ -72,6 +73,8 @@ export interface Feature {
   readonly signedRecords?: readonly SignedRecordSource[];
   /** The problems of the things that it runs. */
   readonly problems?: ProblemSource;
+  /** The edits of its resources that have lost to concurrent ones. */
+  readonly conflicts?: ConflictSource;
 
   // Services start in the order of these four lists, and stop in reverse. Most features need only the last.
   /** Started first, before the documents and the network. */

@@ -1,4 +1,5 @@
 import { Emitter, SerialQueue, type Unsubscribe } from "@pi-controller/runtime";
+import { hasSeen } from "./lineage.ts";
 import type { StateMap } from "./state/index.ts";
 import {
   type Versioned,
@@ -11,6 +12,8 @@ import {
 export interface SecretEntry<Stored, Secret> {
   readonly record: Stored;
   readonly secret?: Secret | undefined;
+  /** The secrets of its lost edits, until those are restored or discarded. */
+  readonly lostSecrets?: Secret[] | undefined;
 }
 
 export interface WithSecret extends Versioned {
@@ -19,7 +22,7 @@ export interface WithSecret extends Versioned {
 }
 
 export interface SecretSettingsOptions<Stored extends WithSecret, Secret>
-  extends Omit<VersionedCollectionOptions<Stored>, "copy"> {
+  extends Omit<VersionedCollectionOptions<Stored>, "copy" | "onReconciled"> {
   readonly file: Pick<StateMap<SecretEntry<Stored, Secret>>, "all" | "load" | "set">;
   /** Must cover a salt that is part of the secret. Otherwise members could test guesses against the record. */
   readonly digestOfSecret: (secret: Secret) => string;
@@ -48,9 +51,9 @@ export class SecretSettings<Stored extends WithSecret, Secret> {
       copy: {
         all: () => this.all().map(({ record }) => record),
         get: (key) => this.get(key)?.record,
-        put: (key, record) =>
-          this.#update(key, (entry) => this.#entryOf(record, [entry?.secret, this.#arriving.get(record)])),
+        put: (key, record) => this.#update(key, (entry) => this.#replaced(entry, record)),
       },
+      onReconciled: () => this.#eraseSettledSecrets(),
     });
   }
 
@@ -82,7 +85,10 @@ export class SecretSettings<Stored extends WithSecret, Secret> {
     const key = this.#options.keyOf(record);
     this.#arriving.set(record, secret);
     await this.records.keep(record).finally(() => this.#arriving.delete(record));
-    await this.#update(key, (entry) => entry && this.#entryOf(entry.record, [entry.secret, secret]));
+    await this.#update(
+      key,
+      (entry) => entry && { ...entry, secret: this.#secretOf(entry.record, [entry.secret, secret]) },
+    );
     const entry = this.get(key);
     return entry?.secret !== undefined && entry.record.secretDigest === record.secretDigest;
   }
@@ -90,15 +96,38 @@ export class SecretSettings<Stored extends WithSecret, Secret> {
   /** Erases this node's copy of a secret, unless the record has changed. */
   drop(record: Stored): Promise<void> {
     return this.#update(this.#options.keyOf(record), (entry) =>
-      entry?.record === record ? { record } : entry,
+      entry?.record === record ? { ...entry, secret: undefined } : entry,
     );
   }
 
-  #entryOf(record: Stored, candidates: readonly (Secret | undefined)[]): SecretEntry<Stored, Secret> {
+  #replaced(entry: SecretEntry<Stored, Secret> | undefined, record: Stored): SecretEntry<Stored, Secret> {
+    const lost = [...(entry?.lostSecrets ?? [])];
+    if (entry?.secret !== undefined && !hasSeen(record, entry.record)) lost.push(entry.secret);
+    const secret = this.#secretOf(record, [entry?.secret, this.#arriving.get(record), ...lost]);
+    return withLostSecrets({ record, secret }, lost);
+  }
+
+  async #eraseSettledSecrets(): Promise<void> {
+    const { digestOfSecret, keyOf } = this.#options;
+    const isNeeded = (secret: Secret): boolean =>
+      // An unverified record may be the one that restores it.
+      [...this.records.lost.open().map(({ record }) => record), ...this.records.unverified()].some(
+        ({ secretDigest }) => secretDigest === digestOfSecret(secret),
+      );
+    for (const { lostSecrets, record } of this.all()) {
+      if (lostSecrets === undefined || lostSecrets.every(isNeeded)) continue;
+      await this.#update(
+        keyOf(record),
+        (entry) => entry && withLostSecrets(entry, entry.lostSecrets?.filter(isNeeded) ?? []),
+      );
+    }
+  }
+
+  #secretOf(record: Stored, candidates: readonly (Secret | undefined)[]): Secret | undefined {
     const { digestOfSecret, isDeletion } = this.#options;
     const matches = (secret: Secret | undefined) =>
       secret !== undefined && digestOfSecret(secret) === record.secretDigest;
-    return { record, secret: isDeletion(record) ? undefined : candidates.find(matches) };
+    return isDeletion(record) ? undefined : candidates.find(matches);
   }
 
   #update(
@@ -108,9 +137,17 @@ export class SecretSettings<Stored extends WithSecret, Secret> {
     return this.#writes.run(async () => {
       const before = this.get(key);
       const after = change(before);
-      if (after?.record === before?.record && after?.secret === before?.secret) return;
+      const fields = ["record", "secret", "lostSecrets"] as const;
+      if (fields.every((field) => after?.[field] === before?.[field])) return;
       await this.#options.file.set(key, after);
       this.#changed.emit();
     });
   }
+}
+
+function withLostSecrets<Stored, Secret>(
+  { record, secret }: SecretEntry<Stored, Secret>,
+  lostSecrets: Secret[],
+): SecretEntry<Stored, Secret> {
+  return lostSecrets.length === 0 ? { record, secret } : { record, secret, lostSecrets };
 }

@@ -1,7 +1,12 @@
+import { isDeepStrictEqual } from "node:util";
 import type { Collection, CollectionDefinition } from "@pi-controller/document";
 import type { CallContext } from "@pi-controller/procedures";
-import { Reconciler, SerialQueue, type Service, Subscriptions } from "@pi-controller/runtime";
-import { MeshError, type SignatureProblem } from "@pi-controller/schema";
+import { Reconciler, randomInteger, SerialQueue, type Service, Subscriptions } from "@pi-controller/runtime";
+import { MeshError, REVISION_FIELD, type SignatureProblem } from "@pi-controller/schema";
+import type { Conflict } from "./conflicts.ts";
+import { type Edit, hasSeen, nextLineage } from "./lineage.ts";
+import { type LostEdit, LostEdits } from "./lost-edits.ts";
+import type { ConflictOptions } from "./record-conflicts.ts";
 import type { RequiredRights, SignedRecord, SignedRecordSource } from "./signatures.ts";
 import type { SignedCollectionComponents } from "./signed-collection.ts";
 import { refusalOf, type Signer, signRecord } from "./signing.ts";
@@ -10,7 +15,11 @@ import type { StateMap } from "./state/index.ts";
 /** How far a version may be ahead of the Unix time in ms. A century allows for any clock that is merely wrong. */
 export const MAX_VERSION_LEAD = 100 * 365 * 86_400_000;
 
-export interface Versioned {
+/** Added to the version of an edit that must beat concurrent ones, even if their node's clock is a year fast. */
+const CAUTIOUS_LEAD = 2 * 365 * 86_400_000;
+
+/** Its schema needs the `lineageField`. */
+export interface Versioned extends Edit {
   /** 0 stands for a value from before the setting was signed. */
   readonly version: number;
   /** Null or empty if there is none. Such a record is not listed, and not written back to the document. */
@@ -34,8 +43,7 @@ export function ownCopyIn<Stored>(file: StateMap<Stored>): OwnCopy<Stored> {
   };
 }
 
-export interface VersionedCollectionComponents extends Omit<SignedCollectionComponents, "signatures"> {
-  readonly signatures: Pick<SignedCollectionComponents["signatures"], "problemOf">;
+export interface VersionedCollectionComponents extends SignedCollectionComponents {
   readonly documents: SignedCollectionComponents["documents"] & { readonly localRefusal?: Error | undefined };
   /** Unix time in ms. */
   readonly now: () => number;
@@ -46,7 +54,7 @@ export interface VersionedCollectionOptions<Stored extends Versioned> {
   readonly kind: string;
   readonly collection: CollectionDefinition<Stored>;
   readonly copy: OwnCopy<Stored>;
-  /** The SHA-256 that the user signs, in hexadecimal. It must cover the version, and ignore a `signature` field. */
+  /** The SHA-256 that the user signs, in hexadecimal. It must cover the version, and ignore `signature` and `lineage`. */
   readonly digestOf: (record: Omit<Stored, "signature">) => string;
   readonly keyOf: (record: Stored) => string;
   readonly rightsOf: (record: Stored) => RequiredRights;
@@ -56,6 +64,10 @@ export interface VersionedCollectionOptions<Stored extends Versioned> {
   readonly isDeletion: (record: Stored) => boolean;
   /** See `SignedRecord.remove`. Without a remover, a record that this node has not accepted can still be discarded. */
   readonly removerOf: (record: Stored) => SignedRecord["remove"];
+  /** How lost edits are shown and restored. */
+  readonly conflicts?: ConflictOptions<Stored>;
+  /** Called at the end of each pass of the service. */
+  readonly onReconciled?: () => Promise<void>;
   /** Decides between different records of the same version. By default the greater digest wins. */
   readonly winsTie?: (record: Stored, other: Stored) => boolean;
   /** Other evidence for a record whose signature is not valid. */
@@ -72,11 +84,12 @@ interface Check {
 /**
  * Signed settings of which the newest version counts. Each node keeps its own copy of what it has verified, and writes that
  * back if a member deletes it from the mesh document or rolls it back. An accepted record stays in effect when its signature
- * lapses. Either start this as a service, or call `reconcile`.
+ * lapses, and one that loses to a concurrent edit becomes a conflict. Either start this as a service, or call `reconcile`.
  */
 export class VersionedCollection<Stored extends Versioned> implements Service, SignedRecordSource {
   readonly name: string;
   readonly kind: string;
+  readonly lost: LostEdits<Stored>;
   readonly #components: VersionedCollectionComponents;
   readonly #options: VersionedCollectionOptions<Stored>;
   readonly #digests = new WeakMap<Stored, string>();
@@ -84,12 +97,15 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
   readonly #writes = new SerialQueue();
   readonly #subscriptions = new Subscriptions();
   readonly #reconciler: Reconciler;
+  /** This run's id in lineages. */
+  #writer: string | undefined;
 
   constructor(components: VersionedCollectionComponents, options: VersionedCollectionOptions<Stored>) {
     this.kind = options.kind;
     this.name = options.collection.name;
     this.#components = components;
     this.#options = options;
+    this.lost = new LostEdits(components, options.collection);
     this.#reconciler = new Reconciler(components, {
       pass: () => this.reconcile(),
       failureMessage: `Could not update this node's copy of ${this.name}`,
@@ -100,7 +116,11 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
   async start(): Promise<void> {
     const reconcile = () => this.#reconciler.trigger();
     // The statement that introduces a signer may arrive after their record.
-    this.#subscriptions.add(this.#document.observe(reconcile), this.#components.trust.observe(reconcile));
+    this.#subscriptions.add(
+      this.#document.observe(reconcile),
+      this.lost.observe(reconcile),
+      this.#components.trust.observe(reconcile),
+    );
     reconcile();
   }
 
@@ -136,6 +156,32 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
     return Math.max(this.#options.copy.get(key)?.version ?? 0, claimed) + 1;
   }
 
+  /**
+   * The version for a user's edit. It follows the time, so that the later of two concurrent edits wins.
+   *
+   * @param options.isCautious the edit withdraws access or keeps a protection, and so beats those that do not
+   */
+  newVersion(key: string, { isCautious = false }: { readonly isCautious?: boolean } = {}): number {
+    const version = Math.max(this.nextVersion(key), Math.floor(this.#components.now()));
+    return isCautious ? version + CAUTIOUS_LEAD : version;
+  }
+
+  /** For entity tags. It changes with every edit, but not when a signature is renewed. It is `none` if the resource does not exist. */
+  revisionOf(key: string): string {
+    const own = this.#options.copy.get(key);
+    return own === undefined || this.#options.isDeletion(own) ? "none" : this.#digestOf(own).slice(0, 16);
+  }
+
+  /**
+   * @param subject such as "The view kitchen"
+   * @throws MeshError FAILED_PRECONDITION if the caller has read another revision than this node's
+   */
+  requireRevision(key: string, subject: string, { ifMatch }: Pick<CallContext, "ifMatch">): void {
+    if (ifMatch === undefined || ifMatch.includes(this.revisionOf(key))) return;
+    const fields = [{ field: REVISION_FIELD, message: "is not the current revision" }];
+    throw new MeshError("FAILED_PRECONDITION", `${subject} has changed since you read it`, { fields });
+  }
+
   /** Verifies a record's signature, once for each state of users and members. @returns undefined if it is valid */
   async problemOf(record: Stored): Promise<SignatureProblem | undefined> {
     const { signatures, trust } = this.#components;
@@ -158,11 +204,20 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
   }
 
   /**
-   * Signs a record as the caller, without storing it.
+   * Signs an edit of this node's record as the caller, without storing it.
    *
    * @throws MeshError PERMISSION_DENIED if other nodes would refuse it; the disk's error if this node runs from memory
    */
-  async sign(unsigned: Omit<Stored, "signature">, signer: Signer): Promise<Stored> {
+  sign(unsigned: Omit<Stored, "signature">, signer: Signer): Promise<Stored> {
+    const { conflicts, copy, keyOf } = this.#options;
+    if (conflicts === undefined) return this.#sign(unsigned, signer);
+    const draft = unsigned as Stored;
+    this.#writer ??= randomInteger(this.#components.random, 2 ** 48).toString(36);
+    const lineage = nextLineage(copy.get(keyOf(draft)), this.#writer, draft.version);
+    return this.#sign({ ...draft, lineage }, signer);
+  }
+
+  async #sign(unsigned: Omit<Stored, "signature">, signer: Signer): Promise<Stored> {
     // The own copy would take the record, which would then be in effect although publishing it has failed.
     const { localRefusal } = this.#components.documents;
     if (localRefusal !== undefined) throw localRefusal;
@@ -178,7 +233,23 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
   keep(record: Stored): Promise<void> {
     const { copy, keyOf } = this.#options;
     return this.#writes.run(async () => {
-      if (this.#isNewer(record, copy.get(keyOf(record)))) await copy.put(keyOf(record), record);
+      const own = copy.get(keyOf(record));
+      if (!this.#isNewer(record, own)) return;
+      if (own?.signature && !hasSeen(record, own) && this.#differs(record, own)) await this.#addLost(own);
+      await copy.put(keyOf(record), record);
+    });
+  }
+
+  /** The lost edits that a user has signed, unless their resource has since become the same. */
+  async conflicts(): Promise<Conflict[]> {
+    const { conflicts } = this.#options;
+    const edits = await this.#verifiedLost();
+    if (conflicts === undefined || edits.length === 0) return [];
+    const { conflictOf } = await import("./record-conflicts.ts");
+    return edits.flatMap((edit) => {
+      const current = this.#winnerOver(edit);
+      if (current === undefined || !this.#differs(edit.record, current)) return [];
+      return [conflictOf(this, { ...this.#options, conflicts }, { current, edit })];
     });
   }
 
@@ -188,7 +259,7 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
     await (own?.signature ? this.#document.put(key, own) : this.#document.delete(key));
   }
 
-  /** Keeps the document's newer records that it can verify. It writes nothing to the document, so it never waits for a peer. */
+  /** Keeps the document's newer records that it can verify. It waits for a peer only to list a lost edit, for up to 3 s. */
   async adopt(): Promise<void> {
     for (const record of this.unverified()) if (await this.isAcceptable(record)) await this.keep(record);
   }
@@ -202,6 +273,12 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
       const own = copy.get(key);
       if (own?.signature && this.#isNewer(own, this.#published(key))) await this.publish(key);
     }
+    for (const edit of await this.#verifiedLost()) {
+      // Somebody has made the lost edit again by hand.
+      const current = this.#winnerOver(edit);
+      if (current !== undefined && !this.#differs(edit.record, current)) await this.lost.settle(edit);
+    }
+    await this.#options.onReconciled?.();
   }
 
   /** Where the document and the own copy differ only in the signature, as after a renewal, gives both the valid one. */
@@ -228,7 +305,54 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
     }
     for (const record of this.unverified())
       listed.push(...(await this.#listed(record, { isAccepted: false })));
+    // A change of password has to carry these over too, or a node that has never seen one could not list it.
+    for (const { id, key, record } of await this.#verifiedLost()) {
+      for (const each of await this.#listed(record, { isAccepted: false }))
+        listed.push({
+          ...each,
+          key: `${key} (lost ${id})`,
+          isInEffect: false,
+          isObsolete: true,
+          remove: undefined,
+        });
+    }
     return listed;
+  }
+
+  /** Never rejects, because a full disk must not keep a withdrawal of access from taking effect. */
+  async #addLost(record: Stored): Promise<void> {
+    const { lineage, version } = record;
+    const key = this.#options.keyOf(record);
+    await this.lost
+      .add({ id: this.#digestOf(record), key, version, lineage, record })
+      .catch((error: unknown) => {
+        this.#components.logger.error({ error, key }, `Could not list a lost edit of ${this.name}`);
+      });
+  }
+
+  async #verifiedLost(): Promise<LostEdit<Stored>[]> {
+    const verified: LostEdit<Stored>[] = [];
+    for (const edit of this.lost.open()) {
+      const { id, key, record } = edit;
+      if (id !== this.#digestOf(record) || key !== this.#options.keyOf(record)) continue;
+      const isSigned = (await this.problemOf(record)) === undefined;
+      if (isSigned || (await this.#components.signatures.wasAccepted(id))) verified.push(edit);
+    }
+    return verified;
+  }
+
+  /** Undefined while this node has not accepted the winner yet. */
+  #winnerOver({ key, record }: LostEdit<Stored>): Stored | undefined {
+    const own = this.#options.copy.get(key);
+    return own !== undefined && this.#isNewer(own, record) ? own : undefined;
+  }
+
+  /** Whether two records of one key have different outcomes. */
+  #differs(one: Stored, other: Stored): boolean {
+    const { conflicts, isDeletion } = this.#options;
+    if (conflicts === undefined) return false;
+    if (isDeletion(one) || isDeletion(other)) return isDeletion(one) !== isDeletion(other);
+    return !isDeepStrictEqual(conflicts.contentOf(one), conflicts.contentOf(other));
   }
 
   async #listed(record: Stored, { isAccepted }: { readonly isAccepted: boolean }): Promise<SignedRecord[]> {
@@ -268,7 +392,7 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
         "This record's version is so high that no change could replace it. Remove it instead",
       );
     }
-    const renewed = await this.sign(record, signer);
+    const renewed = await this.#sign(record, signer);
     if (isUnverified()) await this.keep(renewed);
     await this.#resign(record, renewed.signature);
     if (copy.get(key)?.signature === renewed.signature) await this.publish(key);

@@ -61,3 +61,6 @@ export class MeshError extends Error {
 
 /** The field that a refusal names if the request can be repeated after `second-factor.verify`. */
 export const RECENT_CODE_FIELD = "secondFactor";
+
+/** The field that an error names if the caller's revision of a resource is out of date. */
+export const REVISION_FIELD = "If-Match";

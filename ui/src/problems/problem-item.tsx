@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { HelpLink } from "../components/help-link.tsx";
 import { Icon } from "../components/icon.tsx";
+import { lazyDialog } from "../components/pages.tsx";
 import { Ago } from "../components/time.tsx";
 import { useClient, useMay, usePrincipal } from "../context.ts";
 import { Named } from "../devices/live/named.tsx";
@@ -13,6 +14,8 @@ import { type Submission, SubmissionError, useSubmission } from "../forms/submis
 import { matchRoute, mayOpen } from "../route/route.ts";
 import { BrowserZoneButton } from "../time-zone/browser-zone-button.tsx";
 import { ProblemRow } from "./problem-row.tsx";
+
+const ConflictDialog = lazyDialog(async () => (await import("./conflict-dialog.tsx")).ConflictDialog);
 
 interface Properties {
   readonly problem: ProblemView;
@@ -35,6 +38,7 @@ export function ProblemItem({ problem, onChange, onNote }: Properties) {
       {key === "time zone" && may("update", "mesh") && (
         <BrowserZoneButton submission={submission} onNote={onNote} />
       )}
+      <ConflictButton problem={problem} onChange={onChange} />
       {mayDismiss && <DismissalButton problem={problem} submission={submission} />}
       {hasDetails && <Toggle title={title} isOpen={isOpen} onChange={setOpen} />}
     </>
@@ -76,6 +80,19 @@ function Toggle({ title, isOpen, onChange }: ToggleProperties) {
     >
       <Icon name={isOpen ? "up" : "down"} />
     </button>
+  );
+}
+
+/** Renders nothing unless the problem is a lost edit. */
+function ConflictButton({ onChange, problem: { key, title } }: Pick<Properties, "onChange" | "problem">) {
+  const [isOpen, setOpen] = useState(false);
+  const [, id] = /^conflict (\w+)$/.exec(key) ?? [];
+  if (id === undefined) return null;
+  return (
+    <>
+      <Button text="Restore edit…" of={title} onClick={() => setOpen(true)} />
+      {isOpen && <ConflictDialog id={id} onDone={onChange} onClose={() => setOpen(false)} />}
+    </>
   );
 }
 

@@ -20,6 +20,7 @@ export const subNouns: Readonly<Record<string, string>> = {
   "logs forwarding": "log-forwarding",
   "mesh address": "mesh-address",
   "mesh clock": "clock",
+  "mesh conflicts": "conflicts",
   "mesh flags": "flags",
   "mesh location": "location",
   "mesh locks": "locks",

@@ -3,7 +3,15 @@ import type { Problem, ProblemSource } from "@pi-controller/feature/problems";
 import { implement } from "@pi-controller/procedures";
 import { Subscriptions } from "@pi-controller/runtime";
 import { MINUTE_MS } from "@pi-controller/schema";
-import { dismissProblem, listProblems, restoreProblem } from "./contract/index.ts";
+import {
+  discardConflict,
+  dismissProblem,
+  getConflict,
+  listConflicts,
+  listProblems,
+  restoreConflict,
+  restoreProblem,
+} from "./contract/index.ts";
 import { DismissalReview } from "./dismissals.ts";
 import { Incidents } from "./incidents.ts";
 import { problemCounts } from "./metrics.ts";
@@ -33,6 +41,15 @@ export function problemsFeature(context: MeshContext, ports: ProblemsPorts): Pro
     return list;
   }
 
+  async function conflictList() {
+    return new (await import("./conflict-list.ts")).ConflictList(ports);
+  }
+
+  async function conflictProblems(): Promise<Problem[]> {
+    const conflicts = await ports.conflicts();
+    return conflicts.length === 0 ? [] : conflicts.map((await import("./conflict-list.ts")).problemOf);
+  }
+
   async function checkOwn(): Promise<readonly Problem[]> {
     await own.refresh();
     review.trigger();
@@ -47,11 +64,22 @@ export function problemsFeature(context: MeshContext, ports: ProblemsPorts): Pro
       }),
       implement(dismissProblem, async ({ id }, { requester }) => (await loadList()).dismiss(id, requester)),
       implement(restoreProblem, async ({ id }, { requester }) => (await loadList()).restore(id, requester)),
+      implement(listConflicts, async (_, { requester }) => ({
+        items: await (await conflictList()).list(requester),
+      })),
+      implement(getConflict, async ({ id }, { requester }) => (await conflictList()).get(id, requester)),
+      implement(restoreConflict, async ({ id, password }, call) =>
+        (await conflictList()).restore(id, password, call),
+      ),
+      implement(discardConflict, async ({ id }, call) => (await conflictList()).discard(id, call)),
     ],
     // The output guard reports its trips before the ordinary services start.
     storageServices: [incidents],
     services: [review],
-    problems: { current: () => [...absentNodes(components), ...incidents.list()] },
+    problems: {
+      current: () => [...absentNodes(components), ...incidents.list()],
+      onRequest: conflictProblems,
+    },
     metrics() {
       // A scrape cannot wait, so the costly checks show in the next one.
       void own.refresh(MINUTE_MS);

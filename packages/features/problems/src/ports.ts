@@ -1,4 +1,5 @@
-import type { MeshContext } from "@pi-controller/feature";
+import type { FeatureContext, MeshContext } from "@pi-controller/feature";
+import type { ConflictSource } from "@pi-controller/feature/conflicts";
 import type { ProblemSource } from "@pi-controller/feature/problems";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { MeshEvent, NodeId } from "@pi-controller/schema";
@@ -6,6 +7,9 @@ import type { MeshEvent, NodeId } from "@pi-controller/schema";
 export interface ProblemsPorts {
   /** The sources of all features, including this one's. */
   readonly sources: () => readonly ProblemSource[];
+  /** The conflicts of all features. */
+  readonly conflicts: ConflictSource;
+  readonly confirm: FeatureContext["confirm"];
   /** Calls back with the events of all features and nodes. */
   readonly observeEvents: (listener: (event: MeshEvent) => void) => Unsubscribe;
   /** The restart or shutdown that a node has announced, and not come back from. */

@@ -35,6 +35,8 @@ async function threeNodes(extra: ProblemSource = {}) {
       ];
       const problems = problemsFeature(context, {
         sources: () => sources,
+        conflicts: async () => [],
+        confirm: context.confirm,
         observeEvents: (listener) => events.on(listener),
         downtimeOf: (id) => downtime.get(context.nodes.nameOf(id)),
       });

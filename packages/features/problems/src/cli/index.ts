@@ -1,6 +1,7 @@
 import { command, type FeatureCli } from "@pi-controller/cli-kit";
 import { readProblems } from "../compat/read-problems.ts";
 import { dismissProblem, listProblems, restoreProblem } from "../contract/index.ts";
+import { conflictCommands } from "./conflicts.ts";
 import { problemsText } from "./problems-text.ts";
 
 export { problemsText };
@@ -21,5 +22,6 @@ export const cli: FeatureCli = {
       ],
     }),
     command([dismissProblem, restoreProblem], { example: "3f9a1c2e" }),
+    ...conflictCommands,
   ],
 };

@@ -32,7 +32,7 @@ export function viewsFeature(context: ViewsContext, ports: ViewsPorts): ViewsFea
       implement(contract.listViews, async (_, { requester }) => ({
         items: (await loader.ifUsed())?.views.list(requester) ?? [],
       })),
-      implement(contract.getView, async ({ name }, { requester }) => (await views()).get(name, requester)),
+      implement(contract.getView, async ({ name }, call) => (await views()).get(name, call)),
       implement(contract.setView, async (spec, call) => (await views()).set(spec, call)),
       implement(contract.deleteView, async ({ name }, call) => {
         (await tablets()).requireUnused(name);
@@ -49,6 +49,14 @@ export function viewsFeature(context: ViewsContext, ports: ViewsPorts): ViewsFea
       { kind: "view", list: async () => (await loader.ifUsed())?.views.store.records.list() ?? [] },
       { kind: "tablet", list: async () => (await loader.ifUsed())?.tablets.store.records.list() ?? [] },
     ],
+    async conflicts() {
+      const service = await loader.ifUsed();
+      if (service === undefined) return [];
+      return [
+        ...(await service.views.store.records.conflicts()),
+        ...(await service.tablets.store.records.conflicts()),
+      ];
+    },
     backupParts: [backupPart(loader, ports)],
     async findTablet(keyHash) {
       const service = await loader.ifUsed();

@@ -4,8 +4,8 @@ import { TestMesh } from "@pi-controller/feature/testing";
 import { viewsFeature } from "./feature.ts";
 import { manifest } from "./manifest.ts";
 
-/** The nodes `a` and `b`, with a few devices. */
-export async function startHome() {
+/** A mesh with a few devices. */
+export async function startHome(nodes: readonly string[] = ["a", "b"]) {
   const devices = new Set(["lamp", "door", "cellar"]);
   const ports = {
     keyOfCode: (code: string) => (code === "CODE" ? "key" : undefined),
@@ -15,6 +15,6 @@ export async function startHome() {
     manifests: [manifest],
     features: (context) => ({ views: viewsFeature(context, ports) }),
   });
-  await mesh.add("a", "b");
+  await mesh.add(...nodes);
   return { devices, mesh };
 }

@@ -1,4 +1,5 @@
 import { defineCollection } from "@pi-controller/document";
+import { lineageField } from "@pi-controller/feature/lineage";
 import { stateMap } from "@pi-controller/feature/state";
 import { dnsLabelSchema } from "@pi-controller/schema";
 import * as z from "zod";
@@ -9,6 +10,7 @@ export const namedRecordSchema = z.object({
   /** JSON text, so that a node can verify fields that it does not know. Null after a deletion. */
   content: z.string().nullable(),
   signature: z.string().max(8_192),
+  ...lineageField,
 });
 export type NamedRecord = z.infer<typeof namedRecordSchema>;
 

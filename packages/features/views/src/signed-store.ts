@@ -3,7 +3,7 @@ import { type CollectionDefinition, canonicalJson } from "@pi-controller/documen
 import type { StateMap } from "@pi-controller/feature/state";
 import { VersionedCollection } from "@pi-controller/feature/versioned-collection";
 import type { CallContext } from "@pi-controller/procedures";
-import { SerialQueue } from "@pi-controller/runtime";
+import { SerialQueue, Subscriptions } from "@pi-controller/runtime";
 import { type Access, MeshError, parseJson } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { ViewsComponents } from "./ports.ts";
@@ -19,6 +19,12 @@ interface Options<Value> {
   readonly rightsToSave: (value: Value) => readonly Access[];
   readonly rightToDelete: (name: string) => Access;
   readonly describe: (value: Value) => string;
+  /** The parts of it that users may compare in a conflict. */
+  readonly contentOf: (value: Value) => object;
+  /** See `ConflictOptions.restorerOf`. */
+  readonly restorerOf: (value: Value) => ((call: CallContext) => Promise<unknown>) | string;
+  readonly conflictNote?: string;
+  readonly needsPassword?: true;
   readonly remove: (name: string, call: CallContext) => Promise<unknown>;
 }
 
@@ -35,6 +41,7 @@ export class SignedStore<Value extends { readonly name: string }> {
   readonly #accepted = new Map<string, NamedRecord>();
   readonly #values = new WeakMap<NamedRecord, Value | undefined>();
   readonly #writes = new SerialQueue();
+  readonly #subscriptions = new Subscriptions();
 
   constructor(components: ViewsComponents, options: Options<Value>) {
     const { collection, describe, file, kind, remove, rightsToSave, rightToDelete } = options;
@@ -65,6 +72,19 @@ export class SignedStore<Value extends { readonly name: string }> {
         ({ name }) =>
         (call) =>
           remove(name, call),
+      conflicts: {
+        contentOf: (record) => {
+          const value = this.#valueOf(record);
+          return value === undefined ? {} : options.contentOf(value);
+        },
+        pageOf: () => "views",
+        note: options.conflictNote,
+        needsPassword: options.needsPassword,
+        restorerOf: (record) => {
+          const value = this.#valueOf(record);
+          return value && options.restorerOf(value);
+        },
+      },
     });
   }
 
@@ -72,10 +92,12 @@ export class SignedStore<Value extends { readonly name: string }> {
     await this.#file.load();
     for (const [name, record] of this.#file.all()) this.#accepted.set(name, record);
     await this.records.adopt();
+    this.#subscriptions.add(this.records.lost.observe(this.#components.onChange));
     await this.records.start();
   }
 
   stop(): Promise<void> {
+    this.#subscriptions.end();
     return this.records.stop();
   }
 
@@ -90,10 +112,11 @@ export class SignedStore<Value extends { readonly name: string }> {
     return record && value && { ...record, value };
   }
 
-  /** A newer value that this node cannot verify. Anybody may have written it. */
-  findUnverified(name: string): Value | undefined {
-    const record = this.records.unverifiedAt(name);
-    return record && this.#valueOf(record);
+  /** A newer value that this node cannot verify, and those that have lost a conflict. Anybody may have written them. */
+  rivalsOf(name: string): Value[] {
+    const lost = this.records.lost.open().filter(({ key }) => key === name);
+    const records = [this.records.unverifiedAt(name), ...lost.map(({ record }) => record)];
+    return records.flatMap((record) => (record && this.#valueOf(record)) ?? []);
   }
 
   /** @throws MeshError NOT_FOUND */
@@ -107,18 +130,18 @@ export class SignedStore<Value extends { readonly name: string }> {
   /**
    * @param value null deletes the object
    * @param check runs when no other write is under way
-   * @throws MeshError PERMISSION_DENIED; RESOURCE_EXHAUSTED at the limit, or if the disk is full
+   * @throws MeshError PERMISSION_DENIED; FAILED_PRECONDITION for a stale revision; RESOURCE_EXHAUSTED at the limit, or if the disk is full
    */
   write(name: string, value: Value | null, call: CallContext, check?: () => void): Promise<void> {
     const { collection, kind, limit } = this.#options;
-    const { documents, now } = this.#components;
+    const { documents } = this.#components;
     return this.#writes.run(async () => {
+      this.records.requireRevision(name, `The ${kind} ${name}`, call);
       check?.();
       if (value === null) this.require(name);
       else if (this.find(name) === undefined && this.all().length >= limit)
         throw new MeshError("RESOURCE_EXHAUSTED", `There can be at most ${limit} ${kind}s`);
-      // The time lets the later of two changes win after a partition.
-      const version = Math.max(this.records.nextVersion(name), Math.floor(now()));
+      const version = this.records.newVersion(name);
       const record = await this.records.sign(
         { name, version, content: value && JSON.stringify(value) },
         call,

@@ -40,6 +40,10 @@ export class Tablets {
       rightsToSave: () => RIGHTS_TO_PAIR,
       rightToDelete: (name) => ({ verb: "delete", resource: "tablets", name }),
       describe: ({ name, view }) => `Wall tablet ${name}, with the view ${view}`,
+      contentOf: ({ keyHash, view }) => ({ view, key: keyHash.slice(0, 8) }),
+      // Only its code proves that the tablet is still in the right hands.
+      restorerOf: () => "Pair that tablet again under another name, and discard this edit.",
+      needsPassword: true,
       remove: (name, call) => components.calls.call(deleteTablet, { name }, call),
     });
   }
@@ -94,17 +98,17 @@ export class Tablets {
     const { name, view } = entry.value;
     const userName = `tablet:${name}`;
     const items = this.#views.find(view)?.items ?? [];
-    // A change whose signature lapsed while this node was off can still take rights away.
-    const newer = this.#views.store.findUnverified(view)?.items ?? items;
-    const inBoth = (devicesOf: typeof shownDevices): string[] => {
-      const kept = new Set(devicesOf(newer));
-      return devicesOf(items).filter((device) => kept.has(device));
+    // An edit that has lost a conflict, or whose signature lapsed while this node was off, can still take rights away.
+    const rivals = this.#views.store.rivalsOf(view);
+    const inAll = (devicesOf: typeof shownDevices): string[] => {
+      const kept = rivals.map((rival) => new Set(devicesOf(rival.items)));
+      return devicesOf(items).filter((device) => kept.every((each) => each.has(device)));
     };
     const rules = [
       ...rulesFor(["get"], "views", [view]),
       // No device can have the tablet's name. It lets the tablet of an empty view get an empty list.
-      ...rulesFor(["get", "list", "watch"], "devices", [userName, ...inBoth(shownDevices)]),
-      ...rulesFor(["update"], "device-controls", inBoth(operatedDevices)),
+      ...rulesFor(["get", "list", "watch"], "devices", [userName, ...inAll(shownDevices)]),
+      ...rulesFor(["update"], "device-controls", inAll(operatedDevices)),
     ];
     return { userName, rules };
   }

@@ -1,7 +1,14 @@
 import { type CallContext, demand, type Requester } from "@pi-controller/procedures";
 import { MeshError, problemText } from "@pi-controller/schema";
-import { rightsToSave, viewProblems } from "./checks.ts";
-import { deleteView, MAX_VIEWS, storedViewSchema, type View, type ViewSpec } from "./contract/index.ts";
+import { missingText, rightsToSave, viewProblems } from "./checks.ts";
+import {
+  deleteView,
+  MAX_VIEWS,
+  setView,
+  storedViewSchema,
+  type View,
+  type ViewSpec,
+} from "./contract/index.ts";
 import { filterItems, shownDevices } from "./items.ts";
 import type { ViewsComponents } from "./ports.ts";
 import { deletedDevicesCollection, viewsCollection } from "./records.ts";
@@ -23,6 +30,9 @@ export class Views {
       rightsToSave,
       rightToDelete: (name) => ({ verb: "delete", resource: "views", name }),
       describe: ({ name }) => `View ${name}`,
+      contentOf: ({ name: _, ...content }) => content,
+      conflictNote: "Until you decide, a wall tablet gets only the devices that both versions give it.",
+      restorerOf: (view) => (call) => components.calls.call(setView, this.#withoutMissing(view), call),
       remove: (name, call) => components.calls.call(deleteView, { name }, call),
     });
   }
@@ -48,8 +58,8 @@ export class Views {
   }
 
   /** @throws MeshError NOT_FOUND */
-  get(name: string, requester: Requester): View {
-    return this.#withWarnings(this.#specOf(this.store.require(name)), requester);
+  get(name: string, call: CallContext): View {
+    return this.#answer(this.#specOf(this.store.require(name)), call);
   }
 
   /** @throws MeshError INVALID_ARGUMENT naming each faulty item; as `SignedStore.write` */
@@ -60,7 +70,7 @@ export class Views {
       if (fields.length > 0)
         throw new MeshError("INVALID_ARGUMENT", `Invalid view: ${problemText(fields)}`, { fields });
     });
-    return this.#withWarnings(spec, call.requester);
+    return this.#answer(spec, call);
   }
 
   /** Takes a deleted device out of all views, so that no wall tablet inherits a later device of that name. */
@@ -72,6 +82,17 @@ export class Views {
       for (const old of deleted.all().filter((each) => each.view === view && each.version < version))
         await deleted.delete(`${view}/${old.device}`);
     }
+  }
+
+  #answer(view: ViewSpec, call: CallContext): View {
+    call.tell?.({ revision: this.store.records.revisionOf(view.name) });
+    return this.#withWarnings(view, call.requester);
+  }
+
+  #withoutMissing(view: ViewSpec): ViewSpec {
+    const exists = (device: string, channel?: string): boolean =>
+      missingText(this.#components.deviceOf, device, channel) === undefined;
+    return { ...view, items: filterItems(view.items, exists) };
   }
 
   #specOf({ name, value, version }: Entry<ViewSpec>): ViewSpec {

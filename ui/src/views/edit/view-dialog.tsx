@@ -12,6 +12,7 @@ import { useFavourites } from "../../devices/tiles/favourites.ts";
 import { derivedName } from "../../forms/derived-name.ts";
 import { Checkbox, Field, toggledIn } from "../../forms/fields.tsx";
 import { FormDialog } from "../../forms/form.tsx";
+import { useRevisedSave } from "../../forms/revision.tsx";
 import { useLoaded } from "../../session/session-context.ts";
 import { titleOf } from "../layout.ts";
 import { hiddenDevices, itemOf, type Row, rowOf } from "./draft.ts";
@@ -20,15 +21,17 @@ import { ItemList } from "./item-list.tsx";
 interface Properties {
   /** Undefined for a new view, which starts with the user's favourites. */
   readonly view: View | undefined;
+  readonly revision: string | null;
   readonly devices: readonly ListedDevice[];
   readonly taken: readonly string[];
   readonly onDone: (view: View) => void;
   readonly onClose: () => void;
 }
 
-export function ViewDialog({ devices, taken, view, ...callbacks }: Properties) {
+export function ViewDialog({ devices, revision, taken, view, ...callbacks }: Properties) {
   const client = useClient();
   const { userName } = usePrincipal();
+  const revised = useRevisedSave(revision);
   const [favourites] = useFavourites();
   const [displayName, setDisplayName] = useState(view === undefined ? "" : titleOf(view));
   const [users, setUsers] = useState<readonly string[]>(view === undefined ? [userName] : (view.users ?? []));
@@ -39,12 +42,13 @@ export function ViewDialog({ devices, taken, view, ...callbacks }: Properties) {
   const save = async (): Promise<View> => {
     if (displayName.trim() === "") throw fieldError("Invalid view", "displayName", "must not be empty");
     const name = view?.name ?? derivedName("view", { displayName }, taken);
-    return client.call(setView, {
+    const spec = {
       name,
       ...(displayName !== name && { displayName }),
       ...(users.length > 0 && { users: [...users] }),
       items: rows.map(itemOf),
-    });
+    };
+    return revised((options) => client.call(setView, spec, options));
   };
   return (
     <FormDialog

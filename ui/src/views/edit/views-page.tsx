@@ -1,4 +1,4 @@
-import { deleteView, type View } from "@pi-controller/views/contract";
+import { deleteView, getView, type View } from "@pi-controller/views/contract";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
 import { ListTable } from "../../components/list-table.tsx";
@@ -9,6 +9,7 @@ import { useUserNames } from "../../components/user-name.tsx";
 import { useClient, useMay } from "../../context.ts";
 import { WithDevices } from "../../devices/live/with-devices.tsx";
 import { FormDialog } from "../../forms/form.tsx";
+import { WithLatest } from "../../forms/revision.tsx";
 import { navigate } from "../../route/location.ts";
 import { titleOf, viewPath } from "../layout.ts";
 import { useViews } from "../use-views.ts";
@@ -41,6 +42,20 @@ function ViewsSection({
   const nameOf = (user: string) => people.find(({ name }) => name === user)?.displayName ?? user;
   const [editing, setEditing] = useState<View | "new" | null>(null);
   const [deleting, setDeleting] = useState<View | null>(null);
+  const form = (view: View | undefined, revision: string | null) => (
+    <WithDevices>
+      {(devices) => (
+        <ViewDialog
+          view={view}
+          revision={revision}
+          devices={devices}
+          taken={views.map(({ name }) => name)}
+          onDone={({ name }) => void reload().then(() => navigate(viewPath(name)))}
+          onClose={() => setEditing(null)}
+        />
+      )}
+    </WithDevices>
+  );
   return (
     <Section
       title="All views"
@@ -71,18 +86,14 @@ function ViewsSection({
           </>
         )}
       />
-      {editing !== null && (
-        <WithDevices>
-          {(devices) => (
-            <ViewDialog
-              view={editing === "new" ? undefined : editing}
-              devices={devices}
-              taken={views.map(({ name }) => name)}
-              onDone={({ name }) => void reload().then(() => navigate(viewPath(name)))}
-              onClose={() => setEditing(null)}
-            />
-          )}
-        </WithDevices>
+      {editing === "new" && form(undefined, "none")}
+      {editing !== null && editing !== "new" && (
+        <WithLatest
+          load={(client, call) => client.callWithRevision(getView, { name: editing.name }, call)}
+          onClose={() => setEditing(null)}
+        >
+          {form}
+        </WithLatest>
       )}
       {deleting !== null && (
         <FormDialog

@@ -77,6 +77,7 @@ export const getView = procedure({
   input: z.strictObject({ name }),
   output: viewSchema,
   right: { verb: "get", resource: "views", name: "name" },
+  isRevised: true,
   errors: ["NOT_FOUND"],
   http: { method: "GET", path: `${path}/{name}` },
 });
@@ -90,6 +91,7 @@ export const setView = procedure({
   output: viewSchema,
   right: { verb: "update", resource: "views", name: "name" },
   changes: "configuration",
+  isRevised: true,
   errors: ["RESOURCE_EXHAUSTED"],
   http: { method: "PUT", path: `${path}/{name}` },
 });
@@ -101,6 +103,7 @@ export const deleteView = procedure({
   output: z.null(),
   right: { verb: "delete", resource: "views", name: "name" },
   changes: "configuration",
+  isRevised: true,
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
   http: { method: "DELETE", path: `${path}/{name}` },
 });

@@ -14,7 +14,7 @@ export interface ConflictSide {
 export interface Conflict {
   /** Such as `view`. */
   readonly kind: string;
-  /** Identifies the lost edit within its kind, on every node. It must differ if the edit does. */
+  /** Identifies it within its kind, on every node. It must change with either side, so that users act only on what they have compared. */
   readonly key: string;
   readonly lost: ConflictSide;
   readonly current: ConflictSide;

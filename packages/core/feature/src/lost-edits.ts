@@ -70,10 +70,7 @@ export class LostEdits<Stored extends object> {
   async add(edit: LostEdit<Stored>): Promise<void> {
     const covers = (entry: Entry<Stored>): boolean =>
       entry.id === edit.id ||
-      (entry.key === edit.key &&
-        entry.lineage !== undefined &&
-        entry.version > edit.version &&
-        hasSeen(entry, edit));
+      (entry.key === edit.key && entry.version > edit.version && hasSeen(entry, edit));
     if (!this.#entries.all().some(covers)) await this.#entries.put(edit.id, edit);
   }
 

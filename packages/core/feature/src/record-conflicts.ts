@@ -45,7 +45,7 @@ export function conflictOf<Stored extends Versioned>(
   const rights = rightsOf(isDeletion(lost) ? current : lost);
   return {
     kind,
-    key: edit.id,
+    key: `${edit.id} ${current.version}`,
     lost: sideOf(lost),
     current: sideOf(current),
     page: conflicts.pageOf(current),

@@ -3,7 +3,10 @@ import { defineCollection } from "@pi-controller/document";
 import { defineManifest } from "@pi-controller/schema";
 import { describe, expect, it, vi } from "vitest";
 import * as z from "zod";
+import { lineageField } from "./lineage.ts";
 import { SecretSettings } from "./secret-settings.ts";
+// The virtual clock does not wait for `import()`.
+import "./record-conflicts.ts";
 import { stateMap } from "./state/index.ts";
 import { TestMesh } from "./testing/index.ts";
 
@@ -12,9 +15,14 @@ const schema = z.object({
   colour: z.string().nullable(),
   secretDigest: z.string().nullable(),
   signature: z.string(),
+  ...lineageField,
 });
 const collection = defineCollection({ name: "lamp", schema });
-const entrySchema = z.object({ record: schema, secret: z.string().optional() });
+const entrySchema = z.object({
+  record: schema,
+  secret: z.string().optional(),
+  lostSecrets: z.array(z.string()).optional(),
+});
 const manifest = defineManifest({
   name: "lamp",
   resources: {},
@@ -42,6 +50,7 @@ async function startMesh(...names: readonly string[]) {
         describe: ({ colour }) => `${colour}`,
         isDeletion: ({ colour }) => colour === null,
         removerOf: () => remove,
+        conflicts: { contentOf: ({ colour }) => ({ colour }), pageOf: () => "lamp" },
       });
       const loader = { name: "file", start: () => settings.load(), stop: async () => {} };
       return { lamp: { file, settings, services: [loader, settings.records] } };
@@ -213,5 +222,68 @@ describe("a setting's secret", () => {
     await set("a", "red");
     await set("b", colour, { secret });
     expect(lamp("a").settings.get(KEY)?.secret).toBeUndefined();
+  });
+});
+
+describe("a lost edit", () => {
+  async function afterSplit() {
+    const home = await startMesh("a", "b");
+    home.mesh.partition(["b"]);
+    await home.set("a", "red", { secret: "of red" });
+    await home.set("b", "green");
+    await home.set("b", "blue");
+    home.mesh.heal();
+    await home.settle();
+    const [conflict] = await home.lamp("b").settings.records.conflicts();
+    async function resolve(action: "discard" | "restore", user = "ada") {
+      await home.mesh.run(
+        Promise.resolve(conflict?.[action]?.(home.mesh.caller({ at: "b", user }), undefined)),
+      );
+      await home.settle();
+    }
+    return { ...home, resolve };
+  }
+
+  it("gets its secret back when a node without that secret restores it", async () => {
+    const { lamp, mesh, resolve } = await afterSplit();
+    await mesh.restart("a");
+    await resolve("restore");
+    expect(lamp("a").settings.get(KEY)).toEqual({
+      record: expect.objectContaining({ colour: "red" }),
+      secret: "of red",
+    });
+  });
+
+  it("has its secret erased when it is discarded", async () => {
+    const { lamp, resolve } = await afterSplit();
+    await resolve("discard");
+    expect(JSON.stringify(lamp("a").file.all())).not.toContain("of red");
+  });
+
+  it.each(["discard", "restore"] as const)("refuses to %s for a user who may not make it", async (action) => {
+    const { mesh, resolve } = await afterSplit();
+    mesh.users.setRights("bob", () => false);
+    await expect(resolve(action, "bob")).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
+  });
+
+  it("is among the signed records, so that a new password carries it over", async () => {
+    const { list } = await afterSplit();
+    expect((await list("b")).filter(({ isObsolete }) => isObsolete)).toMatchObject([
+      { description: "red", isInEffect: false, remove: undefined },
+    ]);
+  });
+
+  it("is listed if the winner arrives while it is being signed", async () => {
+    const { lamp, mesh, set, settle } = await startMesh("a", "b");
+    const { records } = lamp("a").settings;
+    const record = await records.sign(
+      { version: 1, colour: "red", secretDigest: null },
+      mesh.caller({ at: "a" }),
+    );
+    await set("b", "green");
+    await set("b", "blue");
+    await mesh.run(records.keep(record));
+    await settle();
+    expect(await records.conflicts()).toMatchObject([{ lost: { description: "red" } }]);
   });
 });

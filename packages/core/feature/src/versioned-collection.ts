@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Collection, CollectionDefinition } from "@pi-controller/document";
 import type { CallContext } from "@pi-controller/procedures";
-import { Reconciler, randomInteger, SerialQueue, type Service, Subscriptions } from "@pi-controller/runtime";
+import { Reconciler, SerialQueue, type Service, Subscriptions } from "@pi-controller/runtime";
 import { MeshError, REVISION_FIELD, type SignatureProblem } from "@pi-controller/schema";
 import type { Conflict } from "./conflicts.ts";
-import { type Edit, hasSeen, nextLineage } from "./lineage.ts";
+import { type Edit, hasSeen, newWriter, nextLineage } from "./lineage.ts";
 import { type LostEdit, LostEdits } from "./lost-edits.ts";
 import type { ConflictOptions } from "./record-conflicts.ts";
 import type { RequiredRights, SignedRecord, SignedRecordSource } from "./signatures.ts";
@@ -94,6 +94,7 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
   readonly #options: VersionedCollectionOptions<Stored>;
   readonly #digests = new WeakMap<Stored, string>();
   readonly #checks = new WeakMap<Stored, Check>();
+  readonly #lostVerdicts = new WeakMap<LostEdit<Stored>, boolean>();
   readonly #writes = new SerialQueue();
   readonly #subscriptions = new Subscriptions();
   readonly #reconciler: Reconciler;
@@ -212,7 +213,7 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
     const { conflicts, copy, keyOf } = this.#options;
     if (conflicts === undefined) return this.#sign(unsigned, signer);
     const draft = unsigned as Stored;
-    this.#writer ??= randomInteger(this.#components.random, 2 ** 48).toString(36);
+    this.#writer ??= newWriter(this.#components.random);
     const lineage = nextLineage(copy.get(keyOf(draft)), this.#writer, draft.version);
     return this.#sign({ ...draft, lineage }, signer);
   }
@@ -234,10 +235,22 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
     const { copy, keyOf } = this.#options;
     return this.#writes.run(async () => {
       const own = copy.get(keyOf(record));
-      if (!this.#isNewer(record, own)) return;
-      if (own?.signature && !hasSeen(record, own) && this.#differs(record, own)) await this.#addLost(own);
-      await copy.put(keyOf(record), record);
+      if (this.#isNewer(record, own)) {
+        if (own !== undefined) await this.#listIfLost(own, record);
+        await copy.put(keyOf(record), record);
+      } else if (own !== undefined && record.lineage?.writer === this.#writer) {
+        // Another node's edit arrived while this one was being signed.
+        await this.#listIfLost(record, own);
+      }
     });
+  }
+
+  /** A key's open lost edits, for a feature that obeys their restrictions. One counts until it is found to be forged. */
+  lostAt(key: string): Stored[] {
+    const edits = this.lost
+      .open()
+      .filter((edit) => edit.key === key && this.#lostVerdicts.get(edit) !== false);
+    return edits.map(({ record }) => record);
   }
 
   /** The lost edits that a user has signed, unless their resource has since become the same. */
@@ -320,7 +333,8 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
   }
 
   /** Never rejects, because a full disk must not keep a withdrawal of access from taking effect. */
-  async #addLost(record: Stored): Promise<void> {
+  async #listIfLost(record: Stored, winner: Stored): Promise<void> {
+    if (hasSeen(winner, record) || !this.#differs(winner, record)) return;
     const { lineage, version } = record;
     const key = this.#options.keyOf(record);
     await this.lost
@@ -333,12 +347,16 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
   async #verifiedLost(): Promise<LostEdit<Stored>[]> {
     const verified: LostEdit<Stored>[] = [];
     for (const edit of this.lost.open()) {
-      const { id, key, record } = edit;
-      if (id !== this.#digestOf(record) || key !== this.#options.keyOf(record)) continue;
-      const isSigned = (await this.problemOf(record)) === undefined;
-      if (isSigned || (await this.#components.signatures.wasAccepted(id))) verified.push(edit);
+      const isGenuine = await this.#isGenuine(edit);
+      this.#lostVerdicts.set(edit, isGenuine);
+      if (isGenuine) verified.push(edit);
     }
     return verified;
+  }
+
+  async #isGenuine({ id, key, record }: LostEdit<Stored>): Promise<boolean> {
+    if (id !== this.#digestOf(record) || key !== this.#options.keyOf(record)) return false;
+    return (await this.problemOf(record)) === undefined || this.#components.signatures.wasAccepted(id);
   }
 
   /** Undefined while this node has not accepted the winner yet. */

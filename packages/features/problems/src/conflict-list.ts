@@ -54,7 +54,10 @@ export class ConflictList {
   async #find(id: string, requester: Requester): Promise<Conflict> {
     const found = (await this.#visibleTo(requester)).find((conflict) => idOf(conflict) === id.toLowerCase());
     if (found !== undefined) return found;
-    throw new MeshError("NOT_FOUND", `No conflict has the id "${id}". Somebody may have resolved it`);
+    throw new MeshError(
+      "NOT_FOUND",
+      `No conflict has the id "${id}". Somebody may have resolved it, or made another edit`,
+    );
   }
 }
 

@@ -1,3 +1,4 @@
+import { LostEdits } from "@pi-controller/feature/lost-edits";
 import { describeResourceContract, type Variant } from "@pi-controller/feature/testing/resource-contract";
 import { rulesAllow } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
@@ -11,6 +12,7 @@ import {
   type ViewItem,
 } from "./contract/index.ts";
 import { startHome } from "./mesh.fixture.ts";
+import { viewsCollection } from "./records.ts";
 
 describeResourceContract("a view", async () => {
   const { mesh } = await startHome(["a", "b", "c"]);
@@ -80,6 +82,24 @@ describe("after a split", () => {
     await mesh.call(deleteTablet, { name: "kitchen" }, { at: "b" });
     mesh.heal();
     expect(await conflicts()).toMatchObject([{ kind: "tablet", restore: undefined }]);
+  });
+
+  it("a forged lost edit takes nothing from a tablet", async () => {
+    const { mesh, operable } = await withTablet();
+    const record = { name: "hall", version: 1, content: '{"name":"hall","items":[]}', signature: "forged" };
+    const edits = new LostEdits({ ...mesh.node("b"), now: () => 0 }, viewsCollection);
+    await mesh.run(edits.add({ id: "forged", key: "hall", version: 1, record }));
+    expect(await operable()).toEqual(["lamp", "door", "cellar"]);
+  });
+
+  it("a conflict gets a new key when the winner is edited", async () => {
+    const { conflicts, mesh, save } = await withTablet();
+    await save("a", ["lamp"]);
+    await save("b", ["door"]);
+    mesh.heal();
+    const [before] = await conflicts();
+    await save("a", ["cellar"]);
+    expect(await conflicts()).toMatchObject([{ key: expect.not.stringContaining(before?.key ?? "") }]);
   });
 
   it("the same edit on both sides is no conflict", async () => {

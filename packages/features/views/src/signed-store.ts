@@ -112,10 +112,9 @@ export class SignedStore<Value extends { readonly name: string }> {
     return record && value && { ...record, value };
   }
 
-  /** A newer value that this node cannot verify, and those that have lost a conflict. Anybody may have written them. */
+  /** A newer value that this node cannot verify, and those that have lost a conflict. They may only take rights away. */
   rivalsOf(name: string): Value[] {
-    const lost = this.records.lost.open().filter(({ key }) => key === name);
-    const records = [this.records.unverifiedAt(name), ...lost.map(({ record }) => record)];
+    const records = [this.records.unverifiedAt(name), ...this.records.lostAt(name)];
     return records.flatMap((record) => (record && this.#valueOf(record)) ?? []);
   }
 

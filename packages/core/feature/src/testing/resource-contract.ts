@@ -17,6 +17,8 @@ export interface ResourceUnderTest {
   >;
   /** Saves or deletes it as a user would. */
   save(at: string, variant: Variant): Promise<unknown>;
+  /** For a kind that stores something outside the node's data directory; see `TestNode.copyCard`. */
+  readonly copyCard?: (at: string) => () => void;
   read(at: string): Promise<Variant>;
   conflicts(at: string): Promise<readonly Conflict[]>;
 }
@@ -100,7 +102,7 @@ export function describeResourceContract(kind: string, create: () => Promise<Res
     it("lists an edit that the old card of its own node has overwritten", async () => {
       const trial = await start();
       await trial.save("a", 1);
-      const useOldCard = trial.mesh.node("a").copyCard();
+      const useOldCard = trial.copyCard("a");
       await trial.save("a", 2);
       await trial.mesh.crash("a");
       useOldCard();
@@ -122,6 +124,10 @@ class Trial {
   constructor(resource: ResourceUnderTest) {
     this.mesh = resource.mesh;
     this.#resource = resource;
+  }
+
+  copyCard(at: string): () => void {
+    return this.#resource.copyCard?.(at) ?? this.mesh.node(at).copyCard();
   }
 
   settle(): Promise<void> {

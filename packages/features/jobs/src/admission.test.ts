@@ -131,7 +131,7 @@ describe("a service in the mesh document", () => {
     await mesh.records.put("other", { ...signed, text: signed.text.replaceAll('"web"', '"other"') });
     await mesh.clock.advance(60_000);
     expect(mesh.started).toHaveLength(1);
-    expect(mesh.records.get("web")).toEqual(signed);
+    expect(mesh.records.get("web")).toMatchObject(signed);
     expect(mesh.problems).toMatchObject([{ message: "Ignoring a job that failed verification" }]);
   });
 });

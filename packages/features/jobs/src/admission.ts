@@ -4,6 +4,7 @@ import { type ConfirmationComponents, confirmRevision } from "./confirmation.ts"
 import { RUN_JOBS } from "./contract/jobs.ts";
 import { checkDelegated, type DelegationComponents } from "./delegation.ts";
 import type { Duty, JobStore } from "./history/job-store.ts";
+import type { LostJobs } from "./lost-jobs.ts";
 import {
   type AcceptedJob,
   digestOf,
@@ -30,6 +31,7 @@ export function rightsOf({ spec, state }: AcceptedJob): Access[] {
 
 export interface AdmissionComponents extends ConfirmationComponents, DelegationComponents {
   readonly historyLostAtMs?: number | undefined;
+  readonly lostJobs: Pick<LostJobs, "onReplaced">;
   readonly replaced: Pick<ReplacedJobs, "add">;
   readonly store: JobStore;
   /** Called after a new job or revision has been stored. */
@@ -104,12 +106,13 @@ export class Admission {
    * @returns the job as it is stored
    */
   accept(job: AcceptedJob, extraDuties: readonly Duty[] = []): AcceptedJob {
-    const { onAccepted, replaced, store } = this.#components;
+    const { lostJobs, onAccepted, replaced, store } = this.#components;
     const known = store.job(job.id);
     if (known !== undefined && !supersedes(job, known)) return known;
     const duties = [...this.#dutiesFor(job), ...extraDuties];
     store.saveJob(job, duties);
     if (known !== undefined) replaced.add(known);
+    if (known !== undefined && isStanding(job)) lostJobs.onReplaced(known, job);
     onAccepted(job, duties);
     return job;
   }

@@ -136,6 +136,7 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
         list: async () => (loader.isInUse ? (await loader.load()).signedRecords(context.signatures) : []),
       },
     ],
+    conflicts: async () => (await loader.loaded?.conflicts(context.signatures)) ?? [],
     problems: jobProblemSource(context, loader, attachments.deposits),
     metrics: () => loader.loaded?.metrics() ?? jobMetrics(NO_JOBS),
   };

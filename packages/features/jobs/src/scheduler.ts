@@ -1,4 +1,5 @@
 import type { SignedRecord, UserSignatures } from "@pi-controller/feature";
+import type { Conflict } from "@pi-controller/feature/conflicts";
 import type { MetricFamily } from "@pi-controller/feature/metrics";
 import type { Problem } from "@pi-controller/feature/problems";
 import type { IncomingRequest } from "@pi-controller/mesh";
@@ -23,6 +24,7 @@ import { Journal } from "./history/journal.ts";
 import { makeDurable } from "./history/make-durable.ts";
 import { Retention } from "./history/retention.ts";
 import { type DatabaseSource, Sql } from "./history/sql.ts";
+import { LostJobs } from "./lost-jobs.ts";
 import { Members } from "./members.ts";
 import type { Method, Status } from "./messages.ts";
 import { jobMetrics } from "./metrics.ts";
@@ -71,6 +73,7 @@ export class Scheduler implements Service {
   readonly #executor: Executor;
   readonly #custodian: Custodian;
   readonly #standing: StandingJobs;
+  readonly #lostJobs: LostJobs;
   readonly #revocations: RevocationWatch;
   readonly #subscriptions = new Subscriptions();
   readonly #stopping = new AbortController();
@@ -85,7 +88,12 @@ export class Scheduler implements Service {
     const base = { ...this.#context, members, peers, replaced, sql, store };
     const retention = new Retention(base);
     const journal = new Journal({ ...base, retention });
-    const admission = new Admission({ ...base, onAccepted: (job, duties) => this.#attend(job, duties) });
+    this.#lostJobs = new LostJobs(context);
+    const admission = new Admission({
+      ...base,
+      lostJobs: this.#lostJobs,
+      onAccepted: (job, duties) => this.#attend(job, duties),
+    });
     const parts = { ...base, admission, capacity: new CapacityTracker(base), journal, retention };
     this.#store = store;
     this.#peers = peers;
@@ -168,15 +176,19 @@ export class Scheduler implements Service {
   }
 
   /** See `SignedRecordSource.list`. */
-  signedRecords(signatures: Pick<UserSignatures, "problemOf">): Promise<SignedRecord[]> {
-    const parts = { standing: this.#standing, store: this.#store, submissions: this.api.submissions };
-    return new SignedJobs({ ...this.#context, ...parts, signatures }).list();
+  signedRecords(signatures: UserSignatures): Promise<SignedRecord[]> {
+    return this.#signedJobs(signatures).list();
   }
 
-  /** Whether a job that may still run names this hash, as an input file or as the digest of its secrets. */
+  conflicts(signatures: UserSignatures): Promise<Conflict[]> {
+    return this.#signedJobs(signatures).conflicts();
+  }
+
+  /** Whether a job that may still run, or be restored, names this hash, as an input file or as the digest of its secrets. */
   needs(sha256: string): boolean {
     const jobs = [
       ...this.standingJobs(),
+      ...this.#lostJobs.open(),
       ...this.#store.jobsWithDuty("execution"),
       ...this.#store.jobsWithDuty("custody"),
     ];
@@ -208,6 +220,11 @@ export class Scheduler implements Service {
       standingJobs: this.standingJobs(),
       unplacedJobs: this.#custodian.unplacedJobs,
     });
+  }
+
+  #signedJobs(signatures: UserSignatures): SignedJobs {
+    const parts = { lostJobs: this.#lostJobs, standing: this.#standing, store: this.#store };
+    return new SignedJobs({ ...this.#context, ...parts, signatures, submissions: this.api.submissions });
   }
 
   #attend(job: AcceptedJob, duties: readonly Duty[]): void {

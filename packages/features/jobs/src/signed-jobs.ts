@@ -1,20 +1,24 @@
 import type { SignedRecord, UserSignatures } from "@pi-controller/feature";
+import type { Conflict, ConflictSide } from "@pi-controller/feature/conflicts";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { MeshError, type SignatureProblem } from "@pi-controller/schema";
 import { rightsOf } from "./admission.ts";
 import type { Submissions } from "./api/submissions.ts";
 import { deleteJob, RUN_JOBS } from "./contract/jobs.ts";
 import type { JobStore } from "./history/job-store.ts";
-import { type AcceptedJob, digestOf } from "./model/definition.ts";
+import type { LostJobs } from "./lost-jobs.ts";
+import { haveSameOutcome } from "./lost-jobs.ts";
+import { type AcceptedJob, digestOf, supersedes } from "./model/definition.ts";
 import type { SchedulerContext } from "./ports.ts";
 import { hasLostRole, isRevoked, suspensionOf } from "./revocation.ts";
 import type { StandingJobs } from "./standing-jobs.ts";
 
 export interface SignedJobsComponents extends Pick<SchedulerContext, "calls" | "evidence"> {
-  readonly signatures: Pick<UserSignatures, "problemOf">;
+  readonly signatures: Pick<UserSignatures, "problemOf" | "wasAccepted">;
+  readonly lostJobs: Pick<LostJobs, "open" | "settle">;
   readonly standing: Pick<StandingJobs, "ids" | "pending" | "restore">;
   readonly store: Pick<JobStore, "job">;
-  readonly submissions: Pick<Submissions, "revise">;
+  readonly submissions: Pick<Submissions, "requireRoomFor" | "revise">;
 }
 
 /** Schedules and services, with their pauses and deletions, as entries of the mesh's list of signed records. */
@@ -35,7 +39,57 @@ export class SignedJobs {
       if (stored !== undefined) records.push(await this.#ofStored(stored));
       if (pending !== undefined) records.push(await this.#ofPending(pending, stored));
     }
+    // A change of password has to carry these over too, or a node that has never seen one could not list it.
+    for (const job of this.#components.lostJobs.open()) {
+      const key = `${job.id}/lost/${job.revision}`;
+      records.push({
+        ...(await this.#examine(job)),
+        key,
+        isInEffect: false,
+        isObsolete: true,
+        renew: async () => {},
+      });
+    }
     return records;
+  }
+
+  /** The lost revisions that a user has signed. */
+  async conflicts(): Promise<Conflict[]> {
+    const { lostJobs, signatures, store } = this.#components;
+    const conflicts: Conflict[] = [];
+    for (const lost of lostJobs.open()) {
+      const current = store.job(lost.id);
+      if (current === undefined || !supersedes(current, lost) || haveSameOutcome(current, lost)) continue;
+      const { digest, problem } = await this.#examine(lost);
+      if (problem === undefined || (await signatures.wasAccepted(digest)))
+        conflicts.push(this.#conflictOf(lost, current));
+    }
+    return conflicts;
+  }
+
+  #conflictOf(lost: AcceptedJob, current: AcceptedJob): Conflict {
+    const { calls, lostJobs, submissions } = this.#components;
+    const discard = async ({ requester }: CallContext): Promise<void> => {
+      demand(requester, RUN_JOBS);
+      await lostJobs.settle(lost);
+    };
+    return {
+      kind: "job",
+      key: `${digestOf(lost.signed.text)} ${current.revision}`,
+      lost: sideOf(lost),
+      current: sideOf(current),
+      page: current.state === "deleted" ? "jobs" : `jobs/${current.id}`,
+      right: RUN_JOBS,
+      async restore(call) {
+        if (lost.state === "deleted") await calls.call(deleteJob, { id: lost.id }, call);
+        else {
+          submissions.requireRoomFor(lost.spec);
+          await submissions.revise(lost, lost.state, call);
+        }
+        await discard(call);
+      },
+      discard,
+    };
   }
 
   async #ofStored(job: AcceptedJob): Promise<SignedRecord> {
@@ -119,6 +173,13 @@ export class SignedJobs {
   #isPending({ id, signed }: AcceptedJob): boolean {
     return this.#components.standing.pending(id)?.signed.text === signed.text;
   }
+}
+
+/** The user's signature will vouch for all of a restored job, so they see all of it. */
+function sideOf(job: AcceptedJob): ConflictSide {
+  const { secrets, spec, state } = job;
+  const content = { ...spec, paused: state === "paused", secrets: secrets?.digest.slice(0, 8) };
+  return { description: describe(job), content: state === "deleted" ? null : content };
 }
 
 /** Leaves out the command, which needs another right to read and may contain a secret. */

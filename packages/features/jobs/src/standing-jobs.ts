@@ -2,7 +2,7 @@ import type { Collection } from "@pi-controller/document";
 import { attemptEach, errorMessage, Reconciler, SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import type { Admission } from "./admission.ts";
 import type { JobStore } from "./history/job-store.ts";
-import { type AcceptedJob, isStanding, parseJob, type SignedJob, supersedes } from "./model/definition.ts";
+import { type AcceptedJob, isStanding, type SignedJob, supersedes, tryParseJob } from "./model/definition.ts";
 import type { SchedulerContext } from "./ports.ts";
 import { standingJobsCollection } from "./standing-collection.ts";
 
@@ -77,7 +77,7 @@ export class StandingJobs {
   /** A job's record, if it would replace the stored job. It is not verified, so any member may have written it. */
   pending(id: string): AcceptedJob | undefined {
     const record = this.#records.get(id);
-    const job = record && tryParse(record);
+    const job = record && tryParseJob(record);
     if (job?.id !== id || !isStanding(job)) return undefined;
     const stored = this.#components.store.job(id);
     return stored === undefined || supersedes(job, stored) ? job : undefined;
@@ -89,7 +89,7 @@ export class StandingJobs {
     const texts = new Set(stored.map(({ text }) => text));
     const others = this.#records
       .all()
-      .flatMap((record) => (texts.has(record.text) ? [] : (tryParse(record) ?? [])));
+      .flatMap((record) => (texts.has(record.text) ? [] : (tryParseJob(record) ?? [])));
     return [...new Set([...stored, ...others.filter(isStanding)].map(({ id }) => id))].sort();
   }
 
@@ -132,17 +132,8 @@ export class StandingJobs {
       .filter((job) => {
         const record = this.#records.get(job.id);
         if (record === undefined) return true;
-        const published = tryParse(record);
+        const published = tryParseJob(record);
         return published !== undefined && supersedes(job, published);
       });
-  }
-}
-
-/** @returns undefined for a record that is malformed, or comes from a newer version */
-function tryParse(record: SignedJob): AcceptedJob | undefined {
-  try {
-    return parseJob(record);
-  } catch {
-    return undefined;
   }
 }

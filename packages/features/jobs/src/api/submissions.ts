@@ -1,3 +1,4 @@
+import { type Lineage, newWriter, nextLineage } from "@pi-controller/feature/lineage";
 import { signRecord } from "@pi-controller/feature/signing";
 import { ZoneFollowers } from "@pi-controller/feature/zone-followers";
 import { type CallContext, demand } from "@pi-controller/procedures";
@@ -25,6 +26,7 @@ import { checkSpec, nameOf } from "../model/check-spec.ts";
 import {
   type AcceptedJob,
   digestOf,
+  editOf,
   grantDigestOf,
   isStanding,
   type JobDefinition,
@@ -55,7 +57,10 @@ type Request = z.output<typeof submitJob.input> & JobSpec;
 
 export interface SubmissionComponents
   extends DelegationComponents,
-    Pick<SchedulerContext, "caughtUp" | "clock" | "documents" | "logger" | "newId" | "now" | "timeZone"> {
+    Pick<
+      SchedulerContext,
+      "caughtUp" | "clock" | "documents" | "logger" | "newId" | "now" | "random" | "timeZone"
+    > {
   readonly admission: Admission;
   readonly attachments?: AttachmentsPort | undefined;
   readonly journal: Pick<Journal, "emit">;
@@ -72,6 +77,8 @@ export interface SubmissionComponents
 export class Submissions {
   readonly #components: SubmissionComponents;
   readonly #zones: ZoneFollowers;
+  /** This run's id in lineages. */
+  #writer: string | undefined;
 
   constructor(components: SubmissionComponents) {
     this.#components = components;
@@ -354,10 +361,18 @@ export class Submissions {
   async #sign(definition: JobDefinition, call: CallContext, validForMs?: number): Promise<AcceptedJob> {
     const text = textOf(definition);
     const digest = digestOf(text);
+    const lineage = isStanding(definition) && { lineage: this.#lineageOf(definition) };
     const signature = await (validForMs === undefined
       ? signRecord(call, digest)
       : call.signIntent(digest, validForMs));
-    return this.#components.admission.verify({ text, signature });
+    return this.#components.admission.verify({ text, signature, ...lineage });
+  }
+
+  #lineageOf({ id, revision }: JobDefinition): Lineage {
+    const { random, store } = this.#components;
+    const stored = store.job(id);
+    this.#writer ??= newWriter(random);
+    return nextLineage(stored && editOf(stored), this.#writer, revision);
   }
 
   #distribute(job: JobDefinition, values: SecretValues, call: CallContext): Promise<SecretsBinding> {

@@ -76,6 +76,11 @@ const tables: Tables = {
             job_row INTEGER NOT NULL
           )`),
     },
+    {
+      // As JSON.
+      name: "add jobs.lineage",
+      apply: (database) => database.exec("ALTER TABLE jobs ADD COLUMN lineage TEXT"),
+    },
   ],
 };
 

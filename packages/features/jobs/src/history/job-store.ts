@@ -1,6 +1,12 @@
 import { BoundedCache, type Unsubscribe } from "@pi-controller/runtime";
-import type { NodeId } from "@pi-controller/schema";
-import { type AcceptedJob, isStanding, parseJob, type SignedJob } from "../model/definition.ts";
+import { type NodeId, parseJson } from "@pi-controller/schema";
+import {
+  type AcceptedJob,
+  isStanding,
+  parseJob,
+  type SignedJob,
+  signedJobSchema,
+} from "../model/definition.ts";
 import { type Progress, parseNote, type RunKey } from "../model/progress.ts";
 import type { RunRecord } from "../model/runs.ts";
 import type { Lease } from "../ports.ts";
@@ -30,6 +36,10 @@ export interface JobFilter {
   /** Only jobs with a lower id, which are older. */
   readonly before?: string | undefined;
   readonly limit: number;
+}
+
+interface SignedRow extends Omit<SignedJob, "lineage"> {
+  readonly lineage: string | null;
 }
 
 /** The jobs that this node has accepted, its own runs, and copies of those that other nodes have reported to it. */
@@ -70,8 +80,8 @@ export class JobStore {
   job(id: string): AcceptedJob | undefined {
     const cached = this.#parsed.get(id);
     if (cached !== undefined) return cached;
-    const [row] = this.#sql.all<SignedJob>("SELECT text, signature FROM jobs WHERE id = ?", id);
-    const job = row && parseJob({ ...row });
+    const [row] = this.#sql.all<SignedRow>("SELECT text, signature, lineage FROM jobs WHERE id = ?", id);
+    const job = row && parseJob(signedJobOf(row));
     if (job !== undefined) this.#parsed.set(id, job);
     return job;
   }
@@ -110,11 +120,13 @@ export class JobStore {
   /** Adds or replaces a job, and adds to this node's duties for it. A new one-off job is not durable before `sync`. */
   saveJob(job: AcceptedJob, duties: readonly Duty[]): void {
     const { expiresAtMs, id, signed, spec, state } = job;
+    const lineage = signed.lineage === undefined ? null : JSON.stringify(signed.lineage);
     const save = (): void => {
       this.#sql.run(
-        `INSERT INTO jobs (id, name, state, expires_ms, signature, text) VALUES (?, ?, ?, ?, ?, ?) ON CONFLICT (id) DO UPDATE
-         SET state = excluded.state, signature = excluded.signature, text = excluded.text, waiting_reason = NULL`,
-        ...[id, spec.name, state, expiresAtMs, signed.signature, signed.text],
+        `INSERT INTO jobs (id, name, state, expires_ms, signature, text, lineage) VALUES (?, ?, ?, ?, ?, ?, ?)
+         ON CONFLICT (id) DO UPDATE SET state = excluded.state, signature = excluded.signature, text = excluded.text,
+           lineage = excluded.lineage, waiting_reason = NULL`,
+        ...[id, spec.name, state, expiresAtMs, signed.signature, signed.text, lineage],
       );
       for (const duty of duties) this.setDuty(id, duty, true);
     };
@@ -323,4 +335,8 @@ export class JobStore {
 
 function recordOf({ record }: { readonly record: string }): RunRecord {
   return JSON.parse(record) as RunRecord;
+}
+
+function signedJobOf({ lineage, ...signed }: SignedRow): SignedJob {
+  return lineage === null ? signed : signedJobSchema.parse({ ...signed, lineage: parseJson(lineage) });
 }

@@ -1,5 +1,6 @@
 // The signed job definition.
 import { hash } from "node:crypto";
+import { type Edit, lineageField } from "@pi-controller/feature/lineage";
 import {
   correlationIdSchema,
   type NodeId,
@@ -67,6 +68,8 @@ export type JobDefinition = z.output<typeof definitionSchema>;
 export const signedJobSchema = z.object({
   text: z.string().max(128 * 1024),
   signature: z.string().max(8_192),
+  // Only for a schedule or service.
+  ...lineageField,
 });
 export type SignedJob = z.infer<typeof signedJobSchema>;
 
@@ -105,6 +108,15 @@ export function parseJob(signed: SignedJob): AcceptedJob {
   return { ...(decoded ? parseInput(definitionSchema, { ...job, ...decoded }, "job") : job), signed };
 }
 
+/** @returns undefined for a record that is malformed, or comes from a newer version */
+export function tryParseJob(signed: SignedJob): AcceptedJob | undefined {
+  try {
+    return parseJob(signed);
+  } catch {
+    return undefined;
+  }
+}
+
 /** The digest that the user signs. The prefix keeps a job's signature from being valid for anything else. */
 export function digestOf(text: string): string {
   return hash("sha256", `job\n${text}`);
@@ -119,6 +131,10 @@ export function grantDigestOf(schedule: string, node: NodeId): string {
 export function supersedes(job: AcceptedJob, known: AcceptedJob): boolean {
   if (job.revision !== known.revision) return job.revision > known.revision;
   return isStanding(job) && job.signed.text > known.signed.text;
+}
+
+export function editOf({ revision, signed: { lineage } }: AcceptedJob): Edit {
+  return { version: revision, lineage };
 }
 
 export function isStanding({ expiresAtMs }: Pick<JobDefinition, "expiresAtMs">): boolean {

@@ -378,6 +378,17 @@ describe("a heater's plug", () => {
     });
   });
 
+  it.each([
+    { timer: false, isOn: true, severity: "critical" },
+    { timer: true, isOn: true, severity: "warning" },
+    { timer: false, isOn: false, severity: "warning" },
+  ])("is $severity if it goes offline, with timer $timer and on $isOn", async ({ isOn, severity, timer }) => {
+    const { home, plug } = await homeWith({ ...HEATER, mqtt: { tasmota: "plug", timer } }, { isOn });
+    plug.setOnline(false);
+    await settle(home);
+    expect((await home.problems()).find(({ key }) => key === "device load")).toMatchObject({ severity });
+  });
+
   it("is not called off by its thermostat while it does not switch off", async () => {
     const { home, plug } = await homeWith(HEATER, { isOn: true });
     plug.isLocked = true;

@@ -9,7 +9,7 @@ import { LOST_INPUT_GRACE_MS } from "@pi-controller/device-model/input";
 import { type Finding, finding, type Problem } from "@pi-controller/feature/problems";
 import { asSentence } from "@pi-controller/feature/sentence";
 import { LEFT_OFF, UNATTENDED_FOREVER } from "../kinds/unattended.ts";
-import { NO_TIMER, NOT_SWITCHED_OFF } from "../mqtt/address.ts";
+import { LEFT_ON, NO_TIMER, NOT_SWITCHED_OFF } from "../mqtt/address.ts";
 import { about, type Subject, withThermostats } from "./subject.ts";
 
 /** @param isProven whether a sensor's lack of a warning shows that it is reliable. A restart also clears the warning */
@@ -56,7 +56,7 @@ function failure(subject: Subject): Finding {
 
 function isDangerouslyOn(subject: Subject): boolean {
   const { info, state } = subject;
-  if (state.problem?.startsWith(NOT_SWITCHED_OFF) !== true) return false;
+  if (![NOT_SWITCHED_OFF, LEFT_ON].some((start) => state.problem?.startsWith(start))) return false;
   const hasThermostat = withThermostats(subject).length > 1;
   return isHazardousClass(info.class) || hasThermostat || state.protection !== undefined;
 }

@@ -5,9 +5,9 @@ import { type Unsubscribe, unlessLate } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { type DeviceSettings, isHazardousClass } from "../../contract/index.ts";
 import { failsSafe, type OutputUse, unattendedMsOf } from "../../kinds/unattended.ts";
-import { NO_TIMER } from "../../mqtt/address.ts";
+import { LEFT_ON, NO_TIMER } from "../../mqtt/address.ts";
 import type { DeviceRecord } from "../../records.ts";
-import { tidy } from "../driver.ts";
+import { problemOf, tidy } from "../driver.ts";
 import { NO_PIN } from "../drivers.ts";
 import type { RemoteSwitch } from "../output/remote-switch.ts";
 import type { HeldPin, RemoteChange } from "../reservations.ts";
@@ -135,7 +135,10 @@ export class MqttOutput implements MqttConnection, RemoteSwitch {
   }
 
   shown(state: DeviceState): DeviceState {
-    return shownState(state, this.#device, this.#withdrawn?.text ?? this.#hazard());
+    const shown = shownState(state, this.#device, this.#withdrawn?.text ?? this.#hazard());
+    const { outage } = this.endpoint;
+    if (shown.status !== "failed" || outage === undefined || !this.#isLeftOn) return shown;
+    return { ...shown, problem: problemOf(`${LEFT_ON}. ${outage.problem}`) };
   }
 
   close(successor?: Successor): void {
@@ -190,6 +193,13 @@ export class MqttOutput implements MqttConnection, RemoteSwitch {
     const { reported, wanted } = this.#device;
     if (reported.lastValue !== 0 || wanted.mayHaveSwitchedOn || this.travel.phase === "closing") return true;
     return !wanted.isConfirmed && !this.endpoint.isDeviceOffline;
+  }
+
+  /** It was last on, must not run unattended, and has no timer that would end its run. */
+  get #isLeftOn(): boolean {
+    const { hasTimer, ownLimitMs, reported } = this.#device;
+    const endsByItself = hasTimer || ownLimitMs !== Infinity;
+    return (reported.lastValue ?? 0) > 0 && failsSafe(this.#settings, this.use) && !endsByItself;
   }
 
   /** Unlike a pin, it can stay on through a planned reboot. */

@@ -90,7 +90,7 @@ function ConflictButton({ onChange, problem: { key, title } }: Pick<Properties, 
   if (id === undefined) return null;
   return (
     <>
-      <Button text="Restore edit…" of={title} onClick={() => setOpen(true)} />
+      <Button text="Restore…" of={title} onClick={() => setOpen(true)} />
       {isOpen && <ConflictDialog id={id} onDone={onChange} onClose={() => setOpen(false)} />}
     </>
   );

@@ -58,7 +58,7 @@ it("lists a conflict as one problem, whose key has its id", async () => {
 it("compares only the fields of a conflict that differ", async () => {
   const { id, mesh } = await withConflict();
   expect((await mesh.call(getConflict, { id: id.toUpperCase() })).differences).toEqual([
-    { field: "items", lost: 'lamp, {"heading":"Up"}', current: "none" },
+    { field: "items", lost: "lamp, (heading: Up)", current: "none" },
     { field: "users", lost: "bob", current: "none" },
     { field: "room", lost: "none", current: "attic" },
   ]);

@@ -107,5 +107,8 @@ function fieldsOf(content: object | null): ReadonlyMap<string, unknown> {
 function textOf(value: unknown): string {
   if (value === undefined || value === null) return "none";
   if (typeof value === "string") return value;
-  return Array.isArray(value) ? value.map(textOf).join(", ") || "none" : JSON.stringify(value);
+  if (typeof value !== "object") return JSON.stringify(value);
+  if (Array.isArray(value)) return value.map(textOf).join(", ") || "none";
+  const fields = Object.entries(value).map(([field, each]) => `${field}: ${textOf(each)}`);
+  return `(${fields.join("; ")})`;
 }

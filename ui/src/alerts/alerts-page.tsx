@@ -1,4 +1,10 @@
-import { type AlertView, type ChannelView, listAlerts, listChannels } from "@pi-controller/alerts/contract";
+import {
+  type AlertView,
+  type ChannelView,
+  getChannel,
+  listAlerts,
+  listChannels,
+} from "@pi-controller/alerts/contract";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { ListTable } from "../components/list-table.tsx";
@@ -7,6 +13,7 @@ import { PageHelp } from "../components/page-help.tsx";
 import { Section } from "../components/panel.tsx";
 import { TimeOfDay } from "../components/time.tsx";
 import { useMay } from "../context.ts";
+import { WithLatest } from "../forms/revision.tsx";
 import { useChanges, useLoaded } from "../session/session-context.ts";
 import { ChannelDialog, DeleteChannelDialog } from "./channel-dialog.tsx";
 import { ChannelTable } from "./channel-table.tsx";
@@ -23,6 +30,15 @@ export function AlertsPage() {
   const alerts = useLoaded((client, call) => client.call(listAlerts, {}, call), [changes]);
   const [editing, setEditing] = useState<ChannelView | "new" | null>(null);
   const [deleting, setDeleting] = useState<ChannelView | null>(null);
+  const form = (channel?: ChannelView, revision: string | null = null) => (
+    <ChannelDialog
+      channel={channel}
+      revision={revision}
+      taken={channels.value?.items.map(({ name }) => name) ?? []}
+      onDone={channels.reload}
+      onClose={() => setEditing(null)}
+    />
+  );
   return (
     <>
       <div class="title">
@@ -54,13 +70,14 @@ export function AlertsPage() {
           {({ items }) => <AlertTable alerts={items} channels={channels.value?.items ?? []} />}
         </LoadedContent>
       </Section>
-      {editing !== null && (
-        <ChannelDialog
-          channel={editing === "new" ? undefined : editing}
-          taken={channels.value?.items.map(({ name }) => name) ?? []}
-          onDone={channels.reload}
+      {editing === "new" && form()}
+      {editing !== null && editing !== "new" && (
+        <WithLatest
+          load={(client, call) => client.callWithRevision(getChannel, { name: editing.name }, call)}
           onClose={() => setEditing(null)}
-        />
+        >
+          {form}
+        </WithLatest>
       )}
       {deleting !== null && (
         <DeleteChannelDialog channel={deleting} onDone={channels.reload} onClose={() => setDeleting(null)} />

@@ -13,6 +13,7 @@ import { useClient } from "../context.ts";
 import { derivedName } from "../forms/derived-name.ts";
 import { Checkbox, choicesOf, Field, SelectField, useDraft } from "../forms/fields.tsx";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import { useRevisedSave } from "../forms/revision.tsx";
 import { typedSeconds } from "../forms/typed-duration.ts";
 import "./alerts.css";
 import { destinationOf, newDestinationDraft } from "./destination-draft.ts";
@@ -25,12 +26,14 @@ const SAVING = { timeoutMs: 45_000 };
 interface Properties extends DialogCallbacks {
   /** Undefined for a new one. */
   readonly channel: ChannelView | undefined;
+  readonly revision?: string | null;
   readonly taken: readonly string[];
 }
 
 /** Adds or changes a channel. */
-export function ChannelDialog({ channel, taken, ...callbacks }: Properties) {
+export function ChannelDialog({ channel, revision = null, taken, ...callbacks }: Properties) {
   const client = useClient();
+  const revised = useRevisedSave(revision);
   const [draft, field] = useDraft({
     displayName: channel === undefined ? "" : channelLabel(channel),
     service: channel === undefined ? "ntfy" : serviceOf(channel),
@@ -61,7 +64,12 @@ export function ChannelDialog({ channel, taken, ...callbacks }: Properties) {
     };
     return channel === undefined
       ? client.call(createChannel, parseInput(createChannel.input, { ...input, kind }, "channel"), SAVING)
-      : client.call(updateChannel, parseInput(updateChannel.input, input, "channel"), SAVING);
+      : revised((options) =>
+          client.call(updateChannel, parseInput(updateChannel.input, input, "channel"), {
+            ...SAVING,
+            ...options,
+          }),
+        );
   };
   return (
     <FormDialog

@@ -55,6 +55,7 @@ export const renamed: Readonly<Record<string, string>> = {
   "account recover": "recover",
   "alerts channels create": "alerts create-channel",
   "alerts channels delete": "alerts delete-channel",
+  "alerts channels get": "alerts get-channel",
   "alerts channels list": "alerts channels",
   "alerts channels test": "alerts test",
   "alerts channels update": "alerts update-channel",

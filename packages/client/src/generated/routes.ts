@@ -66,6 +66,7 @@ export const updateUser: RouteOf<typeof contracts.access.updateUser> = {"name":"
 export const verifySecondFactor: RouteOf<typeof contracts.access.verifySecondFactor> = {"name":"second-factor.verify","http":{"method":"POST","path":"/api/v1/session/second-factor/verify"}};
 export const createChannel: RouteOf<typeof contracts.alerts.createChannel> = {"name":"alerts.create-channel","http":{"method":"POST","path":"/api/v1/alert-channels"}};
 export const deleteChannel: RouteOf<typeof contracts.alerts.deleteChannel> = {"name":"alerts.delete-channel","http":{"method":"DELETE","path":"/api/v1/alert-channels/{name}"}};
+export const getChannel: RouteOf<typeof contracts.alerts.getChannel> = {"name":"alerts.get-channel","http":{"method":"GET","path":"/api/v1/alert-channels/{name}"}};
 export const listAlerts: RouteOf<typeof contracts.alerts.listAlerts> = {"name":"alerts.list","http":{"method":"GET","path":"/api/v1/alerts"}};
 export const listChannels: RouteOf<typeof contracts.alerts.listChannels> = {"name":"alerts.channels","http":{"method":"GET","path":"/api/v1/alert-channels"}};
 export const sendAlert: RouteOf<typeof contracts.alerts.sendAlert> = {"name":"alerts.send","http":{"method":"POST","path":"/api/v1/alerts"}};

@@ -76,6 +76,14 @@ export class SecretSettings<Stored extends WithSecret, Secret> {
     return this.#options.file.all().find(([each]) => each === key)?.[1];
   }
 
+  /** Finds a secret of the current record, or of a lost edit. */
+  secretWith(key: string, digest: string): Secret | undefined {
+    const { lostSecrets = [], secret } = this.get(key) ?? {};
+    return [secret, ...lostSecrets].find(
+      (each) => each !== undefined && this.#options.digestOfSecret(each) === digest,
+    );
+  }
+
   /**
    * Stores a trusted record unless this node has a newer one, and the secret if it matches the winner.
    *

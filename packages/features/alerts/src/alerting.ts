@@ -72,7 +72,11 @@ export class Alerting implements Service {
       ask: asker(components, signal),
       transport: withLinks(components, components.delivery(signal)),
     };
-    const store = new ChannelStore({ ...base, file: components.state.open("channels", channelsFormat) });
+    const store = new ChannelStore({
+      ...base,
+      file: components.state.open("channels", channelsFormat),
+      restore: (lost, call) => this.editor.restore(lost, call),
+    });
     const state = new AlertState({ ...base, file: components.state.open("queue", queueFormat) });
     const holders = channelHolders({ ...base, store });
     const departures = new DepartureTracker({ ...base, state });
@@ -201,9 +205,10 @@ export class Alerting implements Service {
   }
 
   readonly #handlers: Handlers = {
-    "alerts.vouch": ({ name }) => {
+    "alerts.vouch": ({ name, secretDigest = "" }) => {
       const channel = this.store.settings.get(name);
       return {
+        hasSecret: this.store.settings.secretWith(name, secretDigest) !== undefined,
         digest: channel === undefined ? null : recordDigest(channel.record),
         proof: channel?.secret === undefined ? null : holderProof(channel.secret, this.#parts.nodes.self),
       };

@@ -1,5 +1,6 @@
 import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
+import { LostEdits } from "@pi-controller/feature/lost-edits";
 import { backgroundService, Reconciler } from "@pi-controller/runtime";
 import type { AlertingComponents } from "./alerting.ts";
 import { alertsBackupPart } from "./backup-part.ts";
@@ -26,11 +27,13 @@ export function alertsFeature(
     });
   });
   const channels = () => documents.mesh.collection(channelsCollection);
+  const lostEdits = new LostEdits(context, channelsCollection);
   const isUsed = () =>
     service.loaded !== undefined ||
     channels()
       .all()
       .some(({ verb }) => verb !== "delete") ||
+    lostEdits.open().length > 0 ||
     // This node may have been away when a channel was deleted, and still have its secret.
     documents.own.collection(holdingsCollection).all().length > 0;
   const alerting: LazyAlerting = {
@@ -70,6 +73,7 @@ export function alertsFeature(
         list: async () => (await alerting.loadIfUsed())?.store.settings.records.list() ?? [],
       },
     ],
+    conflicts: async () => (await alerting.loadIfUsed())?.store.settings.records.conflicts() ?? [],
     backupParts: [alertsBackupPart(alerting)],
     problems: {
       async onRequest() {

@@ -59,5 +59,5 @@ export interface AlertsContext
   readonly membership: Pick<MeshContext["membership"], "stateOf">;
   /** `get` throws NOT_FOUND for a member that is not in the roster yet. */
   readonly roster: { get(id: NodeId): { readonly value: NodeFacts } };
-  readonly signatures: Pick<UserSignatures, "problemOf">;
+  readonly signatures: Pick<UserSignatures, "problemOf" | "wasAccepted">;
 }

@@ -1,9 +1,11 @@
-import { type Implementation, implement, procedure } from "@pi-controller/procedures";
+import { type CallContext, type Implementation, implement, procedure } from "@pi-controller/procedures";
 import { MeshError, nodeIdSchema } from "@pi-controller/schema";
 import type { Alerting } from "./alerting.ts";
 import {
+  type ChannelView,
   createChannel,
   deleteChannel,
+  getChannel,
   listAlerts,
   listChannels,
   sendAlert,
@@ -40,6 +42,11 @@ export function alertProcedures(
     implement(listChannels, async () => ({
       items: (await (await alerting.loadIfUsed())?.views.channels()) ?? [],
     })),
+    implement(getChannel, async ({ name }, call) => {
+      const loaded = await alerting.loadIfUsed();
+      if (loaded === undefined) throw new MeshError("NOT_FOUND", `Alert channel ${name} not found`);
+      return withRevision(loaded, name, call);
+    }),
     implement(createChannel, async (input, call) => {
       const { editor, views } = await alerting.load();
       await editor.create(input, call);
@@ -47,9 +54,9 @@ export function alertProcedures(
       return views.channel(input.name);
     }),
     implement(updateChannel, async (input, call) => {
-      const { editor, views } = await alerting.load();
-      await editor.update(input, call);
-      return views.channel(input.name);
+      const loaded = await alerting.load();
+      await loaded.editor.update(input, call);
+      return withRevision(loaded, input.name, call);
     }),
     implement(deleteChannel, async ({ name }, call) => (await alerting.load()).editor.delete(name, call)),
     implement(testChannel, async ({ name }, call) => {
@@ -73,4 +80,9 @@ export function alertProcedures(
       return { channels: queued.channels };
     }),
   ];
+}
+
+function withRevision({ store, views }: Alerting, name: string, call: CallContext): Promise<ChannelView> {
+  call.tell?.({ revision: store.settings.records.revisionOf(name) });
+  return views.channel(name);
 }

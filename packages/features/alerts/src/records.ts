@@ -1,4 +1,5 @@
 import { defineCollection } from "@pi-controller/document";
+import { lineageField } from "@pi-controller/feature/lineage";
 import { displayNameSchema, sha256Schema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import {
@@ -22,6 +23,15 @@ export const channelRecordSchema = z.object({
   to: z.array(z.string().max(254)).max(10),
   secretDigest: sha256Schema,
   signature: z.string().max(8_192),
+  ...lineageField,
+  /**
+   * A copy of this version's entries in `topicsCollection` and `displayNamesCollection`, so that they win or lose with it.
+   * Releases up to 0.3.0 drop it, so the signature cannot cover it.
+   */
+  unsigned: z
+    .object({ topics: channelOptionsSchema.shape.topics, displayName: displayNameSchema.nullable() })
+    .optional()
+    .catch(undefined),
 });
 export type ChannelRecord = z.infer<typeof channelRecordSchema>;
 

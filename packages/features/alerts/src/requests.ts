@@ -15,8 +15,13 @@ const requests = peerMethods(
   {
     /** Asks which version of a channel a node trusts, and for its `holderProof` if it has the secret. */
     "alerts.vouch": {
-      input: z.object({ name: channelNameSchema }),
-      output: z.object({ digest: sha256Schema.nullable(), proof: sha256Schema.nullable() }),
+      input: z.object({ name: channelNameSchema, secretDigest: sha256Schema.optional() }),
+      output: z.object({
+        digest: sha256Schema.nullable(),
+        proof: sha256Schema.nullable(),
+        /** Whether it has the secret with `secretDigest`, which may be that of a lost edit. */
+        hasSecret: z.boolean().optional(),
+      }),
     },
     "alerts.hand-over": {
       input: z.object({ record: channelRecordSchema, secret: secretSchema }),

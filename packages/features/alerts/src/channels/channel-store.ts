@@ -2,6 +2,7 @@ import { hash } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
 import { SecretSettings } from "@pi-controller/feature/secret-settings";
 import type { StateMap } from "@pi-controller/feature/state";
+import type { CallContext } from "@pi-controller/procedures";
 import { shuffle } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
@@ -19,7 +20,11 @@ import type { Ask } from "../requests.ts";
 import { type Secret, secretDigest, secretSchema } from "./destination.ts";
 import { allTopicsOf, basicTopicsOf } from "./topics.ts";
 
-export const storedChannelSchema = z.object({ record: channelRecordSchema, secret: secretSchema.optional() });
+export const storedChannelSchema = z.object({
+  record: channelRecordSchema,
+  secret: secretSchema.optional(),
+  lostSecrets: z.array(secretSchema).optional(),
+});
 /** A channel that this node trusts. It has the secret if this node is a holder. */
 export type StoredChannel = z.infer<typeof storedChannelSchema>;
 
@@ -30,10 +35,16 @@ const WITNESSES_ASKED = 8;
 export interface ChannelStoreComponents extends AlertsContext {
   readonly file: StateMap<StoredChannel>;
   readonly ask: Ask;
+  /** Saves a lost edit again. */
+  readonly restore: (lost: ChannelRecord, call: CallContext) => Promise<void>;
 }
 
 /** The digest that the user signs. */
-export function recordDigest(record: Omit<ChannelRecord, "signature">): string {
+export function recordDigest({
+  lineage: _lineage,
+  unsigned: _unsigned,
+  ...record
+}: Omit<ChannelRecord, "signature">): string {
   return hash("sha256", canonicalJson({ ...record, signature: "", purpose: "alert channel" }));
 }
 
@@ -62,6 +73,19 @@ export class ChannelStore {
         this.all().some(({ record }) => record.name === name)
           ? (call) => calls.call(deleteChannel, { name }, call)
           : undefined,
+      conflicts: {
+        contentOf: (record) => ({
+          kind: record.kind,
+          displayName: this.displayNameOf(record),
+          destination: `secret ${record.secretDigest.slice(0, 8)}`,
+          to: record.to,
+          topics: this.topicsOf(record),
+          delaySeconds: record.delaySeconds,
+          paused: record.paused,
+        }),
+        pageOf: () => "alerts",
+        restorerOf: (lost) => (lost.verb === "delete" ? undefined : (call) => components.restore(lost, call)),
+      },
     });
   }
 
@@ -73,8 +97,11 @@ export class ChannelStore {
       .sort((a, b) => (a.record.name < b.record.name ? -1 : 1));
   }
 
-  topicsOf({ id, topics }: ChannelRecord): Topic[] {
-    return allTopicsOf(topics, this.#documents.mesh.collection(topicsCollection).get(id)?.topics);
+  topicsOf({ id, topics, unsigned }: ChannelRecord): Topic[] {
+    return allTopicsOf(
+      topics,
+      (unsigned ?? this.#documents.mesh.collection(topicsCollection).get(id))?.topics,
+    );
   }
 
   /** Null forgets them. */
@@ -86,8 +113,10 @@ export class ChannelStore {
     else if (chosen.get(id) !== undefined) await chosen.delete(id);
   }
 
-  displayNameOf({ id }: ChannelRecord): string | undefined {
-    return this.#documents.mesh.collection(displayNamesCollection).get(id)?.displayName;
+  displayNameOf({ id, unsigned }: ChannelRecord): string | undefined {
+    return (
+      (unsigned ?? this.#documents.mesh.collection(displayNamesCollection).get(id))?.displayName ?? undefined
+    );
   }
 
   /** Null removes it. */

@@ -207,11 +207,18 @@ describe("a destination", () => {
   });
 });
 
-it("shows a display name on every node, and keeps it out of the signed record", async () => {
+it("signs only the fields that release 0.3.0 keeps", async () => {
+  const mesh = await meshWithChannel("a", { displayName: "My phone" });
+  const { record } = mesh.pi("a").alerting.store.get("phone");
+  const { delaySeconds, id, kind, name, paused, secretDigest, to, topics, verb, version } = record;
+  const released = { delaySeconds, id, kind, name, paused, secretDigest, to, topics, verb, version };
+  expect(recordDigest(record)).toBe(recordDigest(released));
+});
+
+it("shows a display name on every node", async () => {
   const mesh = await meshWithChannel("ab", { displayName: "My phone" });
   await mesh.update("b", { paused: true });
   expect((await mesh.view("b")).displayName).toBe("My phone");
-  expect(JSON.stringify(mesh.pi("b").channelsFile.all())).not.toContain("My phone");
   await mesh.update("b", { displayName: null });
   expect((await mesh.view("b")).displayName).toBeUndefined();
 });

@@ -3,6 +3,7 @@ import {
   type ChannelView,
   createChannel,
   deleteChannel,
+  getChannel,
   listAlerts,
   listChannels,
   sendAlert,
@@ -58,6 +59,7 @@ export const cli: FeatureCli = {
           ? "No alert channels are set up, so nobody is notified of failures. See: pictl alerts channels create --help"
           : null,
     }),
+    command(getChannel, { rows: (channel) => [channel], columns, example: "phone" }),
     command([createChannel, updateChannel], {
       rows: (channel) => [channel],
       columns,

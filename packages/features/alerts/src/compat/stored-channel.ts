@@ -6,5 +6,5 @@ import { secretSchema } from "../channels/destination.ts";
 export const anyStoredChannelSchema = storedChannelSchema
   .extend({ webhookSecret: z.optional(secretSchema) })
   .transform(
-    ({ record, secret, webhookSecret }): StoredChannel => ({ record, secret: secret ?? webhookSecret }),
+    ({ secret, webhookSecret, ...entry }): StoredChannel => ({ ...entry, secret: secret ?? webhookSecret }),
   );

@@ -55,6 +55,17 @@ export const listChannels = procedure({
   http: { method: "GET", path: channelsPath },
 });
 
+export const getChannel = procedure({
+  name: "alerts.get-channel",
+  summary: "Show an alert channel",
+  input: z.strictObject({ name }),
+  output: channelViewSchema,
+  right: listChannels.right,
+  isRevised: true,
+  errors: ["NOT_FOUND"],
+  http: { method: "GET", path: `${channelsPath}/{name}` },
+});
+
 export const createChannel = procedure({
   name: "alerts.create-channel",
   summary: "Add an alert channel: ntfy, email, or a webhook such as Discord's or Telegram's",
@@ -81,6 +92,7 @@ export const updateChannel = procedure({
   changes: "configuration",
   idempotency: "none",
   isUntimed: true,
+  isRevised: true,
   errors: ["NOT_FOUND"],
   http: { method: "PUT", path: `${channelsPath}/{name}` },
 });
@@ -93,6 +105,7 @@ export const deleteChannel = procedure({
   output: z.null(),
   right: { verb: "delete", resource: "alerts" },
   changes: "configuration",
+  isRevised: true,
   errors: ["NOT_FOUND"],
   http: { method: "DELETE", path: `${channelsPath}/{name}` },
 });

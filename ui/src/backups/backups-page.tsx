@@ -34,10 +34,10 @@ export function BackupsPage() {
   const client = useClient();
   const { refreshes } = useSession();
   const may = useMay();
-  const loaded = useLoaded((peer, call) => peer.call(listBackups, {}, call), [refreshes.value]);
+  const loaded = useLoaded((peer, call) => peer.callWithRevision(listBackups, {}, call), [refreshes.value]);
   const submission = useSubmission(loaded.reload);
   const make = () => submission.run(() => client.call(createBackup, {}, { timeoutMs: 60_000 }));
-  const hasKit = loaded.value !== null && loaded.value.kit !== null;
+  const hasKit = loaded.value !== null && loaded.value.value.kit !== null;
   return (
     <>
       <div class="title">
@@ -57,7 +57,7 @@ export function BackupsPage() {
       </div>
       <SubmissionError of={submission} />
       <LoadedContent loaded={loaded}>
-        {(list) => (
+        {({ revision, value: list }) => (
           <>
             <Summary list={list} />
             <LostNodesPanel list={list} onChange={loaded.reload} />
@@ -65,7 +65,7 @@ export function BackupsPage() {
             {hasKit && <List list={list} onChange={loaded.reload} />}
             {hasKit && <ClusterBackupsPanel list={list} onChange={loaded.reload} />}
             {hasKit && <TargetsPanel list={list} onChange={loaded.reload} />}
-            {hasKit && <SchedulePanel list={list} onChange={loaded.reload} />}
+            {hasKit && <SchedulePanel list={list} revision={revision} onChange={loaded.reload} />}
             {may("update", "backups") && (
               <Panel title="After a theft" manual="guides/replace-keys">
                 <p>
@@ -185,12 +185,18 @@ const intervals = [
 const counts = ["7", "14", "30", "100"] as const;
 
 /** How often the mesh is backed up, and how many backups are kept. */
-function SchedulePanel({ list: { schedule }, onChange }: BackupsProperties) {
+function SchedulePanel({
+  list: { schedule },
+  onChange,
+  revision,
+}: BackupsProperties & { readonly revision: string }) {
   const client = useClient();
   const submission = useSubmission(onChange);
   const mayChange = useMay()("update", "backups");
   const change = (wanted: Partial<BackupSchedule>) =>
-    void submission.run(() => client.call(scheduleBackups, { ...schedule, ...wanted }));
+    void submission.run(() =>
+      client.call(scheduleBackups, { ...schedule, ...wanted }, { ifMatch: revision }),
+    );
   const interval = schedule.everyHours === null ? "never" : String(schedule.everyHours);
   if (!mayChange) return null;
   return (

@@ -43,6 +43,7 @@ export function backupsFeature(
     downloads: clusters.downloads,
     uploads: clusters.uploads,
     signedRecords: [deleted.deletions, schedule.records],
+    conflicts: () => schedule.records.conflicts(),
     services: [
       deleted.deletions,
       afterLoading([schedule.file], schedule),

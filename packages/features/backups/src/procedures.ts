@@ -21,7 +21,10 @@ export interface BackupProceduresComponents
 export function backupProcedures(components: BackupProceduresComponents): readonly Implementation[] {
   const { clock, directory, kit, lostNodes, maker, schedule, targets, maintenance } = components;
   return [
-    implement(contract.listBackups, () => listBackups(components)),
+    implement(contract.listBackups, (_, { tell }) => {
+      tell?.({ revision: schedule.revision });
+      return listBackups(components);
+    }),
     implement(contract.createBackup, async (_, { beginChange, requester }) => {
       await waitForRecord(clock, () => kit.current());
       const { id } = await maker.make(requester.userName, beginChange);

@@ -1,6 +1,7 @@
 import { hash } from "node:crypto";
 import { defineCollection, type ReadonlyDocument } from "@pi-controller/document";
 import { savedNodeSchema } from "@pi-controller/feature/backup";
+import { lineageField } from "@pi-controller/feature/lineage";
 import { nodeIdSchema, sha256Schema, timestampSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { savedClusterIdSchema } from "./contract/cluster-backup.ts";
@@ -23,6 +24,7 @@ export const versionedScheduleSchema = z.object({
   schedule: backupScheduleSchema,
   /** The higher one wins, so that nobody can bring back an earlier schedule. */
   version: z.int().nonnegative(),
+  ...lineageField,
 });
 export type VersionedSchedule = z.infer<typeof versionedScheduleSchema>;
 const signedScheduleSchema = versionedScheduleSchema.extend({ signature: z.string().max(8_192) });

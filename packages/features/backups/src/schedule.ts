@@ -8,6 +8,7 @@ import {
   VersionedCollection,
   type VersionedCollectionComponents,
 } from "@pi-controller/feature/versioned-collection";
+import type { CallContext } from "@pi-controller/procedures";
 import type { Service } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { keptScheduleSchema } from "./compat/kept-schedule.ts";
@@ -66,6 +67,15 @@ export class Schedule implements Service {
       describe: ({ schedule: { everyHours, keep } }) =>
         `Backup schedule (${everyHours === null ? "off" : `every ${everyHours} h`}, keep ${keep})`,
       removerOf: () => (call) => components.calls.call(scheduleBackups, defaultSchedule, call),
+      conflicts: {
+        contentOf: ({ schedule }) => schedule,
+        pageOf: () => "backups",
+        restorerOf:
+          ({ schedule }) =>
+          (call) =>
+            components.calls.call(scheduleBackups, schedule, call),
+      },
+      onReconciled: () => this.#replaceLostUnsigned(),
     });
   }
 
@@ -91,13 +101,25 @@ export class Schedule implements Service {
     return safestOf(schedule, this.#unsigned() ?? schedule);
   }
 
-  /** @throws MeshError PERMISSION_DENIED if a login that cannot sign asks for fewer backups, and there are other members */
-  async set(schedule: BackupSchedule, author: Signer): Promise<BackupSchedule> {
-    const { documents, nodes, now } = this.#components;
+  get revision(): string {
+    return this.records.revisionOf(MESH);
+  }
+
+  /**
+   * @throws MeshError PERMISSION_DENIED if a login that cannot sign asks for fewer backups, and there are other members;
+   *   FAILED_PRECONDITION for a stale revision
+   */
+  async set(
+    schedule: BackupSchedule,
+    author: Pick<CallContext, "ifMatch" | "tell"> & Signer,
+  ): Promise<BackupSchedule> {
+    const { documents, nodes } = this.#components;
     await this.file.load();
-    const next = { schedule, version: Math.max(this.records.nextVersion(MESH), Math.floor(now())) };
+    this.records.requireRevision(MESH, "The backup schedule", author);
     const isAlone = nodes.all().length === 1;
     const onlyAdds = canonicalJson(safestOf(this.#accepted.schedule, schedule)) === canonicalJson(schedule);
+    const isCautious = onlyAdds && !isDeepStrictEqual(schedule, this.#accepted.schedule);
+    const next = { schedule, version: this.records.newVersion(MESH, { isCautious }) };
     const signed = await this.records.sign(next, author).catch((error: unknown) => {
       if (error instanceof MeshError && (isAlone || onlyAdds)) return undefined;
       throw error;
@@ -107,6 +129,7 @@ export class Schedule implements Service {
       if (signed !== undefined) transaction.put(signedScheduleCollection, MESH, signed);
     });
     if (signed !== undefined || isAlone) await this.records.keep(signed ?? { ...next, signature: "" });
+    author.tell?.({ revision: this.revision });
     return schedule;
   }
 
@@ -120,6 +143,17 @@ export class Schedule implements Service {
 
   #unsigned(): BackupSchedule | undefined {
     return this.#components.documents.mesh.collection(scheduleCollection).get(MESH);
+  }
+
+  /** The document may have kept the unsigned twin of a lost edit, which would go on adding backups to the winner. */
+  async #replaceLostUnsigned(): Promise<void> {
+    const { schedule, version } = this.#accepted;
+    const unsigned = this.#unsigned();
+    if (isDeepStrictEqual(unsigned, schedule) || this.records.unverifiedAt(MESH) !== undefined) return;
+    const isLost = this.records.lost
+      .open()
+      .some(({ record }) => record.version <= version && isDeepStrictEqual(record.schedule, unsigned));
+    if (isLost) await this.#components.documents.mesh.collection(scheduleCollection).put(MESH, schedule);
   }
 
   #adoptUnsigned(): Promise<void> {

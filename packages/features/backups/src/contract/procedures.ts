@@ -27,10 +27,12 @@ const backups = "/api/v1/backups";
 export const listBackups = procedure({
   name: "backups.list",
   summary: "List backups, with their schedule and targets",
+  description: "The revision is that of the schedule.",
   input: z.strictObject({}),
   output: backupListSchema,
   right: { verb: "list", resource: "backups" },
   effect: "read",
+  isRevised: true,
   http: { method: "GET", path: backups },
 });
 
@@ -106,6 +108,7 @@ export const scheduleBackups = procedure({
   right: { verb: "update", resource: "backups" },
   changes: "configuration",
   effect: "write",
+  isRevised: true,
   http: { method: "PUT", path: "/api/v1/backup-schedule" },
 });
 

@@ -18,15 +18,18 @@ import {
 } from "../forms/fields.tsx";
 import { filledIn } from "../forms/filled-in.ts";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import { useRevisedSave } from "../forms/revision.tsx";
 import { useLoaded } from "../session/session-context.ts";
 
 interface Properties extends DialogCallbacks {
   readonly connection: MqttConnection | null;
+  readonly revision: string | null;
 }
 
 /** Sets up or changes the connection, which the node tests first. */
-export function ConnectionDialog({ connection, ...callbacks }: Properties) {
+export function ConnectionDialog({ connection, revision, ...callbacks }: Properties) {
   const client = useClient();
+  const revised = useRevisedSave(revision);
   const roles = useLoaded(async (peer, call) =>
     (await peer.call(listRoles, {}, call)).items.map(({ name }) => name),
   );
@@ -55,7 +58,9 @@ export function ConnectionDialog({ connection, ...callbacks }: Properties) {
       userName: userName === "" ? null : userName,
       caCertificate: isTls && caCertificate.trim() !== "" ? caCertificate : null,
     };
-    return client.call(setMqtt, parseInput(setMqtt.input, change, "connection"));
+    return revised((options) =>
+      client.call(setMqtt, parseInput(setMqtt.input, change, "connection"), options),
+    );
   };
   return (
     <FormDialog

@@ -17,10 +17,10 @@ const LEAD =
 export function MqttPage() {
   const may = useMay();
   const changes = useChanges(() => false, 2);
-  const loaded = useLoaded((client, call) => client.call(getMqtt, {}, call), [changes]);
+  const loaded = useLoaded((client, call) => client.callWithRevision(getMqtt, {}, call), [changes]);
   const [dialog, setDialog] = useState<"edit" | "remove" | null>(null);
   const callbacks = { onDone: loaded.reload, onClose: () => setDialog(null) };
-  const connection = loaded.value?.connection ?? null;
+  const connection = loaded.value?.value.connection ?? null;
   return (
     <>
       <div class="title">
@@ -40,7 +40,7 @@ export function MqttPage() {
         </div>
       </div>
       <LoadedContent loaded={loaded}>
-        {({ nodes }) => (
+        {({ value: { nodes } }) => (
           <>
             <Section title="MQTT broker" lead={LEAD}>
               {connection === null ? (
@@ -58,7 +58,9 @@ export function MqttPage() {
           </>
         )}
       </LoadedContent>
-      {dialog === "edit" && <ConnectionDialog connection={connection} {...callbacks} />}
+      {dialog === "edit" && (
+        <ConnectionDialog connection={connection} revision={loaded.value?.revision ?? null} {...callbacks} />
+      )}
       {dialog === "remove" && <RemoveDialog {...callbacks} />}
     </>
   );

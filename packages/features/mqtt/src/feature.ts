@@ -71,10 +71,12 @@ export function mqttFeature(components: MqttComponents): MqttFeature {
   return {
     broker,
     procedures: [
-      implement(
-        getMqtt,
-        async (_, call) => (await ifUsed())?.overview(call) ?? { connection: null, nodes: [] },
-      ),
+      implement(getMqtt, async (_, call) => {
+        const loaded = await ifUsed();
+        if (loaded !== undefined) return loaded.overview(call);
+        call.tell?.({ revision: "none" });
+        return { connection: null, nodes: [] };
+      }),
       implement(setMqtt, async (change, call) => (await service.load()).set(change, call)),
       implement(deleteMqtt, async (_, call) => (await inUse()).delete(call)),
       implement(getBridgeStatus, async () => (await ifUsed())?.status() ?? idleStatus("off")),
@@ -85,6 +87,7 @@ export function mqttFeature(components: MqttComponents): MqttFeature {
       onRequest: async () => (await service.loaded?.setupProblems()) ?? [],
     },
     signedRecords: [{ kind: CONNECTION_KIND, list: async () => (await ifUsed())?.signedRecords() ?? [] }],
+    conflicts: async () => (await ifUsed())?.conflicts() ?? [],
     backupParts: [mqttBackupPart(async () => (await ifUsed())?.connection())],
   };
 }

@@ -1,6 +1,7 @@
 // Records in the mesh document, and requests between nodes.
 
 import { defineCollection } from "@pi-controller/document";
+import { lineageField } from "@pi-controller/feature/lineage";
 import { stateMap } from "@pi-controller/feature/state";
 import { peerMethod } from "@pi-controller/mesh";
 import { procedure } from "@pi-controller/procedures/contract";
@@ -16,6 +17,7 @@ export const connectionRecordSchema = z.object({
   /** Identifies the password. Its salt is as secret as the password, so the digest cannot be used to test a guess. */
   secretDigest: sha256Schema.nullable(),
   signature: z.string().max(8_192),
+  ...lineageField,
 });
 export type ConnectionRecord = z.infer<typeof connectionRecordSchema>;
 
@@ -53,5 +55,9 @@ export function idleStatus(state: BridgeStatus["state"], problem: string | null 
 
 /** The file in which a node keeps the connection that it has accepted. */
 export const connectionFormat = stateMap(
-  z.object({ record: connectionRecordSchema, secret: secretSchema.optional() }),
+  z.object({
+    record: connectionRecordSchema,
+    secret: secretSchema.optional(),
+    lostSecrets: z.array(secretSchema).optional(),
+  }),
 );

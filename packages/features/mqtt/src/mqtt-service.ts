@@ -1,4 +1,5 @@
 import type { SignedRecord } from "@pi-controller/feature";
+import type { Conflict } from "@pi-controller/feature/conflicts";
 import type { Finding, Problem } from "@pi-controller/feature/problems";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { errorMessage, Reconciler, type Service } from "@pi-controller/runtime";
@@ -40,7 +41,9 @@ export class MqttService implements Service {
   readonly #store: ConnectionStore;
   readonly #reconciler: Reconciler;
   #isCaughtUp = false;
-  #active: { readonly bridge: Bridge; readonly version: number; readonly settings: MqttSettings } | undefined;
+  #active:
+    | { readonly bridge: Bridge; readonly revision: string; readonly settings: MqttSettings }
+    | undefined;
 
   constructor(components: MqttComponents, options: { readonly onAccess: (access: LinkAccess) => void }) {
     this.#components = components;
@@ -78,6 +81,7 @@ export class MqttService implements Service {
   async overview(call: CallContext): Promise<MqttOverview> {
     const { nodes } = this.#components;
     const connection = this.connection() ?? null;
+    call.tell?.({ revision: this.#store.revision });
     if (connection === null && !(await this.#store.hasRejected())) return { connection, nodes: [] };
     const statuses = await Promise.all(
       nodes
@@ -93,7 +97,7 @@ export class MqttService implements Service {
     if (current === undefined) return idleStatus("off", rejection);
     if (current.lacksPassword) return idleStatus("connecting", NO_PASSWORD);
     const status =
-      this.#active?.version === current.version ? this.#active.bridge.status() : idleStatus("connecting");
+      this.#active?.revision === current.revision ? this.#active.bridge.status() : idleStatus("connecting");
     const { role } = current.settings;
     const lostRole = hasRole(this.#components.trust.view, role)
       ? null
@@ -110,16 +114,18 @@ export class MqttService implements Service {
     return setupProblems(await this.status());
   }
 
-  /** @throws MeshError INVALID_ARGUMENT, PERMISSION_DENIED; FAILED_PRECONDITION if the test fails */
+  /** @throws MeshError INVALID_ARGUMENT, PERMISSION_DENIED; FAILED_PRECONDITION if the test fails, or for a stale revision */
   async set(change: MqttChange, call: CallContext): Promise<MqttConnection> {
     const { trust } = this.#components;
     for (const right of rightsOnAllDevices(this.#components)) demand(call.requester, right);
+    this.#store.requireRevision(call);
     const access = applyChange(this.#store.current(), change, {
       meshName: trust.view.meshName,
       hasRole: (role) => hasRole(trust.view, role),
     });
     if (change.skipTest !== true) await this.#test(access);
     await this.#store.set(access, call);
+    call.tell?.({ revision: this.#store.revision });
     return { ...access.settings, hasPassword: access.password !== undefined };
   }
 
@@ -133,6 +139,10 @@ export class MqttService implements Service {
 
   signedRecords(): Promise<readonly SignedRecord[]> {
     return this.#store.signedRecords();
+  }
+
+  conflicts(): Promise<readonly Conflict[]> {
+    return this.#store.conflicts();
   }
 
   secretFor(digest: string): Secret {
@@ -183,7 +193,7 @@ export class MqttService implements Service {
     const { trust } = this.#components;
     const active = this.#active;
     const next = this.#store.current();
-    if (active?.version === next?.version) return;
+    if (active?.revision === next?.revision) return;
     this.#active = undefined;
     await active?.bridge.stop({
       withdraw: next === undefined || !isSamePlace(active.settings, next.settings),
@@ -196,7 +206,7 @@ export class MqttService implements Service {
       { ...this.#components, connect, isCaughtUp, requester, mesh: meshFacts(this.#components) },
       next,
     );
-    this.#active = { bridge, version: next.version, settings: next.settings };
+    this.#active = { bridge, revision: next.revision, settings: next.settings };
     bridge.start();
   }
 }

@@ -22,7 +22,7 @@ export interface ChangeContext {
  * @throws MeshError INVALID_ARGUMENT, naming the field
  */
 export function applyChange(
-  current: Omit<AcceptedConnection, "version"> | undefined,
+  current: Omit<AcceptedConnection, "revision"> | undefined,
   change: MqttChange,
   mesh: ChangeContext,
 ): BrokerAccess {

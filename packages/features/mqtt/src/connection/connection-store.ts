@@ -1,13 +1,15 @@
 import { hash, randomBytes } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
 import type { SignedRecord } from "@pi-controller/feature";
+import type { Conflict } from "@pi-controller/feature/conflicts";
 import { secretFetcher } from "@pi-controller/feature/secret-placement";
 import { SecretSettings } from "@pi-controller/feature/secret-settings";
 import type { Signer } from "@pi-controller/feature/signing";
 import { askPeer } from "@pi-controller/mesh";
+import type { CallContext } from "@pi-controller/procedures";
 import { type Service, Subscriptions } from "@pi-controller/runtime";
-import { MeshError } from "@pi-controller/schema";
-import { deleteMqtt, type MqttSettings } from "../contract/index.ts";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import { deleteMqtt, type MqttSettings, setMqtt } from "../contract/index.ts";
 import {
   CONNECTION,
   CONNECTION_KIND,
@@ -29,7 +31,8 @@ export interface BrokerAccess {
 }
 
 export interface AcceptedConnection extends BrokerAccess {
-  readonly version: number;
+  /** Concurrent edits can have the same version, but not the same revision. */
+  readonly revision: string;
   /** It has a password, which no other node has handed over yet. */
   readonly lacksPassword: boolean;
 }
@@ -50,7 +53,7 @@ export class ConnectionStore {
   readonly #subscriptions = new Subscriptions();
 
   constructor(components: ConnectionStoreComponents) {
-    const { calls, network, state } = components;
+    const { calls, state } = components;
     this.#components = components;
     this.#settings = new SecretSettings(components, {
       kind: CONNECTION_KIND,
@@ -70,10 +73,14 @@ export class ConnectionStore {
           ? "Removal of the MQTT connection"
           : `MQTT connection to ${URL.parse(settings.url)?.host ?? "an invalid address"} with the role ${settings.role}`,
       removerOf: () => (call) => calls.call(deleteMqtt, {}, call),
+      conflicts: {
+        contentOf,
+        pageOf: () => "home-assistant",
+        restorerOf: ({ secretDigest, settings }) =>
+          settings === null ? undefined : (call) => this.#restore(settings, secretDigest, call),
+      },
     });
-    this.#fetcher = secretFetcher(components, this.#settings, (node, digest) =>
-      askPeer(network, node, secretMethod, { digest }, { timeoutMs: SECRET_TIMEOUT_MS }),
-    );
+    this.#fetcher = secretFetcher(components, this.#settings, (node, digest) => this.#fetch(node, digest));
   }
 
   async start(signal: AbortSignal): Promise<void> {
@@ -93,12 +100,31 @@ export class ConnectionStore {
     return this.#settings.records.list();
   }
 
+  async conflicts(): Promise<readonly Conflict[]> {
+    await this.#settings.records.settled();
+    return this.#settings.records.conflicts();
+  }
+
+  get revision(): string {
+    return this.#settings.records.revisionOf(CONNECTION);
+  }
+
+  /** @throws MeshError FAILED_PRECONDITION if the caller has read another revision */
+  requireRevision(call: Pick<CallContext, "ifMatch">): void {
+    this.#settings.records.requireRevision(CONNECTION, "The MQTT connection", call);
+  }
+
   current(): AcceptedConnection | undefined {
     const stored = this.#settings.get(CONNECTION);
     if (stored === undefined || stored.record.settings === null) return undefined;
-    const { secretDigest, settings, version } = stored.record;
+    const { secretDigest, settings } = stored.record;
     const password = stored.secret?.password;
-    return { version, settings, password, lacksPassword: secretDigest !== null && password === undefined };
+    return {
+      revision: this.revision,
+      settings,
+      password,
+      lacksPassword: secretDigest !== null && password === undefined,
+    };
   }
 
   /** Whether the document has a newer record whose signature did not verify. */
@@ -110,15 +136,14 @@ export class ConnectionStore {
 
   /**
    * @param access undefined removes the connection
-   * @throws MeshError PERMISSION_DENIED for a login that cannot sign; storage errors
+   * @throws MeshError PERMISSION_DENIED for a login that cannot sign; as `requireRevision`; storage errors
    */
-  async set(access: BrokerAccess | undefined, author: Signer): Promise<void> {
+  async set(access: BrokerAccess | undefined, author: Pick<CallContext, "ifMatch"> & Signer): Promise<void> {
     const { records } = this.#settings;
-    const password = access?.password;
-    const secret =
-      password === undefined ? undefined : { salt: randomBytes(32).toString("base64"), password };
+    this.requireRevision(author);
+    const secret = access?.password === undefined ? undefined : this.#salted(access.password);
     const unsigned = {
-      version: Math.max(records.nextVersion(CONNECTION), Math.floor(this.#components.now())),
+      version: records.newVersion(CONNECTION, { isCautious: access === undefined }),
       settings: access?.settings ?? null,
       secretDigest: secret === undefined ? null : digestOfSecret(secret),
     };
@@ -130,12 +155,60 @@ export class ConnectionStore {
 
   /** Answers another member's request for the password. @throws MeshError NOT_FOUND */
   secretFor(digest: string): Secret {
-    const stored = this.#settings.get(CONNECTION);
-    if (stored?.secret === undefined || stored.record.secretDigest !== digest) {
-      throw new MeshError("NOT_FOUND", "This node does not have that password");
-    }
-    return stored.secret;
+    const secret = this.#settings.secretWith(CONNECTION, digest);
+    if (secret === undefined) throw new MeshError("NOT_FOUND", "This node does not have that password");
+    return secret;
   }
+
+  /** An unchanged password keeps its salt, so that it does not look like a difference in a conflict. */
+  #salted(password: string): Secret {
+    const current = this.#settings.get(CONNECTION)?.secret;
+    return current?.password === password ? current : { salt: randomBytes(32).toString("base64"), password };
+  }
+
+  #fetch(node: NodeId, digest: string): Promise<Secret> {
+    return askPeer(
+      this.#components.network,
+      node,
+      secretMethod,
+      { digest },
+      { timeoutMs: SECRET_TIMEOUT_MS },
+    );
+  }
+
+  async #restore(settings: MqttSettings, secretDigest: string | null, call: CallContext): Promise<void> {
+    const { caCertificate = null, userName = null } = settings;
+    const brokerPassword = secretDigest === null ? null : await this.#lostPassword(secretDigest);
+    await this.#components.calls.call(
+      setMqtt,
+      { ...settings, brokerPassword, caCertificate, userName },
+      call,
+    );
+  }
+
+  /** Only the nodes that had accepted the lost edit have it. */
+  async #lostPassword(digest: string): Promise<string> {
+    const { nodes } = this.#components;
+    const own = this.#settings.secretWith(CONNECTION, digest);
+    if (own !== undefined) return own.password;
+    const others = nodes.all().filter((node) => node !== nodes.self && nodes.isAlive(node));
+    const answers = await Promise.all(others.map((node) => this.#fetch(node, digest).catch(() => undefined)));
+    const secret = answers.find((answer) => answer !== undefined && digestOfSecret(answer) === digest);
+    if (secret !== undefined) return secret.password;
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      "No running node has this edit's password. Start the nodes that are off, or make the edit by hand and discard this one",
+    );
+  }
+}
+
+function contentOf({ secretDigest, settings }: ConnectionRecord): object {
+  const certificate = settings?.caCertificate;
+  return {
+    ...settings,
+    caCertificate: certificate && `certificate ${hash("sha256", certificate).slice(0, 16)}`,
+    brokerPassword: secretDigest && `secret ${secretDigest.slice(0, 8)}`,
+  };
 }
 
 function digestOf({ secretDigest, settings, version }: Omit<ConnectionRecord, "signature">): string {

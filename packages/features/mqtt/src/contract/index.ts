@@ -100,6 +100,7 @@ export const getMqtt = procedure({
   input: z.strictObject({}),
   output: z.object({ connection: mqttConnectionSchema.nullable(), nodes: z.array(mqttNodeStatusSchema) }),
   right: { verb: "get", resource: "mqtt" },
+  isRevised: true,
   http: { method: "GET", path },
 });
 export type MqttOverview = z.infer<typeof getMqtt.output>;
@@ -135,7 +136,10 @@ export const setMqtt = procedure({
   changes: "configuration",
   idempotency: "none",
   errors: ["FAILED_PRECONDITION"],
-  meanings: { FAILED_PRECONDITION: "The connection test failed" },
+  meanings: {
+    FAILED_PRECONDITION: "The connection test failed, or the connection has changed since it was read",
+  },
+  isRevised: true,
   http: { method: "PUT", path },
 });
 export type MqttChange = z.infer<typeof setMqtt.input>;
@@ -148,5 +152,6 @@ export const deleteMqtt = procedure({
   right: { verb: "delete", resource: "mqtt" },
   changes: "configuration",
   errors: ["NOT_FOUND"],
+  isRevised: true,
   http: { method: "DELETE", path },
 });

@@ -2,16 +2,19 @@ import { enableUpdates, type UpdateStatus } from "@pi-controller/upgrades/contra
 import { useClient } from "../../context.ts";
 import { Field, MultilineField, useDraft } from "../../forms/fields.tsx";
 import { CONFIRMED, type DialogCallbacks, PasswordDialog } from "../../forms/form.tsx";
+import { useRevisedSave } from "../../forms/revision.tsx";
 
 interface Properties extends DialogCallbacks {
   /** The address in use, or else that of the installed release, if this node has one. */
   readonly address: UpdateStatus["address"];
   readonly isEnabled: boolean;
+  readonly revision: string | null;
 }
 
 /** Turns the daily check on, or replaces its address and key. */
-export function EnableDialog({ address, isEnabled, ...dialog }: Properties) {
+export function EnableDialog({ address, isEnabled, revision, ...dialog }: Properties) {
   const client = useClient();
+  const revised = useRevisedSave(revision);
   const defaultAddress = isEnabled ? null : address;
   const [draft, field] = useDraft({ address: isEnabled ? (address ?? "") : "", releaseKey: "" });
   const enable = (password: string) => {
@@ -19,7 +22,9 @@ export function EnableDialog({ address, isEnabled, ...dialog }: Properties) {
       address: draft.address.trim() || undefined,
       releaseKey: draft.releaseKey.trim() || undefined,
     };
-    return client.call(enableUpdates, { ...source, password }, CONFIRMED);
+    return revised((options) =>
+      client.call(enableUpdates, { ...source, password }, { ...CONFIRMED, ...options }),
+    );
   };
   const fields = (
     <>

@@ -2,6 +2,7 @@ import {
   CHECK_TIMEOUT_MS,
   checkUpdates,
   disableUpdates,
+  getUpdates,
   planUpdate,
   type ReleaseView,
   startUpdate,
@@ -14,6 +15,7 @@ import { LoadedContent, Problem } from "../../components/loaded-content.tsx";
 import { Facts, Panel } from "../../components/panel.tsx";
 import { Ago } from "../../components/time.tsx";
 import { useClient, useMay } from "../../context.ts";
+import { WithLatest } from "../../forms/revision.tsx";
 import { SubmissionError, useSubmission } from "../../forms/submission.tsx";
 import { type Loaded, useSession } from "../../session/session-context.ts";
 import { PlannedUpgradeDialog, type UpgradeCallbacks } from "../upgrade-dialog.tsx";
@@ -100,12 +102,7 @@ interface ActionsProperties extends Pick<Properties, "onStarted"> {
   readonly onChange: () => void;
 }
 
-function Actions({
-  status: { address, enabled, release },
-  isRunning,
-  onChange,
-  onStarted,
-}: ActionsProperties) {
+function Actions({ status: { enabled, release }, isRunning, onChange, onStarted }: ActionsProperties) {
   const client = useClient();
   const { lost } = useSession();
   const mayUpgrade = useMay()("create", "upgrades");
@@ -152,12 +149,20 @@ function Actions({
         )}
       </div>
       {isEnabling && (
-        <EnableDialog
-          address={address}
-          isEnabled={enabled}
-          onDone={onEnabled}
+        <WithLatest
+          load={(peer, call) => peer.callWithRevision(getUpdates, {}, call)}
           onClose={() => setEnabling(false)}
-        />
+        >
+          {(latest, revision) => (
+            <EnableDialog
+              address={latest.address}
+              isEnabled={latest.enabled}
+              revision={revision}
+              onDone={onEnabled}
+              onClose={() => setEnabling(false)}
+            />
+          )}
+        </WithLatest>
       )}
       {chosen !== null && (
         <UpdateDialog version={chosen} onStarted={onStarted} onClose={() => setChosen(null)} />

@@ -81,6 +81,7 @@ export const getUpdates = procedure({
   output: updateStatusSchema,
   right: { verb: "list", resource: "upgrades" },
   effect: "read",
+  isRevised: true,
   http: { method: "GET", path },
 });
 
@@ -102,6 +103,7 @@ export const enableUpdates = procedure({
   changes: "configuration",
   effect: "write",
   isUntimed: true,
+  isRevised: true,
   http: { method: "PUT", path },
 });
 
@@ -113,6 +115,7 @@ export const disableUpdates = procedure({
   right: mayUpgrade,
   changes: "configuration",
   effect: "write",
+  isRevised: true,
   http: { method: "DELETE", path },
 });
 

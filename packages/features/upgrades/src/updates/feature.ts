@@ -3,7 +3,7 @@ import type { BackupPart } from "@pi-controller/feature/backup";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import { afterLoading } from "@pi-controller/feature/state";
 import { oneOf, stepAction } from "@pi-controller/operations";
-import { implement } from "@pi-controller/procedures";
+import { type CallContext, implement } from "@pi-controller/procedures";
 import { backgroundService } from "@pi-controller/runtime";
 import * as z from "zod";
 import {
@@ -20,7 +20,7 @@ import type { manifest } from "../manifest.ts";
 import { packageRecordSchema } from "../packages/package-records.ts";
 import { settingBackupPart } from "../setting-backup-part.ts";
 import type { UpdatesPorts } from "./components.ts";
-import { type ChosenSource, chosenSourceSchema, describeSource, UpdateSetting } from "./setting.ts";
+import { type ChosenSource, chosenSourceSchema, describeSource, inputOf, UpdateSetting } from "./setting.ts";
 import type { Updates } from "./updates.ts";
 
 /** Checks for new releases, and upgrades the mesh to one. While checks are off, only their setting is loaded. */
@@ -38,18 +38,21 @@ export function updatesFeature(context: FeatureContext<typeof manifest>, ports: 
       .catch((error: unknown) => context.logger.warn({ error }, "Could not apply the setting for updates"));
   };
   const setting: UpdateSetting = new UpdateSetting(components, followSetting);
-  const status = async (): Promise<UpdateStatus> =>
-    setting.enabled === undefined
+  const status = async ({ tell }: CallContext): Promise<UpdateStatus> => {
+    tell?.({ revision: setting.revision });
+    return setting.enabled === undefined
       ? statusWhileOff((await ports.origin())?.address)
       : (await updates.load()).status();
+  };
   return {
     procedures: [
-      implement(getUpdates, status),
+      implement(getUpdates, (_, call) => status(call)),
       implement(enableUpdates, async ({ address = null, password, releaseKey = null }, call) => {
         (await updates.load()).validate({ address, releaseKey });
+        setting.requireRevision(call);
         await context.confirm(password, call);
         await setting.set({ address, releaseKey }, call);
-        return status();
+        return status(call);
       }),
       implement(disableUpdates, (_, call) => setting.set(null, call)),
       implement(checkUpdates, async (_, call) => (await updates.load()).check(call)),
@@ -73,6 +76,7 @@ export function updatesFeature(context: FeatureContext<typeof manifest>, ports: 
         setting.file.isUnreadable || setting.enabled === undefined ? [] : (await updates.load()).problems(),
     },
     signedRecords: [setting.records],
+    conflicts: async () => (setting.file.isUnreadable ? [] : setting.records.conflicts()),
     backupParts: [backupPart(setting)],
     services: [
       updates,
@@ -90,12 +94,8 @@ function backupPart(setting: UpdateSetting): BackupPart<ChosenSource> {
     schema: chosenSourceSchema,
     save: () => setting.enabled?.source,
     describe: describeSource,
-    apply: ({ address, password, releaseKey }, { calls, context }) =>
-      calls.call(
-        enableUpdates,
-        { address: address ?? undefined, releaseKey: releaseKey ?? undefined, password },
-        context,
-      ),
+    apply: ({ password, ...source }, { calls, context }) =>
+      calls.call(enableUpdates, { ...inputOf(source), password }, context),
   });
 }
 

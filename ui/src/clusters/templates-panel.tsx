@@ -14,6 +14,7 @@ import { List, Panel } from "../components/panel.tsx";
 import { useClient, useMay } from "../context.ts";
 import { FileField, MultilineField } from "../forms/fields.tsx";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import { useRevisedSave } from "../forms/revision.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { readTextFile } from "../forms/text-file.ts";
 import { useChangeKey } from "../operations/use-operation.ts";
@@ -30,7 +31,7 @@ server:
 /** A Pi takes seconds to check each megabyte of manifests. */
 const CHECKING = { timeoutMs: 120_000 };
 
-type Open = { readonly title: string; readonly source: string } | { readonly toDelete: string } | null;
+type Open = Omit<DialogProperties, keyof DialogCallbacks> | { readonly toDelete: string } | null;
 
 /** The templates with K3s settings, and dialogs to create, change and delete them. */
 export function TemplatesPanel() {
@@ -44,8 +45,11 @@ export function TemplatesPanel() {
   const mayChange = may("create", "k3s-releases");
   const edit = ({ name, updatedAt }: TemplateSummary) =>
     submission.run(async () => {
-      const { source } = await client.call(getTemplate, { name });
-      if (updatedAt !== null) setOpen({ title: `Edit template ${name}`, source });
+      const {
+        revision,
+        value: { source },
+      } = await client.callWithRevision(getTemplate, { name });
+      if (updatedAt !== null) setOpen({ title: `Edit template ${name}`, source, edited: { name, revision } });
       else setOpen({ title: `Copy template ${name}`, source: source.replace(name, `my-${name}`) });
     });
   return (
@@ -119,11 +123,14 @@ function Users({ clusters }: Pick<TemplateSummary, "clusters">) {
 interface DialogProperties extends DialogCallbacks {
   readonly title: string;
   readonly source: string;
+  /** The template that was opened for editing, if any. */
+  readonly edited?: { readonly name: string; readonly revision: string };
 }
 
 /** Edits a template's file. The first submit shows what would change, and the second saves it. */
-function TemplateDialog({ onDone, onClose, title, source: initial }: DialogProperties) {
+function TemplateDialog({ edited, onDone, onClose, title, source: initial }: DialogProperties) {
   const client = useClient();
+  const revised = useRevisedSave(edited?.revision ?? null);
   const [draft, setDraft] = useState({ source: initial, files: {} });
   const [checked, setChecked] = useState<{ readonly draft: object; readonly result: AppliedTemplate } | null>(
     null,
@@ -137,7 +144,10 @@ function TemplateDialog({ onDone, onClose, title, source: initial }: DialogPrope
     setDraft((latest) => ({ ...latest, files: { ...latest.files, [file.name]: text } }));
   };
   const submit = async () => {
-    const applied = await client.call(applyTemplate, { ...draft, dryRun: result === undefined }, CHECKING);
+    const apply = (options = {}) =>
+      client.call(applyTemplate, { ...draft, dryRun: result === undefined }, { ...CHECKING, ...options });
+    // The user may have changed the name in the file, which only the review tells.
+    const applied = await (result !== undefined && result.name === edited?.name ? revised(apply) : apply());
     if (result === undefined) return setChecked({ draft, result: applied });
     onDone();
     onClose();

@@ -42,7 +42,10 @@ import { clusterDeparture, startUpkeep } from "./upkeep/index.ts";
 
 export interface Clusters
   extends Required<
-    Pick<Feature, "procedures" | "actions" | "services" | "signedRecords" | "backupParts" | "problems">
+    Pick<
+      Feature,
+      "procedures" | "actions" | "services" | "signedRecords" | "conflicts" | "backupParts" | "problems"
+    >
   > {
   /** This node's membership in its cluster. */
   readonly ownNode: {
@@ -121,6 +124,7 @@ export function clustersFeature(
     procedures: [...clusterProcedures({ ...components, access }, options), ...templates.procedures],
     actions: clusterSteps(components),
     signedRecords: [notices, ...templates.signedRecords],
+    conflicts: templates.conflicts,
     services: [
       access,
       notices,

@@ -1,4 +1,5 @@
 import { defineCollection } from "@pi-controller/document";
+import { lineageField } from "@pi-controller/feature/lineage";
 import { stateMap } from "@pi-controller/feature/state";
 import { hostFactsSchema, k3sVersionSchema } from "@pi-controller/hosts/contract";
 import { peerMethod } from "@pi-controller/mesh";
@@ -34,6 +35,7 @@ export const templateRecordSchema = z.object({
   updatedAt: timestampSchema,
   updatedBy: z.string().max(256),
   signature: z.string().max(8_192),
+  ...lineageField,
 });
 export type TemplateRecord = z.infer<typeof templateRecordSchema>;
 
@@ -52,6 +54,7 @@ export type PackedRevision = z.infer<typeof packedRevisionsSchema>[number];
 const storedTemplateSchema = z.object({
   record: templateRecordSchema,
   secret: packedRevisionsSchema.optional(),
+  lostSecrets: z.array(packedRevisionsSchema).optional(),
 });
 export type StoredTemplate = z.infer<typeof storedTemplateSchema>;
 

@@ -59,6 +59,7 @@ export const getTemplate = procedure({
   input: nameInput,
   output: templateViewSchema,
   right: { verb: "get", resource: "k3s-releases" },
+  isRevised: true,
   errors: ["NOT_FOUND", "UNAVAILABLE"],
   http: { method: "GET", path: `${path}/{name}` },
 });
@@ -77,6 +78,7 @@ export const applyTemplate = procedure({
   }),
   output: appliedTemplateSchema,
   right: { verb: "create", resource: "k3s-releases" },
+  isRevised: true,
   changes: "configuration",
   idempotency: "none",
   // A Pi takes seconds to check each megabyte of manifests.
@@ -93,6 +95,7 @@ export const deleteTemplate = procedure({
   output: z.null(),
   right: { verb: "delete", resource: "k3s-releases" },
   changes: "configuration",
+  isRevised: true,
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
   meanings: { FAILED_PRECONDITION: "A cluster uses it, or it is built in" },
   http: { method: "DELETE", path: `${path}/{name}` },

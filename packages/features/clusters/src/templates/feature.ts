@@ -35,7 +35,7 @@ interface TemplatesComponents
 }
 
 export interface Templates
-  extends Required<Pick<Feature, "procedures" | "services" | "signedRecords" | "backupParts">> {
+  extends Required<Pick<Feature, "procedures" | "services" | "signedRecords" | "conflicts" | "backupParts">> {
   readonly findProblems: () => Promise<Problem[]>;
   readonly store: () => Promise<TemplateStore>;
 }
@@ -45,9 +45,9 @@ export function templatesFeature(components: TemplatesComponents): Templates {
   const { documents, events, logger, network, nodes, operations, state } = components;
   const file = state.open("templates", templatesFormat);
   const records = () => documents.mesh.collection(templatesCollection);
-  const store = new LazyService("cluster templates", async () => {
+  const store: LazyService<TemplateStore> = new LazyService("cluster templates", async () => {
     const { TemplateStore } = await import("./template-store.ts");
-    return new TemplateStore(components, file);
+    return new TemplateStore(components, file, async (lost, call) => (await api()).restore(lost, call));
   });
   const ifUsed = async () => (records().all().length === 0 ? store.loaded : store.load());
   const used = async () => {
@@ -106,6 +106,7 @@ export function templatesFeature(components: TemplatesComponents): Templates {
     ],
     services: [store, loader],
     signedRecords: [{ kind: TEMPLATE_KIND, list: async () => (await ifUsed())?.signedRecords() ?? [] }],
+    conflicts: async () => (file.isUnreadable ? [] : ((await ifUsed())?.conflicts() ?? [])),
     backupParts: [backupPart],
     findProblems: async () => (file.isUnreadable ? [] : ((await ifUsed())?.problems() ?? [])),
     store: () => store.load(),

@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
-import type { CallContext } from "@pi-controller/procedures";
+import { type CallContext, demand } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import type { ClusterDirectory } from "../cluster-directory.ts";
 import type { AppliedTemplate, TemplateSummary, TemplateView } from "../contract/index.ts";
-import type { ClusterRecord } from "../records.ts";
+import type { ClusterRecord, TemplateRecord } from "../records.ts";
 import { builtInTemplates } from "./built-in.ts";
 import { differences } from "./differences.ts";
 import { fixedChanges, flannelBackendOf } from "./fixed-settings.ts";
@@ -37,6 +37,7 @@ export class TemplateApi {
     await store.loans.borrow([name], call);
     const summary = this.#withClusters(store.summaryOf(name));
     const { template } = store.latest(name);
+    call.tell?.({ revision: store.recordRevisionOf(name) });
     return {
       ...summary,
       source: templateFileText({ ...summary, template }),
@@ -52,21 +53,14 @@ export class TemplateApi {
   apply(input: TemplateSource & { readonly dryRun: boolean }, call: CallContext): Promise<AppliedTemplate> {
     const { store } = this.#components;
     return store.changes.run(async () => {
-      // The name is not known yet, and the size limit covers all templates.
-      await store.loans.borrow(
-        store.all().map(({ name }) => name),
-        call,
-      );
+      await this.#borrowAll(call);
       const named = await readTemplateFile(input, (name) => this.#current(name));
       const { description, name, template } = named;
       refuseBuiltIn(name, "changed: give your copy another name");
       call.tell?.({ target: name });
       const summary = store.all().find((each) => each.name === name);
-      if (summary === undefined && store.all().length - builtInTemplates.length >= MAX_TEMPLATES)
-        throw new MeshError(
-          "RESOURCE_EXHAUSTED",
-          `A mesh can have ${MAX_TEMPLATES} templates: delete one first`,
-        );
+      store.requireRevision(name, call);
+      this.#requireRoom(name);
       const before = this.#current(name);
       const isSame = isDeepStrictEqual(before, template);
       const isUnchanged = isSame && summary?.description === description;
@@ -88,12 +82,25 @@ export class TemplateApi {
     });
   }
 
-  /** @throws MeshError NOT_FOUND; FAILED_PRECONDITION if it is built in or in use */
+  /** @throws MeshError as `TemplateStore.restore` */
+  restore(lost: TemplateRecord, call: CallContext): Promise<void> {
+    const { store } = this.#components;
+    return store.changes.run(async () => {
+      demand(call.requester, { verb: "create", resource: "k3s-releases" });
+      this.#requireRoom(lost.name);
+      await this.#borrowAll(call);
+      const inUse = this.#uses(lost.name).map(({ revision }) => revision);
+      await store.restore(lost, inUse, call);
+    });
+  }
+
+  /** @throws MeshError NOT_FOUND; FAILED_PRECONDITION if it is built in or in use, or for a stale revision */
   delete(name: string, call: CallContext): Promise<null> {
     const { store } = this.#components;
     return store.changes.run(async () => {
       store.summaryOf(name);
       refuseBuiltIn(name, "deleted");
+      store.requireRevision(name, call);
       const [use] = this.#uses(name);
       if (use !== undefined) {
         const message = `Cluster ${use.cluster} uses the template ${name}: first roll out another one to all its nodes, or none`;
@@ -102,6 +109,22 @@ export class TemplateApi {
       await store.delete(name, call);
       return null;
     });
+  }
+
+  /** The size limit covers all templates. */
+  #borrowAll(call: CallContext): Promise<void> {
+    const { store } = this.#components;
+    return store.loans.borrow(
+      store.all().map(({ name }) => name),
+      call,
+    );
+  }
+
+  #requireRoom(name: string): void {
+    const all = this.#components.store.all();
+    if (all.some((each) => each.name === name) || all.length - builtInTemplates.length < MAX_TEMPLATES)
+      return;
+    throw new MeshError("RESOURCE_EXHAUSTED", `A mesh can have ${MAX_TEMPLATES} templates: delete one first`);
   }
 
   #current(name: string): Template | undefined {

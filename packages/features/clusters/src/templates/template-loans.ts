@@ -70,6 +70,19 @@ export class TemplateLoans {
     await Promise.all([...new Set(names)].map((name) => this.#borrow(name, call, cluster)));
   }
 
+  /** Borrows the contents of a lost edit. Nodes do not announce that they have kept those, so it asks one after the other. */
+  async borrowLost(
+    { name, secretDigest: digest }: TemplateRecord,
+    call: CallContext,
+  ): Promise<PackedRevision[] | undefined> {
+    const { nodes, settings } = this.#components;
+    if (digest === null) return undefined;
+    let contents = settings.secretWith(name, digest);
+    for (const node of nodes.all().filter((each) => each !== nodes.self && nodes.isAlive(each)))
+      contents ??= await this.#borrowFrom({ node, digest }, call);
+    return contents;
+  }
+
   /** Fetches and stores the template of a running step, if a holder responds. */
   async fetchForStep(reference: TemplateReference, step: Pick<StepContext, "ask">): Promise<void> {
     const { placement, settings } = this.#components;
@@ -102,7 +115,13 @@ export class TemplateLoans {
   /** Handles `templateContentsMethod`. @throws MeshError NOT_FOUND, PERMISSION_DENIED */
   contentsFor(digest: string, node: NodeId): PackedRevision[] {
     const { clock, settings } = this.#components;
-    const secret = settings.all().find(({ record }) => record.secretDigest === digest)?.secret;
+    const secret = settings
+      .all()
+      .flatMap(({ lostSecrets = [], record, secret: current }) =>
+        record.secretDigest === digest && current !== undefined
+          ? [current]
+          : lostSecrets.filter((lost) => digestOfSecret(lost) === digest),
+      )[0];
     if (secret === undefined) throw notHeld();
     const isLent = clock.monotonic() - (this.#lentMs.get(digest + node) ?? -Infinity) < LOAN_MS;
     if (isLent || !hasSecrets(secret)) return secret;
@@ -121,17 +140,26 @@ export class TemplateLoans {
   }
 
   async #borrow(name: string, call: CallContext, cluster: string | undefined): Promise<void> {
-    const { nodes, placement, settings } = this.#components;
+    const { placement, settings } = this.#components;
     const record = settings.get(name)?.record;
     const digest = record?.secretDigest;
     if (!record || !digest) return;
     for (const node of placement.sourcesOf(record)) {
       if (this.contentsOf(name) !== undefined) break;
-      if (!(await this.#askToLend({ node, digest, borrowers: [nodes.self], cluster }, call))) continue;
-      const contents = await placement.fetch(node, digest).catch(() => undefined);
-      if (contents && digestOfSecret(contents) === digest) this.#borrowed.set(name, { digest, contents });
+      const contents = await this.#borrowFrom({ node, digest, cluster }, call);
+      if (contents !== undefined) this.#borrowed.set(name, { digest, contents });
     }
     if (this.#borrowed.has(name)) this.#expiry.set(LOAN_MS);
+  }
+
+  async #borrowFrom(
+    loan: Omit<z.input<typeof lendTemplate.input>, "borrowers">,
+    call: CallContext,
+  ): Promise<PackedRevision[] | undefined> {
+    const { nodes, placement } = this.#components;
+    if (!(await this.#askToLend({ ...loan, borrowers: [nodes.self] }, call))) return undefined;
+    const contents = await placement.fetch(loan.node, loan.digest).catch(() => undefined);
+    return contents && digestOfSecret(contents) === loan.digest ? contents : undefined;
   }
 
   #askToLend(input: z.input<typeof lendTemplate.input>, call: CallContext): Promise<boolean> {

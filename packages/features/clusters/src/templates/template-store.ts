@@ -1,6 +1,7 @@
 import { hash, randomBytes } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
 import type { SignedRecord } from "@pi-controller/feature";
+import type { Conflict } from "@pi-controller/feature/conflicts";
 import type { Problem } from "@pi-controller/feature/problems";
 import { SecretSettings } from "@pi-controller/feature/secret-settings";
 import type { StateMap } from "@pi-controller/feature/state";
@@ -34,6 +35,9 @@ export interface TemplateStoreComponents
   extends Pick<ClustersComponents, "calls" | "clock" | "documents" | "logger" | "network" | "nodes" | "now">,
     Pick<ClustersComponents, "random" | "signatures" | "trust"> {}
 
+/** Saves a lost edit again, with the checks of any save. */
+type Restore = (lost: TemplateRecord, call: CallContext) => Promise<void>;
+
 /** A template's contents at one time. */
 export interface Revision extends TemplateReference {
   readonly template: Template;
@@ -52,7 +56,7 @@ export class TemplateStore implements Service {
   readonly placement: TemplatePlacement;
   readonly loans: TemplateLoans;
 
-  constructor(components: TemplateStoreComponents, file: StateMap<StoredTemplate>) {
+  constructor(components: TemplateStoreComponents, file: StateMap<StoredTemplate>, restore: Restore) {
     const { calls } = components;
     this.#components = components;
     this.#settings = new SecretSettings(components, {
@@ -70,6 +74,16 @@ export class TemplateStore implements Service {
         ({ name }) =>
         (call) =>
           calls.call(deleteTemplate, { name }, call),
+      conflicts: {
+        contentOf: ({ description, revisions, updatedAt, updatedBy }) => ({
+          description,
+          revision: revisions[0],
+          updatedAt,
+          updatedBy,
+        }),
+        pageOf: () => "clusters",
+        restorerOf: (lost) => (isDeletion(lost) ? undefined : (call) => restore(lost, call)),
+      },
     });
     this.placement = new TemplatePlacement(components, this.#settings);
     this.loans = new TemplateLoans({ ...components, placement: this.placement, settings: this.#settings });
@@ -90,6 +104,21 @@ export class TemplateStore implements Service {
   async signedRecords(): Promise<readonly SignedRecord[]> {
     await this.#settings.records.settled();
     return this.#settings.records.list();
+  }
+
+  async conflicts(): Promise<readonly Conflict[]> {
+    await this.#settings.records.settled();
+    return this.#settings.records.conflicts();
+  }
+
+  /** For entity tags. Unlike the revision of the contents, it also changes with the description. */
+  recordRevisionOf(name: string): string {
+    return this.#settings.records.revisionOf(name);
+  }
+
+  /** @throws MeshError FAILED_PRECONDITION if the caller has read another `recordRevisionOf` */
+  requireRevision(name: string, call: CallContext): void {
+    this.#settings.records.requireRevision(name, `The template ${name}`, call);
   }
 
   /** The built-in templates, then the others by name. */
@@ -168,7 +197,32 @@ export class TemplateStore implements Service {
     { inUse, isSame }: { readonly inUse: readonly string[]; readonly isSame: boolean },
     call: CallContext,
   ): Promise<void> {
-    const packedTemplate = await pack(template);
+    const added = isSame ? [] : [{ salt: randomBytes(32).toString("base64"), packed: await pack(template) }];
+    await this.#add({ description, name }, { added, inUse }, call);
+  }
+
+  /**
+   * Makes a lost edit's contents the current ones. Clusters may use revisions from either side of the split, so it keeps both.
+   *
+   * @throws MeshError as `save`; FAILED_PRECONDITION if those contents are out of reach
+   */
+  async restore(lost: TemplateRecord, inUse: readonly string[], call: CallContext): Promise<void> {
+    const contents = await this.loans.borrowLost(lost, call);
+    if (contents === undefined) {
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        "No running node has this edit's contents. Start the nodes that are off, or make the edit by hand and discard this one",
+      );
+    }
+    await this.#add(lost, { added: neededOf(contents, inUse), inUse }, call);
+  }
+
+  /** @param options.added newest first; empty if the contents stay the same */
+  async #add(
+    { description, name }: Omit<NamedTemplate, "template">,
+    { added, inUse }: { readonly added: readonly PackedRevision[]; readonly inUse: readonly string[] },
+    call: CallContext,
+  ): Promise<void> {
     const earlier = this.loans.contentsOf(name) ?? [];
     const held = earlier.map(revisionOf);
     // Once all holders have left the mesh, those revisions are gone, and saving the template again is the only cure.
@@ -178,9 +232,8 @@ export class TemplateStore implements Service {
     )
       throw this.#notFetched(name);
     // The previous revision stays too, because another node may just be starting to roll it out.
-    const kept = earlier.filter((each, index) => index === 0 || inUse.includes(revisionOf(each)));
-    const added = { salt: randomBytes(32).toString("base64"), packed: packedTemplate };
-    const revisions = isSame ? earlier : [added, ...kept];
+    const kept = neededOf(earlier, inUse).filter(({ salt }) => !added.some((each) => each.salt === salt));
+    const revisions = added.length === 0 ? earlier : [...added, ...kept];
     const others = this.#settings
       .all()
       .flatMap(({ record }) => (record.name === name ? [] : (this.loans.contentsOf(record.name) ?? [])));
@@ -241,7 +294,7 @@ export class TemplateStore implements Service {
     const unsigned = {
       name,
       description,
-      version: Math.max(records.nextVersion(name), nowMs),
+      version: records.newVersion(name),
       revisions: revisions.map(revisionOf),
       secretDigest: revisions.length === 0 ? null : digestOfSecret(revisions),
       updatedAt: new Date(nowMs).toISOString(),
@@ -252,6 +305,11 @@ export class TemplateStore implements Service {
     if (await this.#settings.keep(record, revisions)) await this.placement.spread(record, revisions);
     await records.publish(name);
   }
+}
+
+/** The newest revision, and those in use. */
+function neededOf(revisions: readonly PackedRevision[], inUse: readonly string[]): PackedRevision[] {
+  return revisions.filter((each, index) => index === 0 || inUse.includes(revisionOf(each)));
 }
 
 function isDeletion({ revisions }: TemplateRecord): boolean {

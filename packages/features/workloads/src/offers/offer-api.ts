@@ -158,7 +158,8 @@ export class OfferApi {
     const { records } = store;
     const nowMs = Math.floor(now());
     // The time keeps versions rising in a restored mesh, whose clusters still have the objects of the old offers.
-    const version = Math.max(records.nextVersion(key), nowMs);
+    // So not even a withdrawal is cautious: the next offer would inherit its lead.
+    const version = records.newVersion(key);
     const change = { version, updatedAt: new Date(nowMs).toISOString(), updatedBy: call.requester.userName };
     const offer = await records.sign({ ...content, ...change }, call);
     await records.keep(offer);

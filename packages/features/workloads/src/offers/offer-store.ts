@@ -1,6 +1,7 @@
 import { hash } from "node:crypto";
 import { canonicalJson, defineCollection } from "@pi-controller/document";
 import { type BackupPart, type Difference, describeChanges } from "@pi-controller/feature/backup";
+import { lineageField } from "@pi-controller/feature/lineage";
 import { type StateMap, stateMap } from "@pi-controller/feature/state";
 import { VersionedCollection } from "@pi-controller/feature/versioned-collection";
 import { Emitter, type Service, type Unsubscribe } from "@pi-controller/runtime";
@@ -35,6 +36,7 @@ const offerSchema = z.object({
   updatedBy: z.string().max(256),
   version: z.int().min(1),
   signature: z.string().max(8_192),
+  ...lineageField,
 });
 export type Offer = z.infer<typeof offerSchema>;
 
@@ -65,6 +67,15 @@ export function identityOf({ source, target }: Offer): OfferIdentity {
   };
 }
 
+function requestOf(offer: Offer): OfferRequest {
+  return {
+    ...identityOf(offer),
+    toNamespace: offer.target.namespace,
+    toName: offer.target.name,
+    ...(offer.network !== null && { network: offer.network }),
+  };
+}
+
 type OfferStoreComponents = OffersContext & Pick<OffersPorts, "clusters">;
 
 /** The offers that this node has verified. A withdrawal stays on record, so that no member can bring the offer back. */
@@ -91,7 +102,7 @@ export class OfferStore implements Service {
           this.#changed.emit();
         },
       },
-      digestOf: (offer) =>
+      digestOf: ({ lineage: _lineage, ...offer }) =>
         hash("sha256", canonicalJson({ ...offer, kind: "service offer", signature: null })),
       keyOf,
       rightsOf: ({ isWithdrawn, source, target }) =>
@@ -104,6 +115,12 @@ export class OfferStore implements Service {
         `${isWithdrawn ? "Withdrawn offer" : "Offer"} of the Service ${source.namespace}/${source.name} of cluster ${source.cluster.id} in cluster ${target.cluster.id}`,
       isDeletion: (offer) => !this.#isActive(offer),
       removerOf: (offer) => (call) => calls.call(deleteServiceOffer, identityOf(offer), call),
+      conflicts: {
+        contentOf: requestOf,
+        pageOf: ({ source }) => `clusters/${source.cluster.id}`,
+        restorerOf: (lost) =>
+          this.#isActive(lost) ? (call) => calls.call(setServiceOffer, requestOf(lost), call) : undefined,
+      },
     });
   }
 
@@ -191,13 +208,7 @@ function names({ source, target }: Offer, cluster: string): boolean {
 
 /** Saves the requests, because the clusters and their keys may be new after a restore. A user has to sign them again. */
 export function offersBackupPart(store: OfferStore): BackupPart<OfferRequest[]> {
-  const requests = (): OfferRequest[] =>
-    store.active().map((offer) => ({
-      ...identityOf(offer),
-      toNamespace: offer.target.namespace,
-      toName: offer.target.name,
-      ...(offer.network !== null && { network: offer.network }),
-    }));
+  const requests = (): OfferRequest[] => store.active().map(requestOf);
   return {
     name: "service-offers",
     description: "Services that clusters offer each other",

@@ -43,6 +43,8 @@ export class TwoClusters {
   ]);
   /** Nodes that pose as servers of `home`, with an API of their own. */
   readonly impostors = new Set<string>();
+  /** Makes each node the only server that it knows of, for both clusters. */
+  isEachNodeServer = false;
   /** By node: the multiaddr at which the other peers are connected to it. */
   readonly connections = new Map<string, string>();
   /** Addresses that refuse connections. */
@@ -168,9 +170,12 @@ export class TwoClusters {
         observe,
         claimedServers: async ({ id }) =>
           [...this.machines]
-            .filter(([node, each]) => isServer(node, each, id))
+            .filter(([node, each]) => (this.isEachNodeServer ? node === name : isServer(node, each, id)))
             .map(([node]) => this.mesh.node(node).id),
-        access: { withApi: (_cluster, work) => work(api()) },
+        access: {
+          withApi: (cluster, work) =>
+            work(this.isEachNodeServer ? this[cluster as ClusterName].connect() : api()),
+        },
         ownNode: {
           get: () => {
             const { cluster: id, role = "agent" } = machine();

@@ -1,0 +1,51 @@
+import { describeResourceContract, type Variant } from "@pi-controller/feature/testing/resource-contract";
+import { expect, it } from "vitest";
+import { deleteServiceOffer, setServiceOffer } from "../contract/index.ts";
+import { DB, TwoClusters } from "./two-clusters.fixture.ts";
+
+async function start() {
+  const world = new TwoClusters();
+  // An offer needs most servers of both clusters, on either side of a split.
+  world.isEachNodeServer = true;
+  for (const name of "abc") await world.join(name, { addresses: [] });
+  const { mesh } = world;
+  return {
+    conflicts: async (at: string) => (await mesh.peer(at).features.offers.conflicts?.()) ?? [],
+    mesh,
+    world,
+  };
+}
+
+describeResourceContract("an offer of a Service", async () => {
+  const { conflicts, mesh, world } = await start();
+  return {
+    mesh,
+    conflicts,
+    save: (at, variant) =>
+      variant === undefined
+        ? mesh.call(deleteServiceOffer, DB, { at })
+        : mesh.call(setServiceOffer, { ...DB, toName: `db${variant}` }, { at }),
+    async read(at) {
+      const offer = await world.status(at);
+      return offer && (Number(offer.toName.at(-1)) as Variant);
+    },
+  };
+});
+
+it("a lost offer is not restored if another offer has taken its name", async () => {
+  const { conflicts, mesh } = await start();
+  mesh.partition(["b"]);
+  for (const at of "ba") {
+    await mesh.call(setServiceOffer, { ...DB, toName: `db-${at}` }, { at });
+    await mesh.clock.advance(1_000);
+  }
+  await mesh.call(setServiceOffer, { ...DB, service: "cache", toName: "db-b" }, { at: "a" });
+  mesh.heal();
+  await mesh.clock.advance(1_000);
+  const [conflict] = await mesh.run(conflicts("a"));
+  await expect(
+    mesh.run(Promise.resolve(conflict?.restore?.(mesh.caller(), undefined))),
+  ).rejects.toMatchObject({
+    code: "ALREADY_EXISTS",
+  });
+});

@@ -89,6 +89,7 @@ export function appsFeature(context: AppsContext, ports: AppsPorts, options: App
     actions: steps.actions,
     backupParts: [appsBackupPart(registry, context.nodes)],
     signedRecords: [registry.records],
+    conflicts: async () => (registry.file.isUnreadable ? [] : registry.records.conflicts()),
     problems,
     oversight: appOversight(components),
     reservedHostNames: () => registry.hosts(),
@@ -129,7 +130,10 @@ function userProcedures({ ports, registry }: AppsComponents, { node, requests }:
       const items = [...own, ...(await ports.clusters.listApps(call))];
       return { items: items.toSorted((one, other) => one.name.localeCompare(other.name)) };
     }),
-    implement(api.getApp, async ({ name }, call) => (await load()).status.get(name, call)),
+    implement(api.getApp, async ({ name }, call) => {
+      call.tell?.({ revision: registry.records.revisionOf(name) });
+      return (await load()).status.get(name, call);
+    }),
     implement(api.getAppFiles, async ({ name }, call) => (await load()).daily.files(name, call)),
     implement(api.readAppLogs, async (input, call) => (await load()).daily.logs(input, call)),
     implement(api.openAppShell, async (input, call) => (await load()).daily.shell(input, call)),

@@ -1,6 +1,7 @@
 // What apps store in the documents. Every member can read it, so it has no file's content and no secret.
 import { hash } from "node:crypto";
 import { canonicalJson, defineCollection } from "@pi-controller/document";
+import { lineageField } from "@pi-controller/feature/lineage";
 import { type NodeId, nodeIdSchema, sha256Schema, timestampSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import {
@@ -44,14 +45,15 @@ export const appRecordSchema = z.object({
   backup: backupPolicySchema.nullable(),
   waitSeconds: z.int().positive(),
   signature: z.string().max(8_192),
+  ...lineageField,
 });
 export type AppRecord = z.infer<typeof appRecordSchema>;
 
 /** In the mesh document, by name. */
 export const appsCollection = defineCollection({ name: "apps", schema: appRecordSchema });
 
-/** The SHA-256 that the user signs, in hexadecimal. It ignores a `signature` field. */
-export function appDigest(record: Omit<AppRecord, "signature">): string {
+/** The SHA-256 that the user signs, in hexadecimal. It ignores the fields `signature` and `lineage`. */
+export function appDigest({ lineage: _lineage, ...record }: Omit<AppRecord, "signature">): string {
   return hash("sha256", canonicalJson({ ...record, kind: "app", signature: null }));
 }
 

@@ -26,6 +26,7 @@ export const getApp = procedure({
   input: namedSchema,
   output: appViewSchema,
   right: { verb: "get", resource: "apps", name: "name" },
+  isRevised: true,
   errors: ["NOT_FOUND"],
   http: { method: "GET", path: appPath },
 });
@@ -91,6 +92,7 @@ export const deployApp = procedure({
   changes: "configuration",
   idempotency: "none",
   isUntimed: true,
+  isRevised: true,
   errors: ["NOT_FOUND", "FAILED_PRECONDITION", "ABORTED"],
   http: { method: "PUT", path: appPath, status: 202, maxBodyBytes: LARGE_BODY_BYTES },
 });

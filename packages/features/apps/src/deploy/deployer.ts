@@ -63,6 +63,7 @@ export class Deployer {
     const { newId, nodes, planner, registry } = this.#components;
     const { name } = request;
     requireIdle(this.#components, name);
+    registry.records.requireRevision(name, `The app ${name}`, call);
     const before = registry.get(name);
     const { candidates, domain, running, view, ...planned } = await planner.plan(
       { ...request, saveData },

@@ -1,16 +1,20 @@
+import { isDeepStrictEqual } from "node:util";
 import type { Signer } from "@pi-controller/feature/signing";
 import { type StateFormat, type StateMap, stateMap } from "@pi-controller/feature/state";
 import { VersionedCollection } from "@pi-controller/feature/versioned-collection";
 import { Emitter, type Service, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { AppsContext } from "../context.ts";
-import { deleteApp } from "../contract/index.ts";
+import { deleteApp, startApp, stopApp } from "../contract/index.ts";
 import { hostsOf } from "../names/hosts.ts";
 import { type AppRecord, appDigest, appRecordSchema, appsCollection } from "../records.ts";
 
 export type AppDraft = Omit<AppRecord, "signature" | "version">;
 
 export const recordsFormat: StateFormat<AppRecord, StateMap<AppRecord>> = stateMap(appRecordSchema);
+
+const REMEDY =
+  "Check where the app runs, and with which files. Repeat the deployment, move or stop if you still want it, and then discard this edit.";
 
 /** The newest record of each app that this node has verified. Start it with `afterLoading`. */
 export class AppRegistry implements Service {
@@ -45,6 +49,22 @@ export class AppRegistry implements Service {
         ({ name }) =>
         (call) =>
           context.calls.call(deleteApp, { name }, call),
+      conflicts: {
+        contentOf: (record) => ({
+          ...settingsOf(record),
+          state: record.state,
+          instances: record.instances.map(({ copy, node }) => `${context.nodes.nameOf(node)} (copy ${copy})`),
+        }),
+        pageOf: ({ name, state }) => (state === "deleted" ? "apps" : `apps/compose/${name}`),
+        restorerOf: (lost, current) => {
+          const { name, state } = lost;
+          if (state === "deleted") return undefined;
+          // Any other record could start an outdated copy of the data, or name files that no node has.
+          if (current.state === "deleted" || !isDeepStrictEqual(settingsOf(lost), settingsOf(current)))
+            return REMEDY;
+          return (call) => context.calls.call(state === "running" ? startApp : stopApp, { name }, call);
+        },
+      },
     });
   }
 
@@ -125,4 +145,10 @@ export class AppRegistry implements Service {
     this.#hosts = this.all().flatMap(hostsOf);
     this.#changes.emit();
   }
+}
+
+/** What only an operation can change. */
+function settingsOf({ backup, instances, isNameless, labels, revision, waitSeconds }: AppRecord): object {
+  const { digest, domain, web } = revision;
+  return { files: digest, web, domain, isNameless, labels, instances, backup, waitSeconds };
 }

@@ -8,6 +8,7 @@ import { useClient, usePrincipal } from "../../../context.ts";
 import { ConfirmPassword } from "../../../forms/fields.tsx";
 import { filledIn } from "../../../forms/filled-in.ts";
 import { Form } from "../../../forms/form.tsx";
+import type { useRevisedSave } from "../../../forms/revision.tsx";
 import { StartedOperation } from "../../../operations/operation-panel.tsx";
 import { usePolled } from "../../../session/use-polled.ts";
 import { SaveDataChoice } from "../confirmations.tsx";
@@ -20,12 +21,13 @@ interface ReviewProperties {
   readonly request: AppRequest;
   readonly plan: AppPlan;
   readonly isNew: boolean;
+  readonly revised: ReturnType<typeof useRevisedSave>;
   readonly onChoose: ChooseMounts;
   readonly onStarted: (operation: OperationView) => void;
   readonly onBack: () => void;
 }
 
-export function Review({ request, plan, isNew, onChoose, onStarted, onBack }: ReviewProperties) {
+export function Review({ request, plan, isNew, revised, onChoose, onStarted, onBack }: ReviewProperties) {
   const client = useClient();
   const { canUnseal } = usePrincipal();
   const [password, setPassword] = useState("");
@@ -34,10 +36,12 @@ export function Review({ request, plan, isNew, onChoose, onStarted, onBack }: Re
   const node = isNew && request.labels === undefined ? plan.nodes[0]?.node : undefined;
   const deploy = async () =>
     onStarted(
-      await client.call(
-        deployApp,
-        { ...request, saveData, ...filledIn({ node, password }) },
-        WAITS_FOR_DOCKER,
+      await revised((options) =>
+        client.call(
+          deployApp,
+          { ...request, saveData, ...filledIn({ node, password }) },
+          { ...WAITS_FOR_DOCKER, ...options },
+        ),
       ),
     );
   return (

@@ -17,6 +17,7 @@ import { Panel } from "../../../components/panel.tsx";
 import { useClient, useMay } from "../../../context.ts";
 import { Form } from "../../../forms/form.tsx";
 import { NameField } from "../../../forms/name-field.tsx";
+import { useRevisedSave } from "../../../forms/revision.tsx";
 import { useLoaded } from "../../../session/session-context.ts";
 import type { ChooseMounts } from "../mounts-table.tsx";
 import { WAITS_FOR_DOCKER } from "../parts.tsx";
@@ -35,7 +36,7 @@ export function NewAppPage() {
     <>
       <BackLink href="apps" text="All apps" />
       <Frame title="New app">
-        <Editor app={null} initial={emptyDraft} />
+        <Editor app={null} revision={null} initial={emptyDraft} />
       </Frame>
     </>
   );
@@ -43,11 +44,11 @@ export function NewAppPage() {
 
 export function EditAppPage({ name }: { readonly name: string }) {
   const loaded = useLoaded(async (client, call) => {
-    const [app, files] = await Promise.all([
-      client.call(getApp, { name }, call),
+    const [{ revision, value: app }, files] = await Promise.all([
+      client.callWithRevision(getApp, { name }, call),
       client.call(getAppFiles, { name }, call),
     ]);
-    return { app, initial: draftOf(app, files) };
+    return { app, revision, initial: draftOf(app, files) };
   });
   return (
     <>
@@ -75,12 +76,14 @@ function Frame({ title, children }: { readonly title: string; readonly children:
 interface EditorProperties {
   /** Null for a new app. */
   readonly app: AppView | null;
+  readonly revision: string | null;
   readonly initial: AppDraft;
 }
 
 /** The form, the plan and the progress are steps of one page, so that each can return to the same draft. */
-function Editor({ app, initial }: EditorProperties) {
+function Editor({ app, initial, revision }: EditorProperties) {
   const client = useClient();
+  const revised = useRevisedSave(revision);
   const { draft, setDraft, forget } = useKeptDraft(
     app === null ? "" : `${app.name} ${app.revision}`,
     initial,
@@ -118,7 +121,16 @@ function Editor({ app, initial }: EditorProperties) {
       setAttempted(planned.plan.name);
       setStarted(operation);
     };
-    return <Review {...planned} isNew={app === null} onChoose={choose} onStarted={onStarted} onBack={back} />;
+    return (
+      <Review
+        {...planned}
+        isNew={app === null}
+        revised={revised}
+        onChoose={choose}
+        onStarted={onStarted}
+        onBack={back}
+      />
+    );
   }
   return (
     <>

@@ -27,7 +27,11 @@ export function WithLatest<Value>({ children, load, onClose }: Properties<Value>
   );
 }
 
-type Save = <Result>(send: (options: { readonly ifMatch?: string }) => Promise<Result>) => Promise<Result>;
+/** @param revisionOf gives the revision for the next save, in a form that stays open */
+type Save = <Result>(
+  send: (options: { readonly ifMatch?: string }) => Promise<Result>,
+  revisionOf?: (result: Result) => string,
+) => Promise<Result>;
 
 /**
  * Sends the revision with which a form was opened. If that is refused, the form keeps the user's draft, and saving it again
@@ -35,9 +39,11 @@ type Save = <Result>(send: (options: { readonly ifMatch?: string }) => Promise<R
  */
 export function useRevisedSave(revision: string | null): Save {
   const expected = useRef(revision);
-  return async (send) => {
+  return async (send, revisionOf) => {
     try {
-      return await send(expected.current === null ? {} : { ifMatch: expected.current });
+      const result = await send(expected.current === null ? {} : { ifMatch: expected.current });
+      if (revisionOf !== undefined) expected.current = revisionOf(result);
+      return result;
     } catch (error) {
       if (!isStale(error)) throw error;
       expected.current = null;

@@ -288,6 +288,7 @@ export const listOperations: RouteOf<typeof contracts.operations.listOperations>
 export const clearStop: RouteOf<typeof contracts.pins.clearStop> = {"name":"pins.clear-stop","http":{"method":"DELETE","path":"/api/v1/nodes/{id}/gpio-stop"}};
 export const clearStopOfAll: RouteOf<typeof contracts.pins.clearStopOfAll> = {"name":"pins.clear-stop-of-all","http":{"method":"DELETE","path":"/api/v1/gpio-stops"}};
 export const getPinPolicy: RouteOf<typeof contracts.pins.getPinPolicy> = {"name":"pin-policy.get","http":{"method":"GET","path":"/api/v1/gpio-policy"}};
+export const getPinQuota: RouteOf<typeof contracts.pins.getPinQuota> = {"name":"pin-quotas.get","http":{"method":"GET","path":"/api/v1/gpio-quotas/{namespace}"}};
 export const getReservation: RouteOf<typeof contracts.pins.getReservation> = {"name":"pins.get","http":{"method":"GET","path":"/api/v1/gpio/{id}"}};
 export const listPinQuotas: RouteOf<typeof contracts.pins.listPinQuotas> = {"name":"pin-quotas.list","http":{"method":"GET","path":"/api/v1/gpio-quotas"}};
 export const listReservations: RouteOf<typeof contracts.pins.listReservations> = {"name":"pins.list","http":{"method":"GET","path":"/api/v1/gpio"}};

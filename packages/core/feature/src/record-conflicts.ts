@@ -11,6 +11,8 @@ export interface ConflictOptions<Stored> {
   /** See `ConflictSide.content`. Not called for a deletion. Two records with equal content are no conflict. */
   readonly contentOf: (record: Stored) => object;
   readonly pageOf: (record: Stored) => string;
+  /** Whether a record of this key is never in conflict, because it is not a setting that users edit. */
+  readonly isExempt?: (record: Stored) => boolean;
   /** See `Conflict.note`. */
   readonly note?: string | undefined;
   /** See `Conflict.needsPassword`. */

@@ -236,13 +236,25 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
     return this.#writes.run(async () => {
       const own = copy.get(keyOf(record));
       if (this.#isNewer(record, own)) {
-        if (own !== undefined) await this.#listIfLost(own, record);
+        if (own !== undefined) await this.listIfLost(own, record);
         await copy.put(keyOf(record), record);
       } else if (own !== undefined && record.lineage?.writer === this.#writer) {
         // Another node's edit arrived while this one was being signed.
-        await this.#listIfLost(record, own);
+        await this.listIfLost(record, own);
       }
     });
+  }
+
+  /** For a feature that does not use `keep`. Never rejects, because a full disk must not keep a withdrawal of access from taking effect. */
+  async listIfLost(record: Stored, winner: Stored): Promise<void> {
+    if (hasSeen(winner, record) || !this.#differs(winner, record)) return;
+    const { lineage, version } = record;
+    const key = this.#options.keyOf(record);
+    await this.lost
+      .add({ id: this.#digestOf(record), key, version, lineage, record })
+      .catch((error: unknown) => {
+        this.#components.logger.error({ error, key }, `Could not list a lost edit of ${this.name}`);
+      });
   }
 
   /** A key's open lost edits, for a feature that obeys their restrictions. One counts until it is found to be forged. */
@@ -286,12 +298,16 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
       const own = copy.get(key);
       if (own?.signature && this.#isNewer(own, this.#published(key))) await this.publish(key);
     }
+    await this.settleRepeated();
+    await this.#options.onReconciled?.();
+  }
+
+  /** Ends the conflicts whose lost edit somebody has made again by hand. */
+  async settleRepeated(): Promise<void> {
     for (const edit of await this.#verifiedLost()) {
-      // Somebody has made the lost edit again by hand.
       const current = this.#winnerOver(edit);
       if (current !== undefined && !this.#differs(edit.record, current)) await this.lost.settle(edit);
     }
-    await this.#options.onReconciled?.();
   }
 
   /** Where the document and the own copy differ only in the signature, as after a renewal, gives both the valid one. */
@@ -332,18 +348,6 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
     return listed;
   }
 
-  /** Never rejects, because a full disk must not keep a withdrawal of access from taking effect. */
-  async #listIfLost(record: Stored, winner: Stored): Promise<void> {
-    if (hasSeen(winner, record) || !this.#differs(winner, record)) return;
-    const { lineage, version } = record;
-    const key = this.#options.keyOf(record);
-    await this.lost
-      .add({ id: this.#digestOf(record), key, version, lineage, record })
-      .catch((error: unknown) => {
-        this.#components.logger.error({ error, key }, `Could not list a lost edit of ${this.name}`);
-      });
-  }
-
   async #verifiedLost(): Promise<LostEdit<Stored>[]> {
     const verified: LostEdit<Stored>[] = [];
     for (const edit of this.lost.open()) {
@@ -368,7 +372,7 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
   /** Whether two records of one key have different outcomes. */
   #differs(one: Stored, other: Stored): boolean {
     const { conflicts, isDeletion } = this.#options;
-    if (conflicts === undefined) return false;
+    if (conflicts === undefined || conflicts.isExempt?.(one) === true) return false;
     if (isDeletion(one) || isDeletion(other)) return isDeletion(one) !== isDeletion(other);
     return !isDeepStrictEqual(conflicts.contentOf(one), conflicts.contentOf(other));
   }

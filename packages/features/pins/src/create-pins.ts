@@ -1,5 +1,6 @@
 import type { Documents, MeshCatchUpComponents } from "@pi-controller/document";
 import type { SignedRecordSource } from "@pi-controller/feature";
+import type { ConflictSource } from "@pi-controller/feature/conflicts";
 import type { MetricsCollector } from "@pi-controller/feature/metrics";
 import type { NewerCopy, OldCardPart } from "@pi-controller/feature/old-card";
 import type { ProblemSource } from "@pi-controller/feature/problems";
@@ -68,6 +69,7 @@ export interface MemberPins
   readonly problems: ProblemSource;
   readonly oldCardPart: OldCardPart;
   readonly signedRecords: readonly SignedRecordSource[];
+  readonly conflicts: ConflictSource;
   /** Reads the stored reservations and settings, before the network can change the documents. */
   readonly storageServices: readonly Service[];
   /** Drives the valid reservations again, and makes the expired ones safe. */
@@ -113,8 +115,7 @@ export function createPins(components: PinsComponents, options: { readonly bootE
           settings,
           otherNodes: () => others().map((id) => ({ node: id, document: documents.node(id) })),
           machineTime: machine.time,
-          alarms: async () =>
-            nextAlarms(noAlarms, await machine.measure(), 0).events.map(({ type }) => alarms[type].kind),
+          alarms: () => measureAlarms(machine),
           catchUp: (limits, signal) => check.run(limits, signal),
           checkCard: () => ({
             isUnconfirmedCopy: components.isCardChanged && documentSync.syncedPeers.size === 0,
@@ -142,6 +143,7 @@ export function createPins(components: PinsComponents, options: { readonly bootE
         (await import("./problems.ts")).pinProblems({ ...components, pins, settings, unpublishedStops }),
     },
     signedRecords: [settings.records],
+    conflicts: () => settings.records.conflicts(),
     oldCardPart: {
       name: "pins",
       collections: [reservationsCollection, stopsCollection],
@@ -191,3 +193,7 @@ const alarms: Readonly<Record<HardwareEventType, { readonly kind: AlarmKind; rea
   "hardware.temperature.high": { kind: "over-temperature", on: true },
   "hardware.temperature.normal": { kind: "over-temperature", on: false },
 };
+
+async function measureAlarms(machine: PinsComponents["machine"]): Promise<AlarmKind[]> {
+  return nextAlarms(noAlarms, await machine.measure(), 0).events.map(({ type }) => alarms[type].kind);
+}

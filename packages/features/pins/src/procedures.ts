@@ -53,6 +53,7 @@ export function pinProcedures(gpio: GpioUseCases): readonly Implementation[] {
     implement(contract.stopPins, ({ id, ...request }, context) => gpio.stop(id, request, context)),
     implement(contract.clearStop, ({ id }, context) => gpio.clear(id, context)),
     implement(contract.listPinQuotas, (_, context) => ({ items: [...gpio.quotas(context)] })),
+    implement(contract.getPinQuota, ({ namespace }, context) => gpio.quota(namespace, context)),
     implement(contract.setPinQuota, (quota, context) => gpio.setQuota(quota, context)),
     implement(contract.removePinQuota, ({ namespace }, context) => gpio.removeQuota(namespace, context)),
     implement(contract.getPinPolicy, (_, context) => gpio.policy(context)),

@@ -60,6 +60,7 @@ export interface GpioUseCases {
   stop(node: NodeId | null, request: StopRequest, context: CallContext): Promise<StopList>;
   clear(node: NodeId | null, context: CallContext): Promise<StopList>;
   quotas(context: CallContext): readonly GpioQuotaView[];
+  quota(namespace: string, context: CallContext): GpioQuotaView;
   setQuota(quota: GpioQuota, context: CallContext): Promise<GpioQuotaView>;
   removeQuota(namespace: string, context: CallContext): Promise<void>;
   policy(context: CallContext): GpioPolicy;

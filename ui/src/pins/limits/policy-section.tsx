@@ -1,3 +1,4 @@
+import type { Revised } from "@pi-controller/client";
 import { type GpioPolicy, getPinPolicy, gpioPolicySchema, setPinPolicy } from "@pi-controller/pins/contract";
 import { parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
@@ -7,6 +8,7 @@ import { useMay } from "../../context.ts";
 import { choicesOf, Field, fieldsOf, SelectField } from "../../forms/fields.tsx";
 import { numberIn } from "../../forms/filled-in.ts";
 import { Form } from "../../forms/form.tsx";
+import { useRevisedSave } from "../../forms/revision.tsx";
 import { useLoaded, useSession } from "../../session/session-context.ts";
 
 const actionTexts = { nothing: "Do nothing", stop: "Stop its outputs" } as const;
@@ -18,13 +20,13 @@ const clearTexts = {
 /** The policy for nodes' outputs when an alarm occurs. */
 export function PolicySection() {
   const mayChange = useMay()("update", "gpio-policy");
-  const loaded = useLoaded((client, call) => client.call(getPinPolicy, {}, call));
+  const loaded = useLoaded((client, call) => client.callWithRevision(getPinPolicy, {}, call));
   return (
     <Section title="Safety policy" lead="What each node does on its own, even without a connection.">
       <LoadedContent loaded={loaded}>
-        {(policy) =>
+        {({ revision, value: policy }) =>
           mayChange ? (
-            <PolicyForm policy={policy} onSaved={loaded.replace} />
+            <PolicyForm policy={policy} revision={revision} onSaved={loaded.replace} />
           ) : (
             <PolicyFacts policy={policy} />
           )
@@ -53,11 +55,13 @@ function PolicyFacts({ policy }: { readonly policy: GpioPolicy }) {
 
 interface Properties {
   readonly policy: GpioPolicy;
-  readonly onSaved: (policy: GpioPolicy) => void;
+  readonly revision: string;
+  readonly onSaved: (policy: Revised<GpioPolicy>) => void;
 }
 
-function PolicyForm({ policy, onSaved }: Properties) {
+function PolicyForm({ policy, revision, onSaved }: Properties) {
   const { client } = useSession();
+  const revised = useRevisedSave(revision);
   const [saved, setSaved] = useState(false);
   const [draft, setDraft] = useState({ ...policy, boardMilliwatts: String(policy.boardMilliwatts ?? "") });
   const field = fieldsOf(draft, (changed) => {
@@ -67,7 +71,12 @@ function PolicyForm({ policy, onSaved }: Properties) {
   const save = async () => {
     const text = draft.boardMilliwatts.trim();
     const body = { ...draft, boardMilliwatts: text === "" ? null : numberIn(text) };
-    onSaved(await client.call(setPinPolicy, parseInput(gpioPolicySchema, body, "policy")));
+    const input = parseInput(gpioPolicySchema, body, "policy");
+    const answer = await revised(
+      (options) => client.callWithRevision(setPinPolicy, input, options),
+      ({ revision: next }) => next,
+    );
+    onSaved(answer);
     setSaved(true);
   };
   const actions = choicesOf(actionTexts);

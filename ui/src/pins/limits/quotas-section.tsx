@@ -1,5 +1,5 @@
 import type { GpioQuotaView } from "@pi-controller/pins/contract";
-import { listPinQuotas, removePinQuota, setPinQuota } from "@pi-controller/pins/contract";
+import { getPinQuota, listPinQuotas, removePinQuota, setPinQuota } from "@pi-controller/pins/contract";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
 import { LoadedTable } from "../../components/list-table.tsx";
@@ -9,6 +9,7 @@ import { useClient, useMay } from "../../context.ts";
 import { Field, useDraft } from "../../forms/fields.tsx";
 import { type DialogCallbacks, FormDialog } from "../../forms/form.tsx";
 import { NameField } from "../../forms/name-field.tsx";
+import { useRevisedSave, WithLatest } from "../../forms/revision.tsx";
 import { useLoaded, useSession } from "../../session/session-context.ts";
 import { emptyQuota, quotaDraft, quotaFields, quotaOf, quotaUse } from "./quota-fields.ts";
 
@@ -19,6 +20,9 @@ export function QuotasSection() {
   const loaded = useLoaded(async (peer, call) => (await peer.call(listPinQuotas, {}, call)).items);
   const [editing, setEditing] = useState<GpioQuotaView | "new" | null>(null);
   const [removing, setRemoving] = useState<GpioQuotaView | null>(null);
+  const form = (quota: GpioQuotaView | "new", revision: string | null) => (
+    <QuotaDialog quota={quota} revision={revision} onDone={loaded.reload} onClose={() => setEditing(null)} />
+  );
   return (
     <Section
       title="Quotas"
@@ -65,8 +69,14 @@ export function QuotasSection() {
           </>
         )}
       />
-      {editing !== null && (
-        <QuotaDialog quota={editing} onDone={loaded.reload} onClose={() => setEditing(null)} />
+      {editing === "new" && form("new", null)}
+      {editing !== null && editing !== "new" && (
+        <WithLatest
+          load={(peer, call) => peer.callWithRevision(getPinQuota, { namespace: editing.namespace }, call)}
+          onClose={() => setEditing(null)}
+        >
+          {form}
+        </WithLatest>
       )}
       {removing !== null && (
         <FormDialog
@@ -85,15 +95,21 @@ export function QuotasSection() {
   );
 }
 
-function QuotaDialog({ quota, ...dialog }: DialogCallbacks & { readonly quota: GpioQuotaView | "new" }) {
+interface DialogProperties extends DialogCallbacks {
+  readonly quota: GpioQuotaView | "new";
+  readonly revision: string | null;
+}
+
+function QuotaDialog({ quota, revision, ...dialog }: DialogProperties) {
   const { client } = useSession();
+  const revised = useRevisedSave(revision);
   const [draft, field] = useDraft(quota === "new" ? emptyQuota : quotaDraft(quota));
   return (
     <FormDialog
       title={quota === "new" ? "New quota" : `Change quota of ${quota.namespace}`}
       action="Save"
       busyText="Saving…"
-      onSubmit={() => client.call(setPinQuota, quotaOf(draft))}
+      onSubmit={() => revised((options) => client.call(setPinQuota, quotaOf(draft), options))}
       {...dialog}
     >
       {quota === "new" && (

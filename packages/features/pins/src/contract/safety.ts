@@ -111,6 +111,18 @@ export const listPinQuotas = procedure({
   http: { method: "GET", path: quotas },
 });
 
+export const getPinQuota = procedure({
+  name: "pin-quotas.get",
+  summary: "Show the quota of a namespace, and its use",
+  input: gpioQuotaSchema.pick({ namespace: true }),
+  output: gpioQuotaViewSchema,
+  returns: "The quota and its usage",
+  right: listPinQuotas.right,
+  isRevised: true,
+  errors: ["NOT_FOUND"],
+  http: { method: "GET", path: `${quotas}/{namespace}` },
+});
+
 /** Needs a mesh-wide right to quotas, so that a user with all rights in a namespace cannot raise their own limit. */
 export const setPinQuota = procedure({
   name: "pin-quotas.set",
@@ -121,6 +133,7 @@ export const setPinQuota = procedure({
   returns: "The quota and its usage",
   right: { verb: "create", resource: "gpio-quotas" },
   changes: "configuration",
+  isRevised: true,
   errors: [],
   http: { method: "PUT", path: `${quotas}/{namespace}`, body: gpioQuotaBodySchema },
 });
@@ -133,6 +146,7 @@ export const removePinQuota = procedure({
   returns: "The namespace has no quota",
   right: { verb: "delete", resource: "gpio-quotas" },
   changes: "configuration",
+  isRevised: true,
   errors: ["NOT_FOUND"],
   http: { method: "DELETE", path: `${quotas}/{namespace}` },
 });
@@ -144,6 +158,7 @@ export const getPinPolicy = procedure({
   output: gpioPolicySchema,
   returns: "The policy",
   right: { verb: "get", resource: "gpio-policy" },
+  isRevised: true,
   errors: [],
   http: { method: "GET", path: policy },
 });
@@ -158,6 +173,7 @@ export const setPinPolicy = procedure({
   returns: "The new policy",
   right: { verb: "update", resource: "gpio-policy" },
   changes: "configuration",
+  isRevised: true,
   errors: [],
   http: { method: "PUT", path: policy },
 });

@@ -105,7 +105,7 @@ describe("mesh-wide settings", () => {
     await mesh.begin(1);
     await mesh.connectAll();
     for (const index of [0, 1]) expect(settingsAt(index).quotaOf("default")?.pins).toBe(1);
-    await mesh.until(() => hostile().collection(settingsCollection).get("quota/default")?.version === 2);
+    await mesh.until(() => hostile().collection(settingsCollection).get("quota/default")?.value?.pins === 1);
   });
 
   it("drop cleared stops once no member can bring them back", async () => {
@@ -157,6 +157,8 @@ describe("a setting whose signer was removed", () => {
   });
   afterEach(() => mesh.dispose());
 
+  /** Above the version of any edit that a test makes. */
+  const NEWER = 2 ** 47;
   const settings = () => mesh.peer(1).settings;
   async function publish(id: string, version: number, value: Setting["value"]): Promise<void> {
     const signature = `gone/${settingDigest({ id, version, value })}`;
@@ -167,21 +169,21 @@ describe("a setting whose signer was removed", () => {
 
   it("applies the limits of a quota that are stricter", async () => {
     await mesh.finish(mesh.peer(0).gpio.setQuota({ ...quota, pwm: 4 }, contextOf()));
-    await publish("quota/default", 5, { namespace: "default", pins: 9, pwm: 2, i2cDevices: 0 });
+    await publish("quota/default", NEWER, { namespace: "default", pins: 9, pwm: 2, i2cDevices: 0 });
     expect(settings().quotas()).toEqual([{ namespace: "default", pins: 1, pwm: 2, i2cDevices: 0 }]);
   });
 
   it("stays out of backups", async () => {
     await mesh.finish(mesh.peer(0).gpio.setQuota(quota, contextOf()));
     const policy = settings().policy();
-    await publish("quota/default", 5, { ...quota, pins: 0 });
+    await publish("quota/default", NEWER, { ...quota, pins: 0 });
     await publish("policy", 1, { onUnderVoltage: "stop" });
     expect(settings().verified()).toEqual({ quotas: [quota], policy });
   });
 
   it("does not remove a quota", async () => {
     await mesh.finish(mesh.peer(0).gpio.setQuota(quota, contextOf()));
-    await publish("quota/default", 5, null);
+    await publish("quota/default", NEWER, null);
     expect(settings().quotas()).toEqual([quota]);
   });
 

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ReadonlyDocument, WritableDocument } from "@pi-controller/document";
+import { newWriter, nextLineage } from "@pi-controller/feature/lineage";
 import { signRecord } from "@pi-controller/feature/signing";
 import type { VersionedCollection } from "@pi-controller/feature/versioned-collection";
 import type { EmergencyStop } from "@pi-controller/hardware/schemas";
@@ -38,6 +39,7 @@ import {
   settingDigest,
   settingsCollection,
   stopKey,
+  winsTie,
 } from "./setting.ts";
 import { type SignedSettingsComponents, signedSettings } from "./signed-settings.ts";
 import { type StopRetirement, stopRetirement } from "./stop-retirement.ts";
@@ -62,7 +64,7 @@ export interface AgreedSettingsComponents
 }
 
 /** The user who sets something, and signs it. */
-export type Author = Pick<CallContext, "requester" | "signIntent">;
+export type Author = Pick<CallContext, "ifMatch" | "requester" | "signIntent">;
 
 /**
  * The mesh-wide emergency stops, quotas and policy that this node enforces. Any member can write to the mesh document,
@@ -79,8 +81,12 @@ export class AgreedSettings implements Service {
   readonly #changes: Emitter<void>;
   readonly #subscriptions = new Subscriptions();
   readonly #reconciler: Reconciler;
+  /** Apart from `#reconciler`, so that a stop never waits for its writes. */
+  readonly #conflictCheck: Reconciler;
   readonly #defaultPolicy: GpioPolicy = Object.freeze(gpioPolicySchema.parse({}));
   #lastReportedStopMs: number | undefined;
+  /** This run's id in lineages. */
+  #writer: string | undefined;
   #areOutputsSettled = false;
   /** The unverified quotas and policy that observers know about. */
   #restrictions: readonly ReadSetting[] = [];
@@ -92,6 +98,10 @@ export class AgreedSettings implements Service {
     this.#reconciler = new Reconciler(components, {
       pass: () => this.#check(),
       failureMessage: "Failed to check the mesh-wide settings",
+    });
+    this.#conflictCheck = new Reconciler(components, {
+      pass: () => this.records.settleRepeated(),
+      failureMessage: "Failed to check the conflicts of the mesh-wide settings",
     });
     this.records = signedSettings({
       ...components,
@@ -124,9 +134,10 @@ export class AgreedSettings implements Service {
 
   async stop(): Promise<void> {
     this.#reconciler.stop();
+    this.#conflictCheck.stop();
     this.#subscriptions.end();
     await this.#retirement.stop();
-    await this.#reconciler.settled();
+    await Promise.all([this.#reconciler.settled(), this.#conflictCheck.settled()]);
   }
 
   /** Loads the settings from disk. Only the first call has an effect. */
@@ -212,14 +223,24 @@ export class AgreedSettings implements Service {
     return lowerLimit(this.policy().boardMilliwatts ?? boardLimit, unverified);
   }
 
-  /** @throws MeshError PERMISSION_DENIED for a login that cannot sign, if there are other members; as `WritableDocument.transact` */
+  /**
+   * @throws MeshError PERMISSION_DENIED for a login that cannot sign, if there are other members; FAILED_PRECONDITION for a
+   *   stale revision; as `WritableDocument.transact`
+   */
   async setQuota(namespace: string, quota: GpioQuota | null, author: Author): Promise<void> {
-    await this.#set([{ id: quotaKey(namespace), value: quota }], author);
+    const id = quotaKey(namespace);
+    this.records.requireRevision(id, `The quota of ${namespace}`, author);
+    const before = this.quotaOf(namespace);
+    const isCautious = quota !== null && !isDeepStrictEqual(stricterQuota(before, quota), before);
+    await this.#set([this.#edit(id, quota, { isCautious })], author);
   }
 
   /** @throws as `setQuota` */
   async setPolicy(policy: GpioPolicy, author: Author): Promise<void> {
-    await this.#set([{ id: POLICY, value: policy }], author);
+    this.records.requireRevision(POLICY, "The safety policy", author);
+    const before = this.policy();
+    const isCautious = !isDeepStrictEqual(stricterPolicy(before, policy), before);
+    await this.#set([this.#edit(POLICY, policy, { isCautious })], author);
   }
 
   /**
@@ -263,6 +284,17 @@ export class AgreedSettings implements Service {
     await this.#publish([{ ...setting, signature: signature ?? null, witness }]);
   }
 
+  /** @param options.isCautious it tightens a limit or adds a protection */
+  #edit(id: string, value: object | null, options: { readonly isCautious: boolean }): Change {
+    const version = this.records.newVersion(id, options);
+    this.#writer ??= newWriter(this.#components.random);
+    return {
+      id,
+      value,
+      edit: { version, lineage: nextLineage(this.#enforced.get(id), this.#writer, version) },
+    };
+  }
+
   async #set(changes: readonly Change[], author: Author): Promise<void> {
     const settings: Setting[] = [];
     for (const change of changes)
@@ -280,11 +312,11 @@ export class AgreedSettings implements Service {
     await this.#publish(settings);
   }
 
-  async #signed({ id, value }: Change, nextVersion: number, author: Author): Promise<Setting> {
+  async #signed({ edit, id, value }: Change, nextVersion: number, author: Author): Promise<Setting> {
     const known = this.#enforced.get(id)?.version ?? 0;
     // Must exceed the stop's own version, even if the local copy predates versioned stops.
     const version = isCleared(value) ? Math.max(known, versionOfStop(value)) + 1 : nextVersion;
-    const setting = { id, value: plainValue(value), version };
+    const setting = { id, value: plainValue(value), version, ...edit };
     try {
       const signature = await signRecord(author, settingDigest(setting));
       return { ...setting, signature, witness: null };
@@ -304,7 +336,10 @@ export class AgreedSettings implements Service {
         putForFirstRelease(transaction, setting);
       }
     });
-    for (const setting of settings) this.#enforced.take(setting);
+    for (const setting of settings) {
+      this.#listLoser(setting);
+      this.#enforced.take(setting);
+    }
     this.#changes.emit();
     await this.#enforced.save();
   }
@@ -319,6 +354,7 @@ export class AgreedSettings implements Service {
     }
     await this.#restore();
     await this.records.reconcileSignatures();
+    if (this.records.lost.open().length > 0) this.#conflictCheck.trigger();
   }
 
   async #takeVerified(): Promise<void> {
@@ -350,10 +386,19 @@ export class AgreedSettings implements Service {
     // A request with an idempotency key reuses the id of an earlier stop.
     const isNewStop =
       read?.kind === "stop" && (known?.kind !== "stop" || known.stop.since !== read.stop.since);
+    this.#listLoser(setting);
     if (!isNewStop) return this.#enforced.take(setting);
     this.#lastReportedStopMs = Math.max(this.#lastReportedStopMs ?? 0, Date.parse(read.stop.since));
     const isDeferred = !this.#areOutputsSettled && read.stop.clearedBy !== undefined;
     return this.#enforced.take(setting, { isDeferred });
+  }
+
+  /** Lists this setting or the enforced one if it loses a conflict. It does not wait, because that would delay a stop. */
+  #listLoser(setting: Setting): void {
+    const known = this.#enforced.get(setting.id);
+    if (known === undefined || setting.lineage === undefined) return;
+    const [loser, winner] = this.#enforced.isNews(setting) ? [known, setting] : [setting, known];
+    void this.records.listIfLost(loser, winner);
   }
 
   /** Rewrites settings that were deleted from the mesh document or replaced by older versions. */
@@ -364,7 +409,10 @@ export class AgreedSettings implements Service {
       const found = stored.get(setting.id);
       // Missing cleared stops are not rewritten: they are needed only to override an older version.
       if (found === undefined) return setting.version > 0 && !isCleared(setting.value);
-      return found.version < setting.version;
+      // Concurrent edits can have one version, and the document may have kept the loser.
+      const hasWonTie =
+        setting.lineage !== undefined && found.version === setting.version && winsTie(setting, found);
+      return found.version < setting.version || hasWonTie;
     });
     if (lost.length === 0) return;
     logger.warn(
@@ -426,6 +474,8 @@ export class AgreedSettings implements Service {
 interface Change {
   readonly id: string;
   readonly value: object | null;
+  /** Set for a user's edit of a quota or the policy. */
+  readonly edit?: Pick<Setting, "lineage" | "version">;
 }
 
 function isCleared(value: object | null): value is StopSetting {

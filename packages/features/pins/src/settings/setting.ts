@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { canonicalJson, defineCollection, type WritableDocument } from "@pi-controller/document";
+import { lineageField } from "@pi-controller/feature/lineage";
 import { type EmergencyStop, emergencyStopSchema } from "@pi-controller/hardware/schemas";
 import { type Access, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
@@ -32,6 +33,7 @@ const settingSchema = z.object({
   signature: z.string().max(8_192).nullable(),
   /** For a stop: the member that received the request, and its signature attesting to that. */
   witness: z.object({ node: nodeIdSchema, signature: z.string().max(128) }).nullable(),
+  ...lineageField,
 });
 export type Setting = z.infer<typeof settingSchema>;
 

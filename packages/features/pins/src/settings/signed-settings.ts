@@ -5,7 +5,8 @@ import {
   VersionedCollection,
   type VersionedCollectionComponents,
 } from "@pi-controller/feature/versioned-collection";
-import { clearStopOfAll, removePinQuota, setPinPolicy } from "../contract/safety.ts";
+import type { CallContext } from "@pi-controller/procedures";
+import { clearStopOfAll, removePinQuota, setPinPolicy, setPinQuota } from "../contract/safety.ts";
 import { gpioPolicySchema } from "../contract/schemas/safety.ts";
 import {
   accessTo,
@@ -41,7 +42,23 @@ export function signedSettings(components: SignedSettingsComponents): VersionedC
     isDeletion,
     restricts: (setting) => readSetting(setting)?.kind !== "stop" && !isDeletion(setting),
     removerOf: (setting) => removerOf(setting, components),
+    conflicts: {
+      isExempt: (setting) => (readSetting(setting)?.kind ?? "stop") === "stop",
+      contentOf: ({ value }) => value ?? {},
+      pageOf: () => "pins/limits",
+      restorerOf: (setting) => restorerOf(setting, components),
+    },
   });
+}
+
+function restorerOf(
+  setting: Setting,
+  { calls }: SignedSettingsComponents,
+): ((call: CallContext) => Promise<unknown>) | undefined {
+  const read = readSetting(setting);
+  if (read?.kind === "policy") return (call) => calls.call(setPinPolicy, read.policy, call);
+  const quota = read?.kind === "quota" ? read.quota : null;
+  return quota === null ? undefined : (call) => calls.call(setPinQuota, quota, call);
 }
 
 function isDeletion(setting: Setting): boolean {

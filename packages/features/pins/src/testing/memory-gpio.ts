@@ -172,6 +172,12 @@ export class MemoryGpio implements GpioUseCases {
     return [...this.#quotas.values()];
   }
 
+  quota(namespace: string) {
+    const quota = this.#quotas.get(namespace);
+    if (quota === undefined) throw new MeshError("NOT_FOUND", `${namespace} has no quota`);
+    return quota;
+  }
+
   async setQuota(...[quota, context]: Parameters<GpioUseCases["setQuota"]>) {
     this.#change("setQuota", context, quota);
     const view = { ...quotaView(quota.namespace), ...quota };

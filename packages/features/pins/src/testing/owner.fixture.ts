@@ -188,6 +188,7 @@ export class OwnerFixture {
         seal: testSeal,
         // A fake signature is the signer's name followed by the digest.
         signatures: {
+          wasAccepted: async () => false,
           problemOf: async ({ digest, signature }) => {
             if (this.settingCheckMs > 0) await sleep(this.clock, this.settingCheckMs);
             return signature.split("/")[1] === digest ? undefined : "invalid";

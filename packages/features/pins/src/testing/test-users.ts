@@ -52,7 +52,8 @@ export const evidence: UserEvidence = {
 };
 
 /** Verifies the same intents. Any other name is that of a user who was removed. */
-export const signatures: Pick<UserSignatures, "problemOf"> = {
+export const signatures: Pick<UserSignatures, "problemOf" | "wasAccepted"> = {
+  wasAccepted: async () => false,
   async problemOf({ digest, rights, signature }) {
     const [name = "", signed] = signature.split("/");
     if (signed !== digest) return "invalid";

@@ -26,14 +26,10 @@ export interface ConflictOptions<Stored> {
 
 type Restorer = (call: CallContext, password: string | undefined) => Promise<unknown>;
 
-type Options<Stored extends Versioned> = VersionedCollectionOptions<Stored> & {
-  readonly conflicts: ConflictOptions<Stored>;
-};
-
 /** @param current the record that this node has in place of the lost one */
 export function conflictOf<Stored extends Versioned>(
   records: VersionedCollection<Stored>,
-  options: Options<Stored>,
+  options: VersionedCollectionOptions<Stored>,
   { current, edit }: { readonly current: Stored; readonly edit: LostEdit<Stored> },
 ): Conflict {
   const { conflicts, describe, isDeletion, kind, rightsOf } = options;
@@ -76,7 +72,7 @@ function firstOf(rights: RequiredRights): Conflict["right"] {
 
 function defaultRestorer<Stored extends Versioned>(
   records: VersionedCollection<Stored>,
-  { isDeletion, keyOf, removerOf }: Options<Stored>,
+  { isDeletion, keyOf, removerOf }: VersionedCollectionOptions<Stored>,
   lost: Stored,
   current: Stored,
 ): Restorer {

@@ -65,7 +65,7 @@ export interface VersionedCollectionOptions<Stored extends Versioned> {
   /** See `SignedRecord.remove`. Without a remover, a record that this node has not accepted can still be discarded. */
   readonly removerOf: (record: Stored) => SignedRecord["remove"];
   /** How lost edits are shown and restored. */
-  readonly conflicts?: ConflictOptions<Stored>;
+  readonly conflicts: ConflictOptions<Stored>;
   /** Called at the end of each pass of the service. */
   readonly onReconciled?: () => Promise<void>;
   /** Decides between different records of the same version. By default the greater digest wins. */
@@ -210,8 +210,7 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
    * @throws MeshError PERMISSION_DENIED if other nodes would refuse it; the disk's error if this node runs from memory
    */
   sign(unsigned: Omit<Stored, "signature">, signer: Signer): Promise<Stored> {
-    const { conflicts, copy, keyOf } = this.#options;
-    if (conflicts === undefined) return this.#sign(unsigned, signer);
+    const { copy, keyOf } = this.#options;
     const draft = unsigned as Stored;
     this.#writer ??= newWriter(this.#components.random);
     const lineage = nextLineage(copy.get(keyOf(draft)), this.#writer, draft.version);
@@ -267,14 +266,13 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
 
   /** The lost edits that a user has signed, unless their resource has since become the same. */
   async conflicts(): Promise<Conflict[]> {
-    const { conflicts } = this.#options;
     const edits = await this.#verifiedLost();
-    if (conflicts === undefined || edits.length === 0) return [];
+    if (edits.length === 0) return [];
     const { conflictOf } = await import("./record-conflicts.ts");
     return edits.flatMap((edit) => {
       const current = this.#winnerOver(edit);
       if (current === undefined || !this.#differs(edit.record, current)) return [];
-      return [conflictOf(this, { ...this.#options, conflicts }, { current, edit })];
+      return [conflictOf(this, this.#options, { current, edit })];
     });
   }
 
@@ -372,7 +370,7 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
   /** Whether two records of one key have different outcomes. */
   #differs(one: Stored, other: Stored): boolean {
     const { conflicts, isDeletion } = this.#options;
-    if (conflicts === undefined || conflicts.isExempt?.(one) === true) return false;
+    if (conflicts.isExempt?.(one) === true) return false;
     if (isDeletion(one) || isDeletion(other)) return isDeletion(one) !== isDeletion(other);
     return !isDeepStrictEqual(conflicts.contentOf(one), conflicts.contentOf(other));
   }

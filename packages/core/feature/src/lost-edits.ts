@@ -75,14 +75,14 @@ export class LostEdits<Stored extends object> {
   }
 
   /** Replaces an edit by a marker, so that no node lists it again. @throws MeshError as `Collection.put` */
-  async settle({ record: _, ...edit }: LostEdit<Stored>): Promise<void> {
-    await this.#entries.put(edit.id, { ...edit, settledAtMs: this.#components.now() });
+  async settle({ id, key, lineage, version }: LostEdit<Stored>): Promise<void> {
+    await this.#entries.put(id, { id, key, lineage, version, settledAtMs: this.#components.now() });
     const expired = this.#entries
       .all()
       .filter(({ record }) => record === undefined)
       .sort((one, other) => (other.settledAtMs ?? 0) - (one.settledAtMs ?? 0))
       .slice(MAX_SETTLED);
-    for (const { id } of expired) await this.#entries.delete(id);
+    for (const marker of expired) await this.#entries.delete(marker.id);
   }
 
   get #entries(): Collection<Entry<Stored>> {

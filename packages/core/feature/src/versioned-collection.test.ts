@@ -5,8 +5,6 @@ import { describe, expect, it, vi } from "vitest";
 import * as z from "zod";
 import { lineageField } from "./lineage.ts";
 import { SecretSettings } from "./secret-settings.ts";
-// The virtual clock does not wait for `import()`.
-import "./record-conflicts.ts";
 import { stateMap } from "./state/index.ts";
 import { TestMesh } from "./testing/index.ts";
 
@@ -64,10 +62,10 @@ async function startMesh(...names: readonly string[]) {
     ...{ document, lamp, mesh, remove, settle },
     own: (name: string) => lamp(name).settings.get(KEY)?.record,
     list: (name: string) => lamp(name).settings.records.list(),
-    set: async (at: string, colour: string | null, { secret = "secret", user = "ada" } = {}) => {
+    set: async (at: string, colour: string | null, { secret = "secret", user = "ada", version = 0 } = {}) => {
       const { settings } = lamp(at);
       const unsigned = {
-        version: settings.records.nextVersion(KEY),
+        version: version || settings.records.nextVersion(KEY),
         colour,
         secretDigest: digestOfSecret(secret),
       };
@@ -286,4 +284,29 @@ describe("a lost edit", () => {
     await settle();
     expect(await records.conflicts()).toMatchObject([{ lost: { description: "red" } }]);
   });
+});
+
+describe("a cautious edit", () => {
+  it("is replaced by a node that cannot verify it", async () => {
+    const { lamp, mesh, own, set } = await startMesh("a");
+    for (const colour of ["red", "green"])
+      await set("a", colour, {
+        user: "bob",
+        version: lamp("a").settings.records.newVersion(KEY, { isCautious: true }),
+      });
+    mesh.removeUser("bob");
+    await mesh.add("b");
+    await set("b", "blue", { version: lamp("b").settings.records.newVersion(KEY) });
+    expect(own("a")?.colour).toBe("blue");
+  });
+});
+
+it("finds no conflict in the edit after two identical ones", async () => {
+  const { lamp, mesh, set, settle } = await startMesh("a", "b");
+  mesh.partition(["b"]);
+  for (const at of "ab") await set(at, "red");
+  mesh.heal();
+  await settle();
+  await set("a", "green");
+  expect(await lamp("b").settings.records.conflicts()).toEqual([]);
 });

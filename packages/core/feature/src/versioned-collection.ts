@@ -1,12 +1,10 @@
-import { isDeepStrictEqual } from "node:util";
 import type { Collection, CollectionDefinition } from "@pi-controller/document";
 import type { CallContext } from "@pi-controller/procedures";
 import { Reconciler, SerialQueue, type Service, Subscriptions } from "@pi-controller/runtime";
 import { MeshError, REVISION_FIELD, type SignatureProblem } from "@pi-controller/schema";
 import type { Conflict } from "./conflicts.ts";
-import { type Edit, hasSeen, newWriter, nextLineage } from "./lineage.ts";
-import { type LostEdit, LostEdits } from "./lost-edits.ts";
-import type { ConflictOptions } from "./record-conflicts.ts";
+import { type Edit, newWriter, nextLineage } from "./lineage.ts";
+import { type ConflictOptions, LostRecords } from "./lost-records.ts";
 import type { RequiredRights, SignedRecord, SignedRecordSource } from "./signatures.ts";
 import type { SignedCollectionComponents } from "./signed-collection.ts";
 import { refusalOf, type Signer, signRecord } from "./signing.ts";
@@ -15,7 +13,7 @@ import type { StateMap } from "./state/index.ts";
 /** How far a version may be ahead of the Unix time in ms. A century allows for any clock that is merely wrong. */
 export const MAX_VERSION_LEAD = 100 * 365 * 86_400_000;
 
-/** Added to the version of an edit that must beat concurrent ones, even if their node's clock is a year fast. */
+/** How far a cautious edit's version is ahead of the time in ms. It beats ordinary edits even if their node's clock is a year fast. */
 const CAUTIOUS_LEAD = 2 * 365 * 86_400_000;
 
 /** Its schema needs the `lineageField`. */
@@ -89,12 +87,11 @@ interface Check {
 export class VersionedCollection<Stored extends Versioned> implements Service, SignedRecordSource {
   readonly name: string;
   readonly kind: string;
-  readonly lost: LostEdits<Stored>;
+  readonly lost: LostRecords<Stored>;
   readonly #components: VersionedCollectionComponents;
   readonly #options: VersionedCollectionOptions<Stored>;
   readonly #digests = new WeakMap<Stored, string>();
   readonly #checks = new WeakMap<Stored, Check>();
-  readonly #lostVerdicts = new WeakMap<LostEdit<Stored>, boolean>();
   readonly #writes = new SerialQueue();
   readonly #subscriptions = new Subscriptions();
   readonly #reconciler: Reconciler;
@@ -106,7 +103,13 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
     this.name = options.collection.name;
     this.#components = components;
     this.#options = options;
-    this.lost = new LostEdits(components, options.collection);
+    this.lost = new LostRecords(components, options, {
+      get: (key) => options.copy.get(key),
+      digestOf: (record) => this.#digestOf(record),
+      isNewer: (record, other) => this.#isNewer(record, other),
+      problemOf: (record) => this.problemOf(record),
+      repeat: (record, call) => this.#repeat(record, call),
+    });
     this.#reconciler = new Reconciler(components, {
       pass: () => this.reconcile(),
       failureMessage: `Could not update this node's copy of ${this.name}`,
@@ -153,8 +156,7 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
    * counts only up to the current time, so that a forgery cannot use up the versions.
    */
   nextVersion(key: string): number {
-    const claimed = Math.min(this.#published(key)?.version ?? 0, Math.floor(this.#components.now()));
-    return Math.max(this.#options.copy.get(key)?.version ?? 0, claimed) + 1;
+    return this.#versionAfter(key, Math.floor(this.#components.now()));
   }
 
   /**
@@ -163,8 +165,16 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
    * @param options.isCautious the edit withdraws access or keeps a protection, and so beats those that do not
    */
   newVersion(key: string, { isCautious = false }: { readonly isCautious?: boolean } = {}): number {
-    const version = Math.max(this.nextVersion(key), Math.floor(this.#components.now()));
-    return isCautious ? version + CAUTIOUS_LEAD : version;
+    const nowMs = Math.floor(this.#components.now());
+    return Math.max(
+      this.#versionAfter(key, nowMs + CAUTIOUS_LEAD),
+      isCautious ? nowMs + CAUTIOUS_LEAD : nowMs,
+    );
+  }
+
+  #versionAfter(key: string, maxUnverified: number): number {
+    const claimed = Math.min(this.#published(key)?.version ?? 0, maxUnverified);
+    return Math.max(this.#options.copy.get(key)?.version ?? 0, claimed) + 1;
   }
 
   /** For entity tags. It changes with every edit, but not when a signature is renewed. It is `none` if the resource does not exist. */
@@ -235,45 +245,18 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
     return this.#writes.run(async () => {
       const own = copy.get(keyOf(record));
       if (this.#isNewer(record, own)) {
-        if (own !== undefined) await this.listIfLost(own, record);
+        if (own !== undefined) await this.lost.addIfConcurrent(own, record);
         await copy.put(keyOf(record), record);
       } else if (own !== undefined && record.lineage?.writer === this.#writer) {
         // Another node's edit arrived while this one was being signed.
-        await this.listIfLost(record, own);
+        await this.lost.addIfConcurrent(record, own);
       }
     });
   }
 
-  /** For a feature that does not use `keep`. Never rejects, because a full disk must not keep a withdrawal of access from taking effect. */
-  async listIfLost(record: Stored, winner: Stored): Promise<void> {
-    if (hasSeen(winner, record) || !this.#differs(winner, record)) return;
-    const { lineage, version } = record;
-    const key = this.#options.keyOf(record);
-    await this.lost
-      .add({ id: this.#digestOf(record), key, version, lineage, record })
-      .catch((error: unknown) => {
-        this.#components.logger.error({ error, key }, `Could not list a lost edit of ${this.name}`);
-      });
-  }
-
-  /** A key's open lost edits, for a feature that obeys their restrictions. One counts until it is found to be forged. */
-  lostAt(key: string): Stored[] {
-    const edits = this.lost
-      .open()
-      .filter((edit) => edit.key === key && this.#lostVerdicts.get(edit) !== false);
-    return edits.map(({ record }) => record);
-  }
-
-  /** The lost edits that a user has signed, unless their resource has since become the same. */
-  async conflicts(): Promise<Conflict[]> {
-    const edits = await this.#verifiedLost();
-    if (edits.length === 0) return [];
-    const { conflictOf } = await import("./record-conflicts.ts");
-    return edits.flatMap((edit) => {
-      const current = this.#winnerOver(edit);
-      if (current === undefined || !this.#differs(edit.record, current)) return [];
-      return [conflictOf(this, this.#options, { current, edit })];
-    });
+  /** For `Feature.conflicts`. */
+  conflicts(): Promise<Conflict[]> {
+    return this.lost.conflicts();
   }
 
   /** Writes this node's record to the document. Unlike `reconcile`, it also replaces a forgery with a higher version. */
@@ -296,16 +279,8 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
       const own = copy.get(key);
       if (own?.signature && this.#isNewer(own, this.#published(key))) await this.publish(key);
     }
-    await this.settleRepeated();
+    await this.lost.settleRepeated();
     await this.#options.onReconciled?.();
-  }
-
-  /** Ends the conflicts whose lost edit somebody has made again by hand. */
-  async settleRepeated(): Promise<void> {
-    for (const edit of await this.#verifiedLost()) {
-      const current = this.#winnerOver(edit);
-      if (current !== undefined && !this.#differs(edit.record, current)) await this.lost.settle(edit);
-    }
   }
 
   /** Where the document and the own copy differ only in the signature, as after a renewal, gives both the valid one. */
@@ -315,7 +290,7 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
       const key = keyOf(own);
       const published = this.#published(key);
       if (!this.#isResigned(published, own)) continue;
-      if (await this.#hasBetterSignature(published, own)) await this.#resign(own, published.signature);
+      if (await this.#hasBetterSignature(published, own)) await this.#resign(own, published);
       else if ((await this.problemOf(own)) === undefined && this.#published(key) === published)
         await this.publish(key);
     }
@@ -333,7 +308,7 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
     for (const record of this.unverified())
       listed.push(...(await this.#listed(record, { isAccepted: false })));
     // A change of password has to carry these over too, or a node that has never seen one could not list it.
-    for (const { id, key, record } of await this.#verifiedLost()) {
+    for (const { id, key, record } of await this.lost.verified()) {
       for (const each of await this.#listed(record, { isAccepted: false }))
         listed.push({
           ...each,
@@ -344,35 +319,6 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
         });
     }
     return listed;
-  }
-
-  async #verifiedLost(): Promise<LostEdit<Stored>[]> {
-    const verified: LostEdit<Stored>[] = [];
-    for (const edit of this.lost.open()) {
-      const isGenuine = await this.#isGenuine(edit);
-      this.#lostVerdicts.set(edit, isGenuine);
-      if (isGenuine) verified.push(edit);
-    }
-    return verified;
-  }
-
-  async #isGenuine({ id, key, record }: LostEdit<Stored>): Promise<boolean> {
-    if (id !== this.#digestOf(record) || key !== this.#options.keyOf(record)) return false;
-    return (await this.problemOf(record)) === undefined || this.#components.signatures.wasAccepted(id);
-  }
-
-  /** Undefined while this node has not accepted the winner yet. */
-  #winnerOver({ key, record }: LostEdit<Stored>): Stored | undefined {
-    const own = this.#options.copy.get(key);
-    return own !== undefined && this.#isNewer(own, record) ? own : undefined;
-  }
-
-  /** Whether two records of one key have different outcomes. */
-  #differs(one: Stored, other: Stored): boolean {
-    const { conflicts, isDeletion } = this.#options;
-    if (conflicts.isExempt?.(one) === true) return false;
-    if (isDeletion(one) || isDeletion(other)) return isDeletion(one) !== isDeletion(other);
-    return !isDeepStrictEqual(conflicts.contentOf(one), conflicts.contentOf(other));
   }
 
   async #listed(record: Stored, { isAccepted }: { readonly isAccepted: boolean }): Promise<SignedRecord[]> {
@@ -402,6 +348,14 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
     ];
   }
 
+  async #repeat(lost: Stored, call: CallContext): Promise<void> {
+    const key = this.#options.keyOf(lost);
+    const record = await this.sign({ ...lost, version: this.newVersion(key) }, call);
+    call.beginChange?.();
+    await this.keep(record);
+    await this.publish(key);
+  }
+
   async #renew(record: Stored, signer: Signer): Promise<void> {
     const { copy, keyOf } = this.#options;
     const key = keyOf(record);
@@ -414,7 +368,7 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
     }
     const renewed = await this.#sign(record, signer);
     if (isUnverified()) await this.keep(renewed);
-    await this.#resign(record, renewed.signature);
+    await this.#resign(record, renewed);
     if (copy.get(key)?.signature === renewed.signature) await this.publish(key);
   }
 
@@ -425,13 +379,16 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
     if (this.unverifiedAt(keyOf(record)) === record) await this.publish(keyOf(record));
   }
 
-  /** Replaces the signature in the own copy, if that still has the same content. */
-  #resign(record: Stored, signature: string | null): Promise<void> {
+  /**
+   * Replaces the signature in the own copy, if that still has the same content. The lineage goes with it, so that nodes which
+   * made the same edit at once end with one record.
+   */
+  #resign(record: Stored, { lineage = record.lineage, signature }: Stored): Promise<void> {
     const { copy, keyOf } = this.#options;
     return this.#writes.run(async () => {
       const own = copy.get(keyOf(record));
       if (own !== undefined && own.signature !== signature && this.#digestOf(own) === this.#digestOf(record))
-        await copy.put(keyOf(record), { ...own, signature });
+        await copy.put(keyOf(record), { ...own, lineage, signature });
     });
   }
 

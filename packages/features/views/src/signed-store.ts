@@ -114,7 +114,7 @@ export class SignedStore<Value extends { readonly name: string }> {
 
   /** A newer value that this node cannot verify, and those that have lost a conflict. They may only take rights away. */
   rivalsOf(name: string): Value[] {
-    const records = [this.records.unverifiedAt(name), ...this.records.lostAt(name)];
+    const records = [this.records.unverifiedAt(name), ...this.records.lost.at(name)];
     return records.flatMap((record) => (record && this.#valueOf(record)) ?? []);
   }
 

@@ -1,6 +1,4 @@
 // What must hold for every kind of resource when nodes are off, the mesh splits, clocks are wrong or a card is old.
-// The virtual clock does not wait for `import()`.
-import "../record-conflicts.ts";
 import { DAY_MS } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import type { Conflict } from "../conflicts.ts";

@@ -100,7 +100,7 @@ export class AgreedSettings implements Service {
       failureMessage: "Failed to check the mesh-wide settings",
     });
     this.#conflictCheck = new Reconciler(components, {
-      pass: () => this.records.settleRepeated(),
+      pass: () => this.records.lost.settleRepeated(),
       failureMessage: "Failed to check the conflicts of the mesh-wide settings",
     });
     this.records = signedSettings({
@@ -398,7 +398,7 @@ export class AgreedSettings implements Service {
     const known = this.#enforced.get(setting.id);
     if (known === undefined || setting.lineage === undefined) return;
     const [loser, winner] = this.#enforced.isNews(setting) ? [known, setting] : [setting, known];
-    void this.records.listIfLost(loser, winner);
+    void this.records.lost.addIfConcurrent(loser, winner);
   }
 
   /** Rewrites settings that were deleted from the mesh document or replaced by older versions. */

@@ -1,18 +1,28 @@
 // The features that decide which users and nodes belong to the mesh.
-import { securityProcedures, usersBackupPart } from "@pi-controller/access";
+import {
+  conflictNoteSchema,
+  lostSecretsWatch,
+  mayHaveConflicts,
+  securityProcedures,
+  usersBackupPart,
+} from "@pi-controller/access";
 import type { AppsFeature } from "@pi-controller/apps";
 import { manifests } from "@pi-controller/catalog/manifests";
 import { type Clusters, clusterMembership } from "@pi-controller/clusters";
+import { defineCollection } from "@pi-controller/document/definitions";
 import type { Feature } from "@pi-controller/feature";
 import { identityFeature } from "@pi-controller/identity";
 import type { ReplacementFeature } from "@pi-controller/nodes";
 import type { PinsFeature } from "@pi-controller/pins";
 import { provisioningFeature } from "@pi-controller/provisioning";
+import { backgroundService } from "@pi-controller/runtime";
 import { signaturesFeature } from "@pi-controller/signatures";
 import { trustIntroduction } from "@pi-controller/trust";
 import type { ContextFactory, Member } from "../member/feature-context.ts";
 import { signatureWatch } from "../member/signature-watch.ts";
 import { createReplacement, savingRevokedNodes } from "../replacement/feature.ts";
+
+const conflictNotes = defineCollection({ name: "user-conflicts", schema: conflictNoteSchema });
 
 interface SecurityNeeds {
   readonly apps: AppsFeature;
@@ -61,6 +71,31 @@ function createSecurity(
   return {
     procedures: savingRevokedNodes(procedures, replacement),
     backupParts: [usersBackupPart(member.trust)],
+    ...createUserConflicts(member),
+  };
+}
+
+function createUserConflicts(member: Member): Pick<Feature, "conflicts" | "services"> {
+  const { documents, gateway, trust } = member;
+  const { logger } = member.component("users");
+  const notes = () => documents.mesh.collection(conflictNotes);
+  // Created before the network starts, so that it knows what this node had before it met the others.
+  const noteLostSecrets = lostSecretsWatch(trust);
+  const check = () =>
+    noteLostSecrets(notes()).catch((error: unknown) =>
+      logger.warn({ error }, "Failed to list a lost edit of a user"),
+    );
+  const watch = backgroundService("user conflicts", (subscriptions) => {
+    subscriptions.add(trust.observe(() => void check()));
+    void check();
+  });
+  return {
+    services: [watch],
+    async conflicts() {
+      if (!mayHaveConflicts(trust.view, notes())) return [];
+      const { userConflicts } = await import("@pi-controller/access/user-conflicts");
+      return userConflicts({ trust, notes: notes(), calls: gateway.callsFor("conflict") });
+    },
   };
 }
 

@@ -6,6 +6,7 @@ import {
   type Rule,
   rulesAllow,
 } from "@pi-controller/schema";
+import { ruleIntersection } from "@pi-controller/trust";
 
 /**
  * Decides whether a principal has a right. It is pure, and called for every request, stream and message.
@@ -74,42 +75,10 @@ export function intersectRules(some: readonly Rule[], others: readonly Rule[]): 
   const both: Rule[] = [];
   for (const one of some) {
     for (const other of others) {
-      const rule = intersection(one, other);
+      const rule = ruleIntersection(one, other);
       if (rule !== undefined) both.push(rule);
       if (both.length >= MAX_RULES) return both;
     }
   }
   return both;
-}
-
-function intersection(one: Rule, other: Rule): Rule | undefined {
-  const verbs = common(one.verbs, other.verbs);
-  const resources = common(one.resources, other.resources);
-  const namespaces = commonOptional(one.namespaces, other.namespaces);
-  const names = commonOptional(one.names, other.names);
-  if ([verbs, resources, namespaces, names].some((list) => list?.length === 0)) return undefined;
-  return {
-    verbs,
-    resources,
-    ...(namespaces === undefined ? {} : { namespaces }),
-    ...(names === undefined ? {} : { names }),
-  };
-}
-
-function common<Item extends string>(
-  some: readonly (Item | "*")[],
-  others: readonly (Item | "*")[],
-): (Item | "*")[] {
-  if (some.includes("*")) return [...others];
-  if (others.includes("*")) return [...some];
-  return some.filter((item) => others.includes(item));
-}
-
-/** Like `common`, but a missing list matches everything. */
-function commonOptional(
-  some: readonly string[] | undefined,
-  others: readonly string[] | undefined,
-): string[] | undefined {
-  if (some === undefined || others === undefined) return (some ?? others)?.slice();
-  return some.filter((item) => others.includes(item));
 }

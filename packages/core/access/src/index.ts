@@ -39,4 +39,5 @@ export { firstIntents, Intents } from "./tokens/intents.ts";
 export { TerminalLogins } from "./tokens/terminal-logins.ts";
 export type { SecurityUseCases } from "./use-cases.ts";
 export { usersBackupPart } from "./users/backup-part.ts";
+export { conflictNoteSchema, lostSecretsWatch, mayHaveConflicts } from "./users/user-rules.ts";
 export { Users, type UsersComponents } from "./users/users.ts";

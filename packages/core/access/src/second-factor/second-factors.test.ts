@@ -147,6 +147,23 @@ describe("an admin", () => {
     await mesh.logIn(1, undefined, "bob");
   });
 
+  it("keeps a factor removed although its user has renewed the recovery codes on the other side of a partition", async () => {
+    const mesh = await SecondFactorMesh.start();
+    const bob = await mesh.enrol("bob");
+    const ada = acting((await mesh.logIn(1)).principal);
+    const heal = mesh.isolate(1);
+    await mesh.run(mesh.at(1).factors.reset(bob.by.principal.userId ?? "", { password }, ada));
+    let code = bob.recovery(0);
+    for (let round = 0; round < 2; round++) {
+      const { recoveryCodes } = await mesh.run(
+        mesh.at(0).factors.renewRecoveryCodes({ code, password }, bob.by),
+      );
+      code = recoveryCodes[0] ?? "";
+    }
+    await heal();
+    expect(mesh.at(0).factors.status(bob.by).enabledAt).toBeNull();
+  });
+
   it("does not remove a later factor with an old reset that arrives after a password reset", async () => {
     const { ada, bobId, mesh } = await start();
     const { factors, trust } = mesh.at(0);

@@ -44,6 +44,11 @@ export interface SecondFactorsComponents
 }
 
 const GUIDE = "guides/users#add-a-second-factor";
+/**
+ * Lets an admin's reset beat this many concurrent changes by the user. The version of a new factor counts seconds, and a larger
+ * lead would let an old reset remove it.
+ */
+const RESET_LEAD = 20;
 const STRICTNESS: readonly SecondFactorRequirement[] = ["nobody", "admins", "everybody"];
 
 /** Users' second factors, and who must have one. Users sign their own; the authority signs resets and the requirement. */
@@ -162,9 +167,11 @@ export class SecondFactors {
     }
     this.#requireFactor(user);
     await withOwnAuthority(keyring, acting, password, (authority) => {
-      const sessionsSince = trust.nextVersion(`second-factor/${id}`);
+      const version = trust.nextVersion(`second-factor/${id}`) + RESET_LEAD;
       return trust.publish([
-        trust.sign({ kind: "second-factor", user: id, factor: null, sessionsSince }, [authority]),
+        trust.sign({ kind: "second-factor", version, user: id, factor: null, sessionsSince: version }, [
+          authority,
+        ]),
       ]);
     });
     this.#tell(user, "second factor reset", acting);

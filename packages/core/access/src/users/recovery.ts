@@ -14,7 +14,7 @@ import {
 import { timestamp } from "../authentication/principal.ts";
 import { hashesToCarry } from "../tokens/carry-over.ts";
 import { readClaims } from "../tokens/intent-claims.ts";
-import { changedUser, signerWith } from "./user-rules.ts";
+import { changedUser, signerFrom } from "./user-rules.ts";
 import type { UsersComponents } from "./users.ts";
 
 interface Components extends Pick<UsersComponents, "hasher" | "validSignatures"> {
@@ -44,13 +44,12 @@ export async function recoverAdmin(
   const keys = unpackAuthorityKeys(secrets, trust.view.authority);
   try {
     const admin = chooseAdmin(trust.view, userName);
-    // As for any reset of an admin, the time as version beats the other changes of a partition.
-    const version = Math.max(Math.floor(trust.now()), trust.nextVersion(`user/${admin.id}`));
-    const signer = signerWith(trust, { user: version, authority: version });
+    const user = changedUser(admin, { newPassword }, trust);
+    // The new key and the box that is sealed to it have to win or lose together.
+    const signer = signerFrom(trust, user.version);
     // The tokens are kept, so the same signatures need carrying as for a change of password.
     const carry = async () =>
       hashesToCarry(await validSignatures(), { userId: admin.id, isReset: false }, trust.view);
-    const user = changedUser(admin, { newPassword }, version);
     const { envelopes, key } = await resetUser(
       { signer, hasher, hashesToCarry: carry },
       user,

@@ -10,12 +10,19 @@ import {
   roleNameSchema,
   splitRules,
 } from "@pi-controller/schema";
-import type { Keyring, Trust, TrustView } from "@pi-controller/trust";
+import {
+  type AuthorityKey,
+  coversRules,
+  type Keyring,
+  type StatementOf,
+  type Trust,
+  type TrustView,
+} from "@pi-controller/trust";
 import type { Acting } from "../caller.ts";
-import { withOwnAuthority } from "./user-rules.ts";
+import { WITHDRAWAL_LEAD, withOwnAuthority } from "./user-rules.ts";
 
 export interface RolesComponents {
-  readonly trust: Pick<Trust, "view" | "sign" | "publish">;
+  readonly trust: Pick<Trust, "view" | "sign" | "publish" | "nextVersion">;
   readonly keyring: Pick<Keyring, "unlockAuthority">;
 }
 
@@ -55,11 +62,11 @@ export async function putRole(
       `There are already ${MAX_ROLES} roles: remove one that is no longer needed`,
     );
   }
-  const description = change.description ?? before?.description ?? "";
-  const role = { kind: "role", name, description, rules: change.rules, deleted: false } as const;
-  await withOwnAuthority(keyring, acting, change.password, (authority) =>
-    trust.publish([trust.sign(role, [authority])]),
-  );
+  const description = await withOwnAuthority(keyring, acting, change.password, async (authority) => {
+    const description = change.description ?? trust.view.roles.get(name)?.description ?? "";
+    await publishRole(trust, { name, description, rules: change.rules, deleted: false }, authority);
+    return description;
+  });
   return { name, description, ...splitRules(change.rules), builtIn: false };
 }
 
@@ -79,10 +86,19 @@ export async function removeRole(
     throw new MeshError("FAILED_PRECONDITION", `Role ${name} is still used by ${named.join(", ")}${rest}`);
   }
   const { description } = before;
-  const role = { kind: "role" as const, name, description, rules: [], deleted: true };
   await withOwnAuthority(keyring, acting, password, (authority) =>
-    trust.publish([trust.sign(role, [authority])]),
+    publishRole(trust, { name, description, rules: [], deleted: true }, authority),
   );
+}
+
+function publishRole(
+  trust: RolesComponents["trust"],
+  role: Pick<StatementOf<"role">, "deleted" | "description" | "name" | "rules">,
+  authority: AuthorityKey,
+): Promise<void> {
+  const withdraws = role.deleted || !coversRules(role.rules, trust.view.roles.get(role.name)?.rules ?? []);
+  const version = trust.nextVersion(`role/${role.name}`) + (withdraws ? WITHDRAWAL_LEAD : 0);
+  return trust.publish([trust.sign({ kind: "role", ...role, version }, [authority])]);
 }
 
 function builtInError(name: string): MeshError {

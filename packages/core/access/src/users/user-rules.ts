@@ -1,16 +1,21 @@
 import { builtInRoleNames, isBuiltInRole, MeshError, type UserChange } from "@pi-controller/schema";
 import {
   type AuthorityKey,
+  editOf,
+  hasSeen,
   isKeeper,
   type Keyring,
   keepersOf,
+  keyOf,
   type StatementOf,
   type StatementSigner,
   type Trust,
   type TrustView,
   type UserSecret,
+  userByName,
   withAuthority,
 } from "@pi-controller/trust";
+import * as z from "zod";
 import type { Acting } from "../caller.ts";
 
 type User = StatementOf<"user">;
@@ -98,45 +103,52 @@ export function keepersChange(view: TrustView, changed: User): boolean {
   return describe(sealedTo) !== describe(keepersOf(view, [changed]));
 }
 
-/** Applies a change to a user, except for their keys. @param version the version of the new statement */
-export function changedUser(user: User, change: Omit<Change, "password">, version: number): User {
-  const { roles, disabled, oidcSubject, newPassword } = change;
-  const { displayName: before, ...rest } = user;
+/** Added to the version of an edit that withdraws access, because releases up to 0.3.0 see only the highest version. */
+export const WITHDRAWAL_LEAD = 1_000;
+
+/** Applies a change to a user, except for their keys. The result has the version of the new statement. */
+export function changedUser(
+  user: User,
+  change: Omit<Change, "password">,
+  trust: Pick<Trust, "nextVersion" | "now">,
+): User {
+  const { disabled = user.disabled, newPassword, oidcSubject = user.oidcSubject } = change;
+  const { displayName: before, unconfirmedDemotion, ...rest } = user;
   const displayName = change.displayName === undefined ? before : (change.displayName ?? undefined);
-  // The old account at the provider may belong to somebody else, so its sessions must end.
-  const isUnlinked =
-    user.oidcSubject !== null && oidcSubject !== undefined && oidcSubject !== user.oidcSubject;
-  const endsSessions = newPassword !== undefined || (disabled === true && !user.disabled) || isUnlinked;
-  return {
+  const roles = [...new Set(change.roles ?? user.roles)];
+  const after = {
     ...rest,
     ...(displayName === undefined ? {} : { displayName }),
-    ...(roles === undefined ? {} : { roles: [...new Set(roles)] }),
-    ...(disabled === undefined ? {} : { disabled }),
-    ...(oidcSubject === undefined ? {} : { oidcSubject }),
-    ...(endsSessions ? { sessionsSince: version } : {}),
+    roles,
+    disabled,
+    oidcSubject,
+  };
+  // The old account at the provider may belong to somebody else, so its sessions must end.
+  const isUnlinked = user.oidcSubject !== null && oidcSubject !== user.oidcSubject;
+  const endsSessions = newPassword !== undefined || (disabled && !user.disabled) || isUnlinked;
+  const isDemoted = isKeeper(user) && !isKeeper(after);
+  const withdraws = endsSessions || user.roles.some((role) => !roles.includes(role));
+  const next = trust.nextVersion(keyOf(user)) + (withdraws ? WITHDRAWAL_LEAD : 0);
+  // The time puts these above a removed role, and lets the later of two resets win.
+  const version = endsSessions || isDemoted ? Math.max(next, Math.floor(trust.now())) : next;
+  const isMarked = isDemoted || (unconfirmedDemotion === true && !isKeeper(after));
+  return {
+    ...after,
+    version,
+    ...(endsSessions && { sessionsSince: version }),
+    ...(isMarked && { unconfirmedDemotion: true }),
   };
 }
 
-/** The lowest versions of the statements that a change signs. By default, each gets the next one. */
-export type MinVersions = Readonly<Partial<Record<"authority" | "user", number>>>;
-
-export function signerWith(
-  trust: Pick<Trust, "nextVersion" | "sign">,
-  minVersions: MinVersions,
-): StatementSigner {
+/** A signer that gives users and the authority at least this version. */
+export function signerFrom(trust: Pick<Trust, "nextVersion" | "sign">, minVersion: number): StatementSigner {
   return {
     sign(draft, keys) {
       if (draft.kind !== "authority" && draft.kind !== "user") return trust.sign(draft, keys);
       const next = trust.nextVersion(draft.kind === "user" ? `user/${draft.id}` : draft.kind);
-      return trust.sign({ ...draft, version: Math.max(next, minVersions[draft.kind] ?? 0) }, keys);
+      return trust.sign({ ...draft, version: Math.max(next, minVersion) }, keys);
     },
   };
-}
-
-/** Marks a user who stops being an admin, and keeps the mark until they are one again. */
-export function markDemotion(before: User, { unconfirmedDemotion, ...after }: User): User {
-  const isMarked = !isKeeper(after) && (isKeeper(before) || unconfirmedDemotion === true);
-  return isMarked ? { ...after, unconfirmedDemotion: true } : after;
 }
 
 /**
@@ -185,4 +197,72 @@ export async function withOwnAuthority<Result>(
   }
   if (!canUnseal) throw new MeshError("PERMISSION_DENIED", "Only an admin can do this");
   return withAuthority(keyring, acting, password, act);
+}
+
+/** Each user whose name an older one has too, after that older one. */
+export function namesakesOf(view: TrustView): [User, User][] {
+  const byName = Map.groupBy(view.users.values(), ({ name }) => name);
+  return [...byName].flatMap(([name, users]) => {
+    const first = users.length > 1 ? userByName(view, name) : undefined;
+    return users.flatMap((user): [User, User][] =>
+      first === undefined || user === first ? [] : [[first, user]],
+    );
+  });
+}
+
+/** What the statements do not say about a conflict: that a user's own edit has lost, or that an admin has discarded it. */
+export const conflictNoteSchema = z.object({
+  /** The conflict's key. */
+  id: z.string(),
+  lost: z.object({ user: z.string(), kind: z.enum(["credential", "second-factor"]) }).optional(),
+  discardedAtMs: z.number().optional(),
+});
+type ConflictNote = z.infer<typeof conflictNoteSchema>;
+
+/** Port: a collection of the mesh document. Any member can write to it, which only hides or invents a conflict. */
+export interface ConflictNotes {
+  get(id: string): ConflictNote | undefined;
+  all(): readonly ConflictNote[];
+  put(id: string, note: ConflictNote): Promise<void>;
+  delete(id: string): Promise<void>;
+}
+
+/** Spares a mesh without conflicts from loading `userConflicts`. */
+export function mayHaveConflicts(view: TrustView, notes: ConflictNotes): boolean {
+  const hasLostEdits = view.contested?.some(({ lost }) => lost.length > 0) === true;
+  return hasLostEdits || notes.all().some(({ lost }) => lost !== undefined) || namesakesOf(view).length > 0;
+}
+
+/**
+ * Finds the passwords and second factors that this node had, and that were replaced by somebody who had not seen them.
+ *
+ * @returns a function that notes those since its last call, and throws as `ConflictNotes.put`
+ */
+export function lostSecretsWatch(trust: Pick<Trust, "view">): (notes: ConflictNotes) => Promise<void> {
+  const secrets = () => [...trust.view.credentials.values(), ...trust.view.secondFactors.values()];
+  const held = (statement: StatementOf<"credential" | "second-factor">) =>
+    [keyOf(statement), { statement, signingKey: trust.view.users.get(statement.user)?.signingKey }] as const;
+  // Entries outlast their statements, because a reset voids the old credential before the new one may arrive.
+  const last = new Map(secrets().map(held));
+  return async (notes) => {
+    const lost = secrets()
+      .map(held)
+      .flatMap(([key, now]) => {
+        const before = last.get(key);
+        last.set(key, now);
+        if (before === undefined || hasSeen(now.statement, editOf(before.statement))) return [];
+        const { kind, lineage, user, version } = before.statement;
+        // A reset is meant to remove the second factor, and the statements themselves show a reset that has lost.
+        const isExplained = kind === "second-factor" || isLostKey(before.signingKey, trust.view);
+        if (before.signingKey !== now.signingKey && isExplained) return [];
+        return { id: `${key}/${version}/${lineage?.writer ?? ""}`, lost: { user, kind } };
+      });
+    for (const note of lost) if (notes.get(note.id) === undefined) await notes.put(note.id, note);
+  };
+}
+
+function isLostKey(signingKey: string | undefined, { contested = [] }: TrustView): boolean {
+  return contested.some(({ lost }) =>
+    lost.some(({ value }) => "signingKey" in value && value.signingKey === signingKey),
+  );
 }

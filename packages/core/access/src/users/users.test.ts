@@ -210,7 +210,7 @@ describe("Users", () => {
 });
 
 describe("Users, after a partition", () => {
-  it("converge on the higher version, with removal taking precedence", async () => {
+  it("converge on the common roles, with removal taking precedence", async () => {
     const bob = await create();
     const there = await side(mesh.another());
     await change(bob.id, { roles: ["monitor"] }, here);
@@ -218,7 +218,7 @@ describe("Users, after a partition", () => {
     await change(bob.id, { disabled: true }, there);
     await meet(here, there);
     for (const { users } of [here, there]) {
-      expect(users.get(bob.id, ada)).toMatchObject({ roles: ["operator", "monitor"], disabled: true });
+      expect(users.get(bob.id, ada)).toMatchObject({ roles: ["monitor"], disabled: true });
     }
     await here.users.remove(bob.id, { password: TEST_PASSWORD }, ada);
     await change(bob.id, { disabled: false }, there);

@@ -34,14 +34,12 @@ import {
   demotionStands,
   describeChange,
   keepersChange,
-  type MinVersions,
-  markDemotion,
   requireAdmin,
   requireFreeName,
   requireFreeSubject,
   requireNoInvitedAdmin,
   requireRoles,
-  signerWith,
+  signerFrom,
   withOwnAuthority,
 } from "./user-rules.ts";
 
@@ -67,12 +65,10 @@ type User = StatementOf<"user">;
  * The mesh's users and roles. The authority signs every change, and is unsealed with the acting admin's password, so a right to
  * change users is not enough by itself.
  *
- * A user is one statement. If both sides of a partition change it, the higher version wins as a whole, and then the greater
- * text; a removal beats any change. A keeper who is left without a share of the authority gets one when it is next unsealed
- * (`overdueStatements`).
+ * Concurrent changes merge by the rules in the README of trust. A keeper who is left without a share of the authority gets one
+ * when it is next unsealed (`overdueStatements`).
  *
- * A removal cannot be undone, so an admin is removed only once a majority of the members has confirmed their demotion. Changes
- * that take keys from an admin use the time as their version, so that they beat the other changes of a partition.
+ * A removal cannot be undone, so an admin is removed only once a majority of the members has confirmed their demotion.
  */
 export class Users {
   readonly #components: UsersComponents;
@@ -131,24 +127,17 @@ export class Users {
   change(id: string, change: Change, acting: Acting): Promise<UserView> {
     const { trust, keyring } = this.#components;
     return this.#inTurn(acting, async () => {
-      const before = this.#require(id);
+      this.#plan(id, change, acting);
       const hadFactor = factorOf(id, trust.view) !== undefined;
-      if (hadFactor && change.newPassword !== undefined && id === acting.principal.userId) {
-        const message =
-          "A reset would remove your second factor without a code: change your password instead";
-        throw new MeshError("FAILED_PRECONDITION", message, {
-          manual: "guides/users#change-or-reset-a-password",
-        });
-      }
-      const changed = markDemotion(before, changedUser(before, change, trust.nextVersion(`user/${id}`)));
-      const what = describeChange(before, changed, change.newPassword !== undefined);
-      requireRoles(changed.roles, trust.view, before.roles);
-      requireFreeSubject(change.oidcSubject ?? null, trust.view, id);
-      requireAdmin(trust.view, changed);
-      requireNoInvitedAdmin(changed, change.newPassword, trust.view);
-      const user = await withOwnAuthority(keyring, acting, change.password, async (authority) =>
-        what === "" ? before : this.#apply(before, changed, change.newPassword, authority),
-      );
+      const { user, what } = await withOwnAuthority(keyring, acting, change.password, async (authority) => {
+        // Plan again, or this would undo a change that has arrived during the password check.
+        const { before, changed } = this.#plan(id, change, acting);
+        const what = describeChange(before, changed, change.newPassword !== undefined);
+        return {
+          what,
+          user: what === "" ? before : await this.#apply(before, changed, change.newPassword, authority),
+        };
+      });
       if (what !== "") this.#tell(user, what, acting);
       // The secret was sealed to the old keys.
       if (hadFactor && factorOf(id, trust.view) === undefined)
@@ -169,7 +158,7 @@ export class Users {
         // Read again, because the user may have become an admin during the password check.
         const current = this.#require(id);
         return isKeeper(current) || current.unconfirmedDemotion
-          ? this.#removeAdmin(current, authority, acting)
+          ? this.#removeAdmin(id, authority, acting)
           : this.#restate(removed(current), undefined, authority);
       });
       this.#tell(user, "removed", acting);
@@ -197,6 +186,25 @@ export class Users {
     });
   }
 
+  /** Checks a change against the current state. @throws MeshError as `change` */
+  #plan(id: string, change: Change, acting: Acting): { readonly before: User; readonly changed: User } {
+    const { trust } = this.#components;
+    const before = this.#require(id);
+    const isOwnReset = change.newPassword !== undefined && id === acting.principal.userId;
+    if (isOwnReset && factorOf(id, trust.view) !== undefined) {
+      const message = "A reset would remove your second factor without a code: change your password instead";
+      throw new MeshError("FAILED_PRECONDITION", message, {
+        manual: "guides/users#change-or-reset-a-password",
+      });
+    }
+    const changed = changedUser(before, change, trust);
+    requireRoles(changed.roles, trust.view, before.roles);
+    requireFreeSubject(change.oidcSubject ?? null, trust.view, id);
+    requireAdmin(trust.view, changed);
+    requireNoInvitedAdmin(changed, change.newPassword, trust.view);
+    return { before, changed };
+  }
+
   /** Publishes a change. A demotion counts at once, and is confirmed if possible, so that a later removal needs no majority. */
   async #apply(
     before: User,
@@ -204,25 +212,23 @@ export class Users {
     newPassword: UserSecret | undefined,
     authority: AuthorityKey,
   ): Promise<User> {
-    const version = this.#timeVersion();
-    if (isKeeper(user) && newPassword !== undefined) {
-      // The new key and the box that is sealed to it have to win or lose together.
-      return this.#restate(user, newPassword, authority, { user: version, authority: version });
-    }
+    // The new key and the box that is sealed to it have to win or lose together.
+    if (isKeeper(user) && newPassword !== undefined)
+      return this.#restate(user, newPassword, authority, user.version);
     if (isKeeper(user) || !isKeeper(before)) return this.#restate(user, newPassword, authority);
-    const demoted = await this.#restate(user, newPassword, authority, { user: version });
+    const demoted = await this.#restate(user, newPassword, authority);
     const confirmed = await this.#confirmDemotion(demoted, authority, (current) => current);
     return typeof confirmed === "string" ? demoted : confirmed;
   }
 
-  async #removeAdmin(before: User, authority: AuthorityKey, acting: Acting): Promise<User> {
+  async #removeAdmin(id: string, authority: AuthorityKey, acting: Acting): Promise<User> {
     const { trust } = this.#components;
     // The caller may be an admin only as a last keeper, which does not count below.
     const overdue = await overdueStatements(trust, trust.view, authority, undefined);
     if (overdue.length > 0) await trust.publish(overdue);
+    const before = this.#require(id);
     const change = { roles: before.roles.filter((role) => role !== "admin"), disabled: true };
-    const user = markDemotion(before, changedUser(before, change, trust.nextVersion(keyOf(before))));
-    const demoted = await this.#restate(user, undefined, authority, { user: this.#timeVersion() });
+    const demoted = await this.#restate(changedUser(before, change, trust), undefined, authority);
     const confirmed = await this.#confirmDemotion(demoted, authority, removed);
     if (typeof confirmed !== "string") return confirmed;
     const what = describeChange(before, demoted, false);
@@ -259,18 +265,22 @@ export class Users {
     // Another admin has removed the user meanwhile.
     if (current === undefined) return demoted;
     const { unconfirmedDemotion: _, ...user } = current;
-    return this.#restate(finish(user), undefined, authority, { authority: this.#timeVersion() });
+    return this.#restate(finish(user), undefined, authority, Math.floor(trust.now()));
   }
 
-  /** Publishes a user's next statement. A new password comes with new keys, which invalidates all their credentials. */
+  /**
+   * Publishes a user's next statement. A new password comes with new keys, which invalidates all their credentials.
+   *
+   * @param authorityVersion seals the authority again, with at least this version
+   */
   async #restate(
     user: User,
     newPassword: UserSecret | undefined,
     authority: AuthorityKey,
-    minVersions: MinVersions = {},
+    authorityVersion?: number,
   ): Promise<User> {
     const { hasher, trust, validSignatures } = this.#components;
-    const signer = signerWith(trust, minVersions);
+    const signer = signerFrom(trust, user.version);
     if (newPassword !== undefined) {
       // Disabling a user ends their signatures for good, even together with a new password.
       const carry = async () =>
@@ -283,11 +293,11 @@ export class Users {
         newPassword,
         authority,
       );
-      return this.#publish(key.user, envelopes, authority, minVersions);
+      return this.#publish(key.user, envelopes, authority, authorityVersion);
     }
     const { version: _version, issuedAt: _issuedAt, ...draft } = user;
     const envelope = signer.sign(draft, [authority]);
-    return this.#publish(JSON.parse(envelope.statement) as User, [envelope], authority, minVersions);
+    return this.#publish(JSON.parse(envelope.statement) as User, [envelope], authority, authorityVersion);
   }
 
   /** Publishes a change of a user, and seals the authority again if its keepers or its version have to change. */
@@ -295,20 +305,21 @@ export class Users {
     user: User,
     envelopes: readonly Envelope[],
     authority: AuthorityKey,
-    minVersions: MinVersions = {},
+    authorityVersion?: number,
   ): Promise<User> {
     const { trust } = this.#components;
     const resealed =
-      minVersions.authority !== undefined || keepersChange(trust.view, user)
-        ? [await authorityStatement(signerWith(trust, minVersions), keepersOf(trust.view, [user]), authority)]
+      authorityVersion !== undefined || keepersChange(trust.view, user)
+        ? [
+            await authorityStatement(
+              signerFrom(trust, authorityVersion ?? 0),
+              keepersOf(trust.view, [user]),
+              authority,
+            ),
+          ]
         : [];
     await trust.publish([...envelopes, ...resealed]);
     return user;
-  }
-
-  /** A time-based version, higher than any that incrementing can reach. */
-  #timeVersion(): number {
-    return Math.floor(this.#components.trust.now());
   }
 
   #require(id: string): User {

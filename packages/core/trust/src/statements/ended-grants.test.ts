@@ -45,6 +45,18 @@ beforeEach(async () => {
 });
 afterEach(() => mesh.dispose());
 
+it("keeps a deleted device out of a role that is merged with a concurrent version", async () => {
+  await saveRole();
+  const there = mesh.another();
+  const role = { kind: "role", name: "child", description: "", rules: granted, deleted: false } as const;
+  await there.publish([there.sign({ ...role, description: "Kids", version: 9 }, [mesh.authority])]);
+  await saveRole();
+  await end("lamp");
+  await mesh.trust.merge(there.envelopes());
+  await end("fan");
+  expect(rulesIn(mesh.trust.view).role).toEqual([on("rules", "lamp")]);
+});
+
 it("takes a deleted device out of roles and scopes on other nodes too", () => {
   expect(rulesIn(mesh.another().view)).toEqual({ role: withoutLamp, token: withoutLamp });
 });

@@ -20,14 +20,15 @@ export async function endGrants(
   resources: readonly Resource[],
   name: string,
 ): Promise<void> {
-  const { apiTokens, roles } = trust.view;
+  const { apiTokens, contested = [], roles } = trust.view;
   const current = [...roles.values(), ...[...apiTokens.values()].filter(({ revoked }) => !revoked)];
   if (current.every((grant) => entriesOf(grant, resources, name).length === 0)) return;
   const own = trust.statement(`ended-grants/${nodeKey.node}`)?.statement;
   const earlier = own?.kind === "ended-grants" ? own.grants : {};
   // Entries for superseded roles and revoked tokens are dropped, which bounds the statement.
   const grants: Record<string, string[]> = {};
-  for (const grant of current) {
+  const rivals = contested.flatMap(({ sources }) => sources.slice(1)).filter((each) => each.kind === "role");
+  for (const grant of [...current, ...rivals]) {
     const entries = [...(earlier[grantKeyOf(grant)] ?? []), ...entriesOf(grant, resources, name)];
     if (entries.length > 0) grants[grantKeyOf(grant)] = [...new Set(entries)];
   }

@@ -1,7 +1,8 @@
 import { MeshError } from "@pi-controller/schema";
 import { whyDatesNothing } from "./dating.ts";
-import { compareStatements } from "./precedence.ts";
-import { meshIdOf, type SignedStatement } from "./signed-statement.ts";
+import { type Mergeable, type Merged, merge } from "./merge.ts";
+import { compareStatements, keptStatements } from "./precedence.ts";
+import { keyOf, meshIdOf, type SignedStatement } from "./signed-statement.ts";
 import {
   type Foundation,
   isKind,
@@ -9,7 +10,7 @@ import {
   type VerifiedStatements,
   whyNotSigned,
 } from "./signer-rules.ts";
-import type { StatementKind } from "./statements.ts";
+import { type StatementKind, type StatementOf } from "./statements.ts";
 
 export interface Rejection {
   readonly signed: SignedStatement;
@@ -20,11 +21,13 @@ export interface Rejection {
 export interface Resolution extends VerifiedStatements {
   /** The authority's revocations, by node. */
   readonly revocations: ReadonlyMap<string, Signed<"revocation">>;
+  /** The users and roles, by key. */
+  readonly merged: ReadonlyMap<string, Merged>;
   readonly rejected: readonly Rejection[];
 }
 
 /** Kinds that only the authority signs, and on which the rules for other kinds depend. */
-const FIRST: readonly StatementKind[] = ["authority", "join-token", "user", "role"];
+const FIRST: readonly StatementKind[] = ["authority", "join-token"];
 
 /**
  * Verifies a set of statements in dependency order and picks the winner for each key. The result does not depend on the
@@ -45,38 +48,46 @@ export function resolve(statements: Iterable<SignedStatement>, meshId: string): 
   const foundation = {
     authority: genesis.statement.authority,
     joinTokens: new Map<string, Signed<"join-token">>(),
-    users: new Map<string, Signed<"user">>(),
+    users: new Map<string, StatementOf<"user">>(),
     revocations: new Map<string, Signed<"revocation">>(),
     members: new Map<string, Signed<"member">>(),
     epoch: 0,
   };
-  const settle = (signed: SignedStatement): void => {
+  const verify = (signed: SignedStatement): boolean => {
     const reason = whyNotSigned(signed, foundation);
     if (reason !== undefined) rejected.push({ signed, reason });
-    else take(standing, signed);
+    return reason === undefined;
+  };
+  const settle = (signed: SignedStatement): void => {
+    if (verify(signed)) take(standing, signed);
   };
 
+  const usersAndRoles: SignedStatement[] = [];
   const members: Signed<"member">[] = [];
   const rest: SignedStatement[] = [];
   for (const signed of all) {
     if (signed === genesis) continue;
     if (isKind(signed, "genesis")) rejected.push({ signed, reason: "it is the genesis of another mesh" });
     else if (FIRST.includes(signed.statement.kind) || isAuthorityRevocation(signed)) settle(signed);
+    else if (isKind(signed, "user") || isKind(signed, "role")) usersAndRoles.push(signed);
     else if (isKind(signed, "member")) members.push(signed);
     else rest.push(signed);
   }
   for (const signed of standing.values()) {
     if (isKind(signed, "join-token")) foundation.joinTokens.set(signed.statement.id, signed);
-    else if (isKind(signed, "user")) foundation.users.set(signed.statement.id, signed);
     else if (isKind(signed, "revocation")) foundation.revocations.set(signed.statement.node, signed);
+  }
+  const merged = new Map<string, Merged>();
+  for (const concurrent of keptStatements(usersAndRoles.filter(verify))) {
+    for (const signed of concurrent) standing.set(signed.key, signed);
+    const result = merge(concurrent.map(({ statement }) => statement) as [Mergeable, ...Mergeable[]]);
+    merged.set(keyOf(result.statement), result);
+    if (result.statement.kind === "user") foundation.users.set(result.statement.id, result.statement);
   }
 
   admit(members, foundation);
   for (const signed of foundation.members.values()) standing.set(signed.key, signed);
-  for (const signed of members) {
-    const reason = whyNotSigned(signed, foundation);
-    if (reason !== undefined) rejected.push({ signed, reason });
-  }
+  for (const signed of members) verify(signed);
 
   for (const signed of rest) {
     if (!isKind(signed, "mesh-secret") || signed.statement.epoch <= foundation.epoch) continue;
@@ -89,7 +100,7 @@ export function resolve(statements: Iterable<SignedStatement>, meshId: string): 
     if (reason === undefined) settle(signed);
     else rejected.push({ signed, reason });
   }
-  return { standing, genesis, revocations: foundation.revocations, rejected };
+  return { standing, genesis, revocations: foundation.revocations, merged, rejected };
 }
 
 function isGenesis(signed: Signed<"genesis">, meshId: string): boolean {

@@ -11,7 +11,6 @@ import { mergeExtraRules, separateExtraRules } from "./extra-rules.ts";
 import {
   type Envelope,
   envelopeSchema,
-  keyOf,
   type Signer,
   type SigningKey,
   type Statement,
@@ -28,18 +27,28 @@ const MESH_ID_LENGTH = 32;
 export class SignedStatement<S extends Statement = Statement> {
   readonly envelope: Envelope;
   readonly statement: S;
-  /** The key that all versions of the statement share; see `keyOf`. */
+  /** The key that all versions of the statement share; see `keyOf`. A rival is kept under its `rivalKey` instead. */
   readonly key: string;
   /** Distinguishes statements with the same key, regardless of their signatures. */
   readonly digest: string;
   readonly #checked = new Map<string, boolean>();
   #bytes: number | undefined;
 
-  constructor(envelope: Envelope, statement: S) {
+  constructor(envelope: Envelope, statement: S, key = keyOf(statement)) {
     this.envelope = envelope;
     this.statement = statement;
-    this.key = keyOf(statement);
+    this.key = key;
     this.digest = createHash("sha256").update(envelope.statement).digest("base64url").slice(0, DIGEST_LENGTH);
+  }
+
+  /** Where the statement is kept while a concurrent one with precedence has its key. */
+  get rivalKey(): string {
+    return `rival/${keyOf(this.statement)}/${this.digest}`;
+  }
+
+  /** The same statement, to be kept under another key. */
+  under(key: string): SignedStatement<S> {
+    return key === this.key ? this : new SignedStatement(this.envelope, this.statement, key);
   }
 
   /** Stored size in UTF-8. */
@@ -147,5 +156,47 @@ function nameOf(signer: Signer): string {
       return `user ${signer.user}`;
     case "join-token":
       return `join-token ${signer.token}`;
+  }
+}
+
+/**
+ * The key that all versions of a statement share. A node's own departure has a different key from the authority's
+ * revocation, so that neither can hide the other.
+ */
+export function keyOf(statement: Statement): string {
+  switch (statement.kind) {
+    case "genesis":
+    case "login-policy":
+    case "authority":
+    case "root":
+      return statement.kind;
+    case "revocation":
+      return `${statement.by === statement.node ? "departure" : "revocation"}/${statement.node}`;
+    case "member":
+    case "mesh-secret":
+    case "certificate-request":
+    case "certificate":
+    case "ended-grants":
+    case "ended-sessions":
+    case "root-report":
+    case "credential-use":
+      return `${statement.kind}/${statement.node}`;
+    case "join-token":
+    case "user":
+    case "api-token":
+    case "oidc-provider":
+      return `${statement.kind}/${statement.id}`;
+    case "credential":
+    case "logout":
+    case "second-factor":
+      return `${statement.kind}/${statement.user}`;
+    case "code-use":
+      return `${statement.kind}/${statement.user}/${statement.node}`;
+    case "role":
+      return `${statement.kind}/${statement.name}`;
+    case "dating":
+      return `${statement.kind}/${statement.node}/${statement.token}`;
+    case "client-certificate":
+      return `${statement.kind}/${statement.fingerprint}`;
   }
 }

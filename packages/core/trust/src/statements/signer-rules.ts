@@ -23,7 +23,7 @@ export interface Foundation {
   /** The authority's public key, in base64url. */
   readonly authority: string;
   readonly joinTokens: ReadonlyMap<string, Signed<"join-token">>;
-  readonly users: ReadonlyMap<string, Signed<"user">>;
+  readonly users: ReadonlyMap<string, StatementOf<"user">>;
   /** The authority's revocations by node, excluding departures. */
   readonly revocations: ReadonlyMap<string, Signed<"revocation">>;
   /** Every validly signed member entry by node, including revoked ones. */
@@ -176,7 +176,7 @@ function whyNotOfNode(signed: SignedStatement, node: string, foundation: Foundat
 }
 
 function whyNotOfUser(signed: SignedStatement, user: string, foundation: Foundation): string | undefined {
-  const statement = foundation.users.get(user)?.statement;
+  const statement = foundation.users.get(user);
   if (statement === undefined || statement.deleted) return "the user does not exist";
   // A reset gives the user a new key, which voids the old key's signatures.
   return signed.isSignedByKey({ kind: "user", user }, statement.signingKey)

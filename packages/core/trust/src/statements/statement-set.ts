@@ -51,6 +51,7 @@ export function addTo(
       : { ...resolved, standing: new Map([...resolved.standing].filter(([key]) => !over.has(key))) };
   for (const signed of taken) {
     if (refused.has(signed) || resolution.standing.get(signed.key)?.digest === signed.digest) continue;
+    if (resolution.standing.has(signed.rivalKey)) continue;
     refused.set(
       signed,
       over.has(signed.key) ? "it expired long ago" : "it is superseded by another statement",

@@ -43,6 +43,26 @@ const statement = <const Kind extends string, Shape extends z.ZodRawShape>(kind:
     ...shape,
   });
 
+const editShape = { writer: z.string().max(16), version: z.int() };
+
+/** The edits that the author of a statement had seen. See "Concurrent edits" in the README. */
+const lineageSchema = z.object({
+  /** Random, for one run of the peer that signed the statement. */
+  writer: editShape.writer,
+  /** A version vector: the last version of each writer that the statement builds on. */
+  seen: z.record(editShape.writer, z.int()),
+  /** Versions up to this one count as seen, whoever wrote them. */
+  floor: z.int(),
+  /** For a user or role, the last edit of each part. Concurrent edits are all listed, each with its fields as `value`. */
+  parts: z
+    .record(z.string(), z.array(z.object({ ...editShape, value: z.looseObject({}).exactOptional() })).min(1))
+    .optional(),
+});
+export type Lineage = z.infer<typeof lineageSchema>;
+
+/** Releases up to 0.3.0 ignore it, and leave it out when they sign the next version. */
+const lineage = lineageSchema.optional();
+
 export const genesisSchema = z.object({
   kind: z.literal("genesis"),
   version: z.literal(1),
@@ -193,6 +213,7 @@ export const userSchema = statement("user", {
   sessionsSince: z.int().min(1).optional(),
   /** Set on a former admin until a majority of the members has the demotion. Release 0.1.0 ignores it. */
   unconfirmedDemotion: z.literal(true).optional(),
+  lineage,
 });
 
 /** Keeps a credential within the size limit of a statement. */
@@ -222,6 +243,7 @@ export const credentialSchema = statement("credential", {
   carriedSignatures: carriedSignaturesSchema.optional(),
   /** Set while an invitation's token opens the seed. No password matches then, so releases before 0.3.0 refuse every login. */
   invitedUntil: timestampSchema.optional(),
+  lineage,
 });
 
 export const RECOVERY_CODES = 10;
@@ -244,6 +266,7 @@ export const secondFactorSchema = statement("second-factor", {
     .nullable(),
   /** The version in which a factor was last turned on or reset. Password logins from earlier versions are invalid. */
   sessionsSince: z.int().min(1),
+  lineage,
 });
 
 export const MAX_WRONG_CODES = 20;
@@ -288,6 +311,7 @@ export const roleSchema = statement("role", {
   rules: z.array(ruleSchema).max(64),
   extraRules,
   deleted: z.boolean(),
+  lineage,
 });
 
 export const apiTokenSchema = statement("api-token", {
@@ -432,48 +456,6 @@ export const envelopeSchema = z.object({
     .max(3),
 });
 export type Envelope = z.infer<typeof envelopeSchema>;
-
-/**
- * The key that all versions of a statement share. A node's own departure has a different key from the authority's
- * revocation, so that neither can hide the other.
- */
-export function keyOf(statement: Statement): string {
-  switch (statement.kind) {
-    case "genesis":
-    case "login-policy":
-    case "authority":
-    case "root":
-      return statement.kind;
-    case "revocation":
-      return `${statement.by === statement.node ? "departure" : "revocation"}/${statement.node}`;
-    case "member":
-    case "mesh-secret":
-    case "certificate-request":
-    case "certificate":
-    case "ended-grants":
-    case "ended-sessions":
-    case "root-report":
-    case "credential-use":
-      return `${statement.kind}/${statement.node}`;
-    case "join-token":
-    case "user":
-    case "api-token":
-    case "oidc-provider":
-      return `${statement.kind}/${statement.id}`;
-    case "credential":
-    case "logout":
-    case "second-factor":
-      return `${statement.kind}/${statement.user}`;
-    case "code-use":
-      return `${statement.kind}/${statement.user}/${statement.node}`;
-    case "role":
-      return `${statement.kind}/${statement.name}`;
-    case "dating":
-      return `${statement.kind}/${statement.node}/${statement.token}`;
-    case "client-certificate":
-      return `${statement.kind}/${statement.fingerprint}`;
-  }
-}
 
 type Draft<S> = S extends Statement
   ? Omit<S, "version" | "issuedAt"> & Partial<Pick<S, "version" | "issuedAt">>

@@ -63,6 +63,25 @@ describe("statements in the mesh document", () => {
     expect(hashes().size).toBe(1);
   });
 
+  it("include the rival of a role until a later version replaces both", async () => {
+    fixture = await TrustFixture.create(3);
+    const save = (index: number, description: string) => {
+      const { trust } = fixture.peer(index);
+      const role = { kind: "role", name: "guest", description, deleted: false } as const;
+      return fixture.finish(trust.publish([trust.sign({ ...role, rules: [] }, [fixture.mesh.authority])]));
+    };
+    await save(0, "one");
+    await save(1, "other");
+    await fixture.connectAll();
+    await fixture.until(() => hashes().size === 1 && fixture.peers.every(isWhole));
+    const rivals = [...fixture.peer(2).trust.statements()].filter(({ key }) => key.startsWith("rival/"));
+    expect(rivals).toHaveLength(1);
+    await save(2, "both");
+    await fixture.until(() => hashes().size === 1 && fixture.peers.every(isWhole));
+    await fixture.mesh.clock.advance(3_600_000);
+    await fixture.until(() => rivals.every(({ key }) => records(fixture.peer(0)).get(key) === undefined));
+  });
+
   it("are not parsed again if they are unchanged", async () => {
     fixture = await TrustFixture.create(2);
     await fixture.connectAll();

@@ -283,20 +283,22 @@ export class TrustReplicator implements Service {
       return known?.kind === "user" && known.deleted;
     };
     const inUse = credentialsInUse(trust.statements());
-    const over = this.#records()
-      .all()
-      .map((envelope) => this.#read(envelope))
-      .filter((signed) => signed !== undefined)
+    const records = this.#records();
+    const all = records.all().flatMap((envelope) => this.#read(envelope) ?? []);
+    const formerRivals = all
+      .map(({ rivalKey }) => rivalKey)
+      .filter((id) => records.get(id) !== undefined && trust.statement(id) === undefined);
+    const over = all
       .filter(
         ({ key, statement }) => trust.statement(key) === undefined && isOver(statement, nowMs, isDeleted),
       )
       // The node that needs it would only put it back.
       .filter(({ statement }) => !isInUse(statement, inUse))
       .slice(0, BATCH);
-    if (over.length === 0) return;
+    const ids = [...over.flatMap(({ key }) => [key, keptRecordId(key)]), ...formerRivals.slice(0, BATCH)];
+    if (ids.length === 0) return;
     await document.transact((transaction) => {
-      for (const id of over.flatMap(({ key }) => [key, keptRecordId(key)]))
-        transaction.delete(trustCollection, id);
+      for (const id of ids) transaction.delete(trustCollection, id);
     });
   }
 

@@ -13,6 +13,7 @@ import {
 import { syncPath } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
+import { keptStatements } from "./precedence.ts";
 import { readEnvelope, type SignedStatement } from "./signed-statement.ts";
 import { type Envelope, meshIdSchema } from "./statements.ts";
 
@@ -180,8 +181,7 @@ async function createFile(path: string, meshId: string, envelopes: readonly Enve
   database.transaction(() => {
     database.run("INSERT INTO mesh (id) VALUES (?)", meshId);
     database.run("INSERT INTO clock (last_seen_ms) VALUES (0)");
-    for (const envelope of envelopes) {
-      const { key } = readEnvelope(envelope);
+    for (const { envelope, key } of keptStatements(envelopes.map(readEnvelope)).flat()) {
       database.run("INSERT INTO envelopes (key, envelope) VALUES (?, ?)", key, JSON.stringify(envelope));
     }
   });

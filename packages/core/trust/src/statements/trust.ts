@@ -8,8 +8,17 @@ import {
   type Unsubscribe,
 } from "@pi-controller/runtime";
 import { type AccessModel, MeshError } from "@pi-controller/schema";
+import { newTokenId } from "../crypto/index.ts";
 import { MajorityClock, type MajorityClockOptions } from "./majority-clock.ts";
-import { readEnvelope, type SignedStatement, sameEnvelope, signStatement } from "./signed-statement.ts";
+import { nextParts } from "./merge.ts";
+import { type Edit, hasSeen, nextLineage } from "./precedence.ts";
+import {
+  keyOf,
+  readEnvelope,
+  type SignedStatement,
+  sameEnvelope,
+  signStatement,
+} from "./signed-statement.ts";
 import { checkSignatures, MAX_VERSION_OF_OTHERS } from "./signer-rules.ts";
 import {
   type Addition,
@@ -19,7 +28,14 @@ import {
   type StatementSet,
   statementSet,
 } from "./statement-set.ts";
-import { type Envelope, keyOf, type SigningKey, type Statement, type StatementDraft } from "./statements.ts";
+import {
+  type Envelope,
+  type Lineage,
+  type SigningKey,
+  type Statement,
+  type StatementDraft,
+  type StatementOf,
+} from "./statements.ts";
 import type { TrustStore } from "./trust-store.ts";
 import { type RejectedStatement, type TrustView, viewOf } from "./view.ts";
 
@@ -27,6 +43,9 @@ const LOG_PERIOD_MS = 60_000;
 /** Statements verified before yielding to the event loop: about 30 ms on a Pi. */
 const READ_IN_ONE_TURN = 100;
 const MAX_REFUSED_BYTES = 4 * 1024 * 1024;
+
+const KINDS_WITH_LINEAGE = ["user", "role", "credential", "second-factor"] as const;
+type WithLineage = StatementOf<(typeof KINDS_WITH_LINEAGE)[number]>;
 
 export interface MergeResult {
   /** Keys of statements that were new. */
@@ -62,6 +81,8 @@ export class Trust {
   /** Recently refused statements by envelope JSON, so that resending one does not repeat its signature checks. */
   readonly #refused = new BoundedCache<string, SignedStatement>({ maxBytes: MAX_REFUSED_BYTES });
   readonly #limitedLogger: Logger;
+  /** The last edit that this run has signed for each key. */
+  readonly #ownEdits = new Map<string, Edit>();
   /** The clock for all timestamps and expiry checks. */
   readonly clock: MajorityClock;
   /** Keys of changes that could not be saved. They still apply, and are written with the next change. */
@@ -126,14 +147,19 @@ export class Trust {
     return () => void this.#publishers.delete(listener);
   }
 
-  /** Signs a draft. Its version defaults to the next one for its key, and its time to now. */
+  /**
+   * Signs a draft. Its version defaults to the next one for its key, and its time to now. Whatever differs from the current
+   * user or role counts as a deliberate edit, so do not wait between reading one and signing its change.
+   */
   sign(draft: StatementDraft, keys: readonly SigningKey[]): Envelope {
     const key = keyOf({ version: 1, issuedAt: "", ...draft });
     const isByAuthority = keys.some(({ signer }) => signer.kind === "authority");
     const highest = isByAuthority ? Number.POSITIVE_INFINITY : MAX_VERSION_OF_OTHERS;
     const version = draft.version ?? Math.min(this.nextVersion(key), highest);
     const issuedAt = draft.issuedAt ?? new Date(this.now()).toISOString();
-    return signStatement({ ...draft, version, issuedAt } as Statement, keys);
+    const statement = { ...draft, version, issuedAt } as Statement;
+    if (!hasLineage(statement)) return signStatement(statement, keys);
+    return signStatement({ ...statement, lineage: this.#lineageOf(statement, key) }, keys);
   }
 
   /** The version that the next statement of a key should have. */
@@ -240,6 +266,24 @@ export class Trust {
     return this.#components.store.close();
   }
 
+  #lineageOf(statement: WithLineage, key: string): Lineage | undefined {
+    const merged = this.#set.resolution.merged.get(key);
+    const replaced = merged?.sources ?? [this.statement(key)?.statement ?? []].flat();
+    const { version } = statement;
+    if (replaced.some((each) => each.version >= version)) return undefined;
+    // A writer's edits must form a chain, which breaks if its last one is still unpublished.
+    const last = this.#ownEdits.get(key);
+    const isChained = last !== undefined && replaced.some((each) => hasSeen(each, last));
+    const own = { writer: isChained ? last.writer : newTokenId(), version };
+    this.#ownEdits.set(key, own);
+    const lineage = nextLineage(replaced, own);
+    if (statement.kind !== "user" && statement.kind !== "role") return lineage;
+    // The author of a role has seen it without the grants that have ended.
+    const shown = statement.kind === "role" ? this.#view.roles.get(statement.name) : undefined;
+    const before = merged && { edits: merged.edits, statement: shown ?? merged.statement };
+    return { ...lineage, parts: nextParts(statement, before, own) };
+  }
+
   /** Parses new envelopes and checks their signatures, yielding periodically. */
   *#read(
     envelopes: readonly Envelope[],
@@ -250,7 +294,7 @@ export class Trust {
       if (index > 0 && index % READ_IN_ONE_TURN === 0) yield;
       try {
         const signed = this.#refused.get(JSON.stringify(envelope)) ?? readEnvelope(envelope);
-        const held = this.statement(signed.key)?.envelope;
+        const held = (this.statement(signed.rivalKey) ?? this.statement(signed.key))?.envelope;
         if (held !== undefined && sameEnvelope(held, signed.envelope)) continue;
         checkSignatures(signed, this.#set.resolution);
         incoming.push(signed);
@@ -302,4 +346,8 @@ export class Trust {
       "Failed to save other members' statements to disk; keeping them in memory",
     );
   }
+}
+
+function hasLineage(statement: Statement): statement is WithLineage {
+  return KINDS_WITH_LINEAGE.some((kind) => kind === statement.kind);
 }

@@ -8,6 +8,7 @@ import {
 } from "@pi-controller/schema";
 import { fromBase64Url } from "../crypto/index.ts";
 import { dated } from "./dating.ts";
+import type { Merged } from "./merge.ts";
 import { type Resolution, resolve } from "./resolve.ts";
 import { readEnvelope, type SignedStatement } from "./signed-statement.ts";
 import { isRevoked } from "./signer-rules.ts";
@@ -53,6 +54,8 @@ export interface TrustView {
   readonly deletedUserNames?: ReadonlyMap<UserId, string>;
   /** Users who count as admins although their statements say otherwise. See `lastKeepers`. */
   readonly lastKeepers?: ReadonlySet<UserId>;
+  /** The users and roles that have concurrent statements, or edits that have lost. */
+  readonly contested?: readonly Merged[];
   readonly credentials: ReadonlyMap<UserId, StatementOf<"credential">>;
   /** Includes those that were turned off. */
   readonly secondFactors: ReadonlyMap<UserId, StatementOf<"second-factor">>;
@@ -88,8 +91,12 @@ export function viewOf(
 ): TrustView {
   const { genesis, standing } = resolution;
   const find = (key: string) => standing.get(key);
+  const merged = [...resolution.merged.values()];
+  const single = [...standing.values()].filter(
+    ({ statement: { kind } }) => kind !== "user" && kind !== "role",
+  );
   const byKind = Map.groupBy(
-    [...standing.values()].map(({ statement }) => statement),
+    [...single, ...merged].map(({ statement }) => statement),
     ({ kind }) => kind,
   );
   const all = <Kind extends StatementKind>(kind: Kind) => (byKind.get(kind) ?? []) as StatementOf<Kind>[];
@@ -123,7 +130,10 @@ export function viewOf(
   const users = indexed(all("user"), "id", ({ deleted }) => !deleted);
   const [authorityBoxes] = all("authority").map((authority) => withoutStaleBoxes(authority, users));
   const ended = all("ended-grants");
-  const roles = all("role").map((role) => ({ ...role, rules: withoutEnded(role.rules, role, ended) }));
+  const roles = all("role").map((role) => {
+    const sources = (resolution.merged.get(`role/${role.name}`)?.sources ?? []) as (typeof role)[];
+    return { ...role, rules: sources.reduce((rules, each) => withoutEnded(rules, each, ended), role.rules) };
+  });
   const apiTokens = all("api-token")
     .filter((token) => users.has(token.user) && !isOfRevokedNode(token, resolution))
     .map((token) => ({ ...token, scope: token.scope && withoutEnded(token.scope, token, ended) }))
@@ -154,6 +164,7 @@ export function viewOf(
     users,
     deletedUserNames: new Map(all("user").flatMap(({ deleted, id, name }) => (deleted ? [[id, name]] : []))),
     lastKeepers: new Set(keepers.map(({ id }) => id)),
+    contested: merged.filter(({ lost, sources }) => sources.length > 1 || lost.length > 0),
     credentials: indexed(all("credential"), "user"),
     secondFactors: indexed(all("second-factor"), "user"),
     codeUses: Map.groupBy(all("code-use"), ({ user }) => user),

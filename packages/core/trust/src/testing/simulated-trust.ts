@@ -1,4 +1,5 @@
 import { MeshError } from "@pi-controller/schema";
+import { keptStatements } from "../statements/precedence.ts";
 import { readEnvelope, type SignedStatement } from "../statements/signed-statement.ts";
 import type { Envelope } from "../statements/statements.ts";
 import type { StoredSecret, StoredStatements, TrustStore } from "../statements/trust-store.ts";
@@ -84,7 +85,7 @@ export class SimulatedTrustDisk {
     if (this.#content !== undefined) {
       throw new MeshError("ALREADY_EXISTS", "This machine belongs to a mesh already");
     }
-    const statements = envelopes.map(readOnce);
+    const statements = keptStatements(envelopes.map(readOnce)).flat();
     this.#content = {
       meshId,
       envelopes: new Map(statements.map(({ key, envelope }) => [key, envelope])),

@@ -21,15 +21,18 @@ export function isKeeper({ deleted, disabled, roles }: StatementOf<"user">): boo
 }
 
 /**
- * The keepers of the authority: all admins who can log in.
+ * The keepers of the authority: all admins who can log in. Concurrent edits can make an invited user an admin, whose link
+ * must not open the authority.
  *
  * @param changed pending versions of users, which replace those in the view
  */
 export function keepersOf(
-  view: Pick<TrustView, "users">,
+  view: Pick<TrustView, "users"> & Partial<Pick<TrustView, "credentials">>,
   changed: readonly StatementOf<"user">[] = [],
 ): StatementOf<"user">[] {
-  const users = new Map(view.users);
+  const users = new Map(
+    [...view.users].filter(([id]) => view.credentials?.get(id)?.invitedUntil === undefined),
+  );
   for (const user of changed) users.set(user.id, user);
   return [...users.values()].filter(isKeeper);
 }
@@ -61,7 +64,7 @@ export async function authorityStatement(
 }
 
 /** Whether any keeper lacks a box for the authority, for example after both sides of a partition added admins. */
-function lacksKeepers(view: Pick<TrustView, "users" | "authorityBoxes">): boolean {
+function lacksKeepers(view: Pick<TrustView, "users" | "credentials" | "authorityBoxes">): boolean {
   return keepersOf(view).some(({ id }) => view.authorityBoxes?.boxes[id] === undefined);
 }
 
@@ -85,7 +88,7 @@ export async function publishOverdue(
 /**
  * Builds the repairs that the authority signs whenever it is unsealed. Usually there are none. After a partition, a
  * member may have an old mesh secret, both sides may have changed the secret, a new admin may lack the authority's
- * key, or a user may need to be confirmed as the last admin.
+ * key, a user may need to be confirmed as the last admin, or a merged user or role may be unsigned.
  *
  * @param newest the newest mesh secret that this node has
  * @param contested whether other nodes have a different secret of the same epoch; see `MeshSecrets`
@@ -97,11 +100,16 @@ export async function overdueStatements(
   newest: MeshSecret | undefined,
   contested = false,
 ): Promise<Envelope[]> {
-  const envelopes: Envelope[] = [];
-  for (const id of view.lastKeepers ?? []) {
-    const { version: _, issuedAt: __, ...user } = view.users.get(id) ?? {};
-    if ("kind" in user) envelopes.push(signer.sign(user, [authority]));
-  }
+  const envelopes = unsignedStatements(view).flatMap((statement) => {
+    const { version: _, issuedAt: __, ...draft } = statement;
+    try {
+      return [signer.sign(draft, [authority])];
+    } catch (error) {
+      // A role may be too large together with its lost edits. It then stays merged from its sources.
+      if (error instanceof MeshError && error.code === "INVALID_ARGUMENT") return [];
+      throw error;
+    }
+  });
   if (lacksKeepers(view)) envelopes.push(await authorityStatement(signer, keepersOf(view), authority));
   const members = [...view.members.values()];
   if (contested) {
@@ -111,4 +119,15 @@ export async function overdueStatements(
     envelopes.push(...(await meshSecretStatements(signer, behind, newest, authority)));
   }
   return envelopes;
+}
+
+/** The users and roles that apply in a form that no single statement has. Releases up to 0.3.0 need such a statement. */
+function unsignedStatements(view: TrustView): StatementOf<"user" | "role">[] {
+  const { contested = [], lastKeepers = [], roles, users } = view;
+  const merged = contested.filter(({ sources }) => sources.length > 1).map(({ statement }) => statement);
+  const ids = new Set([...lastKeepers, ...merged.flatMap((each) => (each.kind === "user" ? each.id : []))]);
+  return [
+    ...[...ids].flatMap((id) => users.get(id) ?? []),
+    ...merged.flatMap((each) => (each.kind === "role" ? (roles.get(each.name) ?? each) : [])),
+  ];
 }

@@ -1,0 +1,331 @@
+import type { CallContext, Procedures } from "@pi-controller/procedures";
+import { VirtualClock } from "@pi-controller/runtime/testing";
+import { DAY_MS, type RoleChange, type Rule, type UserChange } from "@pi-controller/schema";
+import { overdueStatements } from "@pi-controller/trust";
+import { TEST_PASSWORD, TEST_START_MS, type TestMesh, testMesh } from "@pi-controller/trust/testing";
+import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import type { Acting } from "../caller.ts";
+import { origin } from "../testing/logins.ts";
+import { userConflicts } from "./conflicts.ts";
+import { type ConflictNotes, lostSecretsWatch, mayHaveConflicts } from "./user-rules.ts";
+import { as, meet, type Side, startSide } from "./users.fixture.ts";
+
+const password = TEST_PASSWORD;
+const OLD_PASSWORD = "the password that leaked";
+const rule = (verbs: Rule["verbs"], ...names: string[]): Rule => ({ verbs, resources: ["fans"], names });
+
+let mesh: TestMesh;
+let here: Side;
+/** Its clock is a year ahead. */
+let there: Side;
+let ada: Acting;
+let bob: string;
+let notes: ConflictNotes;
+let watches: ReturnType<typeof lostSecretsWatch>[];
+
+beforeEach(async () => {
+  mesh = await testMesh();
+  onTestFinished(() => mesh.dispose());
+  here = await startSide(mesh, mesh.trust);
+  ada = await as(here, "ada", password);
+  await saveRole(here, { rules: [rule(["get", "update"], "attic", "cellar")] });
+  const user = {
+    name: "bob",
+    roles: ["operator", "monitor"],
+    oidcSubject: "bob-1",
+    newPassword: OLD_PASSWORD,
+  };
+  bob = (await here.users.create({ ...user, password }, ada)).id;
+  there = await startSide(mesh, mesh.another(new VirtualClock(TEST_START_MS + 365 * DAY_MS)));
+  const stored = new Map<string, Parameters<ConflictNotes["put"]>[1]>();
+  notes = {
+    get: (id) => stored.get(id),
+    all: () => [...stored.values()],
+    put: async (id, note) => void stored.set(id, note),
+    delete: async (id) => void stored.delete(id),
+  };
+  watches = [here, there].map(({ logins }) => lostSecretsWatch(logins.trust));
+});
+
+const change = (side: Side, fields: Partial<UserChange>) =>
+  side.users.change(bob, { ...fields, password }, ada);
+const saveRole = (side: Side, fields: Omit<RoleChange, "password">) =>
+  side.users.putRole("airing", { ...fields, password }, ada);
+const bobNow = () => here.users.get(bob, ada);
+const roleNow = () => here.logins.trust.view.roles.get("airing");
+const callBy = (refusal?: string) => ({ requester: { refusal: () => refusal } }) as unknown as CallContext;
+const secretOf = (side: Side) => `chosen ${side === here ? "here" : "there"} in a split`;
+
+/** Also works for a disabled user. */
+async function isPassword(text: string): Promise<boolean> {
+  const credential = here.logins.trust.view.credentials.get(bob);
+  if (credential === undefined) return false;
+  const { verifier } = await mesh.hasher.derive(
+    text,
+    Buffer.from(credential.salt, "base64url"),
+    credential.argon2,
+  );
+  return Buffer.from(verifier).toString("base64url") === credential.verifier;
+}
+
+function conflicts({ logins: { trust }, users } = here) {
+  const call = (_: unknown, { id, name, ...input }: RoleChange & { id?: string; name: string }) =>
+    id === undefined ? users.putRole(name, input, ada) : users.change(id, input, ada);
+  const calls = { call } as unknown as Pick<Procedures, "call">;
+  return mayHaveConflicts(trust.view, notes) ? userConflicts({ trust, notes, calls }) : [];
+}
+const listed = (side = here) => conflicts(side).map(({ lost }) => lost.description);
+
+async function heal(): Promise<void> {
+  for (const watch of watches) await watch(notes);
+  await meet(here, there);
+  for (const watch of watches) await watch(notes);
+  expect(there.logins.trust.hash).toBe(here.logins.trust.hash);
+}
+
+/** Does what an admin's login does. */
+async function signOverdue(): Promise<void> {
+  const { trust } = here.logins;
+  await trust.publish(await overdueStatements(trust, trust.view, mesh.authority, undefined));
+}
+
+interface Edit {
+  readonly title: string;
+  /** Edits with different parts must both count. */
+  readonly part: string;
+  /** How its conflict begins. A withdrawal without one must always hold. */
+  readonly label?: string;
+  readonly make: (side: Side) => Promise<unknown>;
+  readonly holds: (side: Side) => boolean | Promise<boolean>;
+}
+
+const USER_EDITS: readonly Edit[] = [
+  {
+    title: "a reset",
+    part: "password",
+    label: "Password",
+    make: (side) => change(side, { newPassword: secretOf(side) }),
+    holds: (side) => isPassword(secretOf(side)),
+  },
+  {
+    title: "the user's own password change",
+    part: "password",
+    label: "Password",
+    make: async (side) =>
+      side.logins.sessions.changePassword(
+        { password: OLD_PASSWORD, newPassword: secretOf(side) },
+        await as(side, "bob", OLD_PASSWORD),
+      ),
+    holds: (side) => isPassword(secretOf(side)),
+  },
+  {
+    title: "a removed role",
+    part: "roles",
+    make: (side) => change(side, { roles: [side === here ? "monitor" : "operator"] }),
+    holds: (side) => !bobNow().roles.includes(side === here ? "operator" : "monitor"),
+  },
+  {
+    title: "an added role",
+    part: "roles",
+    label: "Roles",
+    make: (side) => change(side, { roles: ["operator", "monitor", "airing"] }),
+    holds: () => bobNow().roles.includes("airing"),
+  },
+  {
+    title: "disabling",
+    part: "disabled",
+    make: (side) => change(side, { disabled: true }),
+    holds: () => bobNow().disabled,
+  },
+  {
+    title: "unlinking",
+    part: "subject",
+    make: (side) => change(side, { oidcSubject: null }),
+    holds: () => bobNow().oidcSubject === null,
+  },
+  {
+    title: "a display name",
+    part: "profile",
+    label: "Display name",
+    async make(side) {
+      for (const displayName of ["Bobby", "Robert", secretOf(side)]) await change(side, { displayName });
+    },
+    holds: (side) => bobNow().displayName === secretOf(side),
+  },
+];
+
+const allows = (verb: "get" | "update", name: string) =>
+  roleNow()?.rules.some(({ names, verbs }) => verbs.includes(verb) && names?.includes(name)) === true;
+
+const ROLE_EDITS: readonly Edit[] = [
+  {
+    title: "removed rights",
+    part: "rules",
+    make: (side) =>
+      saveRole(side, {
+        rules: [side === here ? rule(["get"], "attic", "cellar") : rule(["get", "update"], "attic")],
+      }),
+    holds: (side) => !(side === here ? allows("update", "attic") : allows("get", "cellar")),
+  },
+  {
+    title: "added rights",
+    part: "rules",
+    label: "Rights",
+    async make(side) {
+      for (const name of ["hall", "porch", "shed"])
+        await saveRole(side, { rules: [rule(["get", "update"], "attic", "cellar", name)] });
+    },
+    holds: () => allows("get", "shed"),
+  },
+  {
+    title: "a description",
+    part: "description",
+    label: "Description",
+    make: (side) =>
+      saveRole(side, { rules: [rule(["get", "update"], "attic", "cellar")], description: secretOf(side) }),
+    holds: (side) => roleNow()?.description === secretOf(side),
+  },
+  {
+    title: "a deletion",
+    part: "all",
+    make: (side) => side.users.removeRole("airing", { password }, ada),
+    holds: () => roleNow() === undefined,
+  },
+];
+
+describe.each([
+  { subject: "user", edits: USER_EDITS },
+  { subject: "role", edits: ROLE_EDITS },
+])("A split that changes a $subject", ({ edits }) => {
+  const cases = edits.flatMap((one) => edits.map((other) => ({ one, other })));
+
+  it.each(cases)("loses neither $one.title nor $other.title silently", async ({ one, other }) => {
+    await one.make(here);
+    await other.make(there);
+    await heal();
+    const parts = [one.part, other.part];
+    const compete = one.part === other.part || parts.includes("all");
+    for (const next of [signOverdue, heal]) {
+      expect(listed(there)).toEqual(listed(here));
+      if (!compete) expect(listed()).toEqual([]);
+      for (const [{ holds, label, title }, side] of [
+        [one, here],
+        [other, there],
+      ] as const) {
+        const isListed = label !== undefined && listed().some((text) => text.startsWith(label));
+        expect((await holds(side)) || isListed, title).toBe(true);
+      }
+      expect(await isPassword(OLD_PASSWORD)).toBe(!parts.includes("password"));
+      await next();
+    }
+  });
+});
+
+describe("After a split", () => {
+  it("a login with the old password ends, although its side has the higher version", async () => {
+    await change(here, { newPassword: secretOf(here) });
+    await change(there, { oidcSubject: null });
+    await as(there, "bob", OLD_PASSWORD);
+    await heal();
+    expect(there.logins.store.list()).toEqual([]);
+    await expect(as(there, "bob", secretOf(here))).resolves.toBeDefined();
+  });
+
+  it("a login with the new password lasts", async () => {
+    await change(here, { newPassword: secretOf(here) });
+    await as(here, "bob", secretOf(here));
+    await change(there, { roles: [] });
+    await heal();
+    expect(here.logins.store.list().map(({ userId }) => userId)).toContain(bob);
+  });
+
+  it("a user stays disabled, although the other side has disabled and enabled them", async () => {
+    await change(here, { disabled: true });
+    for (const disabled of [true, false]) await change(there, { disabled });
+    await heal();
+    expect([bobNow().disabled, listed()]).toEqual([true, ["Enabling of the user bob"]]);
+  });
+
+  it("an invited user who was made an admin gets no share of the authority", async () => {
+    await here.invitations.reinvite(bob, { password }, ada);
+    await change(there, { roles: ["admin"] });
+    await heal();
+    await signOverdue();
+    expect(bobNow().canUnseal).toBe(false);
+  });
+
+  it("an accepted invitation survives a new display name", async () => {
+    const { token } = await here.invitations.reinvite(bob, { password }, ada);
+    await here.invitations.accept({ token, newPassword: secretOf(here) }, origin());
+    await change(there, { displayName: "Bobby" });
+    await heal();
+    expect([await isPassword(secretOf(here)), listed()]).toEqual([true, []]);
+  });
+
+  it("an admin's login signs the merged user for earlier releases", async () => {
+    await change(here, { roles: [] });
+    await change(there, { displayName: "Bobby" });
+    await heal();
+    await signOverdue();
+    const { statement } = here.logins.trust.statement(`user/${bob}`) ?? {};
+    expect(statement).toMatchObject({ roles: [], displayName: "Bobby" });
+  });
+
+  it("an edit of a removed user is listed", async () => {
+    await here.users.remove(bob, { password }, ada);
+    await change(there, { displayName: "Bobby" });
+    await heal();
+    expect(conflicts()).toMatchObject([{ current: { content: null }, restore: undefined }]);
+  });
+
+  it("the second of two users with one name is listed with a remedy", async () => {
+    const eve = { name: "eve", roles: [], newPassword: OLD_PASSWORD, password };
+    await here.users.create(eve, ada);
+    const { id } = await there.users.create(eve, ada);
+    await heal();
+    expect(conflicts().map(({ remedy }) => remedy)).toEqual([expect.stringContaining(`users delete ${id}`)]);
+  });
+});
+
+describe("A lost edit", () => {
+  beforeEach(async () => {
+    await change(here, { roles: ["monitor"] });
+    await change(there, { roles: ["operator", "monitor", "airing"] });
+    await saveRole(here, { rules: [] });
+    await saveRole(there, { rules: [rule(["get"], "shed")] });
+    await heal();
+  });
+
+  it("takes effect when it is restored", async () => {
+    for (const { restore } of conflicts()) await restore?.(callBy(), password);
+    await heal();
+    expect([bobNow().roles, allows("get", "shed"), listed(there)]).toEqual([
+      ["operator", "monitor", "airing"],
+      true,
+      [],
+    ]);
+  });
+
+  it("grants nothing when it is discarded", async () => {
+    for (const { discard } of conflicts()) await discard(callBy());
+    await signOverdue();
+    expect([bobNow().roles, roleNow()?.rules, listed()]).toEqual([["monitor"], [], []]);
+  });
+
+  it("cannot be discarded without the right to make it", async () => {
+    await expect(conflicts()[0]?.discard(callBy("no right"))).rejects.toMatchObject({
+      code: "PERMISSION_DENIED",
+    });
+  });
+});
+
+it("A change of a user keeps a reset that arrives during its password check", async () => {
+  await change(there, { newPassword: secretOf(there) });
+  const { keyring } = here.logins;
+  const unlock = keyring.unlockAuthority.bind(keyring);
+  vi.spyOn(keyring, "unlockAuthority").mockImplementationOnce((...args) =>
+    meet(here, there).then(() => unlock(...args)),
+  );
+  await change(here, { displayName: "Bobby" });
+  expect(await isPassword(secretOf(there))).toBe(true);
+});

@@ -83,7 +83,7 @@ export function usesTimer({ shelly, tasmota, timer }: MqttAddress): boolean {
 /** Begins the problem of an output that is in reach, but has not confirmed an "off". */
 export const NOT_SWITCHED_OFF = "It did not switch off";
 /** Begins the problem of an output without a timer that went out of reach while it was on. */
-export const LEFT_ON = "It was on, and cannot be switched off";
+export const LEFT_ON = "It may be on, and cannot be switched off";
 
 export const NO_TIMER = "It has no timer of its own, so it stays on if its node or the broker fails";
 

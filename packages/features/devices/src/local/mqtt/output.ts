@@ -195,11 +195,12 @@ export class MqttOutput implements MqttConnection, RemoteSwitch {
     return !wanted.isConfirmed && !this.endpoint.isDeviceOffline;
   }
 
-  /** It was last on, must not run unattended, and has no timer that would end its run. */
+  /** It was last on or told to go on, must not run unattended, and has no timer that would end its run. */
   get #isLeftOn(): boolean {
-    const { hasTimer, ownLimitMs, reported } = this.#device;
+    const { hasTimer, ownLimitMs, reported, wanted } = this.#device;
+    const wasOn = (reported.lastValue ?? 0) > 0 || wanted.mayHaveSwitchedOn;
     const endsByItself = hasTimer || ownLimitMs !== Infinity;
-    return (reported.lastValue ?? 0) > 0 && failsSafe(this.#settings, this.use) && !endsByItself;
+    return wasOn && failsSafe(this.#settings, this.use) && !endsByItself;
   }
 
   /** Unlike a pin, it can stay on through a planned reboot. */

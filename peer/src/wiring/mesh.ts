@@ -61,8 +61,7 @@ export function createMeshFeatures(
     }),
     problems: problemsFeature(context(manifests.problems), {
       sources: () => features().flatMap((feature) => feature.problems ?? []),
-      conflicts: async () =>
-        (await Promise.all(features().map(async (each) => each.conflicts?.() ?? []))).flat(),
+      conflictSources: () => features().flatMap((feature) => feature.conflicts ?? []),
       confirm: context(manifests.problems).confirm,
       observeEvents: (listener) => member.eventLog.observe(({ event }) => listener(event)),
       downtimeOf: power.downtimeOf,

@@ -146,7 +146,7 @@ function TemplateDialog({ edited, onDone, onClose, title, source: initial }: Dia
   const submit = async () => {
     const apply = (options = {}) =>
       client.call(applyTemplate, { ...draft, dryRun: result === undefined }, { ...CHECKING, ...options });
-    // The user may have changed the name in the file, which only the review tells.
+    // The user may have changed the name in the file, which is known only after the dry run.
     const applied = await (result !== undefined && result.name === edited?.name ? revised(apply) : apply());
     if (result === undefined) return setChecked({ draft, result: applied });
     onDone();

@@ -42,14 +42,14 @@ export function useRevisedSave(revision: string | null): Save {
   return async (send, revisionOf) => {
     try {
       const result = await send(expected.current === null ? {} : { ifMatch: expected.current });
-      if (revisionOf !== undefined) expected.current = revisionOf(result);
+      expected.current = revisionOf?.(result) ?? null;
       return result;
     } catch (error) {
       if (!isStale(error)) throw error;
       expected.current = null;
       throw new MeshError(
         "FAILED_PRECONDITION",
-        "Somebody else has changed this since you opened it. Cancel to see their version, or save again to replace it with yours",
+        "Somebody else has changed this since you opened it. Open it again to see their version, or save again to replace it with yours",
       );
     }
   };

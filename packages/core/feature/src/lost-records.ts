@@ -12,6 +12,8 @@ import { refusalOf } from "./signing.ts";
 export interface ConflictOptions<Stored> {
   /** See `ConflictSide.content`. Not called for a deletion. Two records with equal content are no conflict. */
   readonly contentOf: (record: Stored) => object;
+  /** Whether a deletion stands for default settings. `contentOf` then shows them. */
+  readonly isDefault?: (deletion: Stored) => boolean;
   readonly pageOf: (record: Stored) => string;
   /** Whether a record of this key is never in conflict, because it is not a setting that users edit. */
   readonly isExempt?: (record: Stored) => boolean;
@@ -129,7 +131,8 @@ export class LostRecords<Stored extends Edit> extends LostEdits<Stored> {
   }
 
   #contentOf(record: Stored): ConflictSide["content"] {
-    return this.#kind.isDeletion(record) ? null : this.#kind.conflicts.contentOf(record);
+    const { conflicts, isDeletion } = this.#kind;
+    return isDeletion(record) && conflicts.isDefault?.(record) !== true ? null : conflicts.contentOf(record);
   }
 
   #conflictOf(edit: LostEdit<Stored>, current: Stored): Conflict {

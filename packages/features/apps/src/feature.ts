@@ -89,7 +89,7 @@ export function appsFeature(context: AppsContext, ports: AppsPorts, options: App
     actions: steps.actions,
     backupParts: [appsBackupPart(registry, context.nodes)],
     signedRecords: [registry.records],
-    conflicts: async () => (registry.file.isUnreadable ? [] : registry.records.conflicts()),
+    conflicts: () => registry.records.conflicts(),
     problems,
     oversight: appOversight(components),
     reservedHostNames: () => registry.hosts(),

@@ -69,6 +69,7 @@ export class Schedule implements Service {
       removerOf: () => (call) => components.calls.call(scheduleBackups, defaultSchedule, call),
       conflicts: {
         contentOf: ({ schedule }) => schedule,
+        isDefault: () => true,
         pageOf: () => "backups",
         restorerOf:
           ({ schedule }) =>
@@ -145,7 +146,7 @@ export class Schedule implements Service {
     return this.#components.documents.mesh.collection(scheduleCollection).get(MESH);
   }
 
-  /** The document may have kept the unsigned twin of a lost edit, which would go on adding backups to the winner. */
+  /** The document may have kept the unsigned copy of a lost edit, which would go on adding backups to the winner. */
   async #replaceLostUnsigned(): Promise<void> {
     const { schedule, version } = this.#accepted;
     const unsigned = this.#unsigned();

@@ -4,10 +4,9 @@ import { type CallContext, demand } from "@pi-controller/procedures";
 import { MeshError, type SignatureProblem } from "@pi-controller/schema";
 import { rightsOf } from "./admission.ts";
 import type { Submissions } from "./api/submissions.ts";
-import { deleteJob, RUN_JOBS } from "./contract/jobs.ts";
+import { deleteJob, READ_JOB_CONTENTS, RUN_JOBS } from "./contract/jobs.ts";
 import type { JobStore } from "./history/job-store.ts";
-import type { LostJobs } from "./lost-jobs.ts";
-import { haveSameOutcome } from "./lost-jobs.ts";
+import { haveSameOutcome, type LostJobs } from "./lost-jobs.ts";
 import { type AcceptedJob, digestOf, supersedes } from "./model/definition.ts";
 import type { SchedulerContext } from "./ports.ts";
 import { hasLostRole, isRevoked, suspensionOf } from "./revocation.ts";
@@ -79,7 +78,7 @@ export class SignedJobs {
       lost: sideOf(lost),
       current: sideOf(current),
       page: current.state === "deleted" ? "jobs" : `jobs/${current.id}`,
-      right: RUN_JOBS,
+      right: READ_JOB_CONTENTS,
       async restore(call) {
         if (lost.state === "deleted") await calls.call(deleteJob, { id: lost.id }, call);
         else {

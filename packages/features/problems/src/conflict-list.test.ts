@@ -36,7 +36,8 @@ async function withConflict(fields: Partial<Conflict> = {}) {
     features(context) {
       const problems = problemsFeature(context, {
         sources: () => [problems.problems ?? {}],
-        conflicts: async () => [conflict],
+        // A source that fails hides no other.
+        conflictSources: () => [() => Promise.reject(new Error("Unreadable")), async () => [conflict]],
         confirm: context.confirm,
         observeEvents: () => () => {},
         downtimeOf: () => undefined,

@@ -1,18 +1,22 @@
 import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
-import type { Conflict } from "@pi-controller/feature/conflicts";
+import type { Conflict, ConflictSource } from "@pi-controller/feature/conflicts";
 import type { Problem } from "@pi-controller/feature/problems";
 import type { CallContext, Requester } from "@pi-controller/procedures";
 import { fieldError, MeshError } from "@pi-controller/schema";
 import type { ConflictView } from "./contract/index.ts";
 import type { ProblemsPorts } from "./ports.ts";
 
+interface Components extends Pick<ProblemsPorts, "confirm"> {
+  readonly conflicts: ConflictSource;
+}
+
 /** The lost edits of all features. */
 export class ConflictList {
-  readonly #ports: Pick<ProblemsPorts, "confirm" | "conflicts">;
+  readonly #components: Components;
 
-  constructor(ports: Pick<ProblemsPorts, "confirm" | "conflicts">) {
-    this.#ports = ports;
+  constructor(components: Components) {
+    this.#components = components;
   }
 
   async list(requester: Requester): Promise<ConflictView[]> {
@@ -30,7 +34,7 @@ export class ConflictList {
     call.tell?.({ target: lost.description });
     if (restore === undefined)
       throw new MeshError("FAILED_PRECONDITION", `This edit cannot be restored. ${remedy ?? ""}`.trim());
-    if (password !== undefined) await this.#ports.confirm(password, call);
+    if (password !== undefined) await this.#components.confirm(password, call);
     else if (needsPassword === true)
       throw fieldError(
         "Invalid request: password",
@@ -48,7 +52,7 @@ export class ConflictList {
   }
 
   async #visibleTo(requester: Requester): Promise<Conflict[]> {
-    return (await this.#ports.conflicts()).filter(({ right }) => requester.refusal(right) === undefined);
+    return (await this.#components.conflicts()).filter(({ right }) => requester.refusal(right) === undefined);
   }
 
   async #find(id: string, requester: Requester): Promise<Conflict> {
@@ -68,7 +72,7 @@ export function problemOf(conflict: Conflict): Problem {
     key: `conflict ${id}`,
     severity: "warning",
     title: `An edit was lost: ${lost.description}`,
-    text: `It was also changed on a node that could not be reached then, and that change is in effect. ${note}`.trim(),
+    text: `Another edit was made without knowledge of this one, and is in effect. ${note}`.trim(),
     remedy:
       remedy ?? `Restore the edit or discard it. To compare the two, run: pictl mesh conflicts get ${id}`,
     page,

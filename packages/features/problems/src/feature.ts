@@ -1,4 +1,5 @@
 import type { Feature, MeshContext } from "@pi-controller/feature";
+import type { Conflict } from "@pi-controller/feature/conflicts";
 import type { Problem, ProblemSource } from "@pi-controller/feature/problems";
 import { implement } from "@pi-controller/procedures";
 import { Subscriptions } from "@pi-controller/runtime";
@@ -41,12 +42,22 @@ export function problemsFeature(context: MeshContext, ports: ProblemsPorts): Pro
     return list;
   }
 
+  /** A feature whose file is unreadable has a problem of its own, and must not hide the others' conflicts. */
+  async function allConflicts(): Promise<Conflict[]> {
+    const results = await Promise.allSettled(ports.conflictSources().map((source) => source()));
+    return results.flatMap((result) => {
+      if (result.status === "fulfilled") return result.value;
+      context.logger.debug({ error: result.reason }, "Could not list a feature's conflicts");
+      return [];
+    });
+  }
+
   async function conflictList() {
-    return new (await import("./conflict-list.ts")).ConflictList(ports);
+    return new (await import("./conflict-list.ts")).ConflictList({ ...ports, conflicts: allConflicts });
   }
 
   async function conflictProblems(): Promise<Problem[]> {
-    const conflicts = await ports.conflicts();
+    const conflicts = await allConflicts();
     return conflicts.length === 0 ? [] : conflicts.map((await import("./conflict-list.ts")).problemOf);
   }
 

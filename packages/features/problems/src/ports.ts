@@ -7,8 +7,7 @@ import type { MeshEvent, NodeId } from "@pi-controller/schema";
 export interface ProblemsPorts {
   /** The sources of all features, including this one's. */
   readonly sources: () => readonly ProblemSource[];
-  /** The conflicts of all features. */
-  readonly conflicts: ConflictSource;
+  readonly conflictSources: () => readonly ConflictSource[];
   readonly confirm: FeatureContext["confirm"];
   /** Calls back with the events of all features and nodes. */
   readonly observeEvents: (listener: (event: MeshEvent) => void) => Unsubscribe;

@@ -35,7 +35,7 @@ async function threeNodes(extra: ProblemSource = {}) {
       ];
       const problems = problemsFeature(context, {
         sources: () => sources,
-        conflicts: async () => [],
+        conflictSources: () => [],
         confirm: context.confirm,
         observeEvents: (listener) => events.on(listener),
         downtimeOf: (id) => downtime.get(context.nodes.nameOf(id)),

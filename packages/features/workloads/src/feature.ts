@@ -167,7 +167,7 @@ export function serviceOffersFeature(context: OffersContext, ports: OffersPorts)
     },
     offeredPorts: () => (file.isUnreadable ? [] : (offers.loaded?.offeredPorts() ?? [])),
     signedRecords: [store.records],
-    conflicts: async () => (file.isUnreadable ? [] : store.records.conflicts()),
+    conflicts: () => store.records.conflicts(),
     backupParts: [offersBackupPart(store)],
     services: [afterLoading([file], store), offers, afterLoading([file], watch)],
   };

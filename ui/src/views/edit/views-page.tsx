@@ -77,7 +77,7 @@ function ViewsSection({
         ]}
         actions={(view) => (
           <>
-            {may("update", "views", view.name) && (
+            {may("update", "views", view.name) && may("get", "views", view.name) && (
               <Button text="Edit" of={titleOf(view)} onClick={() => setEditing(view)} />
             )}
             {may("delete", "views", view.name) && (

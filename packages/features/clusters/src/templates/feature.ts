@@ -106,7 +106,7 @@ export function templatesFeature(components: TemplatesComponents): Templates {
     ],
     services: [store, loader],
     signedRecords: [{ kind: TEMPLATE_KIND, list: async () => (await ifUsed())?.signedRecords() ?? [] }],
-    conflicts: async () => (file.isUnreadable ? [] : ((await ifUsed())?.conflicts() ?? [])),
+    conflicts: async () => (await ifUsed())?.conflicts() ?? [],
     backupParts: [backupPart],
     findProblems: async () => (file.isUnreadable ? [] : ((await ifUsed())?.problems() ?? [])),
     store: () => store.load(),

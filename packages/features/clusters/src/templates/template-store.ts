@@ -82,6 +82,7 @@ export class TemplateStore implements Service {
           updatedBy,
         }),
         pageOf: () => "clusters",
+        note: "The templates' contents are not compared, because they may hold secrets.",
         restorerOf: (lost) => (isDeletion(lost) ? undefined : (call) => restore(lost, call)),
       },
     });

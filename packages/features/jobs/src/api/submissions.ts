@@ -77,7 +77,7 @@ export interface SubmissionComponents
 export class Submissions {
   readonly #components: SubmissionComponents;
   readonly #zones: ZoneFollowers;
-  /** This run's id in lineages. */
+  /** This process's id in lineages. */
   #writer: string | undefined;
 
   constructor(components: SubmissionComponents) {

@@ -77,7 +77,7 @@ const tables: Tables = {
           )`),
     },
     {
-      // As JSON.
+      // The column holds the lineage as JSON.
       name: "add jobs.lineage",
       apply: (database) => database.exec("ALTER TABLE jobs ADD COLUMN lineage TEXT"),
     },

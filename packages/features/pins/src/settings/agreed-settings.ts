@@ -81,7 +81,7 @@ export class AgreedSettings implements Service {
   readonly #changes: Emitter<void>;
   readonly #subscriptions = new Subscriptions();
   readonly #reconciler: Reconciler;
-  /** Apart from `#reconciler`, so that a stop never waits for its writes. */
+  /** Separate from `#reconciler`, so that a stop never waits for its writes. */
   readonly #conflictCheck: Reconciler;
   readonly #defaultPolicy: GpioPolicy = Object.freeze(gpioPolicySchema.parse({}));
   #lastReportedStopMs: number | undefined;

@@ -45,6 +45,7 @@ export function signedSettings(components: SignedSettingsComponents): VersionedC
     conflicts: {
       isExempt: (setting) => (readSetting(setting)?.kind ?? "stop") === "stop",
       contentOf: ({ value }) => value ?? {},
+      isDefault: (setting) => readSetting(setting)?.kind === "policy",
       pageOf: () => "pins/limits",
       restorerOf: (setting) => restorerOf(setting, components),
     },

@@ -20,7 +20,7 @@ const password = passwordSchema.optional().describe("Your own password, if the e
 export const listConflicts = procedure({
   name: "conflicts.list",
   summary: "List the edits that were lost when a split mesh healed",
-  description: "It has only those that you may see.",
+  description: "It lists only the edits that you may see.",
   input: z.strictObject({}),
   output: z.object({ items: z.array(conflictViewSchema) }),
   right: "authenticated",

@@ -76,7 +76,7 @@ export function updatesFeature(context: FeatureContext<typeof manifest>, ports: 
         setting.file.isUnreadable || setting.enabled === undefined ? [] : (await updates.load()).problems(),
     },
     signedRecords: [setting.records],
-    conflicts: async () => (setting.file.isUnreadable ? [] : setting.records.conflicts()),
+    conflicts: () => setting.records.conflicts(),
     backupParts: [backupPart(setting)],
     services: [
       updates,

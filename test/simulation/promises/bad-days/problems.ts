@@ -35,6 +35,10 @@ async function expectedKeys(pi: Pi): Promise<string[]> {
   const devices = await itemsOf<{ name: string; node: string; state: { status: string } }>(pi, "devices");
   const rules = await itemsOf<{ name: string; status: string }>(pi, "rules");
   const channels = await itemsOf<{ name: string; state: string }>(pi, "alert-channels");
+  const jobs = await itemsOf<{ id: string; kind: string; state: string; targets: { id: string }[] }>(
+    pi,
+    "jobs",
+  );
   const { storage } = await pi.send<{ storage: string | null }>("GET session");
   const down = nodes.filter(({ membership }) => membership.state !== "alive").map(({ id }) => id);
   const keys = (kind: string, items: readonly { name: string }[]) =>
@@ -53,6 +57,11 @@ async function expectedKeys(pi: Pi): Promise<string[]> {
       "channel",
       channels.filter(({ state }) => state === "failing"),
     ),
+    ...jobs
+      .filter(({ kind, state }) => kind !== "once" && state !== "paused")
+      .flatMap(({ id, targets }) =>
+        targets.filter((node) => down.includes(node.id)).map((node) => `job target ${id} ${node.id}`),
+      ),
     ...(storage === null ? [] : ["storage"]),
   ];
 }

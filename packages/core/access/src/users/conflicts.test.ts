@@ -5,6 +5,7 @@ import { overdueStatements } from "@pi-controller/trust";
 import { TEST_PASSWORD, TEST_START_MS, type TestMesh, testMesh } from "@pi-controller/trust/testing";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Acting } from "../caller.ts";
+import { loginHolds } from "../sessions/session.ts";
 import { origin } from "../testing/logins.ts";
 import { userConflicts } from "./conflicts.ts";
 import { type ConflictNotes, lostSecretsWatch, mayHaveConflicts } from "./user-rules.ts";
@@ -244,6 +245,36 @@ describe("After a split", () => {
     for (const disabled of [true, false]) await change(there, { disabled });
     await heal();
     expect([bobNow().disabled, listed()]).toEqual([true, ["Enabling of the user bob"]]);
+  });
+
+  it("a login from the side that missed a disabling stays ended when the user is enabled", async () => {
+    await change(here, { disabled: true });
+    await change(there, { oidcSubject: null });
+    await as(there, "bob", OLD_PASSWORD);
+    const logins = there.logins.store.list();
+    await heal();
+    await change(here, { disabled: false });
+    expect(logins.map((login) => loginHolds(login, here.logins.trust.view))).toEqual([false]);
+  });
+
+  it("a lost password change is listed although the first attempt to note it fails", async () => {
+    await change(here, { newPassword: secretOf(here) });
+    const passwords = { password: OLD_PASSWORD, newPassword: secretOf(there) };
+    await there.logins.sessions.changePassword(passwords, await as(there, "bob", OLD_PASSWORD));
+    vi.spyOn(notes, "put").mockRejectedValueOnce(new Error("The disk is full"));
+    await expect(heal()).rejects.toThrow("The disk is full");
+    await heal();
+    expect(listed()).toEqual(["Password change of the user bob"]);
+  });
+
+  it("the losing one of two changes to a second factor is listed", async () => {
+    for (const [index, { logins }] of [here, there].entries()) {
+      const key = await logins.keyring.unlockUser({ id: bob }, OLD_PASSWORD);
+      const draft = { kind: "second-factor", user: bob, factor: null, sessionsSince: 1 } as const;
+      await logins.trust.publish([logins.trust.sign({ ...draft, version: index + 1 }, [key])]);
+    }
+    await heal();
+    expect(listed()).toEqual(["Second factor of the user bob"]);
   });
 
   it("an invited user who was made an admin gets no share of the authority", async () => {

@@ -129,7 +129,7 @@ export function changedUser(
   const isDemoted = isKeeper(user) && !isKeeper(after);
   const withdraws = endsSessions || user.roles.some((role) => !roles.includes(role));
   const next = trust.nextVersion(keyOf(user)) + (withdraws ? WITHDRAWAL_LEAD : 0);
-  // The time puts these above a removed role, and lets the later of two resets win.
+  // With the time as its version, such a change outranks the removal of a role, and the later of two resets wins.
   const version = endsSessions || isDemoted ? Math.max(next, Math.floor(trust.now())) : next;
   const isMarked = isDemoted || (unconfirmedDemotion === true && !isKeeper(after));
   return {
@@ -199,7 +199,7 @@ export async function withOwnAuthority<Result>(
   return withAuthority(keyring, acting, password, act);
 }
 
-/** Each user whose name an older one has too, after that older one. */
+/** The pairs of users who share a name: the oldest user with that name, and a newer one. */
 export function namesakesOf(view: TrustView): [User, User][] {
   const byName = Map.groupBy(view.users.values(), ({ name }) => name);
   return [...byName].flatMap(([name, users]) => {
@@ -227,7 +227,7 @@ export interface ConflictNotes {
   delete(id: string): Promise<void>;
 }
 
-/** Spares a mesh without conflicts from loading `userConflicts`. */
+/** A cheap check, so that a mesh without conflicts never loads `userConflicts`. */
 export function mayHaveConflicts(view: TrustView, notes: ConflictNotes): boolean {
   const hasLostEdits = view.contested?.some(({ lost }) => lost.length > 0) === true;
   return hasLostEdits || notes.all().some(({ lost }) => lost !== undefined) || namesakesOf(view).length > 0;
@@ -236,7 +236,7 @@ export function mayHaveConflicts(view: TrustView, notes: ConflictNotes): boolean
 /**
  * Finds the passwords and second factors that this node had, and that were replaced by somebody who had not seen them.
  *
- * @returns a function that notes those since its last call, and throws as `ConflictNotes.put`
+ * @returns a function that writes a note for each new loss. It throws as `ConflictNotes.put`, and tries again at its next call
  */
 export function lostSecretsWatch(trust: Pick<Trust, "view">): (notes: ConflictNotes) => Promise<void> {
   const secrets = () => [...trust.view.credentials.values(), ...trust.view.secondFactors.values()];
@@ -244,6 +244,7 @@ export function lostSecretsWatch(trust: Pick<Trust, "view">): (notes: ConflictNo
     [keyOf(statement), { statement, signingKey: trust.view.users.get(statement.user)?.signingKey }] as const;
   // Entries outlast their statements, because a reset voids the old credential before the new one may arrive.
   const last = new Map(secrets().map(held));
+  const unwritten = new Map<string, ConflictNote>();
   return async (notes) => {
     const lost = secrets()
       .map(held)
@@ -257,7 +258,11 @@ export function lostSecretsWatch(trust: Pick<Trust, "view">): (notes: ConflictNo
         if (before.signingKey !== now.signingKey && isExplained) return [];
         return { id: `${key}/${version}/${lineage?.writer ?? ""}`, lost: { user, kind } };
       });
-    for (const note of lost) if (notes.get(note.id) === undefined) await notes.put(note.id, note);
+    for (const note of lost) unwritten.set(note.id, note);
+    for (const [id, note] of unwritten) {
+      if (notes.get(id) === undefined) await notes.put(id, note);
+      unwritten.delete(id);
+    }
   };
 }
 

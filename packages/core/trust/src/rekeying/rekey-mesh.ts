@@ -9,7 +9,7 @@ import {
   toBase64Url,
 } from "../crypto/index.ts";
 import type { UserKey } from "../keys.ts";
-import { keepersOf } from "../statements/building/authority.ts";
+import { isKeeper } from "../statements/building/authority.ts";
 import { type Foundation, type NewFoundation, newFoundation } from "../statements/building/mesh.ts";
 import type { RefoundedMesh } from "../statements/building/refounding.ts";
 import { resetUser } from "../statements/building/users.ts";
@@ -59,7 +59,7 @@ export async function rekeyMesh(
     if (user.id !== admin.id) passwords.push({ userName: user.name, password });
   }
   for (const { version: _, issuedAt: __, ...role } of roles) envelopes.push(signer.sign(role, [authority]));
-  const keepers = keepersOf({ users: new Map(keys.map(({ user }) => [user.id, user])) });
+  const keepers = keys.map(({ user }) => user).filter(isKeeper);
   const adminKey = keys.find(({ user }) => user.id === admin.id && keepers.includes(user));
   if (adminKey === undefined) throw new MeshError("INVALID_ARGUMENT", "Only an admin can found the new mesh");
   const mesh = await complete(adminKey, keepers, envelopes);

@@ -41,10 +41,32 @@ async function edit(trust: Trust, fields: Partial<User>): Promise<Envelope> {
   return envelope;
 }
 
+function editAsEarlierRelease(trust: Trust, fields: Partial<User>): Promise<void> {
+  return trust.publish([signStatement(changed(trust, fields), [mesh.authority])]);
+}
+
 async function meet(one = here, other = there): Promise<void> {
   await one.merge(other.envelopes());
   await other.merge(one.envelopes());
 }
+
+/** Edits the user once after each restart, so that every statement has another writer. */
+async function editAfterRestarts(count: number): Promise<{ node: Trust; signed: Envelope[] }> {
+  const signed: Envelope[] = [];
+  let node = here;
+  for (let run = 0; run < count; run++) {
+    const envelopes = node.envelopes();
+    node = mesh.another();
+    await node.merge(envelopes);
+    signed.push(await edit(node, { roles: ["monitor"], disabled: false, displayName: `Bob ${run}` }));
+  }
+  return { node, signed };
+}
+
+it("A user's statement stays below 2 kB after edits by a hundred writers", async () => {
+  const { signed } = await editAfterRestarts(100);
+  expect(signed.at(-1)?.statement.length).toBeLessThan(2_000);
+});
 
 describe("Concurrent statements of a user", () => {
   it("merge alike on all nodes after random edits and meetings", async () => {
@@ -107,6 +129,22 @@ describe("Concurrent statements of a user", () => {
     expect(bobOn(here).displayName).toBe("Robert");
   });
 
+  it("keep a user disabled against an earlier release that has missed the disabling", async () => {
+    await editAsEarlierRelease(here, { disabled: true });
+    for (const displayName of ["Bobby", "Robert", "Rob"]) await edit(here, { displayName });
+    for (const displayName of ["Bert", "Rob"]) await editAsEarlierRelease(there, { displayName });
+    await meet();
+    expect([bobOn(here).disabled, lostOn(here)]).toEqual([true, ["disabled"]]);
+  });
+
+  it("apply a withdrawal by an earlier release without a conflict", async () => {
+    await editAsEarlierRelease(there, { disabled: true, roles: ["monitor"] });
+    await edit(here, {});
+    await meet();
+    expect([bobOn(here).disabled, bobOn(here).roles]).toEqual([true, ["monitor"]]);
+    expect(lostOn(here)).toEqual([]);
+  });
+
   it("keep listing a lost edit until its own part is changed", async () => {
     await edit(here, { displayName: "Bobby" });
     await edit(there, { displayName: "Robert" });
@@ -122,15 +160,8 @@ describe("A member without the authority", () => {
   it("changes nothing by replaying old statements, even after a hundred restarts", async () => {
     const old = [await edit(here, { roles: [] }), await edit(there, { disabled: true })];
     await meet();
-    let node = here;
-    for (let run = 0; run < 100; run++) {
-      const envelopes = node.envelopes();
-      node = mesh.another();
-      await node.merge(envelopes);
-      old.push(await edit(node, { roles: ["monitor"], disabled: false, displayName: `Bob ${run}` }));
-    }
-    expect((await node.merge(old)).accepted).toEqual([]);
-    expect(old.at(-1)?.statement.length).toBeLessThan(2_000);
+    const { node, signed } = await editAfterRestarts(100);
+    expect((await node.merge([...old, ...signed])).accepted).toEqual([]);
   });
 
   it("cannot make an old statement concurrent by changing its lineage", async () => {

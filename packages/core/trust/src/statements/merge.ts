@@ -127,7 +127,9 @@ function openEdits<S extends Mergeable>(sources: readonly S[], name: string, par
   const all = sources.flatMap((source) => editsIn(source, name, part).map((edit) => ({ edit, source })));
   const isKeptBy = (source: S, edit: Edit) =>
     !hasSeen(source, edit) || all.some((each) => each.source === source && isSameEdit(each.edit, edit));
-  const open = all.filter(({ edit }) => sources.every((source) => isKeptBy(source, edit)));
+  const open = all.filter(({ edit, source: holder }) =>
+    sources.every((source) => isKeptBy(source, edit) || mayUndoWithdrawal(source, holder, part)),
+  );
   // Sources with different ancestors from an earlier release can each claim to have seen the other's edit.
   const candidates = open.length > 0 ? open : all.filter(({ source }) => source === sources[0]);
   // The order must not depend on the sources' own versions, or a later edit of another part would change the winner.
@@ -135,6 +137,12 @@ function openEdits<S extends Mergeable>(sources: readonly S[], name: string, par
     ({ edit: one }, { edit: other }) =>
       other.version - one.version || (JSON.stringify(one.value) < JSON.stringify(other.value) ? 1 : -1),
   );
+}
+
+/** Whether a statement without a lineage allows more than a concurrent one. Its author may have missed a withdrawal with a lower version. */
+function mayUndoWithdrawal<S extends Mergeable>(source: S, other: S, part: Part<S>): boolean {
+  if (source.lineage !== undefined || source.deleted || part.combine === undefined) return false;
+  return !isInEffect(part, valueIn(source, part), { ...source, ...part.combine(source, other) });
 }
 
 function editsIn<S extends Mergeable>(source: S, name: string, part: Part<S>): PartEdit<S>[] {
@@ -150,8 +158,11 @@ function isLost<S extends Mergeable>(edit: PartEdit<S>, edits: readonly PartEdit
   const { part: name, value } = edit;
   if (value.deleted || !edits.some((other) => other !== edit && other.part === name)) return false;
   if (merged.deleted) return true;
-  const part = new Map(partsOf(merged)).get(name) as Part<S>;
-  return !(part.isInEffect?.(value, merged) ?? isDeepStrictEqual(value, valueIn(merged, part)));
+  return !isInEffect(new Map(partsOf(merged)).get(name) as Part<S>, value, merged);
+}
+
+function isInEffect<S extends Mergeable>(part: Part<S>, value: PartValue<S>, merged: S): boolean {
+  return part.isInEffect?.(value, merged) ?? isDeepStrictEqual(value, valueIn(merged, part));
 }
 
 /** Ends the logins of each side that has missed a withdrawal, however high its version is. */
@@ -159,8 +170,9 @@ function withLogins(merged: User, sources: readonly User[]): User {
   const { unconfirmedDemotion: _, ...user } = merged;
   const latest = Math.max(...sources.map(({ sessionsSince = 1 }) => sessionsSince));
   const outdated = sources.filter(
-    ({ oidcSubject, sessionsSince = 1, signingKey }) =>
+    ({ disabled, oidcSubject, sessionsSince = 1, signingKey }) =>
       sessionsSince < latest ||
+      disabled !== user.disabled ||
       signingKey !== user.signingKey ||
       (oidcSubject !== null && oidcSubject !== user.oidcSubject),
   );

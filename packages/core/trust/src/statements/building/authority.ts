@@ -27,11 +27,11 @@ export function isKeeper({ deleted, disabled, roles }: StatementOf<"user">): boo
  * @param changed pending versions of users, which replace those in the view
  */
 export function keepersOf(
-  view: Pick<TrustView, "users"> & Partial<Pick<TrustView, "credentials">>,
+  view: Pick<TrustView, "users" | "credentials">,
   changed: readonly StatementOf<"user">[] = [],
 ): StatementOf<"user">[] {
   const users = new Map(
-    [...view.users].filter(([id]) => view.credentials?.get(id)?.invitedUntil === undefined),
+    [...view.users].filter(([id]) => view.credentials.get(id)?.invitedUntil === undefined),
   );
   for (const user of changed) users.set(user.id, user);
   return [...users.values()].filter(isKeeper);

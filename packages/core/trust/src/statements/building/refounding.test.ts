@@ -85,6 +85,17 @@ describe("a mesh recreated from a backup", () => {
     await expect(keyring.unlockUser({ userName: "ada" }, TEST_PASSWORD)).rejects.toThrow("Wrong");
   });
 
+  it("does not seal its authority to an admin who has only an invitation", async () => {
+    const { authority, hasher, trust } = mesh;
+    const password = { verifier: newSeed(), wrapKey: newSeed(), invitedUntil: "2100-01-01T00:00:00.000Z" };
+    const eve = { name: "eve", roles: ["admin"], oidcSubject: null, password, createdMs: 0 };
+    await trust.publish((await newUser({ signer: trust, hasher }, eve, authority)).envelopes);
+    const { admin, envelopes, meshId } = await refound(ADA);
+    expect(Object.keys(verifyAll(envelopes, meshId).view.authorityBoxes?.boxes ?? {})).toEqual([
+      admin.user.id,
+    ]);
+  });
+
   it("requires an admin's password and statements from the original mesh", async () => {
     const fieldOf = (field: string) => ({ details: { fields: [{ field }] } });
     await expect(refound({ ...ADA, userName: "bob" })).rejects.toMatchObject(fieldOf("userName"));

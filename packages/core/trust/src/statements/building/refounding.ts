@@ -109,7 +109,7 @@ export async function refoundMesh(
   }
   // Tokens keep their signed scopes, which may still name deleted objects.
   for (const statement of view.endedGrants.values()) envelopes.push(signer.sign(statement, [authority]));
-  const founded = await complete(admin, keepersOf({ users }), envelopes);
+  const founded = await complete(admin, keepersOf({ users, credentials: view.credentials }), envelopes);
   return { ...founded, admin };
 }
 

@@ -3,7 +3,6 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { ConflictView } from "@pi-controller/problems/contract";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { bundleDirectory } from "../../scripts/processes.ts";
@@ -43,7 +42,7 @@ function saveSchedule(peer: PeerProcess, word: string): Promise<void> {
 
 const read = async (peer: PeerProcess, path: string) => (await peer.request(`/api/v1/${path}`)).body;
 const conflictsAt = async (peer: PeerProcess) =>
-  ((await read(peer, "conflicts")) as { items: ConflictView[] }).items;
+  ((await read(peer, "conflicts")) as { items: { kind: string }[] }).items;
 
 async function pictl(...words: readonly string[]): Promise<string> {
   const [program = "", ...wrapper] = houseHost.wrapper;

@@ -39,10 +39,8 @@ export class LostJobs {
     const repeated = this.open().filter(
       (lost) => lost.id === job.id && supersedes(job, lost) && haveSameOutcome(job, lost),
     );
-    const writes = [
-      isLost && this.#edits.add(lostEditOf(replaced)),
-      ...repeated.map((lost) => this.settle(lost)),
-    ];
+    const writes = repeated.map((lost) => this.settle(lost));
+    if (isLost) writes.push(this.#edits.add(lostEditOf(replaced)));
     Promise.all(writes).catch((error: unknown) => {
       this.#components.logger.error({ error, job: job.id }, "Could not update the lost edits of a job");
     });

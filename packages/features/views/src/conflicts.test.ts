@@ -87,7 +87,7 @@ describe("after a split", () => {
   it("a forged lost edit takes nothing from a tablet", async () => {
     const { mesh, operable } = await withTablet();
     const record = { name: "hall", version: 1, content: '{"name":"hall","items":[]}', signature: "forged" };
-    const edits = new LostEdits({ ...mesh.node("b"), now: () => 0 }, viewsCollection);
+    const edits = new LostEdits({ documents: mesh.node("b").documents, now: () => 0 }, viewsCollection);
     await mesh.run(edits.add({ id: "forged", key: "hall", version: 1, record }));
     expect(await operable()).toEqual(["lamp", "door", "cellar"]);
   });

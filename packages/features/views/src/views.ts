@@ -30,7 +30,7 @@ export class Views {
       rightsToSave,
       rightToDelete: (name) => ({ verb: "delete", resource: "views", name }),
       describe: ({ name }) => `View ${name}`,
-      contentOf: ({ name: _, ...content }) => content,
+      contentOf: (view) => view,
       conflictNote: "Until you decide, a wall tablet gets only the devices that both versions give it.",
       restorerOf: (view) => (call) => components.calls.call(setView, this.#withoutMissing(view), call),
       remove: (name, call) => components.calls.call(deleteView, { name }, call),

@@ -70,7 +70,7 @@ export function describeResourceContract(kind: string, create: () => Promise<Res
     it("has no conflict on a node that was off during edits on several others", async () => {
       const trial = await start();
       await trial.save("c", 1);
-      await trial.mesh.crash("c");
+      trial.mesh.crash("c");
       await trial.save("a", 2);
       await trial.mesh.restart("a");
       for (const [at, variant] of [
@@ -89,7 +89,7 @@ export function describeResourceContract(kind: string, create: () => Promise<Res
       trial.mesh.partition(["b"]);
       await trial.save("a", 2);
       await trial.save("b", 3);
-      await trial.mesh.crash("c");
+      trial.mesh.crash("c");
       trial.mesh.heal();
       await trial.settle();
       await trial.resolve("discard", "b");
@@ -102,7 +102,7 @@ export function describeResourceContract(kind: string, create: () => Promise<Res
       await trial.save("a", 1);
       const useOldCard = trial.copyCard("a");
       await trial.save("a", 2);
-      await trial.mesh.crash("a");
+      trial.mesh.crash("a");
       useOldCard();
       trial.mesh.partition(["a"]);
       await trial.mesh.start("a", { isCardChanged: true });

@@ -50,22 +50,22 @@ async function start() {
     mesh,
     conflicts,
     exists,
-    async save(at: string, change: Omit<ChannelUpdate, "name">) {
+    save: async (at: string, change: Omit<ChannelUpdate, "name">) => {
       if (await exists(at)) await mesh.call(updateChannel, { ...PHONE, ...change }, { at });
       else await mesh.call(createChannel, { ...PHONE, kind: "ntfy", ...change }, { at });
       await mesh.clock.advance(1_000);
     },
     /** Only a test message shows the destination. */
-    async destination(at: string) {
+    destination: async (at: string) => {
       sentTo.length = 0;
       await mesh.call(testChannel, PHONE, { at });
       return sentTo.at(-1);
     },
-    async heal() {
+    heal: async () => {
       mesh.heal();
       await mesh.clock.advance(20_000);
     },
-    async restore(at: string) {
+    restore: async (at: string) => {
       const [conflict] = await mesh.run(conflicts(at));
       await mesh.run(Promise.resolve(conflict?.restore?.(mesh.caller({ at }), undefined)));
       await mesh.clock.advance(20_000);

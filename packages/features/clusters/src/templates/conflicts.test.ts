@@ -24,12 +24,12 @@ async function start() {
   const conflicts = (at: string) => mesh.peer(at).features.templates.conflicts();
   return {
     ...{ clusters, conflicts, mesh, storeAt },
-    async save(at: string, variant: number, ifMatch?: string[]) {
+    save: async (at: string, variant: number, ifMatch?: string[]) => {
       const source = `name: mine\nregistries: { configs: { nas: { auth: { username: ada, password: secret-${variant} } } } }`;
       await mesh.call(applyTemplate, { source }, { at, context: { ifMatch } });
       await mesh.clock.advance(1_000);
     },
-    async read(at: string) {
+    read: async (at: string) => {
       const { items } = await mesh.call(listTemplates, {}, { at });
       if (!items.some(({ name }) => name === MINE.name)) return undefined;
       await mesh.call(getTemplate, MINE, { at });

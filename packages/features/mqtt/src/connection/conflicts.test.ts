@@ -42,16 +42,16 @@ async function start() {
   return {
     mesh,
     conflicts: async (at: string) => (await mesh.peer(at).features.mqtt.conflicts?.()) ?? [],
-    async save(at: string, change: MqttChange, ifMatch?: string[]) {
+    save: async (at: string, change: MqttChange, ifMatch?: string[]) => {
       const login = { url: "mqtt://broker.invalid", userName: "pis" };
       await mesh.call(setMqtt, { ...login, ...change }, { at, context: { ifMatch } });
       await mesh.clock.advance(1_000);
     },
-    async passwordAt(at: string) {
+    passwordAt: async (at: string) => {
       const { connection } = await mesh.call(getMqtt, {}, { at });
       return connection === null ? undefined : passwords.get(`pi-controller-${mesh.node(at).id}`);
     },
-    async heal() {
+    heal: async () => {
       mesh.heal();
       await mesh.clock.advance(20_000);
     },

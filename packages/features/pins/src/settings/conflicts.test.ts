@@ -48,11 +48,11 @@ async function start() {
     mesh,
     settingsAt,
     conflicts: (at: string) => settingsAt(at).records.conflicts(),
-    async setPins(at: string, pins: number, ifMatch?: string[]) {
+    setPins: async (at: string, pins: number, ifMatch?: string[]) => {
       await mesh.call(setPinQuota, { ...GARDEN, pins }, { at, context: { ifMatch } });
       await mesh.clock.advance(1_000);
     },
-    async heal() {
+    heal: async () => {
       mesh.heal();
       await mesh.clock.advance(1_000);
     },

@@ -28,7 +28,7 @@ async function start() {
   return {
     mesh,
     conflicts: async (at: string) => (await mesh.peer(at).features.updates.conflicts?.()) ?? [],
-    async enable(at: string, source: { address?: string; releaseKey?: string }, ifMatch?: string[]) {
+    enable: async (at: string, source: { address?: string; releaseKey?: string }, ifMatch?: string[]) => {
       await mesh.call(enableUpdates, { ...source, password: TEST_PASSWORD }, { at, context: { ifMatch } });
       await mesh.clock.advance(1_000);
     },

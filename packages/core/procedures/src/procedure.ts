@@ -104,6 +104,8 @@ export interface HttpBinding<Output extends z.ZodType = z.ZodType> {
    * calls itself for a few seconds, and sends each output as a further line of the same response.
    */
   continuation?(output: z.output<Output>): Continuation | undefined;
+  /** For a GET with `isRevised`: it answers `If-None-Match` with 304. A released route must not gain that status. */
+  readonly isConditional?: true;
   /** The response has a `Location` header: the path followed by the output's `id`. */
   readonly isLocated?: true;
   /** Media type of an output that is text instead of JSON, such as `application/yaml`. */

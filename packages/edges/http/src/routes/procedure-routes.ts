@@ -109,13 +109,13 @@ async function inputOf(request: RawRequest, spec: RequestSpec, queryTypes: Field
 }
 
 function answerOf(
-  { method, path, otherwise, isLocated }: HttpBinding,
+  { path, otherwise, isConditional, isLocated }: HttpBinding,
   success: number,
   { output, facts, ifNoneMatch }: { output: unknown; facts: CallFacts; ifNoneMatch: string | undefined },
 ): RouteAnswer {
   const { endsConnection, revision, refusal } = facts;
   const etag = revision === undefined ? undefined : entityTag({ value: output, revision });
-  if (method === "GET" && etag !== undefined && clientHas(ifNoneMatch, etag)) {
+  if (isConditional === true && etag !== undefined && clientHas(ifNoneMatch, etag)) {
     return { status: 304, headers: { etag } };
   }
   return {
@@ -204,10 +204,10 @@ function specOf(definition: ProcedureDefinition, http: HttpBinding): RequestSpec
 }
 
 function headersOf(definition: ProcedureDefinition, method: string): RouteSpec["headers"] {
-  const { isRevised } = definition;
-  const condition = method === "GET" ? "If-None-Match" : "If-Match";
+  const { http, isRevised } = definition;
   const headers = [
-    ...(isRevised === true && method !== "POST" ? ([condition] as const) : []),
+    ...(http?.isConditional === true ? (["If-None-Match"] as const) : []),
+    ...(isRevised === true && ["PUT", "DELETE"].includes(method) ? (["If-Match"] as const) : []),
     ...(takesKey(definition) ? (["Idempotency-Key"] as const) : []),
   ];
   return headers.length === 0 ? undefined : headers;
@@ -217,7 +217,7 @@ function answersOf(
   { output, isRevised, returns }: ProcedureDefinition,
   http: HttpBinding,
 ): RouteSpec["answers"] {
-  const { basic, isLocated, mediaType, method, otherwise } = http;
+  const { basic, isConditional, isLocated, mediaType, otherwise } = http;
   const isEmpty = output instanceof z.ZodNull;
   const etag = isRevised === true && !isEmpty ? (["ETag"] as const) : [];
   const success = successOf(output, http);
@@ -231,7 +231,7 @@ function answersOf(
   return {
     [success]: answer(returns ?? STATUS_CODES[success] ?? "Done"),
     ...(otherwise === undefined ? {} : { [otherwise.status]: answer(otherwise.returns) }),
-    ...(method === "GET" && isRevised === true ? { 304: NOT_MODIFIED } : {}),
+    ...(isConditional === true ? { 304: NOT_MODIFIED } : {}),
   };
 }
 

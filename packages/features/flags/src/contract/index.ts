@@ -67,7 +67,7 @@ export const getFlag = procedure({
   right: mayRead,
   isRevised: true,
   errors: ["NOT_FOUND"],
-  http: { method: "GET", path: `${path}/{name}` },
+  http: { method: "GET", path: `${path}/{name}`, isConditional: true },
 });
 
 export const setFlag = procedure({

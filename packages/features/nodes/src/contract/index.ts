@@ -77,7 +77,7 @@ export const getNode = procedure({
   right: { verb: "get", resource: "nodes", name: "id" },
   isRevised: true,
   errors: ["NOT_FOUND"],
-  http: { method: "GET", path: `${nodes}/{id}` },
+  http: { method: "GET", path: `${nodes}/{id}`, isConditional: true },
 });
 
 export const updateNode = procedure({

@@ -124,7 +124,7 @@ export const getTopology = procedure({
   output: topologySchema,
   right: { verb: "get", resource: "topology" },
   isRevised: true,
-  http: { method: "GET", path: "/api/v1/topology" },
+  http: { method: "GET", path: "/api/v1/topology", isConditional: true },
 });
 
 export const watchTopology = procedure({

@@ -49,7 +49,6 @@ export const restoreConflict = procedure({
   effect: "destructive",
   changes: "configuration",
   changesWithPassword: "credentials",
-  announcement: "restored a lost edit",
   idempotency: "none",
   isUntimed: true,
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],

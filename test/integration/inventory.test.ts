@@ -44,11 +44,14 @@ const PUBLIC = [
 const KEYED = "GET /report/{key}";
 /** Routes open to every logged-in user, whatever their roles: their own data, what they may sign, and the API description. */
 const OWN = [
+  "DELETE /api/v1/conflicts/{id}",
   "DELETE /api/v1/session",
   "DELETE /api/v1/sessions/{id}",
   "DELETE /api/v1/signatures/{id}",
   "GET /api/v1/api-tokens",
   "GET /api/v1/client-certificates",
+  "GET /api/v1/conflicts",
+  "GET /api/v1/conflicts/{id}",
   "GET /api/v1/logins",
   "GET /api/v1/mesh/clock",
   "GET /api/v1/mesh/time-zone",
@@ -62,6 +65,7 @@ const OWN = [
   "GET /api/v1/user-names",
   "POST /api/v1/api-tokens",
   "POST /api/v1/api-tokens/{id}/revoke",
+  "POST /api/v1/conflicts/{id}/restore",
   "POST /api/v1/logins/revoke-all",
   "POST /api/v1/session/failover-pass",
   "POST /api/v1/session/jwt",

@@ -210,7 +210,7 @@ export function namesakesOf(view: TrustView): [User, User][] {
   });
 }
 
-/** What the statements do not say about a conflict: that a user's own edit has lost, or that an admin has discarded it. */
+/** Records that a user's own edit has lost, or that an admin has discarded a conflict. Statements show neither. */
 export const conflictNoteSchema = z.object({
   /** The conflict's key. */
   id: z.string(),

@@ -17,7 +17,7 @@ export interface PartEdit<S extends Mergeable> extends Edit {
 }
 
 export interface Merged<S extends Mergeable = Mergeable> {
-  /** What applies. It has no lineage, and may be a mixture that the authority has not signed yet. */
+  /** The statement in effect. It has no lineage, and may be a merge that the authority has not signed yet. */
   readonly statement: S;
   /** The statements that it was merged from, the winner first. */
   readonly sources: readonly S[];
@@ -29,7 +29,7 @@ export interface Merged<S extends Mergeable = Mergeable> {
 
 interface Part<S extends Mergeable> {
   readonly fields: readonly (keyof S)[];
-  /** What holds of two concurrent values. By default, the one with the higher version. */
+  /** Merges two concurrent values of this part. By default, the value with the higher version wins. */
   readonly combine?: (higher: S, lower: S) => Partial<S>;
   /** By default, the fields have to be equal. */
   readonly isInEffect?: (value: Partial<S>, merged: S) => boolean;

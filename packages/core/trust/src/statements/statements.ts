@@ -51,7 +51,7 @@ const lineageSchema = z.object({
   writer: editShape.writer,
   /** A version vector: the last version of each writer that the statement builds on. */
   seen: z.record(editShape.writer, z.int()),
-  /** Versions up to this one count as seen, whoever wrote them. */
+  /** Statements with this version or a lower one count as replaced, not as concurrent. */
   floor: z.int(),
   /** For a user or role, the last edit of each part. Concurrent edits are all listed, each with its fields as `value`. */
   parts: z

@@ -147,7 +147,7 @@ export class AppRegistry implements Service {
   }
 }
 
-/** What only an operation can change. */
+/** The settings of an app that only an operation, such as a deployment or a move, can change. */
 function settingsOf({ backup, instances, isNameless, labels, revision, waitSeconds }: AppRecord): object {
   const { digest, domain, web } = revision;
   return { files: digest, web, domain, isNameless, labels, instances, backup, waitSeconds };

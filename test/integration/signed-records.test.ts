@@ -14,7 +14,7 @@ import { clientOf } from "../support/pins.ts";
 import { makeResetCode } from "../support/reset-code.ts";
 import {
   type Effect,
-  kindsThatNeedDocker,
+  kindsTestedElsewhere,
   type Scene,
   type Send,
   type SignedKind,
@@ -50,7 +50,7 @@ beforeAll(async () => {
 
 it("has an entry in support/signed-kinds.ts for every declared kind", async () => {
   const declared = (await clientOf(office).call(listSignatures, {})).kinds;
-  expect([...Object.keys(signedKinds), ...kindsThatNeedDocker].sort()).toEqual(declared.toSorted());
+  expect([...Object.keys(signedKinds), ...kindsTestedElsewhere].sort()).toEqual(declared.toSorted());
 });
 
 it("lists a second admin's record of each kind", { timeout: 5 * PATIENCE_MS }, async () => {

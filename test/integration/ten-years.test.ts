@@ -13,7 +13,7 @@ import { SettableClock } from "../support/fake-time.ts";
 import { allConnected, Cleanup, joinByToken, PeerProcess } from "../support/peer-process.ts";
 import { clientOf } from "../support/pins.ts";
 import { trustOf } from "../support/revocations.ts";
-import { kindsThatNeedDocker, type Send, sendWith, signedKinds } from "../support/signed-kinds.ts";
+import { kindsTestedElsewhere, type Send, sendWith, signedKinds } from "../support/signed-kinds.ts";
 import { startScene } from "../support/signed-scene.ts";
 import { PATIENCE_MS } from "../support/wait.ts";
 
@@ -50,9 +50,9 @@ describe.skipIf(skipWithout(capabilities.fakeTime))("a mesh that was set up with
     for (const { make } of Object.values(signedKinds)) await make?.({ ...scene, send });
   }, 10 * PATIENCE_MS);
 
-  it("covers every declared kind of record that needs no Docker", async () => {
+  it("covers every declared kind of record that such a mesh can make", async () => {
     const { kinds } = await clientOf(home).call(listSignatures, {});
-    expect([...Object.keys(signedKinds), ...kindsThatNeedDocker].sort()).toEqual(kinds.toSorted());
+    expect([...Object.keys(signedKinds), ...kindsTestedElsewhere].sort()).toEqual(kinds.toSorted());
   });
 
   it("announces the token when it is used on day 80", SLOW, async () => {

@@ -85,8 +85,8 @@ functions:
     provision_config: { container_image: "hello:1.0", port: 8080 }
 `;
 
-/** Only a node with Docker can make these. Their feature's own tests cover a lapsed signature. */
-export const kindsThatNeedDocker: readonly string[] = ["app"];
+/** These need a node with Docker, or one of release 0.3.0. Their features' own tests cover a signature that is not valid. */
+export const kindsTestedElsewhere: readonly string[] = ["app", "rule-withdrawal"];
 
 /** Records are made, and restored, in this order. */
 export const signedKinds: Readonly<Record<string, SignedKind>> = {
@@ -268,7 +268,7 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
   },
   "former-node": { make: revokeSpareNode, whenLapsed: ends },
   "machine-decision": { make: decideBetweenCopies, whenLapsed: ends },
-  "rule-withdrawal": {
+  "rule-change": {
     async make(scene) {
       await takeShedDown(scene);
       await scene.send("DELETE", "rules/all-off");

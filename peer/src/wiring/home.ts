@@ -68,7 +68,7 @@ export function createHomeFeatures(
     sensors: sensors.sensors,
     machineTime: member.hardware.pinMachine.time,
     lastRanAtMs: member.trust.clock.lastRanAtMs,
-    rulesStarted: () => rules.started,
+    rulesStarted: () => rules.started(),
     alarms: () => rules.alarms,
     userMay(userId, access) {
       const { authorize, intents } = member.security.useCases;
@@ -105,6 +105,7 @@ export function createHomeFeatures(
     alerts,
     jobs: jobs.triggers,
     lastRanAtMs: member.trust.clock.lastRanAtMs,
+    stopsChecked: () => pins.owner(),
     endGrants: endGrantsOf,
   };
   const rules: RulesFeature = rulesFeature(rulesContext, portsOfRules);
@@ -120,7 +121,10 @@ export function createHomeFeatures(
     history,
     alerts,
     rules,
-    ruleSignatures: ruleSignaturesFeature(rulesContext, portsOfRules),
+    ruleSignatures: ruleSignaturesFeature(rulesContext, {
+      ...portsOfRules,
+      isStopping: (node, name) => rules.isStopping(node, name),
+    }),
     mqtt,
     views,
   };

@@ -45,6 +45,8 @@ import { MeshError, type Rule, rulesAllow } from "@pi-controller/schema";
 import { expect, onTestFinished, vi } from "vitest";
 import type * as z from "zod";
 import { diskWith, MemoryFile } from "../../../packages/features/devices/src/testing/memory-files.ts";
+// Members import this on first use, which would take real time.
+import "../../../packages/features/rules/src/changes/rule-changes.ts";
 import { watchedPins } from "../gpio/watched-pins.ts";
 import { GuardedBoard } from "./guarded-board.ts";
 import { MemoryBroker } from "./memory-broker.ts";
@@ -65,6 +67,8 @@ interface Machine {
   readonly statesFile: MemoryFile;
   readonly snapshotsFile: MemoryFile;
   readonly rulesFile: MemoryFile;
+  readonly ruleChangesFile: MemoryFile;
+  readonly appliedChangesFile: MemoryFile;
   /** The levels in its config.txt, as JSON. */
   readonly bootLevelsFile: MemoryFile;
   bootId: string;
@@ -127,6 +131,8 @@ export class Home {
       statesFile: new MemoryFile(),
       snapshotsFile: new MemoryFile(),
       rulesFile: new MemoryFile(),
+      ruleChangesFile: new MemoryFile(),
+      appliedChangesFile: new MemoryFile(),
       bootLevelsFile: new MemoryFile(),
       bootId: "first",
       clockErrorMs: 0,
@@ -370,6 +376,8 @@ export class Home {
       "devices.json": machine.definitionsFile,
       "device-states.json": machine.statesFile,
       "rules.json": machine.rulesFile,
+      "rule-changes.json": machine.ruleChangesFile,
+      "rule-changes-applied.json": machine.appliedChangesFile,
       "snapshots.json": machine.snapshotsFile,
     });
     const devicesContext = { ...context, state: memoryState(manifests.devices, disk, context) };
@@ -379,7 +387,7 @@ export class Home {
       editBootLevels: (edit) =>
         machine.bootLevelsFile.write(JSON.stringify(edit(JSON.parse(machine.bootLevelsFile.text ?? "[]")))),
       lastRanAtMs: this.lastRanAtMs,
-      rulesStarted: () => rules.started,
+      rulesStarted: () => rules.started(),
       alarms: () => rules.alarms,
       endGrants: async (name) => void this.endedGrants.add(`devices/${name}`),
       ruleUses: () => rules.uses(),

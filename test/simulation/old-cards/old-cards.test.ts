@@ -102,7 +102,7 @@ describe("a node that starts from an old copy while another node is on", () => {
   it("never drives what has changed since the copy, and shows why", async () => {
     const house = await restoredHouse();
     expect([everHigh(house), house.high]).toEqual([AGREED, AGREED]);
-    expect(await house.rules()).toEqual({ cold: "suspended", frost: "active", sauna: "suspended" });
+    expect(await house.rules()).toEqual({ evening: "active", frost: "active" });
     expect((await house.state("fan")).reason?.source).toBe("old-card");
     expect((await house.state("pump")).reason?.text).toBe("its node started from a copy of its card");
     const { items } = await house.call(listReservations, { namespace: "default" });
@@ -138,11 +138,10 @@ describe("a node that starts from an old copy while another node is on", () => {
 
   it("keeps what users resume across a restart", async () => {
     const house = await restoredHouse();
-    await house.call(enableRule, { name: "sauna" });
     for (const name of ["pump", "fan"]) await house.set(name, "on");
     await house.reserve(SAW);
     await house.reboot();
-    expect(house.high).toEqual([...AGREED, SAW, PUMP, SAUNA, FAN]);
+    expect(house.high).toEqual([...AGREED, SAW, PUMP, FAN]);
   });
 
   it("does not let a rule release a held output", async () => {
@@ -172,8 +171,8 @@ describe("a node that starts from an old copy while another node is on", () => {
       (await house.call(restoreOldCard, { node, dryRun })).changes.map(
         ({ name, state }) => `${name} ${state}`,
       );
-    expect(await restore(true)).toEqual(["fan planned", "lamp planned", "evening planned"]);
-    expect(await restore(false)).toEqual(["fan done", "lamp done", "evening done"]);
+    expect(await restore(true)).toEqual(["fan planned", "lamp planned"]);
+    expect(await restore(false)).toEqual(["fan done", "lamp done"]);
     expect(await restore(true)).toEqual([]);
     expect((await house.state("fan")).reason?.source).not.toBe("old-card");
     await house.set("lamp", "on");
@@ -231,18 +230,25 @@ describe("a node that starts from an old copy while the other node is off", () =
     expect(house.high).toEqual([...AGREED, SAW, VALVE, PUMP, SAUNA, FAN, SIREN]);
     await house.startOther();
     expect(house.high).toEqual(AGREED);
-    expect(await house.rules()).toEqual({ cold: "suspended", frost: "active", sauna: "suspended" });
+    expect(await house.rules()).toEqual({ evening: "active", frost: "active" });
     expect(await deviceNames(house)).toContain("lamp");
   });
 
   it("leaves alone what users have changed in the meantime", async () => {
     const { house, image } = await changedHouse();
     await house.reboot({ from: image, alone: true });
-    await house.call(enableRule, { name: "sauna" });
     for (const name of ["pump", "fan"]) await house.set(name, "on");
     await house.reserve(27);
     await house.startOther();
-    expect(house.high).toEqual([...AGREED, PUMP, SAUNA, FAN, 27]);
+    expect(house.high).toEqual([...AGREED, PUMP, FAN, 27]);
+  });
+
+  it("stops a deleted thermostat that a user has enabled without knowing of the deletion", async () => {
+    const { house, image } = await changedHouse();
+    await house.reboot({ from: image, alone: true });
+    await house.call(enableRule, { name: "sauna" });
+    await house.startOther();
+    expect(house.high).toEqual(AGREED);
   });
 });
 

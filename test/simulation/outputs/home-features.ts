@@ -1,7 +1,7 @@
 import { manifests } from "@pi-controller/catalog/manifests";
 import type { Sensors } from "@pi-controller/device-model";
 import { type DevicesFeature, type DevicesPorts, devicesFeature } from "@pi-controller/devices";
-import type { UserSignatures } from "@pi-controller/feature";
+import type { MeshContext, UserSignatures } from "@pi-controller/feature";
 import type { PinsFeature } from "@pi-controller/pins";
 import { type RulesFeature, type RulesPorts, rulesFeature, type StoredRule } from "@pi-controller/rules";
 import { type Clock, type Random, sleep } from "@pi-controller/runtime";
@@ -13,6 +13,7 @@ import "../../../packages/features/devices/src/api/devices-api.ts";
 import "../../../packages/features/devices/src/local/local-devices.ts";
 import "../../../packages/features/devices/src/snapshots/inheritance.ts";
 import "../../../packages/features/devices/src/remote/remote-states.ts";
+import "../../../packages/features/rules/src/changes/rule-changes.ts";
 import "../../../packages/features/rules/src/node/local-rules.ts";
 import "../../../packages/features/rules/src/registry.ts";
 import { noAlerts } from "../devices/no-alerts.ts";
@@ -51,14 +52,7 @@ export function homeFeatures(components: HomeComponents): { devices: DevicesFeat
     pins,
   } = components;
   const context = parts.meshContext(manifests.rules);
-  const signatures: Pick<UserSignatures, "problemOf" | "wasAccepted"> = {
-    problemOf: ({ digest, signature }) =>
-      context.evidence.verifyIntent(signature, digest).then(
-        () => undefined,
-        () => "invalid" as const,
-      ),
-    wasAccepted: async () => false,
-  };
+  const signatures = signaturesBy(context.evidence);
   const timeZone = () => "Europe/Berlin";
   const devices = devicesFeature(
     {
@@ -72,7 +66,7 @@ export function homeFeatures(components: HomeComponents): { devices: DevicesFeat
       pins: pins.local,
       sensors: sensorsIn(components),
       machineTime: { bootId: machine.clock.bootId, uptimeMs: () => machine.clock.uptimeMs() },
-      rulesStarted: () => rules.started,
+      rulesStarted: () => rules.started(),
       alarms: () => rules.alarms,
       ruleUses: () => rules.uses(),
     },
@@ -83,7 +77,10 @@ export function homeFeatures(components: HomeComponents): { devices: DevicesFeat
       ...context,
       signatures,
       timeZone,
-      state: stateOn(machine, manifests.rules, { ...context, onWritten: onRulesWritten }),
+      state: stateOn(machine, manifests.rules, {
+        ...context,
+        onWritten: (name) => name === manifests.rules.stateFiles.rules.name && onRulesWritten?.(),
+      }),
       events: {
         ...context.events,
         emit(type, event) {
@@ -111,10 +108,23 @@ export function homeFeatures(components: HomeComponents): { devices: DevicesFeat
       devices: devices.directory,
       alerts,
       jobs: { grant: noJobs, run: noJobs },
+      stopsChecked: () => pins.local.owner(),
       onTimeCheck,
     },
   );
   return { devices, rules };
+}
+
+/** Accepts any genuine signature, whatever its signer's rights. */
+export function signaturesBy(evidence: MeshContext["evidence"]): UserSignatures {
+  return {
+    problemOf: ({ digest, signature }) =>
+      evidence.verifyIntent(signature, digest, { isLasting: true }).then(
+        () => undefined,
+        () => "invalid" as const,
+      ),
+    wasAccepted: async () => false,
+  };
 }
 
 export function userNamesOf({ trust }: Pick<FeatureParts, "trust">): string[] {

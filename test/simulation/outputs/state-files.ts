@@ -7,7 +7,7 @@ import { spilledText, spillFileOn } from "./full-card.ts";
 
 interface StateComponents extends ReconcilerComponents {
   /** Called after a file was written, spilled or removed. */
-  readonly onWritten?: (() => void) | undefined;
+  readonly onWritten?: ((name: string) => void) | undefined;
 }
 
 /** One process's `context.state`. */
@@ -36,7 +36,7 @@ function storedText(
 ): StoredText {
   const { disk } = machine;
   const { life } = disk;
-  const { onWritten } = components;
+  const onWritten = () => components.onWritten?.(name);
   /** @param text null removes the file */
   async function write(text: string | null): Promise<void> {
     if (disk.life !== life) return new Promise(() => {});

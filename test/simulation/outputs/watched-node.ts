@@ -7,7 +7,7 @@ import type { FeatureParts } from "../../../peer/src/member/core.ts";
 import { type PinCall, safeCallOf } from "../gpio/watched-pins.ts";
 import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import type { World } from "../world/world.ts";
-import { homeFeatures, rulesOn, storedRule, userNamesOf } from "./home-features.ts";
+import { homeFeatures, rulesOn, userNamesOf } from "./home-features.ts";
 import {
   CONTACT_GPIO,
   GARAGE_CONTACT_GPIO,
@@ -57,8 +57,8 @@ export class WatchedNode {
   readonly card: WatchedCard;
   /** The values that its virtual devices have confirmed, by name. Only an old card may lose one. */
   readonly acknowledged = new Map<string, number>();
-  /** Called after each write of its rules. */
-  onRulesWritten: () => void = () => {};
+  /** Called after each write of its rules. @returns the name of a rule whose change it has noted */
+  onRulesWritten: () => string | undefined = () => undefined;
   readonly #world: World;
   readonly #high = new Set<number>();
   #moments: Moment[] = [];
@@ -67,7 +67,8 @@ export class WatchedNode {
   #ending: Ending = "off";
   /** Whether its card had snapshots when the process began, which removes them. */
   #hasSnapshots = false;
-  #sharedRevision: string | undefined;
+  /** Of the rules on its card, by name. */
+  #revisions = new Map<string, string>();
 
   constructor(world: World, machine: SimulatedMachine) {
     this.#world = world;
@@ -147,34 +148,42 @@ export class WatchedNode {
     this.note({ type: "cover-contact", name: nameOn(this.machine, "garage"), isClosed });
   }
 
-  /** Changes of the shared rule may come from another node, at any time. */
-  #noteSharedRule(): void {
-    const stored = storedRule(this.machine, SHARED_RULE);
-    if (stored?.revision === this.#sharedRevision) return;
-    this.#sharedRevision = stored?.revision;
-    if (stored?.spec.enabled !== true) {
-      this.note({ type: "rule-deleted", name: SHARED_RULE });
-      return;
+  /** A change may also come from another node, or long after its request, as when the node has restarted in between. */
+  #noteRules(): void {
+    const noted = this.onRulesWritten();
+    const before = this.#revisions;
+    const stored = new Map(rulesOn(this.machine).map((rule) => [rule.spec.name, rule]));
+    this.#readRevisions();
+    for (const name of new Set([...before.keys(), ...stored.keys()])) {
+      const rule = stored.get(name);
+      if (name === noted || rule?.revision === before.get(name)) continue;
+      if (rule?.spec.enabled === true) {
+        const { enabled: _enabled, ...spec } = rule.spec;
+        this.note({ type: "rule-saved", spec: spec as RuleSpec, author: rule.author });
+      } else
+        this.note({
+          type: rule === undefined || name === SHARED_RULE ? "rule-deleted" : "rule-disabled",
+          name,
+        });
     }
-    const { enabled: _enabled, ...spec } = stored.spec;
-    this.note({ type: "rule-saved", spec: spec as RuleSpec, author: stored.author });
+  }
+
+  #readRevisions(): void {
+    this.#revisions = new Map(rulesOn(this.machine).map(({ revision, spec }) => [spec.name, revision]));
   }
 
   #createFeatures(parts: FeatureParts, clock: Clock, pins: PinsFeature): Feature[] {
     const { card, machine, room } = this;
     card.onStart(parts);
     this.#hasSnapshots = stateTextOn(machine, "snapshots.json") !== undefined;
-    this.#sharedRevision = storedRule(machine, SHARED_RULE)?.revision;
+    this.#readRevisions();
     const { devices, rules } = homeFeatures({
       ...{ machine, room, parts, clock, pins },
       random: this.#world.random(`reads ${machine.name} ${machine.worldMs()}`),
       onAlarm: (isRaised) => this.note({ type: "alarm", isRaised }),
       onInterrupted: (name) => this.note({ type: "interruption-reported", name }),
       onTimeCheck: () => this.note({ type: "clock-read" }),
-      onRulesWritten: () => {
-        this.#noteSharedRule();
-        this.onRulesWritten();
-      },
+      onRulesWritten: () => this.#noteRules(),
     });
     const start = async (): Promise<void> => {
       const notes = { subscriptions: new Subscriptions(), noted: new Map(), timeOffsetMs: 0, isReady: false };

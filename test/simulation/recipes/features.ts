@@ -39,7 +39,7 @@ export function createFeatures(
     broker: async () => broker.portFor(devicesContext.clock),
     sensors: board.sensors,
     machineTime,
-    rulesStarted: () => rules.started,
+    rulesStarted: () => rules.started(),
     alarms: () => rules.alarms,
     ruleUses: () => rules.uses(),
   });

@@ -298,12 +298,13 @@ class Householder {
     const node = this.#node;
     const before = storedRule(node.machine, input.name)?.revision;
     node.onRulesWritten = () => {
-      if (storedRule(node.machine, input.name)?.revision === before) return;
-      node.onRulesWritten = () => {};
+      if (storedRule(node.machine, input.name)?.revision === before) return undefined;
+      node.onRulesWritten = () => undefined;
       node.note(event);
+      return input.name;
     };
     await this.#client.call(procedure, input, "author" in event ? event.author : "ada");
-    node.onRulesWritten = () => {};
+    node.onRulesWritten = () => undefined;
   }
 
   #someAuthor(): string {

@@ -327,6 +327,7 @@ export const deprovisionNode: RouteOf<typeof contracts.provisioning.deprovisionN
 export const findMachines: RouteOf<typeof contracts.provisioning.findMachines> = {"name":"machines.find","http":{"method":"POST","path":"/api/v1/machines/find"}};
 export const getInstallation: RouteOf<typeof contracts.provisioning.getInstallation> = {"name":"installation.get","http":{"method":"GET","path":"/api/v1/installation"}};
 export const provisionNode: RouteOf<typeof contracts.provisioning.provisionNode> = {"name":"nodes.provision","http":{"method":"POST","path":"/api/v1/nodes/{id}/provision"}};
+export const cancelRuleChange: RouteOf<typeof contracts.rules.cancelRuleChange> = {"name":"rules.cancel","http":{"method":"POST","path":"/api/v1/rules/{name}/cancel"}};
 export const createRule: RouteOf<typeof contracts.rules.createRule> = {"name":"rules.create","http":{"method":"POST","path":"/api/v1/rules","basic":{}}};
 export const deleteRule: RouteOf<typeof contracts.rules.deleteRule> = {"name":"rules.delete","http":{"method":"DELETE","path":"/api/v1/rules/{name}"}};
 export const disableRule: RouteOf<typeof contracts.rules.disableRule> = {"name":"rules.disable","http":{"method":"POST","path":"/api/v1/rules/{name}/disable","basic":{}}};

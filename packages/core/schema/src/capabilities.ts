@@ -14,6 +14,8 @@ export const ownCapabilities = [
   "inverted-covers",
   /** Runs a rule that names no time zone in the mesh's current one. */
   "rules-follow-zone",
+  /** Applies the signed changes of rules in the mesh document. */
+  "rule-changes",
 ] as const;
 
 export type Capability = (typeof ownCapabilities)[number];

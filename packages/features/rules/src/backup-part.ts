@@ -38,9 +38,16 @@ type Components = Pick<RulesContext, "documents" | "timeZone"> & VerifierCompone
 
 const UNVERIFIED = ", disabled because its signature could not be verified: review it, then enable it";
 
-/** There is no `restore`, because a rule needs the signature of a user who is logged in. */
-export function rulesBackupPart(context: Components): BackupPart<Saved> {
-  const current = () => groupCopies(publishedRules(context));
+/**
+ * There is no `restore`, because a rule needs the signature of a user who is logged in.
+ *
+ * @param intended the nodes' copies as pending changes will leave them
+ */
+export function rulesBackupPart(
+  context: Components,
+  intended: () => readonly PlacedRule[] = () => publishedRules(context),
+): BackupPart<Saved> {
+  const current = () => groupCopies(intended());
   return {
     name: "rules",
     description: "Rules and thermostats",
@@ -69,7 +76,7 @@ export function rulesBackupPart(context: Components): BackupPart<Saved> {
     }),
 
     compare({ nodeNames, rules, unverified = [] }, { calls, context: call, successorOf, suspects = [] }) {
-      const staying = publishedRules(context).filter(({ node }) => !isBeingReplaced(node, { successorOf }));
+      const staying = intended().filter(({ node }) => !isBeingReplaced(node, { successorOf }));
       const existing = new Map(groupCopies(staying).map((copies) => [copies[0].spec.name, copies]));
       const differences = inRestoringOrder(rules).flatMap((saved): Difference[] => {
         const spec = withNodes(saved, (node) => successorOf(node, nodeNames[node]) ?? node);

@@ -12,6 +12,7 @@ import { DAY_SECONDS, parseDayTime, weekdays } from "./contract/conditions.ts";
 import {
   type Action,
   type Keep,
+  type PendingChange,
   type RuleSpec,
   type ThermostatSpec,
   type Trigger,
@@ -262,4 +263,25 @@ function during(seconds: number | string | undefined): string {
 export function describeUnreachable(nodeNames: readonly string[] = []): string | null {
   if (nodeNames.length === 0) return null;
   return `The rule may keep running on ${nodeNames.join(" and ")} until the mesh can reach ${nodeNames.length === 1 ? "that node" : "those nodes"} again.`;
+}
+
+const PENDING_CHANGES: Readonly<Record<string, string>> = {
+  create: "Adding the rule",
+  disable: "Disabling the rule",
+  delete: "Deleting the rule",
+};
+
+/** @param since when the change was made, such as "5 minutes ago" */
+export function describePending({ change, nodes }: PendingChange, since?: string): string {
+  const what = PENDING_CHANGES[change] ?? "Changing the rule";
+  const waiting = nodes.filter(({ state }) => state === "pending").map(({ name }) => name);
+  const sentences = [
+    ...(waiting.length === 0 ? [] : [`${what} is pending on ${waiting.join(" and ")}`]),
+    ...nodes.flatMap(({ name, problem, state }) =>
+      state === "failed" ? `${what} has failed on ${name}: ${problem}` : [],
+    ),
+    ...(change === "create" ? [] : ["The earlier version may still be running there"]),
+    ...(since === undefined ? [] : [`The change was made ${since}`]),
+  ];
+  return `${sentences.join(". ")}.`;
 }

@@ -2,51 +2,65 @@ import type { DeviceUse, MeshAlarms } from "@pi-controller/device-model";
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
-import { backgroundService } from "@pi-controller/runtime";
+import { within } from "@pi-controller/procedures";
+import { backgroundService, Emitter, Subscriptions } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
 import { rulesBackupPart } from "./backup-part.ts";
+import type { RuleChanges } from "./changes/rule-changes.ts";
 import { usesOf } from "./contract/index.ts";
 import type { manifest } from "./manifest.ts";
 import { meshAlarms } from "./mesh-alarms.ts";
+import type { LocalRules } from "./node/local-rules.ts";
 import { LostRules } from "./node/lost-rules.ts";
 import type { RuleFile } from "./node/rule-file.ts";
-import type { RuleSignaturesContext, RulesContext, RulesPorts } from "./ports.ts";
+import type { RuleSignaturesContext, RulesPorts } from "./ports.ts";
 import { ruleProblems } from "./problems/source.ts";
 import { ruleProcedures } from "./procedures.ts";
-import { publishedRules, rulesCollection } from "./published.ts";
+import { changesCollection, type PlacedRule, publishedRules, rulesCollection } from "./published.ts";
 import type { Registry } from "./registry.ts";
 
 export interface RulesFeature extends Feature {
-  /** Resolves once this node's stored rules run, or have failed to load. */
-  readonly started: Promise<void>;
+  /** Resolves once this node has looked for changes, and its stored rules run or have failed to load. */
+  started(): Promise<void>;
   readonly alarms: MeshAlarms;
   /** How the enabled rules of all nodes depend on devices. */
   uses(): DeviceUse[];
+  /** See `RuleSignaturesPorts.isStopping`. */
+  isStopping(node: NodeId, name: string): boolean;
 }
 
+type Context = RuleSignaturesContext & Pick<FeatureContext<typeof manifest>, "state">;
+
+/** Outputs wait for the rules, so a disk or a peer that hangs must not keep those from starting. */
+const APPLY_WITHIN_MS = 10_000;
+
 /** Rules and thermostats. A node without rules loads none of the code that runs them. */
-export function rulesFeature(
-  context: RulesContext &
-    Pick<RuleSignaturesContext, "signatures"> &
-    Pick<FeatureContext<typeof manifest>, "state">,
-  ports: RulesPorts,
-): RulesFeature {
+export function rulesFeature(context: Context, ports: RulesPorts): RulesFeature {
   const components = { ...context, ...ports };
-  const started = Promise.withResolvers<void>();
+  const started = Promise.withResolvers<{ readonly wereOutputsKept: boolean }>();
   const loaded = Promise.withResolvers<void>();
   let stopping: { readonly comesBack: boolean } | undefined;
   let newerCopy: NewerCopy | undefined;
   let file: RuleFile | undefined;
   let isLoading = true;
   const lostRules = new LostRules(components);
-  const onRunning = (): void => {
+  const onRunning = (wereOutputsKept = false): void => {
     lostRules.suspend();
-    started.resolve();
+    started.resolve({ wereOutputsKept });
   };
-  const local = new LazyService("rules", async () => {
+  const changes: ChangesLoader = new ChangesLoader({ ...components, local: () => local.load() });
+  const local: LazyService<LocalRules> = new LazyService("rules", async () => {
     const { LocalRules, rulesFormat } = await import("./node/local-rules.ts");
     file = context.state.open("rules", rulesFormat);
     return new LocalRules(
-      { ...components, newerCopy: () => newerCopy, lostRules, onRunning, stopping: () => stopping },
+      {
+        ...components,
+        catchUp: () => changes.caughtUp(),
+        newerCopy: () => newerCopy,
+        lostRules,
+        onRunning,
+        stopping: () => stopping,
+      },
       file,
     );
   });
@@ -60,8 +74,8 @@ export function rulesFeature(
     if (file !== undefined) subscriptions.add(file.onReadable(loadStored));
     // Devices go on without rules that cannot be read. Those that such a rule could block then trip.
     if (local.loaded === undefined) {
-      if (lostRules.all().length === 0) started.resolve();
-      else void ports.devices.handOver.settled().then(onRunning);
+      if (lostRules.all().length === 0) started.resolve({ wereOutputsKept: false });
+      else void ports.devices.handOver.settled().then(() => onRunning());
     }
     isLoading = false;
     loaded.resolve();
@@ -69,29 +83,37 @@ export function rulesFeature(
   let loadedRegistry: Registry | undefined;
   const registry = async (): Promise<Registry> => {
     const module = await import("./registry.ts");
-    loadedRegistry ??= new module.Registry(components);
+    const service = await changes.load();
+    loadedRegistry ??= new module.Registry({ ...components, changes: service });
     return loadedRegistry;
   };
   return {
-    started: started.promise,
-    alarms: meshAlarms(context, (name) => local.loaded?.find(name)?.status === "suspended"),
-    uses: () =>
-      usesOf(
-        publishedRules(context).map(({ spec }) => spec),
-        ports.rights,
-      ),
-    procedures: ruleProcedures(registry, () => local.load()),
-    services: [local, stored],
+    ...partsOfChanges(changes, ports),
+    started: () =>
+      started.promise.then(({ wereOutputsKept }) => (wereOutputsKept ? undefined : changes.caughtUp())),
+    alarms: meshAlarms({
+      ...context,
+      rules: () => changes.afterStops(),
+      observeChanges: (listener) => changes.changed.on(listener),
+      isSuspended: (name) => local.loaded?.find(name)?.status === "suspended",
+    }),
+    procedures: ruleProcedures(
+      registry,
+      () => local.load(),
+      () => changes.load(),
+    ),
+    services: [local, changes, stored],
     problems: ruleProblems({
       ...components,
       lostRules,
       local: () => local.loaded,
       isLoading: () => isLoading,
+      states: () => changes.loaded?.states() ?? [],
     }),
     beforeStop(stop) {
       stopping = stop;
     },
-    backupParts: [rulesBackupPart(components)],
+    backupParts: [rulesBackupPart(components, () => changes.intended())],
     oldCardPart: {
       name: "rules",
       collections: [rulesCollection],
@@ -102,4 +124,99 @@ export function rulesFeature(
       },
     },
   };
+}
+
+function partsOfChanges(
+  changes: ChangesLoader,
+  { rights }: RulesPorts,
+): Pick<RulesFeature, "isStopping" | "uses"> & Pick<Required<Feature>, "conflicts" | "signedRecords"> {
+  return {
+    uses: () =>
+      usesOf(
+        changes.afterStops().map(({ spec }) => spec),
+        rights,
+      ),
+    isStopping: (node, name) =>
+      !changes
+        .afterStops()
+        .some((copy) => copy.node === node && copy.spec.name === name && copy.spec.enabled),
+    signedRecords: [
+      { kind: "rule-change", list: async () => (await changes.ifUsed())?.signedRecords() ?? [] },
+    ],
+    conflicts: async () => (await changes.ifUsed())?.records.conflicts() ?? [],
+  };
+}
+
+type LoaderComponents = Context & RulesPorts & { readonly local: () => Promise<LocalRules> };
+
+/** Loads the changes of rules as soon as there is one, so that its signature is verified while it is valid. */
+class ChangesLoader extends LazyService<RuleChanges> {
+  readonly changed = new Emitter<void>((error) =>
+    this.#components.logger.error({ error }, "A listener for rules failed"),
+  );
+  readonly #components: LoaderComponents;
+  readonly #subscriptions = new Subscriptions();
+  readonly #started = Promise.withResolvers<void>();
+  #caughtUp: Promise<void> | undefined;
+
+  constructor(components: LoaderComponents) {
+    super("rule changes", async () => {
+      const { RuleChanges } = await import("./changes/rule-changes.ts");
+      return new RuleChanges({ ...components, onChange: () => this.changed.emit() });
+    });
+    this.#components = components;
+  }
+
+  override async start(): Promise<void> {
+    const { documents } = this.#components;
+    await super.start();
+    this.#subscriptions.add(documents.mesh.collection(changesCollection).observe(() => void this.ifUsed()));
+    await this.ifUsed();
+    this.#started.resolve();
+  }
+
+  override stop(): Promise<void> {
+    this.#subscriptions.end();
+    return super.stop();
+  }
+
+  /** Never rejects. */
+  async ifUsed(): Promise<RuleChanges | undefined> {
+    const { documents, logger, state } = this.#components;
+    if (this.loaded !== undefined) return this.loaded;
+    if (documents.mesh.collection(changesCollection).all().length === 0 && !state.exists("changes"))
+      return undefined;
+    return this.load().catch(
+      (error: unknown) => void logger.warn({ error }, "Could not load the changes of rules"),
+    );
+  }
+
+  /** See `RuleState.intended`. */
+  intended(): PlacedRule[] {
+    return this.loaded?.states().flatMap(({ intended }) => intended) ?? publishedRules(this.#components);
+  }
+
+  /** See `RuleChanges.afterStop`. */
+  afterStops(): PlacedRule[] {
+    return publishedRules(this.#components).flatMap((copy) => this.loaded?.afterStop(copy) ?? copy);
+  }
+
+  /** See `LocalRulesComponents.catchUp`. */
+  caughtUp(): Promise<void> {
+    this.#caughtUp ??= this.#catchUp();
+    return this.#caughtUp;
+  }
+
+  async #catchUp(): Promise<void> {
+    const { caughtUp, clock, logger, stopsChecked } = this.#components;
+    const looked = Promise.withResolvers<unknown>();
+    void stopsChecked?.().then(looked.resolve, () => {});
+    await Promise.race([caughtUp, looked.promise]);
+    // Devices start first, and so can ask before this service runs.
+    await this.#started.promise;
+    const applied = this.ifUsed().then((changes) => changes?.catchUp());
+    await within(clock, APPLY_WITHIN_MS, "Applying the changes of rules", applied, "DEADLINE_EXCEEDED").catch(
+      (error: unknown) => logger.warn({ error }, "Starting the rules without their latest changes"),
+    );
+  }
 }

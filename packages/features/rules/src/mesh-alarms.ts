@@ -1,6 +1,7 @@
 import type { MeshAlarms, RuleAlarm } from "@pi-controller/device-model";
-import { Subscriptions } from "@pi-controller/runtime";
+import { Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
+import { withdrawalsCollection } from "./compat/withdrawals.ts";
 import { conditionDevicesOf } from "./contract/index.ts";
 import type { RulesContext } from "./ports.ts";
 import {
@@ -8,21 +9,22 @@ import {
   alarmKey,
   alarmsCollection,
   type PlacedRule,
-  publishedRules,
   rulesCollection,
-  withdrawalsCollection,
 } from "./published.ts";
 
-/** @param isSuspended asks about a rule of this node */
-export function meshAlarms(
-  { documents, nodes }: Pick<RulesContext, "documents" | "nodes">,
-  isSuspended: (rule: string) => boolean,
-): MeshAlarms {
+interface Components extends Pick<RulesContext, "documents" | "nodes"> {
+  /** The nodes' copies. Those that a node which is down has yet to delete or disable are shown as if it had. */
+  readonly rules: () => readonly PlacedRule[];
+  readonly observeChanges: (listener: () => void) => Unsubscribe;
+  /** Asks about a rule of this node. */
+  readonly isSuspended: (rule: string) => boolean;
+}
+
+export function meshAlarms({ documents, isSuspended, nodes, observeChanges, rules }: Components): MeshAlarms {
   const recordsOf = (node: NodeId) => documents.node(node).collection(alarmsCollection);
   // A node that is down cannot end the alarm of a rule that was deleted or disabled meanwhile.
   const isCurrent = (node: NodeId, { rule }: AlarmRecord) =>
-    nodes.isAlive(node) ||
-    publishedRules({ documents, nodes }).some((copy) => copy.node === node && copy.alarm?.rule === rule);
+    nodes.isAlive(node) || rules().some((copy) => copy.node === node && copy.alarm?.rule === rule);
   const alarmOf = ({ alarm, node, spec }: PlacedRule): RuleAlarm | [] => {
     const { alert, displayName, enabled, name: rule, placement } = spec;
     if (alert === undefined || (placement?.shares[0]?.node ?? node) !== node) return [];
@@ -40,7 +42,7 @@ export function meshAlarms(
   };
   return {
     byRule() {
-      const alarms = publishedRules({ documents, nodes }).flatMap(alarmOf);
+      const alarms = rules().flatMap(alarmOf);
       // If two nodes have a rule of one name, all nodes must pick the same.
       alarms.sort((one, other) => one.node.localeCompare(other.node));
       return new Map(alarms.map((alarm) => [alarm.rule, alarm]));
@@ -62,6 +64,7 @@ export function meshAlarms(
     },
     observe(listener) {
       const subscriptions = new Subscriptions();
+      subscriptions.add(observeChanges(listener));
       subscriptions.add(documents.mesh.collection(withdrawalsCollection).observe(listener));
       subscriptions.add(documents.own.collection(rulesCollection).observe(listener));
       for (const node of nodes.all()) subscriptions.add(recordsOf(node).observe(listener));

@@ -1,9 +1,9 @@
 // Requests from the node that a user is connected to, to the node that runs a rule.
 import { procedure, type Right } from "@pi-controller/procedures/contract";
-import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
+import { errorCodeSchema, type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { explanationSchema, ruleNameSchema, ruleSchema } from "./contract/index.ts";
-import { ruleRecordSchema, signedRuleSchema } from "./published.ts";
+import { changeSchema, ruleRecordSchema, signedRuleSchema } from "./published.ts";
 
 const at = ({ node }: { node: NodeId }): NodeId => node;
 const target = z.strictObject({ node: nodeIdSchema, name: ruleNameSchema });
@@ -19,7 +19,7 @@ const submissionSchema = target.extend({
 export type Submission = z.infer<typeof submissionSchema>;
 
 const replacementSchema = submissionSchema.extend({
-  /** The revision that the node must still have, or null for none. Only for a rule with several nodes. */
+  /** The revision that the node must still have, or null for none. */
   replaces: z.string().max(64).nullable().optional(),
 });
 export type Replacement = z.infer<typeof replacementSchema>;
@@ -27,6 +27,24 @@ export type Replacement = z.infer<typeof replacementSchema>;
 /** The node's present revision of the rule. */
 const checkedSchema = z.object({ revision: z.string().max(64).nullable() });
 export type Checked = z.infer<typeof checkedSchema>;
+
+/** A failure is not an error, so that a node which refuses a change is never taken for one that does not answer. */
+const deliveredSchema = z.discriminatedUnion("state", [
+  z.object({ state: z.literal("applied"), rule: ruleSchema.nullable() }),
+  z.object({ state: z.literal("pending") }),
+  z.object({ state: z.literal("failed"), code: errorCodeSchema, message: z.string() }),
+]);
+export type Delivered = z.infer<typeof deliveredSchema>;
+
+export const applyAtNode = procedure({
+  name: "rule-node.apply",
+  summary: "Apply a signed change of a rule, with the rights of its signer",
+  input: z.strictObject({ node: nodeIdSchema, change: changeSchema }),
+  output: deliveredSchema,
+  right: "authenticated",
+  needs: [{ capability: "rule-changes", to: "change this rule" }],
+  at,
+});
 
 export const checkAddAtNode = procedure({
   name: "rule-node.check-add",

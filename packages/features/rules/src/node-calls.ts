@@ -7,7 +7,7 @@ import type { RulesComponents, RulesContext } from "./ports.ts";
 import { rulesCollection } from "./published.ts";
 
 const ANSWER_WITHIN_MS = 3_000;
-const SYNC_WITHIN_MS = 2_000;
+export const SYNC_WITHIN_MS = 2_000;
 
 export function briefly(call: CallContext): CallContext {
   return { ...call, timeoutMs: Math.min(call.timeoutMs, ANSWER_WITHIN_MS) };
@@ -15,6 +15,16 @@ export function briefly(call: CallContext): CallContext {
 
 export function hasCode(error: unknown, code: ErrorCode): boolean {
   return error instanceof MeshError && error.code === code;
+}
+
+export function isUnanswered(error: unknown): boolean {
+  return (["UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED"] as const).some((code) => hasCode(error, code));
+}
+
+/** Adds a sentence to the message of a `MeshError`. */
+export function explained(error: unknown, context: string): unknown {
+  if (!(error instanceof MeshError)) return error;
+  return new MeshError(error.code, `${error.message}. ${context}`, error.details);
 }
 
 /**

@@ -37,6 +37,7 @@ export interface RulesContext
     | "timeZone"
   > {
   readonly documents: {
+    readonly localRefusal?: Error | undefined;
     readonly mesh: Pick<Context["documents"]["mesh"], "collection">;
     readonly own: Pick<Context["documents"]["own"], "collection">;
     node(node: NodeId): Pick<ReturnType<Context["documents"]["node"]>, "collection">;
@@ -62,6 +63,8 @@ export interface RulesPorts {
   readonly jobs: {
     /** Signs the caller's consent that `node` may run a job. @throws MeshError if a rule cannot run that job */
     grant(job: string, node: NodeId, call: CallContext): Promise<string>;
+    /** The digest that `grant` signs. */
+    grantDigestOf?(job: string, node: NodeId): string;
     /** Resolves once the job is submitted. @throws MeshError UNAUTHENTICATED if the grant has lapsed */
     run(job: string, grant: string): Promise<unknown>;
   };
@@ -73,6 +76,8 @@ export interface RulesPorts {
   readonly rights: RuleRights;
   /** When this node was last running before this start, in ms since 1970. It can be an hour too early. */
   readonly lastRanAtMs?: number | undefined;
+  /** Resolves once the pins have looked for an emergency stop. After a mere restart, that waits less than `caughtUp`. */
+  readonly stopsChecked?: () => Promise<unknown>;
   /** Called before the rules look for times that are due. It shows a simulation when they notice a jump of the clock. */
   readonly onTimeCheck?: (() => void) | undefined;
   /** Takes the name of a deleted rule, or of its thermostat, out of all roles and token scopes. */
@@ -87,5 +92,7 @@ export interface RuleSignaturesContext extends RulesContext {
 }
 
 export interface RuleSignaturesPorts extends RulesPorts {
+  /** Whether a node that is down will delete or disable this rule when it is back. */
+  readonly isStopping?: (node: NodeId, name: string) => boolean;
   readonly jobs: RulesPorts["jobs"] & { grantDigestOf(job: string, node: NodeId): string };
 }

@@ -1,44 +1,59 @@
 import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
+import type { Answers } from "./changes/delivery.ts";
+import type { RuleChanges } from "./changes/rule-changes.ts";
 import { olderListAtNode, withoutNewer } from "./compat/older-lists.ts";
 import * as contract from "./contract/index.ts";
+import type { Editor } from "./editor.ts";
 import * as messages from "./messages.ts";
 import type { LocalRules } from "./node/local-rules.ts";
 import type { Registry } from "./registry.ts";
 
-/** Both arguments load their code on first use. */
+/** All arguments load their code on first use. */
 export function ruleProcedures(
   registry: () => Promise<Registry>,
   local: () => Promise<LocalRules>,
+  changes: () => Promise<RuleChanges>,
 ): Implementation[] {
   const described = async (call: CallContext, work: (rules: Registry) => Promise<contract.Rule>) => {
     const rules = await registry();
     const rule = await work(rules);
     return (await rules.described([rule], call))[0] ?? rule;
   };
+  const edited = (name: string, call: CallContext, edit: (editor: Editor) => Promise<Answers>) =>
+    described(call, async (rules) => rules.changed(name, await edit(rules.editor), call));
   return [
     implement(contract.listRules, async ({ device }, call) => {
       const rules = await registry();
-      const all = await rules.list(device, call);
-      return {
-        items: await rules.described(call.isFromOlderClient === true ? withoutNewer(all) : all, call),
-      };
+      const { deleting, items } = await rules.list(device, call);
+      if (call.isFromOlderClient === true) return { items: await rules.described(withoutNewer(items), call) };
+      return { items: await rules.described(items, call), ...(deleting.length > 0 && { deleting }) };
     }),
     implement(contract.getRule, ({ name }, call) => described(call, (rules) => rules.get(name, call))),
     implement(contract.explainRule, async ({ name }, call) => (await registry()).explain(name, call)),
     implement(contract.previewRule, async (spec, call) =>
       (await registry()).preview(contract.withoutDefaultOnStale(spec), call),
     ),
-    implement(contract.createRule, (spec, call) =>
-      described(call, (rules) => rules.create(contract.withoutDefaultOnStale(spec), call)),
+    implement(contract.createRule, ({ allowPending, ...spec }, call) =>
+      edited(spec.name, call, (editor) =>
+        editor.create(contract.withoutDefaultOnStale(spec), { allowPending }, call),
+      ),
     ),
-    implement(contract.updateRule, (spec, call) =>
-      described(call, (rules) => rules.update(contract.withoutDefaultOnStale(spec), call)),
+    implement(contract.updateRule, ({ allowPending, ...spec }, call) =>
+      edited(spec.name, call, (editor) =>
+        editor.update(contract.withoutDefaultOnStale(spec), { allowPending }, call),
+      ),
     ),
-    implement(contract.enableRule, ({ name }, call) => described(call, (rules) => rules.enable(name, call))),
+    implement(contract.enableRule, ({ allowPending, name }, call) =>
+      edited(name, call, (editor) => editor.enable(name, { allowPending }, call)),
+    ),
     implement(contract.disableRule, ({ name }, call) =>
-      described(call, (rules) => rules.disable(name, call)),
+      edited(name, call, (editor) => editor.disable(name, call)),
     ),
-    implement(contract.deleteRule, async ({ name }, call) => (await registry()).delete(name, call)),
+    implement(contract.deleteRule, async ({ name }, call) => (await registry()).editor.delete(name, call)),
+    implement(contract.cancelRuleChange, async ({ name }, call) =>
+      (await registry()).editor.cancel(name, call),
+    ),
+    implement(messages.applyAtNode, async ({ change }) => (await changes()).receive(change)),
     implement(messages.listAtNode, async () => (await local()).list()),
     implement(olderListAtNode, async () => withoutNewer((await local()).list())),
     implement(messages.explainAtNode, async ({ name }, call) => (await local()).explain(name, call)),

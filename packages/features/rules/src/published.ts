@@ -1,7 +1,9 @@
 import { deviceAlarmSchema, deviceNameSchema } from "@pi-controller/device-model";
 import { defineCollection } from "@pi-controller/document";
+import { lineageField } from "@pi-controller/feature/lineage";
 import { type NodeId, nodeIdSchema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
+import { withdrawalKey, withdrawalsCollection } from "./compat/withdrawals.ts";
 import {
   isOff,
   MAX_ACTIONS,
@@ -105,23 +107,40 @@ export function alarmKey({ kind, rule }: Pick<AlarmRecord, "kind" | "rule">): st
   return `${rule}/${kind}`;
 }
 
-const withdrawalSchema = z.object({
-  node: nodeIdSchema,
-  name: ruleNameSchema,
-  /** See `versionOf`. It keeps a withdrawal from being used against a later version. */
-  version: z.string().max(64),
-  /** `release`: an edit has taken the node's last output. */
-  action: z.enum(["delete", "disable", "release"]),
-  signature: signatureSchema,
+const changedRuleSchema = signedRuleSchema.extend({
+  /** The nodes that are to have it, beginning with its lead. */
+  nodes: z.array(nodeIdSchema).min(1).max(MAX_ACTIONS),
+  followsZone: ruleRecordSchema.shape.followsZone,
 });
-export type Withdrawal = z.infer<typeof withdrawalSchema>;
+export type ChangedRule = z.infer<typeof changedRuleSchema>;
 
-/** In the mesh document, by `withdrawalKey`: what nodes that were down must do with their shares. */
-export const withdrawalsCollection = defineCollection({ name: "rule-withdrawals", schema: withdrawalSchema });
+/** The signature covers all other fields. */
+export const changeSchema = z.object({
+  name: ruleNameSchema,
+  version: z.int().min(1),
+  /** `keep` cancels a change of a rule that has no earlier record: each node keeps what it has. */
+  action: z.enum(["create", "update", "disable", "delete", "keep"]),
+  /** Omitted by `delete` and `keep`, and by `disable` if only the rule's nodes can vouch for its text. */
+  rule: changedRuleSchema.optional(),
+  /** The revision of each published copy that the author has seen, by node. */
+  replaces: z.record(nodeIdSchema, z.string().max(64)),
+  /** The nodes that read no records, and get this change in the way of release 0.3.0. */
+  olderNodes: z.array(nodeIdSchema),
+  /** The `digestOfSpec` of what all nodes last ran, for cancelling. Null for no rule, and omitted if that is not known. */
+  earlier: z.string().max(64).nullable().optional(),
+  /** That rule, if the change has a node that never had it. Otherwise a node that has yet to apply the change still publishes it. */
+  earlierRule: changedRuleSchema.pick({ text: true, nodes: true, followsZone: true }).optional(),
+  /** A node that already has the result does nothing. */
+  isCancellation: z.literal(true).optional(),
+  author: z.string().max(256),
+  savedAt: timestampSchema,
+  signature: signatureSchema,
+  ...lineageField,
+});
+export type Change = z.infer<typeof changeSchema>;
 
-export function withdrawalKey({ name, node }: Pick<Withdrawal, "name" | "node">): string {
-  return `${node}/${name}`;
-}
+/** In the mesh document, by name: the latest change of each rule. */
+export const changesCollection = defineCollection({ name: "rule-changes", schema: changeSchema });
 
 export function versionOf({ revision, spec }: Pick<PublishedRule, "revision" | "spec">): string {
   return spec.placement?.version ?? revision;
@@ -157,16 +176,20 @@ export function publishedRules({
 /** The copies that make up one rule, the latest first. */
 export type Copies = readonly [PlacedRule, ...PlacedRule[]];
 
-export function isShared(copies: Copies): boolean {
+export function isShared(copies: readonly PlacedRule[]): boolean {
   return copies.some(({ spec }) => spec.placement !== undefined);
 }
 
-/** Copies with the same name are one rule if any has a placement. Otherwise both sides of a split mesh have used the name. */
+export function latestFirst(copies: readonly PlacedRule[]): PlacedRule[] {
+  return copies.toSorted(
+    (one, other) => other.updatedAt.localeCompare(one.updatedAt) || one.node.localeCompare(other.node),
+  );
+}
+
+/** Copies with the same name are one rule if any has a placement. Otherwise an earlier release has let both sides of a split use the name. */
 export function groupCopies(all: readonly PlacedRule[]): Copies[] {
   return [...Map.groupBy(all, ({ spec }) => spec.name).values()].flatMap((namesakes): Copies[] => {
-    const [latest, ...others] = namesakes.toSorted(
-      (one, other) => other.updatedAt.localeCompare(one.updatedAt) || one.node.localeCompare(other.node),
-    );
+    const [latest, ...others] = latestFirst(namesakes);
     if (latest !== undefined && isShared([latest, ...others])) return [[latest, ...others]];
     return namesakes.map((copy) => [copy]);
   });

@@ -96,7 +96,7 @@ describe("saving a rule", () => {
     await expect(home.create({ name: "other", thermostat })).rejects.toThrow("already controls heater");
   });
 
-  it("changes nothing when the disk is full", async () => {
+  it("keeps it as it is when the disk is full, and says that the change has failed", async () => {
     const home = await TestHome.start();
     const before = await home.create({ when, actions: [set("lamp")] });
     home.fullDisks.add(HOUSE);
@@ -104,7 +104,11 @@ describe("saving a rule", () => {
       await expect(
         home.callsAt(HOUSE).call(definition as typeof deleteRule, { name }, home.as("ada")),
       ).rejects.toThrow("full");
-    expect(await home.rule()).toEqual(before);
+    expect(await home.rule()).toMatchObject({
+      ...specOf(before),
+      status: "failing",
+      pending: { change: "delete", nodes: [{ node: HOUSE, state: "failed" }] },
+    });
   });
 
   it("moves it to the node of its new output, unless its old node is down", async () => {

@@ -1,6 +1,6 @@
 import { MAX_RECORD_LENGTH } from "@pi-controller/document";
 import { fieldError, MeshError } from "@pi-controller/schema";
-import type { PlacedSpec, PublishedRule, SignedRule } from "./published.ts";
+import type { Change, PlacedSpec, PublishedRule, SignedRule } from "./published.ts";
 
 /** A node's document holds 8 MiB, and has each rule twice. A rule that did not fit would run without being listed. */
 export const MAX_RULES_BYTES = 3 * 1024 ** 2;
@@ -36,5 +36,17 @@ export function requireRoom(
   throw new MeshError(
     "RESOURCE_EXHAUSTED",
     `A node's rules can take at most ${MAX_RULES_BYTES / 1024 ** 2} MiB together, as JSON. Shorten or delete some`,
+  );
+}
+
+/** The mesh document has each rule's text once more, beside all other settings. @throws MeshError as `requireRoom` */
+export function requireMeshRoom(changes: readonly Change[], change: Change): void {
+  if (change.action !== "create" && change.action !== "update") return;
+  const bytesOf = (each: Change | undefined): number => Buffer.byteLength(each?.rule?.text ?? "");
+  const growth = bytesOf(change) - bytesOf(changes.find(({ name }) => name === change.name));
+  if (growth <= 0 || changes.reduce((sum, each) => sum + bytesOf(each), growth) <= MAX_RULES_BYTES) return;
+  throw new MeshError(
+    "RESOURCE_EXHAUSTED",
+    `The mesh's rules can take at most ${MAX_RULES_BYTES / 1024 ** 2} MiB together, as JSON. Shorten or delete some`,
   );
 }

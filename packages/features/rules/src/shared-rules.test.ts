@@ -2,6 +2,8 @@ import { successorsAmong } from "@pi-controller/feature/backup";
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it, vi } from "vitest";
 import { rulesBackupPart } from "./backup-part.ts";
+import { withdrawAt } from "./compat/older-nodes.ts";
+import { withdrawalKey, withdrawalsCollection } from "./compat/withdrawals.ts";
 import {
   createRule,
   deleteRule,
@@ -16,7 +18,7 @@ import {
 } from "./contract/index.ts";
 import { replaceAtNode } from "./messages.ts";
 import type { StoredRule } from "./node/rule-file.ts";
-import { rulesCollection, withdrawalKey, withdrawalsCollection } from "./published.ts";
+import { rulesCollection } from "./published.ts";
 import { SignedRules } from "./signed-rules.ts";
 import { HOUSE, MINUTE, SHED, TestHome } from "./testing/test-home.ts";
 
@@ -204,7 +206,7 @@ describe("editing a rule with several nodes", () => {
     await expect(
       home.call(updateRule, { name, when, actions: [set("heater"), set("pump")] }),
     ).rejects.toThrow("The disk is full. The rule was saved on house, but not on shed");
-    expect((await home.rule()).problem).toContain("shed still has an older version");
+    expect((await home.rule()).problem).toContain("has failed on shed: The disk is full");
   });
 
   it("refuses to enable it while its nodes have different versions", async () => {
@@ -296,12 +298,14 @@ it("runs each share during a partition, and deletes the far one when it heals", 
   expect(stored(home, SHED)).toEqual([]);
 });
 
-describe("a node that was down", () => {
-  const withdrawalsOf = (home: TestHome) => home.node(HOUSE).documents.mesh.collection(withdrawalsCollection);
+const withdrawalsOf = (home: TestHome) => home.node(HOUSE).documents.mesh.collection(withdrawalsCollection);
 
+describe.each(["this release", "0.3.0"])("a node of %s that was down", (release) => {
   async function whileShedIsDown(change: (home: TestHome) => Promise<unknown>) {
     const home = await homeWith();
     await home.stop(SHED);
+    if (release === "0.3.0") await home.describe(SHED, { release });
+    home.mergeDocuments();
     await change(home);
     const meanwhile = await list(home);
     await home.start(SHED);
@@ -328,25 +332,40 @@ describe("a node that was down", () => {
     );
     expect([meanwhile, on]).toMatchObject([[{ status: "active" }], ["heater"]]);
   });
+});
 
-  it("ignores a withdrawal without a valid signature", async () => {
-    const { home, on } = await whileShedIsDown(async (each) => {
-      await each.call(disableRule, { name });
-      const key = withdrawalKey({ node: SHED, name });
-      const signed = withdrawalsOf(each).get(key);
-      if (signed !== undefined) await withdrawalsOf(each).put(key, { ...signed, action: "delete" });
-    });
-    expect([on, (await home.rule()).needsSaving]).toEqual([["pump"], true]);
-  });
-
-  it("keeps a later version when an old withdrawal turns up again", async () => {
+describe("a withdrawal", () => {
+  /** Leaves only the withdrawal, as a node of 0.3.0 does. */
+  async function withdrawn(action: "delete" | "disable"): Promise<TestHome> {
     const home = await homeWith();
     await home.stop(SHED);
-    await home.call(deleteRule, { name });
+    await home.run(withdrawAt(home.componentsOf(HOUSE), { action, name, node: SHED }, home.as("ada")));
+    return home;
+  }
+
+  it("is carried out when its node is back", async () => {
+    const home = await withdrawn("disable");
+    await home.start(SHED);
+    await home.clock.advance(1_000);
+    expect([await openDoor(home), withdrawalsOf(home).all()]).toEqual([["lamp"], []]);
+  });
+
+  it("is ignored without a valid signature", async () => {
+    const home = await withdrawn("disable");
+    const key = withdrawalKey({ node: SHED, name });
+    const signed = withdrawalsOf(home).get(key);
+    if (signed !== undefined) await withdrawalsOf(home).put(key, { ...signed, action: "delete" });
+    await home.start(SHED);
+    await home.clock.advance(1_000);
+    expect(await openDoor(home)).toEqual(["lamp", "pump"]);
+  });
+
+  it("leaves a later version alone when it turns up again", async () => {
+    const home = await withdrawn("delete");
     const old = withdrawalsOf(home).all();
     await home.start(SHED);
     await home.clock.advance(1_000);
-    await home.create({ when, actions: both });
+    await home.call(updateRule, { name, when, actions: both }, at);
     for (const withdrawal of old) await withdrawalsOf(home).put(withdrawalKey(withdrawal), withdrawal);
     await home.clock.advance(1_000);
     expect(home.node(SHED).documents.own.collection(rulesCollection).all()).toHaveLength(1);

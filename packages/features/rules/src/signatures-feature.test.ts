@@ -49,6 +49,8 @@ it.each([
   const { home, list } = await start();
   await home.create(shared);
   home.crash(SHED);
+  await home.describe(SHED, { release: "0.3.0" });
+  home.mergeDocuments();
   await (verb === "delete"
     ? home.call(deleteRule, { name: "rule" })
     : home.call(disableRule, { name: "rule" }));

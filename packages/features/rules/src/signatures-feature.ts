@@ -1,10 +1,10 @@
 import type { Feature, SignedRecord } from "@pi-controller/feature";
 import { backgroundService, Reconciler, type Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
+import { signedWithdrawals } from "./compat/withdrawals.ts";
 import type { RuleSignaturesContext, RuleSignaturesPorts } from "./ports.ts";
 import { publishedRules, rulesCollection, type SignedRule } from "./published.ts";
 import type { SignedRules } from "./signed-rules.ts";
-import { signedWithdrawals } from "./withdrawals.ts";
 
 /** Declares the signatures of all nodes' rules and of their job actions. A mesh without rules loads nothing more. */
 export function ruleSignaturesFeature(context: RuleSignaturesContext, ports: RuleSignaturesPorts): Feature {

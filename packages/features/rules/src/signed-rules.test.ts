@@ -3,8 +3,7 @@ import { expect, it, vi } from "vitest";
 import { disableRule, specOf, updateRule } from "./contract/index.ts";
 import type { StoredRule } from "./node/rule-file.ts";
 import { rulesCollection } from "./published.ts";
-import { Registry } from "./registry.ts";
-import { SignedRules } from "./signed-rules.ts";
+import { renewRule, SignedRules } from "./signed-rules.ts";
 import { HOUSE, SHED, TestHome } from "./testing/test-home.ts";
 
 const name = "rule";
@@ -113,6 +112,6 @@ it("does not undo an edit that the renewing node has not seen", async () => {
   const { home } = await createHome();
   const stale = specOf(await home.rule());
   await home.call(updateRule, { name, when: { ...when, to: "off" }, actions });
-  await home.run(new Registry(home.componentsOf(SHED)).renew(stale, [HOUSE], home.as("bob")));
+  await home.run(renewRule(home.componentsOf(SHED), stale, [HOUSE], home.as("bob")));
   expect(await home.rule()).toMatchObject({ author: "ada", when: { to: "off" } });
 });

@@ -1,9 +1,13 @@
 import type { Signed, SignedRecord } from "@pi-controller/feature";
-import type { CallContext } from "@pi-controller/procedures";
+import { type CallContext, demand } from "@pi-controller/procedures";
 import { type Access, type NodeId, parseJson, type SignatureProblem } from "@pi-controller/schema";
-import { rightsToRun } from "./contract/index.ts";
+import { submissionFor } from "./changes/change.ts";
+import { withdrawAt } from "./compat/older-nodes.ts";
+import { deleteRule, rightsToRun } from "./contract/index.ts";
 import { describeRule } from "./describe.ts";
-import type { RuleSignaturesContext, RuleSignaturesPorts } from "./ports.ts";
+import { renewAtNode } from "./messages.ts";
+import { awaitDocument } from "./node-calls.ts";
+import type { RuleSignaturesContext, RuleSignaturesPorts, RulesComponents } from "./ports.ts";
 import {
   type PlacedRule,
   type PlacedSpec,
@@ -12,9 +16,10 @@ import {
   rulesCollection,
   type SignedRule,
 } from "./published.ts";
-import { Registry } from "./registry.ts";
+import { demandEffects } from "./rights.ts";
 import { leadOf } from "./shares.ts";
 import { digestOf } from "./signature.ts";
+import { signRule } from "./signing.ts";
 
 /** A rule's node keeps running it despite any other problem, because it has verified the signature when the rule was saved. */
 const SUSPENDING: readonly (SignatureProblem | undefined)[] = ["user-removed", "right-lost"];
@@ -50,7 +55,7 @@ export class SignedRules {
         key: `${holders.join("+")}/${spec.name}`,
         description: `Rule ${spec.name} on ${holders.map(names.node).join(" and ")}: ${describeRule(spec, names)}`,
         isInEffect: !SUSPENDING.includes(record.problem),
-        remove: (call) => new Registry(this.#components).deleteAt(spec.name, holders, call),
+        remove: (call) => this.#remove(entry, call),
       });
     }
     return records;
@@ -142,10 +147,13 @@ export class SignedRules {
     entry: Entry,
     signed: Signed,
   ): Promise<Omit<SignedRecord, "description" | "isInEffect" | "key" | "remove">> {
-    const { signatures } = this.#components;
-    const { node, spec } = entry;
+    const { isStopping, nodes, signatures } = this.#components;
+    const { holders, node, spec } = entry;
     return {
       ...signed,
+      isObsolete: holders.every(
+        (holder) => !nodes.isAlive(holder) && isStopping?.(holder, spec.name) === true,
+      ),
       problem: await signatures.problemOf(signed),
       rights: [...this.#signatureOf(entry).rights, { verb: "update", resource: "rules", name: spec.name }],
       wasVerified: await signatures.wasAccepted(digestOf(node, entry.text)),
@@ -159,6 +167,39 @@ export class SignedRules {
       (node) =>
         documents.node(node).collection(rulesCollection).get(spec.name)?.signed?.signature === signature,
     );
-    await new Registry(this.#components).renew(spec, unchanged, call);
+    await renewRule(this.#components, spec, unchanged, call);
   }
+
+  /** Deletes only the copies with this signature, so that removing a forged copy leaves the genuine rule alone. */
+  async #remove({ holders, spec: { name } }: Entry, call: CallContext): Promise<void> {
+    const copies = publishedRules(this.#components).filter(({ spec }) => spec.name === name);
+    const own = copies.filter(({ node }) => holders.includes(node));
+    if (own.length === 0) return;
+    if (own.length === copies.length)
+      return void (await this.#components.calls.call(deleteRule, { name }, call));
+    demand(call.requester, { verb: "delete", resource: "rules", name });
+    for (const { signed, spec: before } of own)
+      demandEffects(this.#components, call.requester, { before, signature: signed?.signature });
+    for (const { node } of own) await withdrawAt(this.#components, { action: "delete", name, node }, call);
+  }
+}
+
+/** Signs a rule again as the caller. A node ignores that unless it has exactly this rule. */
+export async function renewRule(
+  components: RulesComponents,
+  spec: PlacedSpec,
+  holders: readonly NodeId[],
+  call: CallContext,
+): Promise<void> {
+  if (holders[0] === undefined) return;
+  const signed = { name: spec.name, rule: await signRule(components, spec, holders[0], call) };
+  const results = await Promise.allSettled(
+    holders
+      .flatMap((node) => submissionFor(signed, node) ?? [])
+      .map(async (submission) => {
+        const { revision } = await components.calls.call(renewAtNode, submission, call);
+        await awaitDocument(components, submission, revision);
+      }),
+  );
+  for (const result of results) if (result.status === "rejected") throw result.reason;
 }

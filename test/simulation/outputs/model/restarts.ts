@@ -1,6 +1,7 @@
 // "After a restart" in docs/reference/devices.md, and "Old cards" in docs/guides/cards.md.
 
 import { isDeepStrictEqual } from "node:util";
+import { outputsOf as outputsOfRule } from "@pi-controller/rules/contract";
 import { endAlarmProcess } from "./alarms.ts";
 import { noteLastTarget, startClimate } from "./climate.ts";
 import { endCommands, issue, noteEffects, thermostatOf } from "./commands.ts";
@@ -38,6 +39,8 @@ export function start(state: NodeState, bootId: string, either: Either): void {
   // Without a switch, the guard may or may not have anything to hand over.
   state.isHandingOver &&= [...state.outputs.values()].some(({ kept }) => kept !== undefined) || either();
   if (!state.isHandingOver) forgetRules(state);
+  // A node looks for changes before it starts rules that have outputs, so they wait as they do for a hand-over.
+  state.isHandingOver ||= [...state.rules.values()].some(({ spec }) => outputsOfRule(spec).length > 0);
   startClimate(state);
   reviewRules(state, either);
   checkTimes(state, either);

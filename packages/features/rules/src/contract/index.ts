@@ -16,6 +16,14 @@ export * from "./uses.ts";
 const path = "/api/v1/rules";
 const byName = z.strictObject({ name: ruleSpecSchema.shape.name });
 const mayUpdate = { verb: "update", resource: "rules", name: "name" } as const;
+const pendingField = {
+  allowPending: z
+    .boolean()
+    .optional()
+    .describe("Saves it even if one of its nodes is down, which then applies it when it is back"),
+};
+const saveSchema = ruleBodySchema.extend(pendingField);
+const MAY_PEND = "A node that is down applies the change when it is back";
 const basic = { output: basicRuleSchema, narrow: (rule: Rule) => (isBasicRule(rule) ? rule : undefined) };
 
 export const listRules = procedure({
@@ -24,7 +32,11 @@ export const listRules = procedure({
   input: z.strictObject({
     device: deviceNameSchema.optional().describe("Only rules that watch or set this device"),
   }),
-  output: z.object({ items: z.array(ruleSchema) }),
+  output: z.object({
+    items: z.array(ruleSchema),
+    /** Deleted rules that a node still has. Left out if there are none. */
+    deleting: z.array(ruleSchema).optional(),
+  }),
   right: { verb: "list", resource: "rules" },
   http: {
     method: "GET",
@@ -42,6 +54,7 @@ export const getRule = procedure({
   input: byName,
   output: ruleSchema,
   right: { verb: "get", resource: "rules", name: "name" },
+  isRevised: true,
   errors: ["NOT_FOUND"],
   http: { method: "GET", path: `${path}/{name}`, basic },
 });
@@ -75,7 +88,7 @@ export const createRule = procedure({
   description:
     "It runs on the nodes of its outputs, with your rights: you must be allowed to do everything that it does. Rules that " +
     "would trigger each other in a loop are refused.",
-  input: ruleBodySchema,
+  input: saveSchema,
   output: ruleSchema,
   right: { verb: "create", resource: "rules" },
   changes: "configuration",
@@ -88,10 +101,11 @@ export const updateRule = procedure({
   summary: "Replace a rule",
   description:
     "Fields that you leave out get their defaults, but a time trigger keeps its zone. From then on, the rule has your rights.",
-  input: ruleBodySchema,
+  input: saveSchema,
   output: ruleSchema,
   right: mayUpdate,
   changes: "configuration",
+  isRevised: true,
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
   http: { method: "PUT", path: `${path}/{name}`, basic, maxBodyBytes: LARGE_BODY_BYTES },
 });
@@ -100,7 +114,7 @@ export const enableRule = procedure({
   name: "rules.enable",
   summary: "Enable a rule, or resume a suspended one",
   description: "From then on, the rule has your rights.",
-  input: byName,
+  input: byName.extend(pendingField),
   output: ruleSchema,
   right: mayUpdate,
   changes: "configuration",
@@ -111,7 +125,7 @@ export const enableRule = procedure({
 export const disableRule = procedure({
   name: "rules.disable",
   summary: "Disable a rule",
-  description: "A thermostat switches its output off.",
+  description: `A thermostat switches its output off. ${MAY_PEND}.`,
   input: byName,
   output: ruleSchema,
   right: mayUpdate,
@@ -123,11 +137,23 @@ export const disableRule = procedure({
 export const deleteRule = procedure({
   name: "rules.delete",
   summary: "Delete a rule",
-  description: "A thermostat switches its output off.",
+  description: `A thermostat switches its output off. ${MAY_PEND}; until then, the list has the rule under deleting.`,
   input: byName,
   output: z.null(),
   right: { verb: "delete", resource: "rules", name: "name" },
   changes: "configuration",
   errors: ["NOT_FOUND"],
   http: { method: "DELETE", path: `${path}/{name}` },
+});
+
+export const cancelRuleChange = procedure({
+  name: "rules.cancel",
+  summary: "Cancel the change of a rule that a node has not applied yet",
+  description: "The rule goes back to what all its nodes ran before. Cancelling a new rule deletes it.",
+  input: byName,
+  output: z.null(),
+  right: mayUpdate,
+  changes: "configuration",
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
+  http: { method: "POST", path: `${path}/{name}/cancel` },
 });

@@ -322,6 +322,23 @@ export const ruleWarningSchema = z.object({
 });
 export type RuleWarning = z.infer<typeof ruleWarningSchema>;
 
+const pendingChangeSchema = z.object({
+  /** `create`, `update`, `disable` or `delete`. Later releases may add more. */
+  change: z.string().max(32),
+  since: timestampSchema,
+  /** The nodes that have not applied it. Each still has the version that it had before, if any. */
+  nodes: z.array(
+    z.object({
+      node: nodeIdSchema,
+      name: z.string(),
+      state: z.enum(["pending", "failed"]),
+      /** Why it has failed. */
+      problem: z.string().max(1_000).optional(),
+    }),
+  ),
+});
+export type PendingChange = z.infer<typeof pendingChangeSchema>;
+
 export const ruleSchema = z.object({
   ...ruleSpecSchema.shape,
   /** Always given, as released clients expect. `specOf` tells whether the rule names it. */
@@ -335,6 +352,8 @@ export const ruleSchema = z.object({
   unreachableNodes: z.array(z.string()).optional(),
   /** Its nodes have different versions of it, one has lost it, or its outputs have moved. Saving it again repairs that. */
   needsSaving: z.boolean().optional(),
+  /** Set until all its nodes have applied its latest change. The other fields show the rule with that change. */
+  pending: pendingChangeSchema.optional(),
   /** The user who last saved or enabled it, and whose rights it has. */
   author: z.string().max(256),
   updatedAt: timestampSchema,

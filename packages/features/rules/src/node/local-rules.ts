@@ -6,11 +6,13 @@ import { type CallContext, demand } from "@pi-controller/procedures";
 import { Reconciler, SerialQueue, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import { MeshError, parseInput, parseJson } from "@pi-controller/schema";
 import { checkRule, movedOutput } from "../check-rule.ts";
+import { followWithdrawals } from "../compat/withdrawal-follower.ts";
 import {
   type Explanation,
   inputsOf,
   MAX_RULES_PER_NODE,
   neededInputsOf,
+  outputsOf,
   type Rule,
   type RuleSpec,
   rightsOf,
@@ -21,14 +23,7 @@ import { TimeTriggers } from "../engine/time-triggers.ts";
 import type { Checked, Replacement, Saved, Submission } from "../messages.ts";
 import type { RulesComponents } from "../ports.ts";
 import { OwnRuleProblems } from "../problems/own-rules.ts";
-import {
-  type PublishedRule,
-  placedSpecSchema,
-  publishedRules,
-  rulesCollection,
-  versionOf,
-  type Withdrawal,
-} from "../published.ts";
+import { type PublishedRule, placedSpecSchema, publishedRules, rulesCollection } from "../published.ts";
 import { demandEffects, demandTakeOver } from "../rights.ts";
 import { leadOf, shareOf } from "../shares.ts";
 import { digestOf } from "../signature.ts";
@@ -40,7 +35,6 @@ import type { LostRules } from "./lost-rules.ts";
 import { meaningsOf } from "./meanings.ts";
 import { publicationOf, type RuleFile, readRules, type StoredRule } from "./rule-file.ts";
 import { nodeBudget } from "./snapshot-keeper.ts";
-import { followWithdrawals } from "./withdrawal-follower.ts";
 
 export { rulesFormat } from "./rule-file.ts";
 
@@ -51,14 +45,16 @@ const REPORT_FAULTS_AFTER_MS = 30_000;
 
 const DURABLY: WriteOptions = { mustReachDisk: true };
 
-type Caller = Pick<CallContext, "requester">;
+type Caller = Pick<CallContext, "beginChange" | "requester">;
 
 export interface LocalRulesComponents extends RulesComponents {
   readonly lostRules: Pick<LostRules, "markFound">;
   /** Asked at the start. Set if the card has turned out to be old. */
   readonly newerCopy: () => NewerCopy | undefined;
+  /** Applies what the mesh has decided while this node was off. Never rejects. */
+  readonly catchUp: () => Promise<void>;
   /** Called once the stored rules have made their demands. */
-  readonly onRunning: () => void;
+  readonly onRunning: (wereOutputsKept?: boolean) => void;
   /** Set once the peer has begun to stop. */
   readonly stopping: () => { readonly comesBack: boolean } | undefined;
 }
@@ -140,11 +136,7 @@ export class LocalRules implements Service {
     });
     // Outputs wait for the start, and a write to the document can wait for other nodes.
     this.#listing.trigger();
-    this.#subscriptions.add(
-      followWithdrawals(this.#components, (withdrawal, requester) =>
-        this.#withdraw(withdrawal, { requester }),
-      ),
-    );
+    this.#subscriptions.add(followWithdrawals(this.#components, this));
   }
 
   async stop(): Promise<void> {
@@ -170,6 +162,10 @@ export class LocalRules implements Service {
 
   find(name: string): Rule | null {
     return this.#rules.get(name)?.view() ?? null;
+  }
+
+  held(name: string): StoredRule | undefined {
+    return this.#rules.get(name)?.record;
   }
 
   /** @throws MeshError NOT_FOUND */
@@ -207,7 +203,7 @@ export class LocalRules implements Service {
   }
 
   /** @throws MeshError PERMISSION_DENIED, UNAUTHENTICATED, RESOURCE_EXHAUSTED, UNAVAILABLE, FAILED_PRECONDITION; as `checkRule` */
-  replace({ replaces, ...submission }: Replacement, call: CallContext): Promise<Saved> {
+  replace({ replaces, ...submission }: Replacement, call: Caller): Promise<Saved> {
     return this.#changes.run(async () => {
       call.beginChange?.();
       if (replaces !== undefined && replaces !== this.#revisionOf(submission.name))
@@ -240,12 +236,12 @@ export class LocalRules implements Service {
     });
   }
 
-  disable(name: string, call: CallContext): Promise<Saved> {
+  disable(name: string, call: Caller): Promise<Saved> {
     return this.#changes.run(() => this.#disable(name, call));
   }
 
   /** Also removes a rule that is only in the document. */
-  delete(name: string, call: CallContext): Promise<void> {
+  delete(name: string, call: Caller): Promise<void> {
     return this.#changes.run(() => this.#delete(name, call));
   }
 
@@ -266,14 +262,18 @@ export class LocalRules implements Service {
   }
 
   async #runStored(): Promise<void> {
-    const { devices, onRunning, stopping } = this.#components;
+    const { catchUp, devices, onRunning, stopping } = this.#components;
+    const outputs = this.#recordsExcept(undefined).flatMap(({ spec }) => outputsOf(spec));
     await devices.handOver.settled();
+    // An output that was kept through a restart is already on, and needs its rules back at once.
+    const wereKept = outputs.some((name) => devices.handOver.wasKept(name));
+    if (outputs.length > 0 && !wereKept) await catchUp();
     // A time that fired now would count as done without reaching a pin. Outputs go on waiting, and so stay as they are.
     if (this.#phase !== "waiting" || stopping() !== undefined) return;
     this.#phase = "running";
     for (const rule of this.#inOrder()) rule.start();
     this.#times.check();
-    onRunning();
+    onRunning(wereKept);
   }
 
   async #disable(name: string, call: Caller): Promise<Saved> {
@@ -303,18 +303,9 @@ export class LocalRules implements Service {
     await this.#components.devices.blocks.saved();
   }
 
-  /** Leaves any other version of the rule alone. */
-  #withdraw({ action, name, version }: Withdrawal, signer: Caller): Promise<void> {
-    return this.#changes.run(async () => {
-      const record = this.#rules.get(name)?.record;
-      if (record === undefined || versionOf(record) !== version) return;
-      await (action === "disable" ? this.#disable(name, signer) : this.#delete(name, signer));
-    });
-  }
-
   async #verify(
     { jobGrants, name, signature, text }: Submission,
-    { requester }: CallContext,
+    { requester }: Caller,
   ): Promise<Pick<StoredRule, "author" | "jobGrants" | "signature" | "spec" | "text">> {
     const { evidence, nodes, rights } = this.#components;
     const spec = parseInput(placedSpecSchema, parseJson(text), "rule");
@@ -334,7 +325,7 @@ export class LocalRules implements Service {
     return { spec, author: requester.userName, text, signature, jobGrants };
   }
 
-  async #admit(submission: Submission, call: CallContext): Promise<StoredRule> {
+  async #admit(submission: Submission, call: Caller): Promise<StoredRule> {
     const signed = await this.#verify(submission, call);
     const { spec } = signed;
     if (spec.kind === "sequence") await sequenceCode.load();

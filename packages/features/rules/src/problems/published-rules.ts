@@ -2,7 +2,9 @@
 
 import { nodeProblemKey, type Problem } from "@pi-controller/feature/problems";
 import type { State } from "@pi-controller/feature/state";
+import { pendingOf, type RuleState } from "../changes/progress.ts";
 import type { RuleSpec } from "../contract/index.ts";
+import { describePending } from "../describe.ts";
 import { manifest } from "../manifest.ts";
 import type { RulesComponents } from "../ports.ts";
 import { type Copies, groupCopies, isComplete, type PlacedRule } from "../published.ts";
@@ -12,11 +14,17 @@ interface Components extends Pick<RulesComponents, "devices" | "nodes"> {
   readonly state: Pick<State<"rules">, "damageKeys">;
 }
 
-/** @param lost the rules that this node has published, but could not load */
+interface Rules {
+  readonly published: readonly PlacedRule[];
+  /** Those with a change that a node has not applied. */
+  readonly pending: readonly RuleState[];
+  /** Those that this node has published, but could not load. */
+  readonly lost: readonly RuleSpec[];
+}
+
 export function publishedProblems(
   components: Components,
-  rules: readonly PlacedRule[],
-  lost: readonly RuleSpec[],
+  { lost, pending, published: rules }: Rules,
 ): Problem[] {
   const { devices, nodes } = components;
   const elsewhere = rules.filter(({ node, spec }) => spec.enabled && node !== nodes.self);
@@ -24,8 +32,9 @@ export function publishedProblems(
     ...elsewhere.flatMap(({ alarm }) => (alarm === undefined ? [] : raisedAlarm(devices, alarm))),
     ...elsewhere.filter(({ node }) => !nodes.isAlive(node)).map((rule) => onAbsentNode(components, rule)),
     ...groupCopies(rules)
-      .filter(needsSaving)
+      .filter((copies) => needsSaving(copies) && !pending.some(({ name }) => name === copies[0].spec.name))
       .map((copies) => incomplete(components, copies)),
+    ...pending.flatMap((state) => unapplied(components, state) ?? []),
   ];
   return [
     ...meshWide.map((problem) => ({ ...problem, isMeshWide: true })),
@@ -43,6 +52,22 @@ function onAbsentNode({ devices, nodes }: Components, { node, spec }: PlacedRule
     remedy: "Bring its node back.",
     family,
     causes: [nodeProblemKey(node), ...absent.map((name) => `device ${name}`)],
+  };
+}
+
+function unapplied({ nodes }: Components, state: RuleState): Problem | undefined {
+  const pending = pendingOf(nodes, state);
+  if (pending === undefined) return undefined;
+  const { name } = state;
+  const hasFailed = pending.nodes.some((each) => each.state === "failed");
+  const spec = (state.intended[0] ?? state.running[0])?.spec ?? { name };
+  return {
+    ...about(spec, hasFailed ? "has a change that failed" : "has a pending change"),
+    key: `rule change ${name}`,
+    text: describePending(pending),
+    remedy: `${hasFailed ? "Check the rule and save it again" : "Bring its nodes back"}, or cancel the change.`,
+    sinceMs: Date.parse(pending.since),
+    causes: hasFailed ? [] : pending.nodes.map(({ node }) => nodeProblemKey(node)),
   };
 }
 

@@ -1,5 +1,6 @@
 import type { ProblemSource } from "@pi-controller/feature/problems";
 import type { State } from "@pi-controller/feature/state";
+import type { RuleState } from "../changes/progress.ts";
 import type { LocalRules } from "../node/local-rules.ts";
 import type { LostRules } from "../node/lost-rules.ts";
 import type { RulesComponents } from "../ports.ts";
@@ -11,6 +12,7 @@ interface Components extends Pick<RulesComponents, "devices" | "documents" | "no
   readonly lostRules: Pick<LostRules, "all">;
   /** True until the first attempt to load this node's rules has ended. */
   readonly isLoading: () => boolean;
+  readonly states: () => readonly RuleState[];
 }
 
 /** The code that judges rules is loaded only if the mesh has any. */
@@ -22,9 +24,11 @@ export function ruleProblems(components: Components): ProblemSource {
     async onRequest() {
       const own = local()?.problems.others() ?? [];
       const published = publishedRules(components);
-      if (published.length === 0) return own;
+      const pending = components.states().filter(({ waiting }) => waiting.length > 0);
+      if (published.length + pending.length === 0) return own;
       const { publishedProblems } = await import("./published-rules.ts");
-      return [...own, ...publishedProblems(components, published, isLoading() ? [] : lostRules.all())];
+      const lost = isLoading() ? [] : lostRules.all();
+      return [...own, ...publishedProblems(components, { published, pending, lost })];
     },
   };
 }

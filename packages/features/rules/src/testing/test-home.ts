@@ -10,7 +10,7 @@ import type {
 } from "@pi-controller/device-model";
 import type { FeatureContext } from "@pi-controller/feature";
 import type { StateDisk, StoredText } from "@pi-controller/feature/state";
-import { memoryState, type PeerParts, TestMesh } from "@pi-controller/feature/testing";
+import { MemoryDisk, memoryState, type PeerParts, TestMesh } from "@pi-controller/feature/testing";
 import type { CallContext } from "@pi-controller/procedures";
 import { Emitter } from "@pi-controller/runtime";
 import { type Access, MeshError } from "@pi-controller/schema";
@@ -19,6 +19,7 @@ import { type RulesFeature, rulesFeature } from "../feature.ts";
 import { manifest } from "../manifest.ts";
 import type { RulesComponents, RulesPorts } from "../ports.ts";
 // The feature imports these on first use, which takes real time, during which the virtual clock would run away.
+import "../changes/rule-changes.ts";
 import "../engine/sequence-rule.ts";
 import "../explain.ts";
 import "../node/local-rules.ts";
@@ -74,6 +75,7 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
   /** The nodes that cannot write their rules. */
   readonly fullDisks = new Set<string>();
   jobError: MeshError | undefined;
+  readonly #otherFiles = new Map<string, MemoryDisk>();
   readonly #raised = new Set<string>();
   readonly #definitions = new Emitter<void>(rethrow);
   readonly #outageNews = new Emitter<void>(rethrow);
@@ -156,9 +158,15 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
     for (const { kind, name } of this.infos) if (kind !== "sensor") this.report(name, 0);
   }
 
-  static async start(at = "2026-01-05T00:00:00Z"): Promise<TestHome> {
+  static async start(
+    at = "2026-01-05T00:00:00Z",
+    nodes: readonly (string | { readonly name: string; readonly id: string })[] = [
+      { name: "house", id: HOUSE },
+      { name: "shed", id: SHED },
+    ],
+  ): Promise<TestHome> {
     const home = new TestHome(at);
-    await home.add({ name: "house", id: HOUSE }, { name: "shed", id: SHED });
+    await home.add(...nodes);
     return home;
   }
 
@@ -258,6 +266,22 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
     return { ...peer.contextOf(manifest), ...this.#portsOf(peer) };
   }
 
+  /** Like `TestNode.copyCard`, with the files that are in memory. */
+  copyCard(name: string): () => void {
+    const node = this.node(name);
+    const restoreDocuments = node.copyCard();
+    const rules = this.disks.get(node.id);
+    const { texts } = this.#otherFilesOf(node.id);
+    const copy = new Map(texts);
+    return () => {
+      restoreDocuments();
+      if (rules === undefined) this.disks.delete(node.id);
+      else this.disks.set(node.id, rules);
+      texts.clear();
+      for (const [file, text] of copy) texts.set(file, text);
+    };
+  }
+
   #diskOf(node: string): StateDisk {
     const requireSpace = (): void => {
       if (this.fullDisks.has(node)) throw new MeshError("UNAVAILABLE", "The disk is full");
@@ -276,7 +300,15 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
       checkWritable: async () => requireSpace(),
       copyAside: async () => requireSpace(),
     };
-    return { open: () => file, list: async () => [] };
+    const others = this.#otherFilesOf(node);
+    const isRules = ({ name }: { readonly name: string }) => name === manifest.stateFiles.rules.name;
+    return { open: (each) => (isRules(each) ? file : others.open(each)), list: async () => [] };
+  }
+
+  #otherFilesOf(node: string): MemoryDisk {
+    const disk = this.#otherFiles.get(node) ?? new MemoryDisk();
+    this.#otherFiles.set(node, disk);
+    return disk;
   }
 
   #portsOf({ eventLog, node }: PeerParts): RulesPorts {

@@ -1,9 +1,29 @@
-// Deleting or disabling the share of a node that is down. The user signs that, because any member can write to the mesh document.
+// How release 0.3.0 deletes or disables the share of a node that is down. The user signs that, because any member can write to the mesh document.
 import { hash } from "node:crypto";
+import { defineCollection } from "@pi-controller/document";
 import { SignedCollection } from "@pi-controller/feature/signed-collection";
-import type { Access } from "@pi-controller/schema";
-import type { RuleSignaturesContext } from "./ports.ts";
-import { type Withdrawal, withdrawalKey, withdrawalsCollection } from "./published.ts";
+import { type Access, nodeIdSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import { ruleNameSchema } from "../contract/index.ts";
+import type { RuleSignaturesContext } from "../ports.ts";
+
+const withdrawalSchema = z.object({
+  node: nodeIdSchema,
+  name: ruleNameSchema,
+  /** See `versionOf`. It keeps a withdrawal from being used against a later version. */
+  version: z.string().max(64),
+  /** `release`: an edit has taken the node's last output. */
+  action: z.enum(["delete", "disable", "release"]),
+  signature: z.string().max(8_192),
+});
+export type Withdrawal = z.infer<typeof withdrawalSchema>;
+
+/** In the mesh document, by `withdrawalKey`: what nodes that were down must do with their shares. */
+export const withdrawalsCollection = defineCollection({ name: "rule-withdrawals", schema: withdrawalSchema });
+
+export function withdrawalKey({ name, node }: Pick<Withdrawal, "name" | "node">): string {
+  return `${node}/${name}`;
+}
 
 export function withdrawalDigest({ action, name, node, version }: Omit<Withdrawal, "signature">): string {
   return hash("sha256", `rule-withdrawal\n${node}\n${name}\n${action}\n${version}`);

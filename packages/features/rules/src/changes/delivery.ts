@@ -1,0 +1,213 @@
+import { MAX_RECORD_LENGTH } from "@pi-controller/document";
+import { type CallContext, lacksCapability } from "@pi-controller/procedures";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import { forgetWithdrawals, saveAtOlderNode, withdrawAt } from "../compat/older-nodes.ts";
+import type { Rule } from "../contract/index.ts";
+import * as messages from "../messages.ts";
+import { briefly, explained, isUnanswered } from "../node-calls.ts";
+import type { RulesComponents } from "../ports.ts";
+import { type Change, isShared } from "../published.ts";
+import { digestOfSpec, fingerprintOf, rankOf, specOfChange, submissionFor, targetsOf } from "./change.ts";
+import { publishedAt, type RuleState } from "./progress.ts";
+import type { Draft, RuleChanges } from "./rule-changes.ts";
+
+/** What the user asks for. */
+export type Request = Pick<Change, "action" | "isCancellation" | "rule">;
+
+/** The rule as each node that has applied the change shows it. */
+export type Answers = ReadonlyMap<NodeId, Rule | null>;
+
+export interface DeliveryComponents extends RulesComponents {
+  readonly changes: Pick<RuleChanges, "awaitReports" | "commit" | "stateOf">;
+}
+
+/** Takes one change to the nodes of a rule. The caller checks the user's rights first. */
+export class Delivery {
+  readonly #components: DeliveryComponents;
+  readonly #state: RuleState;
+  readonly #draft: Draft;
+  readonly #call: CallContext;
+  readonly #answers = new Map<NodeId, Rule | null>();
+  /** The nodes that are down, or have not answered. */
+  readonly #absent: Set<NodeId>;
+  #mayPend = true;
+
+  constructor(components: DeliveryComponents, state: RuleState, request: Request, call: CallContext) {
+    const { membership, nodes } = components;
+    const { name } = state;
+    const replaces = Object.fromEntries(
+      nodes.all().flatMap((node) => {
+        const copy = publishedAt(components, node, name);
+        return copy === undefined ? [] : [[node, copy.revision] as const];
+      }),
+    );
+    const concerned = [...new Set([...targetsOf(request), ...Object.keys(replaces)])];
+    const olderNodes = concerned.filter((node) => lacksCapability(membership, node, "rule-changes"));
+    const gainsNode = targetsOf(request).some((node) => !(node in replaces));
+    this.#components = components;
+    this.#state = state;
+    this.#draft = { ...request, name, replaces, olderNodes, ...earlierOf(state, request, { gainsNode }) };
+    this.#call = call;
+    this.#absent = new Set(concerned.filter((node) => !nodes.isAlive(node)));
+  }
+
+  /**
+   * Stores a text once all its nodes that are up have accepted it.
+   *
+   * @throws MeshError whose message says so if the change was stored nevertheless
+   */
+  async save({ allowPending }: { readonly allowPending: boolean }): Promise<Answers> {
+    const { olderNodes } = this.#draft;
+    const targets = targetsOf(this.#draft);
+    // A node of an earlier release would neither fetch the text, nor keep its block during a move.
+    this.#mayPend = allowPending && olderNodes.length === 0;
+    const isLeftBehind = (node: NodeId) =>
+      !targets.includes(node) && (targets.length > 1 || isShared(this.#state.running));
+    const missing = [...this.#absent].find((node) => !isLeftBehind(node));
+    if (missing !== undefined && !this.#mayPend) {
+      const name = this.#components.nodes.nameOf(missing);
+      throw new MeshError(
+        "UNAVAILABLE",
+        `${name} is down, so nothing was changed. Save the rule when it is back`,
+      );
+    }
+    await Promise.all(targets.map((node) => this.#check(node)));
+    for (const node of targets.filter((each) => olderNodes.includes(each))) await this.#saveAtOlderNode(node);
+    await this.#deliverInOrder(await this.#commit());
+    return this.#answers;
+  }
+
+  /** Disables or deletes the rule on each of its nodes, whatever the others do. @throws MeshError naming a node that has failed */
+  async withdraw(): Promise<Answers> {
+    const { action, name, replaces } = this.#draft;
+    const holders = [...new Set([...targetsOf(this.#draft), ...Object.keys(replaces)])];
+    const change = await this.#commit().catch((error: unknown) => {
+      if (this.#absent.size + this.#state.waiting.length > 0) throw error;
+    });
+    if (change !== undefined) await this.#deliver(change, holders);
+    // A login that cannot sign, or a disk that takes no record, must not keep anybody from stopping a rule.
+    else for (const node of holders) await this.#withdrawAt({ action, name, node });
+    return this.#answers;
+  }
+
+  /** Replaces the pending change, which needs no node. */
+  async cancel(): Promise<void> {
+    const { name, olderNodes } = this.#draft;
+    const change = await this.#commit();
+    await forgetWithdrawals(this.#components, name, olderNodes);
+    if (change.action === "keep") return;
+    for (const { node } of this.#components.changes.stateOf(name).waiting)
+      if (olderNodes.includes(node) && !this.#absent.has(node)) await this.#saveAtOlderNode(node);
+    await this.#deliverInOrder(change);
+  }
+
+  #commit(): Promise<Change> {
+    const { change: base, intended, running } = this.#state;
+    const before = [...running, ...intended].map(({ spec }) => spec);
+    return this.#components.changes.commit(
+      this.#draft,
+      { base, rank: rankOf(this.#draft, before) },
+      this.#call,
+    );
+  }
+
+  #isNewAt(node: NodeId): boolean {
+    return this.#draft.action === "create" && !(node in this.#draft.replaces);
+  }
+
+  async #check(node: NodeId): Promise<void> {
+    const { calls, nodes } = this.#components;
+    const submission = submissionFor(this.#draft, node);
+    if (submission === undefined || this.#absent.has(node)) return;
+    const check = this.#isNewAt(node) ? messages.checkAddAtNode : messages.checkReplaceAtNode;
+    const isRemote = node !== nodes.self;
+    try {
+      await calls.call(check, submission, this.#mayPend && isRemote ? briefly(this.#call) : this.#call);
+    } catch (error) {
+      if (this.#mayPend && isRemote && isUnanswered(error)) return void this.#absent.add(node);
+      if (targetsOf(this.#draft).length === 1) throw error;
+      throw explained(error, `${nodes.nameOf(node)} did not accept the rule, so nothing was changed`);
+    }
+  }
+
+  async #saveAtOlderNode(node: NodeId): Promise<void> {
+    const submission = submissionFor(this.#draft, node);
+    if (submission === undefined) return;
+    const options = { isNew: this.#isNewAt(node) };
+    this.#answers.set(node, await saveAtOlderNode(this.#components, submission, options, this.#call));
+  }
+
+  async #withdrawAt({
+    action,
+    name,
+    node,
+  }: Pick<Change, "action" | "name"> & { node: NodeId }): Promise<void> {
+    const kind = action === "delete" || action === "disable" ? action : "release";
+    const rule = await withdrawAt(this.#components, { action: kind, name, node }, this.#call);
+    if (rule !== undefined) this.#answers.set(node, rule);
+  }
+
+  /** The nodes that lose the rule come last, so that it is never missing. */
+  async #deliverInOrder(change: Change): Promise<void> {
+    const targets = targetsOf(change);
+    const leaving = Object.keys(change.replaces).filter((node) => !targets.includes(node));
+    await this.#deliver(change, targets);
+    await this.#deliver(change, leaving);
+  }
+
+  async #deliver(change: Change, nodes: readonly NodeId[]): Promise<void> {
+    const results = await Promise.allSettled(nodes.map((node) => this.#deliverTo(change, node)));
+    for (const [index, result] of results.entries())
+      if (result.status === "rejected") throw explained(result.reason, this.#outcome(nodes[index] ?? ""));
+  }
+
+  async #deliverTo(change: Change, node: NodeId): Promise<void> {
+    const { calls, changes } = this.#components;
+    const { action, name, olderNodes } = change;
+    if (olderNodes.includes(node)) {
+      const isSaved = action !== "disable" && targetsOf(change).includes(node);
+      return isSaved ? undefined : this.#withdrawAt({ action, name, node });
+    }
+    if (this.#absent.has(node)) return;
+    // Half of the time is left, so that the caller learns that the change is pending.
+    const call = this.#mayPend ? { ...this.#call, timeoutMs: this.#call.timeoutMs / 2 } : this.#call;
+    const answer = await calls.call(messages.applyAtNode, { node, change }, call).catch((error: unknown) => {
+      if (!this.#mayPend || !isUnanswered(error)) throw error;
+    });
+    if (answer === undefined || answer.state === "pending") return;
+    await changes.awaitReports(change, [node]);
+    if (answer.state === "failed") throw new MeshError(answer.code, answer.message);
+    this.#answers.set(node, answer.rule);
+  }
+
+  #outcome(failed: NodeId): string {
+    const { nodes } = this.#components;
+    const { action } = this.#draft;
+    const done = action === "delete" || action === "disable" ? `${action}d` : "saved";
+    const others = Array.from(this.#answers.keys(), (node) => nodes.nameOf(node));
+    const what = others.length === 0 ? `was not ${done}` : `was ${done} on ${others.join(" and ")}, but not`;
+    return `The rule ${what} on ${nodes.nameOf(failed)}. The change stays pending until it is applied, replaced or cancelled`;
+  }
+}
+
+/** What a cancellation goes back to. Only a text that this node has verified counts, because that signs it again. */
+function earlierOf(
+  { change, running, waiting }: RuleState,
+  request: Request,
+  { gainsNode }: { readonly gainsNode: boolean },
+): Pick<Change, "earlier" | "earlierRule"> {
+  const fitting = (earlierRule: Change["earlierRule"]) =>
+    earlierRule && JSON.stringify([request, earlierRule]).length < MAX_RECORD_LENGTH / 2 && { earlierRule };
+  if (waiting.length > 0)
+    return {
+      ...(change?.earlier !== undefined && { earlier: change.earlier }),
+      ...fitting(change?.earlierRule),
+    };
+  if (running.length === 0) return { earlier: null };
+  const spec = change && specOfChange(change);
+  if (spec === undefined || running.some((copy) => fingerprintOf(copy.spec) !== fingerprintOf(spec)))
+    return {};
+  const { followsZone, nodes = [], text = "" } = change?.rule ?? {};
+  const earlierRule = { text, nodes, ...(followsZone && { followsZone }) };
+  return { earlier: digestOfSpec(spec), ...(gainsNode && fitting(earlierRule)) };
+}

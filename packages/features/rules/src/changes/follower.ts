@@ -1,0 +1,211 @@
+import type { NodeReport, NodeStatuses } from "@pi-controller/feature/node-status";
+import type { VersionedCollection } from "@pi-controller/feature/versioned-collection";
+import { demand } from "@pi-controller/procedures";
+import { Reconciler } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import type { LocalRules } from "../node/local-rules.ts";
+import type { RulesComponents } from "../ports.ts";
+import type { Change } from "../published.ts";
+import {
+  blockedOutputsOf,
+  digestOfChange,
+  fingerprintOf,
+  rightToMake,
+  specOfChange,
+  submissionFor,
+  targetsOf,
+} from "./change.ts";
+import type { Memory } from "./memory.ts";
+import { publishedAt, statusAt } from "./progress.ts";
+import { type Applied, concerns, endedBlocks, verdictOn } from "./verdict.ts";
+
+export type OwnRules = Pick<LocalRules, "delete" | "disable" | "find" | "held" | "replace">;
+
+export interface FollowerComponents extends RulesComponents {
+  readonly local: () => Promise<OwnRules>;
+  readonly statuses: NodeStatuses;
+  readonly accepted: Pick<Memory<Change>, "all" | "get">;
+  readonly applied: Memory<Applied>;
+  readonly records: Pick<VersionedCollection<Change>, "problemOf" | "unverified">;
+}
+
+interface Failure {
+  readonly change: Change;
+  readonly error: MeshError;
+}
+
+const REFUSALS = {
+  "unseen-edit": "The rule was changed through an older release in the meantime",
+  "unseen-block": "That would end a block which its author had not seen",
+} as const;
+
+/** Errors of the disk, whose end no event announces. */
+const PASSING = ["UNAVAILABLE", "RESOURCE_EXHAUSTED"];
+
+/** Applies the accepted changes to this node's rules, and reports how far it has come. */
+export class Follower {
+  readonly #components: FollowerComponents;
+  readonly #failures = new Map<string, Failure>();
+  readonly #settled = new WeakSet<Change>();
+  readonly #passes: Reconciler;
+  /** Separate, because a write to the document can wait for other nodes, and outputs wait for a pass. */
+  readonly #reports: Reconciler;
+
+  constructor(components: FollowerComponents) {
+    this.#components = components;
+    this.#passes = new Reconciler(components, {
+      pass: () => this.#pass(),
+      failureMessage: "Could not apply the changes of rules",
+    });
+    this.#reports = new Reconciler(components, {
+      pass: () => this.#report(),
+      failureMessage: "Could not report which changes of rules this node has applied",
+    });
+  }
+
+  /** Resolves once it has tried all changes that are accepted by now. Never rejects. */
+  catchUp(): Promise<void> {
+    this.#passes.trigger();
+    return this.#passes.caughtUp();
+  }
+
+  /** Like `catchUp`, and also reports. @returns why this rule's change has failed, if it has */
+  async follow(name: string): Promise<MeshError | undefined> {
+    await this.catchUp();
+    await this.#reports.caughtUp();
+    return this.#failures.get(name)?.error;
+  }
+
+  async stop(): Promise<void> {
+    this.#passes.stop();
+    this.#reports.stop();
+    await this.#passes.settled();
+  }
+
+  /** One change can depend on another, as a rule does on a sequence, so it goes on for as long as any succeeds. */
+  async #pass(): Promise<void> {
+    let open = this.#open();
+    for (let before = Infinity; open.length > 0 && open.length < before; open = this.#open()) {
+      before = open.length;
+      for (const change of open) if (!this.#passes.isStopped) await this.#try(change);
+    }
+    this.#reports.trigger();
+  }
+
+  /** The changes that this node has yet to apply, with blocks first. */
+  #open(): Change[] {
+    const { accepted, applied, nodes } = this.#components;
+    const blocks = (change: Change) => Number(blockedOutputsOf(specOfChange(change)).length > 0);
+    const open = accepted.all().filter((change) => {
+      if (this.#settled.has(change)) return false;
+      const last = applied.get(change.name);
+      const isApplied = last && (last.version > change.version || last.digest === digestOfChange(change));
+      if (isApplied !== true && concerns(change, nodes.self, last)) return true;
+      this.#settled.add(change);
+      this.#failures.delete(change.name);
+      return false;
+    });
+    return open.sort((one, other) => blocks(other) - blocks(one));
+  }
+
+  async #try(change: Change): Promise<void> {
+    const { accepted, applied, local } = this.#components;
+    const { lineage, name, version } = change;
+    if (accepted.get(name) !== change) return;
+    try {
+      const rules = await local();
+      const isDone = await this.#apply(change, rules);
+      this.#failures.delete(name);
+      if (!isDone) return this.#passes.retryLater();
+      const result = fingerprintOf(rules.held(name)?.spec);
+      await applied.put(name, { version, lineage, digest: digestOfChange(change), result });
+    } catch (cause) {
+      const isExpected = cause instanceof MeshError;
+      if (!isExpected) this.#components.logger.error({ error: cause, rule: name }, "Could not change a rule");
+      const error = isExpected ? cause : new MeshError("INTERNAL", "It ran into an unexpected error");
+      this.#failures.set(name, { change, error });
+      if (PASSING.includes(error.code)) this.#passes.retryLater();
+    }
+  }
+
+  /** @returns false if it has to wait for another node */
+  async #apply(change: Change, rules: OwnRules): Promise<boolean> {
+    const { applied, nodes } = this.#components;
+    const { name } = change;
+    const stored = rules.held(name);
+    const situation = {
+      self: nodes.self,
+      held: stored?.spec,
+      revision: (stored ?? publishedAt(this.#components, nodes.self, name))?.revision,
+      applied: applied.get(name),
+    };
+    if (change.rule !== undefined && specOfChange(change) === undefined)
+      throw new MeshError("UNIMPLEMENTED", "It cannot read this rule: upgrade it first");
+    const verdict = verdictOn(change, situation);
+    if (verdict === "done") return true;
+    if (verdict !== "apply") throw new MeshError("FAILED_PRECONDITION", REFUSALS[verdict]);
+    const ended = endedBlocks(change, situation);
+    this.#requireSuccessors(name, ended);
+    if (ended.length > 0 && this.#isBlockOnItsWay(change)) return false;
+    await this.#carryOut(change, rules);
+    return true;
+  }
+
+  async #carryOut(change: Change, rules: OwnRules): Promise<void> {
+    const { applied, evidence, nodes } = this.#components;
+    const { action, name, signature } = change;
+    const requester = await evidence.verifyIntent(signature, digestOfChange(change), { isLasting: true });
+    const signer = { requester };
+    const stored = rules.held(name);
+    demand(requester, rightToMake(change));
+    if (action === "create" && stored !== undefined)
+      demand(requester, rightToMake({ action: "update", name }));
+    const submission = submissionFor(change, nodes.self);
+    if (submission === undefined && (action === "delete" || change.rule !== undefined))
+      return rules.delete(name, signer);
+    if (action === "disable" && stored !== undefined) {
+      // This comes first and alone, so that it works even if the node would refuse the text.
+      await rules.disable(name, signer);
+      const result = fingerprintOf(rules.held(name)?.spec);
+      if (result === fingerprintOf(specOfChange(change))) return;
+      await applied.put(name, { version: 0, digest: "", ...applied.get(name), result });
+    }
+    if (submission === undefined) return;
+    await rules.replace({ ...submission, replaces: rules.held(name)?.revision ?? null }, signer);
+  }
+
+  /** @throws MeshError if another rule was to block one of these outputs, and has failed */
+  #requireSuccessors(name: string, outputs: readonly string[]): void {
+    for (const { change } of this.#failures.values()) {
+      const output = blockedOutputsOf(specOfChange(change)).find((each) => outputs.includes(each));
+      if (output === undefined || change.name === name) continue;
+      const message = `It keeps blocking ${output} until it can run the rule ${change.name}`;
+      throw new MeshError("FAILED_PRECONDITION", message);
+    }
+  }
+
+  /** Whether a blocking rule moves away from this node, and has not arrived on all its new ones. */
+  #isBlockOnItsWay(change: Change): boolean {
+    const { nodes } = this.#components;
+    const targets = targetsOf(change).filter((node) => nodes.all().includes(node));
+    if (targets.includes(nodes.self) || blockedOutputsOf(specOfChange(change)).length === 0) return false;
+    return targets.some((node) => statusAt(this.#components, change, node).state !== "applied");
+  }
+
+  async #report(): Promise<void> {
+    const { accepted, applied, nodes, records, statuses } = this.#components;
+    const failed = new Map<string, NodeReport["failed"]>();
+    const fail = (change: Change, problem: string) =>
+      failed.set(change.name, { version: change.version, digest: digestOfChange(change), problem });
+    for (const { change, error } of this.#failures.values()) fail(change, error.message);
+    for (const change of records.unverified()) {
+      if (!concerns(change, nodes.self, applied.get(change.name))) continue;
+      if ((await records.problemOf(change)) !== undefined)
+        fail(change, "The signature of the change is not valid");
+    }
+    for (const name of new Set([...accepted.all().map((each) => each.name), ...failed.keys()])) {
+      const report = { applied: applied.get(name), failed: failed.get(name) };
+      if ((report.applied ?? report.failed) !== undefined) await statuses.publish(name, report);
+    }
+  }
+}

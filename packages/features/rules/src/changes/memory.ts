@@ -1,0 +1,47 @@
+import type { StateMap } from "@pi-controller/feature/state";
+import type { Logger, Unsubscribe } from "@pi-controller/runtime";
+
+/** Versioned entries in a state file. It goes on in memory if the file fails, because a rule must be disabled even on a bad disk. */
+export class Memory<Entry extends { readonly version: number }> {
+  readonly #logger: Logger;
+  readonly #file: StateMap<Entry>;
+  readonly #entries = new Map<string, Entry>();
+
+  constructor(logger: Logger, file: StateMap<Entry>) {
+    this.#logger = logger;
+    this.#file = file;
+  }
+
+  /** Never rejects. A file that is unreadable now is read later, until the result is called. */
+  async load(): Promise<Unsubscribe> {
+    await this.#file.load().then(
+      () => this.#read(),
+      (error: unknown) => this.#logger.warn({ error }, "Could not read the changes of rules"),
+    );
+    return this.#file.onReadable(() => {
+      this.#read();
+      return this.#file.replace(this.#entries);
+    });
+  }
+
+  all(): Entry[] {
+    return [...this.#entries.values()];
+  }
+
+  get(name: string): Entry | undefined {
+    return this.#entries.get(name);
+  }
+
+  /** Never rejects. */
+  async put(name: string, entry: Entry): Promise<void> {
+    this.#entries.set(name, entry);
+    await this.#file.replace(this.#entries).catch((error: unknown) => {
+      this.#logger.warn({ error, rule: name }, "Could not save the change of a rule");
+    });
+  }
+
+  #read(): void {
+    for (const [name, entry] of this.#file.all())
+      if (entry.version > (this.get(name)?.version ?? -Infinity)) this.#entries.set(name, entry);
+  }
+}

@@ -1,0 +1,317 @@
+import { refusal } from "@pi-controller/feature/testing";
+import { describe, expect, it, vi } from "vitest";
+import {
+  cancelRuleChange,
+  createRule,
+  deleteRule,
+  disableRule,
+  enableRule,
+  getRule,
+  listRules,
+  updateRule,
+} from "../contract/index.ts";
+import { changesCollection, rulesCollection } from "../published.ts";
+import { type Body, block, is, keep, set, when } from "../testing/sample-rules.ts";
+import { HOUSE, MINUTE, SHED, TestHome } from "../testing/test-home.ts";
+
+const name = "rule";
+const closed = is("door", "closed");
+const watering = when(closed, set("pump", "on"));
+const edited = { ...watering, displayName: "Edited" };
+const onShed = { node: SHED, name: "shed", state: "pending" };
+
+const save = (home: TestHome, body: Body, user = "ada") =>
+  home.call(updateRule, { name, ...body, allowPending: true }, { user });
+const list = (home: TestHome) => home.call(listRules, {});
+const changesIn = (home: TestHome) => home.node(HOUSE).documents.mesh.collection(changesCollection);
+const problemsOf = async (home: TestHome) => home.peer(HOUSE).features.rules.problems?.onRequest?.();
+
+async function shedOff(body: Body | null = watering): Promise<TestHome> {
+  const home = await TestHome.start();
+  if (body !== null) await home.create(body);
+  await home.stop(SHED);
+  return home;
+}
+
+async function bringBack(home: TestHome): Promise<void> {
+  await home.start(SHED);
+  await home.clock.advance(5_000);
+}
+
+describe("while a rule's only node is off", () => {
+  it("a save is refused unless the caller allows a pending one", async () => {
+    const home = await shedOff();
+    await expect(home.call(updateRule, { name, ...edited })).rejects.toThrow(
+      refusal("UNAVAILABLE", "shed is down, so nothing was changed"),
+    );
+    expect((await home.rule()).pending).toBeUndefined();
+  });
+
+  it("an edit says for which node it is pending, and since when", async () => {
+    const home = await shedOff();
+    const since = new Date(home.clock.now()).toISOString();
+    const pending = {
+      status: "unknown",
+      displayName: "Edited",
+      pending: { change: "update", since, nodes: [onShed] },
+    };
+    expect(await save(home, edited)).toMatchObject(pending);
+    await home.clock.advance(MINUTE);
+    expect(await list(home)).toMatchObject({ items: [pending] });
+  });
+
+  it("a pending change is a problem", async () => {
+    const home = await shedOff();
+    await home.call(deleteRule, { name });
+    expect(await problemsOf(home)).toContainEqual(
+      expect.objectContaining({ text: expect.stringContaining("Deleting the rule is pending on shed") }),
+    );
+  });
+
+  it("a deleted rule is listed apart from the others", async () => {
+    const home = await shedOff();
+    await home.call(deleteRule, { name });
+    expect(await list(home)).toMatchObject({
+      items: [],
+      deleting: [{ name, pending: { change: "delete", nodes: [onShed] } }],
+    });
+  });
+
+  it("deleting takes the right to delete any rule, because one for its name would end first", async () => {
+    const home = await shedOff();
+    home.deny("kim", (access) => access.verb === "delete" && access.name === undefined);
+    await expect(home.call(deleteRule, { name }, { user: "kim" })).rejects.toThrow("Not allowed");
+  });
+
+  it("a pending block cannot be taken back by somebody who may not end it", async () => {
+    const home = await shedOff();
+    await save(home, block(closed, "pump"));
+    home.deny("kim", ({ resource }) => resource === "device-blocks");
+    await expect(home.call(cancelRuleChange, { name }, { user: "kim" })).rejects.toThrow("Not allowed");
+  });
+
+  it("enabling signs the verified text, and not a forged copy", async () => {
+    const home = await shedOff({ ...watering, enabled: false });
+    const copies = home.node(SHED).documents.own.collection(rulesCollection);
+    for (const copy of copies.all())
+      await copies.put(name, { ...copy, spec: { ...copy.spec, displayName: "Forged" } });
+    home.mergeDocuments();
+    await expect(home.call(enableRule, { name, allowPending: true })).rejects.toThrow("save it as enabled");
+  });
+
+  it("its alarm ends when it is disabled", async () => {
+    const home = await TestHome.start();
+    await home.create({ while: closed, alert: { title: "Look" }, node: SHED });
+    await home.feed("door", 1, 1);
+    await home.stop(SHED);
+    const { alarms } = home.peer(HOUSE).features.rules;
+    const before = alarms.byDevice().size;
+    await home.call(disableRule, { name });
+    expect([before, alarms.byDevice().size]).toEqual([1, 0]);
+  });
+});
+
+describe("a node that returns", () => {
+  it("runs a rule that was created meanwhile", async () => {
+    const home = await shedOff(null);
+    await home.call(createRule, { name, ...watering, allowPending: true });
+    await bringBack(home);
+    await home.feed("door", 1);
+    expect([home.isOn("pump"), (await home.rule()).pending]).toEqual([true, undefined]);
+  });
+
+  it("runs a rule that was enabled meanwhile", async () => {
+    const home = await shedOff();
+    await home.call(disableRule, { name });
+    await home.call(enableRule, { name, allowPending: true });
+    await bringBack(home);
+    expect(await home.rule()).toMatchObject({ status: "active" });
+  });
+
+  it("keeps an edit that was disabled before it could apply it", async () => {
+    const home = await shedOff();
+    await save(home, edited);
+    await home.call(disableRule, { name });
+    await bringBack(home);
+    expect(await home.rule()).toMatchObject({ status: "disabled", displayName: "Edited" });
+  });
+
+  it("switches nothing on for a rule that was disabled meanwhile", async () => {
+    const home = await shedOff(keep(closed, "pump"));
+    await home.call(disableRule, { name });
+    await home.feed("door", 1);
+    await home.start(SHED, { catchUpMs: 5_000 });
+    await home.clock.advance(4_000);
+    const whileCatchingUp = home.wanted("pump");
+    await home.clock.advance(MINUTE);
+    expect([whileCatchingUp, home.wanted("pump")]).toEqual([undefined, undefined]);
+  });
+
+  it("has its first block in force before its outputs may start", async () => {
+    const home = await shedOff(null);
+    await home.call(createRule, { name, ...block(closed, "pump"), allowPending: true });
+    await home.start(SHED, { catchUpMs: 5_000 });
+    const setBlock = vi.spyOn(home.devices.blocks, "set");
+    const started = home.peer(SHED).features.rules.started();
+    expect(await home.run(started.then(() => setBlock.mock.lastCall?.[1]))).toMatchObject({
+      targets: [{ device: "pump" }],
+    });
+  });
+
+  it("runs its rules from its own file if it is alone", async () => {
+    const home = await shedOff();
+    await home.stop(HOUSE);
+    await bringBack(home);
+    await home.feed("door", 1);
+    expect(home.isOn("pump")).toBe(true);
+  });
+
+  it("ignores a change that a member has altered", async () => {
+    const home = await shedOff();
+    await home.call(disableRule, { name });
+    await home.stop(HOUSE);
+    for (const change of changesIn(home).all())
+      await changesIn(home).put(name, { ...change, action: "delete" });
+    home.mergeDocuments();
+    await bringBack(home);
+    expect(await home.call(getRule, { name })).toMatchObject({ status: "active" });
+  });
+
+  it("ignores an older version that a member has put back", async () => {
+    const home = await TestHome.start();
+    await home.create(watering);
+    const old = changesIn(home).all();
+    await home.call(disableRule, { name });
+    for (const node of [HOUSE, SHED]) await home.stop(node);
+    for (const change of old) await changesIn(home).put(name, change);
+    home.mergeDocuments();
+    await bringBack(home);
+    expect(await home.call(getRule, { name })).toMatchObject({ status: "disabled" });
+  });
+});
+
+describe("a change that its node cannot apply", () => {
+  async function failed() {
+    const home = await shedOff();
+    await save(home, keep({ device: "air", above: 30 }, "pump"));
+    const addAgain = home.deleteDevice("air");
+    await bringBack(home);
+    return { addAgain, home };
+  }
+
+  it("is shown as failed, with the reason", async () => {
+    const { home } = await failed();
+    expect(await home.rule()).toMatchObject({
+      status: "failing",
+      pending: { nodes: [{ node: SHED, state: "failed", problem: expect.stringContaining("air") }] },
+    });
+  });
+
+  it("leaves the last good version running", async () => {
+    const { home } = await failed();
+    await home.feed("door", 1);
+    expect(home.isOn("pump")).toBe(true);
+  });
+
+  it("is applied once its cause has gone", async () => {
+    const { addAgain, home } = await failed();
+    addAgain();
+    await home.clock.advance(1_000);
+    expect((await home.rule()).pending).toBeUndefined();
+  });
+
+  it("includes one whose signer may not end the block that the node really has", async () => {
+    const home = await shedOff(block(closed, "pump"));
+    const copies = home.node(SHED).documents.own.collection(rulesCollection);
+    for (const copy of copies.all())
+      await copies.put(name, { ...copy, spec: { ...copy.spec, enabled: false } });
+    home.mergeDocuments();
+    home.deny("kim", ({ resource }) => resource === "device-blocks");
+    await home.call(deleteRule, { name }, { user: "kim" });
+    await bringBack(home);
+    expect(await home.rule()).toMatchObject({ pending: { change: "delete", nodes: [{ state: "failed" }] } });
+    expect(home.disks.has(SHED)).toBe(true);
+  });
+});
+
+describe("cancelling", () => {
+  it.each<[string, (home: TestHome) => Promise<unknown>]>([
+    ["an edit", (home) => save(home, edited)],
+    ["a move", (home) => save(home, when(closed, set("lamp", "on")))],
+    ["disabling", (home) => home.call(disableRule, { name })],
+    ["a deletion", (home) => home.call(deleteRule, { name })],
+    ["several changes", (home) => save(home, edited).then(() => home.call(disableRule, { name }))],
+  ])("%s leaves the node's file as it was", async (_what, change) => {
+    const home = await shedOff();
+    const file = home.disks.get(SHED);
+    await change(home);
+    await home.call(cancelRuleChange, { name });
+    const meanwhile = await home.rule();
+    await bringBack(home);
+    expect([meanwhile.pending, meanwhile.enabled, meanwhile.displayName]).toEqual([
+      undefined,
+      true,
+      undefined,
+    ]);
+    expect([...home.disks]).toEqual([[SHED, file]]);
+  });
+
+  it("a new rule deletes it", async () => {
+    const home = await shedOff(null);
+    await home.call(createRule, { name, ...watering, allowPending: true });
+    await home.call(cancelRuleChange, { name });
+    await bringBack(home);
+    expect([await list(home), home.disks.size]).toEqual([{ items: [] }, 0]);
+  });
+
+  it("takes the change back from the nodes that have applied it", async () => {
+    const home = await shedOff(when(closed, set("lamp", "on"), set("pump", "on")));
+    await home.call(disableRule, { name });
+    await home.call(cancelRuleChange, { name });
+    await home.feed("door", 1);
+    expect([home.isOn("lamp"), (await home.rule()).pending]).toEqual([true, undefined]);
+  });
+
+  it("a move to a node that is off brings the rule back to the node that it has left", async () => {
+    const home = await shedOff(when(closed, set("lamp", "on")));
+    await save(home, watering);
+    await home.call(cancelRuleChange, { name });
+    await bringBack(home);
+    await home.feed("door", 1);
+    expect([home.isOn("lamp"), home.isOn("pump")]).toEqual([true, false]);
+  });
+
+  it("is refused once the change is applied", async () => {
+    const home = await TestHome.start();
+    await home.create(watering);
+    await expect(home.call(cancelRuleChange, { name })).rejects.toThrow("has no pending change");
+  });
+});
+
+it("refuses an edit whose author has read another revision", async () => {
+  const home = await TestHome.start();
+  await home.create(watering);
+  let revision = "";
+  await home.call(getRule, { name }, { context: { tell: (facts) => (revision = facts.revision ?? "") } });
+  const edit = (displayName: string) =>
+    home.call(updateRule, { name, ...watering, displayName }, { context: { ifMatch: [revision] } });
+  await edit("First");
+  await expect(edit("Second")).rejects.toThrow(refusal("FAILED_PRECONDITION", "changed since you read it"));
+});
+
+it("lets a login that cannot sign disable a rule whose node is up", async () => {
+  const home = await TestHome.start();
+  await home.create(watering);
+  const context = { signIntent: () => Promise.reject(new Error("It cannot sign")) };
+  expect(await home.call(disableRule, { name }, { context })).toMatchObject({ status: "disabled" });
+});
+
+it("lists the signatures inside a pending change, so that they outlive a change of password", async () => {
+  const home = await shedOff();
+  await save(home, edited);
+  const [change] = changesIn(home).all();
+  const listed = await home.peer(HOUSE).features.rules.signedRecords?.[0]?.list();
+  expect(listed).toMatchObject(
+    [change, change?.rule].map((each) => ({ signature: each?.signature, problem: undefined })),
+  );
+});

@@ -1,0 +1,66 @@
+// The changes of rules in the mesh's list of signed records.
+import type { SignedRecord } from "@pi-controller/feature";
+import type { RuleSignaturesContext, RulesPorts } from "../ports.ts";
+import type { Change } from "../published.ts";
+import { digestOf } from "../signature.ts";
+import { digestOfChange } from "./change.ts";
+
+type Components = Pick<RuleSignaturesContext, "signatures"> & Pick<RulesPorts, "jobs">;
+
+/**
+ * A change that all its nodes have applied is history: from then on, the signature that counts is that of the rule.
+ *
+ * @param listed as their collection lists them
+ */
+export async function signedChanges(
+  components: Components,
+  listed: readonly SignedRecord[],
+  pending: readonly Change[],
+): Promise<SignedRecord[]> {
+  const records: SignedRecord[] = [];
+  for (const record of listed) {
+    const change = pending.find((each) => digestOfChange(each) === record.digest);
+    const isInEffect = record.isInEffect && record.problem === undefined;
+    if (change === undefined) {
+      records.push({ ...record, isInEffect, isObsolete: true, remove: undefined });
+      continue;
+    }
+    const description = `${record.description}, pending until its nodes have applied it`;
+    // Removing an accepted change would delete the whole rule. It can be cancelled instead.
+    const remove = record.isInEffect ? undefined : record.remove;
+    const outer = { ...record, description, isInEffect, isObsolete: false, remove };
+    records.push(outer, ...(await innerRecords(components, change, outer)));
+  }
+  return records;
+}
+
+/** No node publishes the signatures inside a pending change yet, and a change of password has to carry them over. */
+async function innerRecords(
+  { jobs, signatures }: Components,
+  { rule }: Change,
+  outer: SignedRecord,
+): Promise<SignedRecord[]> {
+  const lead = rule?.nodes[0];
+  if (rule === undefined || lead === undefined) return [];
+  const parts = [
+    { key: `${outer.key} (text)`, signature: rule.signature, digest: digestOf(lead, rule.text) },
+    ...Object.entries(rule.jobGrants).map(([job, signature]) => ({
+      key: `${outer.key} (job ${job})`,
+      signature,
+      digest: jobs.grantDigestOf?.(job, lead) ?? "",
+    })),
+  ];
+  return Promise.all(
+    parts.map(async (part) => {
+      const problem = await signatures.problemOf({ ...outer, ...part });
+      return {
+        ...outer,
+        ...part,
+        problem,
+        isInEffect: problem === undefined,
+        isObsolete: true,
+        remove: undefined,
+      };
+    }),
+  );
+}

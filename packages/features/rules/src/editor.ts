@@ -1,0 +1,325 @@
+import { canonicalJson } from "@pi-controller/document";
+import { followsAfterSave } from "@pi-controller/feature/zone-followers";
+import { type CallContext, demand, hasCapability, requireCapability } from "@pi-controller/procedures";
+import { fieldError, MeshError, type NodeId, problemText, REVISION_FIELD } from "@pi-controller/schema";
+import { digestOfSpec, fingerprintOf, rightToMake, specOfChange, targetsOf } from "./changes/change.ts";
+import { type Answers, Delivery, type Request } from "./changes/delivery.ts";
+import { publishedAt, type RuleState } from "./changes/progress.ts";
+import type { RuleChanges } from "./changes/rule-changes.ts";
+import { placeProblems } from "./check-condition.ts";
+import { checkFormulas, checkRule } from "./check-rule.ts";
+import {
+  type RuleRequest,
+  type RuleSpec,
+  ruleWithTimeZone,
+  specOf,
+  timeZoneOfRule,
+  triggersOf,
+  withOnStale,
+} from "./contract/index.ts";
+import * as messages from "./messages.ts";
+import { awaitSequence, hasCode } from "./node-calls.ts";
+import type { RulesComponents } from "./ports.ts";
+import {
+  type ChangedRule,
+  type Copies,
+  currentSpec,
+  latestFirst,
+  type PlacedRule,
+  type PlacedSpec,
+  withoutPlacement,
+} from "./published.ts";
+import { demandEffects, deviceOfRule, mayDeleteWithoutGrants } from "./rights.ts";
+import { divide } from "./shares.ts";
+import { signRule, signText } from "./signing.ts";
+
+export interface EditorComponents extends RulesComponents {
+  readonly changes: RuleChanges;
+}
+
+interface SaveOptions {
+  readonly allowPending?: boolean | undefined;
+}
+
+/** Changes rules at the node that the user is connected to: only that node can sign for them. */
+export class Editor {
+  readonly #components: EditorComponents;
+
+  constructor(components: EditorComponents) {
+    this.#components = components;
+  }
+
+  /** @throws MeshError as saving the rule would, except about its name and its jobs */
+  async checked(request: RuleRequest, call: CallContext, before?: RuleSpec): Promise<RuleSpec> {
+    const { changes, devices, location, timeZone } = this.#components;
+    const spec = ruleWithTimeZone(request, () => (before && timeZoneOfRule(before)) ?? this.#meshTimeZone());
+    // Rights come first, so that the other errors tell nothing about devices that the user may not see.
+    demandEffects(this.#components, call.requester, { after: spec });
+    await checkFormulas(devices, spec);
+    const others = changes.states().flatMap(({ intended }) => intended.map((copy) => copy.spec));
+    checkRule(this.#components, spec, others);
+    const fields = [
+      ...placeProblems(spec, { location: location() !== undefined, timeZone: timeZone() !== undefined }),
+    ];
+    if (fields.length === 0) return spec;
+    throw new MeshError("INVALID_ARGUMENT", `Invalid rule: ${problemText(fields)}`, { fields });
+  }
+
+  async create(request: RuleRequest, options: SaveOptions, call: CallContext): Promise<Answers> {
+    const { name } = request;
+    call.tell?.({ target: name });
+    const state = this.#components.changes.stateOf(name);
+    if (state.intended.length > 0)
+      throw new MeshError("ALREADY_EXISTS", `There is already a rule named ${name}`);
+    return this.#save(state, request, options, call);
+  }
+
+  /** A rule whose outputs are now on other nodes moves there. */
+  async update(request: RuleRequest, options: SaveOptions, call: CallContext): Promise<Answers> {
+    const device = deviceOfRule(this.#components, request.name);
+    const answers = await this.#save(this.#existing(request.name, call), request, options, call);
+    const keepsDevice = (device === request.name ? request.kind : request.thermostat) !== undefined;
+    if (device !== undefined && !keepsDevice) await this.#components.endGrants?.("devices", device);
+    return answers;
+  }
+
+  /** Signs only a text that this node has verified, or that the rule's nodes vouch for: any member can write to their documents. */
+  async enable(name: string, options: SaveOptions, call: CallContext): Promise<Answers> {
+    const { nodes, timeZone } = this.#components;
+    const state = this.#existing(name, call);
+    const absent = state.intended.find(({ node }) => !nodes.isAlive(node));
+    const verified = absent !== undefined || state.waiting.length > 0 ? verifiedTextOf(state) : undefined;
+    if (verified === undefined && absent !== undefined) {
+      const advice =
+        options.allowPending === true ? ". To enable the rule now, check it and save it as enabled" : "";
+      throw new MeshError(
+        "UNAVAILABLE",
+        `${nodes.nameOf(absent.node)} is down, so nothing was changed${advice}`,
+      );
+    }
+    const spec =
+      verified === undefined
+        ? await this.#definitionOf(copiesOf(state), call)
+        : withoutPlacement(currentSpec({ ...state.change?.rule, spec: verified }, timeZone()));
+    return this.update({ ...spec, enabled: true }, options, call);
+  }
+
+  async disable(name: string, call: CallContext): Promise<Answers> {
+    const state = this.#existing(name, call);
+    this.#demandControl(state, call);
+    const spec = verifiedTextOf(state);
+    const { followsZone, nodes: [lead] = [] } = state.change?.rule ?? {};
+    // The text is kept, so that the rule can be enabled while its node is off. Without a signature it is still disabled.
+    const rule =
+      spec && lead !== undefined
+        ? await signText({ ...spec, enabled: false }, lead, call).catch(() => undefined)
+        : undefined;
+    const request = rule && { rule: { ...rule, ...(followsZone && { followsZone }) } };
+    return this.#delivery(state, { action: "disable", ...request }, call).withdraw();
+  }
+
+  async delete(name: string, call: CallContext): Promise<void> {
+    const { changes, endGrants, nodes } = this.#components;
+    const state = this.#existing(name, call);
+    const device = deviceOfRule(this.#components, name);
+    // A node that is down checks the deletion when it is back, and by then a right for this name alone has ended.
+    if (state.running.some(({ node }) => !nodes.isAlive(node)))
+      demand(call.requester, { verb: "delete", resource: "rules" });
+    this.#demandControl(state, call);
+    const end = async (): Promise<void> => {
+      await endGrants?.("rules", name);
+      if (device !== undefined) await endGrants?.("devices", device);
+    };
+    // Grants end first, so that a crash cannot leave them behind, unless the deletion would then fail.
+    const endsFirst = [...state.running, ...state.intended].every(({ spec }) =>
+      mayDeleteWithoutGrants(this.#components, call.requester, spec),
+    );
+    if (endsFirst) await end();
+    await this.#delivery(changes.stateOf(name), { action: "delete" }, call).withdraw();
+    if (!endsFirst) await end();
+  }
+
+  /** Goes back to what all nodes ran before the pending change. */
+  async cancel(name: string, call: CallContext): Promise<void> {
+    const state = this.#components.changes.stateOf(name);
+    if (state.intended.length + state.waiting.length === 0) throw notFound(name);
+    if (state.waiting.length === 0)
+      throw new MeshError("FAILED_PRECONDITION", `The rule ${name} has no pending change`);
+    const request = await this.#undoing(state, call);
+    demand(call.requester, rightToMake({ ...request, name }));
+    // The nodes that have not applied the change keep what they run, so that takes no right.
+    const untouched = state.waiting.map(({ node }) => node);
+    const running = state.running.filter(({ node }) => !untouched.includes(node));
+    this.#demandControl({ running, intended: state.intended }, call, specOfChange({ ...request, name }));
+    await this.#delivery(state, { ...request, isCancellation: true }, call).cancel();
+  }
+
+  async #undoing({ change, name, running, waiting }: RuleState, call: CallContext): Promise<Request> {
+    if (change?.earlier === null) return { action: "delete" };
+    const { followsZone, nodes: [lead = ""] = [] } = change?.earlierRule ?? {};
+    const candidates = [
+      { followsZone, node: lead, spec: specOfChange({ name, rule: change?.earlierRule }) },
+      ...waiting.map(({ node }) => ({ ...publishedAt(this.#components, node, name), node })),
+    ];
+    for (const each of candidates) {
+      if (each.spec === undefined || digestOfSpec(each.spec) !== change?.earlier) continue;
+      const rule = await signRule(this.#components, each.spec, each.node, call);
+      return { action: "update", rule: { ...rule, ...(each.followsZone && { followsZone: true }) } };
+    }
+    const concerned = [...running.map(({ node }) => node), ...Object.keys(change?.replaces ?? {})];
+    if (concerned.every((node) => waiting.some((each) => each.node === node))) return { action: "keep" };
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      "Some of the rule's nodes have applied the change, and its earlier version is not known. Save the rule as it should be",
+    );
+  }
+
+  async #save(
+    state: RuleState,
+    request: RuleRequest,
+    options: SaveOptions,
+    call: CallContext,
+  ): Promise<Answers> {
+    const { nodes, timeZone } = this.#components;
+    const [latest] = latestFirst(state.intended);
+    const before = latest && currentSpec(latest, timeZone());
+    if (before !== undefined && call.isFromOlderClient === true) checkNothingDropped(before, request);
+    const spec = await this.checked(request, call, before);
+    this.#demandControl(state, call, spec);
+    const signed = await this.#placeAndSign(spec, latest?.node ?? nodes.self, call);
+    const rule = this.#followsZone(signed, request, latest)
+      ? { ...signed, followsZone: true as const }
+      : signed;
+    const delivery = this.#delivery(
+      state,
+      { action: latest === undefined ? "create" : "update", rule },
+      call,
+    );
+    const answers = await delivery.save({ allowPending: options.allowPending === true });
+    const atLead = answers.get(rule.nodes[0] ?? "");
+    if (atLead) await awaitSequence(this.#components, atLead);
+    return answers;
+  }
+
+  /** Any other node that the rule would run on must hold the same text, so that no node can choose what another runs. */
+  async #definitionOf([{ node: source, spec: published }]: Copies, call: CallContext): Promise<RuleSpec> {
+    const { calls, devices, nodes } = this.#components;
+    const { name } = published;
+    const definitionAt = async (node: NodeId): Promise<RuleSpec> => ({
+      ...specOf(await calls.call(messages.definitionAtNode, { node, name }, call)),
+      name,
+      enabled: true,
+    });
+    const spec = await definitionAt(source);
+    for (const { node } of divide(spec, devices, source).filter((share) => share.node !== source)) {
+      const theirs = await definitionAt(node).catch((error: unknown) => {
+        if (!hasCode(error, "NOT_FOUND")) throw error;
+      });
+      if (theirs === undefined || canonicalJson(withOnStale(theirs)) !== canonicalJson(withOnStale(spec)))
+        throw new MeshError(
+          "FAILED_PRECONDITION",
+          `${nodes.nameOf(node)} does not have this version of the rule. Check the rule, and save it as enabled`,
+        );
+    }
+    return spec;
+  }
+
+  #delivery(state: RuleState, request: Request, call: CallContext): Delivery {
+    return new Delivery(this.#components, state, request, call);
+  }
+
+  /** @throws MeshError NOT_FOUND; FAILED_PRECONDITION if the caller has read another revision */
+  #existing(name: string, { ifMatch }: CallContext): RuleState {
+    const state = this.#components.changes.stateOf(name);
+    if (state.intended.length === 0) throw notFound(name);
+    if (ifMatch === undefined || ifMatch.includes(revisionOf(state))) return state;
+    const fields = [{ field: REVISION_FIELD, message: "is not the current revision" }];
+    throw new MeshError("FAILED_PRECONDITION", `The rule ${name} has changed since you read it`, { fields });
+  }
+
+  /** A pending version counts too, so that its block cannot be taken back by somebody who may not end it. */
+  #demandControl(
+    { intended, running }: Pick<RuleState, "intended" | "running">,
+    { requester }: CallContext,
+    after?: RuleSpec,
+  ): void {
+    for (const { signed, spec: before } of new Set([...running, ...intended]))
+      demandEffects(this.#components, requester, { before, after, signature: signed?.signature });
+    if (after !== undefined) demandEffects(this.#components, requester, { after });
+  }
+
+  #meshTimeZone(): string {
+    const timeZone = this.#components.timeZone();
+    if (timeZone !== undefined) return timeZone;
+    throw fieldError(
+      "Invalid rule: when.timeZone",
+      "when.timeZone",
+      "is required, because the mesh has no time zone",
+    );
+  }
+
+  /** All nodes of a rule must be able to follow the mesh's zone, or their shares would run hours apart. */
+  #followsZone({ nodes }: ChangedRule, request: RuleRequest, earlier: PlacedRule | undefined): boolean {
+    const { membership, timeZone } = this.#components;
+    if (triggersOf(request).every(({ type }) => type !== "time")) return false;
+    if (nodes.some((node) => !hasCapability(membership, node, "rules-follow-zone"))) return false;
+    const zones = {
+      named: timeZoneOfRule(request),
+      before: earlier && timeZoneOfRule(currentSpec(earlier, timeZone())),
+      wasFollowing: earlier?.followsZone === true,
+    };
+    return followsAfterSave(zones, timeZone());
+  }
+
+  /** @param fallback the node for a rule that names neither a node nor a device */
+  #placeAndSign(spec: RuleSpec, fallback: NodeId, call: CallContext): Promise<ChangedRule> {
+    const { devices, membership, newId } = this.#components;
+    const shares = divide(spec, devices, fallback);
+    for (const when of triggersOf(spec)) {
+      const button = when.type === "change" && when.press !== undefined && devices.get(when.device);
+      if (button)
+        requireCapability(membership, button.node, {
+          capability: "features-0.3",
+          to: "tell short, long and double presses apart",
+        });
+    }
+    const placed = shares.length > 1 ? { ...spec, placement: { version: newId(), shares } } : spec;
+    return signRule(this.#components, placed, shares[0].node, call);
+  }
+}
+
+/** For entity tags. It follows the text, so that it also changes with an edit through an earlier release, and not when a node applies one. */
+export function revisionOf(state: RuleState): string {
+  return digestOfSpec(withoutPlacement(copiesOf(state)[0].spec)).slice(0, 16);
+}
+
+/** @throws MeshError NOT_FOUND */
+export function copiesOf({ intended, name }: Pick<RuleState, "intended" | "name">): Copies {
+  const [latest, ...others] = latestFirst(intended);
+  if (latest === undefined) throw notFound(name);
+  return [latest, ...others];
+}
+
+/** The text of the latest change, unless a node has since been given another one through an earlier release. */
+function verifiedTextOf({ change, intended }: RuleState): PlacedSpec | undefined {
+  const spec = change && specOfChange(change);
+  if (change === undefined || spec === undefined) return undefined;
+  const isCurrent = intended.every(
+    (copy) => targetsOf(change).includes(copy.node) && fingerprintOf(copy.spec) === fingerprintOf(spec),
+  );
+  return isCurrent ? spec : undefined;
+}
+
+/** A client of 0.2.0 drops these fields from a rule that it reads. @throws MeshError FAILED_PRECONDITION */
+function checkNothingDropped(before: RuleSpec, request: RuleRequest): void {
+  const dropped = (["block", "orWhen", "remindEverySeconds"] as const).find(
+    (field) => before[field] !== undefined && request[field] === undefined,
+  );
+  if (dropped === undefined) return;
+  const message = `Saving ${before.name} with an older client would remove its ${dropped}. Upgrade the client, or use the page`;
+  throw new MeshError("FAILED_PRECONDITION", message, { manual: "reference/mixed-versions#earlier-clients" });
+}
+
+function notFound(name: string): MeshError {
+  return new MeshError("NOT_FOUND", `There is no rule named ${name}`);
+}

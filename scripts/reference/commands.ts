@@ -20,6 +20,7 @@ const EXIT_MEANINGS: Readonly<Record<keyof typeof exitCodes, string>> = {
   denied: "Not logged in, or not allowed",
   notFound: "Not found",
   conflict: "Conflict: for example, the name is taken or somebody else holds the pin",
+  pending: "Saved, but pending until a node is back",
   interrupted: "Interrupted with Ctrl-C",
 };
 

@@ -105,6 +105,7 @@ async function invoke(invocation: Invocation): Promise<number> {
     csv,
     format,
     names,
+    pending: await optionsOf(procedure.name).pending?.(client, { input, output }),
     skippedQuestion,
     terminal,
     timeZone,

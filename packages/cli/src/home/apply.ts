@@ -108,5 +108,6 @@ async function reportFaults(mesh: Caller, plan: Plan, terminal: Terminal): Promi
   const affected = await affectedRuleLines(mesh, plan);
   const faults = await faultsAfter(mesh, plan);
   for (const line of new Set([...affected, ...faults.map((fault) => fault.line)])) terminal.note(`${line}\n`);
-  return faults.some(({ failsCommand }) => failsCommand) ? exitCodes.failed : exitCodes.done;
+  if (faults.some(({ failsCommand }) => failsCommand)) return exitCodes.failed;
+  return faults.some(({ isPending }) => isPending) ? exitCodes.pending : exitCodes.done;
 }

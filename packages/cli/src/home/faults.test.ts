@@ -12,6 +12,21 @@ rules:
 `;
 
 it.each([
+  ["pending", 7],
+  ["failed", 1],
+])("a rule whose change is %s makes every apply exit with %d", async (state, exitCode) => {
+  const { mesh, stored } = createMesh();
+  const pending = { change: "create", since: new Date().toISOString(), nodes: [{ name: "pi-a", state }] };
+  const store = stored.rules.set.bind(stored.rules);
+  vi.spyOn(stored.rules, "set").mockImplementation((name, item) => store(name, { ...item, pending }));
+  const { notes, terminal } = testTerminal({});
+  const options = { dryRun: false, prune: false, yes: false };
+  const apply = () => applyHome({ env: {}, mesh, terminal }, { name: "home.yaml", text }, options);
+  expect([await apply(), await apply()]).toEqual([exitCode, exitCode]);
+  expect(notes).toContainEqual(expect.stringContaining(`${state} on pi-a`));
+});
+
+it.each([
   [
     "devices",
     { state: { status: "failed", problem: "No chip" } },

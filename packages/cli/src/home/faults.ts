@@ -1,6 +1,7 @@
-import { type Caller, plainText } from "@pi-controller/cli-kit";
+import { ageText, type Caller, plainText } from "@pi-controller/cli-kit";
 import { listDevices } from "@pi-controller/devices/contract";
 import { listRules } from "@pi-controller/rules/contract";
+import { describePending } from "@pi-controller/rules/describe";
 import { MeshError } from "@pi-controller/schema";
 import type { Plan } from "./plan.ts";
 import { devices, rules } from "./sections.ts";
@@ -9,12 +10,14 @@ export interface Fault {
   readonly line: string;
   /** Whether it concerns a new device or a saved rule, for which `devices create` and `rules update` fail too. */
   readonly failsCommand: boolean;
+  /** It is saved, but a node has not applied it. */
+  readonly isPending?: boolean;
 }
 
 /** The file's devices and rules that do not work once the plan has been carried out. */
 export async function faultsAfter(mesh: Caller, plan: Plan): Promise<Fault[]> {
   try {
-    return [...(await failedDevices(mesh, plan)), ...(await suspendedRules(mesh, plan))];
+    return [...(await failedDevices(mesh, plan)), ...(await faultyRules(mesh, plan))];
   } catch (error) {
     if (!(error instanceof MeshError)) throw error;
     const line = `Could not check whether the devices and rules work: ${plainText(error.message)}`;
@@ -34,14 +37,28 @@ async function failedDevices(mesh: Caller, plan: Plan): Promise<Fault[]> {
     }));
 }
 
-async function suspendedRules(mesh: Caller, plan: Plan): Promise<Fault[]> {
-  const { saves, unchanged } = plan.of(rules);
-  const names = new Set([...saves, ...unchanged].map(({ spec }) => spec.name));
+async function faultyRules(mesh: Caller, plan: Plan): Promise<Fault[]> {
+  const { deletions, saves, unchanged } = plan.of(rules);
+  const names = new Set(
+    [...deletions, ...[...saves, ...unchanged].map(({ spec }) => spec)].map(({ name }) => name),
+  );
   if (names.size === 0) return [];
-  return (await mesh.call(listRules, {})).items
-    .filter(({ name, status }) => names.has(name) && status === "suspended")
-    .map(({ name, problem }) => ({
-      line: plainText(`The rule ${name} is suspended${problem ? `: ${problem}` : ""}`),
-      failsCommand: saves.some(({ spec }) => spec.name === name),
-    }));
+  const { deleting = [], items } = await mesh.call(listRules, {});
+  return [...items.filter(({ name }) => names.has(name)), ...deleting].flatMap(
+    ({ name, pending, problem, status }) => {
+      const faults: Fault[] = [];
+      if (status === "suspended")
+        faults.push({
+          line: plainText(`The rule ${name} is suspended${problem ? `: ${problem}` : ""}`),
+          failsCommand: saves.some(({ spec }) => spec.name === name),
+        });
+      if (pending !== undefined)
+        faults.push({
+          line: plainText(`Rule ${name}: ${describePending(pending, `${ageText(pending.since)} ago`)}`),
+          failsCommand: pending.nodes.some(({ state }) => state === "failed"),
+          isPending: true,
+        });
+      return faults;
+    },
+  );
 }

@@ -41,6 +41,7 @@ import {
   withOnStale,
   withoutNeedlessOnStale,
 } from "@pi-controller/rules/contract";
+import { savePending } from "@pi-controller/rules/save-pending";
 import { MeshError, standardUnit } from "@pi-controller/schema";
 import * as z from "zod";
 import { apps } from "./apps.ts";
@@ -103,7 +104,8 @@ export const rules: Section<RuleSpec> = {
     (await mesh.call(listRules, {})).items
       .filter(({ needsSaving }) => needsSaving === true)
       .map(({ name }) => name),
-  save: (mesh, spec, before) => mesh.call(before === undefined ? createRule : updateRule, spec),
+  save: (mesh, spec, before) =>
+    savePending((field) => mesh.call(before === undefined ? createRule : updateRule, { ...spec, ...field })),
   remove: (mesh, name) => mesh.call(deleteRule, { name }),
 };
 

@@ -25,6 +25,8 @@ export interface Reporting {
   readonly waits: boolean;
   /** `--yes` skipped the question, so the user has not seen which data is affected. */
   readonly skippedQuestion: boolean;
+  /** See `CommandOptions.pending`. */
+  readonly pending?: readonly string[] | undefined;
 }
 
 /** Waits for whatever the command has started, and prints the result. @returns the exit code */
@@ -75,7 +77,7 @@ async function printResult(
   output: unknown,
   { failures, ...reporting }: Reporting & { readonly failures: readonly string[] },
 ): Promise<number> {
-  const { csv, format, names, terminal, timeZone } = reporting;
+  const { csv, format, names, pending = [], terminal, timeZone } = reporting;
   const headline = isForPeople(format) ? optionsOf(command.name).headline?.(output) : undefined;
   if (headline !== undefined) terminal.note(`${plainText(headline)}\n`);
   const text = await outputText(command, output, { csv, format, columns: terminal.columns, names, timeZone });
@@ -83,10 +85,11 @@ async function printResult(
   const notes = isForPeople(format) ? await notesOf(command, output, reporting) : [];
   const problems = [...(optionsOf(command.name).problems?.(output, format) ?? []), ...failures];
   const sideEffects = (await optionsOf(command.name).sideEffects?.(reporting.client, output)) ?? [];
-  const lines = [...notes, ...problems, ...sideEffects];
+  const lines = [...notes, ...problems, ...pending, ...sideEffects];
   if (lines.length === 0 && text === "") lines.push(emptyText(command, reporting));
   for (const line of lines) terminal.note(`${plainText(await withNames(line, names))}\n`);
-  return problems.length === 0 ? exitCodes.done : exitCodes.failed;
+  if (problems.length > 0) return exitCodes.failed;
+  return pending.length > 0 ? exitCodes.pending : exitCodes.done;
 }
 
 async function notesOf(

@@ -73,6 +73,11 @@ export interface CommandOptions<Input = unknown, Output = unknown, Row = unknown
   readonly emptyText?: string;
   /** One message for each part that failed, although the call succeeded. Any message makes `pictl` exit with 1. */
   problems?(output: Output, format: Format | undefined): readonly string[];
+  /** One message for each part that is saved, but waits for a node. Any message makes `pictl` exit with 7, unless something has failed. */
+  pending?(
+    client: Caller,
+    call: { readonly input: Input; readonly output: Output },
+  ): Promise<readonly string[]>;
 }
 
 export interface Display {

@@ -9,6 +9,7 @@ export const exitCodes = {
   denied: 4,
   notFound: 5,
   conflict: 6,
+  pending: 7,
   interrupted: 130,
 } as const;
 

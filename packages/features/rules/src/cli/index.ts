@@ -11,6 +11,7 @@ import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import { ruleProblemsAfterEdit, usedByText } from "../after-edit.ts";
 import {
+  cancelRuleChange,
   createRule,
   deleteRule,
   disableRule,
@@ -22,11 +23,16 @@ import {
   type Rule,
   updateRule,
 } from "../contract/index.ts";
-import { describeRule, describeUnreachable } from "../describe.ts";
+import { describePending, describeRule, describeUnreachable } from "../describe.ts";
+import { savePending } from "../save-pending.ts";
 import { explanationText } from "./explanation-text.ts";
 import { warningLines } from "./warning-lines.ts";
 
 export { warningLines };
+
+const NOT_PENDING = {
+  "allow-pending": "Fail if one of its nodes is down, instead of leaving the change pending",
+};
 
 const columns: Column<Rule>[] = [
   { title: "Name", of: ({ name }) => name },
@@ -40,6 +46,13 @@ const columns: Column<Rule>[] = [
   {
     title: "Note",
     of: ({ activity, problem }) => [problem, activity].filter(Boolean).join(". "),
+    isOptional: true,
+  },
+  {
+    title: "Pending",
+    of: ({ pending }) =>
+      pending &&
+      `${pending.change} on ${pending.nodes.map(({ name }) => name).join(", ")}, for ${ageText(pending.since)}`,
     isOptional: true,
   },
   {
@@ -76,7 +89,7 @@ export const cli: FeatureCli = {
   commands: [
     command(listRules, {
       example: "--device heater",
-      rows: ({ items }) => items,
+      rows: ({ deleting = [], items }) => [...items, ...deleting],
       columns: [...columns, warningColumn],
     }),
     command([createRule, updateRule, enableRule], {
@@ -86,6 +99,23 @@ export const cli: FeatureCli = {
       rows: (rule) => [rule],
       columns,
       problems: savingProblems,
+      pending: async (_client, { output }) => pendingLines(output),
+    }),
+    command(createRule, {
+      negatedFlags: NOT_PENDING,
+      call: (client, input) => savePending((field) => client.call(createRule, { ...field, ...input })),
+    }),
+    command(updateRule, {
+      negatedFlags: NOT_PENDING,
+      call: (client, input) => savePending((field) => client.call(updateRule, { ...field, ...input })),
+    }),
+    command(enableRule, {
+      negatedFlags: NOT_PENDING,
+      call: (client, input) => savePending((field) => client.call(enableRule, { ...field, ...input })),
+    }),
+    command(cancelRuleChange, { example: "greenhouse" }),
+    command([deleteRule, cancelRuleChange], {
+      pending: (client, { input }) => pendingLinesOf(client, (input as { readonly name: string }).name),
     }),
     command(getRule, { example: "greenhouse", note: (rule) => rule.text ?? describeRule(rule) }),
     command([explainRule, previewRule], {
@@ -123,13 +153,37 @@ export const cli: FeatureCli = {
 };
 
 /** A rule that is `failing` does run, and may only be waiting for a sensor. */
-function savingProblems({ name, status, unreachableNodes = [] }: Rule): readonly string[] {
+function savingProblems({ name, pending, status, unreachableNodes = [] }: Rule): readonly string[] {
+  const suspension = status === "suspended" ? [`The rule ${name} is saved, but does not run`] : [];
+  if (pending !== undefined)
+    return pending.nodes.some(({ state }) => state === "failed")
+      ? [`The change of the rule ${name} has failed`]
+      : suspension;
   return [
-    ...(status === "suspended" ? [`The rule ${name} is saved, but does not run`] : []),
+    ...suspension,
     ...(status === "unknown"
       ? [`The node of the rule ${name} has not confirmed the change`]
       : unreachableNodes.map((node) => `${node} has not confirmed the change`)),
   ];
+}
+
+function pendingLines({ name, pending }: Rule): string[] {
+  if (pending === undefined) return [];
+  return [
+    `${describePending(pending, `${ageText(pending.since)} ago`)} To undo it: pictl rules cancel ${name}`,
+  ];
+}
+
+async function pendingLinesOf(client: Caller, name: string): Promise<readonly string[]> {
+  try {
+    const { deleting = [], items } = await client.call(listRules, {});
+    return [...items, ...deleting].filter((rule) => rule.name === name).flatMap(pendingLines);
+  } catch (error) {
+    // Changing a rule does not need the right to list rules.
+    if (!(error instanceof MeshError)) throw error;
+    const lines = [`Could not check whether the change is pending: ${error.message}`];
+    return error.code === "PERMISSION_DENIED" ? [] : lines;
+  }
 }
 
 async function rulesOf(client: Caller, device: string): Promise<readonly Rule[]> {

@@ -1,17 +1,11 @@
 import type { DeviceInfo } from "@pi-controller/device-model";
-import {
-  asBlock,
-  createRule,
-  ruleInTimeZone,
-  ruleSpecSchema,
-  updateRule,
-} from "@pi-controller/rules/contract";
+import { asBlock, ruleInTimeZone, ruleSpecSchema } from "@pi-controller/rules/contract";
 import { describeFallback, describeRule, type Names } from "@pi-controller/rules/describe";
 import { parseInput, slugOf } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { MissingChannel } from "../alerts/missing-channel.tsx";
 import { Button } from "../components/button.tsx";
-import { useClient, useMay } from "../context.ts";
+import { useMay } from "../context.ts";
 import { derivedName } from "../forms/derived-name.ts";
 import { choicesOf, Field, fieldsOf, SelectField, useDraft } from "../forms/fields.tsx";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
@@ -41,6 +35,7 @@ import { TemplateField } from "./template-field.tsx";
 import { nameOfTemplate, templates } from "./templates.ts";
 import { ThermostatFields } from "./thermostat-fields.tsx";
 import { TriggerFields } from "./trigger-fields.tsx";
+import { useSaveRule } from "./use-save-rule.ts";
 import { LostProtection, RuleWarnings } from "./warnings.tsx";
 
 const BY_DEFAULT = "Undo what the rule has done";
@@ -65,6 +60,7 @@ const manuals = {
 
 interface Properties extends DialogCallbacks {
   readonly initial: RuleDraft;
+  readonly revision: string | null;
   readonly devices: readonly DeviceInfo[];
   readonly names: Names;
   /** The names of the existing rules. */
@@ -72,8 +68,8 @@ interface Properties extends DialogCallbacks {
 }
 
 /** Creates or changes a rule, and shows it as a sentence as soon as it is complete. */
-export function RuleDialog({ devices, initial, names, taken, ...callbacks }: Properties) {
-  const client = useClient();
+export function RuleDialog({ devices, initial, names, revision, taken, ...callbacks }: Properties) {
+  const saveRule = useSaveRule(initial.isNew, revision);
   const [typed, , setDraft] = useDraft(initial);
   const defaultTimeZone = useDefaultTimeZone();
   const [ownName, setOwnName] = useState<string | null>(initial.isNew ? null : initial.name);
@@ -100,10 +96,7 @@ export function RuleDialog({ devices, initial, names, taken, ...callbacks }: Pro
   const followsMesh = draft.timeZone === mesh?.timeZone && (draft.isNew || initial.timeZone === "");
   const save = async () => {
     const spec = parseInput(ruleSpecSchema, requestOf(draft, devices), "rule");
-    return client.call(
-      draft.isNew ? createRule : updateRule,
-      followsMesh ? ruleInTimeZone(spec, undefined) : spec,
-    );
+    return saveRule(followsMesh ? ruleInTimeZone(spec, undefined) : spec);
   };
   const blocking = preview && asBlock(preview, (device) => names.device?.(device));
   const rewrite = (changed: RuleDraft) => {

@@ -14,6 +14,7 @@ import {
   describeUnreachable,
   type Names,
 } from "@pi-controller/rules/describe";
+import { savePending } from "@pi-controller/rules/save-pending";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Ago } from "../components/time.tsx";
@@ -24,6 +25,7 @@ import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { query } from "../route/location.ts";
 import { Alarms } from "./alarms.tsx";
 import { RuleExplanation } from "./explanation.tsx";
+import { PendingChange } from "./pending-change.tsx";
 import { LostProtection, RuleWarnings } from "./warnings.tsx";
 
 const badges: Readonly<Record<Rule["status"], string>> = {
@@ -62,7 +64,8 @@ export function RuleItem({ names, onChange, onEdit, rule }: Properties) {
   const isRunning = rule.enabled && status !== "suspended";
   const toggle = () => {
     if (isRunning && rule.block !== undefined) setAsking("Disable");
-    else void submission.run(() => client.call(isRunning ? disableRule : enableRule, { name }));
+    else if (isRunning) void submission.run(() => client.call(disableRule, { name }));
+    else void submission.run(() => savePending((field) => client.call(enableRule, { name, ...field })));
   };
   const isAuthor = usePrincipal().userName === rule.author;
   const mayEndBlocks =
@@ -70,7 +73,12 @@ export function RuleItem({ names, onChange, onEdit, rule }: Properties) {
   const mayUpdate = mayEndBlocks && may("update", "rules", name);
   const blocking =
     rule.warnings && mayUpdate ? asBlock(specOf(rule), (device) => names.device?.(device)) : undefined;
-  const toBlock = blocking && (() => void submission.run(() => client.call(updateRule, blocking)));
+  const toBlock =
+    blocking &&
+    (() =>
+      void submission.run(() => savePending((field) => client.call(updateRule, { ...blocking, ...field }))));
+  // The problem of a failed change would repeat its notice.
+  const hasFailed = rule.pending?.nodes.some(({ state }) => state === "failed") === true;
   const link = useLinkTarget(name);
   return (
     <li class="rule" {...link}>
@@ -82,7 +90,8 @@ export function RuleItem({ names, onChange, onEdit, rule }: Properties) {
           {describeRule(rule, names)} <span class="muted">{describeFallback(specOf(rule), names)}</span>
         </p>
         {rule.alarm && rule.alert && <Alarms alarms={[{ ...rule.alert, ...rule.alarm }]} />}
-        {problem !== null && <p class="problem">{problem}</p>}
+        {problem !== null && !hasFailed && <p class="problem">{problem}</p>}
+        <PendingChange rule={rule} onChange={onChange} />
         <RuleWarnings warnings={rule.warnings} of={title} onBlock={toBlock} />
         <p class="muted">
           {activity !== null && `${activity} · `}

@@ -1,12 +1,15 @@
 import { listDevices } from "@pi-controller/devices/contract";
-import { listRules, type Rule, specOf } from "@pi-controller/rules/contract";
+import { getRule, listRules, type Rule, specOf } from "@pi-controller/rules/contract";
 import { describeRule, type Names } from "@pi-controller/rules/describe";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { LoadedContent } from "../components/loaded-content.tsx";
+import { useMay } from "../context.ts";
 import { Field } from "../forms/fields.tsx";
+import { WithLatest } from "../forms/revision.tsx";
 import { useChanges, useLoaded, useNameOf } from "../session/session-context.ts";
 import { draftOf, type RuleDraft } from "./draft.ts";
+import { PendingDeletion } from "./pending-change.tsx";
 import { RuleDialog } from "./rule-dialog.tsx";
 import { RuleItem } from "./rule-item.tsx";
 import { SequenceDialog } from "./sequence-dialog.tsx";
@@ -27,6 +30,7 @@ interface Properties {
 
 /** Rules as sentences, and their editor. */
 export function RuleList({ device, draft, empty, onDraft }: Properties) {
+  const may = useMay();
   const loaded = useRules(device);
   const changes = useChanges(({ type }) => DEFINITION_EVENT.test(type), 30);
   // Saving a sequence adds a device without an event about devices.
@@ -45,17 +49,25 @@ export function RuleList({ device, draft, empty, onDraft }: Properties) {
     `${rule.name} ${rule.displayName ?? ""} ${describeRule(rule, names)}`
       .toLowerCase()
       .includes(search.trim().toLowerCase());
+  const close = () => onDraft(null);
+  const form = (initial: RuleDraft, revision: string | null) => {
+    const common = { devices, initial, revision, onDone: loaded.reload, onClose: close };
+    if (initial.type === "sequence") return <SequenceDialog {...common} />;
+    return (
+      <RuleDialog {...common} names={names} taken={allRules.value?.items.map(({ name }) => name) ?? []} />
+    );
+  };
   return (
     <>
       <LoadedContent loaded={loaded}>
-        {({ items }) => {
+        {({ deleting = [], items }) => {
           const shown = items.filter(matches);
           return (
             <>
               {(items.length >= SEARCH_FROM || search !== "") && (
                 <Field label="Search rules" value={search} onInput={setSearch} />
               )}
-              {shown.length === 0 ? (
+              {shown.length + deleting.length === 0 ? (
                 <p class="empty">{items.length === 0 ? empty : "No rule matches."}</p>
               ) : (
                 <ul class="rule-list">
@@ -68,30 +80,26 @@ export function RuleList({ device, draft, empty, onDraft }: Properties) {
                       onChange={loaded.reload}
                     />
                   ))}
+                  {deleting.map((rule) => (
+                    <PendingDeletion key={rule.name} rule={rule} onChange={loaded.reload} />
+                  ))}
                 </ul>
               )}
             </>
           );
         }}
       </LoadedContent>
-      {draft?.type === "sequence" && (
-        <SequenceDialog
-          initial={draft}
-          devices={devices}
-          onDone={loaded.reload}
-          onClose={() => onDraft(null)}
-        />
-      )}
-      {draft !== null && draft.type !== "sequence" && (
-        <RuleDialog
-          initial={draft}
-          taken={allRules.value?.items.map(({ name }) => name) ?? []}
-          devices={devices}
-          names={names}
-          onDone={loaded.reload}
-          onClose={() => onDraft(null)}
-        />
-      )}
+      {draft !== null &&
+        (draft.isNew || !may("get", "rules", draft.name) ? (
+          form(draft, null)
+        ) : (
+          <WithLatest
+            load={(client, call) => client.callWithRevision(getRule, { name: draft.name }, call)}
+            onClose={close}
+          >
+            {(rule, revision) => form(draftOf(specOf(rule)), revision)}
+          </WithLatest>
+        ))}
     </>
   );
 }

@@ -1,10 +1,9 @@
 import type { DeviceInfo } from "@pi-controller/device-model";
-import { createRule, ruleSpecSchema, updateRule } from "@pi-controller/rules/contract";
+import { ruleSpecSchema } from "@pi-controller/rules/contract";
 import { describeRule } from "@pi-controller/rules/describe";
 import { parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { MissingChannel } from "../alerts/missing-channel.tsx";
-import { useClient } from "../context.ts";
 import { derivedName } from "../forms/derived-name.ts";
 import { Checkbox, Field, SelectField, useDraft } from "../forms/fields.tsx";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
@@ -12,6 +11,7 @@ import { NameField } from "../forms/name-field.tsx";
 import { ActionFields } from "./action-fields.tsx";
 import { NodeField } from "./controls.tsx";
 import { hasOutputs, newDraft, type RuleDraft, requestOf, sendsAlerts } from "./draft.ts";
+import { useSaveRule } from "./use-save-rule.ts";
 import "./rules.css";
 
 const AFTER_RESTART = [
@@ -23,12 +23,18 @@ const AFTER_RESTART = [
 interface Properties extends Pick<DialogCallbacks, "onClose">, Partial<Pick<DialogCallbacks, "onDone">> {
   /** Without it, the dialog adds a sequence. */
   readonly initial?: RuleDraft;
+  readonly revision?: string | null;
   readonly devices: readonly DeviceInfo[];
 }
 
 /** Creates or changes a sequence. */
-export function SequenceDialog({ devices, initial = newDraft("sequence"), ...callbacks }: Properties) {
-  const client = useClient();
+export function SequenceDialog({
+  devices,
+  initial = newDraft("sequence"),
+  revision = null,
+  ...callbacks
+}: Properties) {
+  const saveRule = useSaveRule(initial.isNew, revision);
   const [typed, field, setDraft] = useDraft(initial);
   const [ownName, setOwnName] = useState<string | null>(initial.isNew ? null : initial.name);
   const taken = devices.map(({ name }) => name);
@@ -44,9 +50,7 @@ export function SequenceDialog({ devices, initial = newDraft("sequence"), ...cal
       action="Save"
       busyText="Saving…"
       wide
-      onSubmit={async () =>
-        client.call(draft.isNew ? createRule : updateRule, parseInput(ruleSpecSchema, request, "sequence"))
-      }
+      onSubmit={async () => saveRule(parseInput(ruleSpecSchema, request, "sequence"))}
     >
       <div class="field-grid">
         <Field

@@ -1,0 +1,14 @@
+import { createRule, type Rule, type RuleInput, updateRule } from "@pi-controller/rules/contract";
+import { savePending } from "@pi-controller/rules/save-pending";
+import { useClient } from "../context.ts";
+import { useRevisedSave } from "../forms/revision.tsx";
+
+/** Saves a form's rule, even if one of its nodes is down. @param revision the one that the form was opened with */
+export function useSaveRule(isNew: boolean, revision: string | null): (rule: RuleInput) => Promise<Rule> {
+  const client = useClient();
+  const revised = useRevisedSave(revision);
+  return (rule) =>
+    revised((options) =>
+      savePending((field) => client.call(isNew ? createRule : updateRule, { ...rule, ...field }, options)),
+    );
+}

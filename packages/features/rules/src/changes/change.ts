@@ -44,6 +44,13 @@ export function targetsOf({ rule }: Pick<Change, "rule">): readonly NodeId[] {
   return rule?.nodes ?? [];
 }
 
+/** Whether a node of an earlier release had stored the text before the change was committed. A cancellation is committed first. */
+export function wasSavedBeforehand(change: Change, node: NodeId): boolean {
+  const { action, isCancellation, olderNodes } = change;
+  const isSave = (action === "create" || action === "update") && isCancellation !== true;
+  return isSave && olderNodes.includes(node) && targetsOf(change).includes(node);
+}
+
 /** Undefined unless the node is one of the targets. Only the lead gets the grants. */
 export function submissionFor(change: Pick<Change, "name" | "rule">, node: NodeId): Submission | undefined {
   if (change.rule === undefined || !targetsOf(change).includes(node)) return undefined;

@@ -4,7 +4,7 @@ import type { NodeId } from "@pi-controller/schema";
 import type { PendingChange } from "../contract/index.ts";
 import type { RulesContext } from "../ports.ts";
 import { type Change, type PlacedRule, type PublishedRule, rulesCollection } from "../published.ts";
-import { digestOfChange, fingerprintOf, targetsOf, wantedAt } from "./change.ts";
+import { digestOfChange, fingerprintOf, targetsOf, wantedAt, wasSavedBeforehand } from "./change.ts";
 
 export interface ProgressComponents extends Pick<RulesContext, "documents" | "nodes"> {
   readonly statuses: Pick<NodeStatuses, "has" | "of">;
@@ -39,7 +39,8 @@ export function statusAt(components: ProgressComponents, change: Change, node: N
   const copy = publishedAt(components, node, name);
   const isConcerned =
     targetsOf(change).includes(node) || node in replaces || (copy !== undefined && statuses.has(node, name));
-  if (!isConcerned || change.action === "keep") return { state: "applied" };
+  if (!isConcerned || change.action === "keep" || wasSavedBeforehand(change, node))
+    return { state: "applied" };
   const status = statuses.of(node, name, { version, digest: digestOfChange(change) });
   if (status.state !== "pending") return status;
   const isUntouched = copy?.revision === replaces[node];

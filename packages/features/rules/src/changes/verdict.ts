@@ -4,7 +4,7 @@ import type { NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import type { Change, PlacedSpec } from "../published.ts";
 import { shareOf } from "../shares.ts";
-import { blockedOutputsOf, fingerprintOf, targetsOf, wantedAt } from "./change.ts";
+import { blockedOutputsOf, fingerprintOf, targetsOf, wantedAt, wasSavedBeforehand } from "./change.ts";
 
 /** What a node remembers of the last change that it has applied to a rule. */
 export const appliedSchema = z.object({
@@ -36,6 +36,7 @@ export function concerns(change: Change, self: NodeId, applied: Applied | undefi
 
 export function verdictOn(change: Change, situation: Situation): Verdict {
   const { applied, held, revision, self } = situation;
+  if (wasSavedBeforehand(change, self)) return "done";
   const wanted = wantedAt(change, self, held);
   if (wanted === undefined && revision === undefined) return "done";
   const isSame = held !== undefined && fingerprintOf(held) === fingerprintOf(wanted);

@@ -1,6 +1,8 @@
 // Rules that release 0.3.0 has saved, and that so have no record or a stale one.
 import { describe, expect, it } from "vitest";
 import { submissionFor } from "../changes/change.ts";
+import { statusAt } from "../changes/progress.ts";
+import { verdictOn } from "../changes/verdict.ts";
 import {
   cancelRuleChange,
   deleteRule,
@@ -9,6 +11,7 @@ import {
   listRules,
   updateRule,
 } from "../contract/index.ts";
+import { changesCollection } from "../published.ts";
 import { signRule } from "../signing.ts";
 import { type Body, is, set, specNamed, when } from "../testing/sample-rules.ts";
 import { HOUSE, MINUTE, SHED, TestHome } from "../testing/test-home.ts";
@@ -164,4 +167,21 @@ describe("while a node of 0.3.0 is off", () => {
     await home.call(cancelRuleChange, { name });
     expect([withdrawalsIn(home), (await home.rule()).pending]).toEqual([[], undefined]);
   });
+});
+
+it("a rule that was created for a node of 0.3.0 and deleted there is neither pending nor applied again", async () => {
+  const home = await TestHome.start();
+  await home.describe(SHED, { release: "0.3.0" });
+  await home.create(watering);
+  await home.run(withdrawAt(home.componentsOf(SHED), { action: "delete", name, node: SHED }, home.as("ada")));
+  // That release neither reports nor remembers what it has applied.
+  const statuses = { has: () => false, of: () => ({ state: "pending" }) as const };
+  const situation = { self: SHED, held: undefined, revision: undefined, applied: undefined };
+  const changes = home.node(HOUSE).documents.mesh.collection(changesCollection).all();
+  expect(
+    changes.map((change) => [
+      statusAt({ ...home.componentsOf(SHED), statuses }, change, SHED).state,
+      verdictOn(change, situation),
+    ]),
+  ).toEqual([["applied", "done"]]);
 });

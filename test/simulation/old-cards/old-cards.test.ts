@@ -16,16 +16,22 @@ import {
   stopPins,
   writePin,
 } from "@pi-controller/pins/contract";
-import { createRule, deleteRule, enableRule } from "@pi-controller/rules/contract";
+import { contextOf } from "@pi-controller/pins/testing";
+import { createRule, deleteRule, enableRule, getRule, ruleSpecSchema } from "@pi-controller/rules/contract";
 import { describe, expect, it } from "vitest";
+import { addAtNode, deleteAtNode, disableAtNode } from "../../../packages/features/rules/src/messages.ts";
+import { signText } from "../../../packages/features/rules/src/signing.ts";
 import { House } from "./house.ts";
 
 const [FROST, STEADY, SAW, VALVE, PUMP, SAUNA, FAN, LAMP, SIREN] = [5, 6, 17, 18, 20, 21, 22, 23, 24];
 /** The outputs that are on both in the image and afterwards. */
 const AGREED = [FROST, STEADY];
 
+/** Changes rules with the requests of release 0.3.0, which leave no record in the mesh. */
+const WITHOUT_RECORDS = { leavesRecords: false };
+
 /** Copies the card of a running home, and then switches off, releases, deletes and adds something of each kind. */
-async function changedHouse() {
+async function changedHouse({ leavesRecords } = { leavesRecords: true }) {
   const house = await House.start();
   await house.reserve(STEADY);
   const saw = await house.reserve(SAW);
@@ -49,18 +55,25 @@ async function changedHouse() {
   await house.call(writePin, { ...valve, value: { level: "low" } });
   await house.set("pump", "off");
   await house.call(updateDevice, { name: "fan", afterRestart: "off" });
-  for (const name of ["sauna", "cold"]) await house.call(deleteRule, { name });
+  const node = house.pi.id;
+  for (const name of ["sauna", "cold"])
+    await (leavesRecords ? house.call(deleteRule, { name }) : house.call(deleteAtNode, { name, node }));
   await house.addSwitch("lamp", LAMP);
-  await house.call(createRule, {
+  const evening = ruleSpecSchema.parse({
     name: "evening",
     when: { type: "time", at: "19:00", timeZone: "UTC" },
     actions: [{ type: "set", device: "lamp", value: "on" }],
   });
+  if (leavesRecords) await house.call(createRule, evening);
+  else {
+    const { signature, text } = await signText(evening, node, contextOf("ada"));
+    await house.call(addAtNode, { name: evening.name, node, signature, text, jobGrants: {} });
+  }
   return { house, image };
 }
 
-async function restoredHouse(): Promise<House> {
-  const { house, image } = await changedHouse();
+async function restoredHouse(options?: typeof WITHOUT_RECORDS): Promise<House> {
+  const { house, image } = await changedHouse(options);
   await house.reboot({ from: image });
   return house;
 }
@@ -137,11 +150,13 @@ describe("a node that starts from an old copy while another node is on", () => {
   });
 
   it("keeps what users resume across a restart", async () => {
-    const house = await restoredHouse();
+    const house = await restoredHouse(WITHOUT_RECORDS);
+    expect(await house.rules()).toEqual({ cold: "suspended", frost: "active", sauna: "suspended" });
+    await house.call(enableRule, { name: "sauna" });
     for (const name of ["pump", "fan"]) await house.set(name, "on");
     await house.reserve(SAW);
     await house.reboot();
-    expect(house.high).toEqual([...AGREED, SAW, PUMP, FAN]);
+    expect(house.high).toEqual([...AGREED, SAW, PUMP, SAUNA, FAN]);
   });
 
   it("does not let a rule release a held output", async () => {
@@ -158,7 +173,7 @@ describe("a node that starts from an old copy while another node is on", () => {
   });
 
   it("lists a newer device without running it, until it is restored", async () => {
-    const house = await restoredHouse();
+    const house = await restoredHouse(WITHOUT_RECORDS);
     const node = house.pi.id;
     await house.reboot();
     expect(await house.state("lamp")).toMatchObject({
@@ -171,8 +186,8 @@ describe("a node that starts from an old copy while another node is on", () => {
       (await house.call(restoreOldCard, { node, dryRun })).changes.map(
         ({ name, state }) => `${name} ${state}`,
       );
-    expect(await restore(true)).toEqual(["fan planned", "lamp planned"]);
-    expect(await restore(false)).toEqual(["fan done", "lamp done"]);
+    expect(await restore(true)).toEqual(["fan planned", "lamp planned", "evening planned"]);
+    expect(await restore(false)).toEqual(["fan done", "lamp done", "evening done"]);
     expect(await restore(true)).toEqual([]);
     expect((await house.state("fan")).reason?.source).not.toBe("old-card");
     await house.set("lamp", "on");
@@ -235,12 +250,13 @@ describe("a node that starts from an old copy while the other node is off", () =
   });
 
   it("leaves alone what users have changed in the meantime", async () => {
-    const { house, image } = await changedHouse();
+    const { house, image } = await changedHouse(WITHOUT_RECORDS);
     await house.reboot({ from: image, alone: true });
+    await house.call(enableRule, { name: "sauna" });
     for (const name of ["pump", "fan"]) await house.set(name, "on");
     await house.reserve(27);
     await house.startOther();
-    expect(house.high).toEqual([...AGREED, PUMP, FAN, 27]);
+    expect(house.high).toEqual([...AGREED, PUMP, SAUNA, FAN, 27]);
   });
 
   it("stops a deleted thermostat that a user has enabled without knowing of the deletion", async () => {
@@ -249,6 +265,46 @@ describe("a node that starts from an old copy while the other node is off", () =
     await house.call(enableRule, { name: "sauna" });
     await house.startOther();
     expect(house.high).toEqual(AGREED);
+  });
+});
+
+describe("a rule that was saved after the copy", () => {
+  async function savedSince() {
+    const house = await House.start();
+    await house.addThermostat("sauna", SAUNA);
+    const { thermostat } = await house.call(getRule, { name: "sauna" });
+    await house.call(deleteRule, { name: "sauna" });
+    await house.run(3_000);
+    const image = house.pi.image();
+    await house.call(createRule, { name: "sauna", thermostat });
+    return { house, image };
+  }
+
+  it.each([
+    ["deleted", false],
+    ["disabled", false],
+    ["deleted", true],
+  ])("stays off if it was then %s without a record (starting alone: %s)", async (how, alone) => {
+    const { house, image } = await savedSince();
+    const target = { name: "sauna", node: house.pi.id };
+    await (how === "deleted" ? house.call(deleteAtNode, target) : house.call(disableAtNode, target));
+    await house.reboot({ from: image, alone });
+    if (alone) await house.startOther();
+    await house.reboot();
+    expect([house.high, await house.rules()]).toEqual([[], { sauna: "suspended" }]);
+  });
+
+  it("never drives its output if it was then deleted without a record", async () => {
+    const { house, image } = await savedSince();
+    await house.call(deleteAtNode, { name: "sauna", node: house.pi.id });
+    await house.reboot({ from: image });
+    expect(everHigh(house)).toEqual([]);
+  });
+
+  it("runs if nothing has stopped it", async () => {
+    const { house, image } = await savedSince();
+    await house.reboot({ from: image });
+    expect(await house.rules()).toEqual({ sauna: "active" });
   });
 });
 

@@ -36,6 +36,11 @@ export interface NodeStatusComponents {
   };
 }
 
+/** In each node's own document. @param resources the collection of the signed records */
+export function reportsCollection(resources: { readonly name: string }): CollectionDefinition<NodeReport> {
+  return defineCollection({ name: `applied-${resources.name}`, schema: reportSchema });
+}
+
 /** The nodes' reports about one kind of resource. They are in each node's own document, where any member could forge them. */
 export class NodeStatuses {
   readonly #components: NodeStatusComponents;
@@ -44,7 +49,7 @@ export class NodeStatuses {
   /** @param resources the collection of the signed records */
   constructor(components: NodeStatusComponents, resources: { readonly name: string }) {
     this.#components = components;
-    this.#definition = defineCollection({ name: `applied-${resources.name}`, schema: reportSchema });
+    this.#definition = reportsCollection(resources);
   }
 
   of(node: NodeId, key: string, { digest, version }: ReportedEdit): NodeStatus {

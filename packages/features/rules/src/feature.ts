@@ -1,6 +1,7 @@
 import type { DeviceUse, MeshAlarms } from "@pi-controller/device-model";
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
+import { reportsCollection } from "@pi-controller/feature/node-status";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
 import { within } from "@pi-controller/procedures";
 import { backgroundService, Emitter, Subscriptions } from "@pi-controller/runtime";
@@ -116,7 +117,7 @@ export function rulesFeature(context: Context, ports: RulesPorts): RulesFeature 
     backupParts: [rulesBackupPart(components, () => changes.intended())],
     oldCardPart: {
       name: "rules",
-      collections: [rulesCollection],
+      collections: [rulesCollection, reportsCollection(changesCollection)],
       async applyNewerCopy(copy) {
         newerCopy = copy;
         await loaded.promise;

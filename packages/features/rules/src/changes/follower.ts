@@ -171,7 +171,11 @@ export class Follower {
       await applied.put(name, { version: 0, digest: "", ...applied.get(name), result });
     }
     if (submission === undefined) return;
-    await rules.replace({ ...submission, replaces: rules.held(name)?.revision ?? null }, signer);
+    await rules.replace(
+      { ...submission, replaces: rules.held(name)?.revision ?? null },
+      signer,
+      digestOfChange(change),
+    );
   }
 
   /** @throws MeshError if another rule was to block one of these outputs, and has failed */

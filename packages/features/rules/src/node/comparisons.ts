@@ -1,7 +1,8 @@
 import { canonicalJson } from "@pi-controller/document";
+import { reportsCollection } from "@pi-controller/feature/node-status";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
 import { withOnStale } from "../contract/index.ts";
-import { rulesCollection } from "../published.ts";
+import { changesCollection, rulesCollection } from "../published.ts";
 import type { StoredRule } from "./rule-file.ts";
 
 const OUTDATED =
@@ -33,4 +34,11 @@ export function markOutdated(records: readonly StoredRule[], copy: NewerCopy): v
     record.suspension = OUTDATED;
     record.isOutdated = true;
   }
+}
+
+/** The digests of the changes that the node had applied when the newer copy was made. */
+export function appliedIn(copy: NewerCopy): Set<string | undefined> {
+  return new Set(
+    copy.all(reportsCollection(changesCollection)).flatMap(({ applied }) => applied?.digest ?? []),
+  );
 }

@@ -29,7 +29,7 @@ import { leadOf, shareOf } from "../shares.ts";
 import { digestOf } from "../signature.ts";
 import { RuleAlarms } from "./alarms.ts";
 import { AnnouncedRestarts } from "./announced-restarts.ts";
-import { isRenaming, isSameRule, markOutdated, thermostatsFirst } from "./comparisons.ts";
+import { appliedIn, isRenaming, isSameRule, markOutdated, thermostatsFirst } from "./comparisons.ts";
 import { LocalRule, sequenceCode } from "./local-rule.ts";
 import type { LostRules } from "./lost-rules.ts";
 import { meaningsOf } from "./meanings.ts";
@@ -49,7 +49,7 @@ type Caller = Pick<CallContext, "beginChange" | "requester">;
 
 export interface LocalRulesComponents extends RulesComponents {
   readonly lostRules: Pick<LostRules, "markFound">;
-  /** Asked at the start. Set if the card has turned out to be old. */
+  /** Set if the card has turned out to be old. */
   readonly newerCopy: () => NewerCopy | undefined;
   /** Applies what the mesh has decided while this node was off. Never rejects. */
   readonly catchUp: () => Promise<void>;
@@ -78,6 +78,8 @@ export class LocalRules implements Service {
   readonly #listing: Reconciler;
   /** The rules that nobody has saved in this run. */
   #fromCard = new WeakSet<StoredRule>();
+  /** The digest of the change that each rule was stored for in this run. */
+  readonly #changeDigests = new WeakMap<StoredRule, string>();
   #phase: "waiting" | "running" | "stopped" = "waiting";
 
   constructor(components: LocalRulesComponents, file: RuleFile) {
@@ -202,15 +204,25 @@ export class LocalRules implements Service {
     });
   }
 
-  /** @throws MeshError PERMISSION_DENIED, UNAUTHENTICATED, RESOURCE_EXHAUSTED, UNAVAILABLE, FAILED_PRECONDITION; as `checkRule` */
-  replace({ replaces, ...submission }: Replacement, call: Caller): Promise<Saved> {
+  /**
+   * @param changeDigest set if the text comes from a change in the mesh, which an old card may be applying for the second time
+   * @throws MeshError PERMISSION_DENIED, UNAUTHENTICATED, RESOURCE_EXHAUSTED, UNAVAILABLE, FAILED_PRECONDITION; as `checkRule`
+   */
+  replace({ replaces, ...submission }: Replacement, call: Caller, changeDigest?: string): Promise<Saved> {
     return this.#changes.run(async () => {
       call.beginChange?.();
       if (replaces !== undefined && replaces !== this.#revisionOf(submission.name))
         throw new MeshError("FAILED_PRECONDITION", "Someone else changed the rule at the same time");
       const record = await this.#admit(submission, call);
+      if (changeDigest !== undefined) this.#changeDigests.set(record, changeDigest);
+      this.#markRepeated([record]);
       const rule = this.#rules.get(submission.name);
-      if (rule?.isRunning !== true || !isRenaming(rule.currentSpec, record.spec)) return this.#commit(record);
+      if (
+        record.isOutdated === true ||
+        rule?.isRunning !== true ||
+        !isRenaming(rule.currentSpec, record.spec)
+      )
+        return this.#commit(record);
       const { author, followsZone, jobGrants, signature, spec, text } = record;
       await this.#amend(rule, { author, followsZone, jobGrants, signature, spec, text });
       this.#defineDevices(this.#recordsExcept(undefined));
@@ -255,10 +267,22 @@ export class LocalRules implements Service {
       this.#recordsExcept(undefined).filter((record) => this.#fromCard.has(record)),
       copy,
     );
+    this.#markRepeated(this.#recordsExcept(undefined));
     this.#components.devices.snapshots.distrustCard();
     for (const rule of this.#rules.values()) rule.distrustCard();
     for (const rule of this.#inOrder()) rule.reconcile();
     await this.#changes.run(() => this.#file.replace(this.#recordsExcept(undefined), DURABLY));
+  }
+
+  /** A change that was applied before the card was written back says nothing about what has stopped its rule since. */
+  #markRepeated(records: readonly StoredRule[]): void {
+    const copy = this.#components.newerCopy();
+    if (copy === undefined) return;
+    const applied = appliedIn(copy);
+    markOutdated(
+      records.filter((record) => applied.has(this.#changeDigests.get(record))),
+      copy,
+    );
   }
 
   async #runStored(): Promise<void> {
@@ -376,6 +400,8 @@ export class LocalRules implements Service {
   async #commit(record: StoredRule, options = DURABLY): Promise<Saved> {
     const { name } = record.spec;
     await this.#file.replace([...this.#recordsExcept(name), record], options);
+    // A newer copy may have arrived during the write.
+    this.#markRepeated([record]);
     // Before the old version stops, because the change of devices would start it again.
     this.#defineDevices([...this.#recordsExcept(name), record]);
     const earlier = this.#rules.get(name);

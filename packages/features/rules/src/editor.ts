@@ -120,7 +120,7 @@ export class Editor {
 
   async delete(name: string, call: CallContext): Promise<void> {
     const { changes, endGrants, nodes } = this.#components;
-    const state = this.#existing(name, call);
+    const state = this.#toDelete(name, call);
     const device = deviceOfRule(this.#components, name);
     // A node that is down checks the deletion when it is back, and by then a right for this name alone has ended.
     if (state.running.some(({ node }) => !nodes.isAlive(node)))
@@ -235,6 +235,21 @@ export class Editor {
     if (ifMatch === undefined || ifMatch.includes(revisionOf(state))) return state;
     const fields = [{ field: REVISION_FIELD, message: "is not the current revision" }];
     throw new MeshError("FAILED_PRECONDITION", `The rule ${name} has changed since you read it`, { fields });
+  }
+
+  /** A pending deletion can be repeated. That takes the same rights, so `running` includes the copies that a withdrawal hides. */
+  #toDelete(name: string, call: CallContext): RuleState {
+    const state = this.#components.changes.stateOf(name);
+    if (state.intended.length > 0 || state.waiting.length === 0) return this.#existing(name, call);
+    return { ...state, running: this.#awaitedCopies(state) };
+  }
+
+  /** What the nodes that have not applied the latest change have published. */
+  #awaitedCopies({ name, waiting }: RuleState): PlacedRule[] {
+    return waiting.flatMap(({ node }) => {
+      const copy = publishedAt(this.#components, node, name);
+      return copy === undefined ? [] : [{ ...copy, node }];
+    });
   }
 
   /** A pending version counts too, so that its block cannot be taken back by somebody who may not end it. */

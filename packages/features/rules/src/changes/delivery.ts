@@ -1,7 +1,8 @@
 import { MAX_RECORD_LENGTH } from "@pi-controller/document";
 import { type CallContext, lacksCapability } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import { forgetWithdrawals, saveAtOlderNode, withdrawAt } from "../compat/older-nodes.ts";
+import { forgetWithdrawals, postWithdrawal, saveAtOlderNode, withdrawAt } from "../compat/older-nodes.ts";
+import type { Withdrawal } from "../compat/withdrawals.ts";
 import type { Rule } from "../contract/index.ts";
 import * as messages from "../messages.ts";
 import { briefly, explained, isUnanswered } from "../node-calls.ts";
@@ -79,14 +80,14 @@ export class Delivery {
 
   /** Disables or deletes the rule on each of its nodes, whatever the others do. @throws MeshError naming a node that has failed */
   async withdraw(): Promise<Answers> {
-    const { action, name, replaces } = this.#draft;
+    const { replaces } = this.#draft;
     const holders = [...new Set([...targetsOf(this.#draft), ...Object.keys(replaces)])];
     const change = await this.#commit().catch((error: unknown) => {
       if (this.#absent.size + this.#state.waiting.length > 0) throw error;
     });
     if (change !== undefined) await this.#deliver(change, holders);
     // A login that cannot sign, or a disk that takes no record, must not keep anybody from stopping a rule.
-    else for (const node of holders) await this.#withdrawAt({ action, name, node });
+    else for (const node of holders) await this.#withdrawAt(node);
     return this.#answers;
   }
 
@@ -137,14 +138,24 @@ export class Delivery {
     this.#answers.set(node, await saveAtOlderNode(this.#components, submission, options, this.#call));
   }
 
-  async #withdrawAt({
-    action,
-    name,
-    node,
-  }: Pick<Change, "action" | "name"> & { node: NodeId }): Promise<void> {
-    const kind = action === "delete" || action === "disable" ? action : "release";
-    const rule = await withdrawAt(this.#components, { action: kind, name, node }, this.#call);
+  #withdrawalFor(node: NodeId): Pick<Withdrawal, "action" | "name" | "node"> {
+    const { action, name } = this.#draft;
+    return { action: action === "delete" || action === "disable" ? action : "release", name, node };
+  }
+
+  async #withdrawAt(node: NodeId, call = this.#call): Promise<void> {
+    const rule = await withdrawAt(this.#components, this.#withdrawalFor(node), call);
     if (rule !== undefined) this.#answers.set(node, rule);
+  }
+
+  /** Such a node reads no records, so it would never learn of a request that it has missed. */
+  async #withdrawAtOlderNode(node: NodeId): Promise<void> {
+    try {
+      await this.#withdrawAt(node, halved(this.#call));
+    } catch (error) {
+      if (isUnanswered(error)) await postWithdrawal(this.#components, this.#withdrawalFor(node), this.#call);
+      throw error;
+    }
   }
 
   /** The nodes that lose the rule come last, so that it is never missing. */
@@ -163,14 +174,13 @@ export class Delivery {
 
   async #deliverTo(change: Change, node: NodeId): Promise<void> {
     const { calls, changes } = this.#components;
-    const { action, name, olderNodes } = change;
+    const { action, olderNodes } = change;
     if (olderNodes.includes(node)) {
       const isSaved = action !== "disable" && targetsOf(change).includes(node);
-      return isSaved ? undefined : this.#withdrawAt({ action, name, node });
+      return isSaved ? undefined : this.#withdrawAtOlderNode(node);
     }
     if (this.#absent.has(node)) return;
-    // Half of the time is left, so that the caller learns that the change is pending.
-    const call = this.#mayPend ? { ...this.#call, timeoutMs: this.#call.timeoutMs / 2 } : this.#call;
+    const call = this.#mayPend ? halved(this.#call) : this.#call;
     const answer = await calls.call(messages.applyAtNode, { node, change }, call).catch((error: unknown) => {
       if (!this.#mayPend || !isUnanswered(error)) throw error;
     });
@@ -188,6 +198,11 @@ export class Delivery {
     const what = others.length === 0 ? `was not ${done}` : `was ${done} on ${others.join(" and ")}, but not`;
     return `The rule ${what} on ${nodes.nameOf(failed)}. The change stays pending until it is applied, replaced or cancelled`;
   }
+}
+
+/** Leaves time to tell the caller that the change is pending. */
+function halved(call: CallContext): CallContext {
+  return { ...call, timeoutMs: call.timeoutMs / 2 };
 }
 
 /** What a cancellation goes back to. Only a text that this node has verified counts, because that signs it again. */

@@ -161,6 +161,23 @@ describe("while a node of 0.3.0 is off", () => {
     expect(withdrawalsIn(home)).toMatchObject([{ node: SHED, action: "disable" }]);
   });
 
+  it.each([
+    ["delete", deleteRule],
+    ["disable", disableRule],
+  ])("a request to %s that goes unanswered leaves it a withdrawal", async (action, procedure) => {
+    const home = await olderShedOff();
+    home.setSeenAs(SHED, "alive");
+    await expect(home.call(procedure as typeof disableRule, { name })).rejects.toThrow("stays pending");
+    expect(withdrawalsIn(home)).toMatchObject([{ node: SHED, action }]);
+  });
+
+  it("a deletion that it has missed can be repeated", async () => {
+    const home = await olderShedOff();
+    home.setSeenAs(SHED, "alive");
+    await expect(home.call(deleteRule, { name })).rejects.toThrow("stays pending");
+    await expect(home.call(deleteRule, { name })).rejects.toThrow("stays pending");
+  });
+
   it("cancelling removes the withdrawal", async () => {
     const home = await olderShedOff();
     await home.call(deleteRule, { name });

@@ -29,16 +29,10 @@ export async function withdrawAt(
   { action, name, node }: Pick<Withdrawal, "action" | "name" | "node">,
   call: CallContext,
 ): Promise<Rule | undefined> {
-  const { calls, documents, nodes } = components;
+  const { calls, nodes } = components;
   const target = { name, node };
   if (!nodes.isAlive(node)) {
-    const copy = documents.node(node).collection(rulesCollection).get(name);
-    if (copy === undefined) return undefined;
-    const withdrawal = { ...target, action, version: versionOf(copy) };
-    const signature = await signRecord(call, withdrawalDigest(withdrawal));
-    await documents.mesh
-      .collection(withdrawalsCollection)
-      .put(withdrawalKey(target), { ...withdrawal, signature });
+    await postWithdrawal(components, { ...target, action }, call);
     return undefined;
   }
   if (action !== "disable") {
@@ -51,6 +45,21 @@ export async function withdrawAt(
   });
   if (saved !== undefined) await awaitDocument(components, target, saved.revision);
   return saved?.rule;
+}
+
+/** Leaves the request in the mesh document, where the node finds it later. */
+export async function postWithdrawal(
+  { documents }: Pick<Components, "documents">,
+  request: Pick<Withdrawal, "action" | "name" | "node">,
+  call: CallContext,
+): Promise<void> {
+  const copy = documents.node(request.node).collection(rulesCollection).get(request.name);
+  if (copy === undefined) return;
+  const withdrawal = { ...request, version: versionOf(copy) };
+  const signature = await signRecord(call, withdrawalDigest(withdrawal));
+  await documents.mesh
+    .collection(withdrawalsCollection)
+    .put(withdrawalKey(request), { ...withdrawal, signature });
 }
 
 export async function forgetWithdrawals(

@@ -11,6 +11,7 @@ import { checkFormulas, checkRule } from "./check-rule.ts";
 import {
   type RuleRequest,
   type RuleSpec,
+  rightsToRun,
   ruleWithTimeZone,
   specOf,
   timeZoneOfRule,
@@ -147,7 +148,11 @@ export class Editor {
       throw new MeshError("FAILED_PRECONDITION", `The rule ${name} has no pending change`);
     const request = await this.#undoing(state, call);
     demand(call.requester, rightToMake({ ...request, name }));
-    // The nodes that have not applied the change keep what they run, so that takes no right.
+    // No text is signed or checked for `keep`, although it brings a rule back.
+    const kept = request.action === "keep" ? this.#awaitedCopies(state) : [];
+    for (const { spec } of kept.filter((copy) => copy.spec.enabled))
+      for (const access of rightsToRun(spec, this.#components.rights)) demand(call.requester, access);
+    // The nodes that have not applied the change keep what they run, so nothing ends there.
     const untouched = state.waiting.map(({ node }) => node);
     const running = state.running.filter(({ node }) => !untouched.includes(node));
     this.#demandControl({ running, intended: state.intended }, call, specOfChange({ ...request, name }));

@@ -77,6 +77,14 @@ describe("a rule without a record", () => {
     });
   });
 
+  it("cannot be brought back by somebody who may not run it", async () => {
+    const home = await upgradedHome();
+    await home.stop(SHED);
+    await home.call(deleteRule, { name });
+    home.deny("kim", ({ resource }) => resource === "device-controls");
+    await expect(home.call(cancelRuleChange, { name }, { user: "kim" })).rejects.toThrow("Not allowed");
+  });
+
   it("is disabled together with its twin", async () => {
     const home = await upgradedHome();
     await saveAsEarlier(home, when(is("door", "closed"), set("lamp", "on")), HOUSE);

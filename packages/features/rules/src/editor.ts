@@ -131,12 +131,21 @@ export class Editor {
       await endGrants?.("rules", name);
       if (device !== undefined) await endGrants?.("devices", device);
     };
-    // Grants end first, so that a crash cannot leave them behind, unless the deletion would then fail.
-    const endsFirst = [...state.running, ...state.intended].every(({ spec }) =>
+    const copies = [...state.running, ...state.intended];
+    const needsNoGrants = copies.every(({ spec }) =>
       mayDeleteWithoutGrants(this.#components, call.requester, spec),
     );
+    const needsRecord = state.waiting.length > 0 || copies.some(({ node }) => !nodes.isAlive(node));
+    // Grants end first, so that a crash cannot leave them behind, unless the deletion could then fail.
+    const endsFirst = needsNoGrants && !needsRecord;
     if (endsFirst) await end();
-    await this.#delivery(changes.stateOf(name), { action: "delete" }, call).withdraw();
+    try {
+      await this.#delivery(changes.stateOf(name), { action: "delete" }, call).withdraw();
+    } catch (error) {
+      const isGone = changes.stateOf(name).intended.length === 0;
+      if (isGone && needsNoGrants && !endsFirst) await end();
+      throw error;
+    }
     if (!endsFirst) await end();
   }
 

@@ -20,6 +20,8 @@ const watering = when(closed, set("pump", "on"));
 const edited = { ...watering, displayName: "Edited" };
 const onShed = { node: SHED, name: "shed", state: "pending" };
 
+const unsigned = { context: { signIntent: () => Promise.reject(new Error("It cannot sign")) } };
+
 const save = (home: TestHome, body: Body, user = "ada") =>
   home.call(updateRule, { name, ...body, allowPending: true }, { user });
 const list = (home: TestHome) => home.call(listRules, {});
@@ -81,6 +83,14 @@ describe("while a rule's only node is off", () => {
     const home = await shedOff();
     home.deny("kim", (access) => access.verb === "delete" && access.name === undefined);
     await expect(home.call(deleteRule, { name }, { user: "kim" })).rejects.toThrow("Not allowed");
+  });
+
+  it("the rule's grants end only once its deletion is stored", async () => {
+    const home = await shedOff();
+    await expect(home.call(deleteRule, { name }, unsigned)).rejects.toThrow("cannot sign");
+    expect(home.endedGrants).toEqual([]);
+    await home.call(deleteRule, { name });
+    expect(home.endedGrants).toEqual(["rules/rule"]);
   });
 
   it("a pending block cannot be taken back by somebody who may not end it", async () => {
@@ -302,8 +312,7 @@ it("refuses an edit whose author has read another revision", async () => {
 it("lets a login that cannot sign disable a rule whose node is up", async () => {
   const home = await TestHome.start();
   await home.create(watering);
-  const context = { signIntent: () => Promise.reject(new Error("It cannot sign")) };
-  expect(await home.call(disableRule, { name }, { context })).toMatchObject({ status: "disabled" });
+  expect(await home.call(disableRule, { name }, unsigned)).toMatchObject({ status: "disabled" });
 });
 
 it("lists the signatures inside a pending change, so that they outlive a change of password", async () => {

@@ -149,7 +149,8 @@ export const deleteRule = procedure({
 export const cancelRuleChange = procedure({
   name: "rules.cancel",
   summary: "Cancel the change of a rule that a node has not applied yet",
-  description: "The rule goes back to what all its nodes ran before. Cancelling a new rule deletes it.",
+  description:
+    "The rule goes back to what all its nodes ran before. Cancelling a new rule deletes it. Grants that ended with a deletion do not come back.",
   input: byName,
   output: z.null(),
   right: mayUpdate,

@@ -69,6 +69,7 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
   onAlarmCall: (call: { readonly key: string; readonly detail?: string | undefined }) => unknown = () => {};
   /** The messages about alarms that a channel would get. */
   readonly alarms: string[] = [];
+  readonly endedGrants: string[] = [];
   readonly jobRuns: string[] = [];
   /** The text of each node's file of rules. */
   readonly disks = new Map<string, string>();
@@ -314,6 +315,7 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
   #portsOf({ eventLog, node }: PeerParts): RulesPorts {
     return {
       devices: this.devices,
+      endGrants: async (kind, name) => void this.endedGrants.push(`${kind}/${name}`),
       alerts: {
         send: async (alert) =>
           void this.alerts.push({ ...alert, at: new Date(this.clock.now()).toISOString() }),

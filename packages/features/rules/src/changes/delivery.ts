@@ -82,12 +82,10 @@ export class Delivery {
   async withdraw(): Promise<Answers> {
     const { replaces } = this.#draft;
     const holders = [...new Set([...targetsOf(this.#draft), ...Object.keys(replaces)])];
-    const change = await this.#commit().catch((error: unknown) => {
-      if (this.#absent.size + this.#state.waiting.length > 0) throw error;
-    });
+    const change = await this.#commit().catch((error: unknown) =>
+      this.#withdrawWithoutRecord(holders, error),
+    );
     if (change !== undefined) await this.#deliver(change, holders);
-    // A login that cannot sign, or a disk that takes no record, must not keep anybody from stopping a rule.
-    else for (const node of holders) await this.#withdrawAt(node);
     return this.#answers;
   }
 
@@ -100,6 +98,24 @@ export class Delivery {
     for (const { node } of this.#components.changes.stateOf(name).waiting)
       if (olderNodes.includes(node) && !this.#absent.has(node)) await this.#saveAtOlderNode(node);
     await this.#deliverInOrder(change);
+  }
+
+  /**
+   * A login that cannot sign, or a disk that takes no record, must not keep anybody from stopping a rule.
+   *
+   * @throws the `cause` if a node is down or an earlier change is still pending, because only a record settles those
+   */
+  async #withdrawWithoutRecord(holders: readonly NodeId[], cause: unknown): Promise<undefined> {
+    const { nodes } = this.#components;
+    const live = holders.filter((node) => !this.#absent.has(node));
+    const results = await Promise.allSettled(live.map((node) => this.#withdrawAt(node)));
+    for (const result of results) if (result.status === "rejected") throw result.reason;
+    if (this.#absent.size + this.#state.waiting.length === 0) return undefined;
+    if (live.length === 0) throw cause;
+    const names = live.map((node) => nodes.nameOf(node)).join(" and ");
+    const rest =
+      this.#absent.size > 0 ? "not on its nodes that are down" : "its earlier change is still pending";
+    throw explained(cause, `The rule was stopped on ${names}, but ${rest}`);
   }
 
   #commit(): Promise<Change> {

@@ -223,6 +223,13 @@ describe("a change that its node cannot apply", () => {
     expect(home.isOn("pump")).toBe(true);
   });
 
+  it("does not keep a login that cannot sign from stopping the rule", async () => {
+    const { home } = await failed();
+    await expect(home.call(disableRule, { name }, unsigned)).rejects.toThrow("cannot sign");
+    await home.feed("door", 1);
+    expect(home.isOn("pump")).toBe(false);
+  });
+
   it("is applied once its cause has gone", async () => {
     const { addAgain, home } = await failed();
     addAgain();
@@ -313,6 +320,18 @@ it("lets a login that cannot sign disable a rule whose node is up", async () => 
   const home = await TestHome.start();
   await home.create(watering);
   expect(await home.call(disableRule, { name }, unsigned)).toMatchObject({ status: "disabled" });
+});
+
+it.each([
+  [HOUSE, "pump"],
+  [SHED, "lamp"],
+])("stops a rule's other share for a login that cannot sign, although %s fails", async (node, output) => {
+  const home = await TestHome.start();
+  await home.create(when(closed, set("lamp", "on"), set("pump", "on")));
+  home.fullDisks.add(node);
+  await expect(home.call(deleteRule, { name }, unsigned)).rejects.toThrow("full");
+  await home.feed("door", 1);
+  expect(home.isOn(output)).toBe(false);
 });
 
 it("lists the signatures inside a pending change, so that they outlive a change of password", async () => {

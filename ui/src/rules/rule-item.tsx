@@ -153,7 +153,9 @@ function EndDialog({ action, names, rule, ...callbacks }: DialogProperties) {
   const { displayName, enabled, name } = rule;
   const isDeleting = action === "Delete";
   const end = (): Promise<unknown> =>
-    isDeleting ? client.call(deleteRule, { name }) : client.call(disableRule, { name });
+    isDeleting
+      ? savePending((field) => client.call(deleteRule, { name, ...field }))
+      : client.call(disableRule, { name });
   return (
     <FormDialog
       {...callbacks}

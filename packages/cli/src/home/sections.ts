@@ -106,7 +106,7 @@ export const rules: Section<RuleSpec> = {
       .map(({ name }) => name),
   save: (mesh, spec, before) =>
     savePending((field) => mesh.call(before === undefined ? createRule : updateRule, { ...spec, ...field })),
-  remove: (mesh, name) => mesh.call(deleteRule, { name }),
+  remove: (mesh, name) => savePending((field) => mesh.call(deleteRule, { name, ...field })),
 };
 
 const homeJobSchema = jobRequestSchema.extend({

@@ -25,6 +25,7 @@ import {
   type ChangedRule,
   type Copies,
   currentSpec,
+  isShared,
   latestFirst,
   type PlacedRule,
   type PlacedSpec,
@@ -116,10 +117,10 @@ export class Editor {
         ? await signText({ ...spec, enabled: false }, lead, call).catch(() => undefined)
         : undefined;
     const request = rule && { rule: { ...rule, ...(followsZone && { followsZone }) } };
-    return this.#delivery(state, { action: "disable", ...request }, call).withdraw();
+    return this.#delivery(state, { action: "disable", ...request }, call).withdraw({ allowPending: true });
   }
 
-  async delete(name: string, call: CallContext): Promise<void> {
+  async delete(name: string, options: SaveOptions, call: CallContext): Promise<void> {
     const { changes, endGrants, nodes } = this.#components;
     const state = this.#toDelete(name, call);
     const device = deviceOfRule(this.#components, name);
@@ -127,11 +128,18 @@ export class Editor {
     if (state.running.some(({ node }) => !nodes.isAlive(node)))
       demand(call.requester, { verb: "delete", resource: "rules" });
     this.#demandControl(state, call);
+    const copies = [...state.running, ...state.intended];
+    // Released programs take success to mean that a rule on one node has stopped.
+    const allowPending = options.allowPending === true || isShared(copies);
+    if (!allowPending && copies[0] !== undefined && copies.every(({ node }) => !nodes.isAlive(node)))
+      throw new MeshError(
+        "UNAVAILABLE",
+        `${nodes.nameOf(copies[0].node)} is down, so nothing was changed. Delete the rule when it is back`,
+      );
     const end = async (): Promise<void> => {
       await endGrants?.("rules", name);
       if (device !== undefined) await endGrants?.("devices", device);
     };
-    const copies = [...state.running, ...state.intended];
     const needsNoGrants = copies.every(({ spec }) =>
       mayDeleteWithoutGrants(this.#components, call.requester, spec),
     );
@@ -140,7 +148,7 @@ export class Editor {
     const endsFirst = needsNoGrants && !needsRecord;
     if (endsFirst) await end();
     try {
-      await this.#delivery(changes.stateOf(name), { action: "delete" }, call).withdraw();
+      await this.#delivery(changes.stateOf(name), { action: "delete" }, call).withdraw({ allowPending });
     } catch (error) {
       const isGone = changes.stateOf(name).intended.length === 0;
       if (isGone && needsNoGrants && !endsFirst) await end();

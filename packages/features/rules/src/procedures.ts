@@ -49,7 +49,9 @@ export function ruleProcedures(
     implement(contract.disableRule, ({ name }, call) =>
       edited(name, call, (editor) => editor.disable(name, call)),
     ),
-    implement(contract.deleteRule, async ({ name }, call) => (await registry()).editor.delete(name, call)),
+    implement(contract.deleteRule, async ({ allowPending, name }, call) =>
+      (await registry()).editor.delete(name, { allowPending }, call),
+    ),
     implement(contract.cancelRuleChange, async ({ name }, call) =>
       (await registry()).editor.cancel(name, call),
     ),

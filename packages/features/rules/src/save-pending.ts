@@ -3,7 +3,7 @@ import { MeshError } from "@pi-controller/schema";
 
 const FIELD = "allowPending";
 
-/** Saves a rule even if one of its nodes is down. Release 0.3.0 refuses the field, and is asked again without it. */
+/** Saves or deletes a rule even if one of its nodes is down. Release 0.3.0 refuses the field, and is asked again without it. */
 export async function savePending<Result>(
   save: (field: { readonly allowPending?: true }) => Promise<Result>,
 ): Promise<Result> {

@@ -176,7 +176,7 @@ export class SignedRules {
     const own = copies.filter(({ node }) => holders.includes(node));
     if (own.length === 0) return;
     if (own.length === copies.length)
-      return void (await this.#components.calls.call(deleteRule, { name }, call));
+      return void (await this.#components.calls.call(deleteRule, { name, allowPending: true }, call));
     demand(call.requester, { verb: "delete", resource: "rules", name });
     for (const { signed, spec: before } of own)
       demandEffects(this.#components, call.requester, { before, signature: signed?.signature });

@@ -79,7 +79,8 @@ export class Delivery {
   }
 
   /** Disables or deletes the rule on each of its nodes, whatever the others do. @throws MeshError naming a node that has failed */
-  async withdraw(): Promise<Answers> {
+  async withdraw({ allowPending }: { readonly allowPending: boolean }): Promise<Answers> {
+    this.#mayPend = allowPending;
     const { replaces } = this.#draft;
     const holders = [...new Set([...targetsOf(this.#draft), ...Object.keys(replaces)])];
     const change = await this.#commit().catch((error: unknown) =>

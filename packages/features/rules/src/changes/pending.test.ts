@@ -49,6 +49,14 @@ describe("while a rule's only node is off", () => {
     expect((await home.rule()).pending).toBeUndefined();
   });
 
+  it("a deletion is refused unless the caller allows a pending one", async () => {
+    const home = await shedOff();
+    await expect(home.call(deleteRule, { name })).rejects.toThrow(
+      refusal("UNAVAILABLE", "shed is down, so nothing was changed"),
+    );
+    expect([(await home.rule()).pending, home.endedGrants]).toEqual([undefined, []]);
+  });
+
   it("an edit says for which node it is pending, and since when", async () => {
     const home = await shedOff();
     const since = new Date(home.clock.now()).toISOString();
@@ -64,7 +72,7 @@ describe("while a rule's only node is off", () => {
 
   it("a pending change is a problem", async () => {
     const home = await shedOff();
-    await home.call(deleteRule, { name });
+    await home.call(deleteRule, { name, allowPending: true });
     expect(await problemsOf(home)).toContainEqual(
       expect.objectContaining({ text: expect.stringContaining("Deleting the rule is pending on shed") }),
     );
@@ -72,7 +80,7 @@ describe("while a rule's only node is off", () => {
 
   it("a deleted rule is listed apart from the others", async () => {
     const home = await shedOff();
-    await home.call(deleteRule, { name });
+    await home.call(deleteRule, { name, allowPending: true });
     expect(await list(home)).toMatchObject({
       items: [],
       deleting: [{ name, pending: { change: "delete", nodes: [onShed] } }],
@@ -82,14 +90,18 @@ describe("while a rule's only node is off", () => {
   it("deleting takes the right to delete any rule, because one for its name would end first", async () => {
     const home = await shedOff();
     home.deny("kim", (access) => access.verb === "delete" && access.name === undefined);
-    await expect(home.call(deleteRule, { name }, { user: "kim" })).rejects.toThrow("Not allowed");
+    await expect(home.call(deleteRule, { name, allowPending: true }, { user: "kim" })).rejects.toThrow(
+      "Not allowed",
+    );
   });
 
   it("the rule's grants end only once its deletion is stored", async () => {
     const home = await shedOff();
-    await expect(home.call(deleteRule, { name }, unsigned)).rejects.toThrow("cannot sign");
+    await expect(home.call(deleteRule, { name, allowPending: true }, unsigned)).rejects.toThrow(
+      "cannot sign",
+    );
     expect(home.endedGrants).toEqual([]);
-    await home.call(deleteRule, { name });
+    await home.call(deleteRule, { name, allowPending: true });
     expect(home.endedGrants).toEqual(["rules/rule"]);
   });
 
@@ -244,7 +256,7 @@ describe("a change that its node cannot apply", () => {
       await copies.put(name, { ...copy, spec: { ...copy.spec, enabled: false } });
     home.mergeDocuments();
     home.deny("kim", ({ resource }) => resource === "device-blocks");
-    await home.call(deleteRule, { name }, { user: "kim" });
+    await home.call(deleteRule, { name, allowPending: true }, { user: "kim" });
     await bringBack(home);
     expect(await home.rule()).toMatchObject({ pending: { change: "delete", nodes: [{ state: "failed" }] } });
     expect(home.disks.has(SHED)).toBe(true);
@@ -256,7 +268,7 @@ describe("cancelling", () => {
     ["an edit", (home) => save(home, edited)],
     ["a move", (home) => save(home, when(closed, set("lamp", "on")))],
     ["disabling", (home) => home.call(disableRule, { name })],
-    ["a deletion", (home) => home.call(deleteRule, { name })],
+    ["a deletion", (home) => home.call(deleteRule, { name, allowPending: true })],
     ["several changes", (home) => save(home, edited).then(() => home.call(disableRule, { name }))],
   ])("%s leaves the node's file as it was", async (_what, change) => {
     const home = await shedOff();
@@ -329,7 +341,7 @@ it.each([
   const home = await TestHome.start();
   await home.create(when(closed, set("lamp", "on"), set("pump", "on")));
   home.fullDisks.add(node);
-  await expect(home.call(deleteRule, { name }, unsigned)).rejects.toThrow("full");
+  await expect(home.call(deleteRule, { name, allowPending: true }, unsigned)).rejects.toThrow("full");
   await home.feed("door", 1);
   expect(home.isOn(output)).toBe(false);
 });

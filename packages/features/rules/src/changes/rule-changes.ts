@@ -75,7 +75,7 @@ export class RuleChanges implements Service {
       removerOf:
         ({ name }) =>
         (call) =>
-          calls.call(deleteRule, { name }, call),
+          calls.call(deleteRule, { name, allowPending: true }, call),
       conflicts: conflictOptions(calls, (name) => this.stateOf(name).intended.length > 0),
       onReconciled: async () => {
         components.onChange();

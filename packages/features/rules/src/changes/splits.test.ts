@@ -20,7 +20,7 @@ describe.each<[string, Body]>([
       mesh: home,
       copyCard: (at) => home.copyCard(at),
       async save(at, variant) {
-        if (variant === undefined) return home.call(deleteRule, { name }, { at });
+        if (variant === undefined) return home.call(deleteRule, { name, allowPending: true }, { at });
         const request = { name, ...body, displayName: `${variant}`, allowPending: true };
         return home.call((await rulesAt(at)).length === 0 ? createRule : updateRule, request, { at });
       },
@@ -40,7 +40,7 @@ const saving =
   (home, at) =>
     home.call(procedure, { name, ...body, allowPending: true }, { at });
 const disabling: Edit = (home, at) => home.call(disableRule, { name }, { at });
-const deleting: Edit = (home, at) => home.call(deleteRule, { name }, { at });
+const deleting: Edit = (home, at) => home.call(deleteRule, { name, allowPending: true }, { at });
 
 /** The edits at the shed are the later ones. */
 async function afterSplit(before: Body | null, atHouse: Edit, ...atShed: Edit[]): Promise<TestHome> {
@@ -118,7 +118,7 @@ describe("a block", () => {
     const home = await TestHome.start();
     await home.create(guarding);
     await home.stop(SHED);
-    await home.call(deleteRule, { name });
+    await home.call(deleteRule, { name, allowPending: true });
     await home.call(createRule, {
       name: "new",
       ...block({ device: "air", above: 30 }, "pump"),

@@ -9,7 +9,7 @@ it("says that a deletion is pending while the rule's node is off", async () => {
   const home = await TestHome.start();
   await home.create(keep(is("door", "closed"), "pump"));
   await home.stop(SHED);
-  await home.call(deleteRule, { name: "rule" });
+  await home.call(deleteRule, { name: "rule", allowPending: true });
   const client: Caller = {
     call: (definition, input) => home.callsAt(HOUSE).call(definition, input, home.as("ada")),
   };

@@ -113,6 +113,10 @@ export const cli: FeatureCli = {
       negatedFlags: NOT_PENDING,
       call: (client, input) => savePending((field) => client.call(enableRule, { ...field, ...input })),
     }),
+    command(deleteRule, {
+      negatedFlags: NOT_PENDING,
+      call: (client, input) => savePending((field) => client.call(deleteRule, { ...field, ...input })),
+    }),
     command(cancelRuleChange, { example: "greenhouse" }),
     command([deleteRule, cancelRuleChange], {
       pending: (client, { input }) => pendingLinesOf(client, (input as { readonly name: string }).name),

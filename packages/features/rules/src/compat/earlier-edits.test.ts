@@ -70,7 +70,7 @@ describe("a rule without a record", () => {
   it("stays as it is if its deletion is cancelled", async () => {
     const home = await upgradedHome();
     await whileShedIsOff(home, () =>
-      home.call(deleteRule, { name }).then(() => home.call(cancelRuleChange, { name })),
+      home.call(deleteRule, { name, allowPending: true }).then(() => home.call(cancelRuleChange, { name })),
     );
     expect(await home.call(listRules, {})).toEqual({
       items: [expect.objectContaining({ status: "active" })],
@@ -80,7 +80,7 @@ describe("a rule without a record", () => {
   it("cannot be brought back by somebody who may not run it", async () => {
     const home = await upgradedHome();
     await home.stop(SHED);
-    await home.call(deleteRule, { name });
+    await home.call(deleteRule, { name, allowPending: true });
     home.deny("kim", ({ resource }) => resource === "device-controls");
     await expect(home.call(cancelRuleChange, { name }, { user: "kim" })).rejects.toThrow("Not allowed");
   });
@@ -107,7 +107,7 @@ describe("an edit through release 0.3.0", () => {
 
   it.each<[string, (home: TestHome) => Promise<unknown>]>([
     ["edit", (home) => home.call(updateRule, { name, ...titled("Pending"), allowPending: true })],
-    ["deletion", (home) => home.call(deleteRule, { name })],
+    ["deletion", (home) => home.call(deleteRule, { name, allowPending: true })],
   ])("makes a pending %s fail that has not seen it", async (_what, change) => {
     const home = await TestHome.start();
     await home.create(watering);
@@ -182,13 +182,13 @@ describe("while a node of 0.3.0 is off", () => {
   it("a deletion that it has missed can be repeated", async () => {
     const home = await olderShedOff();
     home.setSeenAs(SHED, "alive");
-    await expect(home.call(deleteRule, { name })).rejects.toThrow("stays pending");
-    await expect(home.call(deleteRule, { name })).rejects.toThrow("stays pending");
+    await expect(home.call(deleteRule, { name, allowPending: true })).rejects.toThrow("stays pending");
+    await expect(home.call(deleteRule, { name, allowPending: true })).rejects.toThrow("stays pending");
   });
 
   it("cancelling removes the withdrawal", async () => {
     const home = await olderShedOff();
-    await home.call(deleteRule, { name });
+    await home.call(deleteRule, { name, allowPending: true });
     await home.call(cancelRuleChange, { name });
     expect([withdrawalsIn(home), (await home.rule()).pending]).toEqual([[], undefined]);
   });

@@ -138,7 +138,12 @@ export const deleteRule = procedure({
   name: "rules.delete",
   summary: "Delete a rule",
   description: `A thermostat switches its output off. ${MAY_PEND}; until then, the list has the rule under deleting.`,
-  input: byName,
+  input: byName.extend({
+    allowPending: z
+      .boolean()
+      .optional()
+      .describe("Deletes it even if its only node is down, which may run it until it is back"),
+  }),
   output: z.null(),
   right: { verb: "delete", resource: "rules", name: "name" },
   changes: "configuration",

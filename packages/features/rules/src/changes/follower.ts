@@ -3,9 +3,11 @@ import type { VersionedCollection } from "@pi-controller/feature/versioned-colle
 import { demand } from "@pi-controller/procedures";
 import { Reconciler } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
+import { outputsOf } from "../contract/index.ts";
 import type { LocalRules } from "../node/local-rules.ts";
 import type { RulesComponents } from "../ports.ts";
 import type { Change } from "../published.ts";
+import { shareOf } from "../shares.ts";
 import {
   blockedOutputsOf,
   digestOfChange,
@@ -145,7 +147,8 @@ export class Follower {
     if (verdict === "done") return true;
     if (verdict !== "apply") throw new MeshError("FAILED_PRECONDITION", REFUSALS[verdict]);
     const ended = endedBlocks(change, situation);
-    this.#requireSuccessors(name, ended);
+    this.#requireBlocks(name, ended, "It keeps blocking");
+    this.#requireBlocks(name, this.#outputsSetBy(change), "It does not let this version set");
     if (ended.length > 0 && this.#isBlockOnItsWay(change)) return false;
     await this.#carryOut(change, rules);
     return true;
@@ -178,12 +181,20 @@ export class Follower {
     );
   }
 
+  #outputsSetBy(change: Change): string[] {
+    const { self } = this.#components.nodes;
+    const spec = specOfChange(change);
+    if (spec?.enabled !== true || !targetsOf(change).includes(self)) return [];
+    const share = shareOf(spec, self);
+    return outputsOf(share).filter((output) => !blockedOutputsOf(share).includes(output));
+  }
+
   /** @throws MeshError if another rule was to block one of these outputs, and has failed */
-  #requireSuccessors(name: string, outputs: readonly string[]): void {
+  #requireBlocks(name: string, outputs: readonly string[], consequence: string): void {
     for (const { change } of this.#failures.values()) {
       const output = blockedOutputsOf(specOfChange(change)).find((each) => outputs.includes(each));
       if (output === undefined || change.name === name) continue;
-      const message = `It keeps blocking ${output} until it can run the rule ${change.name}`;
+      const message = `${consequence} ${output} until it can run the rule ${change.name}`;
       throw new MeshError("FAILED_PRECONDITION", message);
     }
   }

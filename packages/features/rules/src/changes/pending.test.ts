@@ -249,6 +249,21 @@ describe("a change that its node cannot apply", () => {
     expect((await home.rule()).pending).toBeUndefined();
   });
 
+  it("holds back a new rule for the output that it was to block, until it is applied", async () => {
+    const home = await shedOff(null);
+    await home.call(createRule, { name, ...watering, allowPending: true });
+    const guard = block({ device: "air", above: 30 }, "pump");
+    await home.call(createRule, { name: "guard", ...guard, allowPending: true });
+    const addAgain = home.deleteDevice("air");
+    await bringBack(home);
+    await home.feed("door", 1);
+    expect(home.isOn("pump")).toBe(false);
+    expect((await home.rule()).problem).toContain("until it can run the rule guard");
+    addAgain();
+    await home.clock.advance(1_000);
+    expect((await home.rule()).pending).toBeUndefined();
+  });
+
   it("includes one whose signer may not end the block that the node really has", async () => {
     const home = await shedOff(block(closed, "pump"));
     const copies = home.node(SHED).documents.own.collection(rulesCollection);

@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { type RuleSpec, ruleSpecSchema } from "./contract/index.ts";
-import { MAX_RULES_BYTES, requireRoom } from "./room.ts";
+import type { Change } from "./published.ts";
+import { MAX_RULES_BYTES, requireMeshRoom, requireRoom } from "./room.ts";
 import { TestHome } from "./testing/test-home.ts";
 
 const ruleNamed = (name: string): RuleSpec => ruleSpecSchema.parse({ name });
@@ -19,6 +20,24 @@ it("a node takes rules up to their total size, and names it beyond", () => {
 it("a rule that does not grow can be saved on a node that is over the total size", () => {
   const spec = ruleNamed("old");
   expect(() => requireRoom([taking(MAX_RULES_BYTES), { spec }], spec)).not.toThrow();
+});
+
+it("the records of deleted rules count towards the mesh's total size, which never refuses a deletion", () => {
+  const change = (name: string, action: Change["action"]): Change => ({
+    name,
+    action,
+    version: 1,
+    replaces: {},
+    olderNodes: [],
+    author: "ada",
+    savedAt: "2026-01-05T00:00:00Z",
+    signature: "x".repeat(1_024),
+  });
+  const deleted = Array.from({ length: MAX_RULES_BYTES / 1_024 }, (_, index) =>
+    change(`old-${index}`, "delete"),
+  );
+  expect(() => requireMeshRoom(deleted, change("new", "create"))).toThrow("at most 3 MiB");
+  expect(() => requireMeshRoom(deleted, change("other", "delete"))).not.toThrow();
 });
 
 it.each([

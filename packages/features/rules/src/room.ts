@@ -39,14 +39,19 @@ export function requireRoom(
   );
 }
 
-/** The mesh document has each rule's text once more, beside all other settings. @throws MeshError as `requireRoom` */
+/**
+ * Limits the records in the mesh document, which has one for every name that was ever used. Stopping a rule is never refused.
+ *
+ * @throws MeshError as `requireRoom`
+ */
 export function requireMeshRoom(changes: readonly Change[], change: Change): void {
   if (change.action !== "create" && change.action !== "update") return;
-  const bytesOf = (each: Change | undefined): number => Buffer.byteLength(each?.rule?.text ?? "");
+  const bytesOf = (each: Change | undefined): number =>
+    each === undefined ? 0 : Buffer.byteLength(JSON.stringify(each));
   const growth = bytesOf(change) - bytesOf(changes.find(({ name }) => name === change.name));
   if (growth <= 0 || changes.reduce((sum, each) => sum + bytesOf(each), growth) <= MAX_RULES_BYTES) return;
   throw new MeshError(
     "RESOURCE_EXHAUSTED",
-    `The mesh's rules can take at most ${MAX_RULES_BYTES / 1024 ** 2} MiB together, as JSON. Shorten or delete some`,
+    `The mesh's rules can take at most ${MAX_RULES_BYTES / 1024 ** 2} MiB together, with their signatures and a record for each deleted name. Shorten or delete some, or reuse a name`,
   );
 }

@@ -42,7 +42,7 @@ const REFUSALS = {
 } as const;
 
 /** Errors of the disk, whose end no event announces. */
-const PASSING = ["UNAVAILABLE", "RESOURCE_EXHAUSTED"];
+const TRANSIENT_CODES = ["UNAVAILABLE", "RESOURCE_EXHAUSTED"];
 
 /** Applies the accepted changes to this node's rules, and reports how far it has come. */
 export class Follower {
@@ -126,7 +126,7 @@ export class Follower {
       if (!isExpected) this.#components.logger.error({ error: cause, rule: name }, "Could not change a rule");
       const error = isExpected ? cause : new MeshError("INTERNAL", "It ran into an unexpected error");
       this.#failures.set(name, { change, error });
-      if (PASSING.includes(error.code)) this.#passes.retryLater();
+      if (TRANSIENT_CODES.includes(error.code)) this.#passes.retryLater();
     }
   }
 

@@ -137,7 +137,7 @@ export const disableRule = procedure({
 export const deleteRule = procedure({
   name: "rules.delete",
   summary: "Delete a rule",
-  description: `A thermostat switches its output off. ${MAY_PEND}; until then, the list has the rule under deleting.`,
+  description: `A thermostat switches its output off. ${MAY_PEND}; until then, it stays listed as pending.`,
   input: byName.extend({
     allowPending: z
       .boolean()

@@ -187,9 +187,10 @@ class ChangesLoader extends LazyService<RuleChanges> {
     if (this.loaded !== undefined) return this.loaded;
     if (documents.mesh.collection(changesCollection).all().length === 0 && !state.exists("changes"))
       return undefined;
-    return this.load().catch(
-      (error: unknown) => void logger.warn({ error }, "Could not load the changes of rules"),
-    );
+    return this.load().catch((error: unknown) => {
+      logger.warn({ error }, "Could not load the changes of rules");
+      return undefined;
+    });
   }
 
   /** See `RuleState.intended`. */

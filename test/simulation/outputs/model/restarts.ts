@@ -1,12 +1,11 @@
 // "After a restart" in docs/reference/devices.md, and "Old cards" in docs/guides/cards.md.
 
 import { isDeepStrictEqual } from "node:util";
-import { outputsOf as outputsOfRule } from "@pi-controller/rules/contract";
 import { endAlarmProcess } from "./alarms.ts";
 import { noteLastTarget, startClimate } from "./climate.ts";
 import { endCommands, issue, noteEffects, thermostatOf } from "./commands.ts";
 import { readyCovers } from "./covers.ts";
-import type { End, NodeEvent } from "./events.ts";
+import type { End, NodeEvent, RuleSpec } from "./events.ts";
 import { loseFeed } from "./feeds.ts";
 import { adoptOutputs, keepOutputs, releaseOutputs } from "./guard.ts";
 import { leaveRun } from "./interrupted-runs.ts";
@@ -40,7 +39,7 @@ export function start(state: NodeState, bootId: string, either: Either): void {
   state.isHandingOver &&= [...state.outputs.values()].some(({ kept }) => kept !== undefined) || either();
   if (!state.isHandingOver) forgetRules(state);
   // A node looks for changes before it starts rules that have outputs, so they wait as they do for a hand-over.
-  state.isHandingOver ||= [...state.rules.values()].some(({ spec }) => outputsOfRule(spec).length > 0);
+  state.isHandingOver ||= [...state.rules.values()].some(({ spec }) => namesOutputs(spec));
   startClimate(state);
   reviewRules(state, either);
   checkTimes(state, either);
@@ -280,4 +279,10 @@ export function distrustCard(
 /** A field that is undefined counts as left out. */
 function isSame(one: object, other: object): boolean {
   return isDeepStrictEqual(JSON.parse(JSON.stringify(one)), JSON.parse(JSON.stringify(other)));
+}
+
+function namesOutputs({ actions = [], block = [], keep = [], thermostat }: RuleSpec): boolean {
+  return (
+    thermostat !== undefined || block.length + keep.length > 0 || actions.some(({ type }) => type === "set")
+  );
 }

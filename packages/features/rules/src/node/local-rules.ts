@@ -4,7 +4,7 @@ import type { NewerCopy } from "@pi-controller/feature/old-card";
 import type { WriteOptions } from "@pi-controller/feature/state";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { Reconciler, SerialQueue, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
-import { MeshError, parseInput, parseJson } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import { checkRule, movedOutput } from "../check-rule.ts";
 import { followWithdrawals } from "../compat/withdrawal-follower.ts";
 import {
@@ -15,7 +15,6 @@ import {
   outputsOf,
   type Rule,
   type RuleSpec,
-  rightsOf,
 } from "../contract/index.ts";
 import { findCycle } from "../cycles.ts";
 import { thermostatRules } from "../engine/thermostat.ts";
@@ -23,10 +22,9 @@ import { TimeTriggers } from "../engine/time-triggers.ts";
 import type { Checked, Replacement, Saved, Submission } from "../messages.ts";
 import type { RulesComponents } from "../ports.ts";
 import { OwnRuleProblems } from "../problems/own-rules.ts";
-import { type PublishedRule, placedSpecSchema, publishedRules, rulesCollection } from "../published.ts";
+import { type PublishedRule, publishedRules, rulesCollection } from "../published.ts";
 import { demandEffects, demandTakeOver } from "../rights.ts";
 import { leadOf, shareOf } from "../shares.ts";
-import { digestOf } from "../signature.ts";
 import { RuleAlarms } from "./alarms.ts";
 import { AnnouncedRestarts } from "./announced-restarts.ts";
 import { appliedIn, isRenaming, isSameRule, markOutdated, thermostatsFirst } from "./comparisons.ts";
@@ -35,6 +33,7 @@ import type { LostRules } from "./lost-rules.ts";
 import { meaningsOf } from "./meanings.ts";
 import { publicationOf, type RuleFile, readRules, type StoredRule } from "./rule-file.ts";
 import { nodeBudget } from "./snapshot-keeper.ts";
+import { verifySubmission } from "./verify-submission.ts";
 
 export { rulesFormat } from "./rule-file.ts";
 
@@ -241,7 +240,7 @@ export class LocalRules implements Service {
       call.beginChange?.();
       const rule = this.#existing(submission.name);
       const { record } = rule;
-      const { spec, ...signed } = await this.#verify(submission, call);
+      const { spec, ...signed } = await verifySubmission(this.#components, submission, call);
       demandTakeOver(this.#components, call.requester, record);
       if (isSameRule(spec, record.spec)) await this.#amend(rule, signed);
       return { rule: rule.view(), revision: record.revision };
@@ -327,30 +326,8 @@ export class LocalRules implements Service {
     await this.#components.devices.blocks.saved();
   }
 
-  async #verify(
-    { jobGrants, name, signature, text }: Submission,
-    { requester }: Caller,
-  ): Promise<Pick<StoredRule, "author" | "jobGrants" | "signature" | "spec" | "text">> {
-    const { evidence, nodes, rights } = this.#components;
-    const spec = parseInput(placedSpecSchema, parseJson(text), "rule");
-    const digest = digestOf(leadOf(spec, nodes.self), text);
-    const signer = await evidence.verifyIntent(signature, digest, { isLasting: true });
-    if (spec.placement?.shares.some(({ node }) => node === nodes.self) === false)
-      throw new MeshError("PERMISSION_DENIED", "The signature is for other nodes");
-    if (spec.name !== name || signer.userName !== requester.userName)
-      throw new MeshError("PERMISSION_DENIED", "The signature is for another rule or another user");
-    // The rights of a user who exists only at an OpenID provider cannot be looked up in their absence.
-    if (evidence.recallIntent(signature).signer === undefined)
-      throw new MeshError(
-        "PERMISSION_DENIED",
-        "A rule's author needs a user account in the mesh, not only an OpenID login",
-      );
-    for (const access of rightsOf(spec, rights)) demand(requester, access);
-    return { spec, author: requester.userName, text, signature, jobGrants };
-  }
-
   async #admit(submission: Submission, call: Caller): Promise<StoredRule> {
-    const signed = await this.#verify(submission, call);
+    const signed = await verifySubmission(this.#components, submission, call);
     const { spec } = signed;
     if (spec.kind === "sequence") await sequenceCode.load();
     this.#demandControl(spec.name, call, spec);

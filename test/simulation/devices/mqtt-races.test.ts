@@ -50,6 +50,22 @@ describe("a Zigbee heater that does not answer", () => {
     expect((await home.state("heater")).values).toEqual({});
   });
 
+  it("is not shown as off for longer because it is asked again", async () => {
+    const home = await Home.start();
+    await home.add("heater", HEATER);
+    home.broker.publish("zigbee2mqtt/heater", { state: "OFF", linkquality: 90 });
+    await home.run(10_000);
+    home.broker.publish("zigbee2mqtt/bridge/event", {
+      type: "device_announce",
+      data: { friendly_name: "heater" },
+    });
+    await home.run(900);
+    const switching = home.set("heater", "on").catch(() => undefined);
+    await home.run(1_300);
+    expect((await home.state("heater")).values).toEqual({});
+    await switching;
+  });
+
   it("is not shown as off because of a replay that follows the command", async () => {
     const home = await Home.start();
     await home.add("heater", HEATER);

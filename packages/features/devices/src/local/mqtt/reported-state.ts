@@ -44,6 +44,8 @@ export class ReportedState {
   readonly #settings: DeviceSettings;
   readonly #listener: Listener;
   readonly #question: SingleTimer;
+  /** Ends the trust in an "off" that a device has not repeated since it started. */
+  readonly #offExpiry: SingleTimer;
   #level = 100;
   /** The questions since its last report. */
   #unanswered = { count: 0, lastAtMs: -Infinity };
@@ -55,10 +57,10 @@ export class ReportedState {
     this.#settings = settings;
     this.#listener = listener;
     this.#question = new SingleTimer(components.clock, () => {
-      if (this.#isOffInDoubt) this.#distrustOff(1);
       this.ask();
       listener.onStatus();
     });
+    this.#offExpiry = new SingleTimer(components.clock, () => this.#distrustOff(1));
     this.travel = new ValveTravel(components.clock, () => {
       if (this.value !== undefined) this.value = 1;
       this.lastValue = 1;
@@ -97,14 +99,15 @@ export class ReportedState {
 
   /** Doubts that the next reports show somebody's wish, and checks the state once it has settled. */
   suspect(cause: Doubt): void {
-    // A device that repeats its announcement must not be shown as off for longer.
-    if (!this.#isOffInDoubt) this.#question.set(ANSWER_WITHIN_MS);
+    if (this.value === 0 && this.canAsk) this.#offExpiry.ensure(ANSWER_WITHIN_MS);
+    this.#question.set(ANSWER_WITHIN_MS);
     this.mayHaveLostTimer = true;
     this.#doubt = { cause, untilMs: Infinity };
   }
 
   close(): void {
     this.#question.cancel();
+    this.#offExpiry.cancel();
     this.travel.cancel();
     this.endpoint.close();
   }
@@ -114,11 +117,6 @@ export class ReportedState {
     const { maxOnMs } = this.traits;
     if (this.#hasEverAnswered) return false;
     return maxOnMs === undefined ? this.isMute : maxOnMs === Infinity && this.#unanswered.count > 0;
-  }
-
-  /** It was off, has said nothing since it started, and may have come on with its power. */
-  get #isOffInDoubt(): boolean {
-    return this.value === 0 && this.canAsk && this.#doubt?.untilMs === Infinity;
   }
 
   #awaitAnswer(): void {
@@ -189,6 +187,7 @@ export class ReportedState {
     this.#hasEverAnswered ||= isAnswer;
     this.#unanswered = { count: 0, lastAtMs: -Infinity };
     this.#question.cancel();
+    this.#offExpiry.cancel();
     this.value = value;
     this.lastValue = value;
     this.#listener.onValue(value, this.#doubtAt(nowMs) ?? (isAnswer ? "unseen" : undefined));

@@ -1,4 +1,4 @@
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { Home } from "./home.ts";
 
 const BRIDGE = "zigbee2mqtt/bridge/state";
@@ -48,3 +48,45 @@ it("an open window in the cache of a starting bridge sounds no siren", async () 
   await home.run(1_000);
   expect((await home.state("siren")).values).toEqual({ on: 0 });
 });
+
+describe.each([
+  ["a restart", (home: Home) => home.restart()],
+  ["a power cut", (home: Home) => home.reboot(() => home.run(600_000))],
+  ["an outage of the bridge", bridgeOutage],
+])("after %s, which may have hidden its end,", (_outage, interrupt) => {
+  async function sirenAfterSecondReport(sensorClass: "leak" | "window", report: object) {
+    const home = await homeWithSiren(sensorClass);
+    home.broker.publish(TOPIC, { ...report, linkquality: 120 });
+    await home.run(1_000);
+    await home.set("siren", "off");
+    await interrupt(home);
+    await home.run(70_000);
+    home.broker.publish(TOPIC, { ...report, linkquality: 110 });
+    await home.run(1_000);
+    return (await home.state("siren")).values;
+  }
+
+  it("a leak that is reported again sounds the siren again", async () => {
+    expect(await sirenAfterSecondReport("leak", { water_leak: true })).toEqual({ on: 1 });
+  });
+
+  it("a window that is still open does not", async () => {
+    expect(await sirenAfterSecondReport("window", { contact: false })).toEqual({ on: 0 });
+  });
+});
+
+it("a leak that is reported again without a gap sounds the siren once", async () => {
+  const home = await homeWithSiren("leak");
+  home.broker.publish(TOPIC, { water_leak: true, linkquality: 120 });
+  await home.run(1_000);
+  await home.set("siren", "off");
+  home.broker.publish(TOPIC, { water_leak: true, linkquality: 110 });
+  await home.run(1_000);
+  expect((await home.state("siren")).values).toEqual({ on: 0 });
+});
+
+async function bridgeOutage(home: Home): Promise<void> {
+  home.broker.publish(BRIDGE, "offline");
+  await home.run(10_000);
+  home.broker.publish(BRIDGE, "online");
+}

@@ -40,6 +40,11 @@ export function attentionValueOf(device: Pick<DeviceInfo, "class" | "kind">): 0 
   return DETECTOR_WORDS.has(device.class) ? 1 : 0;
 }
 
+/** Whether a device detects a leak, smoke or gas. Missing its alarm is worse than acting on one twice. */
+export function detectsDanger(device: Pick<DeviceInfo, "class">): boolean {
+  return device.class === "leak" || device.class === "smoke" || device.class === "gas";
+}
+
 /** A channel's words for zero and for any other value, such as `open` and `closed`. */
 export function stateWordsOf({ name, words = [] }: Pick<Channel, "name" | "words">): StateWords {
   const [off, on] = words;

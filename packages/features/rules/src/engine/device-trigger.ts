@@ -107,6 +107,14 @@ export class DeviceTrigger {
     this.#nextOnset = "late";
   }
 
+  /** The next value is an alarm that was reported again after a gap, in which the one before may have ended. */
+  assumeEnded(): void {
+    if (!this.#last || this.isWaiting) return;
+    this.#last = undefined;
+    this.#phase = "idle";
+    this.assumePrevious(0);
+  }
+
   update(value: number, changedBy: Actor | undefined): void {
     const when = this.#when;
     const last = this.#last;

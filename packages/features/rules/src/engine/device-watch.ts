@@ -3,6 +3,7 @@ import {
   attentionValueOf,
   type DeviceInfo,
   type DeviceState,
+  detectsDanger,
   type Onset,
   type Press,
 } from "@pi-controller/device-model";
@@ -56,6 +57,8 @@ export class DeviceWatch {
   #unwatch: Unsubscribe | undefined;
   /** Since when it has been waiting for a first value, by the monotonic clock. */
   #waitingSinceMs: number | undefined;
+  /** When a detector of danger last changed. */
+  #changedAt: string | undefined;
 
   constructor(components: Components, when: When, staleAfterSeconds: number | undefined) {
     this.#components = components;
@@ -70,7 +73,7 @@ export class DeviceWatch {
       { ...when, staleAfterSeconds },
       {
         onValue: (value, changedBy) => {
-          if (this.#isFirstAlarm(value)) this.trigger.assumePrevious(1 - value);
+          this.#noteAlarm(value);
           this.#waitingSinceMs = undefined;
           if (this.#press === undefined) this.trigger.update(value, changedBy);
           if (!this.trigger.isWaiting) this.#inheritedStartMs = undefined;
@@ -173,6 +176,20 @@ export class DeviceWatch {
     this.#inheritedStartMs = undefined;
     this.trigger.backdate(sinceMs);
     this.#components.onValue();
+  }
+
+  /** Lets a reported alarm count as a change, although the value before it is unknown or out of date. */
+  #noteAlarm(value: number): void {
+    const { info } = this.#input;
+    const isFirstAlarm = this.#isFirstAlarm(value);
+    if (isFirstAlarm) this.trigger.assumePrevious(1 - value);
+    if (info?.kind !== "contact" || info.mqtt !== true || !detectsDanger(info)) return;
+    // Such a detector dates an alarm anew if it reports it after an outage.
+    const { changedAt } = this.#components.devices.stateOf(info.name);
+    const isNew = changedAt !== undefined && changedAt !== this.#changedAt;
+    const isWatched = isFirstAlarm || this.#waitingSinceMs === undefined;
+    this.#changedAt = changedAt;
+    if (value === 1 && isNew && isWatched) this.trigger.assumeEnded();
   }
 
   /** Whether a first value is an alarm that was reported while the rule ran. A leak sensor sleeps until it gets wet. */

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { DeviceClass, DeviceState } from "@pi-controller/device-model";
+import { type DeviceState, detectsDanger } from "@pi-controller/device-model";
 import { followResume, readSnapshot, type Snapshot } from "@pi-controller/device-model/snapshot";
 import { SingleTimer, type Unsubscribe } from "@pi-controller/runtime";
 import * as z from "zod";
@@ -15,7 +15,6 @@ import { Endpoint, type Received, wordOf } from "./endpoint.ts";
 const UNCONFIRMED = "It has not reported since it was out of reach, so it may have changed";
 /** Zigbee2MQTT saves its cache every five minutes, and the broker needs up to 90 seconds to notice that it is gone. */
 const CACHE_LAGS_BY_MS = 390_000;
-const DANGERS: ReadonlySet<string | undefined> = new Set<DeviceClass>(["leak", "smoke", "gas"]);
 /** Covers an upgrade or a quick reboot. After that, a block must not rely on a state that may have changed unseen. */
 const LONGEST_UNSEEN_MS = 120_000;
 /** A retained state or an answer is newer than a snapshot, and has arrived by then. */
@@ -45,7 +44,7 @@ export class MqttContact implements MqttConnection {
   constructor(components: ConnectionComponents, { settings }: DeviceRecord) {
     this.#components = components;
     this.#address = settings.mqtt ?? {};
-    this.#detectsDanger = DANGERS.has(settings.class);
+    this.#detectsDanger = detectsDanger(settings);
     this.#firstAnswer = new SingleTimer(components.clock, () => this.#resume());
     this.endpoint = new Endpoint(components, settings, {
       onReport: (...report) => this.#onReport(...report),
@@ -111,30 +110,28 @@ export class MqttContact implements MqttConnection {
     const isClosed = readState(word, this.#address, isInverted);
     // The answer to the first query is the state that it already had, unless the device has woken up to report.
     const isAdopted = this.#state === undefined && report.coverage === "full" && !this.#hasWoken;
-    const isNew = origin === "measurement" ? !isAdopted : this.#mayBeNew(isClosed === true, message);
+    const isLive = origin === "measurement" ? !isAdopted : isHeard(message);
+    const isAlarm = this.#detectsDanger && isClosed === true;
+    // A real alarm can look like a bridge's replay. It is sent only once, so missing it is worse than acting on a cached state.
+    const mayBeLive = isAlarm && origin !== "measurement" && !message.isOld && !this.#isCacheBehind;
     if (isClosed === undefined) this.#onOtherWord(word);
-    else if (isNew) this.#onMeasurement(Number(isClosed));
+    else if (isLive || mayBeLive) this.#onMeasurement(Number(isClosed), isLive && isAlarm);
     else this.#onEarlierState(Number(isClosed));
     this.#show();
   }
 
-  /** A real report can look like a bridge's replay. It is sent only once, so missing it is worse than acting on a cached state. */
-  #mayBeNew(isClosed: boolean, { fields, isOld }: Received): boolean {
-    if (isOld) return false;
-    // A bridge has a link quality only once it has heard from the device, but its owner may filter that out.
-    if (typeof fields["linkquality"] === "number") return true;
-    return this.#detectsDanger && isClosed && !this.#isCacheBehind;
-  }
-
-  #onMeasurement(closed: number): void {
+  #onMeasurement(closed: number, isLiveAlarm: boolean): void {
     const { clock, now } = this.#components;
     const before = this.#state?.values["closed"];
+    // An alarm may have ended and begun again while the detector was out of reach.
+    const isNewAlarm = isLiveAlarm && (before === undefined || this.#warning === UNCONFIRMED);
     this.#warning = undefined;
     this.#isCacheBehind = false;
-    if (closed === before) return;
+    if (closed === before && !isNewAlarm) return;
     const at = timestamp(now());
     this.#changedMs = clock.monotonic();
-    this.#state = { status: "ok", values: { closed }, at, ...(before !== undefined && { changedAt: at }) };
+    const isChange = before !== undefined || isNewAlarm;
+    this.#state = { status: "ok", values: { closed }, at, ...(isChange && { changedAt: at }) };
   }
 
   #onEarlierState(closed: number): void {
@@ -175,4 +172,9 @@ export class MqttContact implements MqttConnection {
     this.#shown = state;
     this.#report?.(state);
   }
+}
+
+/** A bridge has a link quality only once it has heard from the device, although its owner may filter that out. */
+function isHeard({ fields, isOld }: Received): boolean {
+  return !isOld && typeof fields["linkquality"] === "number";
 }

@@ -63,6 +63,8 @@ export type Channel = z.infer<typeof channelSchema>;
 /** A device without its wiring. */
 export const deviceInfoSchema = z.object({
   name: deviceNameSchema,
+  /** Its name in MQTT topics and Home Assistant, if that differs. Renaming a device keeps it. */
+  topicName: deviceNameSchema.optional(),
   displayName: displayNameSchema,
   room: displayNameSchema.optional(),
   node: nodeIdSchema,
@@ -189,7 +191,7 @@ export const deviceStateSchema = z.object({
   /** The time of the oldest sensor reading that a formula's value rests on. Limits on a reading's age apply to this. */
   inputsAt: timestampSchema.optional(),
   /**
-   * What a counter has counted, without its start count. Where the count jumps, because it is set, moved or restored, this
+   * What a counter has counted, without its start count. Where the count jumps, because it is set or restored, this
    * starts again at zero. For a sensor with `meter`, the sum of its total's plausible rises. Nodes of releases before 0.2.0 give none.
    */
   consumed: z.number().optional(),
@@ -220,6 +222,8 @@ export const deviceStateSchema = z.object({
   protection: protectionSchema.optional(),
   /** The last values of a virtual device whose node is out of reach. Nothing can change them meanwhile, so rules still use them. */
   lastValues: z.record(channelNameSchema, z.number()).optional(),
+  /** What a device had when its node, which is out of reach, was last heard. It is only for showing. */
+  lastKnown: z.object({ values: z.record(channelNameSchema, z.number()), at: timestampSchema }).optional(),
   thermostat: z
     .object({
       /** `manual` holds a target, and `auto` follows the schedule. */

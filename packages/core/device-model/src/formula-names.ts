@@ -88,6 +88,34 @@ export function devicesInFormula(formula = ""): string[] {
   return [...new Set(referencesInFormula(formula).map(({ device }) => device))];
 }
 
+export interface Renaming {
+  readonly from: string;
+  readonly to: string;
+}
+
+/** Replaces a device's name, and leaves everything else as it was typed. */
+export function renameInFormula(formula: string, { from, to }: Renaming): string {
+  if (formula === from) return to;
+  // A name such as 2m or not would be read as something else.
+  const isPlain = formulaTokens(`(${to})`)[1]?.type === "name" && formulaTokens(`(${to})`).length === 3;
+  return formulaTokens(formula)
+    .filter((token) => token.type === "name" && referenceOf(token).device === from)
+    .reduceRight((text, token) => {
+      const { channel } = referenceOf(token);
+      const reference = `${isPlain ? to : `'${to}'`}${channel === undefined ? "" : `.${channel}`}`;
+      return text.slice(0, token.at) + reference + text.slice(token.at + token.text.length);
+    }, formula);
+}
+
+/** Likewise for the formulas between braces in an alert's title or text. */
+export function renameInText(text: string, renaming: Renaming): string {
+  return text.replace(PLACEHOLDER, (typed, _literal, formula?: string) =>
+    formula === undefined
+      ? typed
+      : typed.replace(formula.trim(), () => renameInFormula(formula.trim(), renaming)),
+  );
+}
+
 /** These devices, and all that they read through any number of formula sensors. It ends even if those form a cycle. */
 export function withFormulaInputs(
   names: readonly string[],

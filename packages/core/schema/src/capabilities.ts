@@ -16,6 +16,8 @@ export const ownCapabilities = [
   "rules-follow-zone",
   /** Applies the signed changes of rules in the mesh document. */
   "rule-changes",
+  /** Applies the signed changes of devices, renames devices, and takes in what belongs to a moved one. */
+  "device-changes",
 ] as const;
 
 export type Capability = (typeof ownCapabilities)[number];

@@ -1,0 +1,23 @@
+// For pictl and the web UI, which show a pending change as such. Safe to import in a browser.
+import { MeshError } from "./mesh-error.ts";
+
+const FIELD = "allowPending";
+
+/** The details of a refusal that has changed nothing, and that `allowPending` would avoid. */
+export const NEEDS_PENDING = { fields: [{ field: FIELD, message: "is required while a node is down" }] };
+
+/** Saves or deletes something even if one of its nodes is down. It sends the field only when asked to, because release 0.3.0 refuses it. */
+export async function savePending<Result>(
+  save: (field: { readonly allowPending?: true }) => Promise<Result>,
+): Promise<Result> {
+  try {
+    return await save({});
+  } catch (error) {
+    const isAsked =
+      error instanceof MeshError &&
+      error.code === "UNAVAILABLE" &&
+      error.details.fields?.some(({ field }) => field === FIELD) === true;
+    if (!isAsked) throw error;
+    return save({ [FIELD]: true });
+  }
+}

@@ -372,3 +372,15 @@ it("accepts only OFF commands until the node has caught up with the mesh", async
   await home.command("pump", "ON");
   expect(home.operated).toEqual(["pump=0", "pump=on"]);
 });
+
+it("keeps the entities and topics of a renamed device, beside a new device of its old name", async () => {
+  const home = new BridgeFixture(device("pump"));
+  await home.start();
+  const before = componentsOf(home, "pump");
+  home.devices = [device("pump", { topicName: "pump-2" }), device("well", { topicName: "pump" })];
+  await home.changed();
+  await home.command("pump", "ON");
+  await home.command("pump-2", "OFF");
+  expect([componentsOf(home, "pump"), home.operated]).toEqual([before, ["well=on", "pump=0"]]);
+  expect(home.topicsWith("well")).toEqual([]);
+});

@@ -6,6 +6,7 @@ import { MAX_COMMAND_AGE_MS } from "./broker/heartbeat.ts";
 import { isOff, requireValue } from "./command-values.ts";
 import type { BridgeStatus } from "./contract/index.ts";
 import type { CommandCaller, MqttComponents } from "./ports.ts";
+import { deviceOfTopicName } from "./topics.ts";
 
 /** For each device, so that one runaway automation cannot block the commands to others. Each command is an audit record. */
 export const COMMAND_RATE = { perSecond: 20, burst: 200, maxSenders: 1_024 };
@@ -14,7 +15,7 @@ const LOG_EVERY_MS = 60_000;
 
 export interface CommandHandlerComponents
   extends Pick<MqttComponents, "clock" | "logger" | "now" | "runCommand"> {
-  readonly devices: Pick<MqttComponents["devices"], "get" | "operate">;
+  readonly devices: Pick<MqttComponents["devices"], "get" | "list" | "operate">;
   /** Until then, the connection may be one that was removed or restricted while this node was off. */
   readonly isCaughtUp: () => boolean;
   readonly self: string;
@@ -41,11 +42,12 @@ export class CommandHandler {
   }
 
   /** Never rejects. @param isFresh whether the message is known to be recent */
-  async handle(name: string, { isRetained, payload }: BrokerMessage, isFresh: boolean): Promise<void> {
+  async handle(topicName: string, { isRetained, payload }: BrokerMessage, isFresh: boolean): Promise<void> {
     const { clock, devices, isCaughtUp, self } = this.#components;
-    const device = devices.get(name);
+    const device = deviceOfTopicName(devices, topicName);
     // An empty message is how somebody deletes a retained command.
     if (device?.node !== self || payload === "") return;
+    const { name } = device;
     try {
       if (isRetained) throw new MeshError("FAILED_PRECONDITION", "Retained commands are ignored");
       if (!isFresh) {

@@ -1,3 +1,4 @@
+import type { DeviceDirectory, DeviceInfo } from "@pi-controller/device-model";
 import type { MqttSettings } from "./contract/index.ts";
 
 export const ONLINE = "online";
@@ -8,8 +9,23 @@ export const NO_VALUE = "None";
 /** A device or a node. Each becomes one device in Home Assistant. */
 export interface Subject {
   readonly type: "device" | "node";
-  /** The device's name, or the node's id. */
+  /** See `topicNameOf`; or the node's id. */
   readonly id: string;
+}
+
+/** A renamed device keeps its topics, and with them its entities in Home Assistant. */
+export function topicNameOf({ name, topicName = name }: Pick<DeviceInfo, "name" | "topicName">): string {
+  return topicName;
+}
+
+export function deviceOfTopicName(
+  devices: Pick<DeviceDirectory, "get" | "list">,
+  name: string,
+): DeviceInfo | undefined {
+  const namesake = devices.get(name);
+  return namesake !== undefined && topicNameOf(namesake) === name
+    ? namesake
+    : devices.list().find(({ topicName }) => topicName === name);
 }
 
 /** The layout of a connection's topics. Passing `+` as a name gives the filter for all. */

@@ -1,5 +1,5 @@
 import type { Channel, DeviceInfo, DeviceState } from "@pi-controller/device-model";
-import { OFFLINE, ONLINE, type Subject, type Topics } from "../topics.ts";
+import { OFFLINE, ONLINE, type Subject, type Topics, topicNameOf } from "../topics.ts";
 import {
   type Announcement,
   type Component,
@@ -40,13 +40,13 @@ export function announceDevice(
   { mayOperate, showsNode }: DeviceExposure,
   announced: readonly string[] = [],
 ): DeviceAnnouncement {
-  const subject: Subject = { type: "device", id: info.name };
+  const subject: Subject = { type: "device", id: topicNameOf(info) };
   const identifier = topics.identifier(subject);
   const own: DeviceTopics = {
     state: (name) => topics.state(subject, name),
-    command: topics.command(info.name),
+    command: topics.command(subject.id),
   };
-  const availability = topics.availability(info.name);
+  const availability = topics.availability(subject.id);
   const protections = protectionNames(state, announced);
   const config = {
     device: {

@@ -4,7 +4,7 @@ import { repeat, SingleTimer, Subscriptions, type Unsubscribe } from "@pi-contro
 import type { Access } from "@pi-controller/schema";
 import type { BrokerMessage } from "../broker/broker.ts";
 import type { MqttComponents } from "../ports.ts";
-import { OFFLINE, ONLINE, type Subject, type Topics } from "../topics.ts";
+import { deviceOfTopicName, OFFLINE, ONLINE, type Subject, type Topics, topicNameOf } from "../topics.ts";
 import { announceDevice, type DeviceAnnouncement } from "./device-entities.ts";
 import { announceNode, type NodeFacts } from "./node-entities.ts";
 import { announceAlarm, ruleOfSubject } from "./problem-entities.ts";
@@ -153,7 +153,7 @@ export class Publisher {
     this.#published = new Map();
     for (const info of own) {
       const exposure = { mayOperate: this.#may(operating(info.name)), showsNode: node !== undefined };
-      const announced = this.#retained.entityKeys({ type: "device", id: info.name });
+      const announced = this.#retained.entityKeys({ type: "device", id: topicNameOf(info) });
       const announcement = announceDevice(
         topics,
         { info, state: devices.stateOf(info.name) },
@@ -207,9 +207,11 @@ export class Publisher {
     const { devices, mesh, seeing, seeingRule } = this.#components;
     const rule = ruleOfSubject({ id, type });
     if (rule !== undefined) return this.#alarms.has(rule) && this.#may(seeingRule(rule));
-    if (type === "device" && devices.get(id)?.mqtt === true) return false;
-    const node = type === "node" ? id : devices.get(id)?.node;
-    const right: Access = type === "node" ? { verb: "get", resource: "nodes", name: id } : seeing(id);
+    const device = type === "device" ? deviceOfTopicName(devices, id) : undefined;
+    if (device?.mqtt === true) return false;
+    const node = type === "node" ? id : device?.node;
+    const right: Access =
+      type === "node" ? { verb: "get", resource: "nodes", name: id } : seeing(device?.name ?? id);
     return node !== undefined && mesh.standingOf(node) === "member" && this.#may(right);
   }
 

@@ -106,3 +106,30 @@ export function readBucket(cells: Float32Array, index: number): Bucket | undefin
 export function writeBucket(cells: Float32Array, index: number, { min, value, max, seconds }: Bucket): void {
   cells.set([min, value, max, seconds], index * BUCKET_FLOATS);
 }
+
+/** A run of intervals, in the form in which they are sent and backed up. */
+export interface EncodedBuckets {
+  readonly first: number;
+  /** Base64 of one bucket for each interval, as the history file stores them. */
+  readonly cells: string;
+}
+
+export function encodeBuckets(buckets: Buckets): EncodedBuckets {
+  if (buckets.size === 0) return { first: 0, cells: "" };
+  const first = Math.min(...buckets.keys());
+  const cells = new Float32Array((Math.max(...buckets.keys()) - first + 1) * BUCKET_FLOATS);
+  for (const [interval, bucket] of buckets) writeBucket(cells, interval - first, bucket);
+  return { first, cells: Buffer.from(cells.buffer).toString("base64") };
+}
+
+export function decodeBuckets({ cells: text, first }: EncodedBuckets): Buckets {
+  const bytes = Uint8Array.from(Buffer.from(text, "base64"));
+  const count = Math.floor(bytes.length / (BUCKET_FLOATS * Float32Array.BYTES_PER_ELEMENT));
+  const cells = new Float32Array(bytes.buffer, 0, count * BUCKET_FLOATS);
+  const buckets: Buckets = new Map();
+  for (let index = 0; index < count; index++) {
+    const bucket = readBucket(cells, index);
+    if (bucket !== undefined) buckets.set(first + index, bucket);
+  }
+  return buckets;
+}

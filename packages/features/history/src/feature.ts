@@ -18,6 +18,7 @@ import {
 } from "./contract/index.ts";
 import { LocalHistory } from "./local-history.ts";
 import type { manifest } from "./manifest.ts";
+import { type FormerPlaces, movedHistory } from "./moves/service.ts";
 import { savingProblems } from "./problems.ts";
 import { type Devices, recordDevices, recordMetrics } from "./recording/sources.ts";
 import { pageFile } from "./store/page-file.ts";
@@ -25,6 +26,7 @@ import { pageFile } from "./store/page-file.ts";
 export interface HistoryPorts {
   readonly devices: Devices;
   readonly wording: Wording;
+  readonly formerPlaces?: FormerPlaces;
   /** Tells a meter of this node about a corrected day, which is counted from 1970. */
   readonly correctMeter?: (name: string, day: number, total: number) => Promise<void>;
 }
@@ -34,7 +36,7 @@ const handlers = () => import("./handlers.ts");
 /** Records this node's devices and metrics, and answers queries for the history of any node. */
 export function historyFeature(
   context: MeshContext & Pick<FeatureContext<typeof manifest>, "paths" | "state">,
-  { correctMeter, devices, wording }: HistoryPorts,
+  { correctMeter, devices, formerPlaces, wording }: HistoryPorts,
 ): Feature {
   const { clock, logger, nodes, paths, trust } = context;
   const history = new LocalHistory({ clock, logger, nodeClock: trust.clock, file: pageFile(paths.history) });
@@ -85,6 +87,7 @@ export function historyFeature(
       backgroundService("history sources", (subscriptions) =>
         subscriptions.add(recordDevices({ changes, history }, devices, nodes.self)),
       ),
+      movedHistory({ ...components, formerPlaces }),
       ...backups.services,
     ],
   };

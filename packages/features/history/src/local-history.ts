@@ -12,7 +12,7 @@ import { type Buckets, type Column, keyOf, NODE_SERIES } from "./bucket.ts";
 import { Recorder } from "./recording/recorder.ts";
 import type { WrongRise } from "./recording/sensor-totals.ts";
 import type { Adjustment } from "./store/adjust.ts";
-import { HistoryStore, type Span } from "./store/history-store.ts";
+import { HistoryStore, type Measurements, type Span } from "./store/history-store.ts";
 import { MINUTES, ROWS } from "./store/layout.ts";
 import type { PageFile } from "./store/page-file.ts";
 
@@ -134,6 +134,11 @@ export class LocalHistory implements Service {
 
   putHours(hours: ReadonlyMap<Column, Buckets>): Promise<void> {
     return this.#request((store) => store.putHours(hours));
+  }
+
+  /** See `HistoryStore.takeIn`. */
+  takeIn(measurements: Measurements): Promise<void> {
+    return this.#request((store) => store.takeIn(measurements));
   }
 
   /** Sets what a total has counted in a period. @returns the earlier sum */

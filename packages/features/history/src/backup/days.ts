@@ -2,13 +2,12 @@
 import { instantOf, timeZoneOrUtc, utcOffsetMs } from "@pi-controller/runtime";
 import { DAY_MS, HOUR_MS, MeshError } from "@pi-controller/schema";
 import {
-  BUCKET_FLOATS,
   type Buckets,
   type Column,
+  decodeBuckets,
+  encodeBuckets,
   mergeHours,
   NODE_SERIES,
-  readBucket,
-  writeBucket,
 } from "../bucket.ts";
 import { MAX_CHANNELS } from "../contract/index.ts";
 import type { LocalHistory } from "../local-history.ts";
@@ -16,8 +15,6 @@ import { DAYS_KEPT } from "../period.ts";
 import type { Span } from "../store/history-store.ts";
 import { HOURS } from "../store/layout.ts";
 import type { SavedChannel, SavedSeries } from "./saved.ts";
-
-const BUCKET_BYTES = BUCKET_FLOATS * Float32Array.BYTES_PER_ELEMENT;
 
 export interface KeptDays extends Span {
   /** The first date, in days since 1970. */
@@ -104,20 +101,10 @@ export async function fillDays(
 }
 
 function encodeDays({ name, type, unit, decimals }: Column, days: Buckets): SavedChannel {
-  const firstDay = Math.min(...days.keys());
-  const cells = new Float32Array((Math.max(...days.keys()) - firstDay + 1) * BUCKET_FLOATS);
-  for (const [day, bucket] of days) writeBucket(cells, day - firstDay, bucket);
-  return { name, type, unit, decimals, firstDay, days: Buffer.from(cells.buffer).toString("base64") };
+  const { cells, first } = encodeBuckets(days);
+  return { name, type, unit, decimals, firstDay: first, days: cells };
 }
 
 export function decodeDays({ firstDay, days }: SavedChannel): Buckets {
-  const bytes = Uint8Array.from(Buffer.from(days, "base64"));
-  const count = Math.floor(bytes.length / BUCKET_BYTES);
-  const cells = new Float32Array(bytes.buffer, 0, count * BUCKET_FLOATS);
-  const buckets: Buckets = new Map();
-  for (let index = 0; index < count; index++) {
-    const bucket = readBucket(cells, index);
-    if (bucket !== undefined) buckets.set(firstDay + index, bucket);
-  }
-  return buckets;
+  return decodeBuckets({ first: firstDay, cells: days });
 }

@@ -23,7 +23,7 @@ export type SavedChannel = z.infer<typeof savedChannelSchema>;
 export const MAX_SAVED_CHANGES = 200;
 
 const wordSchema = z.string().max(64);
-const savedChangeSchema = z.object({
+export const savedChangeSchema = z.object({
   atMs: z.number().min(0).max(1e14),
   snapshot: z.object({
     status: z.enum(["ok", "failed", "stopped", "offline", "removed"]),

@@ -16,6 +16,8 @@ const URGENT_BURST_PAGES = 24;
 const URGENT_DELAY_MS = 1_000;
 /** For each device. It is about as many as fit into a page. */
 const MAX_UNSAVED = 1_000;
+/** Few enough that none has to be left out. */
+const COPIED_PER_PAGE = 250;
 /** Changes within one millisecond are dated up to this far ahead. */
 export const MAX_SPREAD_MS = 1_000;
 const MAX_WAITING_REQUESTS = 64;
@@ -145,6 +147,22 @@ export class ChangeLog implements Service {
       const snapshot = { status: "offline", values: {}, note: "the restored backup ends here" } as const;
       if (last === saved.at(-1)) entries.push({ atMs: last.atMs + 1, snapshot });
       await store.append(new Map([[name, entries]]));
+    });
+  }
+
+  /** Adds the changes from a device's former node or name, unless it has them already. @param earlier oldest first @throws as `find` */
+  takeIn(name: string, earlier: readonly Entry[]): Promise<void> {
+    return this.#request(async (store) => {
+      const search = {
+        fromMs: earlier[0]?.atMs ?? 0,
+        toMs: (earlier.at(-1)?.atMs ?? 0) + 1,
+        limit: Infinity,
+      };
+      const { entries } = await store.find(name, search, this.#dated(this.#unsaved.get(name) ?? []));
+      const known = new Set(entries.map(({ atMs }) => atMs));
+      const missing = earlier.filter(({ atMs }) => !known.has(atMs));
+      for (let first = 0; first < missing.length; first += COPIED_PER_PAGE)
+        await store.append(new Map([[name, missing.slice(first, first + COPIED_PER_PAGE)]]));
     });
   }
 

@@ -28,6 +28,9 @@ export interface Span {
   readonly toMs: number;
 }
 
+/** The buckets of one series, by tier. */
+export type Measurements = Readonly<Record<"hours" | "minutes", ReadonlyMap<Column, Buckets>>>;
+
 /** Records for which there was no room. */
 export interface Refused {
   readonly series: ReadonlySet<string>;
@@ -135,17 +138,17 @@ export class HistoryStore {
   }
 
   /** Stores hours that were not measured here, for the columns of one series. @throws MeshError RESOURCE_EXHAUSTED */
-  async putHours(hours: ReadonlyMap<Column, Buckets>): Promise<void> {
-    await this.#index.add([...hours.keys()]);
-    const given = new Map([...hours].map(([column, buckets]) => [keyOf(column), buckets]));
-    for (const [group, places] of this.#byGroup((column) => given.has(keyOf(column)))) {
-      const table = await this.#table(group, HOURS).load();
-      for (const { column, slot } of places) {
-        for (const [hour, bucket] of given.get(keyOf(column)) ?? []) table.set(hour, slot, bucket);
-      }
-      await table.save();
-    }
-    await this.#file.sync();
+  putHours(hours: ReadonlyMap<Column, Buckets>): Promise<void> {
+    return this.#put(HOURS, hours, () => true);
+  }
+
+  /** Adds what another node has measured, where that covers more time. So it can be repeated. @throws as `putHours` */
+  async takeIn({ hours, minutes }: Measurements): Promise<void> {
+    await this.commit();
+    // The minutes may take the place of old pages, which have to be in the hours by then.
+    await this.#rollUp();
+    await this.#put(HOURS, hours, coversMore);
+    await this.#put(MINUTES, minutes, coversMore);
   }
 
   /** Changes the sum of a total's stored increases in a period. @returns the earlier sum */
@@ -181,6 +184,20 @@ export class HistoryStore {
       await this.#file.sync();
       await this.#index.remove(group, series);
     }
+  }
+
+  async #put(tier: Tier, byColumn: ReadonlyMap<Column, Buckets>, replaces: typeof coversMore): Promise<void> {
+    await this.#index.add([...byColumn.keys()]);
+    const given = new Map([...byColumn].map(([column, buckets]) => [keyOf(column), buckets]));
+    for (const [group, places] of this.#byGroup((column) => given.has(keyOf(column)))) {
+      const table = await this.#table(group, tier).load();
+      for (const { column, slot } of places) {
+        for (const [interval, bucket] of given.get(keyOf(column)) ?? [])
+          if (replaces(bucket, table.get(interval, slot))) table.set(interval, slot, bucket);
+      }
+      await table.save();
+    }
+    await this.#file.sync();
   }
 
   /** Brings the hours up to date with all stored minutes, which also restores recent hours whose page was torn. */

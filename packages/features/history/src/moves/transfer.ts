@@ -1,0 +1,108 @@
+// Copies one device's history from its former node or name. That copy stays, as the history of a former device.
+import { deviceNameSchema } from "@pi-controller/device-model";
+import { answerRequest, askPeer, type PeerOutput, peerMethod } from "@pi-controller/mesh";
+import { isGone, lacksCapability, whileAlive } from "@pi-controller/procedures";
+import { attemptEach } from "@pi-controller/runtime";
+import { DAY_MS, HOUR_MS, MeshError, MINUTE_MS } from "@pi-controller/schema";
+import * as z from "zod";
+import { savedChangeSchema } from "../backup/saved.ts";
+import { type Buckets, type Column, decodeBuckets, downsample, encodeBuckets } from "../bucket.ts";
+import { channelInfoSchema, MAX_CHANNELS } from "../contract/index.ts";
+import { DAYS_KEPT } from "../period.ts";
+import type { Span } from "../store/history-store.ts";
+import { HOURS, MINUTES, type Tier } from "../store/layout.ts";
+import { type FormerPlace, type FormerPlaces, type MovesComponents, SERIES_METHOD } from "./service.ts";
+
+const MAX_CHANGES = 2_000;
+const ANSWER_WITHIN_MS = 60_000;
+
+/** Less than the rings hold, so that no copied page takes the place of a newer one. */
+const KEPT_MS = new Map([
+  [MINUTES, 48 * HOUR_MS],
+  [HOURS, DAYS_KEPT * DAY_MS],
+]);
+
+const bucketsSchema = z.object({ first: z.int().nonnegative(), cells: z.base64() });
+
+const seriesMethod = peerMethod({
+  name: SERIES_METHOD,
+  input: z.object({ name: deviceNameSchema, untilMs: z.number() }),
+  output: z.object({
+    channels: z
+      .array(channelInfoSchema.extend({ minutes: bucketsSchema, hours: bucketsSchema }))
+      .max(MAX_CHANNELS),
+    /** Oldest first. */
+    changes: z.array(savedChangeSchema).max(MAX_CHANGES),
+  }),
+  maxResponseBytes: 8 * 1024 ** 2,
+});
+type Series = PeerOutput<typeof seriesMethod>;
+
+/** A node that is down, or too old, keeps its place on the list. @throws the first failure, after trying all places */
+export function fetchAll(components: MovesComponents, formerPlaces: FormerPlaces): Promise<void> {
+  const { membership } = components;
+  return attemptEach(formerPlaces.list(), async ({ device, place }) => {
+    if (membership.all().includes(place.node)) {
+      if (isGone(membership, place.node) || lacksCapability(membership, place.node, "device-changes")) return;
+      await store(components, device, await fetchSeries(components, place));
+    }
+    await formerPlaces.forget(device, place);
+  });
+}
+
+export function answerSeries(components: MovesComponents, payload: Uint8Array): Promise<Uint8Array> {
+  return answerRequest(seriesMethod, payload, (place) => readSeries(components, place));
+}
+
+function fetchSeries(components: MovesComponents, { name, node, untilMs }: FormerPlace): Promise<Series> {
+  const { membership, network } = components;
+  if (node === network.self) return readSeries(components, { name, untilMs });
+  return whileAlive(membership, node, (signal) =>
+    askPeer(network, node, seriesMethod, { name, untilMs }, { timeoutMs: ANSWER_WITHIN_MS, signal }),
+  );
+}
+
+async function readSeries(
+  { changes, history }: MovesComponents,
+  { name, untilMs }: Omit<FormerPlace, "node">,
+): Promise<Series> {
+  const columns = (await history.columns()).filter(({ series }) => series === name).slice(0, MAX_CHANNELS);
+  const read = (tier: Tier, toMs: number) =>
+    history.read(columns, spanOf(tier, toMs), (_, buckets) => buckets);
+  const lastHour = Math.floor(untilMs / HOUR_MS);
+  const [allMinutes, allHours] = [await read(MINUTES, untilMs), await read(HOURS, lastHour * HOUR_MS)];
+  const channels = columns.map((column) => {
+    const [minutes, hours] = [allMinutes.get(column) ?? new Map(), allHours.get(column) ?? new Map()];
+    // The stored hour may also cover the time after the device had left.
+    const last = downsample(column.type, minutes, HOUR_MS / MINUTE_MS).get(lastHour);
+    if (last !== undefined) hours.set(lastHour, last);
+    return { ...column, minutes: encodeBuckets(minutes), hours: encodeBuckets(hours) };
+  });
+  const found = await changes.find(name, { fromMs: 0, toMs: untilMs, limit: MAX_CHANGES });
+  return { channels, changes: (found?.entries ?? []).toReversed() };
+}
+
+async function store({ changes, history }: MovesComponents, device: string, series: Series): Promise<void> {
+  const nowMs = history.knownTime();
+  if (nowMs === undefined) throw new MeshError("FAILED_PRECONDITION", "The node's clock is not set yet");
+  const byColumn = (tier: Tier, field: "hours" | "minutes") =>
+    new Map(
+      series.channels.map(({ decimals, name, type, unit, ...stored }): [Column, Buckets] => [
+        { series: device, name, type, unit, decimals },
+        within(spanOf(tier, nowMs), decodeBuckets(stored[field])),
+      ]),
+    );
+  await history.takeIn({ minutes: byColumn(MINUTES, "minutes"), hours: byColumn(HOURS, "hours") });
+  await changes.takeIn(device, series.changes);
+}
+
+function spanOf(tier: Tier, untilMs: number): Span {
+  const toMs = Math.ceil(untilMs / tier.intervalMs) * tier.intervalMs;
+  return { tier, fromMs: toMs - (KEPT_MS.get(tier) ?? 0), toMs };
+}
+
+function within({ fromMs, tier: { intervalMs }, toMs }: Span, buckets: Buckets): Buckets {
+  return new Map(
+    [...buckets].filter(([interval]) => interval * intervalMs >= fromMs && interval * intervalMs < toMs),
+  );
+}

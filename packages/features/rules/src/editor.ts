@@ -338,7 +338,7 @@ export function copiesOf({ intended, name }: Pick<RuleState, "intended" | "name"
 }
 
 /** The text of the latest change, unless a node has since been given another one through an earlier release. */
-function verifiedTextOf({ change, intended }: RuleState): PlacedSpec | undefined {
+export function verifiedTextOf({ change, intended }: RuleState): PlacedSpec | undefined {
   const spec = change && specOfChange(change);
   if (change === undefined || spec === undefined) return undefined;
   const isCurrent = intended.every(

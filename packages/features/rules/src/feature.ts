@@ -3,12 +3,13 @@ import type { Feature, FeatureContext } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import { reportsCollection } from "@pi-controller/feature/node-status";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
-import { within } from "@pi-controller/procedures";
+import { type CallContext, within } from "@pi-controller/procedures";
 import { backgroundService, Emitter, Subscriptions } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { rulesBackupPart } from "./backup-part.ts";
 import type { RuleChanges } from "./changes/rule-changes.ts";
 import { usesOf } from "./contract/index.ts";
+import type { DeviceChange } from "./follow-devices.ts";
 import type { manifest } from "./manifest.ts";
 import { meshAlarms } from "./mesh-alarms.ts";
 import type { LocalRules } from "./node/local-rules.ts";
@@ -26,6 +27,10 @@ export interface RulesFeature extends Feature {
   readonly alarms: MeshAlarms;
   /** How the enabled rules of all nodes depend on devices. */
   uses(): DeviceUse[];
+  /** See `followDevices`. */
+  follow(change: DeviceChange, call: CallContext): Promise<string[]>;
+  /** Resolves once this node has tried the changes of rules that it has now. Never rejects. */
+  catchUp(): Promise<void>;
   /** See `RuleSignaturesPorts.isStopping`. */
   isStopping(node: NodeId, name: string): boolean;
 }
@@ -92,6 +97,12 @@ export function rulesFeature(context: Context, ports: RulesPorts): RulesFeature 
     ...partsOfChanges(changes, ports),
     started: () =>
       started.promise.then(({ wereOutputsKept }) => (wereOutputsKept ? undefined : changes.caughtUp())),
+    async follow(change, call) {
+      if (changes.intended().length === 0) return [];
+      const { followDevices } = await import("./follow-devices.ts");
+      return followDevices({ ...components, changes: await changes.load() }, change, call);
+    },
+    catchUp: async () => (await changes.ifUsed())?.catchUp().catch(() => undefined),
     alarms: meshAlarms({
       ...context,
       rules: () => changes.afterStops(),

@@ -51,6 +51,8 @@ export interface RulesContext
 }
 
 export interface RulesPorts {
+  /** Whether this node has yet to delete one of its devices, as after a move while it was out of reach. */
+  readonly isLeaving?: (device: string) => boolean;
   readonly devices: DeviceDirectory;
   readonly alerts: {
     send(alert: Message): Promise<void>;

@@ -16,6 +16,7 @@ export interface ViewsFeature extends Feature {
   readonly observeTablets: (listener: () => void) => Unsubscribe;
   /** Takes a deleted device out of all views. */
   readonly forgetDevice: (name: string) => Promise<void>;
+  readonly renameDevice: ViewsService["views"]["renameDevice"];
 }
 
 export function viewsFeature(context: ViewsContext, ports: ViewsPorts): ViewsFeature {
@@ -63,6 +64,7 @@ export function viewsFeature(context: ViewsContext, ports: ViewsPorts): ViewsFea
       return () => service?.tablets.identify(keyHash);
     },
     observeTablets: (listener) => changed.on(listener),
+    renameDevice: async (...renaming) => (await loader.ifUsed())?.views.renameDevice(...renaming) ?? [],
     forgetDevice: async (name) => (await loader.ifUsed())?.views.forgetDevice(name),
   };
 }

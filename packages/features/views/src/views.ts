@@ -1,4 +1,6 @@
+import type { Renaming } from "@pi-controller/device-model";
 import { type CallContext, demand, type Requester } from "@pi-controller/procedures";
+import { errorMessage } from "@pi-controller/runtime";
 import { MeshError, problemText } from "@pi-controller/schema";
 import { missingText, rightsToSave, viewProblems } from "./checks.ts";
 import {
@@ -9,7 +11,7 @@ import {
   type View,
   type ViewSpec,
 } from "./contract/index.ts";
-import { filterItems, shownDevices } from "./items.ts";
+import { filterItems, renameInItems, shownDevices } from "./items.ts";
 import type { ViewsComponents } from "./ports.ts";
 import { deletedDevicesCollection, viewsCollection } from "./records.ts";
 import { type Entry, SignedStore } from "./signed-store.ts";
@@ -71,6 +73,20 @@ export class Views {
         throw new MeshError("INVALID_ARGUMENT", `Invalid view: ${problemText(fields)}`, { fields });
     });
     return this.#answer(spec, call);
+  }
+
+  /** Saves each view as the caller that shows the device. @returns a warning for each that could not be saved */
+  async renameDevice(renaming: Renaming, call: CallContext): Promise<string[]> {
+    const warnings: string[] = [];
+    for (const view of this.all().filter(({ items }) => shownDevices(items).includes(renaming.from))) {
+      const renamed = { ...view, items: renameInItems(view.items, renaming) };
+      await this.#components.calls
+        .call(setView, renamed, call)
+        .catch((error: unknown) =>
+          warnings.push(`Add the device to the view ${view.name} again: ${errorMessage(error)}`),
+        );
+    }
+    return warnings;
   }
 
   /** Takes a deleted device out of all views, so that no wall tablet inherits a later device of that name. */

@@ -150,6 +150,8 @@ export class Follower {
     this.#requireBlocks(name, ended, "It keeps blocking");
     this.#requireBlocks(name, this.#outputsSetBy(change), "It does not let this version set");
     if (ended.length > 0 && this.#isBlockOnItsWay(change)) return false;
+    // An output that has moved keeps its block here until it is gone.
+    if (ended.some((output) => this.#components.isLeaving?.(output))) return false;
     await this.#carryOut(change, rules);
     return true;
   }

@@ -1,0 +1,127 @@
+// Saves rules again after a device was moved or renamed.
+import { isDeepStrictEqual } from "node:util";
+import { type Renaming, renameInFormula, renameInText } from "@pi-controller/device-model";
+import type { CallContext } from "@pi-controller/procedures";
+import { errorMessage } from "@pi-controller/runtime";
+import { MeshError, parseJson } from "@pi-controller/schema";
+import type { RuleState } from "./changes/progress.ts";
+import {
+  blocksOf,
+  devicesOf,
+  formulasAmong,
+  type RuleSpec,
+  ruleInTimeZone,
+  updateRule,
+} from "./contract/index.ts";
+import { copiesOf, type EditorComponents, verifiedTextOf } from "./editor.ts";
+import type { RuleSignaturesContext } from "./ports.ts";
+import {
+  currentSpec,
+  type PlacedRule,
+  type PlacedSpec,
+  placedSpecSchema,
+  withoutPlacement,
+} from "./published.ts";
+import { divide, leadOf } from "./shares.ts";
+import { digestOf } from "./signature.ts";
+
+export interface DeviceChange {
+  /** By their present names. */
+  readonly devices: readonly string[];
+  readonly renaming?: Renaming;
+}
+
+type Components = EditorComponents & Pick<RuleSignaturesContext, "signatures">;
+
+/** The fields of a rule, at any depth, that hold a device's name or a list of them. */
+const NAME_FIELDS = ["device", "sensor", "output", "block"];
+
+/**
+ * Saves each rule as the caller that has a device's old name, or that now belongs on other nodes. Blocks go first.
+ *
+ * @returns a warning for each rule that could not be saved
+ */
+export async function followDevices(
+  components: Components,
+  { devices, renaming }: DeviceChange,
+  call: CallContext,
+): Promise<string[]> {
+  const { changes } = components;
+  const changed = new Set(renaming === undefined ? devices : [renaming.from]);
+  const tried = new Set<string>();
+  const warnings: string[] = [];
+  const isDue = ({ name, intended }: RuleState) =>
+    !tried.has(name) &&
+    intended.some(
+      (copy) =>
+        devicesOf(copy.spec).some((device) => changed.has(device)) &&
+        (renaming !== undefined || isMisplaced(components, copy)),
+    );
+  for (let due = changes.states().filter(isDue); due.length > 0; due = changes.states().filter(isDue)) {
+    for (const state of due.toSorted((one, other) => Number(blocks(other)) - Number(blocks(one)))) {
+      tried.add(state.name);
+      await saveAgain(components, state, renaming, call).catch((error: unknown) =>
+        warnings.push(`The rule ${state.name} did not follow: ${errorMessage(error)}`),
+      );
+      // A thermostat or a sequence is a device too, which has moved with its rule.
+      if (renaming === undefined) changed.add(state.name);
+    }
+  }
+  return warnings;
+}
+
+function blocks({ intended }: RuleState): boolean {
+  return intended.some(({ spec }) => blocksOf(spec).length > 0);
+}
+
+function isMisplaced({ devices }: Components, { node, spec }: PlacedRule): boolean {
+  const shares = divide(spec, devices, leadOf(spec, node));
+  if (spec.placement !== undefined) return !isDeepStrictEqual(shares, spec.placement.shares);
+  return shares.length > 1 || shares[0].node !== node;
+}
+
+async function saveAgain(
+  components: Components,
+  state: RuleState,
+  renaming: Renaming | undefined,
+  call: CallContext,
+): Promise<void> {
+  const { calls, timeZone } = components;
+  const [latest] = copiesOf(state);
+  const signed = verifiedTextOf(state) ?? (await signedTextOf(components, latest));
+  if (signed === undefined)
+    throw new MeshError("FAILED_PRECONDITION", "Nobody has signed it. Check it, and save it again");
+  const spec = withoutPlacement(currentSpec({ ...latest, spec: signed }, timeZone()));
+  const renamed = renaming === undefined ? spec : renameInRule(spec, renaming);
+  const request = latest.followsZone === true ? ruleInTimeZone(renamed, undefined) : renamed;
+  await calls.call(updateRule, { ...request, allowPending: true }, call);
+}
+
+/** For a rule that an earlier release has saved. Its published copy alone could be forged. */
+async function signedTextOf(
+  { signatures }: Components,
+  { node, signed, spec: { name } }: PlacedRule,
+): Promise<PlacedSpec | undefined> {
+  const spec = signed && placedSpecSchema.safeParse(parseJson(signed.text)).data;
+  if (signed === undefined || spec?.name !== name) return undefined;
+  const digest = digestOf(leadOf(spec, node), signed.text);
+  const isGenuine =
+    (await signatures.wasAccepted(digest)) ||
+    (await signatures.problemOf({ signature: signed.signature, digest, rights: [] })) === undefined;
+  return isGenuine ? spec : undefined;
+}
+
+export function renameInRule(spec: RuleSpec, renaming: Renaming): RuleSpec {
+  const rename = (value: unknown, field: string): unknown => {
+    if (Array.isArray(value)) return value.map((each) => rename(each, field));
+    if (typeof value === "object" && value !== null)
+      return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, rename(each, name)]));
+    if (typeof value !== "string") return value;
+    if (NAME_FIELDS.includes(field)) return value === renaming.from ? renaming.to : value;
+    if (field === "title" || field === "text") return renameInText(value, renaming);
+    return formulasAmong({ [field]: value }, "", "action").length > 0
+      ? renameInFormula(value, renaming)
+      : value;
+  };
+  return rename(spec, "") as RuleSpec;
+}

@@ -4,7 +4,7 @@ import { type AlertsPorts, alertsFeature } from "@pi-controller/alerts";
 import { manifests } from "@pi-controller/catalog/manifests";
 import { type DevicesPorts, devicesFeature } from "@pi-controller/devices";
 import { describeActor, formatValue } from "@pi-controller/devices/contract";
-import type { Feature } from "@pi-controller/feature";
+import type { Feature, MeshContext } from "@pi-controller/feature";
 import { historyFeature } from "@pi-controller/history";
 import { type BootLevelsFeature, bootLevelsFeature } from "@pi-controller/machine";
 import { type MqttFeature, mqttFeature } from "@pi-controller/mqtt";
@@ -60,7 +60,8 @@ export function createHomeFeatures(
     await endGrants(member, manifests[kind], name);
     if (kind === "devices") await views.forgetDevice(name);
   };
-  const devices = devicesFeature(context(manifests.devices), {
+  const devicesContext = context(manifests.devices);
+  const devices = devicesFeature(devicesContext, {
     pins,
     editBootLevels: (edit) => bootLevels.edit(edit),
     broker: (use) => mqtt.broker(use),
@@ -76,6 +77,8 @@ export function createHomeFeatures(
       return user !== undefined && authorize(user, access) === undefined;
     },
     ruleUses: () => rules.uses(),
+    rules: { follow: (...change) => rules.follow(...change), catchUp: () => rules.catchUp() },
+    renameIn: { views: views.renameDevice, grants: grantsRenamer(member, devicesContext) },
     endGrants: (name) => endGrantsOf("devices", name),
     reportUrls: {
       apiUrls: () => member.expectedApiUrls(),
@@ -89,6 +92,7 @@ export function createHomeFeatures(
   const history = historyFeature(context(manifests.history), {
     devices: devices.directory,
     correctMeter: devices.correctMeter,
+    formerPlaces: devices.formerPlaces,
     wording: { describeActor, formatValue },
   });
   const alerts = alertsFeature(context(manifests.alerts), {
@@ -105,6 +109,7 @@ export function createHomeFeatures(
     alerts,
     jobs: jobs.triggers,
     lastRanAtMs: member.trust.clock.lastRanAtMs,
+    isLeaving: devices.isLeaving,
     stopsChecked: () => pins.owner(),
     endGrants: endGrantsOf,
   };
@@ -128,6 +133,18 @@ export function createHomeFeatures(
     mqtt,
     views,
   };
+}
+
+function grantsRenamer(
+  { trust }: Member,
+  { calls }: Pick<MeshContext, "calls">,
+): NonNullable<DevicesPorts["renameIn"]>["grants"] {
+  const resources = Object.keys(manifests.devices.resources);
+  return async (...request) =>
+    (await import("../member/renamed-grants.ts")).renameGrants(
+      { calls, resources, view: trust.view },
+      ...request,
+    );
 }
 
 /** The settings can point the pins at another GPIO chip, or at the pigpio daemon of another Pi. */

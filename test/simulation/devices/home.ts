@@ -45,7 +45,8 @@ import { MeshError, type Rule, rulesAllow } from "@pi-controller/schema";
 import { expect, onTestFinished, vi } from "vitest";
 import type * as z from "zod";
 import { diskWith, MemoryFile } from "../../../packages/features/devices/src/testing/memory-files.ts";
-// Members import this on first use, which would take real time.
+// Members import these on first use, which would take real time.
+import "../../../packages/features/devices/src/changes/device-changes.ts";
 import "../../../packages/features/rules/src/changes/rule-changes.ts";
 import { watchedPins } from "../gpio/watched-pins.ts";
 import { GuardedBoard } from "./guarded-board.ts";
@@ -69,6 +70,8 @@ interface Machine {
   readonly rulesFile: MemoryFile;
   readonly ruleChangesFile: MemoryFile;
   readonly appliedChangesFile: MemoryFile;
+  readonly deviceChangesFile: MemoryFile;
+  readonly appliedDeviceChangesFile: MemoryFile;
   /** The levels in its config.txt, as JSON. */
   readonly bootLevelsFile: MemoryFile;
   bootId: string;
@@ -93,6 +96,8 @@ export class Home {
   readonly broker = new MemoryBroker();
   /** How long devices wait for the pins at each start. */
   pinsDelayMs = 0;
+  /** For the nodes that start from now on. */
+  caughtUp = Promise.resolve();
   readonly events: { readonly type: string; readonly data: unknown }[] = [];
   readonly endedGrants = new Set<string>();
   /** How each sensor answers, by its 1-Wire id. Others read 20 °C. */
@@ -133,6 +138,8 @@ export class Home {
       rulesFile: new MemoryFile(),
       ruleChangesFile: new MemoryFile(),
       appliedChangesFile: new MemoryFile(),
+      deviceChangesFile: new MemoryFile(),
+      appliedDeviceChangesFile: new MemoryFile(),
       bootLevelsFile: new MemoryFile(),
       bootId: "first",
       clockErrorMs: 0,
@@ -350,7 +357,7 @@ export class Home {
     const context = {
       boardOf: () => undefined,
       calls: dispatcher,
-      caughtUp: Promise.resolve(),
+      caughtUp: this.caughtUp,
       clock,
       documents,
       events: { emit: (type: string, { data }: { data: unknown }) => void this.events.push({ type, data }) },
@@ -375,18 +382,21 @@ export class Home {
     const disk = diskWith({
       "devices.json": machine.definitionsFile,
       "device-states.json": machine.statesFile,
+      "device-changes.json": machine.deviceChangesFile,
+      "device-changes-applied.json": machine.appliedDeviceChangesFile,
       "rules.json": machine.rulesFile,
       "rule-changes.json": machine.ruleChangesFile,
       "rule-changes-applied.json": machine.appliedChangesFile,
       "snapshots.json": machine.snapshotsFile,
     });
-    const devicesContext = { ...context, state: memoryState(manifests.devices, disk, context) };
+    const devicesContext = { ...context, evidence, state: memoryState(manifests.devices, disk, context) };
     const devices = devicesFeature(devicesContext, {
       broker: async () => this.broker.portFor(clock),
       commands: () => this.commands?.() ?? Promise.reject(new MeshError("UNAVAILABLE", "There are no jobs")),
       editBootLevels: (edit) =>
         machine.bootLevelsFile.write(JSON.stringify(edit(JSON.parse(machine.bootLevelsFile.text ?? "[]")))),
       lastRanAtMs: this.lastRanAtMs,
+      rules: { follow: (...change) => rules.follow(...change), catchUp: () => rules.catchUp() },
       rulesStarted: () => rules.started(),
       alarms: () => rules.alarms,
       endGrants: async (name) => void this.endedGrants.add(`devices/${name}`),
@@ -420,7 +430,7 @@ export class Home {
         evidence: { ...evidence, recallIntent },
         observePlace: () => () => {},
       },
-      { ...this.#rulesPorts(), devices: devices.directory },
+      { ...this.#rulesPorts(), devices: devices.directory, isLeaving: devices.isLeaving },
     );
     return { devices, rules };
   }

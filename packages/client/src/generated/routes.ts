@@ -165,6 +165,7 @@ export const listRevisions: RouteOf<typeof contracts.deployments.listRevisions> 
 export const restoreData: RouteOf<typeof contracts.deployments.restoreData> = {"name":"deployments.restore-data","http":{"method":"POST","path":"/api/v1/deployments/{id}/restore"}};
 export const setDataBackupPolicy: RouteOf<typeof contracts.deployments.setDataBackupPolicy> = {"name":"deployments.set-backups","http":{"method":"PUT","path":"/api/v1/deployments/{id}/backup-policy"}};
 export const undoDeployment: RouteOf<typeof contracts.deployments.undoDeployment> = {"name":"deployments.undo","http":{"method":"POST","path":"/api/v1/deployments/{id}/undo"}};
+export const cancelDeviceChange: RouteOf<typeof contracts.devices.cancelDeviceChange> = {"name":"devices.cancel","http":{"method":"POST","path":"/api/v1/devices/{name}/cancel"}};
 export const createDevice: RouteOf<typeof contracts.devices.createDevice> = {"name":"devices.create","http":{"method":"POST","path":"/api/v1/devices","basic":{}}};
 export const createReportUrl: RouteOf<typeof contracts.devices.createReportUrl> = {"name":"devices.create-url","http":{"method":"POST","path":"/api/v1/devices/{name}/report-url"}};
 export const deleteDevice: RouteOf<typeof contracts.devices.deleteDevice> = {"name":"devices.delete","http":{"method":"DELETE","path":"/api/v1/devices/{name}"}};
@@ -173,6 +174,7 @@ export const getDevice: RouteOf<typeof contracts.devices.getDevice> = {"name":"d
 export const getReportUrl: RouteOf<typeof contracts.devices.getReportUrl> = {"name":"devices.url-status","http":{"method":"GET","path":"/api/v1/devices/{name}/report-url"}};
 export const liftBlocks: RouteOf<typeof contracts.devices.liftBlocks> = {"name":"devices.lift","http":{"method":"POST","path":"/api/v1/devices/{name}/lift"}};
 export const listDevices: RouteOf<typeof contracts.devices.listDevices> = {"name":"devices.list","http":{"method":"GET","path":"/api/v1/devices","basic":{}}};
+export const renameDevice: RouteOf<typeof contracts.devices.renameDevice> = {"name":"devices.rename","http":{"method":"POST","path":"/api/v1/devices/{name}/rename"}};
 export const reportValues: RouteOf<typeof contracts.devices.reportValues> = {"name":"devices.report","http":{"method":"POST","path":"/api/v1/devices/{name}/readings"}};
 export const resetDevice: RouteOf<typeof contracts.devices.resetDevice> = {"name":"devices.reset","http":{"method":"POST","path":"/api/v1/devices/{name}/reset"}};
 export const revokeReportUrl: RouteOf<typeof contracts.devices.revokeReportUrl> = {"name":"devices.revoke-url","http":{"method":"DELETE","path":"/api/v1/devices/{name}/report-url"}};

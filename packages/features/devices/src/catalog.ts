@@ -2,6 +2,7 @@ import type { DeviceInfo } from "@pi-controller/device-model";
 import { isGone } from "@pi-controller/procedures";
 import { Emitter, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
+import type { PendingChange } from "./contract/index.ts";
 import { infoOf } from "./device-info.ts";
 import type { DevicesContext } from "./ports.ts";
 import {
@@ -19,6 +20,8 @@ export interface CatalogEntry {
   readonly node: NodeId;
   readonly record: DeviceRecord;
   readonly info: DeviceInfo;
+  /** Set until its node has applied its latest change. Unless that has failed, the other fields include it. */
+  readonly pending?: PendingChange;
 }
 
 /** The devices with the same name. There are several only if the name was used twice during a partition. */
@@ -31,6 +34,8 @@ export interface CatalogComponents
   readonly trust: Pick<DevicesContext["trust"], "observe">;
   /** This node's devices, from its own file. */
   readonly ownRecords: () => readonly DeviceRecord[];
+  /** Applies the pending changes to the devices of a node. */
+  readonly overlay?: (node: NodeId, published: readonly CatalogEntry[]) => readonly CatalogEntry[];
 }
 
 /** The devices of all nodes. It follows the documents only while somebody observes it. */
@@ -57,6 +62,12 @@ export class DeviceCatalog {
   /** The device that a name refers to: this node's own, else one whose node is up, else the oldest. */
   find(name: string): CatalogEntry | undefined {
     return this.all().get(name)?.[0];
+  }
+
+  /** A device as its node runs it, without any pending change. */
+  publishedAt({ name, node }: { readonly name: string; readonly node: NodeId }): DeviceRecord | undefined {
+    const published = this.#recordsOf(node).find((record) => record.name === name);
+    return published && this.#entryOf(published, node).record;
   }
 
   /** The run-time values that a device's node has last published. */
@@ -131,7 +142,7 @@ export class DeviceCatalog {
     const rankOf = ({ node }: CatalogEntry) => (node === network.self ? 0 : isGone(membership, node) ? 2 : 1);
     const entries = membership
       .all()
-      .flatMap((node) => this.#recordsOf(node).map((record) => this.#entryOf(record, node)))
+      .flatMap((node) => this.#entriesOf(node))
       .sort(
         (one, other) =>
           compare(one.record.name, other.record.name) ||
@@ -144,6 +155,11 @@ export class DeviceCatalog {
       index.set(entry.record.name, earlier === undefined ? [entry] : [...earlier, entry]);
     }
     return index;
+  }
+
+  #entriesOf(node: NodeId): readonly CatalogEntry[] {
+    const published = this.#recordsOf(node).map((record) => this.#entryOf(record, node));
+    return this.#components.overlay?.(node, published) ?? published;
   }
 
   #recordsOf(node: NodeId): readonly PublishedRecord[] {

@@ -4,7 +4,7 @@ import { coverAbilities, settingDefaults, sidesOf } from "./contract/index.ts";
 import type { DeviceRecord } from "./records.ts";
 
 export function infoOf(record: Omit<DeviceRecord, "id" | "revision">, node: NodeId): DeviceInfo {
-  const { definedByRule, intervalSeconds, name, settings } = record;
+  const { definedByRule, intervalSeconds, name, settings, topicName } = record;
   const { displayName = name, kind, meter, pulseMs, room } = settings;
   const { pid, schedule, sensor = "", virtual } = settings;
   const [side, second] = sidesOf(settings);
@@ -13,6 +13,7 @@ export function infoOf(record: Omit<DeviceRecord, "id" | "revision">, node: Node
     kind === "switch" && pulseMs !== undefined ? pulseMs / 1_000 : settings.maxOnSeconds;
   return {
     name,
+    ...(topicName !== undefined && { topicName }),
     displayName,
     ...(room !== undefined && { room }),
     node,

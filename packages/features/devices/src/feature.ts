@@ -2,38 +2,27 @@ import type { DeviceDirectory } from "@pi-controller/device-model";
 import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
-import { demand, type Implementation, implement } from "@pi-controller/procedures";
 import { backgroundService, errorMessage, type Service } from "@pi-controller/runtime";
-import { MeshError } from "@pi-controller/schema";
 import type { AcceptKeyedReport } from "@pi-controller/schema/payload";
 import type { DevicesApi } from "./api/devices-api.ts";
 import { devicesBackupPart } from "./backup-part.ts";
 import { DeviceCatalog } from "./catalog.ts";
-import * as contract from "./contract/index.ts";
-import { createDeletions } from "./deletions.ts";
+import { ChangesLoader } from "./changes/loader.ts";
+import { createDeletions } from "./compat/deletions.ts";
 import { BlockTable, Demands } from "./demands.ts";
 import { MeshDirectory } from "./directory.ts";
 import { HandOver } from "./hand-over.ts";
 import type { BootLevels } from "./local/boot-levels.ts";
 import type { LocalDevices } from "./local/local-devices.ts";
-import type { SurveyComponents } from "./mqtt/discovery/survey.ts";
-import {
-  createAtOwner,
-  deleteAtOwner,
-  liftAtOwner,
-  reportAtOwner,
-  resetAtOwner,
-  setAtOwner,
-  updateAtOwner,
-} from "./owner-procedures.ts";
-import type { DevicesContext, DevicesPorts, ReportUrlPorts } from "./ports.ts";
+import type { DevicesContext, DevicesPorts } from "./ports.ts";
 import { deviceProblems, type Startup } from "./problems/source.ts";
-import { devicesCollection, valuesCollection } from "./records.ts";
+import { discovery, ownerProcedures, publicProcedures, reportUrlPart } from "./procedures.ts";
+import { devicesCollection, type FormerPlace, valuesCollection } from "./records.ts";
+import type { SeenStates } from "./remote/last-known.ts";
 import type { RemoteStates } from "./remote/remote-states.ts";
-import type { ReportUrls } from "./report-urls.ts";
 import { RuleDefinitions } from "./rule-definitions.ts";
 import { SnapshotStore } from "./snapshots/store.ts";
-import { deviceNotFound, STATES_METHOD } from "./states.ts";
+import { STATES_METHOD } from "./states.ts";
 
 export interface DevicesFeature extends Feature {
   /** Answers `/report/KEY`. */
@@ -41,6 +30,12 @@ export interface DevicesFeature extends Feature {
   readonly directory: DeviceDirectory;
   readonly bootLevels: Pick<BootLevels, "update" | "wanted">;
   readonly correctMeter: LocalDevices["correctMeter"];
+  /** The places from which the history of this node's devices has yet to be fetched. */
+  readonly formerPlaces: {
+    list(): { readonly device: string; readonly place: FormerPlace }[];
+    forget(device: string, place: FormerPlace): Promise<void>;
+  };
+  readonly isLeaving: ChangesLoader["isLeaving"];
 }
 
 /** Named switches, inputs and sensors. Most of the code is loaded on first use, and nothing runs until a device exists. */
@@ -49,7 +44,15 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
   const catalog: DeviceCatalog = new DeviceCatalog({
     ...context,
     ownRecords: () => ownDevices?.listed() ?? [],
+    overlay: (node, published) => changes.loaded?.overlay(node, published) ?? published,
   });
+  const changes: ChangesLoader = new ChangesLoader({
+    ...context,
+    ...ports,
+    catalog,
+    local: () => local.load(),
+  });
+  const seenStates: SeenStates = new Map();
   // Unlike `local.loaded`, it is already set during the start, when deletions are verified and thermostats look up their sensors.
   let ownDevices: LocalDevices | undefined;
   const deletions = createDeletions({ ...context, ownRecords: () => ownDevices?.listed() ?? [] });
@@ -59,7 +62,7 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
   const handOver = new HandOver({ ...context, ...ports, demands, snapshots, local: () => ownDevices });
   const ruleDefinitions = new RuleDefinitions();
   let copiedCard: { readonly newerCopy?: NewerCopy } | undefined;
-  const local = new LazyService<LocalDevices>("devices", async () => {
+  const local: LazyService<LocalDevices> = new LazyService<LocalDevices>("devices", async () => {
     const { LocalDevices } = await import("./local/local-devices.ts");
     ownDevices = new LocalDevices({
       ...context,
@@ -72,6 +75,7 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
       handOver,
       ruleDefinitions,
       snapshots,
+      catchUp: async () => (await changes.ifUsed())?.catchUp(),
       copiedCard: () => copiedCard,
       onState: (name, state) => directory.publish(network.self, name, state),
     });
@@ -79,7 +83,12 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
   });
   const remote = new LazyService<RemoteStates>("remote device states", async () => {
     const { RemoteStates } = await import("./remote/remote-states.ts");
-    return new RemoteStates({ ...context, catalog, onState: (...update) => directory.publish(...update) });
+    return new RemoteStates({
+      ...context,
+      catalog,
+      seenStates,
+      onState: (...update) => directory.publish(...update),
+    });
   });
   const directory: MeshDirectory = new MeshDirectory({
     ...context,
@@ -95,7 +104,15 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
   });
   const api = new LazyService<DevicesApi>("devices API", async () => {
     const { DevicesApi } = await import("./api/devices-api.ts");
-    return new DevicesApi({ ...context, ...ports, alarms: ports.alarms(), catalog, directory });
+    return new DevicesApi({
+      ...context,
+      ...ports,
+      alarms: ports.alarms(),
+      catalog,
+      changes,
+      directory,
+      seenStates,
+    });
   });
 
   const urls = reportUrlPart({ ...context, catalog, local: () => ownDevices }, ports.reportUrls);
@@ -118,10 +135,16 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
       wanted: () => local.loaded?.bootLevels.wanted() ?? [],
     },
     correctMeter: async (...correction) => local.loaded?.correctMeter(...correction),
+    formerPlaces: formerPlacesOf(local),
+    isLeaving: (name) => changes.isLeaving(name),
     acceptKeyedReport: urls.accept,
-    procedures: [...publicProcedures(api), ...ownerProcedures(local), ...urls.procedures, discover],
-    signedRecords: [deletions],
-    services: [deletions, snapshots, local, remote, api, starter],
+    procedures: [...publicProcedures(api), ...ownerProcedures(local, urls), ...urls.procedures, discover],
+    signedRecords: [
+      deletions,
+      { kind: "device-change", list: async () => (await changes.ifUsed())?.signedRecords() ?? [] },
+    ],
+    conflicts: async () => (await changes.ifUsed())?.conflicts() ?? [],
+    services: [deletions, snapshots, local, changes, remote, api, starter, urls.service],
     beforeStop: (stop) => snapshots.beforeStop(stop),
     backupParts: [devicesBackupPart({ ...context, catalog, local })],
     oldCardPart: {
@@ -136,9 +159,20 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
       catalog,
       directory,
       local: () => local.loaded,
+      pending: () => changes.loaded?.problems() ?? [],
       startup: starter.status,
     }),
     metrics: () => local.loaded?.metrics() ?? [],
+  };
+}
+
+function formerPlacesOf(local: LazyService<LocalDevices>): DevicesFeature["formerPlaces"] {
+  return {
+    list: () =>
+      (local.loaded?.records() ?? []).flatMap(({ formerPlaces = [], name }) =>
+        formerPlaces.map((place) => ({ device: name, place })),
+      ),
+    forget: async (...place) => local.loaded?.editor.forgetPlace(...place),
   };
 }
 
@@ -181,130 +215,4 @@ function isUsed({ documents, state }: DevicesContext): boolean {
   // Records in the document without a file are left over from a lost one, and have to be cleaned up.
   const isPublished = documents.own.collection(devicesCollection).all().length > 0;
   return isPublished || state.exists("definitions");
-}
-
-interface ReportUrlComponents extends Pick<DevicesContext, "calls" | "now" | "state"> {
-  readonly catalog: DeviceCatalog;
-  readonly local: () => LocalDevices | undefined;
-}
-
-function reportUrlPart(
-  { calls, catalog, local, now, state }: ReportUrlComponents,
-  ports: ReportUrlPorts | undefined,
-): Pick<ReportUrls, "accept" | "revokeAll"> & { readonly procedures: Implementation[] } {
-  const { createReportUrl, getReportUrl, revokeReportUrl } = contract;
-  let loaded: ReportUrls | undefined;
-  async function load(): Promise<ReportUrls> {
-    if (ports === undefined) throw new MeshError("UNIMPLEMENTED", "This node has no report URLs");
-    const { ReportUrls } = await import("./report-urls.ts");
-    loaded ??= new ReportUrls({ ...ports, local, now, state });
-    return loaded;
-  }
-  function atItsNode(name: string): contract.SensorTarget {
-    const node = catalog.find(name)?.node;
-    if (node === undefined) throw deviceNotFound(name);
-    return { name, node };
-  }
-  return {
-    accept: async (key, readValues) => (await load()).accept(key, readValues),
-    revokeAll: async () => ports && (await load()).revokeAll(),
-    procedures: [
-      implement(createReportUrl, async ({ name, node }, call) =>
-        node === undefined
-          ? calls.call(createReportUrl, atItsNode(name), call)
-          : (await load()).create(name, call),
-      ),
-      implement(getReportUrl, async ({ name, node }, call) =>
-        node === undefined ? calls.call(getReportUrl, atItsNode(name), call) : (await load()).status(name),
-      ),
-      implement(revokeReportUrl, async ({ name, node }, call) => {
-        if (node === undefined) await calls.call(revokeReportUrl, atItsNode(name), call);
-        else await (await load()).revoke(name, call);
-      }),
-    ],
-  };
-}
-
-function discovery(components: SurveyComponents): Implementation {
-  return implement(contract.discoverDevices, async (_, { requester }) => {
-    for (const right of contract.USING_BROKER) demand(requester, right);
-    const { discover } = await import("./mqtt/discovery/survey.ts");
-    return { items: await discover(components) };
-  });
-}
-
-function publicProcedures(api: LazyService<DevicesApi>): Implementation[] {
-  return [
-    implement(contract.listDevices, async (filter, call) => (await api.load()).list(filter, call)),
-    implement(contract.getDevice, async ({ name }) => (await api.load()).get(name)),
-    implement(contract.createDevice, async (input, call) => (await api.load()).create(input, call)),
-    implement(contract.updateDevice, async (input, call) => (await api.load()).update(input, call)),
-    implement(contract.deleteDevice, async (input, call) => (await api.load()).delete(input, call)),
-    implement(contract.setDevice, async (input, call) => (await api.load()).set(input, call)),
-    implement(contract.resetDevice, async (input, call) => (await api.load()).reset(input, call)),
-    implement(contract.liftBlocks, async (input, call) => (await api.load()).lift(input, call)),
-    implement(contract.reportValues, async (input, call) => (await api.load()).report(input, call)),
-    implement(contract.watchDevices, async (input, call) => (await api.load()).watch(input, call)),
-  ];
-}
-
-function ownerProcedures(local: LazyService<LocalDevices>): Implementation[] {
-  return [
-    implement(
-      createAtOwner,
-      async ({ name, node: _node, movedFrom, original, values, ...settings }, { beginChange, requester }) => {
-        // A user who may not operate the device gets one with default values.
-        const mayOperate = requester.refusal(contract.operating(name)) === undefined;
-        const creation = {
-          by: requester.userName,
-          beginChange,
-          requester,
-          movedFrom,
-          original,
-          values: mayOperate ? values : undefined,
-        };
-        return (await local.load()).editor.create(name, settings, creation);
-      },
-    ),
-    implement(updateAtOwner, async (update, { beginChange, requester }) =>
-      (await local.load()).editor.update(update, { by: requester.userName, beginChange, requester }),
-    ),
-    implement(deleteAtOwner, async ({ endsGrants, knowsProtections, name }, { beginChange, requester }) =>
-      (await local.load()).editor.delete(name, {
-        by: requester.userName,
-        beginChange,
-        requester,
-        endsGrants,
-        isFromOlderNode: knowsProtections !== true,
-      }),
-    ),
-    implement(reportAtOwner, async ({ name, values }, { beginChange }) => {
-      const devices = await local.load();
-      beginChange?.();
-      return devices.acceptReport(name, values);
-    }),
-    implement(resetAtOwner, async ({ name }, { beginChange, requester }) => {
-      const devices = await local.load();
-      for (const output of devices.outputsOf(name)) demand(requester, contract.resetting(output));
-      beginChange?.();
-      return devices.changeProtection(name, (protections) =>
-        Promise.all(protections.map((each) => each.reset(requester.userName))),
-      );
-    }),
-    implement(liftAtOwner, async ({ name, ...lift }, { beginChange, requester }) => {
-      const devices = await local.load();
-      for (const output of devices.outputsOf(name)) demand(requester, contract.lifting(output));
-      beginChange?.();
-      return devices.changeProtection(name, async (protections) => {
-        const lifts = protections.map((each) => each.lift(lift, requester.userName));
-        // Only one of a thermostat's two outputs may be blocked.
-        if ((await Promise.allSettled(lifts)).every(({ status }) => status === "rejected")) await lifts[0];
-      });
-    }),
-    implement(setAtOwner, async ({ name, node: _node, ...command }, { beginChange, requester }) => {
-      const devices = await local.load();
-      beginChange?.();
-      return devices.operate(name, command, { type: "user", name: requester.userName });
-    }),
-  ];
 }

@@ -24,6 +24,9 @@ export const manifest = defineManifest({
     "devices.device.updated": meshEvent({ name, by }, (data) =>
       info(`changed the device ${data.name} for ${data.by}`),
     ),
+    "devices.device.renamed": meshEvent({ name, from: name, by }, (data) =>
+      info(`renamed the device ${data.from} to ${data.name} for ${data.by}`),
+    ),
     "devices.device.deleted": meshEvent({ name, by }, (data) =>
       info(`deleted the device ${data.name} for ${data.by}`),
     ),
@@ -63,6 +66,18 @@ export const manifest = defineManifest({
       // A working copy would take a definition without its reservations.
       needsRealDisk: true,
       ifLost: "this node's devices have to be restored from a backup, or added again",
+    },
+    /** The latest signed change of each device that was edited while its node was down. */
+    changes: {
+      name: "device-changes.json",
+      whenFull: "spill",
+      ifLost: "the pending changes of devices are read from the mesh's shared data again",
+    },
+    /** Those of them that this node has applied. */
+    appliedChanges: {
+      name: "device-changes-applied.json",
+      whenFull: "spill",
+      ifLost: "an earlier change of a device may be listed as a lost edit",
     },
     /** The hashes of the keys in the report URLs of this node's sensors. */
     reportKeys: {

@@ -7,12 +7,13 @@ import {
   createDevice,
   deleteDevice,
   liftBlocks,
+  renameDevice,
   reportValues,
   resetDevice,
   setDevice,
   updateDevice,
 } from "./contract/index.ts";
-import { deviceRecordSchema, originalSchema, runtimeValuesSchema } from "./records.ts";
+import { arrivalSchema, deviceRecordSchema, originalSchema, runtimeValuesSchema } from "./records.ts";
 
 const node = nodeIdSchema;
 const at = (input: { readonly node: NodeId }): NodeId => input.node;
@@ -28,24 +29,39 @@ const INVERTED_COVERS = {
 export const createAtOwner = procedure({
   name: "device-owner.create",
   summary: "Add a device to this node",
-  input: createDevice.input.omit({ secrets: true }).extend({
+  input: createDevice.input.omit({ allowPending: true, secrets: true }).extend({
     movedFrom: node.optional(),
     original: originalSchema.optional(),
     values: runtimeValuesSchema.optional(),
+    arrival: arrivalSchema.optional(),
   }),
   output: ownedSchema,
   right: createDevice.right,
-  needs: [{ capability: "features-0.3", to: "add this device" }, INVERTED_COVERS],
+  needs: [
+    { capability: "features-0.3", to: "add this device" },
+    { capability: "device-changes", to: "take in a device's history", fields: ["arrival"] },
+    INVERTED_COVERS,
+  ],
   at,
 });
 
 export const updateAtOwner = procedure({
   name: "device-owner.update",
   summary: "Change a device of this node",
-  input: updateDevice.input.omit({ secrets: true }).extend({ node }),
+  input: updateDevice.input.omit({ allowPending: true, secrets: true }).extend({ node }),
   output: ownedSchema,
   right: updateDevice.right,
   needs: [{ capability: "features-0.3", to: "change this device" }, INVERTED_COVERS],
+  at,
+});
+
+export const renameAtOwner = procedure({
+  name: "device-owner.rename",
+  summary: "Rename a device of this node",
+  input: renameDevice.input.pick({ name: true, newName: true }).extend({ node }),
+  output: ownedSchema,
+  right: renameDevice.right,
+  needs: [{ capability: "device-changes", to: "rename a device" }],
   at,
 });
 

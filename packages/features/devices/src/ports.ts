@@ -1,4 +1,11 @@
-import type { BrokerUse, DeviceBroker, DeviceUse, MeshAlarms, Sensors } from "@pi-controller/device-model";
+import type {
+  BrokerUse,
+  DeviceBroker,
+  DeviceUse,
+  MeshAlarms,
+  Renaming,
+  Sensors,
+} from "@pi-controller/device-model";
 import type { FeatureContext, MeshContext } from "@pi-controller/feature";
 import type { SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
 import type { SupervisedOutputs } from "@pi-controller/hardware";
@@ -105,7 +112,29 @@ export interface ReportUrlPorts {
   readonly isActiveUser: (id: string) => boolean;
 }
 
+export interface DeviceRules {
+  /** Saves the rules again that use these devices, as the caller, where that gives them other nodes or the new name. @returns a warning for each failure */
+  follow(
+    change: { readonly devices: readonly string[]; readonly renaming?: Renaming },
+    call: CallContext,
+  ): Promise<string[]>;
+  /** Resolves once this node has tried the pending changes of rules. Never rejects. */
+  catchUp(): Promise<void>;
+}
+
+/** Each of these saves as the caller, and returns a warning for everything that keeps the old name. */
+export interface NameUsers {
+  /** Gives the new name to the roles that have the old one. @throws MeshError if the caller may not, or the password is wrong */
+  grants(renaming: Renaming, password: string | undefined, call: CallContext): Promise<string[]>;
+  /** Never rejects. */
+  views(renaming: Renaming, call: CallContext): Promise<string[]>;
+}
+
 export interface DevicesPorts {
+  /** Without it, rules stay as they are when a device is moved or renamed. */
+  readonly rules?: DeviceRules;
+  /** Without it, so do views and roles. */
+  readonly renameIn?: NameUsers;
   /** Without it, no device can be on MQTT. */
   readonly broker?: (use: BrokerUse) => Promise<DeviceBroker>;
   /** Without it, sensors cannot have a report URL. */
@@ -135,6 +164,7 @@ export interface DevicesContext
     | "boardOf"
     | "calls"
     | "clock"
+    | "evidence"
     | "location"
     | "logger"
     | "membership"

@@ -1,13 +1,36 @@
-import { actorSchema, channelSchema, deviceNameSchema, protectionSchema } from "@pi-controller/device-model";
+import {
+  actorSchema,
+  channelSchema,
+  deviceNameSchema,
+  deviceStateSchema,
+  protectionSchema,
+} from "@pi-controller/device-model";
 import { defineCollection } from "@pi-controller/document";
-import { dnsLabelSchema, nodeIdSchema, timestampSchema, ulidSchema } from "@pi-controller/schema";
+import { lineageField } from "@pi-controller/feature/lineage";
+import {
+  dnsLabelSchema,
+  type NodeId,
+  nodeIdSchema,
+  timestampSchema,
+  ulidSchema,
+} from "@pi-controller/schema";
 import * as z from "zod";
 import { fromSharedSettings, sharedSettingsSchema, toSharedSettings } from "./compat/shared-settings.ts";
 import { deviceSchema } from "./contract/index.ts";
 
+const MAX_FORMER_PLACES = 8;
+
+/** Where a device was until a time in ms since 1970. */
+const formerPlaceSchema = z.object({
+  node: nodeIdSchema,
+  name: deviceNameSchema,
+  untilMs: z.number().min(0).max(1e14),
+});
+export type FormerPlace = z.infer<typeof formerPlaceSchema>;
+
 /** A device as its node stores it: the user's settings, and what follows from them. */
 export const deviceRecordSchema = z.object({
-  /** Distinguishes a device from an earlier one of the same name. The older device has the lower id. */
+  /** It stays the same when the device is moved or renamed. Of two devices, the older has the lower id. */
   id: ulidSchema,
   name: deviceNameSchema,
   revision: z.int().min(1),
@@ -20,12 +43,24 @@ export const deviceRecordSchema = z.object({
   tripsByDefault: z.literal(true).optional(),
   /** The id of the user with whose rights a formula reads its inputs. Absent if the caller had no account in the mesh. */
   author: z.string().max(64).optional(),
+  /** See `DeviceInfo.topicName`. */
+  topicName: deviceNameSchema.optional(),
+  /** The nodes and names from which its history has yet to be fetched. */
+  formerPlaces: z.array(formerPlaceSchema).max(MAX_FORMER_PLACES).optional(),
   /** It does not run: its node has started from an old card, and only lists it until a user restores it. */
   isMissing: z.literal(true).optional(),
   /** It stands for this thermostat rule, and is not in its node's file of devices. */
   definedByRule: dnsLabelSchema.optional(),
 });
 export type DeviceRecord = z.infer<typeof deviceRecordSchema>;
+
+/** The former places of a device that now leaves this node, or gives up its name. */
+export function withFormerPlace(
+  { formerPlaces = [], name }: DeviceRecord,
+  left: { readonly node: NodeId; readonly untilMs: number },
+): FormerPlace[] {
+  return [...formerPlaces, { ...left, name }].slice(-MAX_FORMER_PLACES);
+}
 
 /** The lasting part of a device's protection. Only a device that can be blocked or can trip has one. */
 export const storedProtectionSchema = protectionSchema.omit({ blocks: true });
@@ -35,8 +70,23 @@ export type StoredProtection = z.infer<typeof storedProtectionSchema>;
 export const originalSchema = z.object({
   tripsByDefault: deviceRecordSchema.shape.tripsByDefault,
   protection: storedProtectionSchema.optional(),
+  topicName: deviceRecordSchema.shape.topicName,
 });
 export type Original = z.infer<typeof originalSchema>;
+
+/** What a moved device brings along, besides its `Original`. */
+export const arrivalSchema = deviceRecordSchema.pick({ id: true, formerPlaces: true }).extend({
+  /** See the fields of `DeviceState`. Only a counter has a `count`. */
+  total: z
+    .object({
+      unit: z.string().max(16),
+      count: z.number().optional(),
+      consumed: z.number().optional(),
+      today: z.number().optional(),
+    })
+    .optional(),
+});
+export type Arrival = z.infer<typeof arrivalSchema>;
 
 const publishedRecordSchema = deviceRecordSchema.extend({
   settings: sharedSettingsSchema,
@@ -97,6 +147,44 @@ export const valuesCollection = defineCollection({
   schema: z.object({ id: ulidSchema, values: runtimeValuesSchema }),
 });
 
+export const READINGS_KEY = "latest";
+
+/** In each node's document, under `READINGS_KEY`: the values that its devices had at a time in ms since 1970. */
+export const readingsCollection = defineCollection({
+  name: "device-readings",
+  schema: z.object({
+    atMs: z.number().min(0).max(1e14),
+    readings: z.array(
+      z.object({ name: deviceNameSchema, units: z.string(), values: deviceStateSchema.shape.values }),
+    ),
+  }),
+});
+
+export const MAX_REPLACED = 32;
+
+export const changeSchema = z.object({
+  node: nodeIdSchema,
+  name: deviceNameSchema,
+  /** The settings that it decides: the display name, room and `confirm`, or all others. Only the wiring creates or deletes a device. */
+  part: z.enum(["wiring", "labels"]),
+  version: z.int().min(1),
+  /** The device's id. */
+  id: ulidSchema,
+  /** All its settings as JSON, so that a release which lacks one can still verify the change. Null deletes it. */
+  text: z.string().nullable(),
+  /** For listing the device until its node has worked this out itself. */
+  plan: deviceRecordSchema.pick({ channels: true, intervalSeconds: true, resource: true }).optional(),
+  /** The fingerprints of the versions of this part that it may replace. The first is what the node had published. */
+  replaces: z.array(z.string().max(16)).min(1).max(MAX_REPLACED),
+  savedAt: timestampSchema,
+  signature: z.string().max(8_192),
+  ...lineageField,
+});
+export type Change = z.infer<typeof changeSchema>;
+
+/** In the mesh document, by node, name and part: the latest change that was made while the node was down. */
+export const changesCollection = defineCollection({ name: "device-changes", schema: changeSchema });
+
 const deletionSchema = z.object({
   /** The device's id. */
   id: ulidSchema,
@@ -105,5 +193,5 @@ const deletionSchema = z.object({
 });
 export type Deletion = z.infer<typeof deletionSchema>;
 
-/** In the mesh document, by device id: devices that users deleted while their nodes were down. */
+/** In the mesh document, by device id: the deletions that release 0.3.0 has left for a node, or that wait for a node of that release. */
 export const deletionsCollection = defineCollection({ name: "device-deletions", schema: deletionSchema });

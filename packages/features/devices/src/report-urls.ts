@@ -1,19 +1,30 @@
 import { hash, randomBytes } from "node:crypto";
 import { isIPv4 } from "node:net";
+import { canonicalJson, defineCollection } from "@pi-controller/document";
 import { type StateList, stateList } from "@pi-controller/feature/state";
-import { type CallContext, demand } from "@pi-controller/procedures";
-import { MeshError, timestampSchema } from "@pi-controller/schema";
+import { answerRequest, askPeer, peerMethod } from "@pi-controller/mesh";
+import { type CallContext, demand, hasCapability } from "@pi-controller/procedures";
+import { MeshError, type NodeId, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import type { getReportUrl, ReportedValues } from "./contract/index.ts";
+import type { DeviceCatalog } from "./catalog.ts";
+import { type getReportUrl, type ReportedValues, reportValues } from "./contract/index.ts";
 import type { LocalDevices } from "./local/local-devices.ts";
 import type { DevicesContext, ReportUrlPorts } from "./ports.ts";
 import type { DeviceRecord } from "./records.ts";
-import { deviceNotFound, deviceTakesNoReports } from "./states.ts";
+import { deviceNotFound, deviceTakesNoReports, KEYED_REPORT_METHOD } from "./states.ts";
 
-interface Components extends ReportUrlPorts, Pick<DevicesContext, "state"> {
+interface Components
+  extends ReportUrlPorts,
+    Pick<DevicesContext, "documents" | "logger" | "membership" | "network" | "state"> {
+  readonly catalog: Pick<DeviceCatalog, "all">;
   /** Undefined on a node without devices. */
   readonly local: () => Pick<LocalDevices, "acceptReport" | "listed"> | undefined;
   readonly now: () => number;
+}
+
+interface Placed {
+  readonly name: string;
+  readonly node: NodeId;
 }
 
 /** Short, because weather stations have little room for a path. */
@@ -33,7 +44,18 @@ type Key = z.infer<typeof keySchema>;
 
 export const reportKeysFormat = stateList(keySchema);
 
-/** The keys with which devices report to this node's sensors. Only their hashes are stored, and only on this node. */
+/** In each node's document, by device id. It is a copy, from which a sensor's next node takes its key. */
+const keysCollection = defineCollection({ name: "report-keys", schema: keySchema });
+
+/** Passes on a report for a sensor that has moved. Its new node checks the key itself. */
+const keyedReportMethod = peerMethod({
+  name: KEYED_REPORT_METHOD,
+  input: z.object({ key: z.string().max(256), values: reportValues.input.shape.values }),
+  output: z.null(),
+});
+const FORWARD_WITHIN_MS = 5_000;
+
+/** The keys with which devices report to this node's sensors, or to those that it had. Only their hashes are stored. */
 export class ReportUrls {
   readonly #components: Components;
   readonly #file: StateList<Key>;
@@ -86,19 +108,69 @@ export class ReportUrls {
 
   /** See `DevicesFeature.acceptKeyedReport`. */
   async accept(key: string, readValues: () => Promise<ReportedValues>): Promise<void> {
+    const { local, network } = this.#components;
     await this.#sensorOf(key);
     const values = await readValues();
     // The key may have been revoked while the body arrived.
-    await this.#components.local()?.acceptReport(await this.#sensorOf(key), values);
+    const { name, node } = await this.#sensorOf(key);
+    if (node === network.self) await local()?.acceptReport(name, values);
+    else await askPeer(network, node, keyedReportMethod, { key, values }, { timeoutMs: FORWARD_WITHIN_MS });
   }
 
-  async #sensorOf(key: string): Promise<string> {
+  answerForwarded(payload: Uint8Array): Promise<Uint8Array> {
+    return answerRequest(keyedReportMethod, payload, async ({ key, values }) => {
+      const { name, node } = await this.#sensorOf(key);
+      if (node !== this.#components.network.self) throw unknownKey();
+      await this.#components.local()?.acceptReport(name, values);
+      return null;
+    });
+  }
+
+  /** Gives a sensor that is about to arrive the key that it has on its present node, or none. */
+  async inherit(id: string, from: NodeId): Promise<void> {
+    const { documents, membership } = this.#components;
+    // An earlier release does not update the copy when it revokes a key.
+    const isCurrent = hasCapability(membership, from, "device-changes");
+    const key = isCurrent ? documents.node(from).collection(keysCollection).get(id) : undefined;
+    if (key === undefined && (await this.#read()).every(({ device }) => device !== id)) return;
+    await this.#edit((keys) => [
+      ...keys.filter(({ device }) => device !== id),
+      ...(key?.device === id ? [key] : []),
+    ]);
+  }
+
+  /** Never rejects: the file is what counts. */
+  async publish(): Promise<void> {
+    const { documents, logger } = this.#components;
+    try {
+      const keys = await this.#read();
+      const published = documents.own.collection(keysCollection).all();
+      const textOf = (list: readonly Key[]) =>
+        canonicalJson(Object.fromEntries(list.map((each) => [each.device, each])));
+      if (textOf(keys) === textOf(published)) return;
+      await documents.own.transact((transaction) => {
+        for (const { device } of published) transaction.delete(keysCollection, device);
+        for (const key of keys) transaction.put(keysCollection, key.device, key);
+      });
+    } catch (error) {
+      logger.warn({ error }, "Could not publish the report URLs of this node's sensors");
+    }
+  }
+
+  async #sensorOf(key: string): Promise<Placed> {
     const digest = hash("sha256", key);
     const found = (await this.#read()).find(({ sha256 }) => sha256 === digest);
     if (found !== undefined && this.#hasLapsed(found)) throw new MeshError("UNAUTHENTICATED", LAPSED);
-    const record = this.#records().find(({ id }) => id === found?.device);
-    if (record !== undefined) return record.name;
-    throw new MeshError("UNAUTHENTICATED", "No sensor of this node has this report URL");
+    const sensor = found && this.#find(found.device);
+    if (sensor === undefined) throw unknownKey();
+    return sensor;
+  }
+
+  #find(id: string): Placed | undefined {
+    const { catalog, network } = this.#components;
+    const own = this.#records().find((record) => record.id === id);
+    if (own !== undefined) return { name: own.name, node: network.self };
+    return [...catalog.all().values()].flat().find(({ record }) => record.id === id)?.info;
   }
 
   #hasLapsed({ userId }: Key): boolean {
@@ -120,8 +192,12 @@ export class ReportUrls {
     return this.#file.all();
   }
 
-  #edit(change: (keys: readonly Key[]) => readonly Key[]): Promise<void> {
-    const isUsed = ({ device }: Key): boolean => this.#records().some(({ id }) => id === device);
-    return this.#file.update((keys) => change(keys.filter(isUsed)));
+  async #edit(change: (keys: readonly Key[]) => readonly Key[]): Promise<void> {
+    await this.#file.update((keys) => change(keys.filter(({ device }) => this.#find(device) !== undefined)));
+    await this.publish();
   }
+}
+
+function unknownKey(): MeshError {
+  return new MeshError("UNAUTHENTICATED", "No sensor of this node has this report URL");
 }

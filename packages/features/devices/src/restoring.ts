@@ -26,7 +26,7 @@ export function devicesToSave({
   membership,
 }: BackupComponents): SavedDevice[] | undefined {
   const present = [...catalog.all().values()].flatMap(([entry]): SavedDevice[] => {
-    const { definedByRule, name, settings, tripsByDefault } = entry.record;
+    const { definedByRule, name, settings, topicName, tripsByDefault } = entry.record;
     if (definedByRule !== undefined) return [];
     const values = catalog.valuesOf(entry);
     const protection = catalog.protectionOf(entry);
@@ -38,6 +38,7 @@ export function devicesToSave({
         settings: toSharedSettings(settings, protection),
         ...(protection && { protection }),
         ...(tripsByDefault && { tripsByDefault }),
+        ...(topicName !== undefined && { topicName }),
         ...(values && { values }),
       },
     ];
@@ -69,7 +70,7 @@ export async function adoptLost(
 ): Promise<string[]> {
   const lost = documents.mesh.collection(lostDevicesCollection);
   const problems: string[] = [];
-  for (const { name, protection, settings, tripsByDefault, values } of inOrderOfCreation(
+  for (const { name, protection, settings, topicName, tripsByDefault, values } of inOrderOfCreation(
     lost.all().filter((each) => each.node === node),
     (each) => ({ ...each.settings, name: each.name }),
   )) {
@@ -78,7 +79,7 @@ export async function adoptLost(
       if (catalog.find(name) === undefined)
         await devices.editor.create(name, fromSharedSettings(settings), {
           by: "a restore",
-          original: { protection, tripsByDefault },
+          original: { protection, topicName, tripsByDefault },
           values,
         });
       await lost.delete(name);
@@ -153,12 +154,16 @@ function differenceOf(
 
 /** @throws MeshError as `devices.create` */
 async function recreate(
-  { name, node, protection, settings, tripsByDefault, values }: SavedDevice,
+  { name, node, protection, settings, topicName, tripsByDefault, values }: SavedDevice,
   { calls, context }: PartRestoreRequest,
 ): Promise<unknown> {
   const device = { ...fromSharedSettings(settings), name, node, ...(values && { values }) };
-  if (protection !== undefined || (isOutput(settings.kind) && tripsByDefault !== true))
-    return calls.call(createAtOwner, { ...device, original: { protection, tripsByDefault } }, context);
+  if ((protection ?? topicName) !== undefined || (isOutput(settings.kind) && tripsByDefault !== true))
+    return calls.call(
+      createAtOwner,
+      { ...device, original: { protection, topicName, tripsByDefault } },
+      context,
+    );
   return values === undefined && settings.command === undefined
     ? calls.call(createDevice, device, context)
     : calls.call(createAtOwner, device, context);

@@ -4,6 +4,9 @@ import { MeshError } from "@pi-controller/schema";
 /** The request method by which a node reads and follows the states of another node's devices. */
 export const STATES_METHOD = "devices.states";
 
+/** The request method by which a node passes on a report for a sensor that has moved. */
+export const KEYED_REPORT_METHOD = "devices.keyed-report";
+
 export const UNKNOWN: DeviceState = Object.freeze({ status: "unknown", values: Object.freeze({}) });
 
 const MISSING_PROBLEM =

@@ -1,6 +1,7 @@
 // Keeps a sensor's signed command in step with its settings. Those come from the copy that the sensor's node publishes, which a
 // stolen node can forge. So a user only ever signs what their request says, or what was signed before.
 import { isDeepStrictEqual } from "node:util";
+import type { Renaming } from "@pi-controller/device-model";
 import type { CallContext } from "@pi-controller/procedures";
 import { errorMessage } from "@pi-controller/runtime";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
@@ -61,6 +62,30 @@ export async function prepareCommand(
       const message = `${name} was saved, but its command could not be started: ${errorMessage(error)}`;
       throw new MeshError(error instanceof MeshError ? error.code : "INTERNAL", message, { cause: error });
     });
+}
+
+/** Like `prepareCommand`, for a device that gets a new name. It signs only what was signed for the old one. */
+export async function prepareCommandRename(
+  ports: Pick<DevicesPorts, "commands">,
+  { from, node, secrets, settings, to }: Renaming & Placed & Pick<Change, "secrets">,
+  call: CallContext,
+): Promise<Completion> {
+  if (settings.command === undefined) return NOTHING;
+  const commands = await commandsIn(ports);
+  const signed = await commands.signed(from);
+  if (signed?.command.node !== node) return NOTHING;
+  if (secrets === undefined && signed.secretNames.length > 0)
+    throw invalid(
+      "secrets",
+      `must be given again when the sensor is renamed: ${signed.secretNames.join(", ")}`,
+    );
+  const remove = await commands.prepare(from, undefined, call);
+  const submit = await commands.prepare(
+    to,
+    { command: { ...signed.command, sensor: to }, secrets: secrets ?? {} },
+    call,
+  );
+  return () => remove().then(submit);
 }
 
 function checkProvenance(

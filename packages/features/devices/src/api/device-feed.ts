@@ -109,9 +109,10 @@ export class DeviceFeed {
     const { boardOf, membership } = this.#components;
     const parts = devices
       .flat()
-      .map(({ node, record }) => [
+      .map(({ node, pending, record }) => [
         record.id,
         record.revision,
+        pending && [pending, record.settings],
         membership.nameOf(node),
         boardOf(node)?.simulated,
       ]);

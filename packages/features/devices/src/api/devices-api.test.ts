@@ -104,17 +104,15 @@ describe("a move", () => {
     expect(home.directory().get("pump")?.node).toBe(home.id("b"));
   });
 
-  it.each([
-    [false, "Disable its blocks first (dry)"],
-    [true, "Reset it before you move it"],
-  ])("does not leave a block behind (tripped: %s)", async (latches, advice) => {
+  it.each([false, true])("takes no protected output to a node of 0.3.0 (tripped: %s)", async (latches) => {
     const home = await start();
+    await home.mesh.describe("b", { release: "0.3.0" });
     home
       .directory()
       .blocks.set("dry", { targets: [{ device: "lamp" }], state: "holds", latches, text: "rule dry" });
     await home.run();
     await expect(home.update("lamp", { node: home.id("b") })).rejects.toThrow(
-      refusal("FAILED_PRECONDITION", advice),
+      refusal("FAILED_PRECONDITION", "Upgrade that node first"),
     );
   });
 });

@@ -1,4 +1,6 @@
+import { hash } from "node:crypto";
 import type { DeviceAlarm, DeviceState, DeviceUse } from "@pi-controller/device-model";
+import { canonicalJson } from "@pi-controller/document";
 import { headerOf } from "@pi-controller/hardware";
 import type { Requester } from "@pi-controller/procedures";
 import type { Board } from "@pi-controller/schema";
@@ -19,7 +21,7 @@ function pullsOf(board: Board): HeaderPulls {
 }
 
 export function viewOf(
-  [{ info, node, record }, ...duplicates]: Namesakes,
+  [{ info, node, pending, record }, ...duplicates]: Namesakes,
   state: DeviceState,
   { boardOf, membership }: Pick<DevicesContext, "boardOf" | "membership">,
 ): Device {
@@ -35,7 +37,13 @@ export function viewOf(
     ...(bootWarning !== undefined && { bootWarning }),
     ...(record.isMissing === true && { missing: true }),
     ...(duplicates.length > 0 && { duplicates: duplicates.map((each) => each.node) }),
+    ...(pending && { pending }),
   };
+}
+
+/** For entity tags. It follows the settings, so that it also changes with an edit through an earlier release, and not when a node applies one. */
+export function revisionOf({ node, settings }: Pick<Device, "node" | "settings">): string {
+  return hash("sha256", canonicalJson([node, settings])).slice(0, 16);
 }
 
 /** @param alarms by device */

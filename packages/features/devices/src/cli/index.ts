@@ -1,13 +1,17 @@
 import { ageText, type Column, clockText, command, type FeatureCli, plainText } from "@pi-controller/cli-kit";
 import type { DeviceState } from "@pi-controller/device-model";
 import { zonedTimeText } from "@pi-controller/runtime";
+import { savePending } from "@pi-controller/schema/save-pending";
 import {
+  cancelDeviceChange,
   createDevice,
   createReportUrl,
   type Device,
   deleteDevice,
   describeActor,
   describeCover,
+  describeLastKnown,
+  describePending,
   describeReason,
   describeState,
   describeToday,
@@ -19,6 +23,7 @@ import {
   listDevices,
   pendingOn,
   pinSettings,
+  renameDevice,
   reportValues,
   resetDevice,
   revokeReportUrl,
@@ -28,6 +33,8 @@ import {
 } from "../contract/index.ts";
 import { describeAddress, timerWarningOf } from "../mqtt/address.ts";
 import { deletionPlan, updatePlan } from "./plans.ts";
+
+const NOT_PENDING = { "allow-pending": "Fail if its node is down, instead of leaving the change pending" };
 
 const columns: readonly Column<Device>[] = [
   { title: "Name", of: ({ name }) => name },
@@ -42,6 +49,19 @@ const columns: readonly Column<Device>[] = [
   { title: "Room", of: ({ room }) => room, isOptional: true },
   { title: "Node", of: ({ nodeName }) => nodeName },
   { title: "State", of: describeState },
+  {
+    title: "Last known",
+    of: (device) =>
+      device.state.lastKnown && `${describeLastKnown(device)}, ${ageText(device.state.lastKnown.at)} ago`,
+    isOptional: true,
+  },
+  {
+    title: "Pending",
+    of: ({ pending }) =>
+      pending &&
+      `${pending.change}${pending.state === "failed" ? " failed" : ""}, for ${ageText(pending.since)}`,
+    isOptional: true,
+  },
   { title: "Today", of: describeToday, isOptional: true },
   { title: "Age", of: ({ state }) => state.at && ageText(state.at) },
   {
@@ -80,14 +100,26 @@ export const cli: FeatureCli = {
       rows: ({ items }) => items,
       columns,
       hasTimes: ({ items }) => items.some(({ state }) => hasTimes(state)),
+      note: ({ unlisted = [] }) => unlisted.flatMap(pendingLines).join("\n") || null,
       example: "--room Garden",
     }),
-    command([createDevice, updateDevice], {
+    command([createDevice, updateDevice, renameDevice], {
       rows: (device) => [device],
       columns,
       hasTimes: ({ state }) => hasTimes(state),
-      note: safetyNote,
+      note: (device) => [safetyNote(device) ?? [], warningLines(device)].flat().join("\n") || null,
+      pending: async (_client, { output }) => pendingLines(output),
     }),
+    command(createDevice, {
+      negatedFlags: NOT_PENDING,
+      call: (client, input) => savePending((field) => client.call(createDevice, { ...field, ...input })),
+    }),
+    command(updateDevice, {
+      negatedFlags: NOT_PENDING,
+      call: (client, input) => savePending((field) => client.call(updateDevice, { ...field, ...input })),
+    }),
+    command(renameDevice, { example: "pump garden-pump" }),
+    command(cancelDeviceChange, { example: "pump" }),
     command(getDevice, {
       example: "pump",
       hasTimes: ({ state }) => hasTimes(state),
@@ -138,7 +170,7 @@ export const cli: FeatureCli = {
       list: async (client) => (await client.call(listDevices, {})).items.map(({ name }) => ({ id: name })),
     },
   },
-  references: { "devices name": "device", "devices.create name": null },
+  references: { "devices name": "device", "devices.create name": null, "devices.cancel name": null },
 };
 
 /** Such as `17`, `5,6` or `mcp23017:3`. */
@@ -162,6 +194,16 @@ function foundText(items: readonly FoundDevice[]): string {
     return [`# ${description}`, `- ${JSON.stringify({ name, ...settings })}`];
   });
   return lines.map((line) => `${plainText(line)}\n`).join("") || "No devices were found\n";
+}
+
+function pendingLines({ name, nodeName, pending }: Pick<Device, "name" | "nodeName" | "pending">): string[] {
+  if (pending === undefined) return [];
+  const text = describePending(pending, nodeName, `${ageText(pending.since)} ago`);
+  return [`Device ${name}: ${text} To undo it: pictl devices cancel ${name}`];
+}
+
+function warningLines({ warnings = [] }: Device): string[] {
+  return warnings.map((warning) => `Warning: ${warning}`);
 }
 
 function safetyNote({ bootWarning, nodeName, settings }: Device): string | null {

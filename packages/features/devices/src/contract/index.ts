@@ -5,15 +5,23 @@ import {
   deviceStateSchema,
 } from "@pi-controller/device-model";
 import { batchSchema, pollSchema, procedure } from "@pi-controller/procedures/contract";
-import { displayNameSchema, dnsLabelSchema, nodeIdSchema, timestampSchema } from "@pi-controller/schema";
+import {
+  displayNameSchema,
+  dnsLabelSchema,
+  nodeIdSchema,
+  passwordSchema,
+  timestampSchema,
+} from "@pi-controller/schema";
 import * as z from "zod";
 import { hasNewerClass, NEWER_CLASSES, needsNewerClient, RELEASED_KINDS } from "./compatibility.ts";
+import { pendingChangeSchema } from "./pending.ts";
 import { deviceSettingsSchema, durationSecondsSchema, MAX_LIFT_SECONDS, REPORT_RATE } from "./settings.ts";
 import { basicScheduleSchema } from "./thermostat.ts";
 
 export { commandsOf } from "@pi-controller/device-model";
 export * from "./cover.ts";
 export * from "./kind-advice.ts";
+export * from "./pending.ts";
 export * from "./rights.ts";
 export * from "./settings.ts";
 export * from "./text.ts";
@@ -42,6 +50,10 @@ export const deviceSchema = deviceInfoSchema.extend({
   missing: z.boolean().optional(),
   /** Other nodes with a device of this name, which can happen when the mesh was split. */
   duplicates: z.array(nodeIdSchema).optional(),
+  /** Set until its node has applied its latest change. Unless that has failed, the other fields show the device with it. */
+  pending: pendingChangeSchema.optional(),
+  /** Only in the answer to a move or a rename: what could not follow the device, and what to do about that. */
+  warnings: z.array(z.string()).optional(),
 });
 export type Device = z.infer<typeof deviceSchema>;
 
@@ -67,6 +79,11 @@ const secrets = z
   .record(z.string(), z.string())
   .optional()
   .describe("Variables that only a sensor's command may see; they are not stored in its settings");
+
+const allowPending = z
+  .boolean()
+  .optional()
+  .describe("Saves it even if its node is down, which then applies it when it is back");
 
 const deviceFilterSchema = z.strictObject({
   node: nodeIdSchema.optional().describe("Only the devices of this node"),
@@ -106,7 +123,17 @@ export const listDevices = procedure({
   name: "devices.list",
   summary: "List the devices with their states and readings",
   input: deviceFilterSchema,
-  output: z.object({ items: z.array(deviceSchema) }),
+  output: z.object({
+    items: z.array(deviceSchema),
+    /** Deleted devices that their node still has, and new ones that it has refused. Left out if there are none. */
+    unlisted: z
+      .array(
+        deviceSchema
+          .pick({ name: true, node: true, nodeName: true })
+          .extend({ pending: pendingChangeSchema }),
+      )
+      .optional(),
+  }),
   right: { verb: "list", resource: "devices", anyName: true },
   http: {
     method: "GET",
@@ -125,6 +152,7 @@ export const getDevice = procedure({
   input: z.strictObject({ name }),
   output: deviceSchema,
   right: { verb: "get", resource: "devices", name: "name" },
+  isRevised: true,
   errors: ["NOT_FOUND"],
   http: { method: "GET", path: `${path}/{name}`, basic },
 });
@@ -140,6 +168,7 @@ export const createDevice = procedure({
     node: nodeIdSchema.describe("The node that it is wired to"),
     ...deviceSettingsSchema.shape,
     secrets,
+    allowPending,
   }),
   output: deviceSchema,
   right: { verb: "create", resource: "devices" },
@@ -147,12 +176,13 @@ export const createDevice = procedure({
   errors: ["NOT_FOUND", "ALREADY_EXISTS", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
   http: { method: "POST", path, status: 201, basic },
 });
-export type NewDevice = Omit<z.infer<typeof createDevice.input>, "secrets">;
+export type NewDevice = Omit<z.infer<typeof createDevice.input>, "allowPending" | "secrets">;
 
 export const updateDevice = procedure({
   name: "devices.update",
   summary: "Change a device's settings, or move it to another node",
-  description: "Settings that you leave out keep their values, unless you set replace.",
+  description:
+    "Settings that you leave out keep their values, unless you set replace. A moved device takes its history, total, report URL, rules and thermostat along.",
   input: z.strictObject({
     name,
     node: nodeIdSchema.optional().describe("The node to move it to"),
@@ -160,14 +190,49 @@ export const updateDevice = procedure({
     secrets,
     unset: z.array(deviceSettingsSchema.keyof()).max(64).optional().describe("Settings to remove"),
     replace: z.boolean().optional().describe("Remove all settings that are left out"),
+    allowPending,
   }),
   output: deviceSchema,
   right: { verb: "update", resource: "devices", name: "name" },
   changes: "configuration",
+  isRevised: true,
   errors: ["NOT_FOUND", "ALREADY_EXISTS", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
   http: { method: "PUT", path: `${path}/{name}`, basic },
 });
-export type DeviceUpdate = Omit<z.infer<typeof updateDevice.input>, "secrets">;
+export type DeviceUpdate = Omit<z.infer<typeof updateDevice.input>, "allowPending" | "secrets">;
+
+export const renameDevice = procedure({
+  name: "devices.rename",
+  summary: "Rename a device, also in its rules, formulas, views and roles",
+  description: "It keeps its history, report URL and MQTT topics. A wired output is off for a moment.",
+  input: z.strictObject({
+    name,
+    newName: deviceNameSchema.describe("Its new name"),
+    node: whichNode,
+    secrets,
+    password: passwordSchema.optional().describe("Your own password, if a role names the device"),
+  }),
+  output: deviceSchema,
+  right: { verb: "update", resource: "devices", name: "name" },
+  changes: "configuration",
+  changesWithPassword: "credentials",
+  idempotency: "none",
+  isUntimed: true,
+  errors: ["NOT_FOUND", "ALREADY_EXISTS", "FAILED_PRECONDITION"],
+  http: { method: "POST", path: `${path}/{name}/rename` },
+});
+
+export const cancelDeviceChange = procedure({
+  name: "devices.cancel",
+  summary: "Cancel the change of a device that its node has not applied yet",
+  description: "Grants that ended with a deletion do not come back.",
+  input: z.strictObject({ name, node: whichNode }),
+  output: z.null(),
+  right: { verb: "update", resource: "devices", name: "name" },
+  changes: "configuration",
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
+  http: { method: "POST", path: `${path}/{name}/cancel` },
+});
 
 export const deleteDevice = procedure({
   name: "devices.delete",

@@ -71,6 +71,14 @@ export function describeState({
   return values.join(", ") || (shown.length === 0 ? state.status : "idle");
 }
 
+/** Like `describeState`, for the last values of a device whose node is out of reach. */
+export function describeLastKnown({
+  channels,
+  state: { lastKnown },
+}: Pick<DeviceInfo, "channels"> & { state: DeviceState }): string | undefined {
+  return lastKnown && describeState({ channels, state: { status: "ok", values: lastKnown.values } });
+}
+
 /** What a meter has counted since midnight, such as `120 L`. */
 export function describeToday({
   channels,

@@ -3,7 +3,9 @@ import type { DeviceCatalog } from "../catalog.ts";
 import type { DevicesContext } from "../ports.ts";
 import type { DeviceRecord } from "../records.ts";
 
-interface Components extends Pick<DevicesContext, "membership" | "network"> {
+interface Components extends Pick<DevicesContext, "membership"> {
+  /** `self` is the node that the device is for. */
+  readonly network: Pick<DevicesContext["network"], "self">;
   readonly catalog: Pick<DeviceCatalog, "all">;
 }
 
@@ -19,7 +21,7 @@ type Named = Pick<DeviceRecord, "name" | "settings">;
 /** Applies `checkInterlockAmong` to a device of this node. */
 export function checkInterlock(
   { catalog, membership, network }: Components,
-  { settings }: DeviceRecord,
+  { settings }: Pick<DeviceRecord, "settings">,
   { movedFrom, others }: Options,
 ): void {
   if (settings.interlock === undefined) return;

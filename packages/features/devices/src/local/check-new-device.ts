@@ -4,7 +4,9 @@ import { MAX_DEVICES_PER_NODE } from "../contract/index.ts";
 import type { DevicesContext } from "../ports.ts";
 import type { DeviceRecord } from "../records.ts";
 
-interface Components extends Pick<DevicesContext, "membership" | "network"> {
+interface Components extends Pick<DevicesContext, "membership"> {
+  /** `self` is the node that the device is for. */
+  readonly network: Pick<DevicesContext["network"], "self">;
   readonly catalog: Pick<DeviceCatalog, "all">;
 }
 
@@ -16,10 +18,18 @@ interface Situation {
 }
 
 /** @throws MeshError ALREADY_EXISTS if the name is taken in the mesh; RESOURCE_EXHAUSTED if this node has too many devices */
-export function checkNewDevice(
+export function checkNewDevice(components: Components, name: string, { movedFrom, others }: Situation): void {
+  checkNameIsFree(components, name, { field: "name", movedFrom });
+  if (others.length >= MAX_DEVICES_PER_NODE) {
+    throw new MeshError("RESOURCE_EXHAUSTED", `A node can have at most ${MAX_DEVICES_PER_NODE} devices`);
+  }
+}
+
+/** @throws MeshError ALREADY_EXISTS that names the field */
+export function checkNameIsFree(
   { catalog, membership, network }: Components,
   name: string,
-  { movedFrom, others }: Situation,
+  { field, movedFrom }: { readonly field: string; readonly movedFrom?: NodeId | undefined },
 ): void {
   const namesakes = catalog.all().get(name) ?? [];
   const taken = namesakes.find(({ node, record }) =>
@@ -27,9 +37,19 @@ export function checkNewDevice(
   );
   if (taken !== undefined) {
     const message = `There is already a device called ${name}, on ${membership.nameOf(taken.node)}`;
-    throw new MeshError("ALREADY_EXISTS", message, { fields: [{ field: "name", message }] });
+    throw new MeshError("ALREADY_EXISTS", message, { fields: [{ field, message }] });
   }
-  if (others.length >= MAX_DEVICES_PER_NODE) {
-    throw new MeshError("RESOURCE_EXHAUSTED", `A node can have at most ${MAX_DEVICES_PER_NODE} devices`);
-  }
+}
+
+/**
+ * A renamed device keeps its first name on MQTT, so a new device of that name needs another there.
+ *
+ * @returns undefined if it can use its name
+ */
+export function freeTopicName({ catalog }: Pick<Components, "catalog">, name: string): string | undefined {
+  const others = [...catalog.all().values()].flat().filter(({ record }) => record.name !== name);
+  const taken = new Set(others.map(({ record }) => record.topicName ?? record.name));
+  let free = name;
+  for (let count = 2; taken.has(free); count++) free = `${name.slice(0, 58).replace(/-+$/, "")}-${count}`;
+  return free === name ? undefined : free;
 }

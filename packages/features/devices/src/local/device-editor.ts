@@ -12,11 +12,12 @@ import type { DevicePlan } from "../kinds/kind.ts";
 import { isProtected } from "../kinds/trips.ts";
 import type { OwnedDevice } from "../owner-procedures.ts";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
-import type { DeviceRecord, Original, RuntimeValues } from "../records.ts";
+import type { Arrival, DeviceRecord, FormerPlace, Original, RuntimeValues } from "../records.ts";
 import { updatedSettings } from "../settings-update.ts";
 import type { BootLevels } from "./boot-levels.ts";
+import { stateWithTotal } from "./carried-total.ts";
 import { checkInterlock } from "./check-interlock.ts";
-import { checkNewDevice } from "./check-new-device.ts";
+import { checkNewDevice, freeTopicName } from "./check-new-device.ts";
 import type { Definitions } from "./definitions.ts";
 import type { DeviceEvents } from "./device-events.ts";
 import { editOf, needsNewAuthor, setsCount, withStoredUnits } from "./edit.ts";
@@ -33,7 +34,7 @@ import { inputUnitsOf, unitChanges } from "./sources/input-units.ts";
 import type { StateLog } from "./state-log.ts";
 
 /** The devices that run on this node. */
-interface RunningDevices {
+export interface RunningDevices {
   add(record: DeviceRecord): RunningDevice;
   /** @throws MeshError NOT_FOUND; FAILED_PRECONDITION for a device that a rule defines */
   require(name: string): readonly [DeviceRecord, RunningDevice];
@@ -44,14 +45,14 @@ interface RunningDevices {
   retire(name: string, device: RunningDevice): void;
 }
 
-interface Components
+export interface EditorComponents
   extends DevicesContext,
     Pick<DevicesPorts, "broker" | "endGrants" | "ruleUses" | "sensors" | "userMay"> {
   readonly bootLevels: Pick<BootLevels, "update" | "withdraw">;
   readonly catalog: Pick<DeviceCatalog, "all" | "find" | "observe">;
   readonly changes: Pick<SerialQueue, "run">;
   readonly definitions: Definitions;
-  readonly deviceEvents: Pick<DeviceEvents, "configured">;
+  readonly deviceEvents: Pick<DeviceEvents, "configured" | "renamed">;
   readonly devices: Pick<DeviceDirectory, "get" | "list">;
   readonly log: Pick<StateLog, "reset">;
   readonly protections: Pick<Protections, "find" | "inherit" | "of">;
@@ -78,6 +79,7 @@ interface Creation extends Change {
   /** The node whose device of this name is about to be deleted. */
   readonly movedFrom?: NodeId | undefined;
   readonly original?: Original | undefined;
+  readonly arrival?: Arrival | undefined;
 }
 
 interface Removal extends Change {
@@ -88,11 +90,11 @@ interface Removal extends Change {
 
 /** Adds, changes and deletes this node's devices, one at a time. Commands never wait for that. */
 export class DeviceEditor {
-  readonly #components: Components;
+  readonly #components: EditorComponents;
   readonly #definitions: Definitions;
   readonly #running: RunningDevices;
 
-  constructor(components: Components, running: RunningDevices) {
+  constructor(components: EditorComponents, running: RunningDevices) {
     this.#components = components;
     this.#definitions = components.definitions;
     this.#running = running;
@@ -102,7 +104,7 @@ export class DeviceEditor {
   create(
     name: string,
     settings: DeviceSettings,
-    { beginChange, by, movedFrom, original, requester, values }: Creation,
+    { arrival, beginChange, by, movedFrom, original, requester, values }: Creation,
   ): Promise<OwnedDevice> {
     return this.#change(async () => {
       beginChange?.();
@@ -111,10 +113,19 @@ export class DeviceEditor {
       if (missing !== undefined) this.#demand(requester, { before: this.#placed(missing) });
       this.#demand(requester, { after: { name, node: this.#components.network.self, settings } });
       checkNewDevice(this.#components, name, { others: this.#definitions.records, movedFrom });
+      const { formerPlaces, id = this.#components.newId(), total } = arrival ?? {};
+      if (this.#definitions.records.some((other) => other.id === id))
+        throw new MeshError(
+          "ALREADY_EXISTS",
+          `This node still has ${name} under another name. Delete that first`,
+        );
+      const topicName = original?.topicName ?? freeTopicName(this.#components, name);
       const record: DeviceRecord = {
-        id: this.#components.newId(),
+        id,
         name,
         revision: 1,
+        ...(topicName !== undefined && { topicName }),
+        ...(formerPlaces && { formerPlaces }),
         ...(isOutput(settings.kind) &&
           this.#tripsByDefault(name, { movedFrom, original }) && { tripsByDefault: true }),
         ...authorship(settings, requester?.userId),
@@ -124,12 +135,12 @@ export class DeviceEditor {
       await this.#definitions.ensureFile();
       try {
         await this.#components.reservations.holdAll(name, record);
-        await this.#add(record, original);
+        await this.#add(record, original, { isMoved: movedFrom !== undefined });
       } catch (error) {
         await this.releaseUnused();
         throw error;
       }
-      await this.#startNew(record, values);
+      await this.#startNew(record, values, total);
       await this.#announce("created", record, by);
       return this.#running.owned(record);
     });
@@ -156,7 +167,7 @@ export class DeviceEditor {
       if (isDeepStrictEqual(settings, before.settings) && !setsCount(update) && !isRetry)
         return this.#running.owned(before);
       const plan = await this.#plan(before.name, settings, formerUnits);
-      const { id, name, revision, tripsByDefault } = before;
+      const { formerPlaces, id, name, revision, topicName, tripsByDefault } = before;
       const keepsAuthor = settings.formula === before.settings.formula && !isTakeover;
       const record = {
         id,
@@ -164,6 +175,8 @@ export class DeviceEditor {
         revision: revision + 1,
         ...authorship(settings, keepsAuthor ? before.author : requester?.userId),
         ...(tripsByDefault && { tripsByDefault }),
+        ...(topicName !== undefined && { topicName }),
+        ...(formerPlaces && { formerPlaces }),
         ...plan,
       };
       const edit = editOf(before, record, update);
@@ -180,6 +193,32 @@ export class DeviceEditor {
       }
       await this.#announce("updated", record, by);
       return this.#running.owned(record);
+    });
+  }
+
+  /** See `renameOwnDevice`. @throws MeshError as `devices.rename` */
+  rename(name: string, newName: string, { beginChange, by, requester }: Change): Promise<OwnedDevice> {
+    return this.#change(async () => {
+      const { renameOwnDevice } = await import("./rename.ts");
+      beginChange?.();
+      const before = this.#placed(this.#running.require(name)[0]);
+      this.#demand(requester, { before });
+      this.#demand(requester, { after: { ...before, name: newName } });
+      const steps = { running: this.#running, releaseUnused: () => this.releaseUnused() };
+      const record = await renameOwnDevice({ ...this.#components, ...steps }, name, newName);
+      this.#components.deviceEvents.renamed(record, name, by);
+      await this.#components.publisher.publish();
+      return this.#running.owned(record);
+    });
+  }
+
+  /** Call it once the history from there has been fetched. @throws as `Definitions.save` */
+  forgetPlace(name: string, place: FormerPlace): Promise<void> {
+    return this.#change(async () => {
+      const [{ formerPlaces = [], ...record }] = this.#running.require(name);
+      const others = formerPlaces.filter((each) => !isDeepStrictEqual(each, place));
+      await this.#replace({ ...record, ...(others.length > 0 && { formerPlaces: others }) });
+      await this.#components.publisher.publish();
     });
   }
 
@@ -215,7 +254,7 @@ export class DeviceEditor {
         throw error;
       }
       await device.stop();
-      if (this.#hasMoved(record)) device.handOverToOtherNode();
+      if (record.settings.mqtt !== undefined && this.#hasMoved(record)) device.handOverToOtherNode();
       this.#running.remove(name);
       await this.releaseUnused();
       this.#components.saved.delete(record.id);
@@ -246,9 +285,11 @@ export class DeviceEditor {
   }
 
   #hasMoved({ id, name, settings }: DeviceRecord): boolean {
-    const namesakes = this.#components.catalog.all().get(name) ?? [];
-    return namesakes.some(
-      ({ record }) => record.id !== id && isDeepStrictEqual(record.settings.mqtt, settings.mqtt),
+    const { catalog, network } = this.#components;
+    const elsewhere = [...catalog.all().values()].flat().filter(({ node }) => node !== network.self);
+    return elsewhere.some(
+      ({ record }) =>
+        (record.id === id || record.name === name) && isDeepStrictEqual(record.settings.mqtt, settings.mqtt),
     );
   }
 
@@ -278,14 +319,19 @@ export class DeviceEditor {
   }
 
   /** An inherited protection is in the same write, so that a crash cannot separate the device from it. */
-  async #add(record: DeviceRecord, { protection }: Original = {}): Promise<void> {
+  async #add(
+    record: DeviceRecord,
+    original: Original | undefined,
+    options: { readonly isMoved: boolean },
+  ): Promise<void> {
+    const protection = original?.protection;
     const { missing, protections, records } = this.#definitions;
     await this.#definitions.save(
       [...records, record],
       missing,
       protection && new Map(protections).set(record.id, protection),
     );
-    if (protection !== undefined) this.#components.protections.inherit(record, protection);
+    if (protection !== undefined) this.#components.protections.inherit(record, protection, options);
   }
 
   /** See `Surroundings.formerUnits`. Saving the formula again accepts the new ones. */
@@ -317,13 +363,19 @@ export class DeviceEditor {
     });
   }
 
-  async #startNew(record: DeviceRecord, values: RuntimeValues | undefined): Promise<void> {
+  async #startNew(
+    record: DeviceRecord,
+    values: RuntimeValues | undefined,
+    total: Arrival["total"],
+  ): Promise<void> {
+    const { saved } = this.#components;
     const isSwitch = record.settings.virtual === true;
     const isKept = values !== undefined && !isSwitch && hasRuntimeValues(record);
-    if (isKept) this.#components.saved.set(record.id, { runtime: values });
+    if (isKept) saved.set(record.id, { runtime: values });
+    if (total !== undefined) saved.set(record.id, stateWithTotal(this.#components, record, total));
     const device = this.#running.add(record);
     await device.start("off");
-    if (isKept) await this.#components.saved.saveNow();
+    if (isKept || total !== undefined) await saved.saveNow();
     const isLockedOut = this.#components.protections.find(record.name)?.lockout !== undefined;
     if (isSwitch && !isLockedOut && values?.value === 1 && values.until === undefined)
       await device.operate({ value: "on" }, { type: "restart" });

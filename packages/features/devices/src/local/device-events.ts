@@ -39,6 +39,12 @@ export class DeviceEvents {
     events.emit(`devices.device.${what}`, { node: network.self, data: { name, by } });
   }
 
+  renamed({ name }: DeviceRecord, from: string, by: string): void {
+    const { events, network } = this.#components;
+    this.flush();
+    events.emit("devices.device.renamed", { node: network.self, data: { name, from, by } });
+  }
+
   stateChanged(
     { channels: [channel], id, name }: DeviceRecord,
     state: DeviceState,

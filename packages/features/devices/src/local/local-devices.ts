@@ -14,9 +14,9 @@ import type { IncomingRequest } from "@pi-controller/mesh";
 import { abortable, SerialQueue, type Service } from "@pi-controller/runtime";
 import { fieldError, MeshError } from "@pi-controller/schema";
 import type { DeviceCatalog } from "../catalog.ts";
+import type { Deletions } from "../compat/deletions.ts";
 import { definitionsFormat } from "../compat/stored-devices.ts";
 import { MAX_DEVICES_PER_NODE, protectedOutputsOf, type ReportedValues } from "../contract/index.ts";
-import type { Deletions } from "../deletions.ts";
 import type { BlockTable } from "../demands.ts";
 import { resumeClassOf } from "../kinds/unattended.ts";
 import type { OwnedDevice } from "../owner-procedures.ts";
@@ -37,6 +37,7 @@ import { Interlocks } from "./output/interlocks.ts";
 import type { DeviceProtection } from "./protection/device-protection.ts";
 import { Protections } from "./protection/protections.ts";
 import { Publisher } from "./publisher.ts";
+import { ReadingsPublisher } from "./readings-publisher.ts";
 import { Reservations } from "./reservations.ts";
 import { isRuleDeviceId, RuleDevices } from "./rule-devices.ts";
 import { RunningDevice, type RunningDeviceComponents } from "./running-device.ts";
@@ -55,6 +56,8 @@ export interface LocalDevicesComponents extends DevicesContext, DevicesPorts {
   readonly handOver: RunningDeviceComponents["handOver"];
   readonly snapshots: RunningDeviceComponents["snapshots"];
   readonly onState: StateListener;
+  /** Applies the changes that were made while this node was down. Never rejects. */
+  readonly catchUp: () => Promise<void>;
   /** Asked at the start. Set if the card has turned out to be a copy. */
   readonly copiedCard: () => { readonly newerCopy?: NewerCopy } | undefined;
 }
@@ -82,6 +85,7 @@ export class LocalDevices implements Service {
   readonly #log: StateLog;
   readonly #publisher: Publisher;
   readonly #values: ValuePublisher;
+  readonly #readings: ReadingsPublisher;
   readonly #ruleDevices: RuleDevices;
   readonly #problems: OwnDeviceProblems;
   #areRulesStarted = false;
@@ -136,6 +140,10 @@ export class LocalDevices implements Service {
       remove: ({ name }) => this.editor.delete(name, { by: "a user, while the node was down" }),
     });
     this.#values = new ValuePublisher({ ...components, values: () => this.#runtimeValues() });
+    this.#readings = new ReadingsPublisher({
+      ...components,
+      devices: () => this.#active().map((record) => this.#owned(record)),
+    });
     this.#ruleDevices = new RuleDevices({
       ...components,
       stored: () => this.records(),
@@ -154,7 +162,8 @@ export class LocalDevices implements Service {
     this.#components.catalog.refresh();
     this.#recordsAtStart = this.records();
     this.#protections.start();
-    for (const record of this.records()) void this.#add(record).start("restart");
+    const caughtUp = this.#components.rulesStarted().then(() => this.#components.catchUp());
+    for (const record of this.records()) void this.#add(record, caughtUp).start("restart");
     this.#ruleDevices.start();
     const copied = this.#components.copiedCard();
     if (copied !== undefined) this.#distrustOutputs(copied.newerCopy);
@@ -176,6 +185,7 @@ export class LocalDevices implements Service {
     this.#protections.stop();
     this.#publisher.stop();
     this.#values.stop();
+    this.#readings.stop();
     this.#ruleDevices.stop();
     const stopDevices = () => Promise.all(Array.from(this.#running.values(), (device) => device.stop()));
     await stopDevices();
@@ -387,15 +397,22 @@ export class LocalDevices implements Service {
     return this.#findMissing(name) === undefined ? deviceNotFound(name) : deviceIsMissing(name);
   }
 
-  #add(record: DeviceRecord): RunningDevice {
+  /** @param caughtUp an output waits for this at its first start. A later one may be for the very change that is being applied */
+  #add(record: DeviceRecord, caughtUp?: Promise<void>): RunningDevice {
+    const rulesStarted = (): Promise<void> =>
+      (device.isOnFirstStart ? caughtUp : undefined) ?? this.#components.rulesStarted();
     const report = (current: DeviceRecord, state: DeviceState, before: DeviceState) => {
       this.#log.add(current.name, { ...state, units: unitsOf(current) });
       this.#events.stateChanged(current, state, before);
       if (hasRuntimeValues(current)) this.#values.request();
+      this.#readings.onState(current.name, state);
       // Last, because a rule may set this device again before the call returns.
       this.#components.onState(current.name, state);
     };
-    const device = new RunningDevice({ ...this.#deviceComponents(), report }, record);
+    const device: RunningDevice = new RunningDevice(
+      { ...this.#deviceComponents(), report, rulesStarted },
+      record,
+    );
     this.#running.set(record.name, device);
     return device;
   }

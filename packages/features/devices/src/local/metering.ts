@@ -222,10 +222,14 @@ class ChannelMeter {
   }
 
   #localTime(timeMs: number): LocalTime {
-    const localMs = timeMs + utcOffsetMs(timeMs, timeZoneOrUtc(this.#components.timeZone()));
-    const day = Math.floor(localMs / DAY_MS);
-    return { day, sinceMidnightMs: localMs - day * DAY_MS };
+    return localTimeOf(timeMs, this.#components.timeZone());
   }
+}
+
+export function localTimeOf(timeMs: number, timeZone: string | undefined): LocalTime {
+  const localMs = timeMs + utcOffsetMs(timeMs, timeZoneOrUtc(timeZone));
+  const day = Math.floor(localMs / DAY_MS);
+  return { day, sinceMidnightMs: localMs - day * DAY_MS };
 }
 
 function consumptionOf({ consumed, excess = 0 }: SavedMeter, { jump, takenBack }: TotalStep): Figures {

@@ -1,6 +1,6 @@
 import { canonicalJson } from "@pi-controller/document";
 import { Reconciler, Subscriptions } from "@pi-controller/runtime";
-import type { Deletions } from "../deletions.ts";
+import type { Deletions } from "../compat/deletions.ts";
 import type { DevicesContext } from "../ports.ts";
 import {
   type Deletion,
@@ -19,7 +19,7 @@ export interface PublisherComponents
   readonly remove: (record: DeviceRecord) => Promise<void>;
 }
 
-/** Keeps this node's document equal to its file, and carries out the deletions that users made while it was down. */
+/** Keeps this node's document equal to its file, and carries out the deletions that release 0.3.0 has left for it. */
 export class Publisher {
   readonly #components: PublisherComponents;
   readonly #subscriptions = new Subscriptions();

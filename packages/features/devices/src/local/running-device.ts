@@ -62,6 +62,9 @@ export class RunningDevice {
   #dropSnapshot: Unsubscribe | undefined;
   /** Whether the previous peer's snapshot is used up, or is for other settings. */
   #hasResumed = false;
+  /** Set until the start after a restart has run. An edit that comes sooner must not skip `afterRestart`. */
+  #isRestartDue = false;
+  #starts = 0;
 
   constructor(components: RunningDeviceComponents, record: DeviceRecord) {
     this.#components = components;
@@ -71,6 +74,10 @@ export class RunningDevice {
 
   get state(): DeviceState {
     return this.#state;
+  }
+
+  get isOnFirstStart(): boolean {
+    return this.#starts === 1;
   }
 
   get #lastUnshared(): LastCommand | undefined {
@@ -89,7 +96,10 @@ export class RunningDevice {
   }
 
   /** Never rejects: a device that cannot start shows why in its state. It may be started again after `stop`. */
-  start(start: OutputStart, record = this.#record): Promise<void> {
+  start(wanted: OutputStart, record = this.#record): Promise<void> {
+    const start = wanted === "keep" && this.#isRestartDue ? "restart" : wanted;
+    this.#isRestartDue = start === "restart";
+    this.#starts++;
     if (record.settings.kind !== this.#record.settings.kind) this.close();
     else if (!isDeepStrictEqual(addressOf(record), addressOf(this.#record)))
       this.#disconnect(start === "keep" ? "same-controller" : undefined);
@@ -239,6 +249,8 @@ export class RunningDevice {
       await driver.start();
     } catch (error) {
       await this.#fail(error);
+    } finally {
+      this.#isRestartDue &&= signal.aborted;
     }
   }
 

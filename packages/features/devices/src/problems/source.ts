@@ -30,18 +30,19 @@ interface Components
   readonly catalog: Pick<DeviceCatalog, "all">;
   readonly directory: Pick<DeviceDirectory, "watchLocal">;
   readonly local: () => Pick<LocalDevices, "findings"> | undefined;
+  readonly pending: () => readonly Problem[];
   readonly startup: () => Startup;
 }
 
 /** The code that judges devices is loaded together with them, so a mesh without any pays nothing. */
 export function deviceProblems(components: Components): ProblemSource {
-  const { catalog, directory, local, network } = components;
+  const { catalog, directory, local, network, pending } = components;
   return {
     current: () => local()?.findings() ?? withoutDevices(components),
     async onRequest() {
       const all = [...catalog.all().values()];
-      if (all.flat().every(({ node }) => node === network.self)) return [];
-      return (await import("./other-nodes.ts")).meshWideProblems(components, all);
+      if (all.flat().every(({ node }) => node === network.self)) return pending();
+      return [...pending(), ...(await (await import("./other-nodes.ts")).meshWideProblems(components, all))];
     },
     incidentOf: (event) => guardTrip(components, event),
     observe: (listener) => observeTrips(directory, listener),

@@ -7,10 +7,12 @@ import { MAX_DEVICES_PER_NODE } from "../contract/index.ts";
 import type { DevicesContext } from "../ports.ts";
 import type { RuntimeValues } from "../records.ts";
 import { UNKNOWN } from "../states.ts";
+import { type LastKnownComponents, rememberStates, withLastKnown } from "./last-known.ts";
 import { requestStates, type StatesAnswer, unitsOf, unreachableState } from "./protocol.ts";
 
 export interface RemoteStatesComponents
-  extends Pick<DevicesContext, "clock" | "logger" | "membership" | "network" | "now"> {
+  extends Pick<DevicesContext, "clock" | "logger" | "membership" | "network" | "now">,
+    LastKnownComponents {
   readonly catalog: Pick<DeviceCatalog, "all" | "find" | "valuesOf">;
   readonly onState: (node: NodeId, name: string, state: DeviceState) => void;
 }
@@ -29,7 +31,7 @@ interface Received {
 interface Followed {
   readonly node: NodeId;
   readonly states: Map<string, Received>;
-  /** The states of its virtual devices while it does not answer, with their last values. */
+  /** The states of its devices while it does not answer, with their last values. */
   readonly remembered: Map<string, DeviceState>;
   readonly ended: AbortController;
   readonly firstOutcome: PromiseWithResolvers<void>;
@@ -137,6 +139,12 @@ export class RemoteStates implements Service {
       states.set(name, { state, units });
       this.#components.onState(node, name, this.#usable(name, { state, units }));
     }
+    rememberStates(this.#components, node, {
+      get: (name) => {
+        const { state, units } = states.get(name) ?? {};
+        return state && { values: state.values, units };
+      },
+    });
   }
 
   /**
@@ -158,9 +166,9 @@ export class RemoteStates implements Service {
     if (isNews) followed.unreachable = state;
     // Repeated with each attempt, because a third node may pass on a newer value, and a timed command may end.
     for (const [entry] of catalog.all().values()) {
-      if (entry.node !== node || entry.info.virtual !== true) continue;
-      const lastValues = this.#lastValues(followed, entry);
-      const known = { ...state, ...(lastValues && { lastValues }) };
+      if (entry.node !== node) continue;
+      const lastValues = entry.info.virtual === true ? this.#lastValues(followed, entry) : undefined;
+      const known = { ...withLastKnown(this.#components, entry, state), ...(lastValues && { lastValues }) };
       if (isDeepStrictEqual(known, remembered.get(entry.info.name))) continue;
       remembered.set(entry.info.name, known);
       onState(node, entry.info.name, known);

@@ -20,13 +20,19 @@ import type { DevicePins, DevicesContext, DevicesPorts, PinOwner } from "../port
 import { diskWith, MemoryFile } from "./memory-files.ts";
 // The virtual clock does not wait for `import()`.
 import "../api/devices-api.ts";
+import "../api/move.ts";
+import "../api/pending.ts";
+import "../api/rename.ts";
+import "../changes/device-changes.ts";
 import "../kinds/formula.ts";
 import "../local/local-devices.ts";
+import "../local/rename.ts";
 import "../local/sources/formula-source.ts";
 import "../local/thermostat/pid.ts";
 import "../local/thermostat/proportional-law.ts";
 import "../problems/other-nodes.ts";
 import "../remote/remote-states.ts";
+import "../report-urls.ts";
 import "../restoring.ts";
 import "../snapshots/inheritance.ts";
 
@@ -34,6 +40,9 @@ interface Machine {
   readonly definitionsFile: MemoryFile;
   readonly statesFile: MemoryFile;
   readonly snapshotsFile: MemoryFile;
+  readonly changesFile: MemoryFile;
+  readonly appliedChangesFile: MemoryFile;
+  readonly reportKeysFile: MemoryFile;
   bootId: string;
 }
 
@@ -101,6 +110,9 @@ export class DeviceMesh {
       definitionsFile: new MemoryFile(),
       statesFile: new MemoryFile(),
       snapshotsFile: new MemoryFile(),
+      changesFile: new MemoryFile(),
+      appliedChangesFile: new MemoryFile(),
+      reportKeysFile: new MemoryFile(),
       bootId: "first",
     };
     this.#machines.set(this.id(node), machine);
@@ -183,13 +195,16 @@ export class DeviceMesh {
   }
 
   #stateOf(context: DevicesContext): DevicesContext["state"] {
-    const { definitionsFile, snapshotsFile, statesFile } = this.machine(context.network.self);
+    const machine = this.machine(context.network.self);
     return memoryState(
       manifest,
       diskWith({
-        "devices.json": definitionsFile,
-        "device-states.json": statesFile,
-        "snapshots.json": snapshotsFile,
+        "devices.json": machine.definitionsFile,
+        "device-states.json": machine.statesFile,
+        "snapshots.json": machine.snapshotsFile,
+        "device-changes.json": machine.changesFile,
+        "device-changes-applied.json": machine.appliedChangesFile,
+        "report-keys.json": machine.reportKeysFile,
       }),
       context,
     );
@@ -202,6 +217,7 @@ export class DeviceMesh {
       machineTime: { bootId: machine.bootId, uptimeMs: () => this.mesh.clock.monotonic() },
       rulesStarted: async () => {},
       userMay: (user, access) => this.mesh.users.signer(user).requester.refusal(access) === undefined,
+      reportUrls: { apiUrls: () => ["https://192.0.2.1:8443"], isActiveUser: () => true },
       ruleUses: () => this.ruleUses,
       alarms: () => ({ byRule: () => new Map(), byDevice: () => this.alarms, observe: () => () => {} }),
       endGrants: async (name) => void this.endedGrants.add(name),

@@ -87,9 +87,9 @@ export class DeviceProtection {
     this.#liftTimer.cancel();
   }
 
-  /** Does nothing if it has already tripped, because the first cause is the one to look into. */
-  trip(trip: Omit<DeviceTrip, "since">): void {
-    this.#latch(trip);
+  /** Does nothing if it has already tripped, because the first cause is the one to look into. @param options.isQuiet emits no event */
+  trip(trip: Omit<DeviceTrip, "since">, { isQuiet = false } = {}): void {
+    this.#latch(trip, { isQuiet });
     this.#update();
   }
 
@@ -156,12 +156,13 @@ export class DeviceProtection {
     return this.#components.saved.get(this.#setup.record.id).trip;
   }
 
-  #latch(trip: Omit<DeviceTrip, "since">): void {
+  #latch(trip: Omit<DeviceTrip, "since">, { isQuiet = false } = {}): void {
     if (this.isTripped) return;
     const { deviceEvents, now, saved } = this.#components;
     const { id, name } = this.#setup.record;
     saved.set(id, { ...saved.get(id), trip: { ...trip, since: timestamp(now()) } });
     void saved.saveNow();
+    if (isQuiet) return;
     const data = { name, cause: trip.cause, text: trip.text };
     deviceEvents.emitSoon((events, node) => events.emit("devices.device.tripped", { node, data }));
   }

@@ -87,13 +87,20 @@ export class Protections {
     if (this.#needsSaving()) this.#saver.trigger();
   }
 
-  /** Trips a restored or moved device if the original had tripped, or if this node lacks one of the rules that blocked it. */
-  inherit({ id }: DeviceRecord, { rules, trip }: StoredProtection): void {
-    const lost = rules.find((rule) => this.#components.blocks.byRule.get(rule) === undefined);
-    if (lost !== undefined) {
+  /** Trips a restored or moved device if the original had tripped, or if one of the rules that blocked it does not do so here. */
+  inherit(
+    { id }: DeviceRecord,
+    { rules, trip }: StoredProtection,
+    { isMoved }: { readonly isMoved: boolean },
+  ): void {
+    const protection = this.#byId.get(id);
+    const lost = rules.find((rule) => protection?.view?.rules.includes(rule) !== true);
+    if (trip !== undefined) protection?.trip(trip);
+    else if (lost !== undefined) {
       const text = `tripped because it was restored or moved without the rule ${lost}, which protected it`;
-      this.#byId.get(id)?.trip({ cause: "lost-rule", text });
-    } else if (trip !== undefined) this.#byId.get(id)?.trip(trip);
+      // The rules of a moved device follow in a moment.
+      protection?.trip({ cause: "lost-rule", text }, { isQuiet: isMoved });
+    }
   }
 
   /** Trips a device on an old card if it has tripped since the image was made, or has got a block that the card lacks. */

@@ -1,11 +1,11 @@
-// Deleting a device whose node is down. The user signs the deletion, because any member can write to the mesh document.
+// How release 0.3.0 deletes a device whose node is down. Such a node reads no changes of devices, and writes none.
 import { hash } from "node:crypto";
 import { SignedCollection } from "@pi-controller/feature/signed-collection";
 import { signRecord } from "@pi-controller/feature/signing";
 import type { CallContext } from "@pi-controller/procedures";
-import type { CatalogComponents, CatalogEntry } from "./catalog.ts";
-import type { DevicesContext } from "./ports.ts";
-import { type Deletion, deletionsCollection, devicesCollection } from "./records.ts";
+import type { CatalogComponents, CatalogEntry } from "../catalog.ts";
+import type { DevicesContext } from "../ports.ts";
+import { type Deletion, deletionsCollection, devicesCollection } from "../records.ts";
 
 export type Deletions = SignedCollection<Deletion>;
 
@@ -51,7 +51,7 @@ function digestOf({ id, node }: Pick<Deletion, "id" | "node">): string {
  */
 export async function requestDeletion(
   { documents, membership }: Pick<DevicesContext, "documents" | "membership">,
-  { node, record: { id } }: CatalogEntry,
+  { node, record: { id } }: Pick<CatalogEntry, "node" | "record">,
   call: CallContext,
   beforeHiding?: () => Promise<void>,
 ): Promise<void> {

@@ -1,0 +1,176 @@
+import type { CallContext } from "@pi-controller/procedures";
+import { MeshError, type NodeId, REVISION_FIELD } from "@pi-controller/schema";
+import type * as z from "zod";
+import type { CatalogEntry } from "../catalog.ts";
+import type { SettingsEdit } from "../changes/device-changes.ts";
+import type * as contract from "../contract/index.ts";
+import { demandEffects } from "../demand-effects.ts";
+import { setsCount, withStoredUnits } from "../local/edit.ts";
+import { createAtOwner, updateAtOwner } from "../owner-procedures.ts";
+import { updatedSettings, withExplicitRemovals } from "../settings-update.ts";
+import { prepareCommand } from "./command-signing.ts";
+import type { Wanted } from "./pending.ts";
+import { checkRemoval, type EditComponents, removeDevice, takeBack } from "./removal.ts";
+import { revisionOf } from "./views.ts";
+
+type InputOf<
+  Name extends "cancelDeviceChange" | "createDevice" | "deleteDevice" | "renameDevice" | "updateDevice",
+> = z.infer<(typeof contract)[Name]["input"]>;
+
+/** Adds, changes and deletes the devices of any node. Only the node that the user is connected to can sign for them. */
+export class DeviceEdits {
+  readonly #components: EditComponents;
+
+  constructor(components: EditComponents) {
+    this.#components = components;
+  }
+
+  async create(
+    { allowPending, secrets, ...device }: InputOf<"createDevice">,
+    call: CallContext,
+  ): Promise<contract.Device> {
+    const { calls, lookup } = this.#components;
+    const { name, node, ...settings } = device;
+    call.tell?.({ target: name });
+    const after = { name, node, settings };
+    demandEffects(this.#components, call.requester, { after });
+    const startCommand = await prepareCommand(this.#components, { request: device, secrets, after }, call);
+    const created = await calls.call(createAtOwner, device, call).catch((refusal: unknown) => ({ refusal }));
+    if ("refusal" in created)
+      return this.#saveAsPending({ ...after, allowPending }, created.refusal, call, startCommand);
+    await startCommand().catch(async (error: unknown) => {
+      await takeBack(this.#components, { node, record: created.record }, error, call);
+      throw error;
+    });
+    const shown = await lookup.shown(node, created);
+    await this.#dropFailedChanges(after, undefined, call);
+    return shown;
+  }
+
+  async update(request: InputOf<"updateDevice">, call: CallContext): Promise<contract.Device> {
+    const device = await this.#update(request, call);
+    call.tell?.({ revision: revisionOf(device) });
+    return device;
+  }
+
+  async rename(request: InputOf<"renameDevice">, call: CallContext): Promise<contract.Device> {
+    const { renameDevice } = await import("./rename.ts");
+    return renameDevice(
+      this.#components,
+      this.#components.lookup.resolve(request.name, request.node),
+      request,
+      call,
+    );
+  }
+
+  async delete({ force, name, node }: InputOf<"deleteDevice">, call: CallContext): Promise<void> {
+    const { catalog, endGrants, logger, lookup } = this.#components;
+    const entry = lookup.resolve(name, node);
+    const before = lookup.placed(entry);
+    checkRemoval(entry);
+    demandEffects(this.#components, call.requester, { before });
+    const endsGrants = catalog.all().get(name)?.length === 1;
+    const removeCommand = await prepareCommand(this.#components, { request: { name }, before }, call);
+    await removeDevice(this.#components, entry, { isForced: force === true, endsGrants }, call);
+    // They have ended already, unless the device's node runs a release before 0.3.0 or has not heard of a new grant yet.
+    if (endsGrants)
+      await endGrants?.(name).catch((error: unknown) =>
+        logger.error({ device: name, error }, "Could not end the grants of a deleted device"),
+      );
+    await removeCommand();
+    await this.#dropFailedChanges(before, undefined, call);
+  }
+
+  /** Going back takes the same rights as any edit with that effect. */
+  async cancel({ name, node }: InputOf<"cancelDeviceChange">, call: CallContext): Promise<void> {
+    const { catalog } = this.#components;
+    const changes = await this.#components.changes.load();
+    const open = changes.open(node).find((each) => each.name === name);
+    if (open === undefined) {
+      this.#components.lookup.resolve(name, node);
+      throw new MeshError("FAILED_PRECONDITION", `The device ${name} has no pending change`);
+    }
+    const { intended, published } = open;
+    if (intended === undefined && published !== undefined && catalog.all().has(name))
+      throw new MeshError("FAILED_PRECONDITION", `${name} has moved to another node. Move it back instead`);
+    const [before, after] = [intended, published].map((each) => each && { ...each, node: open.node });
+    demandEffects(this.#components, call.requester, { before, after });
+    await changes.cancel(open, call);
+  }
+
+  async #update(
+    { allowPending, secrets, ...request }: InputOf<"updateDevice">,
+    call: CallContext,
+  ): Promise<contract.Device> {
+    const { calls, catalog, lookup } = this.#components;
+    const { name } = request;
+    const named = catalog
+      .all()
+      .get(name)
+      ?.find(({ node }) => node === request.node);
+    const current = named ?? lookup.resolve(name);
+    requireRevision(current, call);
+    const update =
+      call.isFromOlderClient === true ? request : withExplicitRemovals(current.record.settings, request);
+    const { node = current.node } = update;
+    const settings = updatedSettings(current.record.settings, update);
+    const before = lookup.placed(current);
+    const after = { name, node, settings: withStoredUnits(before.settings, settings, update) };
+    demandEffects(this.#components, call.requester, { before, after, setsCount: setsCount(update) });
+    const change = { request: update, secrets, before, after: { node, settings } };
+    const updateCommand = await prepareCommand(this.#components, change, call);
+    if (node !== current.node) {
+      const { moveDevice } = await import("./move.ts");
+      const destination = { node, settings, keepsTotal: !setsCount(update), afterMoving: updateCommand };
+      return moveDevice(this.#components, current, destination, call);
+    }
+    const updated = await calls
+      .call(updateAtOwner, { ...update, node }, call)
+      .catch((refusal: unknown) => ({ refusal }));
+    if ("refusal" in updated) {
+      // Setting a counter to its start count again is a command, and commands never wait.
+      const isCommand = setsCount(update) && update.startCount === before.settings.startCount;
+      if (isCommand) throw updated.refusal;
+      return this.#saveAsPending({ ...after, allowPending, current }, updated.refusal, call, updateCommand);
+    }
+    await updateCommand();
+    const shown = await lookup.shown(node, updated);
+    await this.#dropFailedChanges(after, { before: before.settings, after: shown.settings }, call);
+    return shown;
+  }
+
+  async #saveAsPending(
+    wanted: Wanted,
+    refusal: unknown,
+    call: CallContext,
+    afterSaving: () => Promise<unknown>,
+  ): Promise<contract.Device> {
+    const { lookup } = this.#components;
+    const { saveAsPending } = await import("./pending.ts");
+    const device = await saveAsPending(this.#components, wanted, refusal, call);
+    await afterSaving();
+    return lookup.viewOf(device, await lookup.stateOf(device));
+  }
+
+  /** An edit that the device's node has taken replaces the changes that it has refused. */
+  async #dropFailedChanges(
+    place: { readonly name: string; readonly node: NodeId },
+    edit: SettingsEdit | undefined,
+    call: CallContext,
+  ): Promise<void> {
+    const { changes, logger } = this.#components;
+    await changes.loaded
+      ?.dropFailed(place, edit, call)
+      .catch((error: unknown) =>
+        logger.warn({ device: place.name, error }, "Could not drop a failed change"),
+      );
+  }
+}
+
+function requireRevision({ node, record }: CatalogEntry, { ifMatch }: CallContext): void {
+  if (ifMatch === undefined || ifMatch.includes(revisionOf({ node, settings: record.settings }))) return;
+  const fields = [{ field: REVISION_FIELD, message: "is not the current revision" }];
+  throw new MeshError("FAILED_PRECONDITION", `The device ${record.name} has changed since you read it`, {
+    fields,
+  });
+}

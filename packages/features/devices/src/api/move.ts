@@ -1,0 +1,201 @@
+// Moves a device to another node, with everything that belongs to it.
+import { type DeviceState, regulatedBy } from "@pi-controller/device-model";
+import { type CallContext, demand, lacksCapability } from "@pi-controller/procedures";
+import { errorMessage } from "@pi-controller/runtime";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { CatalogEntry } from "../catalog.ts";
+import type { Device, DeviceSettings } from "../contract/index.ts";
+import { tripsAtLimit } from "../kinds/trips.ts";
+import { createAtOwner, type OwnedDevice, resetAtOwner } from "../owner-procedures.ts";
+import { type Arrival, type StoredProtection, withFormerPlace } from "../records.ts";
+import { UNIT_PROBLEM_PREFIX } from "../states.ts";
+import { checkRemoval, type EditComponents, removeDevice, takeBack } from "./removal.ts";
+
+interface Destination {
+  readonly node: NodeId;
+  readonly settings: DeviceSettings;
+  /** False if the user has set the counter. */
+  readonly keepsTotal: boolean;
+  /** Runs as soon as the device has left its old node. */
+  readonly afterMoving?: () => Promise<unknown>;
+}
+
+interface Moved extends OwnedDevice {
+  /** What it had on its old node. */
+  readonly protection: StoredProtection | undefined;
+  readonly warnings: readonly string[];
+}
+
+/**
+ * A protected output arrives tripped, and is reset once its blocks have followed it. So it is never without them, wherever the move
+ * is interrupted.
+ *
+ * @returns the device, with a warning for each thing that could not follow
+ * @throws MeshError as `devices.update`
+ */
+export async function moveDevice(
+  components: EditComponents,
+  current: CatalogEntry,
+  destination: Destination,
+  call: CallContext,
+): Promise<Device> {
+  const { lookup, rules } = components;
+  const { name } = current.record;
+  const { node } = destination;
+  const moved = await carry(components, current, destination, call);
+  await destination.afterMoving?.();
+  await lookup.shown(node, moved);
+  const thermostats = await carryThermostats(components, name, node, call);
+  const ofRules = await rules?.follow({ devices: [name, ...thermostats.names] }, call);
+  const ofTrip = await resetOnceProtected(components, lookup.resolve(name, node), moved.protection, call);
+  const warnings = [...moved.warnings, ...thermostats.warnings, ...(ofRules ?? []), ...ofTrip];
+  const device = lookup.resolve(name, node);
+  const state = moved.protection === undefined ? moved.state : await lookup.stateOf(device);
+  return { ...lookup.viewOf(device, state), ...(warnings.length > 0 && { warnings }) };
+}
+
+async function carry(
+  components: EditComponents,
+  current: CatalogEntry,
+  destination: Destination,
+  call: CallContext,
+): Promise<Moved> {
+  const { calls, catalog, lookup, membership } = components;
+  const { name, topicName, tripsByDefault } = current.record;
+  const { node, settings } = destination;
+  // Checked first, so that a move never ends halfway for lack of a right.
+  demand(call.requester, { verb: "delete", resource: "devices", name });
+  checkRemoval(current);
+  const state = await lookup.stateOf(current);
+  const isToOlderNode = lacksCapability(membership, node, "device-changes");
+  checkMove(name, state, { isToOlderNode });
+  const protection =
+    protectionOf(state) ?? (state.status === "unknown" ? catalog.protectionOf(current) : undefined);
+  const hasOriginal = (protection ?? topicName) !== undefined || tripsAtLimit({ settings, tripsByDefault });
+  const values = catalog.valuesOf(current);
+  const arrival = isToOlderNode ? undefined : arrivalOf(components, current, destination, state);
+  const belongings = {
+    ...(hasOriginal && { original: { tripsByDefault, protection, topicName } }),
+    ...(values && { values }),
+    ...(arrival && { arrival }),
+  };
+  call.beginChange?.();
+  const moved = await calls.call(
+    createAtOwner,
+    { ...settings, name, node, movedFrom: current.node, ...belongings },
+    call,
+  );
+  await removeDevice(components, current, { isForced: true, endsGrants: false }, call).catch(
+    async (error: unknown) => {
+      const isStillThere = (await lookup.statesOf(current.node))(current) !== undefined;
+      if (isStillThere) await takeBack(components, { node, record: moved.record }, error, call);
+      throw error;
+    },
+  );
+  return { ...moved, protection, warnings: totalWarnings(components, current, destination, state) };
+}
+
+function protectionOf({ protection }: DeviceState): StoredProtection | undefined {
+  return protection && { rules: protection.rules, ...(protection.trip && { trip: protection.trip }) };
+}
+
+function arrivalOf(
+  { membership, newId, now }: EditComponents,
+  current: CatalogEntry,
+  destination: Destination,
+  { consumed, lastKnown, today, values }: DeviceState,
+): Arrival {
+  const { node, record } = current;
+  // Release 0.3.0 tells a moved device from its original by its id.
+  const id = lacksCapability(membership, node, "device-changes") ? newId() : record.id;
+  const count = keepsCount(current, destination) ? (lastKnown?.values ?? values)["count"] : undefined;
+  const isSameMeter = record.settings.kind === "counter" ? count !== undefined : destination.keepsTotal;
+  const unit = record.channels.find(({ type }) => type === "total")?.unit;
+  const total = isSameMeter && unit !== undefined && { total: { count, consumed, today, unit } };
+  return { id, formerPlaces: withFormerPlace(record, { node, untilMs: now() }), ...total };
+}
+
+function keepsCount(
+  { record: { settings: before } }: CatalogEntry,
+  { keepsTotal, settings }: Destination,
+): boolean {
+  const isSame = (["kind", "startCount", "unit"] as const).every((name) => before[name] === settings[name]);
+  return keepsTotal && isSame && settings.kind === "counter";
+}
+
+function totalWarnings(
+  { membership }: EditComponents,
+  current: CatalogEntry,
+  destination: Destination,
+  { lastKnown, values }: DeviceState,
+): string[] {
+  if (!keepsCount(current, destination) || "count" in values) return [];
+  const origin = lastKnown === undefined ? "its start count" : `its total of ${lastKnown.at}`;
+  const reason = `${membership.nameOf(current.node)} did not tell the total of ${current.record.name}`;
+  return [`${reason}, so it continues from ${origin}. Set startCount to the meter's reading`];
+}
+
+/** A thermostat has to be on the node of its outputs, so it follows the last of them. */
+async function carryThermostats(
+  components: EditComponents,
+  output: string,
+  node: NodeId,
+  call: CallContext,
+): Promise<{ readonly names: string[]; readonly warnings: string[] }> {
+  const { catalog, lookup } = components;
+  const [names, warnings]: [string[], string[]] = [[], []];
+  for (const [thermostat] of catalog.all().values()) {
+    const { definedByRule, name, settings } = thermostat.record;
+    const outputs = regulatedBy(thermostat.info);
+    if (definedByRule !== undefined || thermostat.node === node || !outputs.includes(output)) continue;
+    const other = outputs.find((each) => catalog.find(each)?.node !== node);
+    try {
+      if (other !== undefined) throw new MeshError("FAILED_PRECONDITION", `Move ${other} too`);
+      await lookup.shown(
+        node,
+        await carry(components, thermostat, { node, settings, keepsTotal: true }, call),
+      );
+      names.push(name);
+    } catch (error) {
+      warnings.push(`The thermostat ${name} did not follow: ${errorMessage(error)}`);
+    }
+  }
+  return { names, warnings };
+}
+
+async function resetOnceProtected(
+  { calls, lookup }: EditComponents,
+  device: CatalogEntry,
+  original: StoredProtection | undefined,
+  call: CallContext,
+): Promise<string[]> {
+  if (original === undefined || original.trip !== undefined) return [];
+  const { name } = device.record;
+  const { rules = [], trip } = (await lookup.stateOf(device)).protection ?? {};
+  if (trip?.cause !== "lost-rule") return [];
+  const missing = original.rules.filter((rule) => !rules.includes(rule));
+  try {
+    if (missing.length > 0)
+      throw new MeshError("FAILED_PRECONDITION", `It lacks the block of ${missing.join(" and ")}`);
+    await calls.call(resetAtOwner, { name, node: device.node }, call);
+    return [];
+  } catch (error) {
+    return [`${name} stays off until you reset it: ${errorMessage(error)}`];
+  }
+}
+
+/** The units of a formula's inputs are kept on its node. Release 0.3.0 could run an output before its blocks have arrived. */
+function checkMove(
+  name: string,
+  state: DeviceState,
+  { isToOlderNode }: { readonly isToOlderNode: boolean },
+): void {
+  if (state.problem?.startsWith(UNIT_PROBLEM_PREFIX) === true)
+    throw new MeshError("FAILED_PRECONDITION", `${name} cannot be moved yet. ${state.problem}`, {
+      manual: "guides/formulas",
+    });
+  const { rules = [], trip } = state.protection ?? {};
+  if (!isToOlderNode || (rules.length === 0 && trip === undefined)) return;
+  const message = `${name} is protected, and its new node runs an older version. Upgrade that node first`;
+  throw new MeshError("FAILED_PRECONDITION", message, { manual: "guides/protections" });
+}

@@ -1,0 +1,53 @@
+// Saves a device for a node that is down.
+import { type CallContext, lacksCapability } from "@pi-controller/procedures";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import { NEEDS_PENDING } from "@pi-controller/schema/save-pending";
+import type { CatalogEntry } from "../catalog.ts";
+import type { DeviceSettings } from "../contract/index.ts";
+import { checkInterlock } from "../local/check-interlock.ts";
+import { checkNewDevice } from "../local/check-new-device.ts";
+import { loadCodeFor } from "../local/lazy-code.ts";
+import { checkWiring, planDevice } from "../local/plan.ts";
+import type { EditComponents } from "./removal.ts";
+
+export interface Wanted {
+  readonly name: string;
+  readonly node: NodeId;
+  readonly settings: DeviceSettings;
+  /** Undefined for a new device. */
+  readonly current?: CatalogEntry | undefined;
+  readonly allowPending: boolean | undefined;
+}
+
+/**
+ * Checks what can be checked without the device's node, and stores the change for it.
+ *
+ * @param refusal why the node did not take the change itself
+ * @returns the device as it will be
+ * @throws the `refusal` unless the node is out of reach and the caller allows a pending change; MeshError as `devices.update`
+ */
+export async function saveAsPending(
+  components: EditComponents,
+  wanted: Wanted,
+  refusal: unknown,
+  call: CallContext,
+): Promise<CatalogEntry> {
+  const { catalog, changes, lookup, membership, network, newId, sensors } = components;
+  const { allowPending, current, name, node, settings } = wanted;
+  const isOutOfReach =
+    refusal instanceof MeshError && refusal.code === "UNAVAILABLE" && node !== network.self;
+  if (!isOutOfReach || lacksCapability(membership, node, "device-changes")) throw refusal;
+  if (allowPending !== true)
+    throw new MeshError("UNAVAILABLE", refusal.message, { ...refusal.details, ...NEEDS_PENDING });
+  const all = [...catalog.all().values()].flat();
+  const others = all.filter((each) => each.node === node && each !== current).map(({ record }) => record);
+  const there = { catalog, membership, network: { self: node } };
+  if (current === undefined) checkNewDevice(there, name, { others, movedFrom: undefined });
+  await loadCodeFor(settings);
+  const devices = () => all.map(({ info }) => info);
+  const plan = await planDevice(settings, { sensors, self: { name, node }, devices });
+  checkWiring(plan, others);
+  checkInterlock(there, plan, { others, movedFrom: undefined });
+  await (await changes.load()).save({ name, node }, { ...plan, id: current?.record.id ?? newId() }, call);
+  return lookup.resolve(name, node);
+}

@@ -1,0 +1,101 @@
+// Takes a device off its node, for a deletion or a move.
+import { type CallContext, demand, isGone, lacksCapability } from "@pi-controller/procedures";
+import { MeshError } from "@pi-controller/schema";
+import { NEEDS_PENDING } from "@pi-controller/schema/save-pending";
+import type { CatalogEntry, DeviceCatalog } from "../catalog.ts";
+import type { ChangesLoader } from "../changes/loader.ts";
+import { requestDeletion } from "../compat/deletions.ts";
+import { deleteAtOwner } from "../owner-procedures.ts";
+import type { DevicesContext, DevicesPorts } from "../ports.ts";
+import { deviceIsDefinedByRule } from "../states.ts";
+import type { Lookup } from "./lookup.ts";
+
+export interface EditComponents
+  extends DevicesContext,
+    Pick<DevicesPorts, "commands" | "endGrants" | "renameIn" | "rules" | "ruleUses" | "sensors"> {
+  readonly catalog: DeviceCatalog;
+  readonly changes: Pick<ChangesLoader, "load" | "loaded">;
+  readonly lookup: Lookup;
+}
+
+interface Removal {
+  /** A node that is down removes it when it is back. */
+  readonly isForced: boolean;
+  readonly endsGrants: boolean;
+}
+
+/** The device's node checks the same, but may be down, and a move must not end halfway. */
+export function checkRemoval({ record }: CatalogEntry): void {
+  if (record.definedByRule !== undefined) throw deviceIsDefinedByRule(record.name, record.definedByRule);
+}
+
+export async function removeDevice(
+  components: EditComponents,
+  entry: Pick<CatalogEntry, "node" | "record">,
+  removal: Removal,
+  call: CallContext,
+): Promise<void> {
+  const { calls, lookup, membership } = components;
+  const { node, record } = entry;
+  try {
+    const target = { name: record.name, node };
+    const options = { endsGrants: removal.endsGrants, knowsProtections: true } as const;
+    // Nodes up to 0.2.0 refuse the options, and their devices must still be removable.
+    const isOlder = lacksCapability(membership, node, "features-0.3");
+    await calls.call(deleteAtOwner, isOlder ? target : { ...target, ...options }, call);
+  } catch (error) {
+    // UNIMPLEMENTED: the node went back to a version without devices.
+    const codes = ["UNAVAILABLE", "UNIMPLEMENTED"];
+    if (!(error instanceof MeshError) || !codes.includes(error.code)) throw error;
+    if (!removal.isForced) throw isGone(membership, node) ? needsForce(components, entry) : error;
+    await removeLater(components, entry, removal, call);
+  }
+  await lookup.until(record.name, (namesakes) =>
+    namesakes.every((each) => each.node !== node || each.record.id !== record.id),
+  );
+}
+
+/** Deletes a new device if a full disk has refused the rest of its request. After other errors, that may have taken effect. */
+export async function takeBack(
+  components: EditComponents,
+  entry: Pick<CatalogEntry, "node" | "record">,
+  refusal: unknown,
+  call: CallContext,
+): Promise<void> {
+  if (!(refusal instanceof MeshError) || refusal.code !== "RESOURCE_EXHAUSTED") return;
+  await removeDevice(components, entry, { isForced: false, endsGrants: false }, call).catch(
+    (error: unknown) =>
+      components.logger.warn({ device: entry.record.name, error }, "Could not take back a new device"),
+  );
+}
+
+async function removeLater(
+  components: EditComponents,
+  entry: Pick<CatalogEntry, "node" | "record">,
+  { endsGrants }: Removal,
+  call: CallContext,
+): Promise<void> {
+  const { changes, endGrants, membership } = components;
+  const { node, record } = entry;
+  // The node checks the deletion when it is back, and by then a right for this name alone has ended.
+  if (endsGrants) demand(call.requester, { verb: "delete", resource: "devices" });
+  const beforeHiding = async (): Promise<void> => (endsGrants ? endGrants?.(record.name) : undefined);
+  if (lacksCapability(membership, node, "device-changes"))
+    await requestDeletion(components, entry, call, beforeHiding);
+  else await (await changes.load()).save({ name: record.name, node }, undefined, call, beforeHiding);
+}
+
+function needsForce(
+  { membership }: EditComponents,
+  { node, record }: Pick<CatalogEntry, "node" | "record">,
+): MeshError {
+  const advice = "Use force to delete it anyway: the node then removes it when it is back";
+  return new MeshError(
+    "UNAVAILABLE",
+    `${record.name} is on ${membership.nameOf(node)}, which is down. ${advice}`,
+    {
+      ...NEEDS_PENDING,
+      manual: "concepts/failures",
+    },
+  );
+}

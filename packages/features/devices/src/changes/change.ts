@@ -1,0 +1,89 @@
+// What a signed change of a device means. Its schema is in `records.ts`, which every peer loads.
+import { hash } from "node:crypto";
+import { canonicalJson } from "@pi-controller/document";
+import { type Access, parseJson } from "@pi-controller/schema";
+import { type DeviceSettings, deviceSchema, type PendingChange } from "../contract/index.ts";
+import type { Change, DeviceRecord } from "../records.ts";
+
+export type Part = Change["part"];
+
+/** As much of a device as a change decides. */
+export type Version = Pick<DeviceRecord, "id" | "settings">;
+
+/** The fingerprint of a device that does not exist. */
+export const ABSENT = "none";
+
+const LABELS = new Set(["confirm", "displayName", "room"]);
+
+const settingsSchema = deviceSchema.shape.settings.strict();
+const digests = new WeakMap<object, string>();
+
+export function keyOf({ name, node, part }: Pick<Change, "name" | "node" | "part">): string {
+  return `${node}/${name}/${part}`;
+}
+
+export function digestOf(change: Omit<Change, "signature">): string {
+  const signed = { ...change, lineage: undefined, signature: undefined };
+  const digest = digests.get(change) ?? hash("sha256", `device-change\n${canonicalJson(signed)}`);
+  digests.set(change, digest);
+  return digest;
+}
+
+/** The settings that belong to one part. */
+export function partOf(settings: DeviceSettings, part: Part): Partial<DeviceSettings> {
+  return Object.fromEntries(
+    Object.entries(settings).filter(([name]) => LABELS.has(name) === (part === "labels")),
+  );
+}
+
+/** Takes one part from `source`, and the other from `settings`. */
+export function withPart(settings: DeviceSettings, part: Part, source: DeviceSettings): DeviceSettings {
+  const [wiring, labels] = part === "wiring" ? [source, settings] : [settings, source];
+  return { ...partOf(wiring, "wiring"), ...partOf(labels, "labels"), kind: wiring.kind };
+}
+
+export function fingerprintOf(version: Version | undefined, part: Part): string {
+  if (version === undefined) return ABSENT;
+  return hash("sha256", canonicalJson([version.id, partOf(version.settings, part)])).slice(0, 16);
+}
+
+/** The device as the change's author wants it. Undefined for a deletion, and for settings of a later release. */
+export function wantedBy({ id, text }: Pick<Change, "id" | "text">): Version | undefined {
+  const settings = text === null ? undefined : settingsSchema.safeParse(parseJson(text)).data;
+  return settings && { id, settings };
+}
+
+/** Whether a node that has this version of the device has nothing to do. The labels of a deleted device do not matter. */
+export function isSatisfied(change: Change, held: Version | undefined): boolean {
+  const { id, part, text } = change;
+  if (part === "labels" && held?.id !== id) return true;
+  if (held === undefined) return text === null;
+  return fingerprintOf(held, part) === fingerprintOf(wantedBy(change), part);
+}
+
+/** Whether the change's author has seen this version. If not, it was edited in the meantime, or what they saw was forged. */
+export function replaces(change: Change, held: Version | undefined): boolean {
+  return change.replaces.includes(fingerprintOf(held, change.part));
+}
+
+/** The device after the change. One that it creates also takes the other part from it. */
+export function outcomeOf(change: Change, held: Version | undefined): Version | undefined {
+  const wanted = wantedBy(change);
+  if (wanted === undefined || held?.id !== wanted.id) return wanted;
+  return { id: held.id, settings: withPart(held.settings, change.part, wanted.settings) };
+}
+
+export function actionOf({ replaces, text }: Pick<Change, "replaces" | "text">): PendingChange["change"] {
+  if (text === null) return "delete";
+  return replaces[0] === ABSENT ? "create" : "update";
+}
+
+/** The device's node also checks the signer's rights with `demandEffects`. */
+export function rightToMake(change: Change): Pick<Access, "name" | "resource" | "verb"> {
+  const verb = actionOf(change);
+  return { verb, resource: "devices", ...(verb !== "create" && { name: change.name }) };
+}
+
+export function describeChange({ name, text }: Change): string {
+  return text === null ? `Deletion of the device ${name}` : `Device ${name}`;
+}

@@ -1,0 +1,105 @@
+// How the changes of devices that did not take effect are shown to users, and restored.
+import type { Conflict, ConflictSide } from "@pi-controller/feature/conflicts";
+import type { ConflictOptions } from "@pi-controller/feature/lost-records";
+import { nodeProblemKey, type Problem } from "@pi-controller/feature/problems";
+import type { CallContext } from "@pi-controller/procedures";
+import type { DeviceCatalog } from "../catalog.ts";
+import {
+  cancelDeviceChange,
+  createDevice,
+  deleteDevice,
+  describePending,
+  updateDevice,
+} from "../contract/index.ts";
+import type { DevicesContext } from "../ports.ts";
+import type { Change } from "../records.ts";
+import {
+  actionOf,
+  describeChange,
+  digestOf,
+  fingerprintOf,
+  partOf,
+  replaces,
+  rightToMake,
+  type Version,
+  wantedBy,
+  withPart,
+} from "./change.ts";
+import { type OpenChanges, pendingOf } from "./open-changes.ts";
+
+export interface ConflictComponents extends Pick<DevicesContext, "calls" | "membership"> {
+  readonly catalog: Pick<DeviceCatalog, "all">;
+}
+
+/** For a change that has lost to another pending one. */
+export function conflictOptions(components: ConflictComponents): ConflictOptions<Change> {
+  return {
+    contentOf: (change) => contentOf(change, wantedBy(change)) ?? {},
+    pageOf: ({ name }) => `devices/${name}`,
+    restorerOf: (lost) => (call) => restore(components, lost, call),
+  };
+}
+
+/** The changes that a device's node has refused, because the device was edited there in the meantime. */
+export function refusedChanges(components: ConflictComponents, open: OpenChanges): Conflict[] {
+  const { name, node, published } = open;
+  return overtaken(open).map((change) => ({
+    kind: "device",
+    key: `${digestOf(change)} ${fingerprintOf(published, change.part)}`,
+    lost: { description: describeChange(change), content: contentOf(change, wantedBy(change)) },
+    current: {
+      description: describeChange({ ...change, text: published === undefined ? null : "" }),
+      content: contentOf(change, published),
+    },
+    page: `devices/${name}`,
+    right: rightToMake(change),
+    restore: (call) => restore(components, change, call),
+    discard: async (call) => void (await components.calls.call(cancelDeviceChange, { name, node }, call)),
+  }));
+}
+
+/** Undefined if the change is listed as a conflict instead. */
+export function problemOf({ membership }: ConflictComponents, open: OpenChanges): Problem | undefined {
+  if (overtaken(open).length === open.parts.length) return undefined;
+  const { intended, name, node } = open;
+  const pending = pendingOf(open);
+  const hasFailed = pending.state === "failed";
+  const advice = hasFailed ? "Check the device and save it again" : "Bring its node back";
+  return {
+    key: `device change ${node} ${name}`,
+    severity: "warning",
+    title: `The device ${name} has ${hasFailed ? "a change that failed" : "a pending change"}`,
+    text: describePending(pending, membership.nameOf(node)),
+    remedy: `${advice}, or cancel the change with pictl devices cancel ${name}.`,
+    page: intended === undefined ? "devices" : `devices/${name}`,
+    right: { verb: "get", resource: "devices", name },
+    sinceMs: Date.parse(pending.since),
+    causes: hasFailed ? [] : [nodeProblemKey(node)],
+    isMeshWide: true,
+  };
+}
+
+function overtaken({ parts, published }: OpenChanges): Change[] {
+  return parts
+    .filter(({ change, status }) => status.state === "failed" && !replaces(change, published))
+    .map(({ change }) => change);
+}
+
+function contentOf(change: Change, version: Version | undefined): ConflictSide["content"] {
+  if (version === undefined) return null;
+  return actionOf(change) === "create" ? version.settings : partOf(version.settings, change.part);
+}
+
+/** It is made again as an ordinary edit, so that it is checked again. */
+function restore({ calls, catalog }: ConflictComponents, lost: Change, call: CallContext): Promise<unknown> {
+  const { name, node, part } = lost;
+  const wanted = wantedBy(lost)?.settings;
+  if (wanted === undefined) return calls.call(deleteDevice, { name, node, force: true }, call);
+  const namesakes = catalog.all().get(name) ?? [];
+  const current = namesakes.find((each) => each.node === node) ?? namesakes[0];
+  if (current === undefined)
+    return calls.call(createDevice, { ...wanted, name, node, allowPending: true }, call);
+  const settings = actionOf(lost) === "create" ? wanted : withPart(current.record.settings, part, wanted);
+  const update = { ...settings, name, node: current.node, replace: true, allowPending: true };
+  return calls.call(updateDevice, update, call);
+}

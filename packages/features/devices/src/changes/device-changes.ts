@@ -1,0 +1,297 @@
+import { isDeepStrictEqual } from "node:util";
+import { canonicalJson } from "@pi-controller/document";
+import type { SignedRecord } from "@pi-controller/feature";
+import type { Conflict } from "@pi-controller/feature/conflicts";
+import { NodeStatuses } from "@pi-controller/feature/node-status";
+import type { Problem } from "@pi-controller/feature/problems";
+import { type StateMap, stateMap } from "@pi-controller/feature/state";
+import { ownCopyIn, VersionedCollection } from "@pi-controller/feature/versioned-collection";
+import type { CallContext } from "@pi-controller/procedures";
+import { SerialQueue, type Service, Subscriptions, unlessLate } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
+import type { CatalogEntry, DeviceCatalog } from "../catalog.ts";
+import { cancelDeviceChange, type DeviceSettings, type PendingChange } from "../contract/index.ts";
+import { type Change, changeSchema, changesCollection, type DeviceRecord, MAX_REPLACED } from "../records.ts";
+import {
+  describeChange,
+  digestOf,
+  fingerprintOf,
+  keyOf,
+  type Part,
+  partOf,
+  replaces,
+  rightToMake,
+  wantedBy,
+} from "./change.ts";
+import { conflictOptions, problemOf, refusedChanges } from "./conflicts.ts";
+import { editOf, Follower, type FollowerComponents } from "./follower.ts";
+import { entryOf, type OpenChanges, openChangesOf, pendingOf, type Unapplied } from "./open-changes.ts";
+
+export const changesFormat = stateMap(changeSchema);
+
+export interface DeviceChangesComponents
+  extends Omit<FollowerComponents, "accepted" | "records" | "statuses"> {
+  readonly catalog: Pick<DeviceCatalog, "all" | "find" | "observe" | "publishedAt" | "refresh">;
+}
+
+type Place = Pick<Change, "name" | "node">;
+type Draft = Omit<Change, "lineage" | "savedAt" | "signature" | "version">;
+
+export interface SettingsEdit {
+  readonly before: DeviceSettings;
+  readonly after: DeviceSettings;
+}
+
+/** A device with the channels that follow from its settings. */
+export type PlannedDevice = Pick<
+  DeviceRecord,
+  "channels" | "id" | "intervalSeconds" | "resource" | "settings"
+>;
+
+/** Outputs wait for it at a start, so a disk or a peer that hangs must not keep them off. */
+const APPLY_WITHIN_MS = 10_000;
+
+/** The changes that users have made to devices while their nodes were down. See the README. */
+export class DeviceChanges implements Service {
+  readonly name = "device changes";
+  readonly follower: Follower;
+  readonly #components: DeviceChangesComponents;
+  readonly #file: StateMap<Change>;
+  readonly #records: VersionedCollection<Change>;
+  readonly #statuses: NodeStatuses;
+  readonly #writes = new SerialQueue();
+  readonly #subscriptions = new Subscriptions();
+  readonly #watchedNodes = new Set<NodeId>();
+  /** By node and name, so that an unchanged device keeps its entry. */
+  readonly #entries = new Map<string, CatalogEntry>();
+
+  constructor(components: DeviceChangesComponents) {
+    const { calls, state } = components;
+    this.#components = components;
+    this.#file = state.open("changes", changesFormat);
+    this.#statuses = new NodeStatuses(components, changesCollection);
+    this.#records = new VersionedCollection(components, {
+      kind: "device",
+      collection: changesCollection,
+      copy: ownCopyIn(this.#file),
+      digestOf,
+      keyOf,
+      rightsOf: (change) => [rightToMake(change)],
+      describe: describeChange,
+      isDeletion: ({ text }) => text === null,
+      removerOf:
+        ({ name, node }) =>
+        (call) =>
+          calls.call(cancelDeviceChange, { name, node }, call),
+      conflicts: conflictOptions(components),
+      onReconciled: async () => this.#onChange(),
+    });
+    this.follower = new Follower({
+      ...components,
+      accepted: () => this.#file.values(),
+      records: this.#records,
+      statuses: this.#statuses,
+    });
+  }
+
+  async start(): Promise<void> {
+    await this.#file.load();
+    await this.#records.start();
+  }
+
+  async stop(): Promise<void> {
+    this.#subscriptions.end();
+    this.follower.stop();
+    await this.#records.stop();
+  }
+
+  /** Applies the changes that the mesh document has now. Never rejects. */
+  async catchUp(): Promise<void> {
+    const { clock, logger } = this.#components;
+    const applied = this.#records.adopt().then(() => this.follower.catchUp());
+    await unlessLate(clock, APPLY_WITHIN_MS, applied, async () => undefined).catch((error: unknown) =>
+      logger.warn({ error }, "Starting the devices without their pending changes"),
+    );
+  }
+
+  /** @param node by default, all members */
+  open(node?: NodeId): OpenChanges[] {
+    const { catalog, membership } = this.#components;
+    const nodes = node === undefined ? membership.all() : [node];
+    const unapplied = this.#file.values().flatMap((change): Unapplied[] => {
+      if (!nodes.includes(change.node)) return [];
+      const status = this.#statuses.of(change.node, keyOf(change), editOf(change));
+      return status.state === "applied" ? [] : [{ change, status }];
+    });
+    return [...Map.groupBy(unapplied, ({ change }) => placeKey(change)).values()].flatMap(
+      (each) => (each[0] && openChangesOf(each, catalog.publishedAt(each[0].change))) ?? [],
+    );
+  }
+
+  /** A node's devices as its pending changes will leave them. */
+  overlay(node: NodeId, published: readonly CatalogEntry[]): readonly CatalogEntry[] {
+    const open = this.open(node);
+    const changed = open.flatMap((each) => {
+      const entry = entryOf(each, { isOwn: node === this.#components.network.self });
+      if (entry === undefined) return [];
+      if (!isDeepStrictEqual(entry, this.#entries.get(placeKey(each))))
+        this.#entries.set(placeKey(each), entry);
+      return this.#entries.get(placeKey(each)) ?? entry;
+    });
+    const names = new Set(open.map(({ name }) => name));
+    return [...published.filter(({ record }) => !names.has(record.name)), ...changed];
+  }
+
+  /**
+   * Signs the parts of a device that differ from what users see now, and stores them for its node.
+   *
+   * @param wanted undefined deletes it
+   * @param beforeStoring runs once the user has signed
+   * @throws MeshError as `VersionedCollection.sign`
+   */
+  save(
+    place: Place,
+    wanted: PlannedDevice | undefined,
+    call: CallContext,
+    beforeStoring?: () => Promise<void>,
+  ): Promise<void> {
+    return this.#writes.run(() => {
+      const open = this.#openAt(place);
+      const shown = open === undefined ? this.#components.catalog.publishedAt(place) : open.intended;
+      const parts: Part[] =
+        wanted !== undefined && wanted.id === shown?.id ? ["wiring", "labels"] : ["wiring"];
+      const drafts = parts
+        .filter((part) => fingerprintOf(wanted, part) !== fingerprintOf(shown, part))
+        .map((part) => this.#draft({ ...place, part }, shown, wanted));
+      return this.#commit(drafts, call, beforeStoring);
+    });
+  }
+
+  /**
+   * Asks for the device as its node has published it. That is a change too, because a node that only seems to be down may have applied the first.
+   *
+   * @param isCancelled by default, all its changes are
+   * @throws MeshError as `save`
+   */
+  cancel(
+    place: Place,
+    call: CallContext,
+    isCancelled: (each: Unapplied) => boolean = () => true,
+  ): Promise<void> {
+    return this.#writes.run(() => {
+      const { parts = [], published } = this.#openAt(place) ?? {};
+      const drafts = parts
+        .filter((each) => isCancelled(each) && (each.change.part === "wiring" || published !== undefined))
+        .map(({ change }) => this.#draft(change, published, published));
+      return this.#commit(drafts, call);
+    });
+  }
+
+  /** Cancels the failed changes that a later edit has replaced. @param edit undefined for a creation or a deletion @throws as `save` */
+  dropFailed(place: Place, edit: SettingsEdit | undefined, call: CallContext): Promise<void> {
+    const isEdited = (part: Part) =>
+      edit === undefined || !isDeepStrictEqual(partOf(edit.before, part), partOf(edit.after, part));
+    return this.cancel(
+      place,
+      call,
+      ({ change, status }) => status.state === "failed" && isEdited(change.part),
+    );
+  }
+
+  /** The changes of devices that are not listed: deletions, and new devices that their node has refused. */
+  unlisted(node?: NodeId): (Place & { readonly nodeName: string; readonly pending: PendingChange })[] {
+    const { membership } = this.#components;
+    return this.open(node)
+      .filter(({ intended }) => intended === undefined)
+      .map((open) => ({
+        name: open.name,
+        node: open.node,
+        nodeName: membership.nameOf(open.node),
+        pending: pendingOf(open),
+      }));
+  }
+
+  async conflicts(): Promise<Conflict[]> {
+    const refused = this.open().flatMap((open) => refusedChanges(this.#components, open));
+    return [...(await this.#records.conflicts()), ...refused];
+  }
+
+  problems(): Problem[] {
+    return this.open().flatMap((open) => problemOf(this.#components, open) ?? []);
+  }
+
+  /** A change that was applied is history, and needs no signature any more. */
+  async signedRecords(): Promise<SignedRecord[]> {
+    const open = this.open().flatMap(({ parts }) => parts.map(({ change }) => change));
+    const needed = new Set([...open, ...this.#records.unverified()].map(digestOf));
+    return (await this.#records.list()).map((record) => {
+      const isInEffect = record.isInEffect && record.problem === undefined;
+      if (!needed.has(record.digest)) return { ...record, isInEffect, isObsolete: true, remove: undefined };
+      const description = `${record.description}, pending until its node has applied it`;
+      return { ...record, description, isInEffect, isObsolete: false };
+    });
+  }
+
+  #openAt({ name, node }: Place): OpenChanges | undefined {
+    return this.open(node).find((each) => each.name === name);
+  }
+
+  /**
+   * The node compares `replaces` with its own file, so it refuses a change that rests on a forged copy of the device. An edit
+   * of an unapplied change replaces all that this one does, and its outcome.
+   */
+  #draft(
+    { name, node, part }: Place & Pick<Change, "part">,
+    seen: PlannedDevice | undefined,
+    wanted: PlannedDevice | undefined,
+  ): Draft {
+    const earlier = this.#file.get(keyOf({ name, node, part }));
+    const isUnapplied =
+      earlier && this.#statuses.of(node, keyOf(earlier), editOf(earlier)).state !== "applied";
+    const outcome = earlier && fingerprintOf(wantedBy(earlier), part);
+    const buildsOnEarlier = isUnapplied && (replaces(earlier, seen) || outcome === fingerprintOf(seen, part));
+    const [first = "", ...later] = buildsOnEarlier
+      ? new Set([...earlier.replaces, outcome ?? ""])
+      : [fingerprintOf(seen, part)];
+    const draft = { name, node, part, replaces: [first, ...later.slice(1 - MAX_REPLACED)] };
+    if (wanted === undefined) return { ...draft, id: seen?.id ?? earlier?.id ?? "", text: null };
+    const { channels, id, intervalSeconds, resource, settings } = wanted;
+    const plan = JSON.parse(canonicalJson({ channels, intervalSeconds, resource })) as Change["plan"];
+    return { ...draft, id, text: canonicalJson(settings), ...(part === "wiring" && { plan }) };
+  }
+
+  async #commit(
+    drafts: readonly Draft[],
+    call: CallContext,
+    beforeStoring?: () => Promise<void>,
+  ): Promise<void> {
+    const savedAt = new Date(this.#components.now()).toISOString();
+    const changes: Change[] = [];
+    for (const draft of drafts) {
+      const version = this.#records.newVersion(keyOf(draft));
+      changes.push(await this.#records.sign({ ...draft, savedAt, version }, call));
+    }
+    call.beginChange?.();
+    await beforeStoring?.();
+    for (const change of changes) await this.#records.keep(change);
+    this.#onChange();
+    for (const change of changes) await this.#records.publish(keyOf(change));
+  }
+
+  #onChange(): void {
+    const { catalog, network } = this.#components;
+    for (const { node } of this.open()) {
+      if (this.#watchedNodes.has(node)) continue;
+      this.#watchedNodes.add(node);
+      this.#subscriptions.add(this.#statuses.observe(node, () => catalog.refresh()));
+      // A change that has failed may have lacked another device, or its pin.
+      if (node === network.self) this.#subscriptions.add(catalog.observe(() => void this.follower.catchUp()));
+    }
+    catalog.refresh();
+    void this.follower.catchUp();
+  }
+}
+
+function placeKey({ name, node }: Place): string {
+  return `${node}/${name}`;
+}

@@ -1,0 +1,25 @@
+import { timestampSchema } from "@pi-controller/schema";
+import * as z from "zod";
+
+export const pendingChangeSchema = z.object({
+  change: z.enum(["create", "update", "delete"]),
+  since: timestampSchema,
+  state: z.enum(["pending", "failed"]),
+  /** Why it has failed. */
+  problem: z.string().max(500).optional(),
+});
+export type PendingChange = z.infer<typeof pendingChangeSchema>;
+
+const NOUNS = { create: "The new device", update: "The change", delete: "The deletion" } as const;
+
+/** A sentence such as "The change is saved, and waits for pi-c." @param when such as "5m ago" */
+export function describePending(
+  { change, problem, state }: PendingChange,
+  nodeName: string,
+  when?: string,
+): string {
+  const saved = `${NOUNS[change]} ${when === undefined ? "is saved" : `was saved ${when}`}`;
+  return state === "pending"
+    ? `${saved}, and waits for ${nodeName}.`
+    : `${saved}, but ${nodeName} could not apply it: ${problem?.replace(/\.$/, "")}.`;
+}

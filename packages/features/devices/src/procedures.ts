@@ -1,0 +1,183 @@
+// Connects the feature's procedures to the code that is loaded on their first use.
+import { LazyService } from "@pi-controller/feature/lazy-service";
+import { demand, type Implementation, implement } from "@pi-controller/procedures";
+import { backgroundService, type Service } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import type { DevicesApi } from "./api/devices-api.ts";
+import { DeviceCatalog } from "./catalog.ts";
+import * as contract from "./contract/index.ts";
+import type { LocalDevices } from "./local/local-devices.ts";
+import type { SurveyComponents } from "./mqtt/discovery/survey.ts";
+import {
+  createAtOwner,
+  deleteAtOwner,
+  liftAtOwner,
+  renameAtOwner,
+  reportAtOwner,
+  resetAtOwner,
+  setAtOwner,
+  updateAtOwner,
+} from "./owner-procedures.ts";
+import type { DevicesContext, ReportUrlPorts } from "./ports.ts";
+import type { ReportUrls } from "./report-urls.ts";
+import { deviceNotFound, KEYED_REPORT_METHOD } from "./states.ts";
+
+interface ReportUrlComponents extends DevicesContext {
+  readonly catalog: DeviceCatalog;
+  readonly local: () => LocalDevices | undefined;
+}
+
+export function reportUrlPart(
+  components: ReportUrlComponents,
+  ports: ReportUrlPorts | undefined,
+): Pick<ReportUrls, "accept" | "inherit" | "revokeAll"> & {
+  readonly procedures: Implementation[];
+  readonly service: Service;
+} {
+  const { calls, catalog, network, state } = components;
+  const { createReportUrl, getReportUrl, revokeReportUrl } = contract;
+  let loaded: ReportUrls | undefined;
+  async function load(): Promise<ReportUrls> {
+    if (ports === undefined) throw new MeshError("UNIMPLEMENTED", "This node has no report URLs");
+    const { ReportUrls } = await import("./report-urls.ts");
+    loaded ??= new ReportUrls({ ...components, ...ports });
+    return loaded;
+  }
+  function atItsNode(name: string): contract.SensorTarget {
+    const node = catalog.find(name)?.node;
+    if (node === undefined) throw deviceNotFound(name);
+    return { name, node };
+  }
+  return {
+    accept: async (key, readValues) => (await load()).accept(key, readValues),
+    inherit: async (...sensor) => ports && (await load()).inherit(...sensor),
+    revokeAll: async () => ports && (await load()).revokeAll(),
+    service: backgroundService("report URLs", async (subscriptions) => {
+      subscriptions.add(
+        network.handle(KEYED_REPORT_METHOD, async ({ payload }) => (await load()).answerForwarded(payload)),
+      );
+      // An earlier release may have made or revoked a key.
+      if (ports !== undefined && state.exists("reportKeys")) await (await load()).publish();
+    }),
+    procedures: [
+      implement(createReportUrl, async ({ name, node }, call) =>
+        node === undefined
+          ? calls.call(createReportUrl, atItsNode(name), call)
+          : (await load()).create(name, call),
+      ),
+      implement(getReportUrl, async ({ name, node }, call) =>
+        node === undefined ? calls.call(getReportUrl, atItsNode(name), call) : (await load()).status(name),
+      ),
+      implement(revokeReportUrl, async ({ name, node }, call) => {
+        if (node === undefined) await calls.call(revokeReportUrl, atItsNode(name), call);
+        else await (await load()).revoke(name, call);
+      }),
+    ],
+  };
+}
+
+export function discovery(components: SurveyComponents): Implementation {
+  return implement(contract.discoverDevices, async (_, { requester }) => {
+    for (const right of contract.USING_BROKER) demand(requester, right);
+    const { discover } = await import("./mqtt/discovery/survey.ts");
+    return { items: await discover(components) };
+  });
+}
+
+export function publicProcedures(api: LazyService<DevicesApi>): Implementation[] {
+  return [
+    implement(contract.listDevices, async (filter, call) => (await api.load()).list(filter, call)),
+    implement(contract.getDevice, async ({ name }, call) => (await api.load()).get(name, call)),
+    implement(contract.createDevice, async (input, call) => (await api.load()).edits.create(input, call)),
+    implement(contract.updateDevice, async (input, call) => (await api.load()).edits.update(input, call)),
+    implement(contract.deleteDevice, async (input, call) => (await api.load()).edits.delete(input, call)),
+    implement(contract.renameDevice, async (input, call) => (await api.load()).edits.rename(input, call)),
+    implement(contract.cancelDeviceChange, async (input, call) =>
+      (await api.load()).edits.cancel(input, call),
+    ),
+    implement(contract.setDevice, async (input, call) => (await api.load()).set(input, call)),
+    implement(contract.resetDevice, async (input, call) => (await api.load()).reset(input, call)),
+    implement(contract.liftBlocks, async (input, call) => (await api.load()).lift(input, call)),
+    implement(contract.reportValues, async (input, call) => (await api.load()).report(input, call)),
+    implement(contract.watchDevices, async (input, call) => (await api.load()).watch(input, call)),
+  ];
+}
+
+export function ownerProcedures(
+  local: LazyService<LocalDevices>,
+  urls: Pick<ReportUrls, "inherit">,
+): Implementation[] {
+  return [
+    implement(
+      createAtOwner,
+      async (
+        { name, node: _node, arrival, movedFrom, original, values, ...settings },
+        { beginChange, requester },
+      ) => {
+        // A user who may not operate the device gets one with default values.
+        const mayOperate = requester.refusal(contract.operating(name)) === undefined;
+        const creation = {
+          by: requester.userName,
+          beginChange,
+          requester,
+          arrival,
+          movedFrom,
+          original,
+          values: mayOperate ? values : undefined,
+        };
+        if (arrival !== undefined && movedFrom !== undefined && settings.source === "api")
+          await urls.inherit(arrival.id, movedFrom);
+        return (await local.load()).editor.create(name, settings, creation);
+      },
+    ),
+    implement(updateAtOwner, async (update, { beginChange, requester }) =>
+      (await local.load()).editor.update(update, { by: requester.userName, beginChange, requester }),
+    ),
+    implement(renameAtOwner, async ({ name, newName }, { beginChange, requester }) => {
+      demand(requester, { verb: "create", resource: "devices" });
+      demand(requester, { verb: "delete", resource: "devices", name });
+      return (await local.load()).editor.rename(name, newName, {
+        by: requester.userName,
+        beginChange,
+        requester,
+      });
+    }),
+    implement(deleteAtOwner, async ({ endsGrants, knowsProtections, name }, { beginChange, requester }) =>
+      (await local.load()).editor.delete(name, {
+        by: requester.userName,
+        beginChange,
+        requester,
+        endsGrants,
+        isFromOlderNode: knowsProtections !== true,
+      }),
+    ),
+    implement(reportAtOwner, async ({ name, values }, { beginChange }) => {
+      const devices = await local.load();
+      beginChange?.();
+      return devices.acceptReport(name, values);
+    }),
+    implement(resetAtOwner, async ({ name }, { beginChange, requester }) => {
+      const devices = await local.load();
+      for (const output of devices.outputsOf(name)) demand(requester, contract.resetting(output));
+      beginChange?.();
+      return devices.changeProtection(name, (protections) =>
+        Promise.all(protections.map((each) => each.reset(requester.userName))),
+      );
+    }),
+    implement(liftAtOwner, async ({ name, ...lift }, { beginChange, requester }) => {
+      const devices = await local.load();
+      for (const output of devices.outputsOf(name)) demand(requester, contract.lifting(output));
+      beginChange?.();
+      return devices.changeProtection(name, async (protections) => {
+        const lifts = protections.map((each) => each.lift(lift, requester.userName));
+        // Only one of a thermostat's two outputs may be blocked.
+        if ((await Promise.allSettled(lifts)).every(({ status }) => status === "rejected")) await lifts[0];
+      });
+    }),
+    implement(setAtOwner, async ({ name, node: _node, ...command }, { beginChange, requester }) => {
+      const devices = await local.load();
+      beginChange?.();
+      return devices.operate(name, command, { type: "user", name: requester.userName });
+    }),
+  ];
+}

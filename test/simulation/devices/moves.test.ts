@@ -1,0 +1,356 @@
+// Moving and renaming devices, and changes that wait for a node, with real pins and rules.
+import {
+  createDevice,
+  deleteDevice,
+  getDevice,
+  renameDevice,
+  updateDevice,
+} from "@pi-controller/devices/contract";
+import { nodeIdOf } from "@pi-controller/pins/testing";
+import { createRule, listRules } from "@pi-controller/rules/contract";
+import { describe, expect, it } from "vitest";
+import { Home } from "./home.ts";
+
+const GONE_MS = 30_000;
+const WATER = { kind: "counter", gpio: 16, meter: "water", unit: "L", unitsPerPulse: 2 } as const;
+
+function move(home: Home, name: string, to: number) {
+  return home.call(updateDevice, { name, node: nodeIdOf(to) });
+}
+
+function rename(home: Home, name: string, newName: string) {
+  return home.call(renameDevice, { name, newName });
+}
+
+async function pulse(home: Home, node: number, count: number): Promise<void> {
+  for (let step = 0; step < 2 * count; step++) {
+    home.pins(node).set(16, step % 2 === 0 ? "low" : null);
+    await home.run(200);
+  }
+  await home.run(2_000);
+}
+
+/** Records whether a pump was ever on, or ever neither blocked nor tripped. */
+function watchExposure(home: Home, node: number): string[] {
+  const lapses: string[] = [];
+  home.directory(node).watchLocal((name, { protection, status, values }) => {
+    const isHeld = protection?.trip !== undefined || (protection?.blocks.length ?? 0) > 0;
+    if (name.includes("pump") && status === "ok" && (values["on"] === 1 || !isHeld))
+      lapses.push(`${name} ${values["on"]}`);
+  });
+  return lapses;
+}
+
+/** A rule wants the pump on, and another blocks it. Their inputs are on the first node. */
+async function homeWithBlockedPump(node: number): Promise<Home> {
+  const home = await Home.start(3);
+  await home.add("pump", { kind: "switch", gpio: 17 }, node);
+  for (const name of ["dry", "wanted"]) {
+    await home.add(name, { kind: "switch", virtual: true });
+    await home.set(name, "on");
+  }
+  await home.addRule("dry-run", { while: { device: "dry", is: "on" }, block: ["pump"] });
+  await home.addRule("water", {
+    while: { device: "wanted", is: "on" },
+    keep: [{ device: "pump", value: "on" }],
+  });
+  await home.run(2_000);
+  return home;
+}
+
+async function expectToRunOnceUnblocked(home: Home, name: string): Promise<void> {
+  await home.run(2_000);
+  expect((await home.state(name)).protection).toEqual({ rules: ["dry-run"], blocks: [expect.anything()] });
+  await home.set("dry", "off");
+  await home.run(2_000);
+  expect((await home.state(name)).values).toEqual({ on: 1 });
+}
+
+describe("a moved output", () => {
+  it("takes its rules along, and is never without its block", async () => {
+    const home = await homeWithBlockedPump(1);
+    const lapses = [watchExposure(home, 1), watchExposure(home, 2)];
+    expect((await move(home, "pump", 2)).warnings).toBeUndefined();
+    expect([lapses.flat(), home.eventsOf("tripped")]).toEqual([[], []]);
+    await expectToRunOnceUnblocked(home, "pump");
+  });
+
+  it("does so off a dead node, which drops both when it is back", async () => {
+    const home = await homeWithBlockedPump(1);
+    home.kill(1);
+    await home.run(GONE_MS);
+    expect((await move(home, "pump", 2)).warnings).toBeUndefined();
+    await expectToRunOnceUnblocked(home, "pump");
+    await home.begin(1);
+    await home.mesh.connectAll();
+    await home.run(GONE_MS);
+    expect(await home.call(getDevice, { name: "pump" }, { at: 1 })).toMatchObject({ node: nodeIdOf(2) });
+    expect((await home.call(listRules, {})).items.map(({ pending, runsOn }) => [runsOn, pending])).toEqual([
+      [nodeIdOf(2), undefined],
+      [nodeIdOf(2), undefined],
+    ]);
+  });
+
+  it("is not left unblocked on a node that already has a share of the blocking rule", async () => {
+    const home = await Home.start(2);
+    await home.add("pump", { kind: "switch", gpio: 17 });
+    await home.add("valve", { kind: "switch", gpio: 18 }, 1);
+    await home.add("dry", { kind: "switch", virtual: true });
+    await home.set("dry", "on");
+    await home.addRule("dry-run", { while: { device: "dry", is: "on" }, block: ["pump", "valve"] });
+    const lapses = watchExposure(home, 1);
+    await move(home, "pump", 1);
+    expect([lapses, (await home.state("pump")).protection?.trip]).toEqual([[], undefined]);
+  });
+
+  it("stays tripped, with a warning, if its block cannot follow", async () => {
+    const home = await homeWithBlockedPump(1);
+    await home.add("spare", { kind: "switch", virtual: true });
+    await home.addRule("frost", { while: { device: "spare", is: "on" }, block: ["pump"] });
+    await home.call(deleteDevice, { name: "spare" });
+    const { state, warnings } = await move(home, "pump", 2);
+    expect(state.protection?.trip?.cause).toBe("lost-rule");
+    expect(warnings).toEqual([
+      expect.stringContaining("The rule frost did not follow"),
+      "pump stays off until you reset it: It lacks the block of frost",
+    ]);
+  });
+
+  it("stays tripped if it was", async () => {
+    const home = await Home.start(2);
+    await home.add("pump", { kind: "switch", class: "pump", gpio: 17, maxOnSeconds: 5, afterMaxOn: "trip" });
+    await home.add("wanted", { kind: "switch", virtual: true });
+    await home.addRule("water", {
+      while: { device: "wanted", is: "on" },
+      keep: [{ device: "pump", value: "on" }],
+    });
+    await home.set("wanted", "on");
+    await home.run(10_000);
+    expect((await move(home, "pump", 1)).state.protection?.trip?.cause).toBe("time-limit");
+  });
+
+  it("takes its thermostat along, with that one's block and target", async () => {
+    const home = await Home.start(2);
+    await home.add("air", { kind: "sensor", chip: "ds18b20", serial: "28-0316a279b1ff" });
+    await home.add("heater", { kind: "switch", gpio: 17 });
+    await home.add("window", { kind: "switch", virtual: true });
+    await home.add("room", { kind: "thermostat", sensor: "air", heat: "heater", target: 10 });
+    await home.addRule("airing", { while: { device: "window", is: "on" }, block: ["room"] });
+    await home.set("room", 25);
+    await home.run(2_000);
+    expect((await move(home, "heater", 1)).warnings).toBeUndefined();
+    await home.run(120_000);
+    expect(await home.state("heater")).toMatchObject({
+      values: { on: 1 },
+      protection: { rules: ["airing"] },
+    });
+  });
+});
+
+describe("a moved meter", () => {
+  it("continues its total, its consumption and its day", async () => {
+    const home = await Home.start(2);
+    await home.add("water", { ...WATER, startCount: 100 });
+    await pulse(home, 0, 3);
+    await move(home, "water", 1);
+    await pulse(home, 1, 1);
+    expect(await home.state("water")).toMatchObject({ values: { count: 108 }, consumed: 8, today: 8 });
+  });
+
+  it("continues from its last known total if its node is dead, and says so", async () => {
+    const home = await Home.start(2);
+    await home.add("water", WATER, 1);
+    await pulse(home, 1, 3);
+    await home.run(60_000);
+    home.kill(1);
+    await home.run(GONE_MS);
+    const { state, warnings } = await move(home, "water", 0);
+    expect(state).toMatchObject({ values: { count: 6 }, consumed: 0 });
+    expect(warnings).toEqual([expect.stringContaining("continues from its total of")]);
+  });
+
+  it("begins at a start count that is given with the move", async () => {
+    const home = await Home.start(2);
+    await home.add("water", WATER);
+    await pulse(home, 0, 3);
+    const moved = await home.call(updateDevice, { name: "water", node: nodeIdOf(1), startCount: 500 });
+    expect(moved.state.values["count"]).toBe(500);
+  });
+});
+
+describe("a renamed device", () => {
+  it("keeps its rules, and is never without its block", async () => {
+    const home = await homeWithBlockedPump(1);
+    const lapses = watchExposure(home, 1);
+    expect((await rename(home, "pump", "well-pump")).warnings).toBeUndefined();
+    expect([lapses, [...home.endedGrants]]).toEqual([[], ["devices/pump"]]);
+    await expectToRunOnceUnblocked(home, "well-pump");
+  });
+
+  it("keeps blocking as the input of a block", async () => {
+    const home = await homeWithBlockedPump(0);
+    const lapses = watchExposure(home, 0);
+    await rename(home, "dry", "empty");
+    await home.run(2_000);
+    expect([lapses, (await home.rule("dry-run")).while]).toMatchObject([[], { device: "empty" }]);
+  });
+
+  it("keeps its total, and is still read by formulas and thermostats", async () => {
+    const home = await Home.start(2);
+    await home.add("water", WATER);
+    await home.add("air", { kind: "sensor", chip: "ds18b20", serial: "28-0316a279b1ff" });
+    await home.add("heater", { kind: "switch", gpio: 17 });
+    await home.add("room", { kind: "thermostat", sensor: "air", heat: "heater", target: 25 });
+    await home.add("half", { kind: "sensor", formula: "water.count / 2" }, 1);
+    await pulse(home, 0, 3);
+    for (const name of ["water", "air", "heater"]) await rename(home, name, `main-${name}`);
+    await home.run(120_000);
+    expect([(await home.state("half")).values, (await home.state("main-heater")).values]).toEqual([
+      { value: 3 },
+      { on: 1 },
+    ]);
+  });
+
+  it("stays on until its timed command ends", async () => {
+    const home = await Home.start();
+    await home.add("lamp", { kind: "switch", gpio: 17 });
+    await home.set("lamp", "on", 60);
+    expect((await rename(home, "lamp", "porch")).state.values).toEqual({ on: 1 });
+    await home.run(61_000);
+    expect((await home.state("porch")).values).toEqual({ on: 0 });
+  });
+
+  it("on MQTT is not switched off", async () => {
+    const home = await Home.start();
+    const plug = home.broker.addPlug("plug", home.clock);
+    await home.add("freezer", { kind: "switch", mqtt: { tasmota: "plug" } });
+    await home.set("freezer", "on");
+    home.broker.sent.length = 0;
+    await rename(home, "freezer", "chest");
+    await home.run(5_000);
+    expect([plug.isOn, home.broker.sent.filter((message) => message.includes("OFF"))]).toEqual([true, []]);
+  });
+
+  it("keeps its name on MQTT through a restart and a move, and a new device of that name gets another", async () => {
+    const home = await homeWithBlockedPump(0);
+    await rename(home, "pump", "old-pump");
+    await home.restart();
+    await home.mesh.connectAll();
+    await move(home, "old-pump", 1);
+    await home.add("pump", { kind: "switch", gpio: 17 });
+    expect(["old-pump", "pump"].map((name) => home.directory().get(name)?.topicName)).toEqual([
+      "pump",
+      "pump-2",
+    ]);
+  });
+
+  it("does not take a name that is in use", async () => {
+    const home = await homeWithBlockedPump(1);
+    await expect(rename(home, "pump", "dry")).rejects.toMatchObject({ code: "ALREADY_EXISTS" });
+    expect([await home.names(), [...home.endedGrants]]).toEqual([["dry", "pump", "wanted"], []]);
+  });
+});
+
+describe("a node that returns", () => {
+  /** Its outputs wait for the rules, which wait for the other nodes. */
+  async function bootAfter(home: Home, change: () => Promise<unknown>): Promise<string[]> {
+    home.kill(1);
+    await home.run(GONE_MS);
+    await change();
+    home.machine(1).bootId = "second";
+    const caughtUp = Promise.withResolvers<void>();
+    home.caughtUp = caughtUp.promise;
+    await home.begin(1);
+    const switchedOn: string[] = [];
+    home.directory(1).watchLocal((name, { values }) => void (values["on"] === 1 && switchedOn.push(name)));
+    await home.mesh.connectAll();
+    await home.run(20);
+    caughtUp.resolve();
+    await home.run(GONE_MS);
+    return [...new Set(switchedOn)];
+  }
+
+  it("switches on no output that was deleted or told to stay off, and still restores an edited one", async () => {
+    const home = await Home.start(2);
+    for (const [index, name] of ["fan", "freezer", "heater"].entries())
+      await home.add(name, { kind: "switch", gpio: 17 + index, afterRestart: "on" }, 1);
+    const switchedOn = await bootAfter(home, async () => {
+      await home.call(deleteDevice, { name: "heater", force: true });
+      await home.call(updateDevice, { name: "fan", afterRestart: "off", allowPending: true });
+      await home.call(updateDevice, { name: "freezer", unattendedSeconds: 600, allowPending: true });
+    });
+    expect(switchedOn).toEqual(["freezer"]);
+  });
+
+  it("starts a new thermostat only after the new block of its heater", async () => {
+    const home = await Home.start(2);
+    await home.add("air", { kind: "sensor", chip: "ds18b20", serial: "28-0316a279b1ff" });
+    await home.add("window", { kind: "switch", virtual: true });
+    await home.set("window", "on");
+    const there = { node: nodeIdOf(1), allowPending: true };
+    const switchedOn = await bootAfter(home, async () => {
+      await home.call(createDevice, { name: "heater", kind: "switch", gpio: 17, ...there });
+      await home.call(createRule, {
+        name: "airing",
+        while: { device: "window", is: "on" },
+        block: ["heater"],
+        allowPending: true,
+      });
+      await home.call(createDevice, {
+        name: "room",
+        kind: "thermostat",
+        sensor: "air",
+        heat: "heater",
+        target: 25,
+        minOffSeconds: 0,
+        ...there,
+      });
+    });
+    expect(switchedOn).toEqual([]);
+    await home.set("window", "off");
+    await home.run(120_000);
+    expect((await home.state("heater")).values).toEqual({ on: 1 });
+  });
+});
+
+describe("the last values of a node that is off", () => {
+  async function homeWithSensor(): Promise<Home> {
+    const home = await Home.start(2);
+    await home.add(
+      "air",
+      { kind: "sensor", chip: "ds18b20", serial: "28-0316a279b1ff", intervalSeconds: 10 },
+      1,
+    );
+    await home.run(70_000);
+    home.readers.set("28-0316a279b1ff", async () => ({ temperature: 23 }));
+    await home.run(60_000);
+    return home;
+  }
+
+  it("are those that it has last published", async () => {
+    const home = await homeWithSensor();
+    home.kill(1);
+    const { lastKnown, status, values } = await home.state("air");
+    expect([status, values, lastKnown?.values]).toEqual(["unknown", {}, { temperature: 20 }]);
+    expect(home.clock.now() - Date.parse(lastKnown?.at ?? "")).toBeGreaterThan(60_000);
+  });
+
+  it("are newer if this node has seen newer ones", async () => {
+    const home = await homeWithSensor();
+    await home.state("air");
+    home.kill(1);
+    expect((await home.state("air")).lastKnown?.values).toEqual({ temperature: 23 });
+  });
+
+  it("reach a watcher", async () => {
+    const home = await homeWithSensor();
+    await home.finish(
+      new Promise((resolve) =>
+        home.directory().watch(["air"], (_, { status }) => status === "ok" && resolve(null)),
+      ),
+    );
+    home.kill(1);
+    await home.run(GONE_MS);
+    expect(home.directory().stateOf("air").lastKnown?.values).toEqual({ temperature: 23 });
+  });
+});

@@ -53,10 +53,10 @@ async function holderOf(mesh: Caller, reservation: string | null): Promise<strin
   return (await ifAllowed(mesh.call(getReservation, { id: reservation })))?.holder.userName;
 }
 
-/** A user may manage devices without the right to see pins, and a reservation may just have ended. */
+/** A user may manage devices without the right to see pins, a reservation may just have ended, and a node that is down checks later. */
 function ifAllowed<T>(answer: Promise<T>): Promise<T | undefined> {
   return answer.catch((error: unknown) => {
-    if (error instanceof MeshError && ["NOT_FOUND", "PERMISSION_DENIED"].includes(error.code))
+    if (error instanceof MeshError && ["NOT_FOUND", "PERMISSION_DENIED", "UNAVAILABLE"].includes(error.code))
       return undefined;
     throw error;
   });

@@ -1,5 +1,5 @@
 import { ageText, type Caller, plainText } from "@pi-controller/cli-kit";
-import { listDevices } from "@pi-controller/devices/contract";
+import { describePending as describePendingDevice, listDevices } from "@pi-controller/devices/contract";
 import { listRules } from "@pi-controller/rules/contract";
 import { describePending } from "@pi-controller/rules/describe";
 import { MeshError } from "@pi-controller/schema";
@@ -26,15 +26,30 @@ export async function faultsAfter(mesh: Caller, plan: Plan): Promise<Fault[]> {
 }
 
 async function failedDevices(mesh: Caller, plan: Plan): Promise<Fault[]> {
-  const { saves, unchanged } = plan.of(devices);
-  const names = new Set([...saves, ...unchanged].map(({ spec }) => spec.name));
+  const { deletions, saves, unchanged } = plan.of(devices);
+  const names = new Set(
+    [...deletions, ...[...saves, ...unchanged].map(({ spec }) => spec)].map(({ name }) => name),
+  );
   if (names.size === 0) return [];
-  return (await mesh.call(listDevices, {})).items
+  const { items, unlisted = [] } = await mesh.call(listDevices, {});
+  const waiting = [...items, ...unlisted].flatMap(({ name, nodeName, pending }): Fault[] => {
+    if (pending === undefined || !names.has(name)) return [];
+    const text = describePendingDevice(pending, nodeName, `${ageText(pending.since)} ago`);
+    return [
+      {
+        line: plainText(`Device ${name}: ${text}`),
+        failsCommand: pending.state === "failed",
+        isPending: true,
+      },
+    ];
+  });
+  const failed = items
     .filter(({ name, state }) => names.has(name) && state.status === "failed")
     .map(({ name, state }) => ({
       line: plainText(`The device ${name} does not work: ${state.problem}`),
       failsCommand: saves.some(({ before, spec }) => spec.name === name && before === undefined),
     }));
+  return [...failed, ...waiting];
 }
 
 async function faultyRules(mesh: Caller, plan: Plan): Promise<Fault[]> {

@@ -51,7 +51,7 @@ import { views } from "./views.ts";
 export const devices: Section<NewDevice> = {
   key: "devices",
   noun: "device",
-  schema: createDevice.input.omit({ secrets: true }),
+  schema: createDevice.input.omit({ allowPending: true, secrets: true }),
   inOrderOfSaving: (items) => inOrderOfCreation(items, ({ spec }) => spec),
   async load(mesh) {
     const { items } = await mesh.call(listDevices, {});
@@ -60,10 +60,15 @@ export const devices: Section<NewDevice> = {
       .map(({ name, node, settings }) => ({ name, node, ...withStandardUnits(settings) }));
   },
   save: (mesh, spec, before) =>
-    before === undefined
-      ? mesh.call(createDevice, spec)
-      : mesh.call(updateDevice, { ...spec, replace: true }),
-  remove: (mesh, name) => mesh.call(deleteDevice, { name }),
+    savePending((field) =>
+      before === undefined
+        ? mesh.call(createDevice, { ...spec, ...field })
+        : mesh.call(updateDevice, { ...spec, ...field, replace: true }),
+    ),
+  remove: (mesh, name) =>
+    savePending(({ allowPending }) =>
+      mesh.call(deleteDevice, { name, ...(allowPending && { force: true }) }),
+    ),
 };
 
 /** 0.1.0 stored units as they were typed. Another spelling of the same unit is not a change. */

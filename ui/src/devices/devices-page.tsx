@@ -1,6 +1,7 @@
 import { Button } from "../components/button.tsx";
 import { PageHelp } from "../components/page-help.tsx";
 import { lazyPage } from "../components/pages.tsx";
+import { useMay } from "../context.ts";
 import { query, replaceQuery } from "../route/location.ts";
 import { AddFamilyMemberButton } from "./access/add-family-member-button.tsx";
 import { AddDeviceButton, useAddDeviceDialog } from "./edit/add-device-button.tsx";
@@ -13,6 +14,11 @@ import { RoomTiles } from "./tiles/room-tiles.tsx";
 
 const DeviceTable = lazyPage(async () => (await import("./device-table.tsx")).DeviceTable);
 
+const UnlistedChanges = lazyPage(
+  async () => (await import("./page/pending-change.tsx")).UnlistedChanges,
+  null,
+);
+
 const views = [
   [null, "Rooms"],
   ["list", "List"],
@@ -22,6 +28,7 @@ const views = [
 export function DevicesPage() {
   const hasDevices = (useDeviceStore().devices.value ?? []).length > 0;
   const adding = useAddDeviceDialog();
+  const mayDelete = useMay()("delete", "devices");
   return (
     <>
       <div class="title">
@@ -37,6 +44,7 @@ export function DevicesPage() {
       <WithDevices>
         {(devices) => (hasDevices ? <DeviceViews devices={devices} /> : <NoDevices onAdd={adding.open} />)}
       </WithDevices>
+      {mayDelete && <UnlistedChanges />}
       {adding.dialog}
     </>
   );

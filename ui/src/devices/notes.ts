@@ -1,6 +1,6 @@
 // The line below a device's state. A tile has one only for a surprise or a running timer.
-import type { Actor, DeviceKind, DeviceState, Reason } from "@pi-controller/device-model";
-import { pendingOn } from "@pi-controller/devices/contract/text";
+import type { Actor, DeviceInfo, DeviceKind, DeviceState, Reason } from "@pi-controller/device-model";
+import { describeLastKnown, pendingOn } from "@pi-controller/devices/contract/text";
 import { lockoutOf } from "./protection.ts";
 
 /** The page formats the times, because they depend on the current time. */
@@ -38,6 +38,14 @@ function thermostatSurprise({ overruled, source, text, until }: Reason): Note {
   if (overruled !== undefined && !ROUTINE_WAIT.test(overruled.text)) return [overruled.text];
   const isOverridden = ["override", "standing", "fallback"].includes(source);
   return isOverridden ? withEnd(text.replace(/^target [^,]+, /, ""), until) : [];
+}
+
+/** The values that a device had when its node was last heard, and their age. Empty unless that node is out of reach. */
+export function lastKnownOf({ channels }: Pick<DeviceInfo, "channels">, state: DeviceState): Note {
+  const { lastKnown } = state;
+  return lastKnown === undefined
+    ? []
+    : [`was ${describeLastKnown({ channels, state })}, `, { time: "ago", at: lastKnown.at }];
 }
 
 /** A countdown, a fade or a sequence's step. */

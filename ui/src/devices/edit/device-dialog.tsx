@@ -1,6 +1,7 @@
 import { channelOf } from "@pi-controller/device-model";
 import { createDevice, type DeviceSettings, deviceSettingsSchema } from "@pi-controller/devices/contract";
 import { type NodeId, parseInput } from "@pi-controller/schema";
+import { savePending } from "@pi-controller/schema/save-pending";
 import { useClient } from "../../context.ts";
 import { filledIn } from "../../forms/filled-in.ts";
 import { FormDialog } from "../../forms/form.tsx";
@@ -32,16 +33,18 @@ import "./edit.css";
 interface Properties {
   /** The device to edit. Without one, the dialog adds a device. */
   readonly device?: ListedDevice;
+  /** That of `device`. */
+  readonly revision?: string | null;
   /** The node that a new device starts with. */
   readonly node?: NodeId | undefined;
   readonly onClose: () => void;
 }
 
-export function DeviceDialog({ device, node: firstNode, onClose }: Properties) {
+export function DeviceDialog({ device, node: firstNode, onClose, revision = null }: Properties) {
   const client = useClient();
   const store = useDeviceStore();
   const draft = useDeviceDraft(device, firstNode);
-  const { notice, outcome, update } = useDeviceUpdate(device?.name, onClose);
+  const { notice, outcome, update } = useDeviceUpdate(device?.name, revision, onClose);
   const { hasWiring, kind, node, schedule, values } = draft;
   const hasOwnChannels = kind === "sensor" && Boolean(values.source) && draft.channels.length > 0;
   const sensor = draft.others.find(({ name }) => kind === "thermostat" && name === values.sensor);
@@ -52,7 +55,8 @@ export function DeviceDialog({ device, node: firstNode, onClose }: Properties) {
     ...filledIn({ channels: channelSettingsOf(draft.channels, hasOwnChannels) }),
   });
   const add = async (): Promise<void> => {
-    const added = await client.call(createDevice, parseInput(createDevice.input, input(), "device"));
+    const request = parseInput(createDevice.input, input(), "device");
+    const added = await savePending((field) => client.call(createDevice, { ...request, ...field }));
     store.include(added);
     // The device's page is where the user can test the wiring.
     navigate(devicePath(added.name));

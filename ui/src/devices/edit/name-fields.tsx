@@ -38,7 +38,7 @@ export function NameFields({ draft, isNew }: { readonly draft: DeviceDraft; read
         <NameField
           label="Name"
           name="name"
-          hint="Rules, roles and pictl use it, so it cannot be changed later."
+          hint="Rules, roles and pictl use it."
           code
           taken={others.map(({ name }) => name)}
           value={draft.name}

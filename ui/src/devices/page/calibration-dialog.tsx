@@ -14,14 +14,16 @@ type Draft = Readonly<Record<keyof Calibration, string>>;
 
 interface Properties {
   readonly device: ListedDevice;
+  readonly revision: string | null;
   readonly onClose: () => void;
 }
 
 export function CalibrationDialog({
   device: { name, displayName, channels, settings },
   onClose,
+  revision,
 }: Properties) {
-  const { notice, outcome, update } = useDeviceUpdate(name, onClose);
+  const { notice, outcome, update } = useDeviceUpdate(name, revision, onClose);
   const state = useDeviceStore().stateOf(name);
   const [edits, setEdits] = useState<Readonly<Record<string, Draft>>>({});
   const draftFor = (channel: Channel): Draft =>

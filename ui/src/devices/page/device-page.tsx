@@ -1,10 +1,12 @@
 import { titleOf } from "@pi-controller/device-model";
 import { bootLevelsOf } from "@pi-controller/devices/boot";
+import { getDevice } from "@pi-controller/devices/contract";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
 import { PageHelp } from "../../components/page-help.tsx";
 import { BackLink } from "../../components/pages.tsx";
 import { useMay } from "../../context.ts";
+import { WithLatest } from "../../forms/revision.tsx";
 import { HistoryChart } from "../../history/history-chart.tsx";
 import { BootLevelsPanel } from "../../machine/boot-levels-panel.tsx";
 import { Alarms } from "../../rules/alarms.tsx";
@@ -20,7 +22,9 @@ import { CalibrationDialog } from "./calibration-dialog.tsx";
 import { CorrectDayDialog } from "./correct-day-dialog.tsx";
 import { DeleteDialog } from "./delete-dialog.tsx";
 import { PartsSection } from "./parts-section.tsx";
+import { PendingChange } from "./pending-change.tsx";
 import { ProtectionPanel } from "./protection-panel.tsx";
+import { RenameDialog } from "./rename-dialog.tsx";
 import { ReportPanel } from "./report-panel.tsx";
 import { SchedulePanel } from "./schedule-panel.tsx";
 import { SetCountDialog } from "./set-count-dialog.tsx";
@@ -29,15 +33,22 @@ import { StatePanel } from "./state-panel.tsx";
 import "./page.css";
 
 export function DevicePage({ name }: { readonly name: string }) {
+  // Its dialog has to outlast the old name.
+  const [renamed, setRenamed] = useState<ListedDevice | null>(null);
   return (
     <>
       <BackLink href={DEVICES_PATH} text="All devices" />
       <WithDevices>
         {(devices) => {
           const device = devices.find((each) => each.name === name);
-          return device === undefined ? <NotFound name={name} /> : <DeviceDetails device={device} />;
+          return device === undefined ? (
+            <NotFound name={name} />
+          ) : (
+            <DeviceDetails device={device} onRename={() => setRenamed(device)} />
+          );
         }}
       </WithDevices>
+      {renamed !== null && <RenameDialog device={renamed} onClose={() => setRenamed(null)} />}
     </>
   );
 }
@@ -53,7 +64,13 @@ function NotFound({ name }: { readonly name: string }) {
   );
 }
 
-function DeviceDetails({ device }: { readonly device: ListedDevice }) {
+function DeviceDetails({
+  device,
+  onRename,
+}: {
+  readonly device: ListedDevice;
+  readonly onRename: () => void;
+}) {
   const { name, room, kind, definedByRule } = device;
   const may = useMay();
   const mayEdit = definedByRule === undefined && may("update", "devices", name);
@@ -86,6 +103,7 @@ function DeviceDetails({ device }: { readonly device: ListedDevice }) {
       </div>
       <Alarms alarms={device.alarms} />
       <DuplicatesWarning device={device} />
+      <PendingChange device={device} />
       <StatePanel device={device} />
       <ProtectionPanel device={device} />
       <PartsSection device={device} />
@@ -105,12 +123,25 @@ function DeviceDetails({ device }: { readonly device: ListedDevice }) {
         <BootLevelsPanel isOffer node={{ id: device.node, name: device.nodeName }} />
       )}
       {definedByRule === undefined && may("delete", "devices", name) && (
-        <div>
+        <div class="actions">
+          {mayEdit && may("create", "devices") && <Button text="Rename" onClick={onRename} />}
           <Button text="Delete" icon="remove" look="danger" onClick={() => setOpen("delete")} />
         </div>
       )}
-      {open === "edit" && <DeviceDialog device={device} onClose={close} />}
-      {open === "calibrate" && <CalibrationDialog device={device} onClose={close} />}
+      {(open === "edit" || open === "calibrate") && (
+        <WithLatest
+          load={(client, call) => client.callWithRevision(getDevice, { name }, call)}
+          onClose={close}
+        >
+          {(latest, revision) =>
+            open === "edit" ? (
+              <DeviceDialog device={latest} revision={revision} onClose={close} />
+            ) : (
+              <CalibrationDialog device={latest} revision={revision} onClose={close} />
+            )
+          }
+        </WithLatest>
+      )}
       {open === "count" && <SetCountDialog device={device} onClose={close} />}
       {open === "correct" && (
         <CorrectDayDialog

@@ -4,7 +4,7 @@ import { Facts } from "../../components/panel.tsx";
 import type { ListedDevice } from "../live/device-store.ts";
 import { Named } from "../live/named.tsx";
 import { useDeviceStore } from "../live/use-devices.ts";
-import { explanationOf, type Note, progressOf } from "../notes.ts";
+import { explanationOf, lastKnownOf, type Note, progressOf } from "../notes.ts";
 import { readingText } from "../precision.ts";
 import { chosenValue, summaryOf } from "../summary.ts";
 import { channelTitle, hasStepper } from "../texts.ts";
@@ -24,7 +24,9 @@ export function StatePanel({ device }: { readonly device: ListedDevice }) {
   // For other kinds, `at` may only be when their node started.
   const readAt = ["sensor", "counter"].includes(device.kind) && state.status === "ok" ? state.at : undefined;
   const detail: Note =
-    readAt === undefined ? progressOf(device.kind, state) : ["Updated ", { time: "ago", at: readAt }];
+    readAt === undefined
+      ? [...lastKnownOf(device, state), ...progressOf(device.kind, state)]
+      : ["Updated ", { time: "ago", at: readAt }];
   return (
     <section class={`panel device-state device-${look}`} aria-label="State">
       <div class="device-summary">

@@ -6,7 +6,7 @@ import { ControlFeedback } from "../live/control-feedback.tsx";
 import type { ListedDevice } from "../live/device-store.ts";
 import { type Control, useControl } from "../live/use-control.ts";
 import { useDeviceStore } from "../live/use-devices.ts";
-import { type Note, progressOf } from "../notes.ts";
+import { lastKnownOf, type Note, progressOf } from "../notes.ts";
 import { hasParts, isPartOf, type Reported, troubleOf } from "../parts.ts";
 import { devicePath } from "../paths.ts";
 import { readingText } from "../precision.ts";
@@ -67,6 +67,7 @@ export function DeviceTile({
 }
 
 function detailOf({ channels, kind, neverStale }: ListedDevice, state: DeviceState): Note {
+  if (state.lastKnown !== undefined) return lastKnownOf({ channels }, state);
   // Any other sensor fails when its reading gets old.
   const mayBeOld = neverStale === true && channels[0]?.type === "gauge" && state.status === "ok";
   return mayBeOld && state.at !== undefined ? [{ time: "ago", at: state.at }] : progressOf(kind, state);

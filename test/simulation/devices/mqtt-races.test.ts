@@ -144,6 +144,27 @@ it("leaves a valve closed whose own limit has run out during a restart, although
   expect(plug.isOn).toBe(false);
 });
 
+it.each([
+  ["goes on through", 5_000],
+  ["ends during", 15_000],
+])(
+  "does not extend a valve's run that was under way when it was added, and %s a restart",
+  async (_claim, downMs) => {
+    const home = await Home.start();
+    const plug = Object.assign(home.broker.addPlug("plug", home.clock), { pulseSeconds: 30 });
+    plug.onMessage("cmnd/plug/POWER", "ON");
+    await home.run(20_000);
+    await home.add("valve", { kind: "switch", class: "valve", mqtt: { tasmota: "plug" } });
+    home.broker.sent.length = 0;
+    await home.restart(downMs);
+    await home.run(2_000);
+    expect(plug.isOn).toBe(downMs < 10_000);
+    await home.run(8_000);
+    expect(plug.isOn).toBe(false);
+    expect(home.broker.sent.filter((message) => /POWER ON|TimedPower1 \d/.test(message))).toEqual([]);
+  },
+);
+
 it("does not send a bare POWER, which can cancel a limit, to a valve whose state is lost", async () => {
   const home = await Home.start();
   const plug = Object.assign(home.broker.addPlug("plug", home.clock), { pulseSeconds: 20 });

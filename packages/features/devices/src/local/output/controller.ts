@@ -280,7 +280,7 @@ export class OutputController implements Controller {
   async #takeOver(held: HeldPin): Promise<void> {
     const facts = { ...this.#facts(), lockout: undefined };
     // A stop or the guard's deadline may have come while the rules started.
-    if (!held.isInherited() && this.#record.settings.virtual !== true) {
+    if (!this.#resumed.takeOver(held) && this.#record.settings.virtual !== true) {
       this.#checkTimeLimit(facts);
       this.#pin.reset({ type: "stop" });
       this.#interrupt();

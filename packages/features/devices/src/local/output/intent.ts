@@ -137,6 +137,11 @@ export class Intent {
       this.commands.give({ ...this.give({ value }, { type: "mqtt" }, position), givenAtMs: 0 });
   }
 
+  /** Whether the latest command only stands for the value that a device on MQTT was found with. */
+  get isAsFound(): boolean {
+    return this.commands.latest?.givenAtMs === 0;
+  }
+
   pause(by: Actor, forMs: number): Command {
     this.commands.pause = this.#command(0, by, { forMs, canResume: false });
     return this.commands.pause;

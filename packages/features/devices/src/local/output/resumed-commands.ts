@@ -11,6 +11,7 @@ import type { HandOver } from "../../hand-over.ts";
 import { resumeClassOf } from "../../kinds/unattended.ts";
 import type { DeviceRecord } from "../../records.ts";
 import type { DriverComponents } from "../driver.ts";
+import type { HeldPin } from "../reservations.ts";
 import { isOn } from "../signals.ts";
 import type { Adoption } from "./adoption.ts";
 import { type Command, overrideEndOf, timedEndOf } from "./decision.ts";
@@ -65,6 +66,20 @@ export class ResumedCommands {
     const snapshot = snapshots.inherited(record().id);
     const { ownLimitMs = Infinity } = (snapshot && readOutput(snapshot)) ?? {};
     if (ownLimitMs !== Infinity) remote.assumeOwnLimit(ownLimitMs);
+  }
+
+  /**
+   * Whether the previous peer's run can go on. One that a device was found in has used an unknown share of the device's own limit,
+   * which another "on" would restart. So it goes on only if the device still reports it.
+   */
+  takeOver(held: HeldPin): boolean {
+    const { remote } = held;
+    const isOfUnknownAge = this.#components.intent.isAsFound && remote?.ownLimitMs !== Infinity;
+    if (!held.isInherited()) return false;
+    if (remote === undefined || !isOfUnknownAge) return true;
+    const { reported = 0 } = remote;
+    if (reported > 0) remote.adopt(reported);
+    return reported > 0;
   }
 
   stop(): void {

@@ -204,7 +204,11 @@ export class SignedCollection<Stored extends { readonly signature: string }, Val
     if (entry === undefined) return;
     const { signature, ...unsigned } = entry.record;
     const renewed = await this.sign(unsigned, signer);
-    if (this.#records.get(entry.key)?.signature === signature) await this.#records.put(entry.key, renewed);
+    if (this.#records.get(entry.key)?.signature === signature) await this.storeRenewed(entry.key, renewed);
+  }
+
+  protected storeRenewed(key: string, record: Stored): Promise<void> {
+    return this.#records.put(key, record);
   }
 
   /**
@@ -216,7 +220,7 @@ export class SignedCollection<Stored extends { readonly signature: string }, Val
     const refusal = refusalOf(requester, this.#options.rightsOf(value));
     if (refusal !== undefined) throw new MeshError("PERMISSION_DENIED", refusal);
     const entry = this.#currentEntryOf(value);
-    if (entry !== undefined) await this.#records.delete(entry.key);
+    if (entry !== undefined) await this.delete(entry.key);
   }
 
   async list(): Promise<readonly SignedRecord[]> {

@@ -1,7 +1,7 @@
 import type { Collection, CollectionDefinition } from "@pi-controller/document";
-import type { CallContext } from "@pi-controller/procedures";
+import { type CallContext, requireRevision } from "@pi-controller/procedures";
 import { Reconciler, SerialQueue, type Service, Subscriptions } from "@pi-controller/runtime";
-import { MeshError, REVISION_FIELD, type SignatureProblem } from "@pi-controller/schema";
+import { MeshError, type SignatureProblem } from "@pi-controller/schema";
 import type { Conflict } from "./conflicts.ts";
 import { type Edit, newWriter, nextLineage } from "./lineage.ts";
 import { type ConflictOptions, LostRecords } from "./lost-records.ts";
@@ -15,6 +15,16 @@ export const MAX_VERSION_LEAD = 100 * 365 * 86_400_000;
 
 /** How far a cautious edit's version is ahead of the time in ms. It beats ordinary edits even if their node's clock is a year fast. */
 const CAUTIOUS_LEAD = 2 * 365 * 86_400_000;
+
+/**
+ * The version for a user's edit. It follows the time, so that the later of two concurrent edits wins.
+ *
+ * @param latest the version that it replaces
+ * @param isCautious the edit withdraws access or keeps a protection, and so beats those that do not
+ */
+export function editVersion(latest: number, nowMs: number, isCautious: boolean): number {
+  return Math.max(latest + 1, Math.floor(nowMs) + (isCautious ? CAUTIOUS_LEAD : 0));
+}
 
 /** Its schema needs the `lineageField`. */
 export interface Versioned extends Edit {
@@ -156,25 +166,18 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
    * counts only up to the current time, so that a forgery cannot use up the versions.
    */
   nextVersion(key: string): number {
-    return this.#versionAfter(key, Math.floor(this.#components.now()));
+    return this.#latestVersion(key, Math.floor(this.#components.now())) + 1;
   }
 
-  /**
-   * The version for a user's edit. It follows the time, so that the later of two concurrent edits wins.
-   *
-   * @param options.isCautious the edit withdraws access or keeps a protection, and so beats those that do not
-   */
+  /** See `editVersion`. */
   newVersion(key: string, { isCautious = false }: { readonly isCautious?: boolean } = {}): number {
     const nowMs = Math.floor(this.#components.now());
-    return Math.max(
-      this.#versionAfter(key, nowMs + CAUTIOUS_LEAD),
-      isCautious ? nowMs + CAUTIOUS_LEAD : nowMs,
-    );
+    return editVersion(this.#latestVersion(key, nowMs + CAUTIOUS_LEAD), nowMs, isCautious);
   }
 
-  #versionAfter(key: string, maxUnverified: number): number {
+  #latestVersion(key: string, maxUnverified: number): number {
     const claimed = Math.min(this.#published(key)?.version ?? 0, maxUnverified);
-    return Math.max(this.#options.copy.get(key)?.version ?? 0, claimed) + 1;
+    return Math.max(this.#options.copy.get(key)?.version ?? 0, claimed);
   }
 
   /** For entity tags. It changes with every edit, but not when a signature is renewed. It is `none` if the resource does not exist. */
@@ -183,14 +186,9 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
     return own === undefined || this.#options.isDeletion(own) ? "none" : this.#digestOf(own).slice(0, 16);
   }
 
-  /**
-   * @param subject such as "The view kitchen"
-   * @throws MeshError FAILED_PRECONDITION if the caller has read another revision than this node's
-   */
-  requireRevision(key: string, subject: string, { ifMatch }: Pick<CallContext, "ifMatch">): void {
-    if (ifMatch === undefined || ifMatch.includes(this.revisionOf(key))) return;
-    const fields = [{ field: REVISION_FIELD, message: "is not the current revision" }];
-    throw new MeshError("FAILED_PRECONDITION", `${subject} has changed since you read it`, { fields });
+  /** See the function `requireRevision`. */
+  requireRevision(key: string, subject: string, call: Pick<CallContext, "ifMatch">): void {
+    requireRevision(this.revisionOf(key), subject, call);
   }
 
   /** Verifies a record's signature, once for each state of users and members. @returns undefined if it is valid */

@@ -15,6 +15,6 @@ export {
   whileAlive,
 } from "./mesh/mesh-nodes.ts";
 export * from "./procedure.ts";
-export { accessOf, demand, demandRight } from "./right.ts";
+export { accessOf, demand, demandRight, requireRevision } from "./right.ts";
 export { pollState, type StateFeed } from "./state-feed.ts";
 export { within } from "./within.ts";

@@ -1,5 +1,5 @@
-import { type Access, MeshError } from "@pi-controller/schema";
-import type { Requester } from "./call-context.ts";
+import { type Access, MeshError, REVISION_FIELD } from "@pi-controller/schema";
+import type { CallContext, Requester } from "./call-context.ts";
 import type { ProcedureDefinition, Right } from "./procedure.ts";
 
 interface Guarded {
@@ -17,6 +17,20 @@ export function targetOfCall({ right }: Guarded, input: unknown): string {
 export function demand(requester: Pick<Requester, "refusal">, access: Access): void {
   const refusal = requester.refusal(access);
   if (refusal !== undefined) throw new MeshError("PERMISSION_DENIED", refusal, { manual: "concepts/rights" });
+}
+
+/**
+ * @param subject such as "The view kitchen"
+ * @throws MeshError FAILED_PRECONDITION if the caller has read another revision than this one
+ */
+export function requireRevision(
+  revision: string,
+  subject: string,
+  { ifMatch }: Pick<CallContext, "ifMatch">,
+): void {
+  if (ifMatch === undefined || ifMatch.includes(revision)) return;
+  const fields = [{ field: REVISION_FIELD, message: "is not the current revision" }];
+  throw new MeshError("FAILED_PRECONDITION", `${subject} has changed since you read it`, { fields });
 }
 
 /**

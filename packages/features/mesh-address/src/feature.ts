@@ -67,7 +67,10 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
 
   return {
     procedures: [
-      implement(getMeshAddress, view),
+      implement(getMeshAddress, (_, { tell }) => {
+        tell?.({ revision: signedAddress.revisionOf(MESH) });
+        return view();
+      }),
       implement(setMeshAddress, async ({ address }, call) => {
         await requireSigner(call);
         const current = await signedAddress.get(MESH);
@@ -77,8 +80,8 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
         await reconciler.refresh();
         return view();
       }),
-      implement(removeMeshAddress, async () => {
-        await signedAddress.delete(MESH);
+      implement(removeMeshAddress, async (_, call) => {
+        await signedAddress.delete(MESH, call);
         await reconciler.refresh();
         return null;
       }),
@@ -91,6 +94,7 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
     },
     services: [signedAddress, reconciler],
     signedRecords: [signedAddress],
+    conflicts: () => signedAddress.conflicts(),
     sharedAddresses() {
       const address = reconciler.current();
       return address === null ? [] : [address];

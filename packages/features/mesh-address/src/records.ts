@@ -1,10 +1,13 @@
 import { hash } from "node:crypto";
 import { canonicalJson, defineCollection } from "@pi-controller/document";
 import type { MeshContext } from "@pi-controller/feature";
-import { SignedCollection, type SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
+import {
+  TrackedCollection,
+  type TrackedCollectionComponents,
+} from "@pi-controller/feature/tracked-collection";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { removeMeshAddress } from "./contract/index.ts";
+import { removeMeshAddress, setMeshAddress } from "./contract/index.ts";
 
 /** The key of the only record in its collection. */
 export const MESH = "mesh";
@@ -20,24 +23,27 @@ export const meshAddressesCollection = defineCollection({
   }),
 });
 
-export type SignedAddress = SignedCollection<{
+export type SignedAddress = TrackedCollection<{
   address: string;
   site?: string | undefined;
   signature: string;
 }>;
 
 export function createSignedAddress(
-  components: SignedCollectionComponents & Pick<MeshContext, "calls">,
+  components: TrackedCollectionComponents & Pick<MeshContext, "calls">,
 ): SignedAddress {
-  return new SignedCollection(components, {
+  return new TrackedCollection(components, {
     kind: "mesh-address",
     collection: meshAddressesCollection,
     whenLapsed: "persists",
     digestOf: ({ address }) => hash("sha256", canonicalJson({ kind: "mesh address", address })),
-    parse: (record) => record,
     keyOf: () => MESH,
-    rightsOf: () => [{ verb: "update", resource: "mesh" }],
+    right: { verb: "update", resource: "mesh" },
     describe: ({ address }) => `Virtual address ${address}`,
+    subjectOf: () => "the virtual address",
+    contentOf: ({ address }) => ({ address }),
+    page: "mesh",
+    restore: ({ address }, call) => components.calls.call(setMeshAddress, { address }, call),
     removerOf: () => (call) => components.calls.call(removeMeshAddress, {}, call),
   });
 }

@@ -40,6 +40,9 @@ export function clockFeature(context: FeatureContext<typeof manifest>, ownTime: 
     collection: policyCollection,
     noun: "clock policy",
     describe: ({ afterBoot }) => `Time after a boot: ${afterBoot}`,
+    // Waiting keeps rules from switching at the wrong time.
+    isCautious: (record) => record?.afterBoot === "wait",
+    restore: ({ afterBoot }, call) => calls.call(setClockPolicy, { afterBoot }, call),
   });
   const chosen = () => setting.current()?.afterBoot;
   const policy = (): TimePolicy => chosen() ?? "auto";
@@ -63,7 +66,10 @@ export function clockFeature(context: FeatureContext<typeof manifest>, ownTime: 
   return {
     policy,
     procedures: [
-      implement(getClock, view),
+      implement(getClock, (_, call) => {
+        setting.tellRevision(call);
+        return view();
+      }),
       implement(confirmClock, async ({ time }, call) => {
         const receivedMs = clock.monotonic();
         // The others first, while they still share this node's time: they check the caller's credentials against it.
@@ -83,6 +89,7 @@ export function clockFeature(context: FeatureContext<typeof manifest>, ownTime: 
     problems: { current: () => clockProblems(nodes, { ...trust.clock.status(), ...ownTime.status() }) },
     services: setting.services,
     signedRecords: [setting.records],
+    conflicts: () => setting.records.conflicts(),
     backupParts: [policyBackupPart(chosen)],
   };
 }

@@ -30,11 +30,12 @@ export interface LocationFeature extends Feature {
 
 /** The mesh's location. It is personal data, so events and the list of signatures leave out the coordinates. */
 export function locationFeature(context: FeatureContext<typeof manifest>): LocationFeature {
-  const { events, nodes } = context;
+  const { calls, events, nodes } = context;
   const setting = meshSetting(context, {
     collection: locationCollection,
     noun: "location",
     describe: () => "Location",
+    restore: ({ location }, call) => calls.call(setLocation, { location: locationText(location) }, call),
   });
   const current = () => setting.current()?.location;
 
@@ -58,7 +59,10 @@ export function locationFeature(context: FeatureContext<typeof manifest>): Locat
     current,
     observe: setting.observe,
     procedures: [
-      implement(getLocation, view),
+      implement(getLocation, (_, call) => {
+        setting.tellRevision(call);
+        return view();
+      }),
       implement(setLocation, async (input, call) => {
         const location = readLocation(input.location);
         if (location === undefined) throw fieldError("Invalid location: location", "location", LOCATION_FORM);
@@ -69,6 +73,7 @@ export function locationFeature(context: FeatureContext<typeof manifest>): Locat
     ],
     services: setting.services,
     signedRecords: [setting.records],
+    conflicts: () => setting.records.conflicts(),
     backupParts: [locationBackupPart(current)],
   };
 }

@@ -44,11 +44,12 @@ export function timeZoneFeature(
   context: FeatureContext<typeof manifest>,
   { features, zonedItems }: TimeZonePorts,
 ): TimeZoneFeature {
-  const { events, nodes, trust } = context;
+  const { calls, events, nodes, trust } = context;
   const setting = meshSetting(context, {
     collection: timeZoneCollection,
     noun: "time zone",
     describe: ({ timeZone }) => `Time zone ${timeZone}`,
+    restore: ({ timeZone }, call) => calls.call(setTimeZone, { timeZone }, call),
   });
   const current = () => setting.current()?.timeZone ?? trust.view.foundingTimeZone;
 
@@ -67,10 +68,15 @@ export function timeZoneFeature(
     current,
     observe: setting.observe,
     procedures: [
-      implement(getTimeZone, () => ({ timeZone: current() ?? null })),
+      implement(getTimeZone, (_, call) => {
+        setting.tellRevision(call);
+        return { timeZone: current() ?? null };
+      }),
       implement(setTimeZone, async (input, call) => {
         const timeZone = await set(input.timeZone, call);
-        for (const feature of features()) await feature.followTimeZone?.(timeZone, call);
+        // The schedules that follow the zone have revisions of their own.
+        const { ifMatch: _ifMatch, tell: _tell, ...follower } = call;
+        for (const feature of features()) await feature.followTimeZone?.(timeZone, follower);
         const items = await zonedItems(call);
         return { timeZone, inOtherZones: items.filter((item) => item.timeZone !== timeZone) };
       }),
@@ -78,6 +84,7 @@ export function timeZoneFeature(
     problems: { current: () => (current() === undefined ? [NO_TIME_ZONE] : []) },
     services: setting.services,
     signedRecords: [setting.records],
+    conflicts: () => setting.records.conflicts(),
     backupParts: [timeZoneBackupPart(current)],
   };
 }

@@ -103,6 +103,7 @@ export function powerFeature(context: FeatureContext<typeof manifest>, ports: Po
     problems: { incidentOf: (event) => powerIncidentOf(event, nodes) },
     services: [machine, protections],
     signedRecords: [protections],
+    conflicts: () => protections.conflicts(),
     backupParts: [protectionsBackupPart(protections, nodes)],
     activityOf(node) {
       const state = stateOf(node);

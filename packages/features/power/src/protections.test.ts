@@ -1,5 +1,6 @@
 import { successorsAmong } from "@pi-controller/feature/backup";
 import { TestMesh } from "@pi-controller/feature/testing";
+import { describeResourceContract, type Variant } from "@pi-controller/feature/testing/resource-contract";
 import { describe, expect, it } from "vitest";
 import { listPower, planPower, protectNode, unprotectNode } from "./contract/index.ts";
 import { powerFeature } from "./feature.ts";
@@ -35,7 +36,38 @@ type Mesh = Awaited<ReturnType<typeof startMesh>>;
 
 const shutDownAll = { action: "shutdown", all: true } as const;
 
+describeResourceContract("a protection", async () => {
+  const mesh = await startMesh("a", "b", "c");
+  const node = mesh.node("c").id;
+  return {
+    mesh,
+    save: (at, variant) =>
+      variant === undefined
+        ? mesh.call(unprotectNode, { node }, { at })
+        : mesh.call(protectNode, { node, reason: `${variant}` }, { at }),
+    async read(at) {
+      const reason = (await mesh.peer(at).features.power.protectedNodes()).get(node);
+      return reason === undefined ? undefined : (Number(reason) as Variant);
+    },
+    conflicts: async (at) => (await mesh.peer(at).features.power.conflicts?.()) ?? [],
+  };
+});
+
 describe("a protection", () => {
+  it("wins against a later removal on the other side of a split", async () => {
+    const mesh = await startMesh("a", "boiler");
+    const node = mesh.node("boiler").id;
+    await mesh.call(protectNode, { node });
+    await mesh.clock.advance(1_000);
+    mesh.partition(["boiler"]);
+    await mesh.call(protectNode, { node, reason: "heating" }, { at: "a" });
+    await mesh.clock.advance(1_000);
+    await mesh.call(unprotectNode, { node }, { at: "boiler" });
+    mesh.heal();
+    await mesh.clock.advance(1_000);
+    expect((await mesh.peer("boiler").features.power.protectedNodes()).get(node)).toBe("heating");
+  });
+
   it("holds on a node that joins after its signer was removed", async () => {
     const mesh = await startMesh("a", "boiler");
     await mesh.call(protectNode, { node: mesh.node("boiler").id, reason: "heating" }, { user: "bob" });

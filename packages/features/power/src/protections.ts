@@ -1,10 +1,13 @@
 import { hash } from "node:crypto";
 import { canonicalJson, defineCollection } from "@pi-controller/document";
 import type { KnownNodes, MeshContext } from "@pi-controller/feature";
-import { SignedCollection, type SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
+import {
+  TrackedCollection,
+  type TrackedCollectionComponents,
+} from "@pi-controller/feature/tracked-collection";
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { protectionReasonSchema, unprotectNode } from "./contract/index.ts";
+import { protectionReasonSchema, protectNode, unprotectNode } from "./contract/index.ts";
 
 const protectionSchema = z.object({
   node: nodeIdSchema,
@@ -19,23 +22,27 @@ export const protectionsCollection = defineCollection({
 });
 
 /** The nodes that users have protected from restarts and shutdowns. */
-export type Protections = SignedCollection<Protection>;
+export type Protections = TrackedCollection<Protection>;
 
-export interface ProtectionsComponents extends SignedCollectionComponents, Pick<MeshContext, "calls"> {
+export interface ProtectionsComponents extends TrackedCollectionComponents, Pick<MeshContext, "calls"> {
   readonly nodes: Pick<KnownNodes, "nameOf">;
 }
 
 export function createProtections(components: ProtectionsComponents): Protections {
   const { calls, nodes } = components;
-  return new SignedCollection(components, {
+  return new TrackedCollection(components, {
     kind: "power-protection",
     collection: protectionsCollection,
     whenLapsed: "restricts",
     digestOf: ({ node, reason }) => hash("sha256", canonicalJson({ kind: "power protection", node, reason })),
-    parse: (record) => record,
     keyOf: ({ node }) => node,
-    rightsOf: () => [{ verb: "update", resource: "power" }],
+    right: { verb: "update", resource: "power" },
     describe: ({ node }) => `Protection of ${nodes.nameOf(node)} from restarts and shutdowns`,
+    subjectOf: (node) => `the protection of ${nodes.nameOf(node)}`,
+    contentOf: ({ reason }) => ({ reason }),
+    page: "power",
+    isCautious: (protection) => protection !== undefined,
+    restore: ({ node, reason }, call) => calls.call(protectNode, { node, reason }, call),
     removerOf:
       ({ node }) =>
       (call) =>

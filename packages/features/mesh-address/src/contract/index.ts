@@ -27,6 +27,7 @@ export const getMeshAddress = procedure({
   input: z.strictObject({}),
   output: meshAddressSchema,
   right: { verb: "get", resource: "mesh" },
+  isRevised: true,
   http: { method: "GET", ...http },
 });
 
@@ -44,6 +45,7 @@ export const setMeshAddress = procedure({
   output: meshAddressSchema,
   right: { verb: "update", resource: "mesh" },
   changes: "configuration",
+  isRevised: true,
   http: { method: "PUT", ...http },
 });
 
@@ -55,5 +57,6 @@ export const removeMeshAddress = procedure({
   right: { verb: "update", resource: "mesh" },
   changes: "configuration",
   effect: "write",
+  isRevised: true,
   http: { method: "DELETE", ...http },
 });

@@ -33,6 +33,7 @@ export const getClock = procedure({
   right: "authenticated",
   effect: "read",
   errors: [],
+  isRevised: true,
   http: { method: "GET", path },
 });
 
@@ -71,6 +72,7 @@ export const setClockPolicy = procedure({
   right,
   changes: "configuration",
   errors: [],
+  isRevised: true,
   http: { method: "PUT", path },
 });
 

@@ -21,6 +21,7 @@ export const getLocation = procedure({
   returns: "The location, or null if the mesh has none",
   right: { verb: "get", resource: "mesh" },
   errors: [],
+  isRevised: true,
   http: { method: "GET", path },
 });
 
@@ -39,6 +40,7 @@ export const setLocation = procedure({
   right: { verb: "update", resource: "mesh" },
   changes: "configuration",
   errors: [],
+  isRevised: true,
   http: { method: "PUT", path },
 });
 
@@ -51,5 +53,6 @@ export const clearLocation = procedure({
   right: { verb: "update", resource: "mesh" },
   changes: "configuration",
   errors: [],
+  isRevised: true,
   http: { method: "DELETE", path },
 });

@@ -17,6 +17,7 @@ export const getTimeZone = procedure({
   right: "authenticated",
   effect: "read",
   errors: [],
+  isRevised: true,
   http: { method: "GET", path },
 });
 
@@ -32,5 +33,6 @@ export const setTimeZone = procedure({
   right: { verb: "update", resource: "mesh" },
   changes: "configuration",
   errors: [],
+  isRevised: true,
   http: { method: "PUT", path },
 });

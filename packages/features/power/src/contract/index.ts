@@ -129,6 +129,7 @@ export const protectNode = procedure({
   right: { verb: "update", resource: "power" },
   changes: "configuration",
   errors: ["NOT_FOUND"],
+  isRevised: true,
   http: { method: "PUT", path: `${path}/protections/{node}` },
 });
 

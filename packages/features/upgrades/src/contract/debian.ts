@@ -118,6 +118,7 @@ export const listDebianUpdates = procedure({
   input: z.strictObject({}),
   output: debianUpdateListSchema,
   right: mayList,
+  isRevised: true,
   http: { method: "GET", path },
 });
 
@@ -198,6 +199,7 @@ export const scheduleDebianUpdates = procedure({
   changes: "configuration",
   effect: "write",
   isUntimed: true,
+  isRevised: true,
   http: { method: "PUT", path: `${path}/window` },
 });
 
@@ -210,6 +212,7 @@ export const unscheduleDebianUpdates = procedure({
   right: MAY_UPDATE,
   changes: "configuration",
   effect: "write",
+  isRevised: true,
   http: { method: "DELETE", path: `${path}/window` },
 });
 

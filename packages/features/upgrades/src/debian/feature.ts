@@ -61,7 +61,10 @@ export function debianUpdatesFeature(
   });
   return {
     procedures: [
-      implement(listDebianUpdates, list),
+      implement(listDebianUpdates, (_, { tell }) => {
+        tell?.({ revision: windows.revisionOf(WINDOW_KEY) });
+        return list();
+      }),
       implement(getDebianUpdates, () => components.root.packageReport()),
       implement(checkDebianUpdates, async (selection, call) => (await load()).check(selection, call)),
       implement(beginDebianCheck, async () => (await load()).local.beginCheck()),
@@ -74,7 +77,7 @@ export function debianUpdatesFeature(
         await context.confirm(password, call);
         return (await load()).schedule(window, call);
       }),
-      implement(unscheduleDebianUpdates, () => windows.delete(WINDOW_KEY)),
+      implement(unscheduleDebianUpdates, (_, call) => windows.delete(WINDOW_KEY, call)),
     ],
     actions: updateActions(load),
     // After a restart, other nodes ask for the next step as soon as the network runs.
@@ -85,6 +88,7 @@ export function debianUpdatesFeature(
       if ((await windows.read()).inEffect.length > 0) await (await load()).followTimeZone(timeZone, call);
     },
     signedRecords: [windows],
+    conflicts: () => windows.conflicts(),
     backupParts: [backupPart(windows)],
   };
 }

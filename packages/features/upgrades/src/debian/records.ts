@@ -1,13 +1,18 @@
 import { hash } from "node:crypto";
 import { canonicalJson, defineCollection } from "@pi-controller/document";
 import type { MeshContext } from "@pi-controller/feature";
-import { SignedCollection, type SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
+import {
+  TrackedCollection,
+  type TrackedCollectionComponents,
+} from "@pi-controller/feature/tracked-collection";
 import { nodeIdSchema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import {
   describeWindow,
   MAY_UPDATE,
+  scheduleDebianUpdates,
   type UpdateSummary,
+  type UpdateWindow,
   unscheduleDebianUpdates,
   updateSummarySchema,
   updateWindowSchema,
@@ -72,18 +77,29 @@ export const windowCollection = defineCollection({
 });
 export const WINDOW_KEY = "mesh";
 
-export type Windows = SignedCollection<SignedWindow>;
+export type Windows = TrackedCollection<SignedWindow>;
 
-export function createWindows(components: SignedCollectionComponents & Pick<MeshContext, "calls">): Windows {
-  return new SignedCollection<SignedWindow>(components, {
+export function createWindows(components: TrackedCollectionComponents & Pick<MeshContext, "calls">): Windows {
+  return new TrackedCollection<SignedWindow>(components, {
     kind: "debian-update-window",
     collection: windowCollection,
     whenLapsed: "ends",
     digestOf: (window) => hash("sha256", canonicalJson({ kind: "window for Debian's updates", ...window })),
-    parse: (record) => record,
     keyOf: () => WINDOW_KEY,
-    rightsOf: () => [MAY_UPDATE],
+    right: MAY_UPDATE,
     describe: (window) => `Window for Debian's updates: ${describeWindow(window)}`,
+    subjectOf: () => "the window for Debian's updates",
+    contentOf: settingsOf,
+    page: "updates",
+    // A window lets nodes install packages and restart while nobody is watching.
+    isCautious: (window) => window === undefined,
+    needsPassword: true,
+    restore: (window, call, password = "") =>
+      components.calls.call(scheduleDebianUpdates, { ...settingsOf(window), password }, call),
     removerOf: () => (call) => components.calls.call(unscheduleDebianUpdates, {}, call),
   });
+}
+
+function settingsOf({ setAt: _setAt, signature: _signature, ...settings }: SignedWindow): UpdateWindow {
+  return settings;
 }

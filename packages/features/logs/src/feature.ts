@@ -64,7 +64,10 @@ export function logsFeature(context: LogsContext): Feature {
       implement(listJournalUnits, async () => ({
         items: (await (await load()).reader.units()).map((name) => ({ name })),
       })),
-      implement(getForwarding, async () => ({ settings: await currentSettings() })),
+      implement(getForwarding, async (_input, { tell }) => {
+        tell?.({ revision: isForwardingWanted() ? await (await load()).forwarding.revision() : "none" });
+        return { settings: await currentSettings() };
+      }),
       implement(setForwarding, async (typed, call) => {
         const settings = toStoredSettings(typed);
         await (await load()).forwarding.change(settings, call);
@@ -87,6 +90,7 @@ export function logsFeature(context: LogsContext): Feature {
         list: async () => (records.all().length === 0 ? [] : (await load()).forwarding.signedRecords()),
       },
     ],
+    conflicts: async () => (records.all().length < 2 ? [] : (await load()).forwarding.conflicts()),
     backupParts: [forwardingBackupPart(currentSettings)],
   };
 }

@@ -61,6 +61,7 @@ export const getForwarding = procedure({
   input: z.strictObject({}),
   output: forwardingSchema,
   right: { verb: "get", resource: "log-forwarding" },
+  isRevised: true,
   http: { method: "GET", path },
 });
 
@@ -76,6 +77,7 @@ export const setForwarding = procedure({
   output: forwardingSchema,
   right: { verb: "update", resource: "log-forwarding" },
   changes: "configuration",
+  isRevised: true,
   http: { method: "PUT", path },
 });
 
@@ -86,6 +88,7 @@ export const disableForwarding = procedure({
   output: z.null(),
   right: { verb: "update", resource: "log-forwarding" },
   changes: "configuration",
+  isRevised: true,
   http: { method: "DELETE", path },
 });
 

@@ -1,21 +1,36 @@
 import { hash, X509Certificate } from "node:crypto";
-import { canonicalJson } from "@pi-controller/document";
+import { isDeepStrictEqual } from "node:util";
+import { canonicalJson, type WritableDocument } from "@pi-controller/document";
 import {
   SignedCollection,
   type SignedCollectionComponents,
   type SignedCollectionOptions,
 } from "@pi-controller/feature/signed-collection";
 import type { Signer } from "@pi-controller/feature/signing";
-import { MAX_VERSION_LEAD } from "@pi-controller/feature/versioned-collection";
+import { editVersion, MAX_VERSION_LEAD } from "@pi-controller/feature/versioned-collection";
+import { type Random, randomInteger } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { type ForwardingSettings, syslogPort } from "../contract/index.ts";
-import { DECISION_KIND, type Decision, decisionsCollection } from "./records.ts";
+import { DECISION_KIND, type Decision, decisionsCollection, MAY_FORWARD } from "./records.ts";
 
 interface DecisionsComponents {
   readonly decisions: SignedCollection<Decision>;
+  readonly documents: { readonly mesh: Pick<WritableDocument, "transact"> };
+  readonly random: Random;
   /** The mesh's time, as Unix time in ms. */
   readonly now: () => number;
 }
+
+interface Choice {
+  /** The decision that this node follows, and that the user has therefore seen. */
+  readonly current: Decision | undefined;
+  /** See `currentDecision`. */
+  readonly minRevision: number;
+  readonly settings: ForwardingSettings | null;
+}
+
+/** Revisions that are ahead of the time count up in random steps, or concurrent decisions would have the same key. */
+const MAX_STEP = 10_000;
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
@@ -32,12 +47,15 @@ export function createDecisions(
     digestOf,
     parse: (record) => record,
     keyOf: ({ revision }) => String(revision),
-    rightsOf: () => [{ verb: "update", resource: "log-forwarding" }],
-    describe: ({ settings }) =>
-      settings === null
-        ? "End of log forwarding"
-        : `Log forwarding to ${settings.host}, port ${syslogPort(settings)}`,
+    rightsOf: () => [MAY_FORWARD],
+    describe: describeDecision,
   });
+}
+
+export function describeDecision({ settings }: Decision): string {
+  return settings === null
+    ? "End of log forwarding"
+    : `Log forwarding to ${settings.host}, port ${syslogPort(settings)}`;
 }
 
 /** @param minRevision the latest that this node has applied, so that a member cannot replay an older decision */
@@ -52,23 +70,44 @@ export async function currentDecision(
     .toSorted((one, other) => other.revision - one.revision)[0];
 }
 
+/** The decisions that the current one has beaten. A decision deletes the one that it replaces, so these were concurrent. */
+export async function lostDecisions(
+  { decisions }: Pick<DecisionsComponents, "decisions">,
+  current: Decision | undefined,
+): Promise<Decision[]> {
+  if (current === undefined) return [];
+  return (await decisions.read()).inEffect.filter(
+    ({ revision, settings }) => revision < current.revision && !isDeepStrictEqual(settings, current.settings),
+  );
+}
+
 /**
- * Signs the settings as the calling user, and replaces all earlier decisions.
+ * Signs the settings as the calling user, and replaces all earlier decisions except the lost ones.
  *
+ * @returns the new revision
  * @throws MeshError INVALID_ARGUMENT if `ca` holds anything but certificates
  */
 export async function decide(
-  { decisions, now }: DecisionsComponents,
-  { minRevision, settings }: { readonly minRevision: number; readonly settings: ForwardingSettings | null },
+  components: DecisionsComponents,
+  { current, minRevision, settings }: Choice,
   call: Signer,
-): Promise<void> {
+): Promise<number> {
   if (settings !== null) checkAuthority(settings);
-  // The revision is the time, so that of two decisions made during a partition the later one wins.
-  const decision = { revision: Math.max(Math.floor(now()), minRevision + 1), settings };
+  const { decisions, documents, now, random } = components;
   const { ignored, inEffect } = await decisions.read();
-  await decisions.put(decision, call);
-  for (const { revision } of [...inEffect, ...ignored])
-    if (revision !== decision.revision) await decisions.delete(String(revision));
+  const lost = await lostDecisions(components, current);
+  const hasRoom = minRevision >= now() && minRevision + MAX_STEP < now() + MAX_VERSION_LEAD;
+  const latest = minRevision + (hasRoom ? randomInteger(random, MAX_STEP) : 0);
+  // Turning it off withdraws the server's access to the logs.
+  const revision = editVersion(latest, now(), settings === null && Boolean(current?.settings));
+  const decision = await decisions.sign({ revision, settings }, call);
+  const isRepeated = (each: Decision) => digestOf({ ...each, revision }) === digestOf(decision);
+  const replaced = [...inEffect, ...ignored].filter((each) => !lost.includes(each) || isRepeated(each));
+  await documents.mesh.transact((transaction) => {
+    for (const each of replaced) transaction.delete(decisionsCollection, String(each.revision));
+    transaction.put(decisionsCollection, String(revision), decision);
+  });
+  return revision;
 }
 
 function digestOf({ revision, settings }: Omit<Decision, "signature">): string {

@@ -1,14 +1,17 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Collection } from "@pi-controller/document";
+import type { Collection, WritableDocument } from "@pi-controller/document";
 import type { MeshContext, SignedRecord } from "@pi-controller/feature";
+import type { Conflict } from "@pi-controller/feature/conflicts";
 import type { Finding } from "@pi-controller/feature/problems";
 import type { SignedCollection, SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
 import type { Signer } from "@pi-controller/feature/signing";
 import type { StateValue } from "@pi-controller/feature/state";
+import { type CallContext, requireRevision } from "@pi-controller/procedures";
 import { Reconciler, SerialQueue, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import { disableForwarding, type ForwarderStatus, type ForwardingSettings } from "../contract/index.ts";
 import type { Checkpoint } from "./checkpoint.ts";
-import { createDecisions, currentDecision, decide } from "./decisions.ts";
+import { conflictOf } from "./conflicts.ts";
+import { createDecisions, currentDecision, decide, lostDecisions } from "./decisions.ts";
 import { Forwarder, type ForwarderComponents } from "./forwarder.ts";
 import { forwardingFindings } from "./problems.ts";
 import { type Decision, decisionsCollection, idleStatus } from "./records.ts";
@@ -17,6 +20,7 @@ export interface ForwardingComponents
   extends ForwarderComponents,
     SignedCollectionComponents,
     Pick<MeshContext, "calls" | "now"> {
+  readonly documents: { readonly mesh: WritableDocument };
   /** Nothing is sent until then, because forwarding may have been turned off while this node was off. */
   readonly caughtUp: Promise<void>;
   readonly checkpoint: Pick<StateValue<Checkpoint>, "read" | "set">;
@@ -95,6 +99,20 @@ export class Forwarding implements Service {
     return this.#decision?.settings ?? null;
   }
 
+  /** For entity tags. It is `none` while forwarding is off. */
+  async revision(): Promise<string> {
+    await this.#settled();
+    return this.#decision?.settings ? String(this.#decision.revision) : "none";
+  }
+
+  async conflicts(): Promise<Conflict[]> {
+    await this.#reconciler.settled();
+    const current = this.#decision;
+    if (current === undefined) return [];
+    const lost = await lostDecisions(this.#components, current);
+    return lost.map((decision) => conflictOf(this.#components, decision, current));
+  }
+
   async status(): Promise<ForwarderStatus> {
     await this.#settled();
     return this.#status();
@@ -119,11 +137,20 @@ export class Forwarding implements Service {
       : idleStatus("off");
   }
 
-  /** Changes the settings of the whole mesh; null turns forwarding off. @throws MeshError INVALID_ARGUMENT */
-  change(settings: ForwardingSettings | null, call: Signer): Promise<void> {
+  /**
+   * Changes the settings of the whole mesh; null turns forwarding off.
+   *
+   * @throws MeshError INVALID_ARGUMENT; FAILED_PRECONDITION if the caller has read another revision
+   */
+  change(
+    settings: ForwardingSettings | null,
+    call: Pick<CallContext, "ifMatch" | "tell"> & Signer,
+  ): Promise<void> {
     return this.#changes.run(async () => {
-      await this.#settled();
-      await decide(this.#components, { minRevision: this.#revision, settings }, call);
+      requireRevision(await this.revision(), "Log forwarding", call);
+      const choice = { current: this.#decision, minRevision: this.#revision, settings };
+      const revision = await decide(this.#components, choice, call);
+      if (settings !== null) call.tell?.({ revision: String(revision) });
     });
   }
 

@@ -16,6 +16,8 @@ export type Decision = z.infer<typeof decisionSchema>;
 /** See `SignedRecordSource.kind`. */
 export const DECISION_KIND = "log-forwarding";
 
+export const MAY_FORWARD = { verb: "update", resource: "log-forwarding" } as const;
+
 /** In the mesh document, by revision. Any member can write there, so a record counts only with a user's signature. */
 export const decisionsCollection = defineCollection({ name: "log-forwarding", schema: decisionSchema });
 

@@ -183,7 +183,12 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
   /** For entity tags. It changes with every edit, but not when a signature is renewed. It is `none` if the resource does not exist. */
   revisionOf(key: string): string {
     const own = this.#options.copy.get(key);
-    return own === undefined || this.#options.isDeletion(own) ? "none" : this.#digestOf(own).slice(0, 16);
+    return own === undefined ? "none" : this.revisionWith(own);
+  }
+
+  /** The revision that a resource has once this record is in effect. */
+  revisionWith(record: Stored): string {
+    return this.#options.isDeletion(record) ? "none" : this.#digestOf(record).slice(0, 16);
   }
 
   /** See the function `requireRevision`. */

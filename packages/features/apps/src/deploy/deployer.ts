@@ -100,6 +100,7 @@ export class Deployer {
       },
       call,
     );
+    call.tell?.({ revision: registry.records.revisionWith(record) });
     const title = `Deploy app ${name}`;
     // A caller that asked for no plan sees only these.
     const remarks = [...new Set([...view.nodes.flatMap((plan) => plan.remarks), ...view.remarks])];

@@ -85,6 +85,15 @@ describe("an app", () => {
     expect(await conflictsOf(mesh)).toEqual([]);
   });
 
+  it("gets the revision with which its deployment was answered", async () => {
+    const mesh = await AppMesh.withWiki();
+    const told: string[] = [];
+    const context = { tell: ({ revision }: { revision?: string }) => revision && told.push(revision) };
+    await mesh.up({ files: wikiFiles("2") }, { context });
+    await mesh.call(getApp, WIKI, { context });
+    expect(told).toEqual([told[0], told[0]]);
+  });
+
   it("is not changed by a user who has read an earlier revision", async () => {
     const mesh = await AppMesh.withWiki();
     const ifMatch: string[] = [];

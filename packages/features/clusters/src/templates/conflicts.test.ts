@@ -90,6 +90,15 @@ describe("a lost edit of a cluster template", () => {
   });
 });
 
+it("applying a cluster template answers with its new revision", async () => {
+  const { mesh } = await start();
+  const told: string[] = [];
+  const context = { tell: ({ revision }: { revision?: string }) => revision && told.push(revision) };
+  await mesh.call(applyTemplate, { source: "name: mine\nall: { v: 0 }" }, { context });
+  await mesh.call(getTemplate, MINE, { context });
+  expect(told).toEqual([told[0], told[0]]);
+});
+
 it("a cluster template's revision allows one save", async () => {
   const { mesh, save } = await start();
   await save("a", 1);

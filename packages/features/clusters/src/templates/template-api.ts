@@ -68,6 +68,7 @@ export class TemplateApi {
         const inUse = this.#uses(name).map(({ revision }) => revision);
         await store.save(named, { inUse, isSame }, call);
       }
+      call.tell?.({ revision: store.recordRevisionOf(name) });
       const outdated = this.#clustersWith(name).filter(
         (cluster) => !isSame || cluster.template?.revision !== summary?.revision,
       );

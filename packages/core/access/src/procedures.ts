@@ -71,8 +71,15 @@ export function securityProcedures(components: SecurityProceduresComponents): re
     }),
     ...invitationProcedures(components.security),
     local(contract.createUser, (creation, by) => users.create(creation, by)),
-    local(contract.getUser, ({ id }, by) => users.get(id, by)),
-    local(contract.updateUser, ({ id, ...change }, by) => users.change(id, change, by)),
+    local(contract.getUser, ({ id }, by, _, { tell }) => {
+      tell?.({ revision: users.revisionOf(id) });
+      return users.get(id, by);
+    }),
+    local(contract.updateUser, async ({ id, ...change }, by, _, { ifMatch, tell }) => {
+      const user = await users.change(id, { ...change, ifMatch }, by);
+      tell?.({ revision: users.revisionOf(id) });
+      return user;
+    }),
     local(contract.removeUser, ({ id, ...confirmation }, by) => users.remove(id, confirmation, by)),
     implement(contract.listRoles, () => ({ items: [...users.roles()] })),
     local(contract.putRole, ({ name, ...change }, by) => users.putRole(name, change, by)),

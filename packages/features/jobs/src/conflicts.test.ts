@@ -1,5 +1,6 @@
 import { describeResourceContract, type Variant } from "@pi-controller/feature/testing/resource-contract";
-import { deleteJob } from "./contract/index.ts";
+import { expect, it } from "vitest";
+import { deleteJob, getJob, submitJob } from "./contract/index.ts";
 import { JobMesh } from "./testing/job-mesh.ts";
 
 describeResourceContract("a schedule", async () => {
@@ -21,4 +22,18 @@ describeResourceContract("a schedule", async () => {
     },
     conflicts: (at) => mesh.scheduler(at).conflicts(mesh.node(at).signatures),
   };
+});
+
+it("a schedule's revision allows one save", async () => {
+  const mesh = await JobMesh.start(["a"]);
+  const job = { name: "nightly", placement: { kind: "all" }, schedule: { cron: "0 3 1 6 *" } } as const;
+  const save = (word: string, ifMatch: string[]) =>
+    mesh.call(submitJob, { ...job, command: ["echo", word] }, { context: { ifMatch } });
+  await save("one", ["none"]);
+  const read: string[] = [];
+  const tell = ({ revision }: { revision?: string }) => revision && read.push(revision);
+  await mesh.call(getJob, { id: "nightly" }, { context: { tell } });
+  await save("two", read);
+  for (const stale of [["none"], read])
+    await expect(save("three", stale)).rejects.toThrow("The job nightly has changed since you read it");
 });

@@ -79,6 +79,7 @@ export const getUser = procedure({
   returns: "The user",
   right: { verb: "get", resource: "users", name: "id" },
   errors: ["NOT_FOUND"],
+  isRevised: true,
   http: { method: "GET", path: `${users}/{id}` },
 });
 
@@ -94,6 +95,7 @@ export const updateUser = procedure({
   returns: "The changed user",
   right: { verb: "update", resource: "users", name: "id" },
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
+  isRevised: true,
   http: { method: "PUT", path: `${users}/{id}`, body: userChangeSchema },
 });
 

@@ -360,3 +360,10 @@ it("A change of a user keeps a reset that arrives during its password check", as
   await change(here, { displayName: "Bobby" });
   expect(await isPassword(secretOf(there))).toBe(true);
 });
+
+it("a user's revision allows one save", async () => {
+  const ifMatch = [here.users.revisionOf(bob)];
+  const save = (displayName: string) => here.users.change(bob, { displayName, ifMatch, password }, ada);
+  await save("Bob");
+  await expect(save("Robert")).rejects.toThrow("The user bob has changed since you read it");
+});

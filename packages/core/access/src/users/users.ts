@@ -1,3 +1,5 @@
+import { hash } from "node:crypto";
+import { type CallContext, requireRevision } from "@pi-controller/procedures";
 import { SerialQueue } from "@pi-controller/runtime";
 import {
   type Confirmation,
@@ -42,6 +44,8 @@ import {
   signerFrom,
   withOwnAuthority,
 } from "./user-rules.ts";
+
+type RevisedChange = Change & Pick<CallContext, "ifMatch">;
 
 export interface UsersComponents {
   readonly trust: Pick<Trust, "view" | "sign" | "publish" | "nextVersion" | "now">;
@@ -91,6 +95,12 @@ export class Users {
     return this.#viewOf(this.#require(id), acting);
   }
 
+  /** For entity tags. It covers only what a reader of the user may see. @throws MeshError NOT_FOUND */
+  revisionOf(id: string): string {
+    const { disabled, displayName, issuedAt, oidcSubject, roles } = this.#require(id);
+    return hash("sha256", JSON.stringify([disabled, displayName, issuedAt, oidcSubject, roles])).slice(0, 16);
+  }
+
   /** @throws MeshError ALREADY_EXISTS, INVALID_ARGUMENT (unknown role) */
   create(
     creation: Omit<UserCreation, "newPassword"> & { readonly newPassword: UserSecret },
@@ -123,8 +133,8 @@ export class Users {
     });
   }
 
-  /** @throws MeshError NOT_FOUND, FAILED_PRECONDITION when it would leave the mesh without an admin */
-  change(id: string, change: Change, acting: Acting): Promise<UserView> {
+  /** @throws MeshError NOT_FOUND, FAILED_PRECONDITION for a stale revision, or when it would leave the mesh without an admin */
+  change(id: string, change: RevisedChange, acting: Acting): Promise<UserView> {
     const { trust, keyring } = this.#components;
     return this.#inTurn(acting, async () => {
       this.#plan(id, change, acting);
@@ -187,9 +197,14 @@ export class Users {
   }
 
   /** Checks a change against the current state. @throws MeshError as `change` */
-  #plan(id: string, change: Change, acting: Acting): { readonly before: User; readonly changed: User } {
+  #plan(
+    id: string,
+    { ifMatch, ...change }: RevisedChange,
+    acting: Acting,
+  ): { readonly before: User; readonly changed: User } {
     const { trust } = this.#components;
     const before = this.#require(id);
+    requireRevision(this.revisionOf(id), `The user ${before.name}`, { ifMatch });
     const isOwnReset = change.newPassword !== undefined && id === acting.principal.userId;
     if (isOwnReset && factorOf(id, trust.view) !== undefined) {
       const message = "A reset would remove your second factor without a code: change your password instead";

@@ -48,7 +48,9 @@ export function jobProcedures(load: () => Promise<JobsApi>, hasJobs: () => boole
   return [
     implement(submitJob, async (request, call) => {
       const { controls, submissions } = await load();
-      return controls.localView(await submissions.submitRequest(request, call));
+      const job = await submissions.submitRequest(request, call);
+      call.tell?.({ revision: submissions.revisionOf(job.id) });
+      return controls.localView(job);
     }),
     implement(planJob, async (request, call) => {
       const { queries, submissions } = await load();
@@ -59,7 +61,11 @@ export function jobProcedures(load: () => Promise<JobsApi>, hasJobs: () => boole
       };
     }),
     implement(listJobs, async (input, call) => (await load()).queries.list(input, call)),
-    implement(getJob, async ({ id }, call) => (await load()).queries.get(id, call)),
+    implement(getJob, async ({ id }, call) => {
+      const { queries, submissions } = await load();
+      call.tell?.({ revision: submissions.revisionOf(id) });
+      return queries.get(id, call);
+    }),
     implement(listRuns, async (input, call) => (await load()).queries.runs(input, call)),
     implement(readRunOutput, async (input, call) => (await load()).queries.output(input, call)),
     implement(followJob, async (input, call) => (await load()).followers.follow(input, call)),

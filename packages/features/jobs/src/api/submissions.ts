@@ -1,7 +1,7 @@
 import { type Lineage, newWriter, nextLineage } from "@pi-controller/feature/lineage";
 import { signRecord } from "@pi-controller/feature/signing";
 import { ZoneFollowers } from "@pi-controller/feature/zone-followers";
-import { type CallContext, demand } from "@pi-controller/procedures";
+import { type CallContext, demand, requireRevision } from "@pi-controller/procedures";
 import { abortable } from "@pi-controller/runtime";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
@@ -102,6 +102,7 @@ export class Submissions {
       state: paused ? "paused" : "active",
       ...(spec.name !== undefined && jobKindOf(spec) === "once" && { isNamed: true }),
     };
+    this.#requireRevision(job, call);
     if (spec.inputs.length > 0)
       await this.#attachments().inputs.fetch(spec.inputs, new AbortController().signal);
     const secrets = Object.keys(values).length === 0 ? undefined : await this.#distribute(job, values, call);
@@ -109,6 +110,13 @@ export class Submissions {
     const needsLock = secrets !== undefined || spec.role !== undefined;
     const placed = isDirect && !needsLock ? await this.#launchDirectly(job, call) : undefined;
     return placed ?? this.#launch({ ...job, ...(secrets && { secrets }) }, call);
+  }
+
+  /** For entity tags. It is `none` unless the job is a schedule or service. */
+  revisionOf(id: string): string {
+    const job = this.#components.store.job(id);
+    const exists = job !== undefined && isStanding(job) && job.state !== "deleted";
+    return exists ? digestOf(job.signed.text).slice(0, 16) : "none";
   }
 
   /** Gives a schedule without a time zone that of the schedule that it replaces, or else the mesh's. */
@@ -305,8 +313,14 @@ export class Submissions {
 
   async #launch(definition: JobDefinition, call: CallContext): Promise<AcceptedJob> {
     const job = await this.#signFirst(definition, call);
+    // Another save may have arrived while the secrets were being sent.
+    this.#requireRevision(job, call);
     call.beginChange?.();
     return this.#dispatch(job, call.tell);
+  }
+
+  #requireRevision({ id }: JobDefinition, call: CallContext): void {
+    requireRevision(this.revisionOf(id), `The job ${id}`, call);
   }
 
   /** @returns undefined if no node can start the job now */

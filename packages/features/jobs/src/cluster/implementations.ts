@@ -1,5 +1,11 @@
 import type { ClusterAccess } from "@pi-controller/kube";
-import { type Answer, type CallContext, type Implementation, implement } from "@pi-controller/procedures";
+import {
+  type Answer,
+  type CallContext,
+  type Implementation,
+  implement,
+  requireRevision,
+} from "@pi-controller/procedures";
 import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
 import { fieldError, MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
@@ -48,6 +54,9 @@ type InMesh = <Input extends z.ZodObject, Output extends z.ZodType>(
   input: z.output<Input>,
   call: CallContext,
 ) => Promise<z.output<Output>>;
+
+/** The mesh keeps no record of a job in a cluster. */
+const NO_REVISION = "none";
 
 export function implementClusterJobs(
   mesh: readonly Implementation[],
@@ -120,6 +129,8 @@ function submitProcedures(components: ClusterJobsComponents, inMesh: InMesh): Im
         );
       }
       const id = standingNameOf(spec) ?? newId();
+      requireRevision(NO_REVISION, `The job ${id}`, call);
+      call.tell?.({ revision: NO_REVISION });
       return sendSigned(components, submitOnServer, { cluster, id, body: { spec, secrets } }, call);
     }),
     implement(planJob, async (request, call) => {
@@ -154,13 +165,17 @@ function standingNameOf(spec: JobSpec): string | undefined {
 function existingJobProcedures(components: ClusterJobsComponents, inMesh: InMesh): Implementation[] {
   const routed = <Input extends z.ZodObject & z.ZodType<{ readonly id: string }>, Output extends z.ZodType>(
     definition: ProcedureDefinition<Input, Output>,
-    inCluster: (job: ClusterJob, input: z.output<Input>) => Answer<Output> | Promise<Answer<Output>>,
+    inCluster: (
+      job: ClusterJob,
+      input: z.output<Input>,
+      call: CallContext,
+    ) => Answer<Output> | Promise<Answer<Output>>,
   ): Implementation =>
     implement(definition, (input, call) =>
       route<Answer<Output>>(input.id, {
         find: () => findInClusters(components, input.id, call),
         inMesh: () => inMesh(definition, input, call) as Promise<Answer<Output>>,
-        inCluster: (job) => inCluster(job, input),
+        inCluster: (job) => inCluster(job, input, call),
       }),
     );
   const change = (action: JobAction) => async (job: ClusterJob) => {
@@ -172,7 +187,10 @@ function existingJobProcedures(components: ClusterJobsComponents, inMesh: InMesh
     return job.refresh();
   };
   return [
-    routed(getJob, (job) => job.details),
+    routed(getJob, (job, _, { tell }) => {
+      tell?.({ revision: NO_REVISION });
+      return job.details;
+    }),
     routed(listRuns, (job, { limit, node }) => ({
       items: node === undefined ? job.runs.slice(0, limit) : [],
       unreachable: [],

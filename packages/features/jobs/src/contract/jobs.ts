@@ -78,6 +78,7 @@ export const submitJob = procedure({
   right: RUN_JOBS,
   changes: "configuration",
   errors: ["NOT_FOUND", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
+  isRevised: true,
   http: {
     method: "POST",
     path,
@@ -120,6 +121,7 @@ export const getJob = procedure({
   output: jobDetailsSchema,
   right: { verb: "get", resource: "jobs" },
   errors: ["NOT_FOUND"],
+  isRevised: true,
   http: { method: "GET", path: `${path}/{id}` },
 });
 

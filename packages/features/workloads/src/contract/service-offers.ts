@@ -83,6 +83,7 @@ export const setServiceOffer = procedure({
   right: { verb: "update", resource: "service-offers", name: "cluster" },
   changes: "configuration",
   errors: ["NOT_FOUND", "ALREADY_EXISTS", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED", "UNAVAILABLE"],
+  isRevised: true,
   http: { method: "PUT", path },
 });
 
@@ -95,5 +96,6 @@ export const deleteServiceOffer = procedure({
   right: { verb: "delete", resource: "service-offers", name: "cluster" },
   changes: "configuration",
   effect: "write",
+  isRevised: true,
   http: { method: "DELETE", path },
 });

@@ -49,3 +49,17 @@ it("a lost offer is not restored if another offer has taken its name", async () 
     code: "ALREADY_EXISTS",
   });
 });
+
+it("an offer's revision allows one save", async () => {
+  const { mesh } = await start();
+  const told: string[] = [];
+  const save = (toName: string, ifMatch: string[]) => {
+    const tell = ({ revision }: { revision?: string }) => revision && told.push(revision);
+    return mesh.call(setServiceOffer, { ...DB, toName }, { context: { ifMatch, tell } });
+  };
+  await save("one", ["none"]);
+  const first = [...told];
+  await save("two", first);
+  for (const stale of [["none"], first])
+    await expect(save("three", stale)).rejects.toThrow("The offer has changed since you read it");
+});

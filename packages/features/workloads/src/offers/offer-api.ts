@@ -59,12 +59,16 @@ export class OfferApi {
     };
     const key = keyOfIdentity(request);
     return this.#changes.run(async () => {
+      store.records.requireRevision(key, "The offer", call);
       const current = store.get(key);
       // A new version would interrupt the traffic until both clusters have reported on it.
-      if (current !== undefined && isDeepStrictEqual({ ...current, ...content }, current))
+      if (current !== undefined && isDeepStrictEqual({ ...current, ...content }, current)) {
+        call.tell?.({ revision: store.records.revisionWith(current) });
         return this.#describe(current);
+      }
       this.#requireRoom(key, content);
       const offer = await this.#write(key, content, call);
+      call.tell?.({ revision: store.records.revisionWith(offer) });
       events.emit("workloads.offer.set", {
         node: nodes.self,
         data: { ...eventDataOf(offer), by: offer.updatedBy },
@@ -87,6 +91,7 @@ export class OfferApi {
           "NOT_FOUND",
           `Cluster ${cluster} does not offer ${namespace}/${service} in cluster ${to}`,
         );
+      store.records.requireRevision(key, "The offer", call);
       const { network, source, target } = current;
       const offer = await this.#write(key, { source, target, network, isWithdrawn: true }, call);
       events.emit("workloads.offer.deleted", {

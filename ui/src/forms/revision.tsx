@@ -59,3 +59,22 @@ function isStale(error: unknown): boolean {
   if (!(error instanceof MeshError) || error.code !== "FAILED_PRECONDITION") return false;
   return error.details.fields?.some(({ field }) => field === REVISION_FIELD) === true;
 }
+
+/**
+ * For a form that creates a resource through a route that would also replace one. If the name is taken, the first save is
+ * refused, and saving again replaces the resource.
+ *
+ * @param noun such as "This offer"
+ */
+export function useCreatingSave(noun: string) {
+  const warnedOf = useRef<string | null>(null);
+  return async <Result,>(name: string, send: (options: { readonly ifMatch?: string }) => Promise<Result>) => {
+    try {
+      return await send(warnedOf.current === name ? {} : { ifMatch: "none" });
+    } catch (error) {
+      if (!isStale(error)) throw error;
+      warnedOf.current = name;
+      throw new MeshError("FAILED_PRECONDITION", `${noun} already exists. Save again to replace it`);
+    }
+  };
+}

@@ -16,6 +16,7 @@ import {
 } from "../forms/fields.tsx";
 import { Form } from "../forms/form.tsx";
 import { NameField } from "../forms/name-field.tsx";
+import { useCreatingSave } from "../forms/revision.tsx";
 import { navigate } from "../route/location.ts";
 import { useNodes } from "../session/session-context.ts";
 import { TimeZoneField } from "../time-zone/time-zone-field.tsx";
@@ -44,6 +45,7 @@ const actions = { once: "Run job", schedule: "Create schedule", service: "Start 
 
 export function CreateJobPage() {
   const client = useClient();
+  const create = useCreatingSave("A schedule or service of this name");
   const [typed, , onChange] = useDraft<JobDraft>(() => ({ ...emptyDraft(""), program: "script" }));
   const defaultTimeZone = useDefaultTimeZone();
   const draft = useMemo(
@@ -54,7 +56,10 @@ export function CreateJobPage() {
   const submit = async () => {
     const secrets = draft.secrets.trim() === "" ? undefined : variablesOf("secrets", draft.secrets);
     const request = followsMesh ? jobWithoutTimeZone(specOf(draft)) : specOf(draft);
-    navigate(jobPath((await client.call(submitJob, { ...request, secrets })).id));
+    const job = await create(draft.name, (options) =>
+      client.call(submitJob, { ...request, secrets }, options),
+    );
+    navigate(jobPath(job.id));
   };
   return (
     <>

@@ -1,10 +1,11 @@
-import { clearLocation, getLocation, setLocation } from "@pi-controller/nodes/contract";
+import { clearLocation, getLocation, type LocationView, setLocation } from "@pi-controller/nodes/contract";
 import { locationText } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
 import { useClient, useMay } from "../context.ts";
 import { FormDialog } from "../forms/form.tsx";
+import { useRevisedSave, WithLatest } from "../forms/revision.tsx";
 import { useSession } from "../session/session-context.ts";
 import { LocationField } from "./location-field.tsx";
 import { SunCheck } from "./sun-check.tsx";
@@ -12,18 +13,12 @@ import { useMeshLocation } from "./use-location.ts";
 
 /** Shows the mesh's location, and lets admins change or remove it. */
 export function LocationPanel() {
-  const client = useClient();
   const { lost } = useSession();
   const mayChange = useMay()("update", "mesh");
   const loaded = useMeshLocation();
-  const [typed, setTyped] = useState<string | null>(null);
+  const [isOpen, setOpen] = useState(false);
+  const close = () => setOpen(false);
   const current = loaded.value?.location ?? null;
-  const isRemoval = current !== null && typed?.trim() === "";
-  const save = async (location: string) => {
-    if (!isRemoval) return client.call(setLocation, { location });
-    await client.call(clearLocation, {});
-    return client.call(getLocation, {});
-  };
   return (
     <section class="panel" aria-label="Location">
       <div class="panel-title">
@@ -32,7 +27,7 @@ export function LocationPanel() {
           <Button
             text={current === null ? "Set location" : "Change location"}
             disabled={lost.value || loaded.value === null}
-            onClick={() => setTyped(current === null ? "" : locationText(current))}
+            onClick={() => setOpen(true)}
           />
         )}
       </div>
@@ -52,19 +47,45 @@ export function LocationPanel() {
           )
         }
       </LoadedContent>
-      {typed !== null && loaded.value !== null && (
-        <FormDialog
-          title="Set the location"
-          manual="guides/time"
-          action={isRemoval ? "Remove location" : "Save"}
-          busyText="Saving…"
-          onSubmit={() => save(typed)}
-          onDone={(result) => loaded.replace(result)}
-          onClose={() => setTyped(null)}
-        >
-          <LocationField value={typed} onChange={setTyped} mesh={loaded.value} />
-        </FormDialog>
+      {isOpen && (
+        <WithLatest load={(peer, call) => peer.callWithRevision(getLocation, {}, call)} onClose={close}>
+          {(present, revision) => (
+            <LocationDialog present={present} revision={revision} onSet={loaded.replace} onClose={close} />
+          )}
+        </WithLatest>
       )}
     </section>
+  );
+}
+
+interface DialogProperties {
+  readonly present: LocationView;
+  readonly revision: string | null;
+  readonly onSet: (view: LocationView) => void;
+  readonly onClose: () => void;
+}
+
+function LocationDialog({ present, revision, onSet, onClose }: DialogProperties) {
+  const client = useClient();
+  const revised = useRevisedSave(revision);
+  const [typed, setTyped] = useState(present.location === null ? "" : locationText(present.location));
+  const isRemoval = present.location !== null && typed.trim() === "";
+  const save = async (location: string) => {
+    if (!isRemoval) return revised((options) => client.call(setLocation, { location }, options));
+    await revised((options) => client.call(clearLocation, {}, options));
+    return client.call(getLocation, {});
+  };
+  return (
+    <FormDialog
+      title="Set the location"
+      manual="guides/time"
+      action={isRemoval ? "Remove location" : "Save"}
+      busyText="Saving…"
+      onSubmit={() => save(typed)}
+      onDone={onSet}
+      onClose={onClose}
+    >
+      <LocationField value={typed} onChange={setTyped} mesh={present} />
+    </FormDialog>
   );
 }

@@ -10,6 +10,7 @@ import { useClient } from "../context.ts";
 import { ALL, choicesOf, Field, MultilineField, SelectField, useDraft } from "../forms/fields.tsx";
 import { filledIn, numberIn } from "../forms/filled-in.ts";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import { useRevisedSave } from "../forms/revision.tsx";
 
 const transports = choicesOf({ tls: "TLS", tcp: "TCP, not encrypted" });
 const framings = choicesOf({ "octet-counting": "Octet counting", newline: "One message per line" });
@@ -20,10 +21,12 @@ const priorityChoices = [
 
 interface Properties extends DialogCallbacks {
   readonly settings: ForwardingSettings | null;
+  readonly revision: string | null;
 }
 
-export function ForwardingDialog({ settings, ...callbacks }: Properties) {
+export function ForwardingDialog({ settings, revision, ...callbacks }: Properties) {
   const client = useClient();
+  const revised = useRevisedSave(revision);
   const [draft, field] = useDraft({
     host: settings?.host ?? "",
     port: String(settings?.port ?? ""),
@@ -47,7 +50,8 @@ export function ForwardingDialog({ settings, ...callbacks }: Properties) {
       priority,
       units: units.length > 0 ? units : null,
     });
-    return client.call(setForwarding, parseInput(setForwarding.input, input, "settings"));
+    const wanted = parseInput(setForwarding.input, input, "settings");
+    return revised((options) => client.call(setForwarding, wanted, options));
   };
   return (
     <FormDialog

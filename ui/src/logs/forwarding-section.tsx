@@ -15,6 +15,7 @@ import { Facts, Section } from "../components/panel.tsx";
 import { Ago } from "../components/time.tsx";
 import { useClient, useMay } from "../context.ts";
 import { FormDialog } from "../forms/form.tsx";
+import { WithLatest } from "../forms/revision.tsx";
 import { useChanges, useLoaded } from "../session/session-context.ts";
 import { ForwardingDialog } from "./forwarding-dialog.tsx";
 
@@ -67,7 +68,16 @@ export function ForwardingSection() {
         </LoadedContent>
       </Section>
       {settings !== null && <NodeStates key={JSON.stringify(settings)} refresh={refresh} />}
-      {dialog === "edit" && <ForwardingDialog settings={settings} {...callbacks} />}
+      {dialog === "edit" && (
+        <WithLatest
+          load={(peer, call) => peer.callWithRevision(getForwarding, {}, call)}
+          onClose={callbacks.onClose}
+        >
+          {(latest, revision) => (
+            <ForwardingDialog settings={latest.settings} revision={revision} {...callbacks} />
+          )}
+        </WithLatest>
+      )}
       {dialog === "disable" && (
         <FormDialog
           title="Turn off log forwarding"

@@ -12,6 +12,7 @@ import { List } from "../components/panel.tsx";
 import { useClient, useMay } from "../context.ts";
 import { Field, useDraft } from "../forms/fields.tsx";
 import { FormDialog } from "../forms/form.tsx";
+import { useRevisedSave, WithLatest } from "../forms/revision.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { useLoaded, useNameOf, useSession } from "../session/session-context.ts";
 import { useTimeout } from "../time/page-clock.ts";
@@ -32,6 +33,7 @@ export function AddressPanel() {
   const isSettling = loaded.value?.nodes.some(({ state }) => state === "unknown") === true;
   useTimeout(loaded.reload, isSettling ? RETRY_MS : null, [loaded.value]);
   const [isOpen, setOpen] = useState(false);
+  const close = () => setOpen(false);
   const remove = () => submission.run(() => client.call(removeMeshAddress, {}));
   const address = loaded.value?.address ?? null;
   return (
@@ -53,7 +55,16 @@ export function AddressPanel() {
       <SubmissionError of={submission} />
       <LoadedContent loaded={loaded}>{(value) => <Nodes value={value} />}</LoadedContent>
       {isOpen && (
-        <AddressDialog present={address ?? ""} onSet={loaded.replace} onClose={() => setOpen(false)} />
+        <WithLatest load={(peer, call) => peer.callWithRevision(getMeshAddress, {}, call)} onClose={close}>
+          {(latest, revision) => (
+            <AddressDialog
+              present={latest.address ?? ""}
+              revision={revision}
+              onSet={loaded.replace}
+              onClose={close}
+            />
+          )}
+        </WithLatest>
       )}
     </section>
   );
@@ -86,12 +97,14 @@ function Nodes({ value: { address, nodes } }: { readonly value: MeshAddress }) {
 
 interface DialogProperties {
   readonly present: string;
+  readonly revision: string | null;
   readonly onSet: (value: MeshAddress) => void;
   readonly onClose: () => void;
 }
 
-function AddressDialog({ present, onSet, onClose }: DialogProperties) {
+function AddressDialog({ present, revision, onSet, onClose }: DialogProperties) {
   const client = useClient();
+  const revised = useRevisedSave(revision);
   const [{ address }, field] = useDraft({ address: present });
   return (
     <FormDialog
@@ -100,7 +113,11 @@ function AddressDialog({ present, onSet, onClose }: DialogProperties) {
       action="Save"
       busyText="Checking that it is free…"
       disabled={address.trim() === ""}
-      onSubmit={() => client.call(setMeshAddress, { address: address.trim() }, CHECKED)}
+      onSubmit={() =>
+        revised((options) =>
+          client.call(setMeshAddress, { address: address.trim() }, { ...CHECKED, ...options }),
+        )
+      }
       onDone={onSet}
       onClose={onClose}
     >

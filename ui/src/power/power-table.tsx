@@ -14,6 +14,7 @@ import { NodeName } from "../components/node-name.tsx";
 import { useClient, useMay } from "../context.ts";
 import { Checkbox, Field } from "../forms/fields.tsx";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import { useCreatingSave } from "../forms/revision.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 
 const badgeLooks: Readonly<Record<PowerState, MembershipState>> = {
@@ -95,13 +96,16 @@ function PowerBadge({ state }: { readonly state: PowerState }) {
 
 function ProtectDialog({ node, ...callbacks }: DialogCallbacks & { readonly node: NodePower }) {
   const client = useClient();
+  const create = useCreatingSave(`A protection of ${node.name}`);
   const [reason, setReason] = useState("");
   return (
     <FormDialog
       title={`Protect ${node.name}`}
       action="Protect"
       busyText="Protecting…"
-      onSubmit={() => client.call(protectNode, { node: node.id, reason })}
+      onSubmit={() =>
+        create(node.id, (options) => client.call(protectNode, { node: node.id, reason }, options))
+      }
       {...callbacks}
     >
       <p>Restarts and shutdowns from this page will skip it. You can still restart it from its own page.</p>

@@ -3,6 +3,7 @@ import { useClient } from "../context.ts";
 import { asChoices, Field, SelectField, useDraft } from "../forms/fields.tsx";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { NameField } from "../forms/name-field.tsx";
+import { useCreatingSave } from "../forms/revision.tsx";
 
 interface Properties extends DialogCallbacks {
   readonly cluster: string;
@@ -12,6 +13,7 @@ interface Properties extends DialogCallbacks {
 
 export function ServiceOfferDialog({ cluster, targets, ...dialog }: Properties) {
   const client = useClient();
+  const create = useCreatingSave("This offer");
   const [draft, field] = useDraft({
     namespace: "default",
     service: "",
@@ -21,16 +23,17 @@ export function ServiceOfferDialog({ cluster, targets, ...dialog }: Properties) 
     network: "",
   });
   const [namespace, service] = [draft.namespace.trim(), draft.service.trim()];
+  const offer = {
+    cluster,
+    namespace,
+    service,
+    to: draft.to,
+    toNamespace: draft.toNamespace.trim() || undefined,
+    toName: draft.toName.trim() || undefined,
+    network: draft.network.trim() || undefined,
+  };
   const submit = () =>
-    client.call(setServiceOffer, {
-      cluster,
-      namespace,
-      service,
-      to: draft.to,
-      toNamespace: draft.toNamespace.trim() || undefined,
-      toName: draft.toName.trim() || undefined,
-      network: draft.network.trim() || undefined,
-    });
+    create(`${namespace}/${service}/${draft.to}`, (options) => client.call(setServiceOffer, offer, options));
   return (
     <FormDialog
       {...dialog}

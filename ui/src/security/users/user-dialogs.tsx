@@ -1,4 +1,4 @@
-import { createUser, listRoles, updateUser } from "@pi-controller/access/contract";
+import { createUser, getUser, listRoles, updateUser } from "@pi-controller/access/contract";
 import {
   displayNameSchema,
   joinRules,
@@ -16,6 +16,7 @@ import { filledIn } from "../../forms/filled-in.ts";
 import { CONFIRMED, type DialogCallbacks, PasswordDialog } from "../../forms/form.tsx";
 import { NameField } from "../../forms/name-field.tsx";
 import { NewPassword, newPasswordProblem } from "../../forms/new-password.tsx";
+import { useRevisedSave, WithLatest } from "../../forms/revision.tsx";
 import { useProblems } from "../../forms/submission.tsx";
 import { useLoaded } from "../../session/session-context.ts";
 
@@ -74,8 +75,21 @@ interface ChangeUserProperties extends DialogCallbacks {
 }
 
 /** Edits a user's roles, disables their login, or resets their password. */
-export function ChangeUserDialog({ user, ...dialog }: ChangeUserProperties) {
+export function ChangeUserDialog({ user: { id }, ...dialog }: ChangeUserProperties) {
+  return (
+    <WithLatest load={(peer, call) => peer.callWithRevision(getUser, { id }, call)} onClose={dialog.onClose}>
+      {(user, revision) => <ChangeUserForm user={user} revision={revision} {...dialog} />}
+    </WithLatest>
+  );
+}
+
+function ChangeUserForm({
+  user,
+  revision,
+  ...dialog
+}: ChangeUserProperties & { readonly revision: string | null }) {
   const client = useClient();
+  const revised = useRevisedSave(revision);
   const provider = useIdentity().status.value?.oidc ?? null;
   const [draft, field, setDraft] = useDraft<Omit<UserDraft, "newPassword">>({
     displayName: user.displayName ?? "",
@@ -88,7 +102,9 @@ export function ChangeUserDialog({ user, ...dialog }: ChangeUserProperties) {
   const changes = changesOf(user, { ...draft, newPassword: resetting ? entry.password : "" });
   const save = async (password: string) => {
     const change = parseInput(userChangeSchema, { ...changes, password }, "change");
-    await client.call(updateUser, { ...change, id: user.id }, CONFIRMED);
+    await revised((options) =>
+      client.call(updateUser, { ...change, id: user.id }, { ...CONFIRMED, ...options }),
+    );
   };
   return (
     <PasswordDialog

@@ -1,6 +1,7 @@
 import { standardTimeOfDay, withStandardMidnight } from "@pi-controller/schema";
 import {
   describeWindow,
+  listDebianUpdates,
   scheduleDebianUpdates,
   UNATTENDED_RESTART_WARNING,
   type UpdateWindowView,
@@ -15,6 +16,7 @@ import { FromNow } from "../../components/time.tsx";
 import { useClient } from "../../context.ts";
 import { Checkbox, Field, SelectField, toggledIn, useDraft } from "../../forms/fields.tsx";
 import { CONFIRMED, type DialogCallbacks, PasswordDialog } from "../../forms/form.tsx";
+import { useRevisedSave, WithLatest } from "../../forms/revision.tsx";
 import { SubmissionError, useSubmission } from "../../forms/submission.tsx";
 import { useSession } from "../../session/session-context.ts";
 import { TimeZoneField } from "../../time-zone/time-zone-field.tsx";
@@ -32,6 +34,7 @@ export function UpdateWindowSection({ window, mayChange, onChange }: Properties)
   const { lost } = useSession();
   const removal = useSubmission(onChange);
   const [isOpen, setOpen] = useState(false);
+  const close = () => setOpen(false);
   const remove = () => void removal.run(() => client.call(unscheduleDebianUpdates, {}));
   return (
     <>
@@ -63,7 +66,13 @@ export function UpdateWindowSection({ window, mayChange, onChange }: Properties)
           )}
         </div>
       )}
-      {isOpen && <WindowDialog window={window} onDone={onChange} onClose={() => setOpen(false)} />}
+      {isOpen && (
+        <WithLatest load={(peer, call) => peer.callWithRevision(listDebianUpdates, {}, call)} onClose={close}>
+          {(latest, revision) => (
+            <WindowDialog window={latest.window} revision={revision} onDone={onChange} onClose={close} />
+          )}
+        </WithLatest>
+      )}
     </>
   );
 }
@@ -79,8 +88,13 @@ const DAY_NAMES: Readonly<Record<WindowDay, string>> = {
 };
 const LENGTHS = Array.from({ length: 8 }, (_, index) => [String(index + 1), `${index + 1} h`] as const);
 
-function WindowDialog({ window, ...dialog }: DialogCallbacks & Pick<Properties, "window">) {
+interface DialogProperties extends DialogCallbacks, Pick<Properties, "window"> {
+  readonly revision: string | null;
+}
+
+function WindowDialog({ window, revision, ...dialog }: DialogProperties) {
   const client = useClient();
+  const revised = useRevisedSave(revision);
   const [days, setDays] = useState<readonly string[]>(window?.days ?? ["sun"]);
   const [draft, field] = useDraft({
     at: window?.at ?? "03:00",
@@ -106,7 +120,11 @@ function WindowDialog({ window, ...dialog }: DialogCallbacks & Pick<Properties, 
       action="Save"
       busyText="Saving…"
       disabled={days.length === 0}
-      onSubmit={(password) => client.call(scheduleDebianUpdates, { ...wanted, password }, CONFIRMED)}
+      onSubmit={(password) =>
+        revised((options) =>
+          client.call(scheduleDebianUpdates, { ...wanted, password }, { ...CONFIRMED, ...options }),
+        )
+      }
       {...dialog}
     >
       <p>

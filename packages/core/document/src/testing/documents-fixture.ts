@@ -147,9 +147,18 @@ export function guidOf(peer: Peer, node: Peer = peer): string | undefined {
 
 /** The number of authors in the stored mesh document. */
 export function authorsOf(peer: Peer): number {
+  return Y.decodeStateVector(Y.encodeStateVector(storedMeshOf(peer))).size;
+}
+
+/** The size of the stored mesh document once its log has been compacted. */
+export function snapshotBytesOf(peer: Peer): number {
+  return Y.encodeStateAsUpdate(storedMeshOf(peer)).length;
+}
+
+function storedMeshOf(peer: Peer): Y.Doc {
   const doc = new Y.Doc();
   for (const entry of peer.disk.logs.get("mesh") ?? []) Y.applyUpdate(doc, entry);
-  return Y.decodeStateVector(Y.encodeStateVector(doc)).size;
+  return doc;
 }
 
 function recordingLogger(log: LogLine[]): Logger {

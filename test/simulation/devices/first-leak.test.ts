@@ -89,4 +89,5 @@ async function bridgeOutage(home: Home): Promise<void> {
   home.broker.publish(BRIDGE, "offline");
   await home.run(10_000);
   home.broker.publish(BRIDGE, "online");
+  home.broker.publish(TOPIC, { water_leak: true, contact: false, linkquality: null });
 }

@@ -180,16 +180,19 @@ export class DeviceWatch {
 
   /** Lets a reported alarm count as a change, although the value before it is unknown or out of date. */
   #noteAlarm(value: number): void {
-    const { info } = this.#input;
     const isFirstAlarm = this.#isFirstAlarm(value);
-    if (isFirstAlarm) this.trigger.assumePrevious(1 - value);
-    if (info?.kind !== "contact" || info.mqtt !== true || !detectsDanger(info)) return;
-    // Such a detector dates an alarm anew if it reports it after an outage.
-    const { changedAt } = this.#components.devices.stateOf(info.name);
-    const isNew = changedAt !== undefined && changedAt !== this.#changedAt;
     const isWatched = isFirstAlarm || this.#waitingSinceMs === undefined;
-    this.#changedAt = changedAt;
-    if (value === 1 && isNew && isWatched) this.trigger.assumeEnded();
+    if (isFirstAlarm) this.trigger.assumePrevious(1 - value);
+    if (this.#takeNewChange() && value === 1 && isWatched) this.trigger.assumeEnded();
+  }
+
+  /** A detector of danger on MQTT gives an alarm a new `changedAt` if it reports it again after an outage. */
+  #takeNewChange(): boolean {
+    const { info } = this.#input;
+    if (info?.kind !== "contact" || info.mqtt !== true || !detectsDanger(info)) return false;
+    const before = this.#changedAt;
+    this.#changedAt = this.#components.devices.stateOf(info.name).changedAt;
+    return this.#changedAt !== undefined && this.#changedAt !== before;
   }
 
   /** Whether a first value is an alarm that was reported while the rule ran. A leak sensor sleeps until it gets wet. */

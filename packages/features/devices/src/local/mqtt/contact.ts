@@ -40,6 +40,8 @@ export class MqttContact implements MqttConnection {
   /** Whether its bridge went down before it could save that state. */
   #isCacheBehind = false;
   #hasWoken = false;
+  /** Set from a start or an outage until it reports live. A replay does not rule out a change in between. */
+  #mayHaveChangedUnseen = true;
 
   constructor(components: ConnectionComponents, { settings }: DeviceRecord) {
     this.#components = components;
@@ -115,16 +117,17 @@ export class MqttContact implements MqttConnection {
     // A real alarm can look like a bridge's replay. It is sent only once, so missing it is worse than acting on a cached state.
     const mayBeLive = isAlarm && origin !== "measurement" && !message.isOld && !this.#isCacheBehind;
     if (isClosed === undefined) this.#onOtherWord(word);
-    else if (isLive || mayBeLive) this.#onMeasurement(Number(isClosed), isLive && isAlarm);
+    else if (isLive || mayBeLive)
+      this.#onMeasurement(Number(isClosed), isLive && isAlarm && this.#mayHaveChangedUnseen);
     else this.#onEarlierState(Number(isClosed));
+    this.#mayHaveChangedUnseen &&= !isLive;
     this.#show();
   }
 
-  #onMeasurement(closed: number, isLiveAlarm: boolean): void {
+  /** @param isNewAlarm it counts even if the state is the same, because the alarm may have ended and begun again */
+  #onMeasurement(closed: number, isNewAlarm: boolean): void {
     const { clock, now } = this.#components;
     const before = this.#state?.values["closed"];
-    // An alarm may have ended and begun again while the detector was out of reach.
-    const isNewAlarm = isLiveAlarm && (before === undefined || this.#warning === UNCONFIRMED);
     this.#warning = undefined;
     this.#isCacheBehind = false;
     if (closed === before && !isNewAlarm) return;
@@ -152,6 +155,7 @@ export class MqttContact implements MqttConnection {
   #onStatus(): void {
     const { dialect, hasBroker, outage } = this.endpoint;
     if (outage !== undefined && this.#state?.status === "ok") this.#warning = UNCONFIRMED;
+    this.#mayHaveChangedUnseen ||= outage !== undefined;
     // While this node hears nothing, a cache may get ahead of it.
     if (!hasBroker) [this.#changedMs, this.#isCacheBehind] = [-Infinity, false];
     else if (outage !== undefined && dialect.bridge !== undefined)

@@ -130,10 +130,10 @@ export class TrackedCollection<
   async conflicts(): Promise<Conflict[]> {
     const conflicts: Conflict[] = [];
     for (const lost of await this.#lostEdits()) {
-      const current = this.#mesh.collection(this.#options.collection).get(lost.key) ?? null;
-      if (this.#hasSameContent(lost.record, current)) continue;
-      if (current === null || (await this.get(lost.key)) === current)
-        conflicts.push(this.#conflictOf(lost, current));
+      const stored = this.#mesh.collection(this.#options.collection).get(lost.key) ?? null;
+      // A winner whose signature has lapsed leaves the setting unset.
+      const current = stored !== null && (await this.get(lost.key)) === stored ? stored : null;
+      if (!this.#hasSameContent(lost.record, current)) conflicts.push(this.#conflictOf(lost, current));
     }
     return conflicts;
   }
@@ -161,6 +161,10 @@ export class TrackedCollection<
   /** Without a note, a renewal that overwrites a concurrent edit would look like an edit through release 0.3.0. */
   protected override storeRenewed(key: string, record: Stored): Promise<void> {
     return this.#mesh.transact((transaction) => {
+      // Its note would hide that concurrent edits have yet to be merged, and the winner may be another record.
+      this.#merge(transaction, key);
+      if (this.#revisionOf(transaction.get(this.#options.collection, key)) !== this.#revisionOf(record))
+        return;
       transaction.put(this.#options.collection, key, record);
       this.#addNote(transaction, { id: newWriter(this.#components.random), key, version: null, record });
     });
@@ -181,7 +185,7 @@ export class TrackedCollection<
       const latest = Math.min(edits[0]?.version ?? 0, Math.floor(now()) + MAX_VERSION_LEAD);
       const version = editVersion(latest, now(), isCautious?.(record ?? undefined) ?? false);
       // Until they are merged, the user may have seen the loser of two edits. The winner then becomes the lost edit.
-      const hasSeenWinner = !this.#isWrittenByAny(before, unseen(notes));
+      const hasSeenWinner = !this.#isWrittenByAny(before, latestWrites(notes));
       for (const edit of edits) {
         const isRepeated = [before, record].some((each) => this.#hasSameContent(edit.record, each));
         if (isRepeated || edit.version >= version || (hasSeenWinner && edit === edits[0]))
@@ -204,7 +208,7 @@ export class TrackedCollection<
     const [winner] = ranked(notes);
     if (winner === undefined || !this.#needsMerge(notes)) return;
     const { record } = winner;
-    const concurrent = unseen(notes);
+    const concurrent = latestWrites(notes);
     const stored = transaction.get(collection, key) ?? null;
     // A record that no note accounts for is an edit through release 0.3.0, which stands.
     if (this.#isWrittenByAny(stored, concurrent) && !this.#isWrittenByAny(stored, [winner])) {
@@ -217,7 +221,7 @@ export class TrackedCollection<
   }
 
   #needsMerge(notes: readonly Note<Stored>[]): boolean {
-    const revisions = new Set(unseen(notes).map(({ record }) => this.#revisionOf(record)));
+    const revisions = new Set(latestWrites(notes).map(({ record }) => this.#revisionOf(record)));
     return revisions.size > 1 && ranked(notes).length > 0;
   }
 
@@ -330,8 +334,8 @@ function ranked<Stored>(notes: readonly Note<Stored>[]): (Note<Stored> & { reado
     .sort((one, other) => other.version - one.version || (one.id < other.id ? 1 : -1));
 }
 
-/** The latest writes. There are several if they were concurrent. */
-function unseen<Stored>(notes: readonly Note<Stored>[]): Note<Stored>[] {
+/** There are several if they were concurrent. */
+function latestWrites<Stored>(notes: readonly Note<Stored>[]): Note<Stored>[] {
   const seen = new Set(notes.flatMap((note) => note.seen));
   return notes.filter(({ id }) => !seen.has(id));
 }

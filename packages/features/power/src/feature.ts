@@ -96,7 +96,7 @@ export function powerFeature(context: FeatureContext<typeof manifest>, ports: Po
       implement(protectNode, ({ node, reason }, call) =>
         protections.put({ node: roster.get(node).value.id, reason }, call),
       ),
-      implement(unprotectNode, ({ node }) => protections.delete(node)),
+      implement(unprotectNode, ({ node }, call) => protections.delete(node, call)),
       implementInspect({ ...context, ...ports, bootId: root.bootId, shutdownBlocker: root.shutdownBlocker }),
     ],
     actions: powerSteps(stepComponents),

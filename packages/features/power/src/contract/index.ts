@@ -138,6 +138,7 @@ export const unprotectNode = procedure({
   summary: "Let restarts and shutdowns include a node again",
   input: z.strictObject({ node: nodeIdSchema.describe("The protected node") }),
   output: z.null(),
+  isRevised: true,
   right: { verb: "update", resource: "power" },
   changes: "configuration",
   http: { method: "DELETE", path: `${path}/protections/{node}` },

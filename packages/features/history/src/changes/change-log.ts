@@ -16,7 +16,7 @@ const URGENT_BURST_PAGES = 24;
 const URGENT_DELAY_MS = 1_000;
 /** For each device. It is about as many as fit into a page. */
 const MAX_UNSAVED = 1_000;
-/** Few enough that none has to be left out. */
+/** Few enough changes to fit into one page. */
 const COPIED_PER_PAGE = 250;
 /** Changes within one millisecond are dated up to this far ahead. */
 export const MAX_SPREAD_MS = 1_000;

@@ -23,7 +23,7 @@ export interface FormerPlaces {
 export interface MovesComponents
   extends Pick<MeshContext, "clock" | "logger" | "membership" | "network" | "random"> {
   readonly changes: ChangeLog;
-  readonly devices: Pick<Devices, "observe">;
+  readonly devices: Pick<Devices, "get" | "observe">;
   readonly formerPlaces: FormerPlaces | undefined;
   readonly history: LocalHistory;
 }

@@ -75,6 +75,21 @@ describe("the history of a moved device", () => {
     expect((await present.changes.find("water", ALL))?.entries.toReversed()).toEqual(entries);
   });
 
+  it("does not stay under the former name of a renamed device", async () => {
+    const node = await new TestNode().start({ meter: [COUNT] });
+    for (const count of [0, 5]) node.set("meter", { count });
+    await node.pass(20);
+    node.history.recorder.define("meter", []);
+    const place = { node: "here", name: "meter", untilMs: node.clock.now() };
+    const membership = { all: () => ["here"], stateOf: () => "alive", capabilitiesOf: () => undefined };
+    const components = { ...node, membership, network: { self: "here" }, devices: new Map() };
+    await fetchAll(components as unknown as MovesComponents, {
+      list: () => [{ device: "water", place }],
+      forget: async () => {},
+    });
+    expect([await node.values("water", { step: "1h" }), await node.values("meter")]).toEqual([[5], []]);
+  });
+
   it("waits for a node that is down, but not for one that was removed", async () => {
     const { fetch, forgotten, place } = await moved();
     await fetch("dead");

@@ -1,4 +1,4 @@
-// Copies one device's history from its former node or name. That copy stays, as the history of a former device.
+// Copies one device's history from its former node or name. A former node keeps its copy, as the history of a former device.
 import { deviceNameSchema } from "@pi-controller/device-model";
 import { answerRequest, askPeer, type PeerOutput, peerMethod } from "@pi-controller/mesh";
 import { isGone, lacksCapability, whileAlive } from "@pi-controller/procedures";
@@ -44,7 +44,9 @@ export function fetchAll(components: MovesComponents, formerPlaces: FormerPlaces
   return attemptEach(formerPlaces.list(), async ({ device, place }) => {
     if (membership.all().includes(place.node)) {
       if (isGone(membership, place.node) || lacksCapability(membership, place.node, "device-changes")) return;
-      await store(components, device, await fetchSeries(components, place));
+      const series = await fetchSeries(components, place);
+      await store(components, device, series);
+      if (place.node === components.network.self) await eraseOriginal(components, place.name, series);
     }
     await formerPlaces.forget(device, place);
   });
@@ -94,6 +96,17 @@ async function store({ changes, history }: MovesComponents, device: string, seri
     );
   await history.takeIn({ minutes: byColumn(MINUTES, "minutes"), hours: byColumn(HOURS, "hours") });
   await changes.takeIn(device, series.changes);
+}
+
+/** Otherwise the next device of the former name would continue this one's history, as after a swap of names. */
+async function eraseOriginal(
+  { changes, devices, history }: MovesComponents,
+  name: string,
+  copied: Series,
+): Promise<void> {
+  if (devices.get(name) !== undefined) return;
+  if (copied.channels.length < MAX_CHANNELS) await history.erase(name);
+  if (copied.changes.length < MAX_CHANGES) await changes.erase(name);
 }
 
 function spanOf(tier: Tier, untilMs: number): Span {

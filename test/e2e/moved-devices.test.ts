@@ -86,7 +86,7 @@ describe.skipIf(skipWithout(capabilities.browser))("devices", () => {
     const rules = [{ verbs: ["get"], resources: ["devices"], names: ["pond"] }];
     await send("PUT", "roles/anglers", { rules, password });
     const asKim = sendWith(house, await logIn(house, await addUser(house, "kim", ["anglers"])));
-    await page.getByRole("link", { name: "pond", exact: true }).click();
+    await page.goto(`${house.url}/devices/pond`);
     await page.getByRole("button", { name: "Rename" }).click();
     const dialog = page.getByRole("dialog");
     await dialog.getByLabel("New name").fill("lake");
@@ -138,7 +138,7 @@ rules:
       "blocked by rule dry-run",
     );
     await page.goto(`${house.url}/devices`);
-    await page.getByText("The deletion is saved, and waits for pi-b.").first().waitFor();
+    await page.getByText("The move is saved. pi-b drops its copy when it is back.").first().waitFor();
     await expectFits(page, "devices-of-dead-node");
   });
 

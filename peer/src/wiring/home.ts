@@ -77,7 +77,11 @@ export function createHomeFeatures(
       return user !== undefined && authorize(user, access) === undefined;
     },
     ruleUses: () => rules.uses(),
-    rules: { follow: (...change) => rules.follow(...change), catchUp: () => rules.catchUp() },
+    rules: {
+      blocks: () => rules.blocks(),
+      follow: (...change) => rules.follow(...change),
+      catchUp: () => rules.catchUp(),
+    },
     renameIn: { views: views.renameDevice, grants: grantsRenamer(member, devicesContext) },
     endGrants: (name) => endGrantsOf("devices", name),
     reportUrls: {

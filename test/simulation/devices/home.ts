@@ -396,7 +396,11 @@ export class Home {
       editBootLevels: (edit) =>
         machine.bootLevelsFile.write(JSON.stringify(edit(JSON.parse(machine.bootLevelsFile.text ?? "[]")))),
       lastRanAtMs: this.lastRanAtMs,
-      rules: { follow: (...change) => rules.follow(...change), catchUp: () => rules.catchUp() },
+      rules: {
+        blocks: () => rules.blocks(),
+        follow: (...change) => rules.follow(...change),
+        catchUp: () => rules.catchUp(),
+      },
       rulesStarted: () => rules.started(),
       alarms: () => rules.alarms,
       endGrants: async (name) => void this.endedGrants.add(`devices/${name}`),

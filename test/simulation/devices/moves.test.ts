@@ -7,7 +7,7 @@ import {
   updateDevice,
 } from "@pi-controller/devices/contract";
 import { nodeIdOf } from "@pi-controller/pins/testing";
-import { createRule, listRules } from "@pi-controller/rules/contract";
+import { createRule, listRules, updateRule } from "@pi-controller/rules/contract";
 import { describe, expect, it } from "vitest";
 import { Home } from "./home.ts";
 
@@ -147,6 +147,47 @@ describe("a moved output", () => {
   });
 });
 
+describe.each([
+  ["moved", "pump", (home: Home) => move(home, "pump", 2)],
+  ["renamed", "well-pump", (home: Home) => rename(home, "pump", "well-pump")],
+])("an output that is %s", (_how, name, change) => {
+  it("stays off if a person is keeping it off against a rule", async () => {
+    const home = await homeWithBlockedPump(1);
+    await home.set("dry", "off");
+    await home.run(2_000);
+    await home.set("pump", "off", 3_600);
+    const { warnings } = await change(home);
+    await home.run(10_000);
+    expect([(await home.state(name)).values, warnings]).toEqual([
+      { on: 0 },
+      [expect.stringContaining("until you reset it")],
+    ]);
+  });
+});
+
+it("an output that is moved off a dead node gets the block that was still waiting for that node", async () => {
+  const home = await Home.start(2);
+  await home.add("air", { kind: "sensor", chip: "ds18b20", serial: "28-0316a279b1ff" });
+  await home.add("pump", { kind: "switch", gpio: 17 }, 1);
+  await home.add(
+    "room",
+    { kind: "thermostat", sensor: "air", heat: "pump", target: 25, minOffSeconds: 0 },
+    1,
+  );
+  await home.add("dry", { kind: "switch", virtual: true });
+  await home.set("dry", "on");
+  home.kill(1);
+  await home.run(GONE_MS);
+  await home.call(createRule, {
+    name: "dry-run",
+    while: { device: "dry", is: "on" },
+    block: ["room"],
+    allowPending: true,
+  });
+  const lapses = watchExposure(home, 0);
+  expect([(await move(home, "pump", 0)).warnings, lapses]).toEqual([undefined, []]);
+});
+
 describe("a moved meter", () => {
   it("continues its total, its consumption and its day", async () => {
     const home = await Home.start(2);
@@ -185,6 +226,35 @@ describe("a renamed device", () => {
     expect((await rename(home, "pump", "well-pump")).warnings).toBeUndefined();
     expect([lapses, [...home.endedGrants]]).toEqual([[], ["devices/pump"]]);
     await expectToRunOnceUnblocked(home, "well-pump");
+  });
+
+  it("keeps the block of its thermostat", async () => {
+    const home = await homeWithBlockedPump(0);
+    await home.add("air", { kind: "sensor", chip: "ds18b20", serial: "28-0316a279b1ff" });
+    await home.add("room", { kind: "thermostat", sensor: "air", heat: "pump", target: 25 });
+    await home.call(updateRule, { name: "dry-run", while: { device: "dry", is: "on" }, block: ["room"] });
+    const lapses = watchExposure(home, 0);
+    await rename(home, "pump", "well-pump");
+    expect(lapses).toEqual([]);
+  });
+
+  it("does not lose a block that could not follow to a new device of its old name", async () => {
+    const home = await homeWithBlockedPump(0);
+    await home.call(deleteDevice, { name: "dry" });
+    expect((await rename(home, "pump", "old-pump")).warnings).toEqual([expect.stringContaining("dry-run")]);
+    await expect(home.add("pump", { kind: "switch", gpio: 18 })).rejects.toThrow("Edit that rule first");
+    expect((await home.state("old-pump")).protection?.blocks).toHaveLength(1);
+  });
+
+  it("is refused as the input of a block that would end without it", async () => {
+    const home = await homeWithBlockedPump(0);
+    await home.call(updateRule, {
+      name: "dry-run",
+      while: { device: "dry", is: "on" },
+      block: ["pump"],
+      whileUnknown: "allow",
+    });
+    await expect(rename(home, "dry", "empty")).rejects.toThrow("would stop blocking");
   });
 
   it("keeps blocking as the input of a block", async () => {

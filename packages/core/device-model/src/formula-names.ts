@@ -97,7 +97,8 @@ export interface Renaming {
 export function renameInFormula(formula: string, { from, to }: Renaming): string {
   if (formula === from) return to;
   // A name such as 2m or not would be read as something else.
-  const isPlain = formulaTokens(`(${to})`)[1]?.type === "name" && formulaTokens(`(${to})`).length === 3;
+  const [, first, ...rest] = formulaTokens(`(${to})`);
+  const isPlain = first?.type === "name" && rest.length === 1;
   return formulaTokens(formula)
     .filter((token) => token.type === "name" && referenceOf(token).device === from)
     .reduceRight((text, token) => {

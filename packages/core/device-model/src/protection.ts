@@ -18,7 +18,7 @@ export const deviceBlockSchema = z.object({
 export type DeviceBlock = z.infer<typeof deviceBlockSchema>;
 
 export const deviceTripSchema = z.object({
-  /** `time-limit`, `block`, `no-rise` or `lost-rule`. Later releases may add more. */
+  /** `time-limit`, `block`, `no-rise`, `lost-rule` or `kept-off`. Later releases may add more. */
   cause: z.string().max(32),
   /** Such as "tripped because it reached its time limit". */
   text: textSchema,

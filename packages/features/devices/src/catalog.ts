@@ -35,7 +35,7 @@ export interface CatalogComponents
   /** This node's devices, from its own file. */
   readonly ownRecords: () => readonly DeviceRecord[];
   /** Applies the pending changes to the devices of a node. */
-  readonly overlay?: (node: NodeId, published: readonly CatalogEntry[]) => readonly CatalogEntry[];
+  readonly overlay: (node: NodeId, published: readonly CatalogEntry[]) => readonly CatalogEntry[];
 }
 
 /** The devices of all nodes. It follows the documents only while somebody observes it. */
@@ -57,6 +57,11 @@ export class DeviceCatalog {
   /** In order of name. */
   all(): Index {
     return this.#cached ?? this.#read();
+  }
+
+  /** Includes those that share a name. */
+  entries(): CatalogEntry[] {
+    return [...this.all().values()].flat();
   }
 
   /** The device that a name refers to: this node's own, else one whose node is up, else the oldest. */
@@ -159,7 +164,7 @@ export class DeviceCatalog {
 
   #entriesOf(node: NodeId): readonly CatalogEntry[] {
     const published = this.#recordsOf(node).map((record) => this.#entryOf(record, node));
-    return this.#components.overlay?.(node, published) ?? published;
+    return this.#components.overlay(node, published);
   }
 
   #recordsOf(node: NodeId): readonly PublishedRecord[] {

@@ -16,10 +16,11 @@ import type { BootLevels } from "./local/boot-levels.ts";
 import type { LocalDevices } from "./local/local-devices.ts";
 import type { DevicesContext, DevicesPorts } from "./ports.ts";
 import { deviceProblems, type Startup } from "./problems/source.ts";
-import { discovery, ownerProcedures, publicProcedures, reportUrlPart } from "./procedures.ts";
+import { discoveryProcedure, ownerProcedures, publicProcedures } from "./procedures.ts";
 import { devicesCollection, type FormerPlace, valuesCollection } from "./records.ts";
 import type { SeenStates } from "./remote/last-known.ts";
 import type { RemoteStates } from "./remote/remote-states.ts";
+import { reportUrlPart } from "./report-urls-part.ts";
 import { RuleDefinitions } from "./rule-definitions.ts";
 import { SnapshotStore } from "./snapshots/store.ts";
 import { STATES_METHOD } from "./states.ts";
@@ -75,7 +76,7 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
       handOver,
       ruleDefinitions,
       snapshots,
-      catchUp: async () => (await changes.ifUsed())?.catchUp(),
+      catchUp: async (name) => (await changes.ifUsed())?.catchUp(name),
       copiedCard: () => copiedCard,
       onState: (name, state) => directory.publish(network.self, name, state),
     });
@@ -116,7 +117,7 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
   });
 
   const urls = reportUrlPart({ ...context, catalog, local: () => ownDevices }, ports.reportUrls);
-  const discover = discovery({ ...context, ...ports, catalog });
+  const discover = discoveryProcedure({ ...context, ...ports, catalog });
   const starter = deviceStarter(context, local, () => ownDevices?.files ?? []);
 
   async function distrustCard(newerCopy?: NewerCopy): Promise<void> {

@@ -112,8 +112,18 @@ export interface ReportUrlPorts {
   readonly isActiveUser: (id: string) => boolean;
 }
 
+export interface BlockingRule {
+  readonly name: string;
+  /** The outputs, covers and thermostats that it blocks. */
+  readonly targets: readonly string[];
+  /** The devices without which it stops blocking, because it has `whileUnknown: allow`. */
+  readonly needs: readonly string[];
+}
+
 export interface DeviceRules {
-  /** Saves the rules again that use these devices, as the caller, where that gives them other nodes or the new name. @returns a warning for each failure */
+  /** The enabled blocks of all nodes, with their pending changes. */
+  blocks(): readonly BlockingRule[];
+  /** Saves again, as the caller, the rules that now need other nodes or the new name. @returns a warning for each failure */
   follow(
     change: { readonly devices: readonly string[]; readonly renaming?: Renaming },
     call: CallContext,
@@ -123,7 +133,7 @@ export interface DeviceRules {
 }
 
 /** Each of these saves as the caller, and returns a warning for everything that keeps the old name. */
-export interface NameUsers {
+export interface NameReferences {
   /** Gives the new name to the roles that have the old one. @throws MeshError if the caller may not, or the password is wrong */
   grants(renaming: Renaming, password: string | undefined, call: CallContext): Promise<string[]>;
   /** Never rejects. */
@@ -133,8 +143,8 @@ export interface NameUsers {
 export interface DevicesPorts {
   /** Without it, rules stay as they are when a device is moved or renamed. */
   readonly rules?: DeviceRules;
-  /** Without it, so do views and roles. */
-  readonly renameIn?: NameUsers;
+  /** Without it, views and roles keep a device's old name. */
+  readonly renameIn?: NameReferences;
   /** Without it, no device can be on MQTT. */
   readonly broker?: (use: BrokerUse) => Promise<DeviceBroker>;
   /** Without it, sensors cannot have a report URL. */

@@ -1,10 +1,7 @@
 // Connects the feature's procedures to the code that is loaded on their first use.
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import { demand, type Implementation, implement } from "@pi-controller/procedures";
-import { backgroundService, type Service } from "@pi-controller/runtime";
-import { MeshError } from "@pi-controller/schema";
 import type { DevicesApi } from "./api/devices-api.ts";
-import { DeviceCatalog } from "./catalog.ts";
 import * as contract from "./contract/index.ts";
 import type { LocalDevices } from "./local/local-devices.ts";
 import type { SurveyComponents } from "./mqtt/discovery/survey.ts";
@@ -18,65 +15,9 @@ import {
   setAtOwner,
   updateAtOwner,
 } from "./owner-procedures.ts";
-import type { DevicesContext, ReportUrlPorts } from "./ports.ts";
 import type { ReportUrls } from "./report-urls.ts";
-import { deviceNotFound, KEYED_REPORT_METHOD } from "./states.ts";
 
-interface ReportUrlComponents extends DevicesContext {
-  readonly catalog: DeviceCatalog;
-  readonly local: () => LocalDevices | undefined;
-}
-
-export function reportUrlPart(
-  components: ReportUrlComponents,
-  ports: ReportUrlPorts | undefined,
-): Pick<ReportUrls, "accept" | "inherit" | "revokeAll"> & {
-  readonly procedures: Implementation[];
-  readonly service: Service;
-} {
-  const { calls, catalog, network, state } = components;
-  const { createReportUrl, getReportUrl, revokeReportUrl } = contract;
-  let loaded: ReportUrls | undefined;
-  async function load(): Promise<ReportUrls> {
-    if (ports === undefined) throw new MeshError("UNIMPLEMENTED", "This node has no report URLs");
-    const { ReportUrls } = await import("./report-urls.ts");
-    loaded ??= new ReportUrls({ ...components, ...ports });
-    return loaded;
-  }
-  function atItsNode(name: string): contract.SensorTarget {
-    const node = catalog.find(name)?.node;
-    if (node === undefined) throw deviceNotFound(name);
-    return { name, node };
-  }
-  return {
-    accept: async (key, readValues) => (await load()).accept(key, readValues),
-    inherit: async (...sensor) => ports && (await load()).inherit(...sensor),
-    revokeAll: async () => ports && (await load()).revokeAll(),
-    service: backgroundService("report URLs", async (subscriptions) => {
-      subscriptions.add(
-        network.handle(KEYED_REPORT_METHOD, async ({ payload }) => (await load()).answerForwarded(payload)),
-      );
-      // An earlier release may have made or revoked a key.
-      if (ports !== undefined && state.exists("reportKeys")) await (await load()).publish();
-    }),
-    procedures: [
-      implement(createReportUrl, async ({ name, node }, call) =>
-        node === undefined
-          ? calls.call(createReportUrl, atItsNode(name), call)
-          : (await load()).create(name, call),
-      ),
-      implement(getReportUrl, async ({ name, node }, call) =>
-        node === undefined ? calls.call(getReportUrl, atItsNode(name), call) : (await load()).status(name),
-      ),
-      implement(revokeReportUrl, async ({ name, node }, call) => {
-        if (node === undefined) await calls.call(revokeReportUrl, atItsNode(name), call);
-        else await (await load()).revoke(name, call);
-      }),
-    ],
-  };
-}
-
-export function discovery(components: SurveyComponents): Implementation {
+export function discoveryProcedure(components: SurveyComponents): Implementation {
   return implement(contract.discoverDevices, async (_, { requester }) => {
     for (const right of contract.USING_BROKER) demand(requester, right);
     const { discover } = await import("./mqtt/discovery/survey.ts");
@@ -125,9 +66,10 @@ export function ownerProcedures(
           original,
           values: mayOperate ? values : undefined,
         };
-        if (arrival !== undefined && movedFrom !== undefined && settings.source === "api")
-          await urls.inherit(arrival.id, movedFrom);
-        return (await local.load()).editor.create(name, settings, creation);
+        const created = await (await local.load()).editor.create(name, settings, creation);
+        if (movedFrom !== undefined && settings.source === "api")
+          await urls.inherit(created.record.id, movedFrom);
+        return created;
       },
     ),
     implement(updateAtOwner, async (update, { beginChange, requester }) =>

@@ -185,6 +185,10 @@ export type Change = z.infer<typeof changeSchema>;
 /** In the mesh document, by node, name and part: the latest change that was made while the node was down. */
 export const changesCollection = defineCollection({ name: "device-changes", schema: changeSchema });
 
+export function keyOfChange({ name, node, part }: Pick<Change, "name" | "node" | "part">): string {
+  return `${node}/${name}/${part}`;
+}
+
 const deletionSchema = z.object({
   /** The device's id. */
   id: ulidSchema,

@@ -16,7 +16,7 @@ import { deviceNotFound, deviceTakesNoReports, KEYED_REPORT_METHOD } from "./sta
 interface Components
   extends ReportUrlPorts,
     Pick<DevicesContext, "documents" | "logger" | "membership" | "network" | "state"> {
-  readonly catalog: Pick<DeviceCatalog, "all">;
+  readonly catalog: Pick<DeviceCatalog, "entries">;
   /** Undefined on a node without devices. */
   readonly local: () => Pick<LocalDevices, "acceptReport" | "listed"> | undefined;
   readonly now: () => number;
@@ -126,7 +126,7 @@ export class ReportUrls {
     });
   }
 
-  /** Gives a sensor that is about to arrive the key that it has on its present node, or none. */
+  /** Gives a sensor that has just arrived the key that it had on its former node, or none. */
   async inherit(id: string, from: NodeId): Promise<void> {
     const { documents, membership } = this.#components;
     // An earlier release does not update the copy when it revokes a key.
@@ -170,7 +170,7 @@ export class ReportUrls {
     const { catalog, network } = this.#components;
     const own = this.#records().find((record) => record.id === id);
     if (own !== undefined) return { name: own.name, node: network.self };
-    return [...catalog.all().values()].flat().find(({ record }) => record.id === id)?.info;
+    return catalog.entries().find(({ record }) => record.id === id)?.info;
   }
 
   #hasLapsed({ userId }: Key): boolean {

@@ -8,7 +8,7 @@ import { backgroundService, Emitter, Subscriptions } from "@pi-controller/runtim
 import type { NodeId } from "@pi-controller/schema";
 import { rulesBackupPart } from "./backup-part.ts";
 import type { RuleChanges } from "./changes/rule-changes.ts";
-import { usesOf } from "./contract/index.ts";
+import { blocksOf, neededInputsOf, usesOf } from "./contract/index.ts";
 import type { DeviceChange } from "./follow-devices.ts";
 import type { manifest } from "./manifest.ts";
 import { meshAlarms } from "./mesh-alarms.ts";
@@ -27,6 +27,8 @@ export interface RulesFeature extends Feature {
   readonly alarms: MeshAlarms;
   /** How the enabled rules of all nodes depend on devices. */
   uses(): DeviceUse[];
+  /** The enabled blocks with their pending changes. One `needs` the devices without which it stops blocking. */
+  blocks(): { readonly name: string; readonly targets: string[]; readonly needs: string[] }[];
   /** See `followDevices`. */
   follow(change: DeviceChange, call: CallContext): Promise<string[]>;
   /** Resolves once this node has tried the changes of rules that it has now. Never rejects. */
@@ -97,6 +99,7 @@ export function rulesFeature(context: Context, ports: RulesPorts): RulesFeature 
     ...partsOfChanges(changes, ports),
     started: () =>
       started.promise.then(({ wereOutputsKept }) => (wereOutputsKept ? undefined : changes.caughtUp())),
+    blocks: () => blocksAmong(changes.intended()),
     async follow(change, call) {
       if (changes.intended().length === 0) return [];
       const { followDevices } = await import("./follow-devices.ts");
@@ -157,6 +160,16 @@ function partsOfChanges(
     ],
     conflicts: async () => (await changes.ifUsed())?.records.conflicts() ?? [],
   };
+}
+
+function blocksAmong(rules: readonly PlacedRule[]): ReturnType<RulesFeature["blocks"]> {
+  return rules
+    .filter(({ spec }) => spec.enabled && spec.block !== undefined)
+    .map(({ spec }) => ({
+      name: spec.name,
+      targets: blocksOf(spec).map(({ device }) => device),
+      needs: spec.whileUnknown === "allow" ? neededInputsOf(spec) : [],
+    }));
 }
 
 type LoaderComponents = Context & RulesPorts & { readonly local: () => Promise<LocalRules> };

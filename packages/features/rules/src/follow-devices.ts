@@ -37,7 +37,7 @@ type Components = EditorComponents & Pick<RuleSignaturesContext, "signatures">;
 const NAME_FIELDS = ["device", "sensor", "output", "block"];
 
 /**
- * Saves each rule as the caller that has a device's old name, or that now belongs on other nodes. Blocks go first.
+ * Saves, as the caller, each rule that has a device's old name, or that now belongs on other nodes. Blocks go first.
  *
  * @returns a warning for each rule that could not be saved
  */

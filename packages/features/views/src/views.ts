@@ -75,7 +75,7 @@ export class Views {
     return this.#answer(spec, call);
   }
 
-  /** Saves each view as the caller that shows the device. @returns a warning for each that could not be saved */
+  /** Saves, as the caller, each view that shows the device. @returns a warning for each that could not be saved */
   async renameDevice(renaming: Renaming, call: CallContext): Promise<string[]> {
     const warnings: string[] = [];
     for (const view of this.all().filter(({ items }) => shownDevices(items).includes(renaming.from))) {

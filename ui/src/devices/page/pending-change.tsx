@@ -33,7 +33,9 @@ export function PendingChange({
       <p class="warning">
         {isNamed && <strong>{name}: </strong>}
         {describePending(pending, nodeName)} It was made <Ago timestamp={pending.since} />.{" "}
-        {may("update", "devices", name) && <Button text="Cancel change" of={name} onClick={cancel} />}
+        {pending.change !== "move" && may("update", "devices", name) && (
+          <Button text="Cancel change" of={name} onClick={cancel} />
+        )}
       </p>
       <SubmissionError of={submission} />
     </>

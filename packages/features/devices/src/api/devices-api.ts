@@ -6,10 +6,10 @@ import type { Namesakes } from "../catalog.ts";
 import type * as contract from "../contract/index.ts";
 import { liftAtOwner, reportAtOwner, resetAtOwner, setAtOwner } from "../owner-procedures.ts";
 import { deviceNotFound, deviceTakesNoReports, UNKNOWN } from "../states.ts";
+import type { EditComponents } from "./components.ts";
 import { DeviceFeed } from "./device-feed.ts";
 import { DeviceEdits } from "./edits.ts";
 import { Lookup, type LookupComponents } from "./lookup.ts";
-import type { EditComponents } from "./removal.ts";
 import { revisionOf, ruleLinksOf, viewOf, visibleDevices, withAlarms } from "./views.ts";
 
 export type DevicesApiComponents = LookupComponents & Omit<EditComponents, "lookup">;

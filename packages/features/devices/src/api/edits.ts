@@ -1,16 +1,17 @@
-import type { CallContext } from "@pi-controller/procedures";
-import { MeshError, type NodeId, REVISION_FIELD } from "@pi-controller/schema";
+import { type CallContext, requireRevision } from "@pi-controller/procedures";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { CatalogEntry } from "../catalog.ts";
 import type { SettingsEdit } from "../changes/device-changes.ts";
 import type * as contract from "../contract/index.ts";
 import { demandEffects } from "../demand-effects.ts";
 import { setsCount, withStoredUnits } from "../local/edit.ts";
-import { createAtOwner, updateAtOwner } from "../owner-procedures.ts";
+import { createAtOwner, type OwnedDevice, updateAtOwner } from "../owner-procedures.ts";
 import { updatedSettings, withExplicitRemovals } from "../settings-update.ts";
 import { prepareCommand } from "./command-signing.ts";
+import type { EditComponents } from "./components.ts";
 import type { Wanted } from "./pending.ts";
-import { checkRemoval, type EditComponents, removeDevice, takeBack } from "./removal.ts";
+import { checkRemoval, removeDevice, undoCreation } from "./removal.ts";
 import { revisionOf } from "./views.ts";
 
 type InputOf<
@@ -35,14 +36,17 @@ export class DeviceEdits {
     const after = { name, node, settings };
     demandEffects(this.#components, call.requester, { after });
     const startCommand = await prepareCommand(this.#components, { request: device, secrets, after }, call);
-    const created = await calls.call(createAtOwner, device, call).catch((refusal: unknown) => ({ refusal }));
-    if ("refusal" in created)
-      return this.#saveAsPending({ ...after, allowPending }, created.refusal, call, startCommand);
+    let created: OwnedDevice;
+    try {
+      created = await calls.call(createAtOwner, device, call);
+    } catch (refusal) {
+      return this.#saveAsPending({ ...after, allowPending }, refusal, call, startCommand);
+    }
     await startCommand().catch(async (error: unknown) => {
-      await takeBack(this.#components, { node, record: created.record }, error, call);
+      await undoCreation(this.#components, { node, record: created.record }, error, call);
       throw error;
     });
-    const shown = await lookup.shown(node, created);
+    const shown = await lookup.viewOnceVisible(node, created);
     await this.#dropFailedChanges(after, undefined, call);
     return shown;
   }
@@ -72,7 +76,7 @@ export class DeviceEdits {
     const endsGrants = catalog.all().get(name)?.length === 1;
     const removeCommand = await prepareCommand(this.#components, { request: { name }, before }, call);
     await removeDevice(this.#components, entry, { isForced: force === true, endsGrants }, call);
-    // They have ended already, unless the device's node runs a release before 0.3.0 or has not heard of a new grant yet.
+    // The grants have already ended, unless the device's node runs a release before 0.3.0 or has not heard of a new grant yet.
     if (endsGrants)
       await endGrants?.(name).catch((error: unknown) =>
         logger.error({ device: name, error }, "Could not end the grants of a deleted device"),
@@ -91,7 +95,10 @@ export class DeviceEdits {
       throw new MeshError("FAILED_PRECONDITION", `The device ${name} has no pending change`);
     }
     const { intended, published } = open;
-    if (intended === undefined && published !== undefined && catalog.all().has(name))
+    const isElsewhere = catalog
+      .entries()
+      .some(({ record }) => record.name === name || record.id === published?.id);
+    if (intended === undefined && published !== undefined && isElsewhere)
       throw new MeshError("FAILED_PRECONDITION", `${name} has moved to another node. Move it back instead`);
     const [before, after] = [intended, published].map((each) => each && { ...each, node: open.node });
     demandEffects(this.#components, call.requester, { before, after });
@@ -102,14 +109,14 @@ export class DeviceEdits {
     { allowPending, secrets, ...request }: InputOf<"updateDevice">,
     call: CallContext,
   ): Promise<contract.Device> {
-    const { calls, catalog, lookup } = this.#components;
+    const { catalog, lookup } = this.#components;
     const { name } = request;
     const named = catalog
       .all()
       .get(name)
       ?.find(({ node }) => node === request.node);
     const current = named ?? lookup.resolve(name);
-    requireRevision(current, call);
+    requireRevision(revisionOf({ ...current.record, node: current.node }), `The device ${name}`, call);
     const update =
       call.isFromOlderClient === true ? request : withExplicitRemovals(current.record.settings, request);
     const { node = current.node } = update;
@@ -124,18 +131,28 @@ export class DeviceEdits {
       const destination = { node, settings, keepsTotal: !setsCount(update), afterMoving: updateCommand };
       return moveDevice(this.#components, current, destination, call);
     }
-    const updated = await calls
-      .call(updateAtOwner, { ...update, node }, call)
-      .catch((refusal: unknown) => ({ refusal }));
-    if ("refusal" in updated) {
+    return this.#updateInPlace({ ...after, allowPending, current }, update, updateCommand, call);
+  }
+
+  async #updateInPlace(
+    wanted: Wanted & { readonly current: CatalogEntry },
+    update: contract.DeviceUpdate,
+    updateCommand: () => Promise<unknown>,
+    call: CallContext,
+  ): Promise<contract.Device> {
+    const { calls, lookup } = this.#components;
+    const { node, record } = wanted.current;
+    let updated: OwnedDevice;
+    try {
+      updated = await calls.call(updateAtOwner, { ...update, node }, call);
+    } catch (refusal) {
       // Setting a counter to its start count again is a command, and commands never wait.
-      const isCommand = setsCount(update) && update.startCount === before.settings.startCount;
-      if (isCommand) throw updated.refusal;
-      return this.#saveAsPending({ ...after, allowPending, current }, updated.refusal, call, updateCommand);
+      if (setsCount(update) && update.startCount === record.settings.startCount) throw refusal;
+      return this.#saveAsPending(wanted, refusal, call, updateCommand);
     }
     await updateCommand();
-    const shown = await lookup.shown(node, updated);
-    await this.#dropFailedChanges(after, { before: before.settings, after: shown.settings }, call);
+    const shown = await lookup.viewOnceVisible(node, updated);
+    await this.#dropFailedChanges(wanted, { before: record.settings, after: shown.settings }, call);
     return shown;
   }
 
@@ -165,12 +182,4 @@ export class DeviceEdits {
         logger.warn({ device: place.name, error }, "Could not drop a failed change"),
       );
   }
-}
-
-function requireRevision({ node, record }: CatalogEntry, { ifMatch }: CallContext): void {
-  if (ifMatch === undefined || ifMatch.includes(revisionOf({ node, settings: record.settings }))) return;
-  const fields = [{ field: REVISION_FIELD, message: "is not the current revision" }];
-  throw new MeshError("FAILED_PRECONDITION", `The device ${record.name} has changed since you read it`, {
-    fields,
-  });
 }

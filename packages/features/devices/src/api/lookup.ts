@@ -64,12 +64,21 @@ export class Lookup {
     }
   }
 
+  /** Tells a node that is out of reach from one that has refused a request. */
+  async answers(node: NodeId): Promise<boolean> {
+    if (node === this.#components.network.self) return true;
+    return requestStates(this.#components, node).then(
+      () => true,
+      () => false,
+    );
+  }
+
   async stateOf(device: CatalogEntry): Promise<DeviceState> {
     return (await this.statesOf(device.node))(device) ?? UNKNOWN;
   }
 
   /** The view of a device that its node has just saved. */
-  async shown(node: NodeId, { record, state }: OwnedDevice): Promise<Device> {
+  async viewOnceVisible(node: NodeId, { record, state }: OwnedDevice): Promise<Device> {
     await this.until(record.name, (namesakes) =>
       namesakes.some(
         (each) =>

@@ -1,15 +1,16 @@
 // Moves a device to another node, with everything that belongs to it.
 import { type DeviceState, regulatedBy } from "@pi-controller/device-model";
 import { type CallContext, demand, lacksCapability } from "@pi-controller/procedures";
-import { errorMessage } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { CatalogEntry } from "../catalog.ts";
-import type { Device, DeviceSettings } from "../contract/index.ts";
-import { tripsAtLimit } from "../kinds/trips.ts";
+import { type Device, type DeviceSettings, protectedOutputsOf } from "../contract/index.ts";
+import { tripForHeldOutput, tripsAtLimit } from "../kinds/trips.ts";
 import { createAtOwner, type OwnedDevice, resetAtOwner } from "../owner-procedures.ts";
 import { type Arrival, type StoredProtection, withFormerPlace } from "../records.ts";
 import { UNIT_PROBLEM_PREFIX } from "../states.ts";
-import { checkRemoval, type EditComponents, removeDevice, takeBack } from "./removal.ts";
+import type { EditComponents } from "./components.ts";
+import { checkRemoval, removeDevice, undoCreation } from "./removal.ts";
+import { warningIfFails } from "./warnings.ts";
 
 interface Destination {
   readonly node: NodeId;
@@ -43,12 +44,18 @@ export async function moveDevice(
   const { name } = current.record;
   const { node } = destination;
   const moved = await carry(components, current, destination, call);
-  await destination.afterMoving?.();
-  await lookup.shown(node, moved);
+  const commandWarnings = await warningIfFails("Its command did not follow", async () =>
+    destination.afterMoving?.(),
+  );
+  await lookup.viewOnceVisible(node, moved);
   const thermostats = await carryThermostats(components, name, node, call);
-  const ofRules = await rules?.follow({ devices: [name, ...thermostats.names] }, call);
-  const ofTrip = await resetOnceProtected(components, lookup.resolve(name, node), moved.protection, call);
-  const warnings = [...moved.warnings, ...thermostats.warnings, ...(ofRules ?? []), ...ofTrip];
+  const warnings = [
+    ...moved.warnings,
+    ...commandWarnings,
+    ...thermostats.warnings,
+    ...((await rules?.follow({ devices: [name, ...thermostats.names] }, call)) ?? []),
+    ...(await resetOnceProtected(components, lookup.resolve(name, node), moved.protection, call)),
+  ];
   const device = lookup.resolve(name, node);
   const state = moved.protection === undefined ? moved.state : await lookup.stateOf(device);
   return { ...lookup.viewOf(device, state), ...(warnings.length > 0 && { warnings }) };
@@ -68,9 +75,8 @@ async function carry(
   checkRemoval(current);
   const state = await lookup.stateOf(current);
   const isToOlderNode = lacksCapability(membership, node, "device-changes");
-  checkMove(name, state, { isToOlderNode });
-  const protection =
-    protectionOf(state) ?? (state.status === "unknown" ? catalog.protectionOf(current) : undefined);
+  const protection = protectionOf(components, current, state);
+  checkMove(name, state, isToOlderNode && state.status !== "unknown" ? protection : undefined);
   const hasOriginal = (protection ?? topicName) !== undefined || tripsAtLimit({ settings, tripsByDefault });
   const values = catalog.valuesOf(current);
   const arrival = isToOlderNode ? undefined : arrivalOf(components, current, destination, state);
@@ -88,15 +94,29 @@ async function carry(
   await removeDevice(components, current, { isForced: true, endsGrants: false }, call).catch(
     async (error: unknown) => {
       const isStillThere = (await lookup.statesOf(current.node))(current) !== undefined;
-      if (isStillThere) await takeBack(components, { node, record: moved.record }, error, call);
+      if (isStillThere) await undoCreation(components, { node, record: moved.record }, error, call);
       throw error;
     },
   );
   return { ...moved, protection, warnings: totalWarnings(components, current, destination, state) };
 }
 
-function protectionOf({ protection }: DeviceState): StoredProtection | undefined {
-  return protection && { rules: protection.rules, ...(protection.trip && { trip: protection.trip }) };
+/** It includes the blocks that its node has yet to apply. */
+function protectionOf(
+  { catalog, now, rules }: EditComponents,
+  device: CatalogEntry,
+  state: DeviceState,
+): StoredProtection | undefined {
+  const { name } = device.record;
+  const own = state.protection ?? (state.status === "unknown" ? catalog.protectionOf(device) : undefined);
+  const blocksIt = (target: string) =>
+    protectedOutputsOf(target, catalog.find(target)?.record.settings).includes(name);
+  const saved = (rules?.blocks() ?? [])
+    .filter(({ targets }) => targets.some(blocksIt))
+    .map((rule) => rule.name);
+  const trip = own?.trip ?? tripForHeldOutput(device.record, state, now());
+  if ((own ?? saved[0] ?? trip) === undefined) return undefined;
+  return { rules: [...new Set([...(own?.rules ?? []), ...saved])], ...(trip && { trip }) };
 }
 
 function arrivalOf(
@@ -111,8 +131,10 @@ function arrivalOf(
   const count = keepsCount(current, destination) ? (lastKnown?.values ?? values)["count"] : undefined;
   const isSameMeter = record.settings.kind === "counter" ? count !== undefined : destination.keepsTotal;
   const unit = record.channels.find(({ type }) => type === "total")?.unit;
-  const total = isSameMeter && unit !== undefined && { total: { count, consumed, today, unit } };
-  return { id, formerPlaces: withFormerPlace(record, { node, untilMs: now() }), ...total };
+  const arrival = { id, formerPlaces: withFormerPlace(record, { node, untilMs: now() }) };
+  return isSameMeter && unit !== undefined
+    ? { ...arrival, total: { count, consumed, today, unit } }
+    : arrival;
 }
 
 function keepsCount(
@@ -143,22 +165,23 @@ async function carryThermostats(
   call: CallContext,
 ): Promise<{ readonly names: string[]; readonly warnings: string[] }> {
   const { catalog, lookup } = components;
-  const [names, warnings]: [string[], string[]] = [[], []];
+  const names: string[] = [];
+  const warnings: string[] = [];
   for (const [thermostat] of catalog.all().values()) {
     const { definedByRule, name, settings } = thermostat.record;
     const outputs = regulatedBy(thermostat.info);
     if (definedByRule !== undefined || thermostat.node === node || !outputs.includes(output)) continue;
     const other = outputs.find((each) => catalog.find(each)?.node !== node);
-    try {
-      if (other !== undefined) throw new MeshError("FAILED_PRECONDITION", `Move ${other} too`);
-      await lookup.shown(
+    const follow = async (): Promise<void> => {
+      await lookup.viewOnceVisible(
         node,
         await carry(components, thermostat, { node, settings, keepsTotal: true }, call),
       );
       names.push(name);
-    } catch (error) {
-      warnings.push(`The thermostat ${name} did not follow: ${errorMessage(error)}`);
-    }
+    };
+    if (other === undefined)
+      warnings.push(...(await warningIfFails(`The thermostat ${name} did not follow`, follow)));
+    else warnings.push(`The thermostat ${name} follows when you move ${other} too`);
   }
   return { names, warnings };
 }
@@ -169,33 +192,29 @@ async function resetOnceProtected(
   original: StoredProtection | undefined,
   call: CallContext,
 ): Promise<string[]> {
-  if (original === undefined || original.trip !== undefined) return [];
+  if (original === undefined) return [];
   const { name } = device.record;
+  const staysOff = `${name} stays off until you reset it`;
   const { rules = [], trip } = (await lookup.stateOf(device)).protection ?? {};
-  if (trip?.cause !== "lost-rule") return [];
+  if (trip === undefined) return [];
+  if (original.trip !== undefined || trip.cause !== "lost-rule") return [`${staysOff}: It was ${trip.text}`];
   const missing = original.rules.filter((rule) => !rules.includes(rule));
-  try {
-    if (missing.length > 0)
-      throw new MeshError("FAILED_PRECONDITION", `It lacks the block of ${missing.join(" and ")}`);
-    await calls.call(resetAtOwner, { name, node: device.node }, call);
-    return [];
-  } catch (error) {
-    return [`${name} stays off until you reset it: ${errorMessage(error)}`];
-  }
+  if (missing.length > 0) return [`${staysOff}: It lacks the block of ${missing.join(" and ")}`];
+  return warningIfFails(staysOff, () => calls.call(resetAtOwner, { name, node: device.node }, call));
 }
 
-/** The units of a formula's inputs are kept on its node. Release 0.3.0 could run an output before its blocks have arrived. */
-function checkMove(
-  name: string,
-  state: DeviceState,
-  { isToOlderNode }: { readonly isToOlderNode: boolean },
-): void {
+/**
+ * The units of a formula's inputs are kept on its node.
+ *
+ * @param forOlderNode its protection, if it goes to a node of release 0.3.0. That could run it before its blocks have arrived
+ */
+function checkMove(name: string, state: DeviceState, forOlderNode: StoredProtection | undefined): void {
   if (state.problem?.startsWith(UNIT_PROBLEM_PREFIX) === true)
     throw new MeshError("FAILED_PRECONDITION", `${name} cannot be moved yet. ${state.problem}`, {
       manual: "guides/formulas",
     });
-  const { rules = [], trip } = state.protection ?? {};
-  if (!isToOlderNode || (rules.length === 0 && trip === undefined)) return;
+  const { rules = [], trip } = forOlderNode ?? {};
+  if (rules.length === 0 && trip === undefined) return;
   const message = `${name} is protected, and its new node runs an older version. Upgrade that node first`;
   throw new MeshError("FAILED_PRECONDITION", message, { manual: "guides/protections" });
 }

@@ -8,7 +8,7 @@ import { checkInterlock } from "../local/check-interlock.ts";
 import { checkNewDevice } from "../local/check-new-device.ts";
 import { loadCodeFor } from "../local/lazy-code.ts";
 import { checkWiring, planDevice } from "../local/plan.ts";
-import type { EditComponents } from "./removal.ts";
+import type { EditComponents } from "./components.ts";
 
 export interface Wanted {
   readonly name: string;
@@ -32,14 +32,14 @@ export async function saveAsPending(
   refusal: unknown,
   call: CallContext,
 ): Promise<CatalogEntry> {
-  const { catalog, changes, lookup, membership, network, newId, sensors } = components;
+  const { catalog, changes, lookup, membership, newId, sensors } = components;
   const { allowPending, current, name, node, settings } = wanted;
-  const isOutOfReach =
-    refusal instanceof MeshError && refusal.code === "UNAVAILABLE" && node !== network.self;
-  if (!isOutOfReach || lacksCapability(membership, node, "device-changes")) throw refusal;
+  const isUnavailable = refusal instanceof MeshError && refusal.code === "UNAVAILABLE";
+  if (!isUnavailable || lacksCapability(membership, node, "device-changes") || (await lookup.answers(node)))
+    throw refusal;
   if (allowPending !== true)
     throw new MeshError("UNAVAILABLE", refusal.message, { ...refusal.details, ...NEEDS_PENDING });
-  const all = [...catalog.all().values()].flat();
+  const all = catalog.entries();
   const others = all.filter((each) => each.node === node && each !== current).map(({ record }) => record);
   const there = { catalog, membership, network: { self: node } };
   if (current === undefined) checkNewDevice(there, name, { others, movedFrom: undefined });

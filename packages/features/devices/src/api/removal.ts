@@ -2,21 +2,11 @@
 import { type CallContext, demand, isGone, lacksCapability } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import { NEEDS_PENDING } from "@pi-controller/schema/save-pending";
-import type { CatalogEntry, DeviceCatalog } from "../catalog.ts";
-import type { ChangesLoader } from "../changes/loader.ts";
+import type { CatalogEntry } from "../catalog.ts";
 import { requestDeletion } from "../compat/deletions.ts";
 import { deleteAtOwner } from "../owner-procedures.ts";
-import type { DevicesContext, DevicesPorts } from "../ports.ts";
 import { deviceIsDefinedByRule } from "../states.ts";
-import type { Lookup } from "./lookup.ts";
-
-export interface EditComponents
-  extends DevicesContext,
-    Pick<DevicesPorts, "commands" | "endGrants" | "renameIn" | "rules" | "ruleUses" | "sensors"> {
-  readonly catalog: DeviceCatalog;
-  readonly changes: Pick<ChangesLoader, "load" | "loaded">;
-  readonly lookup: Lookup;
-}
+import type { EditComponents } from "./components.ts";
 
 interface Removal {
   /** A node that is down removes it when it is back. */
@@ -56,7 +46,7 @@ export async function removeDevice(
 }
 
 /** Deletes a new device if a full disk has refused the rest of its request. After other errors, that may have taken effect. */
-export async function takeBack(
+export async function undoCreation(
   components: EditComponents,
   entry: Pick<CatalogEntry, "node" | "record">,
   refusal: unknown,

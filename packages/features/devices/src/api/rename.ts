@@ -1,8 +1,12 @@
 // Renames a device, and everything that refers to it.
-import { devicesInFormula, type Renaming, renameInFormula } from "@pi-controller/device-model";
-import { type CallContext, demand } from "@pi-controller/procedures";
-import { errorMessage } from "@pi-controller/runtime";
-import { fieldError, MeshError } from "@pi-controller/schema";
+import {
+  devicesInFormula,
+  type Renaming,
+  renameInFormula,
+  withFormulaInputs,
+} from "@pi-controller/device-model";
+import { type CallContext, demand, requireCapability } from "@pi-controller/procedures";
+import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { CatalogEntry } from "../catalog.ts";
 import {
@@ -16,15 +20,20 @@ import { demandEffects } from "../demand-effects.ts";
 import { checkNameIsFree } from "../local/check-new-device.ts";
 import { renameAtOwner } from "../owner-procedures.ts";
 import { prepareCommandRename } from "./command-signing.ts";
-import { checkRemoval, type EditComponents } from "./removal.ts";
+import type { EditComponents } from "./components.ts";
+import { checkRemoval } from "./removal.ts";
+import { warningIfFails } from "./warnings.ts";
 
 const THERMOSTAT_SETTINGS = ["sensor", "output", "heat", "cool"] as const;
 
+/** After these, the new name may be a device's: that of this one, or that of another which was added at the same time. */
+const KEEPS_GRANTS = ["ALREADY_EXISTS", "DEADLINE_EXCEEDED", "UNAUTHENTICATED", "UNAVAILABLE"];
+
 /**
- * Its blocks hold it by its id, so they stay in force until their rules have the new name.
+ * Blocks refer to the device by id until their rules have the new name.
  *
  * @returns the device, with a warning for each thing that still has the old name
- * @throws MeshError as `devices.rename`; nothing has changed then
+ * @throws MeshError as `devices.rename`
  */
 export async function renameDevice(
   components: EditComponents,
@@ -33,34 +42,57 @@ export async function renameDevice(
   call: CallContext,
 ): Promise<Device> {
   const { calls, endGrants, lookup, renameIn, rules } = components;
-  const { node } = current;
+  const { node, record } = current;
   const renaming = { from: name, to: newName };
   checkRenaming(components, current, newName, call);
+  checkBlocks(components, name);
+  await checkNode(components, node);
   const renameCommand = await prepareCommandRename(
     components,
-    { ...renaming, node, secrets, settings: current.record.settings },
+    { ...renaming, node, secrets, settings: record.settings },
     call,
   );
+  const warnings: string[] = [];
   call.beginChange?.();
-  const ofGrants = (await renameIn?.grants(renaming, password, call)) ?? [];
-  const renamed = await calls
-    .call(renameAtOwner, { name, newName, node }, call)
-    .catch(async (error: unknown) => {
-      // After a timeout, the device may have its new name.
-      if (error instanceof MeshError && error.code !== "DEADLINE_EXCEEDED") await endGrants?.(newName);
-      throw error;
-    });
-  await lookup.shown(node, renamed);
-  const warnings = [
-    ...ofGrants,
-    ...(await attempt("Its command", renameCommand)),
+  try {
+    // First, so that a wrong password changes nothing.
+    warnings.push(...((await renameIn?.grants(renaming, password, call)) ?? []));
+    await lookup.viewOnceVisible(node, await calls.call(renameAtOwner, { name, newName, node }, call));
+  } catch (error) {
+    const isRefused = error instanceof MeshError && !KEEPS_GRANTS.includes(error.code);
+    if (isRefused && password !== undefined) await endGrants?.(newName);
+    throw error;
+  }
+  warnings.push(
     ...(await renameInDevices(components, renaming, call)),
     ...((await rules?.follow({ devices: [newName], renaming }, call)) ?? []),
     ...((await renameIn?.views(renaming, call)) ?? []),
-    ...(await attempt("A grant", async () => endGrants?.(name))),
-  ];
+    ...(await warningIfFails("Its command did not follow", renameCommand)),
+    ...(await warningIfFails("The rights to its old name have not ended", async () => endGrants?.(name))),
+  );
   const device = lookup.resolve(newName, node);
-  return { ...lookup.viewOf(device, await lookup.stateOf(device)), ...(warnings.length > 0 && { warnings }) };
+  const state = await lookup.stateOf(device);
+  if (state.protection?.trip)
+    warnings.push(`${newName} stays off until you reset it: It was ${state.protection.trip.text}`);
+  return { ...lookup.viewOf(device, state), ...(warnings.length > 0 && { warnings }) };
+}
+
+async function checkNode({ lookup, membership }: EditComponents, node: NodeId): Promise<void> {
+  requireCapability(membership, node, { capability: "device-changes", to: "rename a device" });
+  if (!(await lookup.answers(node)))
+    throw new MeshError(
+      "UNAVAILABLE",
+      `${membership.nameOf(node)} does not answer. Rename the device when it is back`,
+    );
+}
+
+/** A rule lacks the device until it has the new name, and such a block would end for that time. */
+function checkBlocks({ catalog, rules }: EditComponents, name: string): void {
+  const infoOf = (device: string) => catalog.find(device)?.info;
+  const rule = rules?.blocks().find(({ needs }) => withFormulaInputs(needs, infoOf).includes(name));
+  if (rule === undefined) return;
+  const message = `The rule ${rule.name} would stop blocking for a moment. Remove its whileUnknown: allow first`;
+  throw new MeshError("FAILED_PRECONDITION", message, { manual: "guides/protections" });
 }
 
 /** It takes the rights to delete the device, and to add one of the new name. */
@@ -98,9 +130,7 @@ async function renameInDevices(
   renaming: Renaming,
   call: CallContext,
 ): Promise<string[]> {
-  const stored = [...catalog.all().values()]
-    .flat()
-    .filter(({ record }) => record.definedByRule === undefined);
+  const stored = catalog.entries().filter(({ record }) => record.definedByRule === undefined);
   const warnings: string[] = [];
   for (const { node, record } of inOrderOfCreation(stored, (each) => ({
     ...each.record.settings,
@@ -110,7 +140,9 @@ async function renameInDevices(
     if (Object.keys(changed).length === 0) continue;
     const update = { ...changed, name: record.name, node, allowPending: true };
     warnings.push(
-      ...(await attempt(`The device ${record.name}`, () => calls.call(updateDevice, update, call))),
+      ...(await warningIfFails(`The device ${record.name} did not follow`, () =>
+        calls.call(updateDevice, update, call),
+      )),
     );
   }
   return warnings;
@@ -124,14 +156,4 @@ function renamedSettings(settings: DeviceSettings, renaming: Renaming): Partial<
     ...Object.fromEntries(named.map((name) => [name, renaming.to])),
     ...(devicesInFormula(formula).includes(renaming.from) && { formula: renameInFormula(formula, renaming) }),
   };
-}
-
-/** @returns a warning if it fails */
-async function attempt(subject: string, step: () => Promise<unknown>): Promise<string[]> {
-  try {
-    await step();
-    return [];
-  } catch (error) {
-    return [`${subject} still has the old name: ${errorMessage(error)}`];
-  }
 }

@@ -2,7 +2,7 @@
 import { hash } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
 import { type Access, parseJson } from "@pi-controller/schema";
-import { type DeviceSettings, deviceSchema, type PendingChange } from "../contract/index.ts";
+import { type DeviceSettings, deviceSchema } from "../contract/index.ts";
 import type { Change, DeviceRecord } from "../records.ts";
 
 export type Part = Change["part"];
@@ -13,14 +13,10 @@ export type Version = Pick<DeviceRecord, "id" | "settings">;
 /** The fingerprint of a device that does not exist. */
 export const ABSENT = "none";
 
-const LABELS = new Set(["confirm", "displayName", "room"]);
+export const LABELS = ["confirm", "displayName", "room"] as const;
 
 const settingsSchema = deviceSchema.shape.settings.strict();
 const digests = new WeakMap<object, string>();
-
-export function keyOf({ name, node, part }: Pick<Change, "name" | "node" | "part">): string {
-  return `${node}/${name}/${part}`;
-}
 
 export function digestOf(change: Omit<Change, "signature">): string {
   const signed = { ...change, lineage: undefined, signature: undefined };
@@ -32,7 +28,9 @@ export function digestOf(change: Omit<Change, "signature">): string {
 /** The settings that belong to one part. */
 export function partOf(settings: DeviceSettings, part: Part): Partial<DeviceSettings> {
   return Object.fromEntries(
-    Object.entries(settings).filter(([name]) => LABELS.has(name) === (part === "labels")),
+    Object.entries(settings).filter(
+      ([name]) => LABELS.some((label) => label === name) === (part === "labels"),
+    ),
   );
 }
 
@@ -73,7 +71,10 @@ export function outcomeOf(change: Change, held: Version | undefined): Version | 
   return { id: held.id, settings: withPart(held.settings, change.part, wanted.settings) };
 }
 
-export function actionOf({ replaces, text }: Pick<Change, "replaces" | "text">): PendingChange["change"] {
+export function actionOf({
+  replaces,
+  text,
+}: Pick<Change, "replaces" | "text">): "create" | "delete" | "update" {
   if (text === null) return "delete";
   return replaces[0] === ABSENT ? "create" : "update";
 }
@@ -84,6 +85,15 @@ export function rightToMake(change: Change): Pick<Access, "name" | "resource" | 
   return { verb, resource: "devices", ...(verb !== "create" && { name: change.name }) };
 }
 
+/** How a node's report refers to a change. */
+export function stampOf(change: Change): { readonly version: number; readonly digest: string } {
+  return { version: change.version, digest: digestOf(change) };
+}
+
 export function describeChange({ name, text }: Change): string {
-  return text === null ? `Deletion of the device ${name}` : `Device ${name}`;
+  return describeDevice(name, { isDeleted: text === null });
+}
+
+export function describeDevice(name: string, { isDeleted }: { readonly isDeleted: boolean }): string {
+  return isDeleted ? `Deletion of the device ${name}` : `Device ${name}`;
 }

@@ -16,8 +16,10 @@ import type { Change } from "../records.ts";
 import {
   actionOf,
   describeChange,
+  describeDevice,
   digestOf,
   fingerprintOf,
+  LABELS,
   partOf,
   replaces,
   rightToMake,
@@ -25,10 +27,10 @@ import {
   wantedBy,
   withPart,
 } from "./change.ts";
-import { type OpenChanges, pendingOf } from "./open-changes.ts";
+import { type OpenChanges, unlistedPendingOf } from "./open-changes.ts";
 
 export interface ConflictComponents extends Pick<DevicesContext, "calls" | "membership"> {
-  readonly catalog: Pick<DeviceCatalog, "all">;
+  readonly catalog: Pick<DeviceCatalog, "all" | "entries">;
 }
 
 /** For a change that has lost to another pending one. */
@@ -48,7 +50,7 @@ export function refusedChanges(components: ConflictComponents, open: OpenChanges
     key: `${digestOf(change)} ${fingerprintOf(published, change.part)}`,
     lost: { description: describeChange(change), content: contentOf(change, wantedBy(change)) },
     current: {
-      description: describeChange({ ...change, text: published === undefined ? null : "" }),
+      description: describeDevice(name, { isDeleted: published === undefined }),
       content: contentOf(change, published),
     },
     page: `devices/${name}`,
@@ -59,18 +61,21 @@ export function refusedChanges(components: ConflictComponents, open: OpenChanges
 }
 
 /** Undefined if the change is listed as a conflict instead. */
-export function problemOf({ membership }: ConflictComponents, open: OpenChanges): Problem | undefined {
+export function problemOf(components: ConflictComponents, open: OpenChanges): Problem | undefined {
   if (overtaken(open).length === open.parts.length) return undefined;
   const { intended, name, node } = open;
-  const pending = pendingOf(open);
+  const pending = unlistedPendingOf(components, open);
   const hasFailed = pending.state === "failed";
   const advice = hasFailed ? "Check the device and save it again" : "Bring its node back";
   return {
     key: `device change ${node} ${name}`,
     severity: "warning",
     title: `The device ${name} has ${hasFailed ? "a change that failed" : "a pending change"}`,
-    text: describePending(pending, membership.nameOf(node)),
-    remedy: `${advice}, or cancel the change with pictl devices cancel ${name}.`,
+    text: describePending(pending, components.membership.nameOf(node)),
+    remedy:
+      pending.change === "move"
+        ? "Bring its former node back, or remove that from the mesh."
+        : `${advice}, or cancel the change with pictl devices cancel ${name}.`,
     page: intended === undefined ? "devices" : `devices/${name}`,
     right: { verb: "get", resource: "devices", name },
     sinceMs: Date.parse(pending.since),
@@ -99,7 +104,12 @@ function restore({ calls, catalog }: ConflictComponents, lost: Change, call: Cal
   const current = namesakes.find((each) => each.node === node) ?? namesakes[0];
   if (current === undefined)
     return calls.call(createDevice, { ...wanted, name, node, allowPending: true }, call);
+  const target = { name, node: current.node, allowPending: true };
+  if (part === "labels") {
+    // The published wiring could be forged, so it must not become part of the user's request.
+    const unset = LABELS.filter((label) => wanted[label] === undefined);
+    return calls.call(updateDevice, { ...partOf(wanted, part), ...target, unset }, call);
+  }
   const settings = actionOf(lost) === "create" ? wanted : withPart(current.record.settings, part, wanted);
-  const update = { ...settings, name, node: current.node, replace: true, allowPending: true };
-  return calls.call(updateDevice, update, call);
+  return calls.call(updateDevice, { ...settings, ...target, replace: true }, call);
 }

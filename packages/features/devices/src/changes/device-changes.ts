@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { canonicalJson } from "@pi-controller/document";
 import type { SignedRecord } from "@pi-controller/feature";
 import type { Conflict } from "@pi-controller/feature/conflicts";
-import { NodeStatuses } from "@pi-controller/feature/node-status";
+import { type NodeStatus, NodeStatuses } from "@pi-controller/feature/node-status";
 import type { Problem } from "@pi-controller/feature/problems";
 import { type StateMap, stateMap } from "@pi-controller/feature/state";
 import { ownCopyIn, VersionedCollection } from "@pi-controller/feature/versioned-collection";
@@ -11,27 +11,39 @@ import { SerialQueue, type Service, Subscriptions, unlessLate } from "@pi-contro
 import type { NodeId } from "@pi-controller/schema";
 import type { CatalogEntry, DeviceCatalog } from "../catalog.ts";
 import { cancelDeviceChange, type DeviceSettings, type PendingChange } from "../contract/index.ts";
-import { type Change, changeSchema, changesCollection, type DeviceRecord, MAX_REPLACED } from "../records.ts";
+import {
+  type Change,
+  changeSchema,
+  changesCollection,
+  type DeviceRecord,
+  keyOfChange,
+  MAX_REPLACED,
+} from "../records.ts";
 import {
   describeChange,
   digestOf,
   fingerprintOf,
-  keyOf,
   type Part,
   partOf,
-  replaces,
   rightToMake,
+  stampOf,
   wantedBy,
 } from "./change.ts";
 import { conflictOptions, problemOf, refusedChanges } from "./conflicts.ts";
-import { editOf, Follower, type FollowerComponents } from "./follower.ts";
-import { entryOf, type OpenChanges, openChangesOf, pendingOf, type Unapplied } from "./open-changes.ts";
+import { Follower, type FollowerComponents } from "./follower.ts";
+import {
+  entryOf,
+  type OpenChanges,
+  openChangesOf,
+  type Unapplied,
+  unlistedPendingOf,
+} from "./open-changes.ts";
 
 export const changesFormat = stateMap(changeSchema);
 
 export interface DeviceChangesComponents
   extends Omit<FollowerComponents, "accepted" | "records" | "statuses"> {
-  readonly catalog: Pick<DeviceCatalog, "all" | "find" | "observe" | "publishedAt" | "refresh">;
+  readonly catalog: Pick<DeviceCatalog, "all" | "entries" | "find" | "observe" | "publishedAt" | "refresh">;
 }
 
 type Place = Pick<Change, "name" | "node">;
@@ -61,21 +73,24 @@ export class DeviceChanges implements Service {
   readonly #statuses: NodeStatuses;
   readonly #writes = new SerialQueue();
   readonly #subscriptions = new Subscriptions();
-  readonly #watchedNodes = new Set<NodeId>();
+  #isWatchingDevices = false;
+  #caughtUp: Promise<void> | undefined;
   /** By node and name, so that an unchanged device keeps its entry. */
   readonly #entries = new Map<string, CatalogEntry>();
 
   constructor(components: DeviceChangesComponents) {
     const { calls, state } = components;
+    const { mesh } = components.documents;
     this.#components = components;
     this.#file = state.open("changes", changesFormat);
-    this.#statuses = new NodeStatuses(components, changesCollection);
+    // In the mesh document, so that an old card gets its node's reports together with the changes.
+    this.#statuses = new NodeStatuses({ documents: { own: mesh, node: () => mesh } }, changesCollection);
     this.#records = new VersionedCollection(components, {
       kind: "device",
       collection: changesCollection,
       copy: ownCopyIn(this.#file),
       digestOf,
-      keyOf,
+      keyOf: keyOfChange,
       rightsOf: (change) => [rightToMake(change)],
       describe: describeChange,
       isDeletion: ({ text }) => text === null,
@@ -96,6 +111,8 @@ export class DeviceChanges implements Service {
 
   async start(): Promise<void> {
     await this.#file.load();
+    const { catalog, network } = this.#components;
+    this.#subscriptions.add(this.#statuses.observe(network.self, () => catalog.refresh()));
     await this.#records.start();
   }
 
@@ -105,13 +122,17 @@ export class DeviceChanges implements Service {
     await this.#records.stop();
   }
 
-  /** Applies the changes that the mesh document has now. Never rejects. */
-  async catchUp(): Promise<void> {
+  /** Applies the changes that the mesh document has at a start. Those of other devices get a limited time. Never rejects. */
+  async catchUp(name: string): Promise<void> {
     const { clock, logger } = this.#components;
-    const applied = this.#records.adopt().then(() => this.follower.catchUp());
-    await unlessLate(clock, APPLY_WITHIN_MS, applied, async () => undefined).catch((error: unknown) =>
-      logger.warn({ error }, "Starting the devices without their pending changes"),
-    );
+    this.#caughtUp ??= unlessLate(
+      clock,
+      APPLY_WITHIN_MS,
+      this.#records.adopt().then(() => this.follower.catchUp()),
+      async () => undefined,
+    ).catch((error: unknown) => logger.warn({ error }, "Starting the devices without their pending changes"));
+    await this.#caughtUp;
+    if (this.follower.hasUntried(name)) await this.follower.catchUp();
   }
 
   /** @param node by default, all members */
@@ -120,7 +141,7 @@ export class DeviceChanges implements Service {
     const nodes = node === undefined ? membership.all() : [node];
     const unapplied = this.#file.values().flatMap((change): Unapplied[] => {
       if (!nodes.includes(change.node)) return [];
-      const status = this.#statuses.of(change.node, keyOf(change), editOf(change));
+      const status = this.#statusOf(change);
       return status.state === "applied" ? [] : [{ change, status }];
     });
     return [...Map.groupBy(unapplied, ({ change }) => placeKey(change)).values()].flatMap(
@@ -207,7 +228,7 @@ export class DeviceChanges implements Service {
         name: open.name,
         node: open.node,
         nodeName: membership.nameOf(open.node),
-        pending: pendingOf(open),
+        pending: unlistedPendingOf(this.#components, open),
       }));
   }
 
@@ -237,23 +258,28 @@ export class DeviceChanges implements Service {
   }
 
   /**
-   * The node compares `replaces` with its own file, so it refuses a change that rests on a forged copy of the device. An edit
+   * The node compares these with its own file, so it refuses a change that rests on a forged copy of the device. An edit
    * of an unapplied change replaces all that this one does, and its outcome.
    */
+  #replacedBy(earlier: Change | undefined, part: Part, seen: PlannedDevice | undefined): string[] {
+    const shown = fingerprintOf(seen, part);
+    if (earlier === undefined || this.#statusOf(earlier).state === "applied") return [shown];
+    const chain = [...new Set([...earlier.replaces, fingerprintOf(wantedBy(earlier), part)])];
+    if (!chain.includes(shown)) return [shown];
+    return chain.length > MAX_REPLACED ? chain.toSpliced(1, 1) : chain;
+  }
+
+  #statusOf(change: Change): NodeStatus {
+    return this.#statuses.of(change.node, keyOfChange(change), stampOf(change));
+  }
+
   #draft(
     { name, node, part }: Place & Pick<Change, "part">,
     seen: PlannedDevice | undefined,
     wanted: PlannedDevice | undefined,
   ): Draft {
-    const earlier = this.#file.get(keyOf({ name, node, part }));
-    const isUnapplied =
-      earlier && this.#statuses.of(node, keyOf(earlier), editOf(earlier)).state !== "applied";
-    const outcome = earlier && fingerprintOf(wantedBy(earlier), part);
-    const buildsOnEarlier = isUnapplied && (replaces(earlier, seen) || outcome === fingerprintOf(seen, part));
-    const [first = "", ...later] = buildsOnEarlier
-      ? new Set([...earlier.replaces, outcome ?? ""])
-      : [fingerprintOf(seen, part)];
-    const draft = { name, node, part, replaces: [first, ...later.slice(1 - MAX_REPLACED)] };
+    const earlier = this.#file.get(keyOfChange({ name, node, part }));
+    const draft = { name, node, part, replaces: this.#replacedBy(earlier, part, seen) };
     if (wanted === undefined) return { ...draft, id: seen?.id ?? earlier?.id ?? "", text: null };
     const { channels, id, intervalSeconds, resource, settings } = wanted;
     const plan = JSON.parse(canonicalJson({ channels, intervalSeconds, resource })) as Change["plan"];
@@ -268,24 +294,22 @@ export class DeviceChanges implements Service {
     const savedAt = new Date(this.#components.now()).toISOString();
     const changes: Change[] = [];
     for (const draft of drafts) {
-      const version = this.#records.newVersion(keyOf(draft));
+      const version = this.#records.newVersion(keyOfChange(draft));
       changes.push(await this.#records.sign({ ...draft, savedAt, version }, call));
     }
     call.beginChange?.();
     await beforeStoring?.();
     for (const change of changes) await this.#records.keep(change);
     this.#onChange();
-    for (const change of changes) await this.#records.publish(keyOf(change));
+    for (const change of changes) await this.#records.publish(keyOfChange(change));
   }
 
   #onChange(): void {
     const { catalog, network } = this.#components;
-    for (const { node } of this.open()) {
-      if (this.#watchedNodes.has(node)) continue;
-      this.#watchedNodes.add(node);
-      this.#subscriptions.add(this.#statuses.observe(node, () => catalog.refresh()));
+    if (!this.#isWatchingDevices && this.open(network.self).length > 0) {
+      this.#isWatchingDevices = true;
       // A change that has failed may have lacked another device, or its pin.
-      if (node === network.self) this.#subscriptions.add(catalog.observe(() => void this.follower.catchUp()));
+      this.#subscriptions.add(catalog.observe(() => void this.follower.catchUp()));
     }
     catalog.refresh();
     void this.follower.catchUp();

@@ -1,4 +1,4 @@
-import type { NodeStatuses } from "@pi-controller/feature/node-status";
+import type { NodeStatus, NodeStatuses } from "@pi-controller/feature/node-status";
 import { type StateMap, stateMap } from "@pi-controller/feature/state";
 import type { VersionedCollection } from "@pi-controller/feature/versioned-collection";
 import { demand } from "@pi-controller/procedures";
@@ -7,16 +7,16 @@ import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import type { LocalDevices } from "../local/local-devices.ts";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
-import type { Change } from "../records.ts";
+import { type Change, keyOfChange } from "../records.ts";
 import { withExplicitRemovals } from "../settings-update.ts";
 import {
   digestOf,
   fingerprintOf,
   isSatisfied,
-  keyOf,
   outcomeOf,
   replaces,
   rightToMake,
+  stampOf,
   type Version,
   wantedBy,
 } from "./change.ts";
@@ -34,8 +34,10 @@ export interface FollowerComponents extends DevicesContext, Pick<DevicesPorts, "
   readonly local: () => Promise<Pick<LocalDevices, "editor" | "listed">>;
   readonly accepted: () => readonly Change[];
   readonly records: Pick<VersionedCollection<Change>, "problemOf" | "unverified">;
-  readonly statuses: Pick<NodeStatuses, "publish">;
+  readonly statuses: Pick<NodeStatuses, "of" | "publish">;
 }
+
+const OVERTAKEN = "The device was changed in the meantime";
 
 /** Errors of the disk, whose end no event announces. */
 const TRANSIENT_CODES = ["UNAVAILABLE", "RESOURCE_EXHAUSTED"];
@@ -70,9 +72,16 @@ export class Follower {
     return this.#passes.caughtUp();
   }
 
+  /** Its report counts too, because an old card has forgotten what this node has applied since. */
   hasApplied(change: Change): boolean {
-    const last = this.#applied.get(keyOf(change));
-    return last !== undefined && (last.version > change.version || last.digest === digestOf(change));
+    const last = this.#applied.get(keyOfChange(change));
+    const isRemembered =
+      last !== undefined && (last.version > change.version || last.digest === digestOf(change));
+    return isRemembered || this.#reportOn(change).state === "applied";
+  }
+
+  hasUntried(name: string): boolean {
+    return this.#open().some((change) => change.name === name && !this.#failures.has(change));
   }
 
   stop(): void {
@@ -89,6 +98,10 @@ export class Follower {
       for (const change of open) if (!this.#passes.isStopped) await this.#try(change);
     }
     this.#reports.trigger();
+  }
+
+  #reportOn(change: Change): NodeStatus {
+    return this.#components.statuses.of(change.node, keyOfChange(change), stampOf(change));
   }
 
   #own(changes: readonly Change[]): Change[] {
@@ -115,7 +128,7 @@ export class Follower {
       const before = fingerprintOf(held(), part);
       if (!isSatisfied(change, held())) await this.#apply(change, held(), devices.editor);
       const after = fingerprintOf(held(), part);
-      await this.#applied.set(keyOf(change), { version, digest: digestOf(change), before, after });
+      await this.#applied.set(keyOfChange(change), { version, digest: digestOf(change), before, after });
     } catch (error) {
       const isExpected = error instanceof MeshError;
       if (!isExpected) this.#components.logger.error({ error, device: name }, "Could not change a device");
@@ -131,8 +144,11 @@ export class Follower {
     const wanted = outcomeOf(change, held);
     if (wanted === undefined && text !== null)
       throw new MeshError("UNIMPLEMENTED", "It cannot read these settings: upgrade it first");
-    if (!replaces(change, held) && !this.#beatsApplied(change, held))
-      throw new MeshError("FAILED_PRECONDITION", "The device was changed in the meantime");
+    // A change that has lost must not take effect when that edit is undone.
+    const report = this.#reportOn(change);
+    const hasLost = report.state === "failed" && report.problem === OVERTAKEN;
+    if (hasLost || !(replaces(change, held) || this.#beatsApplied(change, held)))
+      throw new MeshError("FAILED_PRECONDITION", OVERTAKEN);
     const requester = await evidence.verifyIntent(signature, digestOf(change), { isLasting: true });
     const by = requester.userName;
     demand(requester, rightToMake(change));
@@ -155,7 +171,7 @@ export class Follower {
 
   /** Whether the device is as a concurrent change has left it, which has lost to this one. */
   #beatsApplied(change: Change, held: Version | undefined): boolean {
-    const last = this.#applied.get(keyOf(change));
+    const last = this.#applied.get(keyOfChange(change));
     return last?.after === fingerprintOf(held, change.part) && change.replaces.includes(last.before);
   }
 
@@ -164,22 +180,20 @@ export class Follower {
     const problems = new Map(
       this.#own(accepted()).map((change) => {
         const problem = this.hasApplied(change) ? undefined : this.#failures.get(change);
-        return [keyOf(change), { change, problem }];
+        return [keyOfChange(change), { change, problem }];
       }),
     );
     for (const change of this.#own(records.unverified())) {
       if ((await records.problemOf(change)) !== undefined)
-        problems.set(keyOf(change), { change, problem: "The signature of the change is not valid" });
+        problems.set(keyOfChange(change), { change, problem: "The signature of the change is not valid" });
     }
     for (const [key, { change, problem }] of problems) {
-      const failed = problem === undefined ? undefined : { ...editOf(change), problem };
+      const hasNews = problem !== undefined || this.hasApplied(change);
+      if (!hasNews || this.#reportOn(change).state === "applied") continue;
+      const failed = problem === undefined ? undefined : { ...stampOf(change), problem };
       await statuses.publish(key, { applied: this.#applied.get(key), failed });
     }
   }
-}
-
-export function editOf(change: Change): { readonly version: number; readonly digest: string } {
-  return { version: change.version, digest: digestOf(change) };
 }
 
 /** Deletions free pins, and formulas and thermostats read other devices. */

@@ -1,6 +1,6 @@
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import { Subscriptions } from "@pi-controller/runtime";
-import { changesCollection } from "../records.ts";
+import { changesCollection, keyOfChange } from "../records.ts";
 import type { DeviceChanges, DeviceChangesComponents } from "./device-changes.ts";
 
 /** Loads the changes of devices as soon as there is one, so that its signature is verified while it is valid. */
@@ -40,7 +40,9 @@ export class ChangesLoader extends LazyService<DeviceChanges> {
   /** Whether this node has yet to carry out a deletion of this device. One that is not verified yet counts too. */
   isLeaving(name: string): boolean {
     const { catalog, documents, network } = this.#components;
-    const deletion = documents.mesh.collection(changesCollection).get(`${network.self}/${name}/wiring`);
+    const deletion = documents.mesh
+      .collection(changesCollection)
+      .get(keyOfChange({ name, node: network.self, part: "wiring" }));
     const own = catalog.find(name);
     if (deletion?.text !== null || own?.node !== network.self || own.record.id !== deletion.id) return false;
     return this.loaded?.follower.hasApplied(deletion) !== true;

@@ -1,7 +1,7 @@
 // The changes that a device's node has yet to apply, and the device as they will leave it.
 import type { NodeStatus } from "@pi-controller/feature/node-status";
 import type { NodeId } from "@pi-controller/schema";
-import type { CatalogEntry } from "../catalog.ts";
+import type { CatalogEntry, DeviceCatalog } from "../catalog.ts";
 import { isOutput, type PendingChange } from "../contract/index.ts";
 import { infoOf } from "../device-info.ts";
 import type { Change, DeviceRecord } from "../records.ts";
@@ -30,7 +30,7 @@ export function openChangesOf(
 ): OpenChanges | undefined {
   let intended = published;
   const parts: Unapplied[] = [];
-  for (const each of unapplied.toSorted((one) => (one.change.part === "wiring" ? -1 : 1))) {
+  for (const each of unapplied.toSorted((one, other) => Number(isWiring(other)) - Number(isWiring(one)))) {
     const { change, status } = each;
     if (isSatisfied(change, intended)) continue;
     parts.push(each);
@@ -39,6 +39,10 @@ export function openChangesOf(
   const [first, ...others] = parts;
   if (first === undefined) return undefined;
   return { node: first.change.node, name: first.change.name, published, intended, parts: [first, ...others] };
+}
+
+function isWiring({ change }: Unapplied): boolean {
+  return change.part === "wiring";
 }
 
 function recordAfter(change: Change, before: DeviceRecord | undefined): DeviceRecord | undefined {
@@ -50,9 +54,21 @@ function recordAfter(change: Change, before: DeviceRecord | undefined): DeviceRe
   return plan && { name: change.name, revision: 1, ...trips, ...plan, ...after };
 }
 
-export function pendingOf({ parts }: OpenChanges): PendingChange {
+function pendingOf({ parts }: OpenChanges): PendingChange {
   const { change, status } = parts.find((each) => each.status.state === "failed") ?? parts[0];
   return { change: actionOf(change), since: change.savedAt, ...status };
+}
+
+/** Like `CatalogEntry.pending`, but it also tells the last step of a move from a deletion. */
+export function unlistedPendingOf(
+  { catalog }: { readonly catalog: Pick<DeviceCatalog, "entries"> },
+  open: OpenChanges,
+): PendingChange {
+  const pending = pendingOf(open);
+  const hasMoved = catalog
+    .entries()
+    .some(({ node, record }) => node !== open.node && record.id === open.published?.id);
+  return pending.change === "delete" && hasMoved ? { ...pending, change: "move" } : pending;
 }
 
 /**

@@ -103,6 +103,30 @@ describe("an edit of a device whose node is off", () => {
     expect([(await shown(home, "c")).settings, await conflicts(home)]).toEqual([LIMIT, []]);
   });
 
+  it("is not applied again by an old card", async () => {
+    const home = await homeWithNodeOff();
+    const { appliedChangesFile, changesFile, definitionsFile } = home.machine("c");
+    const card = [appliedChangesFile, changesFile, definitionsFile].map((file) => [file, file.text] as const);
+    const useOldDocuments = home.mesh.node("c").copyCard();
+    await create(home, "offset", LIMIT);
+    await bringBack(home);
+    await home.mesh.call(deleteDevice, { name: "offset" });
+    home.mesh.crash("c");
+    useOldDocuments();
+    for (const [file, text] of card) file.text = text;
+    await bringBack(home);
+    expect(await home.names()).toEqual(["limit"]);
+  });
+
+  it("is not left pending for a node that is up, and has refused it", async () => {
+    const home = await DeviceMesh.start({}, { nodes: 3 });
+    await home.add("limit", LIMIT, "c");
+    home.machine("c").definitionsFile.beforeWrite = () =>
+      Promise.reject(Object.assign(new Error("Input/output error"), { code: "EIO" }));
+    await expect(edit(home, { room: "Shed" })).rejects.toMatchObject({ code: "UNAVAILABLE" });
+    expect((await shown(home)).pending).toBeUndefined();
+  });
+
   it("is refused for a node of 0.3.0, which would never apply it", async () => {
     const home = await DeviceMesh.start({}, { nodes: 3 });
     await home.add("limit", LIMIT, "c");
@@ -234,6 +258,9 @@ describe("a split between a device's node and an edit", () => {
     );
     expect(await home.names()).toEqual(["limit"]);
     expect(await conflicts(home)).toMatchObject([{ lost: { content: null } }]);
+    await home.update("limit", { max: LIMIT.max });
+    await home.run(SETTLE_MS);
+    expect([await home.names(), await conflicts(home)]).toEqual([["limit"], []]);
   });
 });
 

@@ -199,7 +199,9 @@ function foundText(items: readonly FoundDevice[]): string {
 function pendingLines({ name, nodeName, pending }: Pick<Device, "name" | "nodeName" | "pending">): string[] {
   if (pending === undefined) return [];
   const text = describePending(pending, nodeName, `${ageText(pending.since)} ago`);
-  return [`Device ${name}: ${text} To undo it: pictl devices cancel ${name}`];
+  return [
+    `Device ${name}: ${text}${pending.change === "move" ? "" : ` To undo it: pictl devices cancel ${name}`}`,
+  ];
 }
 
 function warningLines({ warnings = [] }: Device): string[] {

@@ -2,7 +2,8 @@ import { timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
 export const pendingChangeSchema = z.object({
-  change: z.enum(["create", "update", "delete"]),
+  /** With `move`, the device runs on another node by now, and this one has yet to let go of it. That cannot be cancelled. */
+  change: z.enum(["create", "update", "delete", "move"]),
   since: timestampSchema,
   state: z.enum(["pending", "failed"]),
   /** Why it has failed. */
@@ -10,7 +11,12 @@ export const pendingChangeSchema = z.object({
 });
 export type PendingChange = z.infer<typeof pendingChangeSchema>;
 
-const NOUNS = { create: "The new device", update: "The change", delete: "The deletion" } as const;
+const NOUNS = {
+  create: "The new device",
+  update: "The change",
+  delete: "The deletion",
+  move: "The move",
+} as const;
 
 /** A sentence such as "The change is saved, and waits for pi-c." @param when such as "5m ago" */
 export function describePending(
@@ -19,7 +25,9 @@ export function describePending(
   when?: string,
 ): string {
   const saved = `${NOUNS[change]} ${when === undefined ? "is saved" : `was saved ${when}`}`;
-  return state === "pending"
-    ? `${saved}, and waits for ${nodeName}.`
-    : `${saved}, but ${nodeName} could not apply it: ${problem?.replace(/\.$/, "")}.`;
+  if (state === "failed")
+    return `${saved}, but ${nodeName} could not apply it: ${problem?.replace(/\.$/, "")}.`;
+  return change === "move"
+    ? `${saved}. ${nodeName} drops its copy when it is back.`
+    : `${saved}, and waits for ${nodeName}.`;
 }

@@ -7,7 +7,7 @@ import type { DeviceRecord } from "../records.ts";
 interface Components extends Pick<DevicesContext, "membership"> {
   /** `self` is the node that the device is for. */
   readonly network: Pick<DevicesContext["network"], "self">;
-  readonly catalog: Pick<DeviceCatalog, "all">;
+  readonly catalog: Pick<DeviceCatalog, "all" | "entries">;
 }
 
 interface Situation {
@@ -47,7 +47,7 @@ export function checkNameIsFree(
  * @returns undefined if it can use its name
  */
 export function freeTopicName({ catalog }: Pick<Components, "catalog">, name: string): string | undefined {
-  const others = [...catalog.all().values()].flat().filter(({ record }) => record.name !== name);
+  const others = catalog.entries().filter(({ record }) => record.name !== name);
   const taken = new Set(others.map(({ record }) => record.topicName ?? record.name));
   let free = name;
   for (let count = 2; taken.has(free); count++) free = `${name.slice(0, 58).replace(/-+$/, "")}-${count}`;

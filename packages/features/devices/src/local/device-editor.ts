@@ -49,13 +49,13 @@ export interface EditorComponents
   extends DevicesContext,
     Pick<DevicesPorts, "broker" | "endGrants" | "ruleUses" | "sensors" | "userMay"> {
   readonly bootLevels: Pick<BootLevels, "update" | "withdraw">;
-  readonly catalog: Pick<DeviceCatalog, "all" | "find" | "observe">;
+  readonly catalog: Pick<DeviceCatalog, "all" | "entries" | "find" | "observe">;
   readonly changes: Pick<SerialQueue, "run">;
   readonly definitions: Definitions;
   readonly deviceEvents: Pick<DeviceEvents, "configured" | "renamed">;
   readonly devices: Pick<DeviceDirectory, "get" | "list">;
   readonly log: Pick<StateLog, "reset">;
-  readonly protections: Pick<Protections, "find" | "inherit" | "of">;
+  readonly protections: Pick<Protections, "checkNameIsUnblocked" | "find" | "inherit" | "of">;
   readonly publisher: Pick<Publisher, "publish">;
   readonly reservations: Reservations;
   readonly saved: SavedStates;
@@ -131,6 +131,7 @@ export class DeviceEditor {
         ...authorship(settings, requester?.userId),
         ...(await this.#plan(name, settings)),
       };
+      this.#components.protections.checkNameIsUnblocked(record);
       await this.#checkWiring(record, movedFrom);
       await this.#definitions.ensureFile();
       try {
@@ -286,7 +287,7 @@ export class DeviceEditor {
 
   #hasMoved({ id, name, settings }: DeviceRecord): boolean {
     const { catalog, network } = this.#components;
-    const elsewhere = [...catalog.all().values()].flat().filter(({ node }) => node !== network.self);
+    const elsewhere = catalog.entries().filter(({ node }) => node !== network.self);
     return elsewhere.some(
       ({ record }) =>
         (record.id === id || record.name === name) && isDeepStrictEqual(record.settings.mqtt, settings.mqtt),

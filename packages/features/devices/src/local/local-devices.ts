@@ -48,7 +48,7 @@ import { ValuePublisher } from "./value-publisher.ts";
 
 export interface LocalDevicesComponents extends DevicesContext, DevicesPorts {
   readonly blocks: BlockTable;
-  readonly catalog: Pick<DeviceCatalog, "all" | "find" | "observe" | "refresh">;
+  readonly catalog: Pick<DeviceCatalog, "all" | "entries" | "find" | "observe" | "refresh">;
   readonly devices: DeviceDirectory;
   readonly ruleDefinitions: RuleDefinitions;
   readonly deletions: Pick<Deletions, "problemOf">;
@@ -56,8 +56,8 @@ export interface LocalDevicesComponents extends DevicesContext, DevicesPorts {
   readonly handOver: RunningDeviceComponents["handOver"];
   readonly snapshots: RunningDeviceComponents["snapshots"];
   readonly onState: StateListener;
-  /** Applies the changes that were made while this node was down. Never rejects. */
-  readonly catchUp: () => Promise<void>;
+  /** Applies the changes that were made while this node was down, at least those of this device. Never rejects. */
+  readonly catchUp: (name: string) => Promise<void>;
   /** Asked at the start. Set if the card has turned out to be a copy. */
   readonly copiedCard: () => { readonly newerCopy?: NewerCopy } | undefined;
 }
@@ -162,8 +162,7 @@ export class LocalDevices implements Service {
     this.#components.catalog.refresh();
     this.#recordsAtStart = this.records();
     this.#protections.start();
-    const caughtUp = this.#components.rulesStarted().then(() => this.#components.catchUp());
-    for (const record of this.records()) void this.#add(record, caughtUp).start("restart");
+    for (const record of this.records()) void this.#add(record, { isStored: true }).start("restart");
     this.#ruleDevices.start();
     const copied = this.#components.copiedCard();
     if (copied !== undefined) this.#distrustOutputs(copied.newerCopy);
@@ -397,10 +396,14 @@ export class LocalDevices implements Service {
     return this.#findMissing(name) === undefined ? deviceNotFound(name) : deviceIsMissing(name);
   }
 
-  /** @param caughtUp an output waits for this at its first start. A later one may be for the very change that is being applied */
-  #add(record: DeviceRecord, caughtUp?: Promise<void>): RunningDevice {
-    const rulesStarted = (): Promise<void> =>
-      (device.isOnFirstStart ? caughtUp : undefined) ?? this.#components.rulesStarted();
+  /** @param options.isStored it comes from the file, and so may have a pending change */
+  #add(record: DeviceRecord, { isStored = false } = {}): RunningDevice {
+    const rulesStarted = async (): Promise<void> => {
+      // A later start may be for the very change that is being applied.
+      const mustCatchUp = isStored && device.isOnFirstStart;
+      await this.#components.rulesStarted();
+      if (mustCatchUp) await this.#components.catchUp(record.name);
+    };
     const report = (current: DeviceRecord, state: DeviceState, before: DeviceState) => {
       this.#log.add(current.name, { ...state, units: unitsOf(current) });
       this.#events.stateChanged(current, state, before);

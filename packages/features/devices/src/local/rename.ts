@@ -1,6 +1,7 @@
 // Gives a running device a new name.
 import type { Actor, DeviceCommand, DeviceState } from "@pi-controller/device-model";
 import { isOutput } from "../contract/index.ts";
+import { tripForHeldOutput } from "../kinds/trips.ts";
 import { type DeviceRecord, withFormerPlace } from "../records.ts";
 import { checkNameIsFree } from "./check-new-device.ts";
 import type { EditorComponents, RunningDevices } from "./device-editor.ts";
@@ -20,7 +21,7 @@ export async function renameOwnDevice(
   name: string,
   newName: string,
 ): Promise<DeviceRecord> {
-  const { definitions, logger, network, now, releaseUnused, running } = components;
+  const { definitions, logger, network, now, protections, releaseUnused, running } = components;
   const [before, device] = running.require(name);
   const { topicName = name, ...others } = before;
   const record = {
@@ -30,8 +31,10 @@ export async function renameOwnDevice(
     ...(topicName !== newName && { topicName }),
     formerPlaces: withFormerPlace(before, { node: network.self, untilMs: now() }),
   };
+  const trip = tripForHeldOutput(before, device.state, now());
   const lasting = lastingCommandOf(before, device.state, now());
   checkNameIsFree(components, newName, { field: "newName" });
+  protections.checkNameIsUnblocked(record);
   await definitions.checkWritable();
   await device.stop();
   try {
@@ -41,6 +44,7 @@ export async function renameOwnDevice(
     await device.start(before.settings.interlock === undefined ? "keep" : "off");
     throw error;
   }
+  if (trip !== undefined) protections.inherit(record, { rules: [], trip }, { isMoved: false });
   device.handOverToOtherNode();
   running.remove(name);
   await releaseUnused();

@@ -117,8 +117,8 @@ export class OutputController implements Controller {
     const { clock, demands } = this.#components;
     this.#leaveInterlock();
     this.#record = record;
-    // A restart counts as a state change. That needs no stored time, and is correct when the clock starts in 1970.
-    if (start === "restart") this.#pin.switchedMs = clock.monotonic();
+    // A restart, move or rename counts as a state change. That needs no stored time, and is correct when the clock starts in 1970.
+    if (start === "restart" || record.formerPlaces) this.#pin.switchedMs = clock.monotonic();
     if (start === "restart") this.#guard.register();
     if (start === "off" && this.#unfollow !== undefined) {
       this.#pin.reset({ type: "user" });
@@ -280,7 +280,7 @@ export class OutputController implements Controller {
   async #takeOver(held: HeldPin): Promise<void> {
     const facts = { ...this.#facts(), lockout: undefined };
     // A stop or the guard's deadline may have come while the rules started.
-    if (!this.#resumed.takeOver(held) && this.#record.settings.virtual !== true) {
+    if (!this.#resumed.continueRun(held) && this.#record.settings.virtual !== true) {
       this.#checkTimeLimit(facts);
       this.#pin.reset({ type: "stop" });
       this.#interrupt();

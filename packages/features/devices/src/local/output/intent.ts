@@ -28,6 +28,9 @@ import { isPause, isRepeatable, type Position, targetOf } from "./position.ts";
 import type { IntentSnapshot } from "./snapshot.ts";
 import { StandingDemands } from "./standing.ts";
 
+/** The time of the command that stands for the value that a device on MQTT was found with. Any other command is later. */
+const AS_FOUND_MS = 0;
+
 interface Components extends Pick<DevicesContext, "clock" | "now"> {
   readonly record: () => DeviceRecord;
   /** The value that `on` stands for. */
@@ -134,12 +137,12 @@ export class Intent {
   adoptReported(value: number, position: Position): void {
     const hasMissedOff = Number.isFinite(this.#supersededAtMs);
     if (!hasMissedOff)
-      this.commands.give({ ...this.give({ value }, { type: "mqtt" }, position), givenAtMs: 0 });
+      this.commands.give({ ...this.give({ value }, { type: "mqtt" }, position), givenAtMs: AS_FOUND_MS });
   }
 
   /** Whether the latest command only stands for the value that a device on MQTT was found with. */
   get isAsFound(): boolean {
-    return this.commands.latest?.givenAtMs === 0;
+    return this.commands.latest?.givenAtMs === AS_FOUND_MS;
   }
 
   pause(by: Actor, forMs: number): Command {

@@ -69,13 +69,15 @@ export class ResumedCommands {
   }
 
   /**
-   * Whether the previous peer's run can go on. One that a device was found in has used an unknown share of the device's own limit,
+   * Lets the previous peer's run go on. One that a device was found in has used an unknown share of the device's own limit,
    * which another "on" would restart. So it goes on only if the device still reports it.
+   *
+   * @returns false if it has ended
    */
-  takeOver(held: HeldPin): boolean {
+  continueRun(held: HeldPin): boolean {
+    if (!held.isInherited()) return false;
     const { remote } = held;
     const isOfUnknownAge = this.#components.intent.isAsFound && remote?.ownLimitMs !== Infinity;
-    if (!held.isInherited()) return false;
     if (remote === undefined || !isOfUnknownAge) return true;
     const { reported = 0 } = remote;
     if (reported > 0) remote.adopt(reported);

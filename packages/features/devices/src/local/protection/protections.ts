@@ -1,5 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
+import type { RuleBlock } from "@pi-controller/device-model";
 import { Reconciler, type ReconcilerComponents, type SerialQueue } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
 import { isOutput, protectedOutputsOf } from "../../contract/index.ts";
 import type { BlockTable } from "../../demands.ts";
 import type { DevicesPorts } from "../../ports.ts";
@@ -118,6 +120,19 @@ export class Protections {
     }
   }
 
+  /** @throws MeshError FAILED_PRECONDITION if a device of this name would take a block away from the renamed device that had it */
+  checkNameIsUnblocked({ id, name, settings }: DeviceRecord): void {
+    // A thermostat takes back the block that has passed to its outputs.
+    if (settings.kind === "thermostat") return;
+    for (const [rule, block] of this.#components.blocks.byRule) {
+      if (block?.targets.some(({ device }) => device === name) !== true) continue;
+      const { positions } = resolve(block.targets, this.#recordsByName());
+      if (this.#protectedBy(rule).every((each) => each === id || positions.has(each))) continue;
+      const message = `The rule ${rule} still blocks another device under the name ${name}. Edit that rule first`;
+      throw new MeshError("FAILED_PRECONDITION", message, { manual: "guides/protections" });
+    }
+  }
+
   /** See `RuleBlocks.saved`. */
   saved(): Promise<void> {
     return this.#saver.settled();
@@ -141,20 +156,12 @@ export class Protections {
     for (const [rule, block] of this.#components.blocks.byRule) {
       if (block === undefined) continue;
       const { targets, ...common } = block;
-      // A rule may name both a thermostat and its output.
-      const positions = new Map(
-        targets.flatMap(({ device, position }) =>
-          protectedOutputsOf(device, records.get(device)?.settings).map(
-            (name) => [records.get(name)?.id, position] as const,
-          ),
-        ),
-      );
-      // The block of a thermostat that is gone passes to its outputs.
-      if (targets.some(({ device }) => !records.has(device)))
-        for (const id of this.#protectedBy(rule)) if (!positions.has(id)) positions.set(id, undefined);
-      for (const [id, position] of positions) {
-        if (id !== undefined) byId.set(id, [...(byId.get(id) ?? []), { ...common, rule, position }]);
-      }
+      const { missing, positions } = resolve(targets, records);
+      // The block of a thermostat that is gone passes to its outputs, and a renamed device keeps its own.
+      if (missing !== undefined)
+        for (const id of this.#protectedBy(rule)) if (!positions.has(id)) positions.set(id, missing.position);
+      for (const [id, position] of positions)
+        byId.set(id, [...(byId.get(id) ?? []), { ...common, rule, position }]);
     }
     return byId;
   }
@@ -204,4 +211,19 @@ export class Protections {
     await this.#components.definitions.saveProtections(this.#toStore());
     this.#components.onSaved();
   }
+}
+
+/** Finds the outputs behind a block's targets, by id, and the first target that has an output of an unknown name. */
+function resolve(targets: RuleBlock["targets"], records: ReadonlyMap<string, DeviceRecord>) {
+  // A rule may name both a thermostat and its output.
+  const positions = new Map<string, number | undefined>();
+  let missing: RuleBlock["targets"][number] | undefined;
+  for (const target of targets) {
+    for (const name of protectedOutputsOf(target.device, records.get(target.device)?.settings)) {
+      const id = records.get(name)?.id;
+      if (id === undefined) missing ??= target;
+      else positions.set(id, target.position);
+    }
+  }
+  return { missing, positions };
 }

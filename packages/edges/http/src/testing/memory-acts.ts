@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import type { SecurityUseCases } from "@pi-controller/access";
 import { isBuiltInRole, MeshError, type RoleView, type UserView } from "@pi-controller/schema";
 import type { SetupUseCases } from "@pi-controller/trust";
@@ -82,6 +83,7 @@ function memoryUsers(): SecurityUseCases["users"] {
   return {
     list: () => [...users.values()],
     get,
+    revisionOf: (id) => hash("sha256", JSON.stringify(get(id))).slice(0, 16),
     async create(creation) {
       confirm(creation);
       const user = userView(creation.name, creation.roles);

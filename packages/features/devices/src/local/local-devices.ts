@@ -22,7 +22,7 @@ import { resumeClassOf } from "../kinds/unattended.ts";
 import type { OwnedDevice } from "../owner-procedures.ts";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
 import { OwnDeviceProblems } from "../problems/own-devices.ts";
-import { type DeviceRecord, type RuntimeValues, toPublished } from "../records.ts";
+import type { DeviceRecord, RuntimeValues } from "../records.ts";
 import { unitsOf } from "../remote/protocol.ts";
 import type { RuleDefinitions } from "../rule-definitions.ts";
 import { deviceIsDefinedByRule, deviceIsMissing, deviceNotFound, MISSING, UNKNOWN } from "../states.ts";
@@ -134,8 +134,8 @@ export class LocalDevices implements Service {
     });
     this.#publisher = new Publisher({
       ...components,
-      records: () =>
-        this.listed().map((record) => toPublished(record, this.#definitions.protections.get(record.id))),
+      records: () => this.listed(),
+      protectionOf: ({ id }) => this.#definitions.protections.get(id),
       areRulesStarted: () => this.#areRulesStarted,
       remove: ({ name }) => this.editor.delete(name, { by: "a user, while the node was down" }),
     });

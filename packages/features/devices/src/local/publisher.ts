@@ -8,6 +8,8 @@ import {
   deletionsCollection,
   devicesCollection,
   type PublishedRecord,
+  type StoredProtection,
+  toPublished,
 } from "../records.ts";
 
 export interface PublisherComponents
@@ -15,8 +17,14 @@ export interface PublisherComponents
   readonly deletions: Pick<Deletions, "problemOf">;
   /** Until the rules have started, their devices are unknown, and must stay published. */
   readonly areRulesStarted: () => boolean;
-  readonly records: () => readonly PublishedRecord[];
+  readonly records: () => readonly DeviceRecord[];
+  readonly protectionOf: (record: DeviceRecord) => StoredProtection | undefined;
   readonly remove: (record: DeviceRecord) => Promise<void>;
+}
+
+interface Source {
+  readonly record: DeviceRecord;
+  readonly protection: StoredProtection | undefined;
 }
 
 /** Keeps this node's document equal to its file, and carries out the deletions that release 0.3.0 has left for it. */
@@ -25,6 +33,8 @@ export class Publisher {
   readonly #subscriptions = new Subscriptions();
   readonly #publishing: Reconciler;
   readonly #deleting: Reconciler;
+  /** The copies that were found to be right. Records are immutable, so a change of one device compares only that one again. */
+  readonly #sources = new WeakMap<PublishedRecord, Source>();
 
   constructor(components: PublisherComponents) {
     this.#components = components;
@@ -63,22 +73,40 @@ export class Publisher {
   }
 
   async #publish(): Promise<void> {
-    const { areRulesStarted, documents } = this.#components;
-    const byName = (list: readonly DeviceRecord[]) =>
-      Object.fromEntries(list.map((each) => [each.name, each]));
-    const published = documents.own.collection(devicesCollection).all();
-    const awaited = areRulesStarted()
-      ? []
-      : published.filter(({ definedByRule }) => definedByRule !== undefined);
-    const records = () => [...awaited, ...this.#components.records()];
-    if (canonicalJson(byName(published)) === canonicalJson(byName(records()))) return;
+    const { documents, records } = this.#components;
+    const copies = documents.own.collection(devicesCollection);
+    const isComplete = records().every((record) => this.#isCopy(copies.get(record.name), record));
+    if (isComplete && this.#surplus(copies.all()).length === 0) return;
     await documents.own.transact((transaction) => {
-      const names = new Set(records().map(({ name }) => name));
-      for (const { name } of transaction.all(devicesCollection)) {
-        if (!names.has(name)) transaction.delete(devicesCollection, name);
+      for (const { name } of this.#surplus(transaction.all(devicesCollection)))
+        transaction.delete(devicesCollection, name);
+      for (const record of records()) {
+        if (!this.#isCopy(transaction.get(devicesCollection, record.name), record))
+          transaction.put(
+            devicesCollection,
+            record.name,
+            toPublished(record, this.#components.protectionOf(record)),
+          );
       }
-      for (const record of records()) transaction.put(devicesCollection, record.name, record);
     });
+  }
+
+  #surplus(copies: readonly PublishedRecord[]): PublishedRecord[] {
+    const { areRulesStarted, records } = this.#components;
+    const names = new Set(records().map(({ name }) => name));
+    return copies.filter(
+      ({ definedByRule, name }) => !names.has(name) && (definedByRule === undefined || areRulesStarted()),
+    );
+  }
+
+  #isCopy(copy: PublishedRecord | undefined, record: DeviceRecord): boolean {
+    if (copy === undefined) return false;
+    const protection = this.#components.protectionOf(record);
+    const source = this.#sources.get(copy);
+    if (source?.record === record && source.protection === protection) return true;
+    if (canonicalJson(copy) !== canonicalJson(toPublished(record, protection))) return false;
+    this.#sources.set(copy, { record, protection });
+    return true;
   }
 
   /** One deletion that fails does not hold up the others. */

@@ -1,0 +1,23 @@
+import { expect, it, onTestFinished, vi } from "vitest";
+import { devicesCollection } from "../records.ts";
+import { DeviceMesh } from "../testing/device-mesh.ts";
+
+const VIRTUAL = { kind: "switch", virtual: true } as const;
+
+it("adding a device does not validate the node's other devices again", async () => {
+  const home = await DeviceMesh.start({ away: VIRTUAL, guests: VIRTUAL });
+  const validate = vi.spyOn(devicesCollection.schema, "safeParse");
+  onTestFinished(() => validate.mockRestore());
+  await home.add("holiday", VIRTUAL);
+  const names = validate.mock.calls.map(([record]) => (record as { readonly name: string }).name);
+  expect(new Set(names)).toEqual(new Set(["holiday"]));
+});
+
+it("undoes a change of a published device that it has already found to be right", async () => {
+  const home = await DeviceMesh.start({ away: VIRTUAL, guests: VIRTUAL });
+  const copies = home.mesh.node("a").documents.own.collection(devicesCollection);
+  const genuine = copies.all();
+  for (const copy of genuine.slice(0, 1)) await copies.put(copy.name, { ...copy, revision: 7 });
+  await home.run();
+  expect(copies.all()).toEqual(genuine);
+});

@@ -132,12 +132,19 @@ function namesAmong(all: readonly string[], chosen: readonly string[]): string[]
 
 /** "a, b and c" */
 export function describeList(items: readonly string[]): string {
-  return new Intl.ListFormat("en-GB").format(items);
+  return joinWith("and", items);
 }
 
 /** "a, b or c" */
 export function describeChoices(items: readonly string[]): string {
-  return new Intl.ListFormat("en-GB", { type: "disjunction" }).format(items);
+  return joinWith("or", items);
+}
+
+/** `Intl.ListFormat` would load ICU's data as soon as a node checks its first rule. */
+function joinWith(conjunction: string, items: readonly string[]): string {
+  return items.length < 2
+    ? items.join("")
+    : `${items.slice(0, -1).join(", ")} ${conjunction} ${items.at(-1)}`;
 }
 
 export function labelOf(device: string, names: Names): string {

@@ -84,7 +84,8 @@ function channelsPickedBy(
 }
 
 /** Each name once. */
-export function devicesInFormula(formula = ""): string[] {
+export function devicesInFormula(formula?: string): string[] {
+  if (formula === undefined) return [];
   return [...new Set(referencesInFormula(formula).map(({ device }) => device))];
 }
 

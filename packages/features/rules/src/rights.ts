@@ -127,6 +127,7 @@ function rightsOfDependents(components: Components, name: string, device: string
 function rightsToOutrank(components: Components, spec: RuleSpec): Access[] {
   const { devices, rights } = components;
   const covers = blocksOf(spec).filter(({ device }) => devices.get(device)?.kind === "cover");
+  if (covers.length === 0) return [];
   return otherRules(components, spec.name)
     .flatMap(blocksOf)
     .filter((other) => covers.some(({ device, value }) => device === other.device && value !== other.value))

@@ -46,12 +46,20 @@ export function requireRoom(
  */
 export function requireMeshRoom(changes: readonly Change[], change: Change): void {
   if (change.action !== "create" && change.action !== "update") return;
-  const bytesOf = (each: Change | undefined): number =>
-    each === undefined ? 0 : Buffer.byteLength(JSON.stringify(each));
   const growth = bytesOf(change) - bytesOf(changes.find(({ name }) => name === change.name));
   if (growth <= 0 || changes.reduce((sum, each) => sum + bytesOf(each), growth) <= MAX_RULES_BYTES) return;
   throw new MeshError(
     "RESOURCE_EXHAUSTED",
     `The mesh's rules can take at most ${MAX_RULES_BYTES / 1024 ** 2} MiB together, with their signatures and a record for each deleted name. Shorten or delete some, or reuse a name`,
   );
+}
+
+/** Changes are immutable, and each save adds up all of them. */
+const sizes = new WeakMap<Change, number>();
+
+function bytesOf(change: Change | undefined): number {
+  if (change === undefined) return 0;
+  const bytes = sizes.get(change) ?? Buffer.byteLength(JSON.stringify(change));
+  sizes.set(change, bytes);
+  return bytes;
 }

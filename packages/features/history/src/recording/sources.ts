@@ -70,6 +70,7 @@ export function recordDevices(
       totals.delete(name);
     }
     for (const { name, channels } of current) {
+      if (channels === before.get(name)?.channels) continue;
       if (JSON.stringify(channels) === JSON.stringify(before.get(name)?.channels)) continue;
       recorder.define(name, shownChannels({ channels }));
       add(name, devices.stateOf(name));

@@ -10,6 +10,7 @@ interface Needs {
 /** The needs of every benchmark, by its name, for a run with the given flags. */
 export function benchmarkNeeds(flags: readonly string[]): ReadonlyMap<string, Needs> {
   return new Map<string, Needs>([
+    ["apply", { required: [capabilities.history] }],
     ["apps", { required: [capabilities.machines, capabilities.objectStores] }],
     ["auth", { required: [] }],
     ["cli", { required: [capabilities.kubernetes] }],

@@ -45,15 +45,18 @@ export interface StartOptions {
 export class BundledPeers {
   readonly #directory: string;
   readonly #board: string | undefined;
+  readonly #bundle: string;
   readonly #children: ChildProcess[] = [];
 
   /**
    * @param directory in which peers keep their data, unless their place says otherwise
    * @param board the name of a simulated board. It applies to every start, since a peer whose board changes takes its card for a copy.
+   * @param bundle the directory with the program, such as that of a release
    */
-  constructor(directory: string, board?: string) {
+  constructor(directory: string, board?: string, bundle = bundleDirectory) {
     this.#directory = directory;
     this.#board = board;
+    this.#bundle = bundle;
   }
 
   async place(name: string, dataDirectory = join(this.#directory, name)): Promise<Place> {
@@ -65,8 +68,8 @@ export class BundledPeers {
     const { dataDirectory, meshPort, name, port } = place;
     const peer =
       launchedNode === undefined
-        ? [...command, ...runtimeFlags, join(bundleDirectory, "peer.mjs")]
-        : [join(bundleDirectory, "pi-controller")];
+        ? [...command, ...runtimeFlags, join(this.#bundle, "peer.mjs")]
+        : [join(this.#bundle, "pi-controller")];
     const startedMs = performance.now();
     const [program = "", ...args] = [
       ...peer,

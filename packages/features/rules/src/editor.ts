@@ -32,6 +32,7 @@ import {
   withoutPlacement,
 } from "./published.ts";
 import { demandEffects, deviceOfRule, mayDeleteWithoutGrants } from "./rights.ts";
+import { NEEDS_PENDING } from "./save-pending.ts";
 import { divide } from "./shares.ts";
 import { signRule, signText } from "./signing.ts";
 
@@ -97,6 +98,7 @@ export class Editor {
       throw new MeshError(
         "UNAVAILABLE",
         `${nodes.nameOf(absent.node)} is down, so nothing was changed${advice}`,
+        options.allowPending === true ? {} : NEEDS_PENDING,
       );
     }
     const spec =
@@ -135,6 +137,7 @@ export class Editor {
       throw new MeshError(
         "UNAVAILABLE",
         `${nodes.nameOf(copies[0].node)} is down, so nothing was changed. Delete the rule when it is back`,
+        NEEDS_PENDING,
       );
     const end = async (): Promise<void> => {
       await endGrants?.("rules", name);

@@ -1,14 +1,46 @@
-import { parseInput } from "@pi-controller/schema";
 import { expect, it } from "vitest";
-import * as z from "zod";
+import { createRule, deleteRule, enableRule, updateRule } from "./contract/index.ts";
 import { savePending } from "./save-pending.ts";
+import { is, keep } from "./testing/sample-rules.ts";
+import { SHED, TestHome } from "./testing/test-home.ts";
 
-it("saves without the field on a node that does not know it", async () => {
-  expect(await savePending(async (field) => parseInput(z.strictObject({}), field, "body"))).toEqual({});
+const name = "rule";
+const rule = { name, ...keep(is("door", "closed"), "pump") };
+
+type Change = (home: TestHome, field: object) => Promise<unknown>;
+const changes: [string, Change][] = [
+  ["creating", (home, field) => home.call(createRule, { ...rule, name: "other", ...field })],
+  ["updating", (home, field) => home.call(updateRule, { ...rule, ...field })],
+  ["enabling", (home, field) => home.call(enableRule, { name, ...field })],
+  ["deleting", (home, field) => home.call(deleteRule, { name, ...field })],
+];
+
+/** @returns the field of each request, and whether the last one succeeded */
+async function attempts(change: Change, trouble: (home: TestHome) => unknown) {
+  const home = await TestHome.start();
+  await home.create(rule);
+  await trouble(home);
+  const sent: object[] = [];
+  const [{ status }] = await Promise.allSettled([
+    savePending((field) => {
+      sent.push(field);
+      return change(home, field);
+    }),
+  ]);
+  return [sent, status];
+}
+
+it.each(changes)("%s a rule sends no new field while its node is up", async (_what, change) => {
+  expect(await attempts(change, () => {})).toEqual([[{}], "fulfilled"]);
 });
 
-it("does not repeat a save that has failed for another reason", async () => {
-  const save = (field: object) =>
-    "allowPending" in field ? Promise.reject(new Error("Refused")) : Promise.resolve();
-  await expect(savePending(save)).rejects.toThrow("Refused");
+it.each(changes)("%s a rule is repeated as a pending change while its node is off", async (_what, change) => {
+  expect(await attempts(change, (home) => home.stop(SHED))).toEqual([
+    [{}, { allowPending: true }],
+    "fulfilled",
+  ]);
+});
+
+it.each(changes)("%s a rule is not repeated if its node refuses", async (_what, change) => {
+  expect(await attempts(change, (home) => home.fullDisks.add(SHED))).toEqual([[{}], "rejected"]);
 });

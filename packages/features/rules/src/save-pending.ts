@@ -3,16 +3,21 @@ import { MeshError } from "@pi-controller/schema";
 
 const FIELD = "allowPending";
 
-/** Saves or deletes a rule even if one of its nodes is down. Release 0.3.0 refuses the field, and is asked again without it. */
+/** The details of a refusal that has changed nothing, and that `allowPending` would avoid. */
+export const NEEDS_PENDING = { fields: [{ field: FIELD, message: "is required while a node is down" }] };
+
+/** Saves or deletes a rule even if one of its nodes is down. It sends the field only when asked to, because release 0.3.0 refuses it. */
 export async function savePending<Result>(
   save: (field: { readonly allowPending?: true }) => Promise<Result>,
 ): Promise<Result> {
   try {
-    return await save({ [FIELD]: true });
+    return await save({});
   } catch (error) {
-    const isUnknown =
-      error instanceof MeshError && error.details.fields?.some(({ field }) => field === FIELD) === true;
-    if (!isUnknown) throw error;
-    return save({});
+    const isAsked =
+      error instanceof MeshError &&
+      error.code === "UNAVAILABLE" &&
+      error.details.fields?.some(({ field }) => field === FIELD) === true;
+    if (!isAsked) throw error;
+    return save({ [FIELD]: true });
   }
 }

@@ -8,6 +8,7 @@ import * as messages from "../messages.ts";
 import { briefly, explained, isUnanswered } from "../node-calls.ts";
 import type { RulesComponents } from "../ports.ts";
 import { type Change, isShared } from "../published.ts";
+import { NEEDS_PENDING } from "../save-pending.ts";
 import { digestOfSpec, fingerprintOf, rankOf, specOfChange, submissionFor, targetsOf } from "./change.ts";
 import { publishedAt, type RuleState } from "./progress.ts";
 import type { Draft, RuleChanges } from "./rule-changes.ts";
@@ -70,6 +71,7 @@ export class Delivery {
       throw new MeshError(
         "UNAVAILABLE",
         `${name} is down, so nothing was changed. Save the rule when it is back`,
+        olderNodes.length === 0 ? NEEDS_PENDING : {},
       );
     }
     await Promise.all(targets.map((node) => this.#check(node)));

@@ -9,7 +9,15 @@ import { briefly, explained, isUnanswered } from "../node-calls.ts";
 import type { RulesComponents } from "../ports.ts";
 import { type Change, isShared } from "../published.ts";
 import { NEEDS_PENDING } from "../save-pending.ts";
-import { digestOfSpec, fingerprintOf, rankOf, specOfChange, submissionFor, targetsOf } from "./change.ts";
+import {
+  blockedOutputsOf,
+  digestOfSpec,
+  fingerprintOf,
+  rankOf,
+  specOfChange,
+  submissionFor,
+  targetsOf,
+} from "./change.ts";
 import { publishedAt, type RuleState } from "./progress.ts";
 import type { Draft, RuleChanges } from "./rule-changes.ts";
 
@@ -20,7 +28,7 @@ export type Request = Pick<Change, "action" | "isCancellation" | "rule">;
 export type Answers = ReadonlyMap<NodeId, Rule | null>;
 
 export interface DeliveryComponents extends RulesComponents {
-  readonly changes: Pick<RuleChanges, "awaitReports" | "commit" | "stateOf">;
+  readonly changes: Pick<RuleChanges, "awaitReports" | "commit" | "stateOf" | "states">;
 }
 
 /** Takes one change to the nodes of a rule. The caller checks the user's rights first. */
@@ -43,7 +51,7 @@ export class Delivery {
         return copy === undefined ? [] : [[node, copy.revision] as const];
       }),
     );
-    const concerned = [...new Set([...targetsOf(request), ...Object.keys(replaces)])];
+    const concerned = nodesOf({ ...request, replaces });
     const olderNodes = concerned.filter((node) => lacksCapability(membership, node, "rule-changes"));
     const gainsNode = targetsOf(request).some((node) => !(node in replaces));
     this.#components = components;
@@ -83,8 +91,8 @@ export class Delivery {
   /** Disables or deletes the rule on each of its nodes, whatever the others do. @throws MeshError naming a node that has failed */
   async withdraw({ allowPending }: { readonly allowPending: boolean }): Promise<Answers> {
     this.#mayPend = allowPending;
-    const { replaces } = this.#draft;
-    const holders = [...new Set([...targetsOf(this.#draft), ...Object.keys(replaces)])];
+    const holders = nodesOf(this.#draft);
+    if (this.#draft.action === "delete" && !this.#needsRecord()) await this.#deleteFirst(holders);
     const change = await this.#commit().catch((error: unknown) =>
       this.#withdrawWithoutRecord(holders, error),
     );
@@ -101,6 +109,39 @@ export class Delivery {
     for (const { node } of this.#components.changes.stateOf(name).waiting)
       if (olderNodes.includes(node) && !this.#absent.has(node)) await this.#saveAtOlderNode(node);
     await this.#deliverInOrder(change);
+  }
+
+  /** Only a record reaches a node that is down, replaces a pending change, or makes one block wait for another. */
+  #needsRecord(): boolean {
+    const { running, waiting } = this.#state;
+    if (this.#absent.size + waiting.length > 0) return true;
+    const blocked = running.flatMap(({ spec }) => blockedOutputsOf(spec));
+    const blocksSame = ({ change }: RuleState) =>
+      blockedOutputsOf(change && specOfChange(change)).some((output) => blocked.includes(output));
+    return this.#components.changes.states().some((other) => other.waiting.length > 0 && blocksSame(other));
+  }
+
+  /**
+   * A record takes effect sooner or later, so there must be none for a deletion that is refused, as on a full disk.
+   *
+   * @throws MeshError if no node has deleted the rule, unless the deletion may wait for a node that has not answered
+   */
+  async #deleteFirst(holders: readonly NodeId[]): Promise<void> {
+    const results = await Promise.allSettled(
+      holders.map((node) =>
+        this.#withdrawAt(node, this.#mayWaitFor(node) ? briefly(this.#call) : this.#call),
+      ),
+    );
+    const refusals = results.filter(
+      (result, index): result is PromiseRejectedResult =>
+        result.status === "rejected" && !(this.#mayWaitFor(holders[index]) && isUnanswered(result.reason)),
+    );
+    if (refusals[0] !== undefined && refusals.length === holders.length) throw refusals[0].reason;
+  }
+
+  /** Whether the change stays pending if this node does not answer. */
+  #mayWaitFor(node: NodeId | undefined): boolean {
+    return this.#mayPend && node !== this.#components.nodes.self;
   }
 
   /**
@@ -140,11 +181,10 @@ export class Delivery {
     const submission = submissionFor(this.#draft, node);
     if (submission === undefined || this.#absent.has(node)) return;
     const check = this.#isNewAt(node) ? messages.checkAddAtNode : messages.checkReplaceAtNode;
-    const isRemote = node !== nodes.self;
     try {
-      await calls.call(check, submission, this.#mayPend && isRemote ? briefly(this.#call) : this.#call);
+      await calls.call(check, submission, this.#mayWaitFor(node) ? briefly(this.#call) : this.#call);
     } catch (error) {
-      if (this.#mayPend && isRemote && isUnanswered(error)) return void this.#absent.add(node);
+      if (this.#mayWaitFor(node) && isUnanswered(error)) return void this.#absent.add(node);
       if (targetsOf(this.#draft).length === 1) throw error;
       throw explained(error, `${nodes.nameOf(node)} did not accept the rule, so nothing was changed`);
     }
@@ -217,6 +257,11 @@ export class Delivery {
     const what = others.length === 0 ? `was not ${done}` : `was ${done} on ${others.join(" and ")}, but not`;
     return `The rule ${what} on ${nodes.nameOf(failed)}. The change stays pending until it is applied, replaced or cancelled`;
   }
+}
+
+/** The nodes that have the rule, or are to get it. */
+function nodesOf(change: Pick<Change, "replaces" | "rule">): NodeId[] {
+  return [...new Set([...targetsOf(change), ...Object.keys(change.replaces)])];
 }
 
 /** Leaves time to tell the caller that the change is pending. */

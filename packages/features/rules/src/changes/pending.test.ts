@@ -343,6 +343,29 @@ it("refuses an edit whose author has read another revision", async () => {
   await expect(edit("Second")).rejects.toThrow(refusal("FAILED_PRECONDITION", "changed since you read it"));
 });
 
+it.each([
+  [HOUSE, "lamp"],
+  [SHED, "pump"],
+])("keeps a rule whose deletion %s has refused, also once its disk has room again", async (node, output) => {
+  const home = await TestHome.start();
+  await home.create(when(closed, set(output, "on")));
+  home.fullDisks.add(node);
+  await expect(home.call(deleteRule, { name })).rejects.toThrow("full");
+  home.fullDisks.clear();
+  await home.clock.advance(10 * MINUTE);
+  expect([(await home.rule()).status, (await home.rule()).pending]).toEqual(["active", undefined]);
+});
+
+it("completes a deletion that only one of two nodes has refused", async () => {
+  const home = await TestHome.start();
+  await home.create(when(closed, set("lamp", "on"), set("pump", "on")));
+  home.fullDisks.add(HOUSE);
+  await expect(home.call(deleteRule, { name })).rejects.toThrow("stays pending");
+  home.fullDisks.clear();
+  await home.clock.advance(10 * MINUTE);
+  expect(await list(home)).toEqual({ items: [] });
+});
+
 it("lets a login that cannot sign disable a rule whose node is up", async () => {
   const home = await TestHome.start();
   await home.create(watering);

@@ -138,6 +138,18 @@ describe("a block", () => {
     expect([...new Set(events)].slice(-2)).toEqual(["new blocks", "rule ends"]);
   });
 
+  it("cannot be deleted on a node that is up while the one that replaces it has failed", async () => {
+    const home = await TestHome.start();
+    await home.create(guarding);
+    await home.stop(SHED);
+    const successor = block({ device: "air", above: 30 }, "pump");
+    await home.call(createRule, { name: "new", ...successor, allowPending: true });
+    home.deleteDevice("air");
+    await home.start(SHED);
+    await home.clock.advance(MINUTE);
+    await expect(home.call(deleteRule, { name })).rejects.toThrow("It keeps blocking pump");
+  });
+
   it("stays while the one that replaces it has failed", async () => {
     const home = await replacedWhileOff();
     home.deleteDevice("air");

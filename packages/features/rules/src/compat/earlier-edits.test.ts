@@ -169,13 +169,13 @@ describe("while a node of 0.3.0 is off", () => {
     expect(withdrawalsIn(home)).toMatchObject([{ node: SHED, action: "disable" }]);
   });
 
-  it.each([
-    ["delete", deleteRule],
-    ["disable", disableRule],
-  ])("a request to %s that goes unanswered leaves it a withdrawal", async (action, procedure) => {
+  it.each<[string, (home: TestHome) => Promise<unknown>]>([
+    ["delete", (home) => home.call(deleteRule, { name, allowPending: true })],
+    ["disable", (home) => home.call(disableRule, { name })],
+  ])("a request to %s that goes unanswered leaves it a withdrawal", async (action, request) => {
     const home = await olderShedOff();
     home.setSeenAs(SHED, "alive");
-    await expect(home.call(procedure as typeof disableRule, { name })).rejects.toThrow("stays pending");
+    await expect(request(home)).rejects.toThrow("stays pending");
     expect(withdrawalsIn(home)).toMatchObject([{ node: SHED, action }]);
   });
 

@@ -44,10 +44,10 @@ export function targetsOf({ rule }: Pick<Change, "rule">): readonly NodeId[] {
   return rule?.nodes ?? [];
 }
 
-/** Whether a node of an earlier release had stored the text before the change was committed. A cancellation is committed first. */
+/** Whether a node of an earlier release had stored the text before the change was committed. */
 export function wasSavedBeforehand(change: Change, node: NodeId): boolean {
-  const { action, isCancellation, olderNodes } = change;
-  const isSave = (action === "create" || action === "update") && isCancellation !== true;
+  const { action, olderNodes } = change;
+  const isSave = action === "create" || action === "update";
   return isSave && olderNodes.includes(node) && targetsOf(change).includes(node);
 }
 

@@ -28,7 +28,7 @@ export type Request = Pick<Change, "action" | "isCancellation" | "rule">;
 export type Answers = ReadonlyMap<NodeId, Rule | null>;
 
 export interface DeliveryComponents extends RulesComponents {
-  readonly changes: Pick<RuleChanges, "awaitReports" | "commit" | "stateOf" | "states">;
+  readonly changes: Pick<RuleChanges, "awaitReports" | "commit" | "states">;
 }
 
 /** Takes one change to the nodes of a rule. The caller checks the user's rights first. */
@@ -100,15 +100,16 @@ export class Delivery {
     return this.#answers;
   }
 
-  /** Replaces the pending change, which needs no node. */
+  /** Replaces the pending change. That needs only those nodes of an earlier release which have applied it. */
   async cancel(): Promise<void> {
     const { name, olderNodes } = this.#draft;
+    const wanted = fingerprintOf(specOfChange(this.#draft));
+    for (const node of olderNodes)
+      if (fingerprintOf(publishedAt(this.#components, node, name)?.spec) !== wanted)
+        await this.#saveAtOlderNode(node);
     const change = await this.#commit();
     await forgetWithdrawals(this.#components, name, olderNodes);
-    if (change.action === "keep") return;
-    for (const { node } of this.#components.changes.stateOf(name).waiting)
-      if (olderNodes.includes(node) && !this.#absent.has(node)) await this.#saveAtOlderNode(node);
-    await this.#deliverInOrder(change);
+    if (change.action !== "keep") await this.#deliverInOrder(change);
   }
 
   /** Only a record reaches a node that is down, replaces a pending change, or makes one block wait for another. */

@@ -194,19 +194,35 @@ describe("while a node of 0.3.0 is off", () => {
   });
 });
 
-it("a rule that was created for a node of 0.3.0 and deleted there is neither pending nor applied again", async () => {
-  const home = await TestHome.start();
-  await home.describe(SHED, { release: "0.3.0" });
-  await home.create(watering);
-  await home.run(withdrawAt(home.componentsOf(SHED), { action: "delete", name, node: SHED }, home.as("ada")));
-  // That release neither reports nor remembers what it has applied.
-  const statuses = { has: () => false, of: () => ({ state: "pending" }) as const };
-  const situation = { self: SHED, held: undefined, revision: undefined, applied: undefined };
-  const changes = home.node(HOUSE).documents.mesh.collection(changesCollection).all();
-  expect(
-    changes.map((change) => [
-      statusAt({ ...home.componentsOf(SHED), statuses }, change, SHED).state,
-      verdictOn(change, situation),
-    ]),
-  ).toEqual([["applied", "done"]]);
-});
+async function cancelDeletion(home: TestHome): Promise<void> {
+  await whileShedIsOff(home, async () => {
+    await home.call(deleteRule, { name, allowPending: true });
+    await home.call(cancelRuleChange, { name });
+  });
+}
+
+it.each<[string, (home: TestHome) => Promise<unknown>]>([
+  ["its creation", async () => {}],
+  ["a cancellation", cancelDeletion],
+])(
+  "a rule that a node of 0.3.0 deletes after %s is neither pending nor applied again",
+  async (_what, edit) => {
+    const home = await TestHome.start();
+    await home.describe(SHED, { release: "0.3.0" });
+    await home.create(watering);
+    await edit(home);
+    await home.run(
+      withdrawAt(home.componentsOf(SHED), { action: "delete", name, node: SHED }, home.as("ada")),
+    );
+    // That release neither reports nor remembers what it has applied.
+    const statuses = { has: () => false, of: () => ({ state: "pending" }) as const };
+    const situation = { self: SHED, held: undefined, revision: undefined, applied: undefined };
+    const changes = home.node(HOUSE).documents.mesh.collection(changesCollection).all();
+    expect(
+      changes.map((change) => [
+        statusAt({ ...home.componentsOf(SHED), statuses }, change, SHED).state,
+        verdictOn(change, situation),
+      ]),
+    ).toEqual([["applied", "done"]]);
+  },
+);

@@ -89,6 +89,7 @@ it.skipIf(skipWithout(capabilities.browser))(
         expect.arrayContaining([expect.objectContaining({ id: node, protection: { reason: "" } })]),
       );
     expect.soft(await send("GET", "signatures?lapsed=true")).toMatchObject({ items: [] });
+    expect.soft(await send("GET", "conflicts")).toMatchObject({ items: [] });
   },
 );
 

@@ -220,13 +220,14 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
   /**
    * Signs an edit of this node's record as the caller, without storing it.
    *
+   * @param seen the record that the caller has seen, if it is not this node's own
    * @throws MeshError PERMISSION_DENIED if other nodes would refuse it; the disk's error if this node runs from memory
    */
-  sign(unsigned: Omit<Stored, "signature">, signer: Signer): Promise<Stored> {
+  sign(unsigned: Omit<Stored, "signature">, signer: Signer, seen?: Stored): Promise<Stored> {
     const { copy, keyOf } = this.#options;
     const draft = unsigned as Stored;
     this.#writer ??= newWriter(this.#components.random);
-    const lineage = nextLineage(copy.get(keyOf(draft)), this.#writer, draft.version);
+    const lineage = nextLineage(seen ?? copy.get(keyOf(draft)), this.#writer, draft.version);
     return this.#sign({ ...draft, lineage }, signer);
   }
 

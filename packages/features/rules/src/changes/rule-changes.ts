@@ -156,12 +156,16 @@ export class RuleChanges implements Service {
     return this.#writes.run(async () => {
       if (this.#accepted.get(name)?.signature !== base?.signature) throw concurrentEdit();
       // Other nodes may have accepted a record whose signature has lapsed since, and `nextVersion` ignores its lead.
-      const claimed = Math.min(this.records.unverifiedAt(name)?.version ?? 0, now() + MAX_LEAD_MS);
+      const lapsed = this.records.unverifiedAt(name);
+      const claimed = Math.min(lapsed?.version ?? 0, now() + MAX_LEAD_MS);
       const next = Math.max(this.records.nextVersion(name), Math.floor(claimed) + 1);
       const stamp = { author: call.requester.userName, savedAt: new Date(now()).toISOString() };
+      // The caller has seen such a record's result on the rule's nodes, so replacing it loses nothing.
+      const isSeen = lapsed !== undefined && lapsed.version < next && !this.#isPending(lapsed);
       const change = await this.records.sign(
         { ...draft, ...stamp, version: versionFor(rank, next, now()) },
         call,
+        isSeen ? lapsed : undefined,
       );
       requireMeshRoom(this.#accepted.all(), change);
       call.beginChange?.();
@@ -212,12 +216,13 @@ export class RuleChanges implements Service {
 
   signedRecords(): Promise<SignedRecord[]> {
     const changes = [...this.#accepted.all(), ...this.records.unverified()];
-    const pending = changes.filter((change) =>
-      this.#components.nodes
-        .all()
-        .some((node) => statusAt(this.#components, change, node).state !== "applied"),
-    );
+    const pending = changes.filter((change) => this.#isPending(change));
     return this.records.list().then((listed) => signedChanges(this.#components, listed, pending));
+  }
+
+  #isPending(change: Change): boolean {
+    const { nodes } = this.#components;
+    return nodes.all().some((node) => statusAt(this.#components, change, node).state !== "applied");
   }
 }
 

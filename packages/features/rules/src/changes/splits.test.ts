@@ -94,6 +94,17 @@ describe("after a split", () => {
   });
 });
 
+it("lists no lost edit when a new node edits a rule that was saved through a removed one", async () => {
+  const home = await TestHome.start();
+  const lighting = when(closed, set("lamp", "on"));
+  await home.create(lighting, "ada", SHED);
+  await home.remove(SHED);
+  await home.add("new");
+  await saving({ ...lighting, displayName: "Edited" })(home, "new");
+  await home.clock.advance(MINUTE);
+  expect(await home.peer(HOUSE).features.rules.conflicts?.()).toEqual([]);
+});
+
 describe("a block", () => {
   it("stays on its old node until the new one has applied the move", async () => {
     const home = await TestHome.start();

@@ -209,7 +209,7 @@ function homeFeatures(machine: SimulatedMachine, parts: FeatureParts, pins: Pins
       state: stateOn(machine, manifests.rules, context),
       signatures: signaturesBy(context.evidence),
     },
-    { ...rulesPorts(parts), ...ports, devices: devices.directory },
+    { ...rulesPorts(parts), ...ports, devices: devices.directory, stopsChecked: () => pins.local.owner() },
   );
   const procedures = oldCardProcedures({
     ...context,

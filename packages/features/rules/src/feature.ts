@@ -235,9 +235,8 @@ class ChangesLoader extends LazyService<RuleChanges> {
 
   async #catchUp(): Promise<void> {
     const { caughtUp, clock, logger, stopsChecked } = this.#components;
-    const looked = Promise.withResolvers<unknown>();
-    void stopsChecked?.().then(looked.resolve, () => {});
-    await Promise.race([caughtUp, looked.promise]);
+    // A node whose pins have failed can switch nothing on, and so has nothing to wait for.
+    await Promise.race([caughtUp, stopsChecked?.().catch(() => {}) ?? caughtUp]);
     // Devices start first, and so can ask before this service runs.
     await this.#started.promise;
     const applied = this.ifUsed().then((changes) => changes?.catchUp());

@@ -78,7 +78,7 @@ export interface RulesPorts {
   readonly rights: RuleRights;
   /** When this node was last running before this start, in ms since 1970. It can be an hour too early. */
   readonly lastRanAtMs?: number | undefined;
-  /** Resolves once the pins have looked for an emergency stop. After a mere restart, that waits less than `caughtUp`. */
+  /** Resolves once the pins have looked for an emergency stop. That waits less than `caughtUp` after a mere restart, and not at all without a wired output. */
   readonly stopsChecked?: () => Promise<unknown>;
   /** Called before the rules look for times that are due. It shows a simulation when they notice a jump of the clock. */
   readonly onTimeCheck?: (() => void) | undefined;

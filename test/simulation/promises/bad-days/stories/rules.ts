@@ -14,7 +14,15 @@ import {
 /** A rule that is edited at each step. */
 async function editedRule(home: Home, name: string, rule: (step: Step) => object): Promise<Plot> {
   await home.send("POST rules", { name, ...rule(2) });
-  return setting(home, `rules/${name}`, rule);
+  const plot = setting(home, `rules/${name}`, rule);
+  return {
+    ...plot,
+    async shows(pi, step) {
+      await plot.shows(pi, step);
+      // After a timeout, a rule can show a change that it does not run yet.
+      expect(await pi.send(`GET rules/${name}`)).not.toHaveProperty("pending");
+    },
+  };
 }
 
 export const ruleStories: readonly Story[] = [

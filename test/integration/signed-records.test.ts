@@ -121,6 +121,8 @@ it("lists what was signed on a revoked node, and applies each kind's policy on a
     scene.home,
     "node-removed",
     ({ whenLapsed, whenNodeRevoked }) => whenNodeRevoked ?? whenLapsed,
+    // The new node cannot verify the pending deletion, and so lists the copy that the shed still has.
+    [line("rule", "user-removed", false)],
   );
 });
 
@@ -180,6 +182,7 @@ async function expectLapsed(
   old: PeerProcess,
   problem: SignatureProblem,
   effectOf: (kind: SignedKind) => Effect | "history",
+  alsoOnNewNode: readonly string[] = [],
 ): Promise<void> {
   const summaryAt = async (peer: PeerProcess) => {
     const lapsed = (await recordsAt(peer, { lapsed: true })).filter(
@@ -197,7 +200,7 @@ async function expectLapsed(
       .sort();
   await expect
     .poll(async () => ({ old: await summaryAt(old), new: await summaryAt(newest) }))
-    .toEqual({ old: expected("onOldNode"), new: expected("onNewNode") });
+    .toEqual({ old: expected("onOldNode"), new: [...expected("onNewNode"), ...alsoOnNewNode].sort() });
 }
 
 function line(kind: string, problem: string | undefined, isInEffect: boolean): string {

@@ -15,7 +15,7 @@ const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
 describe.skipIf(skipWithout(capabilities.browser))("a node that starts from an old copy of its card", () => {
-  it("is shown on another node's page, where an admin restores its newer devices and rules", async () => {
+  it("is shown on another node's page, where an admin restores its newer devices", async () => {
     const [house, garden] = await startMesh(cleanup, 2);
     const [client, node] = [clientOf(house), await nodeOf(garden)];
     const image = join(cleanup.temporaryDirectory(), "image");
@@ -52,12 +52,13 @@ describe.skipIf(skipWithout(capabilities.browser))("a node that starts from an o
     await banner.getByText(`${garden.name} started from an old copy of its card`).waitFor();
     await banner.getByRole("button", { name: "Restore" }).click();
     const dialog = page.getByRole("dialog");
-    await dialog.getByRole("checkbox", { name: "evening" }).waitFor();
+    await dialog.getByRole("checkbox", { name: "lamp" }).waitFor();
     await expectFits(page, "the restore list");
     await dialog.getByRole("button", { name: "Restore" }).click();
-    await dialog.getByText("evening: restored").waitFor();
+    await dialog.getByText("lamp: restored").waitFor();
     expect(await stateOf("lamp")).toMatchObject({ status: "ok" });
-    expect(await client.call(getRule, { name: "evening" })).toMatchObject({ status: "active" });
+    // The mesh has the rule, so it needs no restoring.
+    await expect.poll(() => client.call(getRule, { name: "evening" })).toMatchObject({ status: "active" });
 
     await page.keyboard.press("Escape");
     await banner.getByRole("button", { name: "Dismiss" }).click();

@@ -14,7 +14,7 @@ import {
   describeUnreachable,
   type Names,
 } from "@pi-controller/rules/describe";
-import { savePending } from "@pi-controller/rules/save-pending";
+import { savePending } from "@pi-controller/schema/save-pending";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Ago } from "../components/time.tsx";

@@ -1,5 +1,5 @@
 import { createRule, type Rule, type RuleInput, updateRule } from "@pi-controller/rules/contract";
-import { savePending } from "@pi-controller/rules/save-pending";
+import { savePending } from "@pi-controller/schema/save-pending";
 import { useClient } from "../context.ts";
 import { useRevisedSave } from "../forms/revision.tsx";
 

@@ -41,8 +41,8 @@ import {
   withOnStale,
   withoutNeedlessOnStale,
 } from "@pi-controller/rules/contract";
-import { savePending } from "@pi-controller/rules/save-pending";
 import { MeshError, standardUnit } from "@pi-controller/schema";
+import { savePending } from "@pi-controller/schema/save-pending";
 import * as z from "zod";
 import { apps } from "./apps.ts";
 import type { Item, Section } from "./section.ts";
@@ -66,9 +66,12 @@ export const devices: Section<NewDevice> = {
         : mesh.call(updateDevice, { ...spec, ...field, replace: true }),
     ),
   remove: (mesh, name) =>
-    savePending(({ allowPending }) =>
-      mesh.call(deleteDevice, { name, ...(allowPending && { force: true }) }),
-    ),
+    mesh.call(deleteDevice, { name }).catch((error: unknown) => {
+      const needsForce =
+        error instanceof MeshError && error.details.fields?.some(({ field }) => field === "force");
+      if (needsForce !== true) throw error;
+      return mesh.call(deleteDevice, { name, force: true });
+    }),
 };
 
 /** 0.1.0 stored units as they were typed. Another spelling of the same unit is not a change. */

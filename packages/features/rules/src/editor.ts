@@ -1,7 +1,14 @@
 import { canonicalJson } from "@pi-controller/document";
 import { followsAfterSave } from "@pi-controller/feature/zone-followers";
-import { type CallContext, demand, hasCapability, requireCapability } from "@pi-controller/procedures";
-import { fieldError, MeshError, type NodeId, problemText, REVISION_FIELD } from "@pi-controller/schema";
+import {
+  type CallContext,
+  demand,
+  hasCapability,
+  requireCapability,
+  requireRevision,
+} from "@pi-controller/procedures";
+import { fieldError, MeshError, type NodeId, problemText } from "@pi-controller/schema";
+import { NEEDS_PENDING } from "@pi-controller/schema/save-pending";
 import { digestOfSpec, fingerprintOf, rightToMake, specOfChange, targetsOf } from "./changes/change.ts";
 import { type Answers, Delivery, type Request } from "./changes/delivery.ts";
 import { publishedAt, type RuleState } from "./changes/progress.ts";
@@ -32,7 +39,6 @@ import {
   withoutPlacement,
 } from "./published.ts";
 import { demandEffects, deviceOfRule, mayDeleteWithoutGrants } from "./rights.ts";
-import { NEEDS_PENDING } from "./save-pending.ts";
 import { divide } from "./shares.ts";
 import { signRule, signText } from "./signing.ts";
 
@@ -254,12 +260,11 @@ export class Editor {
   }
 
   /** @throws MeshError NOT_FOUND; FAILED_PRECONDITION if the caller has read another revision */
-  #existing(name: string, { ifMatch }: CallContext): RuleState {
+  #existing(name: string, call: CallContext): RuleState {
     const state = this.#components.changes.stateOf(name);
     if (state.intended.length === 0) throw notFound(name);
-    if (ifMatch === undefined || ifMatch.includes(revisionOf(state))) return state;
-    const fields = [{ field: REVISION_FIELD, message: "is not the current revision" }];
-    throw new MeshError("FAILED_PRECONDITION", `The rule ${name} has changed since you read it`, { fields });
+    requireRevision(revisionOf(state), `The rule ${name}`, call);
+    return state;
   }
 
   /** A pending deletion can be repeated. That takes the same rights, so `running` includes the copies that a withdrawal hides. */

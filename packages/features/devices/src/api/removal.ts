@@ -1,7 +1,6 @@
 // Takes a device off its node, for a deletion or a move.
 import { type CallContext, demand, isGone, lacksCapability } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
-import { NEEDS_PENDING } from "@pi-controller/schema/save-pending";
 import type { CatalogEntry } from "../catalog.ts";
 import { requestDeletion } from "../compat/deletions.ts";
 import { deleteAtOwner } from "../owner-procedures.ts";
@@ -84,7 +83,7 @@ function needsForce(
     "UNAVAILABLE",
     `${record.name} is on ${membership.nameOf(node)}, which is down. ${advice}`,
     {
-      ...NEEDS_PENDING,
+      fields: [{ field: "force", message: "is required while its node is down" }],
       manual: "concepts/failures",
     },
   );

@@ -1,6 +1,7 @@
 import { MAX_RECORD_LENGTH } from "@pi-controller/document";
 import { type CallContext, lacksCapability } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import { NEEDS_PENDING } from "@pi-controller/schema/save-pending";
 import { forgetWithdrawals, postWithdrawal, saveAtOlderNode, withdrawAt } from "../compat/older-nodes.ts";
 import type { Withdrawal } from "../compat/withdrawals.ts";
 import type { Rule } from "../contract/index.ts";
@@ -8,7 +9,6 @@ import * as messages from "../messages.ts";
 import { briefly, explained, isUnanswered } from "../node-calls.ts";
 import type { RulesComponents } from "../ports.ts";
 import { type Change, isShared } from "../published.ts";
-import { NEEDS_PENDING } from "../save-pending.ts";
 import {
   blockedOutputsOf,
   digestOfSpec,

@@ -9,6 +9,7 @@ import {
 } from "@pi-controller/cli-kit";
 import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
 import { MeshError } from "@pi-controller/schema";
+import { savePending } from "@pi-controller/schema/save-pending";
 import * as z from "zod";
 import { ruleProblemsAfterEdit, usedByText } from "../after-edit.ts";
 import {
@@ -25,7 +26,6 @@ import {
   updateRule,
 } from "../contract/index.ts";
 import { describePending, describeRule, describeUnreachable } from "../describe.ts";
-import { savePending } from "../save-pending.ts";
 import { explanationText } from "./explanation-text.ts";
 import { warningLines } from "./warning-lines.ts";
 

@@ -50,18 +50,20 @@ export const greenhouse: Project<(Sample & { readonly isFanOn: boolean })[]> = {
       expect(wrong.map(({ atMs }) => timeText(atMs))).toEqual([]);
       expectTemperature(samples, [calendar.sunset("Tue"), calendar.sunset("Tue", 60)], [29, 50]);
     },
-    "waters for ten minutes at sunrise, except after rain, and stops at a restart"({ boards, calendar }) {
+    "waters for ten minutes at sunrise, except after rain, and carries on after a reboot"({
+      boards,
+      calendar,
+    }) {
       const minutes = [
-        ["Thu", 10],
-        ["Fri", 4],
-        ["Sun", 10],
-        ["Mon", 10],
-        ["Wed", 10],
+        ["Thu", [0, 10]],
+        ["Fri", [0, 4, 4, 10]],
+        ["Sun", [0, 10]],
+        ["Mon", [0, 10]],
+        ["Wed", [0, 10]],
       ] as const;
-      const edges = minutes.flatMap(([day, length]) => [
-        calendar.sunrise(day),
-        calendar.sunrise(day, length),
-      ]);
+      const edges = minutes.flatMap(([day, offsets]) =>
+        offsets.map((offset) => calendar.sunrise(day, offset)),
+      );
       expectTimes(boards["pi-a"].edgesOf(VALVE), edges, MINUTE_MS / 2);
     },
   },

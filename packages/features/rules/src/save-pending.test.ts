@@ -1,6 +1,6 @@
+import { savePending } from "@pi-controller/schema/save-pending";
 import { expect, it } from "vitest";
 import { createRule, deleteRule, enableRule, updateRule } from "./contract/index.ts";
-import { savePending } from "./save-pending.ts";
 import { is, keep } from "./testing/sample-rules.ts";
 import { SHED, TestHome } from "./testing/test-home.ts";
 

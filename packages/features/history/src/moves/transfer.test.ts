@@ -46,6 +46,16 @@ async function moved() {
   return { fetch, forgotten, former, place, present, sum };
 }
 
+function renameMeter(node: TestNode, untilMs: number): Promise<void> {
+  node.history.recorder.define("meter", []);
+  const membership = { all: () => ["here"], stateOf: () => "alive", capabilitiesOf: () => undefined };
+  const components = { ...node, membership, network: { self: "here" }, devices: new Map() };
+  return fetchAll(components as unknown as MovesComponents, {
+    list: () => [{ device: "water", place: { node: "here", name: "meter", untilMs } }],
+    forget: async () => {},
+  });
+}
+
 describe("the history of a moved device", () => {
   it("is whole in minutes and in hours, however often it is fetched", async () => {
     const { fetch, forgotten, place, present, sum } = await moved();
@@ -79,15 +89,26 @@ describe("the history of a moved device", () => {
     const node = await new TestNode().start({ meter: [COUNT] });
     for (const count of [0, 5]) node.set("meter", { count });
     await node.pass(20);
-    node.history.recorder.define("meter", []);
-    const place = { node: "here", name: "meter", untilMs: node.clock.now() };
-    const membership = { all: () => ["here"], stateOf: () => "alive", capabilitiesOf: () => undefined };
-    const components = { ...node, membership, network: { self: "here" }, devices: new Map() };
-    await fetchAll(components as unknown as MovesComponents, {
-      list: () => [{ device: "water", place }],
-      forget: async () => {},
-    });
+    await renameMeter(node, node.clock.now());
     expect([await node.values("water", { step: "1h" }), await node.values("meter")]).toEqual([[5], []]);
+  });
+
+  it("is whole after a rename whose time was not known", async () => {
+    const node = await new TestNode().start({ meter: [COUNT] });
+    const untilMs = node.clock.now() - 60 * MINUTE_MS;
+    for (const count of [0, 5]) node.set("meter", { count });
+    await node.pass(20);
+    await renameMeter(node, untilMs);
+    expect(await node.values("water", { step: "1h" })).toEqual([5]);
+  });
+
+  it("stays under its former name if a deleted device has filled the same hours of the new one", async () => {
+    const node = await new TestNode().start({ meter: [COUNT], water: [COUNT] });
+    for (const name of ["meter", "water"]) node.set(name, { count: 0 });
+    node.set("meter", { count: 5 });
+    await node.pass(200);
+    await renameMeter(node, node.clock.now());
+    expect(await node.values("meter", { step: "1h" })).toContain(5);
   });
 
   it("waits for a node that is down, but not for one that was removed", async () => {

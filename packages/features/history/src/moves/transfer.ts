@@ -44,9 +44,8 @@ export function fetchAll(components: MovesComponents, formerPlaces: FormerPlaces
   return attemptEach(formerPlaces.list(), async ({ device, place }) => {
     if (membership.all().includes(place.node)) {
       if (isGone(membership, place.node) || lacksCapability(membership, place.node, "device-changes")) return;
-      const series = await fetchSeries(components, place);
-      await store(components, device, series);
-      if (place.node === components.network.self) await eraseOriginal(components, place.name, series);
+      if (place.node === components.network.self) await renameSeries(components, device, place);
+      else await store(components, device, await fetchSeries(components, place));
     }
     await formerPlaces.forget(device, place);
   });
@@ -58,7 +57,6 @@ export function answerSeries(components: MovesComponents, payload: Uint8Array): 
 
 function fetchSeries(components: MovesComponents, { name, node, untilMs }: FormerPlace): Promise<Series> {
   const { membership, network } = components;
-  if (node === network.self) return readSeries(components, { name, untilMs });
   return whileAlive(membership, node, (signal) =>
     askPeer(network, node, seriesMethod, { name, untilMs }, { timeoutMs: ANSWER_WITHIN_MS, signal }),
   );
@@ -85,8 +83,7 @@ async function readSeries(
 }
 
 async function store({ changes, history }: MovesComponents, device: string, series: Series): Promise<void> {
-  const nowMs = history.knownTime();
-  if (nowMs === undefined) throw new MeshError("FAILED_PRECONDITION", "The node's clock is not set yet");
+  const nowMs = requireTime(history);
   const byColumn = (tier: Tier, field: "hours" | "minutes") =>
     new Map(
       series.channels.map(({ decimals, name, type, unit, ...stored }): [Column, Buckets] => [
@@ -98,15 +95,34 @@ async function store({ changes, history }: MovesComponents, device: string, seri
   await changes.takeIn(device, series.changes);
 }
 
-/** Otherwise the next device of the former name would continue this one's history, as after a swap of names. */
-async function eraseOriginal(
-  { changes, devices, history }: MovesComponents,
-  name: string,
-  copied: Series,
-): Promise<void> {
-  if (devices.get(name) !== undefined) return;
-  if (copied.channels.length < MAX_CHANNELS) await history.erase(name);
-  if (copied.changes.length < MAX_CHANGES) await changes.erase(name);
+/** The original goes if the copy is whole. Otherwise the next device of the former name would continue this one's history. */
+async function renameSeries(components: MovesComponents, device: string, place: FormerPlace): Promise<void> {
+  const { changes, devices, history } = components;
+  const { name } = place;
+  const isUnused = () => devices.get(name) === undefined;
+  const nowMs = requireTime(history);
+  // The clock may not have been set at the time of the rename.
+  const untilMs = isUnused() ? nowMs : place.untilMs;
+  const series = await readSeries(components, { name, untilMs });
+  const existing = await readSeries(components, { name: device, untilMs });
+  await store(components, device, series);
+  if (!isUnused() || overlaps(series, existing)) return;
+  if (series.channels.length < MAX_CHANNELS) await history.erase(name);
+  if (series.changes.length < MAX_CHANGES) await changes.erase(name);
+}
+
+/** Whether an earlier device has filled some of the copy's hours. Its first and last hour are shared with the device's other names. */
+function overlaps(copy: Series, existing: Series): boolean {
+  const hoursOf = ({ channels }: Series) => channels.flatMap(({ hours }) => [...decodeBuckets(hours).keys()]);
+  const taken = new Set(hoursOf(existing));
+  const copied = [...new Set(hoursOf(copy))].sort((one, other) => one - other);
+  return copied.slice(1, -1).some((hour) => taken.has(hour));
+}
+
+function requireTime(history: MovesComponents["history"]): number {
+  const nowMs = history.knownTime();
+  if (nowMs === undefined) throw new MeshError("FAILED_PRECONDITION", "The node's clock is not set yet");
+  return nowMs;
 }
 
 function spanOf(tier: Tier, untilMs: number): Span {

@@ -85,6 +85,18 @@ it("a leak that is reported again without a gap sounds the siren once", async ()
   expect((await home.state("siren")).values).toEqual({ on: 0 });
 });
 
+it("a leak that is reported again after a failure sounds the siren again", async () => {
+  const home = await homeWithSiren("leak");
+  home.broker.publish(TOPIC, { water_leak: true, linkquality: 120 });
+  await home.run(1_000);
+  await home.set("siren", "off");
+  home.broker.publish(TOPIC, { water_leak: "unavailable", linkquality: 120 });
+  await home.run(1_000);
+  home.broker.publish(TOPIC, { water_leak: true, linkquality: 110 });
+  await home.run(1_000);
+  expect((await home.state("siren")).values).toEqual({ on: 1 });
+});
+
 async function bridgeOutage(home: Home): Promise<void> {
   home.broker.publish(BRIDGE, "offline");
   await home.run(10_000);

@@ -40,7 +40,7 @@ export class MqttContact implements MqttConnection {
   /** Whether its bridge went down before it could save that state. */
   #isCacheBehind = false;
   #hasWoken = false;
-  /** Set from a start or an outage until it reports live. A replay does not rule out a change in between. */
+  /** Set from a start, an outage or a failure until it reports live. A replay does not rule out a change in between. */
   #mayHaveChangedUnseen = true;
 
   constructor(components: ConnectionComponents, { settings }: DeviceRecord) {
@@ -120,7 +120,7 @@ export class MqttContact implements MqttConnection {
     else if (isLive || mayBeLive)
       this.#onMeasurement(Number(isClosed), isLive && isAlarm && this.#mayHaveChangedUnseen);
     else this.#onEarlierState(Number(isClosed));
-    this.#mayHaveChangedUnseen &&= !isLive;
+    if (isClosed !== undefined) this.#mayHaveChangedUnseen &&= !isLive;
     this.#show();
   }
 
@@ -148,6 +148,7 @@ export class MqttContact implements MqttConnection {
   #onOtherWord(word: string): void {
     const problem = `It reported ${quoted(word)}. If that is a state, name it in stateOn or stateOff`;
     this.#warning = meansFailure(word) ? undefined : problem;
+    this.#mayHaveChangedUnseen ||= meansFailure(word);
     if (meansFailure(word) && this.#state?.status !== "failed")
       this.#state = failedState(problem, this.#components.now());
   }

@@ -33,13 +33,10 @@ const ignorableSchema = deviceRecordSchema.shape.settings
   .pick({ afterMaxOn: true, invertPosition: true, unattendedSeconds: true })
   .optional();
 
-/** 0.3.0 would not run a protected device that had these fields. */
-const pastSchema = deviceRecordSchema.pick({ topicName: true, formerPlaces: true }).optional();
-
 const protectedSchema = storedProtectionSchema
-  .extend({ protected: recordSchema.strict(), ignorable: ignorableSchema, past: pastSchema })
-  .transform(({ ignorable, past, protected: stored, ...protection }): StoredDevice => {
-    const record = { ...stored, ...past, settings: { ...stored.settings, ...ignorable } };
+  .extend({ protected: recordSchema.strict(), ignorable: ignorableSchema })
+  .transform(({ ignorable, protected: stored, ...protection }): StoredDevice => {
+    const record = { ...stored, settings: { ...stored.settings, ...ignorable } };
     // A thermostat's outputs have the protection.
     return { form: "protected", record, ...(record.settings.kind !== "thermostat" && { protection }) };
   });
@@ -117,12 +114,11 @@ function encode({ form, protection, record }: StoredDevice): object {
   }
 }
 
-function protectedEntryOf({ formerPlaces, topicName, ...record }: DeviceRecord): object {
+function protectedEntryOf(record: DeviceRecord): object {
   const { invertPosition, ...settings } = record.settings;
   return {
     protected: { ...record, settings },
     ...(invertPosition !== undefined && { ignorable: { invertPosition } }),
-    ...((formerPlaces ?? topicName) !== undefined && { past: { formerPlaces, topicName } }),
   };
 }
 

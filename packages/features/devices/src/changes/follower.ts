@@ -74,10 +74,13 @@ export class Follower {
 
   /** Its report counts too, because an old card has forgotten what this node has applied since. */
   hasApplied(change: Change): boolean {
+    return this.remembers(change) || this.#reportOn(change).state === "applied";
+  }
+
+  /** Whether its card says that it has applied this change. Unlike a report, no other member can forge that. */
+  remembers(change: Change): boolean {
     const last = this.#applied.get(keyOfChange(change));
-    const isRemembered =
-      last !== undefined && (last.version > change.version || last.digest === digestOf(change));
-    return isRemembered || this.#reportOn(change).state === "applied";
+    return last !== undefined && (last.version > change.version || last.digest === digestOf(change));
   }
 
   hasUntried(name: string): boolean {

@@ -45,6 +45,6 @@ export class ChangesLoader extends LazyService<DeviceChanges> {
       .get(keyOfChange({ name, node: network.self, part: "wiring" }));
     const own = catalog.find(name);
     if (deletion?.text !== null || own?.node !== network.self || own.record.id !== deletion.id) return false;
-    return this.loaded?.follower.hasApplied(deletion) !== true;
+    return this.loaded?.follower.remembers(deletion) !== true;
   }
 }

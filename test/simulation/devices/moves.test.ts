@@ -163,6 +163,30 @@ describe.each([
       [expect.stringContaining("until you reset it")],
     ]);
   });
+
+  it("stays off if it was paused while it was blocked", async () => {
+    const home = await homeWithBlockedPump(1);
+    await home.set("pump", "off", 3_600);
+    await change(home);
+    await home.set("dry", "off");
+    await home.run(10_000);
+    expect(await home.state(name)).toMatchObject({
+      values: { on: 0 },
+      protection: { trip: { cause: "kept-off" } },
+    });
+  });
+
+  it("does not trip for an off that overrides nothing", async () => {
+    const home = await Home.start(3);
+    await home.add("pump", { kind: "switch", gpio: 17 }, 1);
+    await home.add("air", { kind: "sensor", chip: "ds18b20", serial: "28-0316a279b1ff" });
+    await home.add("room", { kind: "thermostat", sensor: "air", heat: "pump", target: 10 }, 1);
+    await home.run(60_000);
+    await home.set("pump", "off");
+    await change(home);
+    await home.run(10_000);
+    expect((await home.state(name)).protection?.trip).toBeUndefined();
+  });
 });
 
 it("an output that is moved off a dead node gets the block that was still waiting for that node", async () => {
@@ -312,6 +336,30 @@ describe("a renamed device", () => {
       "pump",
       "pump-2",
     ]);
+  });
+
+  it("can get its first name back", async () => {
+    const home = await homeWithBlockedPump(1);
+    await rename(home, "pump", "well-pump");
+    const { topicName, warnings } = await rename(home, "well-pump", "pump");
+    expect([topicName, warnings]).toEqual([undefined, undefined]);
+    await expectToRunOnceUnblocked(home, "pump");
+  });
+
+  it("keeps its rules when it swaps names with another", async () => {
+    const home = await homeWithBlockedPump(1);
+    await home.add("fountain", { kind: "switch", gpio: 18 }, 1);
+    for (const [name = "", newName = ""] of [
+      ["pump", "spare"],
+      ["fountain", "pump"],
+      ["spare", "fountain"],
+    ])
+      await rename(home, name, newName);
+    await expectToRunOnceUnblocked(home, "fountain");
+    expect(await home.call(getDevice, { name: "pump" })).toMatchObject({
+      settings: { gpio: 18 },
+      state: { values: { on: 0 } },
+    });
   });
 
   it("does not take a name that is in use", async () => {

@@ -218,6 +218,8 @@ export const deviceStateSchema = z.object({
   until: timestampSchema.optional(),
   /** Only for an output that has values. Nodes of releases before 0.2.0 give none. */
   reason: reasonSchema.optional(),
+  /** Set while an output is paused, or switched off against its thermostat or standing rule, even if it is blocked too. */
+  isKeptOff: z.literal(true).optional(),
   /** Only for a device that can be blocked or can trip. A thermostat shows that of its output. */
   protection: protectionSchema.optional(),
   /** The last values of a virtual device whose node is out of reach. Nothing can change them meanwhile, so rules still use them. */

@@ -114,7 +114,7 @@ function protectionOf(
   const saved = (rules?.blocks() ?? [])
     .filter(({ targets }) => targets.some(blocksIt))
     .map((rule) => rule.name);
-  const trip = own?.trip ?? tripForHeldOutput(device.record, state, now());
+  const trip = own?.trip ?? tripForHeldOutput(state, now());
   if ((own ?? saved[0] ?? trip) === undefined) return undefined;
   return { rules: [...new Set([...(own?.rules ?? []), ...saved])], ...(trip && { trip }) };
 }

@@ -1,5 +1,5 @@
 import type { DeviceState, DeviceTrip } from "@pi-controller/device-model";
-import { type Device, isHazardousClass, isOutput } from "../contract/index.ts";
+import { type Device, isHazardousClass } from "../contract/index.ts";
 import type { DeviceRecord, StoredProtection } from "../records.ts";
 
 /** Whether an output stays off after its longest time on, until a person resets it. */
@@ -22,14 +22,8 @@ export function isProtected(record: DeviceRecord, protection: StoredProtection |
  *
  * @returns the trip that keeps such an output off instead; undefined for any other device
  */
-export function tripForHeldOutput(
-  { settings }: Pick<DeviceRecord, "settings">,
-  { reason, values }: DeviceState,
-  nowMs: number,
-): DeviceTrip | undefined {
-  const isOff = isOutput(settings.kind) && Object.values(values)[0] === 0;
-  if (!isOff || reason?.source !== "command" || (reason.until ?? reason.overruled) === undefined)
-    return undefined;
+export function tripForHeldOutput({ isKeptOff }: DeviceState, nowMs: number): DeviceTrip | undefined {
+  if (isKeptOff !== true) return undefined;
   const text = "tripped because it was being kept off when it was moved or renamed";
   return { cause: "kept-off", text, since: new Date(nowMs).toISOString() };
 }

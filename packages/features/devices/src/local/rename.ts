@@ -31,7 +31,7 @@ export async function renameOwnDevice(
     ...(topicName !== newName && { topicName }),
     formerPlaces: withFormerPlace(before, { node: network.self, untilMs: now() }),
   };
-  const trip = tripForHeldOutput(before, device.state, now());
+  const trip = tripForHeldOutput(device.state, now());
   const lasting = lastingCommandOf(before, device.state, now());
   checkNameIsFree(components, newName, { field: "newName" });
   protections.checkNameIsUnblocked(record);

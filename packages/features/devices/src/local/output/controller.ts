@@ -41,7 +41,7 @@ import { fullValue, isPause, maxOnMsOf, onValueOf, type Position, targetOf } fro
 import { afterRestartOf, PositionRestorer, PositionSaver } from "./restart.ts";
 import { ResumedCommands } from "./resumed-commands.ts";
 import type { OutputSnapshot } from "./snapshot.ts";
-import { fingerprintOf, interlockWarningOf, type Outcome, stateOf } from "./state.ts";
+import { fingerprintOf, interlockWarningOf, type Outcome, outcomeOf, stateOf } from "./state.ts";
 
 export interface ControllerComponents
   extends Omit<DriverComponents, "record">,
@@ -426,10 +426,8 @@ export class OutputController implements Controller {
   #report(facts: Facts, decision: Decision): void {
     const { clock, now, report } = this.#components;
     const outcome: Outcome = {
-      position: facts.position,
+      ...outcomeOf(facts, decision),
       outage: this.#pin.outage,
-      decision,
-      deadlineMs: deadlineOf(facts),
       protection: this.#protection.view,
       warning:
         interlockWarningOf(this.#record, facts) ??

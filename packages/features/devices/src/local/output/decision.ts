@@ -163,6 +163,13 @@ function hasBegun({ isApplied, isResumed = false }: Command): boolean {
   return isApplied || isResumed;
 }
 
+/** Whether a pause or an overriding "off" keeps it off, or would do so without its blocks and trips. */
+export function keepsOff(facts: Facts): boolean {
+  if (byPause(facts) !== undefined) return true;
+  const { overruled, value } = byCommand(facts) ?? {};
+  return value === 0 && overruled !== undefined && isOn(overruled);
+}
+
 function byWishes(facts: Facts): Decision {
   return (
     byPause(facts) ??

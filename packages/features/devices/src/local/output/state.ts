@@ -1,7 +1,7 @@
 import type { DeviceState, Protection, Reason } from "@pi-controller/device-model";
 import type { DeviceRecord } from "../../records.ts";
 import { failedState, problemOf, timestamp } from "../driver.ts";
-import type { Decision, Facts } from "./decision.ts";
+import { type Decision, deadlineOf, type Facts, keepsOff } from "./decision.ts";
 import type { Outage } from "./output-pin.ts";
 import type { Position } from "./position.ts";
 
@@ -13,14 +13,23 @@ export interface Outcome {
   readonly decision: Decision;
   /** When it turns itself off, by the monotonic clock. Infinite if never. */
   readonly deadlineMs: number;
+  readonly isKeptOff: boolean;
   readonly protection: Protection | undefined;
   readonly warning: string | undefined;
+}
+
+/** The part of an outcome that follows from the facts alone. */
+export function outcomeOf(
+  facts: Facts,
+  decision: Decision,
+): Omit<Outcome, "outage" | "protection" | "warning"> {
+  return { position: facts.position, decision, deadlineMs: deadlineOf(facts), isKeptOff: keepsOff(facts) };
 }
 
 /** An output's state as users see it. @param now one instant on the monotonic clock and in ms since 1970 */
 export function stateOf(
   { channels }: DeviceRecord,
-  { outage, deadlineMs, decision, position, protection, warning }: Outcome,
+  { outage, deadlineMs, decision, isKeptOff, position, protection, warning }: Outcome,
   now: { readonly monotonicMs: number; readonly wallMs: number },
 ): DeviceState {
   if (outage?.status === "failed")
@@ -37,6 +46,7 @@ export function stateOf(
     ...(warning !== undefined && { warning }),
     ...(changedBy !== undefined && { changedBy, changedAt }),
     ...(protection && { protection }),
+    ...(isKeptOff && { isKeptOff }),
     ...until(deadlineMs),
     ...(fade && { fade: { to: fade.to, until: timeOf(fade.startMs + fade.lengthMs) } }),
     reason: { ...reasonOf(decision), ...until(Math.min(decision.untilMs ?? Infinity, deadlineMs)) },
@@ -51,7 +61,7 @@ export function interlockWarningOf({ settings }: DeviceRecord, { interlock }: Fa
 
 /** Equal for outcomes that users cannot tell apart. @param shown see `RemoteSwitch.shown` */
 export function fingerprintOf(
-  { outage, deadlineMs, decision, position, protection, warning }: Outcome,
+  { outage, deadlineMs, decision, isKeptOff, position, protection, warning }: Outcome,
   shown?: DeviceState,
 ): string {
   return JSON.stringify([
@@ -61,6 +71,7 @@ export function fingerprintOf(
     reasonOf(decision),
     decision.untilMs,
     decision.fade === undefined ? position.value : [Math.round(position.value ?? 0)],
+    isKeptOff,
     protection,
     warning,
   ]);

@@ -48,20 +48,20 @@ async function startMesh(seed = 1) {
     mesh.heal();
     return settle();
   };
+  const split = async (onA: string | null, onB: string | null) => {
+    await set("a", "white");
+    mesh.partition(["b"]);
+    await set("a", onA);
+    await set("b", onB);
+    await heal();
+  };
   return {
-    ...{ heal, lamp, mesh, set, settle },
+    ...{ heal, lamp, mesh, set, settle, split },
     /** The collection as release 0.3.0 uses it. */
     released: mesh.node("c").documents.mesh.collection(collection),
     notes: mesh.node("c").documents.mesh.collection(notes),
     colourAt: async (at: string) => (await lamp(at).get(KEY))?.colour,
     lostAt: async (at: string) => (await lamp(at).conflicts()).map(({ lost }) => lost.description),
-    async split(onA: string | null, onB: string | null) {
-      await set("a", "white");
-      mesh.partition(["b"]);
-      await set("a", onA);
-      await set("b", onB);
-      await heal();
-    },
   };
 }
 

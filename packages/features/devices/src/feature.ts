@@ -41,84 +41,12 @@ export interface DevicesFeature extends Feature {
 
 /** Named switches, inputs and sensors. Most of the code is loaded on first use, and nothing runs until a device exists. */
 export function devicesFeature(context: DevicesContext, ports: DevicesPorts): DevicesFeature {
-  const { network } = context;
-  const catalog: DeviceCatalog = new DeviceCatalog({
-    ...context,
-    ownRecords: () => ownDevices?.listed() ?? [],
-    overlay: (node, published) => changes.loaded?.overlay(node, published) ?? published,
-  });
-  const changes: ChangesLoader = new ChangesLoader({
-    ...context,
-    ...ports,
-    catalog,
-    local: () => local.load(),
-  });
-  const seenStates: SeenStates = new Map();
-  // Unlike `local.loaded`, it is already set during the start, when deletions are verified and thermostats look up their sensors.
-  let ownDevices: LocalDevices | undefined;
-  const deletions = createDeletions({ ...context, ownRecords: () => ownDevices?.listed() ?? [] });
-  const blocks = new BlockTable();
-  const demands = new Demands();
-  const snapshots = new SnapshotStore({ ...context, ...ports });
-  const handOver = new HandOver({ ...context, ...ports, demands, snapshots, local: () => ownDevices });
-  const ruleDefinitions = new RuleDefinitions();
   let copiedCard: { readonly newerCopy?: NewerCopy } | undefined;
-  const local: LazyService<LocalDevices> = new LazyService<LocalDevices>("devices", async () => {
-    const { LocalDevices } = await import("./local/local-devices.ts");
-    ownDevices = new LocalDevices({
-      ...context,
-      ...ports,
-      blocks,
-      catalog,
-      deletions,
-      demands,
-      devices: directory,
-      handOver,
-      ruleDefinitions,
-      snapshots,
-      catchUp: async (name) => (await changes.ifUsed())?.catchUp(name),
-      copiedCard: () => copiedCard,
-      onState: (name, state) => directory.publish(network.self, name, state),
-    });
-    return ownDevices;
-  });
-  const remote = new LazyService<RemoteStates>("remote device states", async () => {
-    const { RemoteStates } = await import("./remote/remote-states.ts");
-    return new RemoteStates({
-      ...context,
-      catalog,
-      seenStates,
-      onState: (...update) => directory.publish(...update),
-    });
-  });
-  const directory: MeshDirectory = new MeshDirectory({
-    ...context,
-    blocks,
-    catalog,
-    demands,
-    handOver,
-    local: () => ownDevices,
-    loadLocal: () => local.load(),
-    remote,
-    ruleDefinitions,
-    snapshots,
-  });
-  const api = new LazyService<DevicesApi>("devices API", async () => {
-    const { DevicesApi } = await import("./api/devices-api.ts");
-    return new DevicesApi({
-      ...context,
-      ...ports,
-      alarms: ports.alarms(),
-      catalog,
-      changes,
-      directory,
-      seenStates,
-    });
-  });
-
-  const urls = reportUrlPart({ ...context, catalog, local: () => ownDevices }, ports.reportUrls);
+  const parts = createParts(context, ports, () => copiedCard);
+  const { api, catalog, changes, deletions, directory, local, ownDevices, remote, snapshots } = parts;
+  const urls = reportUrlPart({ ...context, catalog, local: ownDevices }, ports.reportUrls);
   const discover = discoveryProcedure({ ...context, ...ports, catalog });
-  const starter = deviceStarter(context, local, () => ownDevices?.files ?? []);
+  const starter = deviceStarter(context, local, () => ownDevices()?.files ?? []);
 
   async function distrustCard(newerCopy?: NewerCopy): Promise<void> {
     copiedCard = { ...copiedCard, ...(newerCopy && { newerCopy }) };
@@ -164,6 +92,110 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
       startup: starter.status,
     }),
     metrics: () => local.loaded?.metrics() ?? [],
+  };
+}
+
+interface Parts {
+  readonly api: LazyService<DevicesApi>;
+  readonly catalog: DeviceCatalog;
+  readonly changes: ChangesLoader;
+  readonly deletions: ReturnType<typeof createDeletions>;
+  readonly directory: MeshDirectory;
+  readonly local: LazyService<LocalDevices>;
+  readonly ownDevices: () => LocalDevices | undefined;
+  readonly remote: LazyService<RemoteStates>;
+  readonly snapshots: SnapshotStore;
+}
+
+/** The parts that refer to each other. */
+function createParts(
+  context: DevicesContext,
+  ports: DevicesPorts,
+  copiedCard: () => { readonly newerCopy?: NewerCopy } | undefined,
+): Parts {
+  const { network } = context;
+  const catalog: DeviceCatalog = new DeviceCatalog({
+    ...context,
+    ownRecords: () => ownDevices?.listed() ?? [],
+    overlay: (node, published) => changes.loaded?.overlay(node, published) ?? published,
+  });
+  const changes: ChangesLoader = new ChangesLoader({
+    ...context,
+    ...ports,
+    catalog,
+    local: () => local.load(),
+  });
+  const seenStates: SeenStates = new Map();
+  // Unlike `local.loaded`, it is already set during the start, when deletions are verified and thermostats look up their sensors.
+  let ownDevices: LocalDevices | undefined;
+  const deletions = createDeletions({ ...context, ownRecords: () => ownDevices?.listed() ?? [] });
+  const blocks = new BlockTable();
+  const demands = new Demands();
+  const snapshots = new SnapshotStore({ ...context, ...ports });
+  const handOver = new HandOver({ ...context, ...ports, demands, snapshots, local: () => ownDevices });
+  const ruleDefinitions = new RuleDefinitions();
+  const local: LazyService<LocalDevices> = new LazyService<LocalDevices>("devices", async () => {
+    const { LocalDevices } = await import("./local/local-devices.ts");
+    ownDevices = new LocalDevices({
+      ...context,
+      ...ports,
+      blocks,
+      catalog,
+      deletions,
+      demands,
+      devices: directory,
+      handOver,
+      ruleDefinitions,
+      snapshots,
+      catchUp: async (name) => (await changes.ifUsed())?.catchUp(name),
+      copiedCard,
+      onState: (name, state) => directory.publish(network.self, name, state),
+    });
+    return ownDevices;
+  });
+  const remote = new LazyService<RemoteStates>("remote device states", async () => {
+    const { RemoteStates } = await import("./remote/remote-states.ts");
+    return new RemoteStates({
+      ...context,
+      catalog,
+      seenStates,
+      onState: (...update) => directory.publish(...update),
+    });
+  });
+  const directory: MeshDirectory = new MeshDirectory({
+    ...context,
+    blocks,
+    catalog,
+    demands,
+    handOver,
+    local: () => ownDevices,
+    loadLocal: () => local.load(),
+    remote,
+    ruleDefinitions,
+    snapshots,
+  });
+  const api = new LazyService<DevicesApi>("devices API", async () => {
+    const { DevicesApi } = await import("./api/devices-api.ts");
+    return new DevicesApi({
+      ...context,
+      ...ports,
+      alarms: ports.alarms(),
+      catalog,
+      changes,
+      directory,
+      seenStates,
+    });
+  });
+  return {
+    api,
+    catalog,
+    changes,
+    deletions,
+    directory,
+    local,
+    ownDevices: () => ownDevices,
+    remote,
+    snapshots,
   };
 }
 

@@ -1,5 +1,5 @@
 // Connects the feature's procedures to the code that is loaded on their first use.
-import { LazyService } from "@pi-controller/feature/lazy-service";
+import type { LazyService } from "@pi-controller/feature/lazy-service";
 import { demand, type Implementation, implement } from "@pi-controller/procedures";
 import type { DevicesApi } from "./api/devices-api.ts";
 import * as contract from "./contract/index.ts";

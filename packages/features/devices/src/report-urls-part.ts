@@ -2,7 +2,7 @@
 import { type Implementation, implement } from "@pi-controller/procedures";
 import { backgroundService, type Service } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { DeviceCatalog } from "./catalog.ts";
+import type { DeviceCatalog } from "./catalog.ts";
 import * as contract from "./contract/index.ts";
 import type { LocalDevices } from "./local/local-devices.ts";
 import type { DevicesContext, ReportUrlPorts } from "./ports.ts";

@@ -36,7 +36,8 @@ async function moved() {
       capabilitiesOf: () => undefined,
       observe: () => () => {},
     };
-    return fetchAll({ ...present, network, membership } as unknown as MovesComponents, {
+    const { changes, history } = present;
+    return fetchAll({ changes, history, network, membership } as unknown as MovesComponents, {
       list: () => [{ device: "water", place }],
       forget: async (_device, each) => void forgotten.push(each),
     });
@@ -49,7 +50,8 @@ async function moved() {
 function renameMeter(node: TestNode, untilMs: number): Promise<void> {
   node.history.recorder.define("meter", []);
   const membership = { all: () => ["here"], stateOf: () => "alive", capabilitiesOf: () => undefined };
-  const components = { ...node, membership, network: { self: "here" }, devices: new Map() };
+  const { changes, history } = node;
+  const components = { changes, history, membership, network: { self: "here" }, devices: new Map() };
   return fetchAll(components as unknown as MovesComponents, {
     list: () => [{ device: "water", place: { node: "here", name: "meter", untilMs } }],
     forget: async () => {},

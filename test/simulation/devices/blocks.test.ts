@@ -110,11 +110,11 @@ describe("a blocked output", () => {
     expect((await home.state("pump")).reason).toEqual({ source: "stop", text: expect.any(String) });
   });
 
-  it("cannot be moved away from its rule", async () => {
+  it("is still blocked on the node to which it is moved", async () => {
     const home = await homeWith({}, {}, 2);
-    await expect(home.call(updateDevice, { name: "pump", node: nodeIdOf(1) })).rejects.toThrow(
-      "would leave it unprotected",
-    );
+    await read(home, 30);
+    await home.call(updateDevice, { name: "pump", node: nodeIdOf(1) });
+    await expect(home.set("pump", "on")).rejects.toThrow("guard");
   });
 });
 

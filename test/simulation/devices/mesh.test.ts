@@ -43,6 +43,7 @@ describe("a device of another node", () => {
       status: "unknown",
       values: {},
       problem: "gpio-0001 is down",
+      lastKnown: { values: { on: 1 }, at: expect.any(String) },
     });
     await expect(home.set("pump", "off")).rejects.toMatchObject({ code: "UNAVAILABLE" });
   });

@@ -4,6 +4,7 @@ import {
   deleteDevice,
   getDevice,
   resetDevice,
+  setDevice,
   updateDevice,
 } from "@pi-controller/devices/contract";
 import { successorsAmong } from "@pi-controller/feature/backup";
@@ -106,12 +107,14 @@ it("does not trip a restored device whose blocking rule is still there", async (
   expect(home.eventsOf("tripped")).toEqual([]);
 });
 
-it("trips a device that is moved away from a dead node and its blocks", async () => {
+it("keeps blocking a device that is moved away from a dead node", async () => {
   const home = await withBlocks(2);
+  await home.set("level", 60);
+  await home.run(60_000);
   home.kill(0);
   await home.run(60_000);
-  const { state } = await home.call(updateDevice, { name: "pump", node: nodeIdOf(1) }, { at: 1 });
-  expect(state.protection?.trip?.cause).toBe("lost-rule");
+  await home.call(updateDevice, { name: "pump", node: nodeIdOf(1) }, { at: 1 });
+  await expect(home.call(setDevice, { name: "pump", value: "on" }, { at: 1 })).rejects.toThrow("flood");
 });
 
 it("keeps a trip when the saved states are lost", async () => {

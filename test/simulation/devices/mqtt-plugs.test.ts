@@ -1,5 +1,10 @@
 // A plug has its own power, state and limits, unlike a pin.
-import { type DeviceSettings, deleteDevice, updateDevice } from "@pi-controller/devices/contract";
+import {
+  type DeviceSettings,
+  deleteDevice,
+  renameDevice,
+  updateDevice,
+} from "@pi-controller/devices/contract";
 import { nodeIdOf } from "@pi-controller/pins/testing";
 import { describe, expect, it } from "vitest";
 import type { TasmotaPlug } from "../../support/tasmota-plug.ts";
@@ -82,9 +87,14 @@ describe("a freezer's plug", () => {
   });
 });
 
+const MOVES: [string, Act, string][] = [
+  ["a move", (home) => home.call(updateDevice, { name, node: nodeIdOf(1) }), name],
+  ["a rename", (home) => home.call(renameDevice, { name, newName: "freezer" }), "freezer"],
+];
+
 describe("a freezer's plug that a rule can block", () => {
-  async function blockable() {
-    const { home, plug } = await homeWith({}, { isOn: true });
+  async function blockable(nodes = 1) {
+    const { home, plug } = await homeWith({}, { isOn: true }, nodes);
     await home.add("flood", { kind: "switch", virtual: true });
     await home.addRule("dry", { while: { device: "flood", is: "on" }, block: [name] });
     await home.set(name, "on");
@@ -105,6 +115,13 @@ describe("a freezer's plug that a rule can block", () => {
     await act(home);
     await settle(home);
     expect(plug.switchings.map(({ isOn }) => isOn)).toEqual([false, true]);
+  });
+
+  it.each(MOVES)("is on again after %s", async (_what, act) => {
+    const { home, plug } = await blockable(2);
+    await act(home);
+    await settle(home);
+    expect(plug.isOn).toBe(true);
   });
 
   it.each([
@@ -140,13 +157,12 @@ describe("a freezer's plug with a thermostat", () => {
     expect(plug.isOn).toBe(true);
   });
 
-  it("makes the thermostat report a failure when it is moved away", async () => {
-    const { home } = await regulated(2);
-    await home.call(updateDevice, { name, node: nodeIdOf(1) });
+  it.each(MOVES)("goes on cooling after %s", async (_what, act, newName) => {
+    const { home, plug } = await regulated(2);
+    await act(home);
     await settle(home);
-    const problem = (await home.problems()).find(({ key }) => key === "rule cold");
-    expect(problem?.text).toContain("Save the rule again");
-    expect(home.events.map(({ type }) => type)).toContain("rules.rule.failed");
+    expect((await home.problems()).filter(({ key }) => key === "rule cold")).toEqual([]);
+    expect([plug.isOn, (await home.state(newName)).reason?.source]).toEqual([true, "thermostat"]);
   });
 });
 
@@ -188,7 +204,9 @@ describe("a plug without a class that a rule switches off", () => {
     await home.call(updateDevice, { name, node: nodeIdOf(1) });
     await settle(home);
     expect(plug.switchings).toEqual([]);
-    expect((await home.problems()).filter(({ key }) => key.includes("enough"))).not.toEqual([]);
+    await home.set("warm", "on");
+    await settle(home);
+    expect(plug.isOn).toBe(false);
   });
 
   it("says why it was switched off after a power cut", async () => {

@@ -76,6 +76,7 @@ export type Original = z.infer<typeof originalSchema>;
 
 /** What a moved device brings along, besides its `Original`. */
 export const arrivalSchema = deviceRecordSchema.pick({ id: true, formerPlaces: true }).extend({
+  isSetByRule: z.boolean().optional(),
   /** See the fields of `DeviceState`. Only a counter has a `count`. */
   total: z
     .object({

@@ -3,8 +3,9 @@ import { type DeviceState, regulatedBy } from "@pi-controller/device-model";
 import { type CallContext, demand, lacksCapability } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { CatalogEntry } from "../catalog.ts";
-import { type Device, type DeviceSettings, protectedOutputsOf } from "../contract/index.ts";
-import { tripForHeldOutput, tripsAtLimit } from "../kinds/trips.ts";
+import { type Device, type DeviceSettings, protectedOutputsOf, setDevice } from "../contract/index.ts";
+import { isSetByRule, lastingCommandOf, tripForHeldOutput } from "../kinds/carried-wishes.ts";
+import { tripsAtLimit } from "../kinds/trips.ts";
 import { createAtOwner, type OwnedDevice, resetAtOwner } from "../owner-procedures.ts";
 import { type Arrival, type StoredProtection, withFormerPlace } from "../records.ts";
 import { UNIT_PROBLEM_PREFIX } from "../states.ts";
@@ -24,6 +25,7 @@ interface Destination {
 interface Moved extends OwnedDevice {
   /** What it had on its old node. */
   readonly protection: StoredProtection | undefined;
+  readonly formerState: DeviceState;
   readonly warnings: readonly string[];
 }
 
@@ -54,7 +56,7 @@ export async function moveDevice(
     ...commandWarnings,
     ...thermostats.warnings,
     ...((await rules?.follow({ devices: [name, ...thermostats.names] }, call)) ?? []),
-    ...(await resetOnceProtected(components, lookup.resolve(name, node), moved.protection, call)),
+    ...(await resetOnceProtected(components, lookup.resolve(name, node), moved, call)),
   ];
   const device = lookup.resolve(name, node);
   const state = moved.protection === undefined ? moved.state : await lookup.stateOf(device);
@@ -98,7 +100,8 @@ async function carry(
       throw error;
     },
   );
-  return { ...moved, protection, warnings: totalWarnings(components, current, destination, state) };
+  const warnings = totalWarnings(components, current, destination, state);
+  return { ...moved, protection, formerState: state, warnings };
 }
 
 /** It includes the blocks that its node has yet to apply. */
@@ -123,15 +126,17 @@ function arrivalOf(
   { membership, newId, now }: EditComponents,
   current: CatalogEntry,
   destination: Destination,
-  { consumed, lastKnown, today, values }: DeviceState,
+  state: DeviceState,
 ): Arrival {
+  const { consumed, lastKnown, today, values } = state;
   const { node, record } = current;
   // Release 0.3.0 tells a moved device from its original by its id.
   const id = lacksCapability(membership, node, "device-changes") ? newId() : record.id;
   const count = keepsCount(current, destination) ? (lastKnown?.values ?? values)["count"] : undefined;
   const isSameMeter = record.settings.kind === "counter" ? count !== undefined : destination.keepsTotal;
   const unit = record.channels.find(({ type }) => type === "total")?.unit;
-  const arrival = { id, formerPlaces: withFormerPlace(record, { node, untilMs: now() }) };
+  const formerPlaces = withFormerPlace(record, { node, untilMs: now() });
+  const arrival = { id, formerPlaces, isSetByRule: isSetByRule(state) };
   return isSameMeter && unit !== undefined
     ? { ...arrival, total: { count, consumed, today, unit } }
     : arrival;
@@ -187,11 +192,12 @@ async function carryThermostats(
 }
 
 async function resetOnceProtected(
-  { calls, lookup }: EditComponents,
+  components: EditComponents,
   device: CatalogEntry,
-  original: StoredProtection | undefined,
+  { formerState, protection: original }: Moved,
   call: CallContext,
 ): Promise<string[]> {
+  const { calls, lookup } = components;
   if (original === undefined) return [];
   const { name } = device.record;
   const staysOff = `${name} stays off until you reset it`;
@@ -200,7 +206,23 @@ async function resetOnceProtected(
   if (original.trip !== undefined || trip.cause !== "lost-rule") return [`${staysOff}: It was ${trip.text}`];
   const missing = original.rules.filter((rule) => !rules.includes(rule));
   if (missing.length > 0) return [`${staysOff}: It lacks the block of ${missing.join(" and ")}`];
-  return warningIfFails(staysOff, () => calls.call(resetAtOwner, { name, node: device.node }, call));
+  const warnings = await warningIfFails(staysOff, () =>
+    calls.call(resetAtOwner, { name, node: device.node }, call),
+  );
+  return warnings.length > 0 ? warnings : switchPlugOnAgain(components, device, formerState, call);
+}
+
+/** The trip has switched it off, but unlike a pin it still feeds the same load, such as a freezer. */
+async function switchPlugOnAgain(
+  { calls, now }: EditComponents,
+  { record }: CatalogEntry,
+  formerState: DeviceState,
+  call: CallContext,
+): Promise<string[]> {
+  const { command } = lastingCommandOf(record, formerState, now()) ?? {};
+  if (record.settings.mqtt === undefined || command === undefined) return [];
+  const { name } = record;
+  return warningIfFails(`${name} stays off`, () => calls.call(setDevice, { ...command, name }, call));
 }
 
 /**

@@ -1,4 +1,3 @@
-import type { DeviceState, DeviceTrip } from "@pi-controller/device-model";
 import { type Device, isHazardousClass } from "../contract/index.ts";
 import type { DeviceRecord, StoredProtection } from "../records.ts";
 
@@ -15,15 +14,4 @@ export function tripsAtLimit({
 /** Whether a release without blocks and trips must not run the device. */
 export function isProtected(record: DeviceRecord, protection: StoredProtection | undefined): boolean {
   return protection !== undefined || tripsAtLimit(record) || record.settings.riseWithinSeconds !== undefined;
-}
-
-/**
- * A pause or an overriding "off" does not outlast a move or a rename, and rules would then switch the output on.
- *
- * @returns the trip that keeps such an output off instead; undefined for any other device
- */
-export function tripForHeldOutput({ isKeptOff }: DeviceState, nowMs: number): DeviceTrip | undefined {
-  if (isKeptOff !== true) return undefined;
-  const text = "tripped because it was being kept off when it was moved or renamed";
-  return { cause: "kept-off", text, since: new Date(nowMs).toISOString() };
 }

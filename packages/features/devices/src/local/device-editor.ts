@@ -113,7 +113,7 @@ export class DeviceEditor {
       if (missing !== undefined) this.#demand(requester, { before: this.#placed(missing) });
       this.#demand(requester, { after: { name, node: this.#components.network.self, settings } });
       checkNewDevice(this.#components, name, { others: this.#definitions.records, movedFrom });
-      const { formerPlaces, id = this.#components.newId(), total } = arrival ?? {};
+      const { formerPlaces, id = this.#components.newId() } = arrival ?? {};
       if (this.#definitions.records.some((other) => other.id === id))
         throw new MeshError(
           "ALREADY_EXISTS",
@@ -141,7 +141,7 @@ export class DeviceEditor {
         await this.releaseUnused();
         throw error;
       }
-      await this.#startNew(record, values, total);
+      await this.#startNew(record, values, arrival);
       await this.#announce("created", record, by);
       return this.#running.owned(record);
     });
@@ -367,7 +367,7 @@ export class DeviceEditor {
   async #startNew(
     record: DeviceRecord,
     values: RuntimeValues | undefined,
-    total: Arrival["total"],
+    { isSetByRule = false, total }: Partial<Arrival> = {},
   ): Promise<void> {
     const { saved } = this.#components;
     const isSwitch = record.settings.virtual === true;
@@ -375,7 +375,7 @@ export class DeviceEditor {
     if (isKept) saved.set(record.id, { runtime: values });
     if (total !== undefined) saved.set(record.id, stateWithTotal(this.#components, record, total));
     const device = this.#running.add(record);
-    await device.start("off");
+    await device.start(isSetByRule ? "forced-off" : "off");
     if (isKept || total !== undefined) await saved.saveNow();
     const isLockedOut = this.#components.protections.find(record.name)?.lockout !== undefined;
     if (isSwitch && !isLockedOut && values?.value === 1 && values.until === undefined)

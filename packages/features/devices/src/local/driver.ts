@@ -35,8 +35,11 @@ export interface Driver extends Resumable {
   onRemoteChange?(change: RemoteChange): void;
 }
 
-/** An output's initial state: as its settings say for a restart, off, or its position before the settings changed. */
-export type OutputStart = "restart" | "off" | "keep";
+/**
+ * An output's initial state: as its settings say for a restart, off, or its position before the settings changed. With `off`, a
+ * device on MQTT stays as it is found.
+ */
+export type OutputStart = "restart" | "off" | "forced-off" | "keep";
 
 /** Runs a device that can be operated. It outlives its drivers, so that commands and limits survive an edit or a fault. */
 export interface Controller extends Resumable {

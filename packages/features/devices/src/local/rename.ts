@@ -1,7 +1,5 @@
 // Gives a running device a new name.
-import type { Actor, DeviceCommand, DeviceState } from "@pi-controller/device-model";
-import { isOutput } from "../contract/index.ts";
-import { tripForHeldOutput } from "../kinds/trips.ts";
+import { isSetByRule, lastingCommandOf, tripForHeldOutput } from "../kinds/carried-wishes.ts";
 import { type DeviceRecord, withFormerPlace } from "../records.ts";
 import { checkNameIsFree } from "./check-new-device.ts";
 import type { EditorComponents, RunningDevices } from "./device-editor.ts";
@@ -33,6 +31,7 @@ export async function renameOwnDevice(
   };
   const trip = tripForHeldOutput(device.state, now());
   const lasting = lastingCommandOf(before, device.state, now());
+  const start = isSetByRule(device.state) ? "forced-off" : "off";
   checkNameIsFree(components, newName, { field: "newName" });
   protections.checkNameIsUnblocked(record);
   await definitions.checkWritable();
@@ -50,30 +49,10 @@ export async function renameOwnDevice(
   await releaseUnused();
   running.retire(name, device);
   const renamed = running.add(record);
-  await renamed.start("off");
+  await renamed.start(start);
   if (lasting !== undefined)
     await renamed
       .operate(lasting.command, lasting.by)
       .catch((error: unknown) => logger.warn({ device: newName, error }, "A renamed output stays off"));
   return record;
-}
-
-/** The command that keeps an output on, if one does. Standing rules and thermostats ask again by themselves. */
-function lastingCommandOf(
-  { channels, settings }: DeviceRecord,
-  { changedBy, reason, until, values }: DeviceState,
-  nowMs: number,
-): { readonly command: DeviceCommand; readonly by: Actor } | undefined {
-  const value = values[channels[0]?.name ?? ""] ?? 0;
-  const isCommanded = reason?.source === "command" || reason?.source === "restart";
-  if (!isOutput(settings.kind) || value === 0 || !isCommanded || settings.pulseMs !== undefined)
-    return undefined;
-  const forSeconds = until === undefined ? undefined : (Date.parse(until) - nowMs) / 1_000;
-  // A rule starts again under the new name, and would never send the "off" that was to follow its "on".
-  if (changedBy?.type === "rule" && forSeconds === undefined && settings.virtual !== true) return undefined;
-  if (forSeconds !== undefined && forSeconds < 1) return undefined;
-  return {
-    command: { value: settings.kind === "switch" ? "on" : value, forSeconds },
-    by: changedBy ?? { type: "restart" },
-  };
 }

@@ -75,7 +75,7 @@ export class Adoption {
     if (start === "keep") return;
     // An edit must not turn a run that was going to end into a lasting one.
     const mayAdopt = this.#components.record().settings.mqtt !== undefined && this.#use.isTemporary !== true;
-    this.#start = mayAdopt ? start : undefined;
+    this.#start = mayAdopt && start !== "forced-off" ? start : undefined;
   }
 
   /** Adopts the device's state if the time has come, and tells the device how it is used. */

@@ -7,7 +7,6 @@ import {
   type FeatureCli,
   plainText,
 } from "@pi-controller/cli-kit";
-import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
 import { MeshError } from "@pi-controller/schema";
 import { savePending } from "@pi-controller/schema/save-pending";
 import * as z from "zod";
@@ -30,6 +29,10 @@ import { explanationText } from "./explanation-text.ts";
 import { warningLines } from "./warning-lines.ts";
 
 export { warningLines };
+
+const NOT_PENDING = {
+  "allow-pending": "Fail if one of its nodes is down, instead of leaving the change pending",
+};
 
 const columns: Column<Rule>[] = [
   { title: "Name", of: ({ name }) => name },
@@ -98,14 +101,22 @@ export const cli: FeatureCli = {
       problems: savingProblems,
       pending: async (_client, { output }) => pendingLines(output),
     }),
-    ...[createRule, updateRule, enableRule, deleteRule].map((procedure: ProcedureDefinition) =>
-      command(procedure, {
-        negatedFlags: {
-          "allow-pending": "Fail if one of its nodes is down, instead of leaving the change pending",
-        },
-        call: (client, input) => savePending((field) => client.call(procedure, { ...field, ...input })),
-      }),
-    ),
+    command(createRule, {
+      negatedFlags: NOT_PENDING,
+      call: (client, input) => savePending((field) => client.call(createRule, { ...field, ...input })),
+    }),
+    command(updateRule, {
+      negatedFlags: NOT_PENDING,
+      call: (client, input) => savePending((field) => client.call(updateRule, { ...field, ...input })),
+    }),
+    command(enableRule, {
+      negatedFlags: NOT_PENDING,
+      call: (client, input) => savePending((field) => client.call(enableRule, { ...field, ...input })),
+    }),
+    command(deleteRule, {
+      negatedFlags: NOT_PENDING,
+      call: (client, input) => savePending((field) => client.call(deleteRule, { ...field, ...input })),
+    }),
     command(cancelRuleChange, { example: "greenhouse" }),
     command([deleteRule, cancelRuleChange], {
       pending: (client, { input }) => pendingLinesOf(client, (input as { readonly name: string }).name),

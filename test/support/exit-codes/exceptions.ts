@@ -19,7 +19,7 @@ const EXCEPTIONS: readonly (readonly [pattern: RegExp, reason: string])[] = [
     "A stream that cannot start exits with 3",
   ],
   [
-    /^bad answer: (alerts \w+-channel|apps stop|backups create-target \.target|certificates renew|clusters update|deployments find-backups|devices (report|update)|jobs (pause|resume|trigger)|locks reset-voters|nodes set-read-only|pending-nodes|replacements plan|updates enable)\b/,
+    /^bad answer: (alerts \w+-channel|apps stop|backups create-target \.target|certificates renew|clusters update|deployments find-backups|devices (rename|report|update)|jobs (pause|resume|trigger)|locks reset-voters|nodes set-read-only|pending-nodes|replacements plan|updates enable)\b/,
     "The answer shows an earlier problem, and a failure of the command itself is an error",
   ],
   [

@@ -43,6 +43,11 @@ describe("apply", () => {
     ]);
   });
 
+  it("saves a device whose node is down, and the rest of the file", async () => {
+    const output = await createMesh().apply(HOME.replace("node: pi-a", "node: pi-b"));
+    expect(output).toMatch(/^create device heater\n[^]*create rule report-heat\n$/);
+  });
+
   it("shows and applies only the differences", async () => {
     const { apply, writes } = createMesh();
     await apply(HOME);
@@ -59,7 +64,6 @@ describe("apply", () => {
     ["gpio: 17", "gpoi: 17", "line 5: device heater: gpoi: unknown field"],
     ["    gpio: 17\n", "", "line 2: device heater: gpio: is required for a switch"],
     ["node: pi-a", "node: pi-x", "line 3: device heater: node: There is no node called pi-x"],
-    ["node: pi-a", "node: pi-b", "line 3: device heater: node: pi-b is down or was shut down"],
     ["maxOn: 2h", "maxOn: 2w", "line 7: device heater: maxOnSeconds: must be at most"],
     ["maxOn: 2h", "maxOn: soon", "line 7: device heater: maxOnSeconds: must be a duration"],
     ["room: Greenhouse", "room: Bed #2", "line 6: device heater: room has characters"],

@@ -18,7 +18,8 @@ import {
 } from "./contract/index.ts";
 import { LocalHistory } from "./local-history.ts";
 import type { manifest } from "./manifest.ts";
-import { type FormerPlaces, movedHistory } from "./moves/service.ts";
+import type { FormerPlaces } from "./moves/ports.ts";
+import { movedHistory } from "./moves/service.ts";
 import { savingProblems } from "./problems.ts";
 import { type Devices, recordDevices, recordMetrics } from "./recording/sources.ts";
 import { pageFile } from "./store/page-file.ts";

@@ -65,7 +65,7 @@ const APPLY_WITHIN_MS = 10_000;
 
 /** The changes that users have made to devices while their nodes were down. See the README. */
 export class DeviceChanges implements Service {
-  readonly name = "device changes";
+  readonly name = "pending device changes";
   readonly follower: Follower;
   readonly #components: DeviceChangesComponents;
   readonly #file: StateMap<Change>;

@@ -9,7 +9,10 @@ export class ChangesLoader extends LazyService<DeviceChanges> {
   readonly #subscriptions = new Subscriptions();
 
   constructor(components: DeviceChangesComponents) {
-    super("device changes", async () => new (await import("./device-changes.ts")).DeviceChanges(components));
+    super(
+      "pending device changes",
+      async () => new (await import("./device-changes.ts")).DeviceChanges(components),
+    );
     this.#components = components;
   }
 

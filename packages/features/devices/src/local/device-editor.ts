@@ -1,67 +1,27 @@
 import { isDeepStrictEqual } from "node:util";
-import type { DeviceDirectory } from "@pi-controller/device-model";
 import { devicesInFormula } from "@pi-controller/device-model";
 import type { CallOrigin, Requester } from "@pi-controller/procedures";
-import { type SerialQueue, sleepUntilWoken } from "@pi-controller/runtime";
+import { sleepUntilWoken } from "@pi-controller/runtime";
 import { type Access, MeshError, type NodeId } from "@pi-controller/schema";
-import type { DeviceCatalog } from "../catalog.ts";
 import { type DeviceSettings, type DeviceUpdate, isOutput, operating } from "../contract/index.ts";
 import { demandEffects, effectsInMesh } from "../demand-effects.ts";
 import type { DeviceEdit, PlacedDevice } from "../effects.ts";
 import type { DevicePlan } from "../kinds/kind.ts";
 import { isProtected } from "../kinds/trips.ts";
 import type { OwnedDevice } from "../owner-procedures.ts";
-import type { DevicesContext, DevicesPorts } from "../ports.ts";
 import type { Arrival, DeviceRecord, FormerPlace, Original, RuntimeValues } from "../records.ts";
 import { updatedSettings } from "../settings-update.ts";
-import type { BootLevels } from "./boot-levels.ts";
 import { stateWithTotal } from "./carried-total.ts";
 import { checkInterlock } from "./check-interlock.ts";
 import { checkNewDevice, freeTopicName } from "./check-new-device.ts";
 import type { Definitions } from "./definitions.ts";
-import type { DeviceEvents } from "./device-events.ts";
 import { editOf, needsNewAuthor, setsCount, withStoredUnits } from "./edit.ts";
+import type { EditorComponents, RunningDevices } from "./editor-components.ts";
 import { loadCodeFor } from "./lazy-code.ts";
 import { checkWiring, planDevice } from "./plan.ts";
-import type { Protections } from "./protection/protections.ts";
-import type { Publisher } from "./publisher.ts";
 import { reconfigure } from "./reconfigure.ts";
-import type { Reservations } from "./reservations.ts";
-import type { RunningDevice } from "./running-device.ts";
 import { hasRuntimeValues } from "./runtime-values.ts";
-import type { SavedStates } from "./saved-states.ts";
 import { inputUnitsOf, unitChanges } from "./sources/input-units.ts";
-import type { StateLog } from "./state-log.ts";
-
-/** The devices that run on this node. */
-export interface RunningDevices {
-  add(record: DeviceRecord): RunningDevice;
-  /** @throws MeshError NOT_FOUND; FAILED_PRECONDITION for a device that a rule defines */
-  require(name: string): readonly [DeviceRecord, RunningDevice];
-  owned(record: DeviceRecord): OwnedDevice;
-  /** From now on, commands do not find it. */
-  remove(name: string): void;
-  /** Closes a removed device, and tells its watchers. */
-  retire(name: string, device: RunningDevice): void;
-}
-
-export interface EditorComponents
-  extends DevicesContext,
-    Pick<DevicesPorts, "broker" | "endGrants" | "ruleUses" | "sensors" | "userMay"> {
-  readonly bootLevels: Pick<BootLevels, "update" | "withdraw">;
-  readonly catalog: Pick<DeviceCatalog, "all" | "entries" | "find" | "observe">;
-  readonly changes: Pick<SerialQueue, "run">;
-  readonly definitions: Definitions;
-  readonly deviceEvents: Pick<DeviceEvents, "configured" | "renamed">;
-  readonly devices: Pick<DeviceDirectory, "get" | "list">;
-  readonly log: Pick<StateLog, "reset">;
-  readonly protections: Pick<Protections, "checkNameIsUnblocked" | "find" | "inherit" | "of">;
-  readonly publisher: Pick<Publisher, "publish">;
-  readonly reservations: Reservations;
-  readonly saved: SavedStates;
-  /** Aborted when the peer begins to stop. */
-  readonly shutdown: AbortSignal;
-}
 
 /** How long a new thermostat waits for a sensor that has only just been added on another node. */
 const SENSOR_VISIBLE_WITHIN_MS = 2_000;

@@ -2,7 +2,7 @@
 import { isSetByRule, lastingCommandOf, tripForHeldOutput } from "../kinds/carried-wishes.ts";
 import { type DeviceRecord, withFormerPlace } from "../records.ts";
 import { checkNameIsFree } from "./check-new-device.ts";
-import type { EditorComponents, RunningDevices } from "./device-editor.ts";
+import type { EditorComponents, RunningDevices } from "./editor-components.ts";
 
 interface Components extends EditorComponents {
   readonly running: RunningDevices;

@@ -41,7 +41,7 @@ export interface RunningDeviceComponents
 /** Long enough for whoever released the pin by force to reserve it. */
 const RETRY_MS = 30_000;
 /** The wait for the broker before a device starts. After a power cut, the broker may be starting too. */
-const BROKER_WAIT_MS = { restart: 30_000, off: 2_500, keep: 0 } as const;
+const BROKER_WAIT_MS = { restart: 30_000, off: 2_500, "forced-off": 2_500, keep: 0 } as const;
 
 /** One device of this node: holds its pin, runs its driver, and tries again when either fails. */
 export class RunningDevice {

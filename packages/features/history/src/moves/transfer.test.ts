@@ -1,7 +1,7 @@
 import { MINUTE_MS } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { COUNT, TestNode } from "../testing/test-node.ts";
-import type { FormerPlace, MovesComponents } from "./service.ts";
+import type { FormerPlace, MovesComponents } from "./ports.ts";
 import { answerSeries, fetchAll } from "./transfer.ts";
 
 const ALL = { fromMs: 0, toMs: Infinity, limit: 10_000 };

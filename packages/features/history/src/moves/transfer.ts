@@ -11,7 +11,7 @@ import { channelInfoSchema, MAX_CHANNELS } from "../contract/index.ts";
 import { DAYS_KEPT } from "../period.ts";
 import type { Span } from "../store/history-store.ts";
 import { HOURS, MINUTES, type Tier } from "../store/layout.ts";
-import { type FormerPlace, type FormerPlaces, type MovesComponents, SERIES_METHOD } from "./service.ts";
+import { type FormerPlace, type FormerPlaces, type MovesComponents, SERIES_METHOD } from "./ports.ts";
 
 const MAX_CHANGES = 2_000;
 const ANSWER_WITHIN_MS = 60_000;

@@ -289,6 +289,9 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
     await region("Settings").getByText("7", { exact: true }).waitFor();
     await field("Room (optional)").fill("Cellar");
     await button("Save").click();
+    await page.getByText("Somebody else has changed this").waitFor();
+    expect(complaints.flatMap((ofPage) => ofPage.splice(0))).toEqual([expect.stringContaining("412")]);
+    await button("Save").click();
     await expect.poll(deviceOf("water")).toMatchObject({ room: "Cellar", state: { values: { count: 7 } } });
   });
 

@@ -91,7 +91,7 @@ describe.skipIf(skipWithout(capabilities.browser))("devices", () => {
     const dialog = page.getByRole("dialog");
     await dialog.getByLabel("New name").fill("lake");
     await dialog.getByRole("button", { name: "Rename" }).click();
-    await dialog.getByLabel("Your password").fill(password);
+    await dialog.getByLabel("Your password", { exact: true }).fill(password);
     await expectFits(page, "rename-device");
     await expectAccessible(page, "renaming a device");
     await dialog.getByRole("button", { name: "Rename" }).click();

@@ -14,7 +14,10 @@ import { Cleanup } from "../../support/peer-process.ts";
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
-it("fails every command for a node that is off, or for its device, rule or pin", async () => {
+/** In an order in which each finds its object. */
+const LEFT_PENDING = ["devices update", "rules disable", "rules delete"];
+
+it("fails every command for a node that is off, or for its device, rule or pin, or says that it is pending", async () => {
   const [first, second] = await startMesh(cleanup, 2, { flags: NO_RATE_LIMITS });
   const place = asAdmin(first, cleanup);
   for (const line of [
@@ -33,5 +36,8 @@ it("fails every command for a node that is off, or for its device, rule or pin",
         /^(devices \S+ (pump|heater)|rules \S+ greenhouse)/.test(`${name} ${args}`),
     )
     .map((line) => onNode(line, "pi-b"));
-  expect(await wrongCodes(lines, { situation: "node off", codes: [1, 6], place })).toEqual([]);
+  const failing = lines.filter(({ name }) => !LEFT_PENDING.includes(name));
+  expect(await wrongCodes(failing, { situation: "node off", codes: [1, 6], place })).toEqual([]);
+  const pending = LEFT_PENDING.flatMap((each) => lines.filter(({ name }) => name === each));
+  expect(await wrongCodes(pending, { situation: "node off", codes: [7], place })).toEqual([]);
 });

@@ -61,7 +61,8 @@ export function DeviceDialog({ device, node: firstNode, onClose, revision = null
     // The device's page is where the user can test the wiring.
     navigate(devicePath(added.name));
   };
-  const save = async ({ settings }: ListedDevice): Promise<void> => {
+  const save = async (opened: ListedDevice): Promise<void> => {
+    const { settings } = store.devices.value?.find(({ name }) => name === opened.name) ?? opened;
     const calibration = keptCalibration(settings, draft);
     // Any start count but the current one would set the counter, and it may have changed since the dialog was opened.
     await update({ ...input(), calibration, startCount: settings.startCount, replace: true }, "device");

@@ -86,7 +86,7 @@ functions:
 `;
 
 /** These need a node with Docker, or one of release 0.3.0. Their features' own tests cover a signature that is not valid. */
-export const kindsTestedElsewhere: readonly string[] = ["app", "rule-withdrawal"];
+export const kindsTestedElsewhere: readonly string[] = ["app", "device-deletion", "rule-withdrawal"];
 
 /** Records are made, and restored, in this order. */
 export const signedKinds: Readonly<Record<string, SignedKind>> = {
@@ -275,7 +275,7 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
     },
     whenLapsed: ends,
   },
-  "device-deletion": {
+  "device-change": {
     async make(scene) {
       await takeShedDown(scene);
       await scene.send("DELETE", "devices/pump?force=true");

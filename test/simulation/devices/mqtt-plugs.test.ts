@@ -117,6 +117,21 @@ describe("a freezer's plug that a rule can block", () => {
     expect(plug.switchings.map(({ isOn }) => isOn)).toEqual([false, true]);
   });
 
+  it("is said to be off after a move off a dead node", async () => {
+    const { home } = await blockable(2);
+    home.kill(0);
+    await home.run(60_000);
+    const { warnings } = await home.call(updateDevice, { name, node: nodeIdOf(1) }, { at: 1 });
+    expect(warnings).toEqual([expect.stringContaining("Switch it on if it should run")]);
+  });
+
+  it("is not switched on at a new address that it gets in a move", async () => {
+    const { home } = await blockable(2);
+    await home.call(updateDevice, { name, node: nodeIdOf(1), mqtt: { tasmota: "other" } });
+    await settle(home);
+    expect((await home.state(name)).problem).not.toContain("did not switch on");
+  });
+
   it.each(MOVES)("is on again after %s", async (_what, act) => {
     const { home, plug } = await blockable(2);
     await act(home);

@@ -1,10 +1,17 @@
 // Moves a device to another node, with everything that belongs to it.
+import { isDeepStrictEqual } from "node:util";
 import { type DeviceState, regulatedBy } from "@pi-controller/device-model";
 import { type CallContext, demand, lacksCapability } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { CatalogEntry } from "../catalog.ts";
-import { type Device, type DeviceSettings, protectedOutputsOf, setDevice } from "../contract/index.ts";
-import { isSetByRule, lastingCommandOf, tripForHeldOutput } from "../kinds/carried-wishes.ts";
+import {
+  type Device,
+  type DeviceSettings,
+  isOutput,
+  protectedOutputsOf,
+  setDevice,
+} from "../contract/index.ts";
+import { isSetByRule, lastingCommandOf, tripForHeldOutput, withKeptOff } from "../kinds/carried-wishes.ts";
 import { tripsAtLimit } from "../kinds/trips.ts";
 import { createAtOwner, type OwnedDevice, resetAtOwner } from "../owner-procedures.ts";
 import { type Arrival, type StoredProtection, withFormerPlace } from "../records.ts";
@@ -25,7 +32,7 @@ interface Destination {
 interface Moved extends OwnedDevice {
   /** What it had on its old node. */
   readonly protection: StoredProtection | undefined;
-  readonly formerState: DeviceState;
+  readonly former: { readonly settings: DeviceSettings; readonly state: DeviceState };
   readonly warnings: readonly string[];
 }
 
@@ -101,12 +108,12 @@ async function carry(
     },
   );
   const warnings = totalWarnings(components, current, destination, state);
-  return { ...moved, protection, formerState: state, warnings };
+  return { ...moved, protection, former: { settings: current.record.settings, state }, warnings };
 }
 
 /** It includes the blocks that its node has yet to apply. */
 function protectionOf(
-  { catalog, now, rules }: EditComponents,
+  { catalog, membership, now, rules }: EditComponents,
   device: CatalogEntry,
   state: DeviceState,
 ): StoredProtection | undefined {
@@ -117,7 +124,8 @@ function protectionOf(
   const saved = (rules?.blocks() ?? [])
     .filter(({ targets }) => targets.some(blocksIt))
     .map((rule) => rule.name);
-  const trip = own?.trip ?? tripForHeldOutput(state, now());
+  const isOlder = lacksCapability(membership, device.node, "device-changes");
+  const trip = own?.trip ?? tripForHeldOutput(isOlder ? withKeptOff(state) : state, now());
   if ((own ?? saved[0] ?? trip) === undefined) return undefined;
   return { rules: [...new Set([...(own?.rules ?? []), ...saved])], ...(trip && { trip }) };
 }
@@ -194,7 +202,7 @@ async function carryThermostats(
 async function resetOnceProtected(
   components: EditComponents,
   device: CatalogEntry,
-  { formerState, protection: original }: Moved,
+  { former, protection: original }: Moved,
   call: CallContext,
 ): Promise<string[]> {
   const { calls, lookup } = components;
@@ -209,20 +217,25 @@ async function resetOnceProtected(
   const warnings = await warningIfFails(staysOff, () =>
     calls.call(resetAtOwner, { name, node: device.node }, call),
   );
-  return warnings.length > 0 ? warnings : switchPlugOnAgain(components, device, formerState, call);
+  return warnings.length > 0 ? warnings : switchPlugOnAgain(components, device, former, call);
 }
 
 /** The trip has switched it off, but unlike a pin it still feeds the same load, such as a freezer. */
 async function switchPlugOnAgain(
   { calls, now }: EditComponents,
   { record }: CatalogEntry,
-  formerState: DeviceState,
+  { settings: { mqtt }, state }: Moved["former"],
   call: CallContext,
 ): Promise<string[]> {
-  const { command } = lastingCommandOf(record, formerState, now()) ?? {};
-  if (record.settings.mqtt === undefined || command === undefined) return [];
-  const { name } = record;
-  return warningIfFails(`${name} stays off`, () => calls.call(setDevice, { ...command, name }, call));
+  const { name, settings } = record;
+  if (mqtt === undefined || !isDeepStrictEqual(mqtt, settings.mqtt) || !isOutput(settings.kind)) return [];
+  const { command } = lastingCommandOf(record, state, now()) ?? {};
+  if (command !== undefined)
+    return warningIfFails(`${name} stays off`, () => calls.call(setDevice, { ...command, name }, call));
+  const wasResting = Object.values(state.values)[0] === 0 && state.reason?.overruled === undefined;
+  return wasResting || isSetByRule(state)
+    ? []
+    : [`${name} was switched off for the move. Switch it on if it should run, and no rule does that`];
 }
 
 /**

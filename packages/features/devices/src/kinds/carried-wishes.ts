@@ -14,16 +14,26 @@ export function tripForHeldOutput({ isKeptOff }: DeviceState, nowMs: number): De
   return { cause: "kept-off", text, since: new Date(nowMs).toISOString() };
 }
 
+/** Adds `isKeptOff` to a state from release 0.3.0, as far as its reason tells. */
+export function withKeptOff(state: DeviceState): DeviceState {
+  const { reason, values } = state;
+  const isCommandedOff = reason?.source === "command" && Object.values(values)[0] === 0;
+  const isKeptOff = isCommandedOff && (reason.until ?? reason.overruled) !== undefined;
+  return isKeptOff ? { ...state, isKeptOff } : state;
+}
+
 /** The command that keeps an output on, if one does. Standing rules and thermostats ask again by themselves. */
 export function lastingCommandOf(
   { channels, settings }: DeviceRecord,
-  { changedBy, reason, until, values }: DeviceState,
+  { changedBy, reason, values }: DeviceState,
   nowMs: number,
 ): { readonly command: DeviceCommand; readonly by: Actor } | undefined {
   const value = values[channels[0]?.name ?? ""] ?? 0;
   const isCommanded = reason?.source === "command" || reason?.source === "restart";
   if (!isOutput(settings.kind) || value === 0 || !isCommanded || settings.pulseMs !== undefined)
     return undefined;
+  // Unlike the state's own `until`, this includes the end of an override.
+  const { until } = reason;
   const forSeconds = until === undefined ? undefined : (Date.parse(until) - nowMs) / 1_000;
   // A rule starts again under the new name, and would never send the "off" that was to follow its "on".
   if (changedBy?.type === "rule" && forSeconds === undefined && settings.virtual !== true) return undefined;

@@ -25,15 +25,15 @@ export function failureOf({ reported, wanted }: Sides): string | undefined {
 export function shownState(own: DeviceState, sides: Sides, warning: string | undefined): DeviceState {
   const { reported, wanted } = sides;
   const { outage, silence } = reported.endpoint;
-  const protection = own.protection && { protection: own.protection };
+  const { isKeptOff, protection } = own;
+  const held = { ...(protection && { protection }), ...(isKeptOff && { isKeptOff }) };
   const failure = failureOf(sides);
   if (own.status === "failed") return own;
-  if (outage !== undefined) return { ...outage, ...protection };
-  if (failure !== undefined)
-    return { status: "failed", values: {}, problem: problemOf(failure), ...protection };
+  if (outage !== undefined) return { ...outage, ...held };
+  if (failure !== undefined) return { status: "failed", values: {}, problem: problemOf(failure), ...held };
   if (reported.value !== undefined) return withValue(own, reported, warning);
   const problem = reported.canAsk ? problemOf(`It ${silenceOf(reported)}`) : silence.problem;
-  if (!reported.isMute || !wanted.isConfirmed) return { ...silence, problem, ...protection };
+  if (!reported.isMute || !wanted.isConfirmed) return { ...silence, problem, ...held };
   // Only a command may make it report, so it has to stay operable.
   const { reason: _reason, ...others } = own;
   return { ...others, values: {}, warning: warning ?? problem };

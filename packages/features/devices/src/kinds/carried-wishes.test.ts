@@ -1,0 +1,23 @@
+import { expect, it } from "vitest";
+import { lastingCommandOf, tripForHeldOutput, withKeptOff } from "./carried-wishes.ts";
+
+const MINUTE_LATER = new Date(60_000).toISOString();
+const heater = { channels: [{ name: "on" }], settings: { kind: "switch" } } as never;
+
+function commanded(on: number, until?: string) {
+  return { status: "ok", values: { on }, reason: { source: "command", text: "set by ada", until } } as const;
+}
+
+it("an override is carried on only until it ends", () => {
+  expect(lastingCommandOf(heater, commanded(1, MINUTE_LATER), 0)?.command).toEqual({
+    value: "on",
+    forSeconds: 60,
+  });
+});
+
+it("a pause on a node of release 0.3.0 becomes a trip, and a plain off does not", () => {
+  const trips = [MINUTE_LATER, undefined].map((until) =>
+    tripForHeldOutput(withKeptOff(commanded(0, until)), 0),
+  );
+  expect(trips).toEqual([expect.objectContaining({ cause: "kept-off" }), undefined]);
+});

@@ -1,4 +1,4 @@
-// Loads the report URLs on their first use, or at the start of a node that has any.
+// Loads the report URLs on first use, or at startup if this node has some.
 import { type Implementation, implement } from "@pi-controller/procedures";
 import { backgroundService, type Service } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";

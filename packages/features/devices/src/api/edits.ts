@@ -85,7 +85,7 @@ export class DeviceEdits {
     await this.#dropFailedChanges(before, undefined, call);
   }
 
-  /** Going back takes the same rights as any edit with that effect. */
+  /** Cancelling a change needs the same rights as an edit that undoes it. */
   async cancel({ name, node }: InputOf<"cancelDeviceChange">, call: CallContext): Promise<void> {
     const { catalog } = this.#components;
     const changes = await this.#components.changes.load();

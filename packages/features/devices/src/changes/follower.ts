@@ -92,7 +92,7 @@ export class Follower {
     this.#reports.stop();
   }
 
-  /** One change can free the pin of another, or add its input, so it goes on for as long as any succeeds. */
+  /** Retries the failed changes until none succeeds, because one can free a pin or add an input that another needs. */
   async #pass(): Promise<void> {
     await this.#applied.load();
     let open = this.#open();

@@ -21,7 +21,7 @@ import {
 import { publishedAt, type RuleState } from "./progress.ts";
 import type { Draft, RuleChanges } from "./rule-changes.ts";
 
-/** What the user asks for. */
+/** The part of a change that comes from the user. */
 export type Request = Pick<Change, "action" | "isCancellation" | "rule">;
 
 /** The rule as each node that has applied the change shows it. */

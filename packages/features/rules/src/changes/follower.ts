@@ -84,7 +84,7 @@ export class Follower {
     await this.#passes.settled();
   }
 
-  /** One change can depend on another, as a rule does on a sequence, so it goes on for as long as any succeeds. */
+  /** Retries the failed changes until none succeeds, because one can depend on another, as a rule does on a sequence. */
   async #pass(): Promise<void> {
     let open = this.#open();
     for (let before = Infinity; open.length > 0 && open.length < before; open = this.#open()) {

@@ -174,3 +174,34 @@ it("does not send a bare POWER, which can cancel a limit, to a valve whose state
   await home.run(60_000);
   expect(home.broker.sent.map((message) => message.trim())).not.toContain("cmnd/plug/POWER");
 });
+
+describe("a freezer's plug that is told on just before its peer stops", () => {
+  /** The plug is off after a timed run, and misses the commands of the first `deafMs`. */
+  async function stopWhileSwitching(deafMs: number) {
+    const home = await Home.start();
+    const plug = home.broker.addPlug("plug", home.clock);
+    await home.add("freezer", { kind: "switch", mqtt: { tasmota: "plug" }, unattendedSeconds: "forever" });
+    await home.set("freezer", "on", 1);
+    await home.run(10_000);
+    const obey = plug.onMessage.bind(plug);
+    plug.onMessage = () => undefined;
+    home.clock.setTimer(() => (plug.onMessage = obey), deafMs);
+    home.broker.sent.length = 0;
+    const answer = home.set("freezer", "on").catch((error: unknown) => error);
+    await home.until(() => home.broker.sent.includes("cmnd/plug/POWER ON"));
+    await home.reboot(() => home.run(45_000), "shutdown");
+    await home.run(10_000);
+    return { answer: await answer, plug };
+  }
+
+  it("stays on after the next start if it has confirmed during the stop", async () => {
+    const { answer, plug } = await stopWhileSwitching(2_000);
+    expect(answer).toMatchObject({ status: "ok" });
+    expect(plug.isOn).toBe(true);
+  });
+
+  it("is not answered with success if it never confirms", async () => {
+    const { answer } = await stopWhileSwitching(30_000);
+    expect(answer).toMatchObject({ code: "UNAVAILABLE" });
+  });
+});

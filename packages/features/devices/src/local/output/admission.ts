@@ -72,7 +72,6 @@ export class Admission {
       const message = `${this.#components.record().name} stays off: it is interlocked with ${stuck.name}, which did not switch off`;
       throw new MeshError("FAILED_PRECONDITION", message, { manual: "guides/devices#interlocks" });
     }
-    this.#components.pin.held?.remote?.demandConfirmed();
   }
 
   demandWritable(): void {

@@ -30,6 +30,8 @@ interface Components
 export class Adoption {
   /** One of `LEFT_OFF`, until something next sets the output. */
   warning: string | undefined;
+  /** Resolves once the latest note of `afterPass` is saved. Never rejects. */
+  saved: Promise<void> = Promise.resolve();
   readonly #components: Components;
   /** Set from the start of the output until it has a wanted state. */
   #start: OutputStart | undefined;
@@ -98,17 +100,16 @@ export class Adoption {
    * Notes on the card whether the device's latest run was meant to end, so that it is not adopted after a power cut.
    * That changes only with the way in which the device is used, and not with each run.
    */
-  afterPass(facts: Facts): void {
-    const { machineTime, now, pin, record, saved } = this.#components;
-    const remote = pin.held?.remote;
+  afterPass(remote: RemoteSwitch, facts: Facts): void {
+    const { machineTime, now, record, saved } = this.#components;
     const { id, settings } = record();
     // Without the note, the warning about the upgrade outlasts a restart.
-    if (remote === undefined || !keepsOwnState(settings) || this.warning !== undefined) return;
+    if (!keepsOwnState(settings) || this.warning !== undefined) return;
     const { output } = saved.get(id);
     const isDueOff = this.#isDueOff(remote, facts) ?? output?.isDueOff ?? false;
     if (isDueOff === output?.isDueOff) return;
     const at = { wallMs: now(), bootId: machineTime.bootId, uptimeMs: machineTime.uptimeMs() };
-    void saved.saveOutput(id, { value: 0, onForMs: 0, at, lastStopMs: 0, ...output, isDueOff });
+    this.saved = saved.saveOutput(id, { value: 0, onForMs: 0, at, lastStopMs: 0, ...output, isDueOff });
   }
 
   /** Undefined between runs. */

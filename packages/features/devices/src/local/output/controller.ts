@@ -215,11 +215,13 @@ export class OutputController implements Controller {
     if (!canWaitOut(request, this.#protection)) this.#admission.demandUnlocked(request, actor);
     if (actor.type !== "rule" && target > 0) this.#pin.held?.remote?.demandReachable();
     const released = actor.type === "rule" ? undefined : this.#hold.release();
+    const { held } = this.#pin;
     const command = this.#give(request, actor);
     await this.#passes.run();
     await this.#admission.outcomeOf(command, actor);
+    held?.remote?.demandConfirmed();
     const state = this.#state;
-    await Promise.all([this.#saver.saved, released]);
+    await Promise.all([this.#saver.saved, this.#adoption.saved, released]);
     return state;
   }
 
@@ -286,7 +288,7 @@ export class OutputController implements Controller {
       this.#interrupt();
     } else if (this.#protection.lockout?.state === "starting") {
       // Lets this node's outputs report first. A block whose condition reads one would otherwise switch this one off.
-      this.#report(facts, decide(facts));
+      this.#report(held, facts, decide(facts));
       await sleep(this.#components.clock, 0);
     }
   }
@@ -375,7 +377,7 @@ export class OutputController implements Controller {
     this.#intent.applyProtection(this.#protection);
     const facts = this.#facts(nowMs);
     const decision = decide(facts);
-    if (this.#adoption.isWaiting) return this.#report(facts, decision);
+    if (this.#adoption.isWaiting) return this.#report(held, facts, decision);
     const { by, command, source, text, value } = decision;
     if (decision.endsCommands === true)
       commands.end(source === "old-card" ? this.#hold.rest() : { by, source, text, value }, isOn);
@@ -389,7 +391,7 @@ export class OutputController implements Controller {
     else if (isDue) this.#hasStalled = false;
     if (result === "written" && command !== undefined) commands.markApplied(command, clock.monotonic());
     if (result !== "busy") this.#usedMs = usedBeforePause(this.#usedMs, facts, decision);
-    this.#finish(decision, result === "busy");
+    this.#finish(held, decision, result === "busy");
   }
 
   #checkTimeLimit(facts: Facts): void {
@@ -398,8 +400,12 @@ export class OutputController implements Controller {
     if (maxOnSeconds * 1_000 < this.#ownLimitMs && isCutOff(facts)) this.#protection.onTimeLimit();
   }
 
-  /** Reports and saves the result of a pass, and arranges the next one. */
-  #finish(applied: Decision, isBusy: boolean): void {
+  /**
+   * Reports and saves the result of a pass, and arranges the next one.
+   *
+   * @param held the pin that the pass began with. The driver may have stopped while a device on MQTT was slow to confirm
+   */
+  #finish(held: HeldPin, applied: Decision, isBusy: boolean): void {
     const { outage, position } = this.#pin;
     const facts = this.#facts();
     const next = decide(facts);
@@ -415,15 +421,15 @@ export class OutputController implements Controller {
     const isPending = next.value !== position.value || next.command?.isApplied === false;
     if (isPending && !isBusy) this.#passes.request();
     this.#guard.afterPass(facts);
-    this.#adoption.afterPass(facts);
+    if (held.remote !== undefined) this.#adoption.afterPass(held.remote, facts);
     this.#interlock?.announce();
     // Outputs are also stopped for a planned restart, which they should survive. The time of the last stop reveals an emergency.
     if (outage?.status !== "stopped")
       this.#saver.update(this.#intent, position, this.#adoption.settingsForSaving);
-    if (!isBusy) this.#report(facts, isSettled ? next : applied);
+    if (!isBusy) this.#report(held, facts, isSettled ? next : applied);
   }
 
-  #report(facts: Facts, decision: Decision): void {
+  #report({ remote }: HeldPin, facts: Facts, decision: Decision): void {
     const { clock, now, report } = this.#components;
     const outcome: Outcome = {
       ...outcomeOf(facts, decision),
@@ -435,7 +441,7 @@ export class OutputController implements Controller {
         unattendedWarningOf(this.#record.settings),
     };
     const own = stateOf(this.#record, outcome, { monotonicMs: clock.monotonic(), wallMs: now() });
-    const shown = this.#pin.held?.remote?.shown(own);
+    const shown = remote?.shown(own);
     const fingerprint = fingerprintOf(outcome, shown);
     if (fingerprint === this.#reported) return;
     this.#reported = fingerprint;

@@ -1,4 +1,10 @@
-import { type DeviceSettings, liftBlocks, reportValues, updateDevice } from "@pi-controller/devices/contract";
+import {
+  type DeviceSettings,
+  deleteDevice,
+  liftBlocks,
+  reportValues,
+  updateDevice,
+} from "@pi-controller/devices/contract";
 import { stopPins } from "@pi-controller/pins/contract";
 import { nodeIdOf } from "@pi-controller/pins/testing";
 import { deleteRule, disableRule, type RuleInput, updateRule } from "@pi-controller/rules/contract";
@@ -399,4 +405,22 @@ describe.each<[string, Body]>([
     await home.set("climate", 21);
     expect((await home.state("climate")).values).toMatchObject({ target: 21, active: 0 });
   });
+});
+
+it("keeps a block until the pending deletion of its output has succeeded", async () => {
+  const home = await Home.start(2);
+  await home.add("pump", { kind: "switch", gpio: 17 }, 1);
+  await home.add("dry", { kind: "switch", virtual: true });
+  await home.addRule("dry-run", { while: { device: "dry", is: "off" }, block: ["pump"] });
+  home.kill(1);
+  await home.run(30_000);
+  await home.call(deleteDevice, { name: "pump", force: true });
+  home.machine(1).definitionsFile.isFull = true;
+  await home.begin(1);
+  await home.mesh.connectAll();
+  await home.run(30_000);
+  await expect(home.call(deleteRule, { name: "dry-run" })).rejects.toThrow("keeps blocking pump");
+  home.machine(1).definitionsFile.isFull = false;
+  await home.run(120_000);
+  await home.call(deleteRule, { name: "dry-run" });
 });

@@ -98,6 +98,8 @@ export class Home {
   pinsDelayMs = 0;
   /** For the nodes that start from now on. */
   caughtUp = Promise.resolve();
+  /** When their pins have looked for an emergency stop. By default, that is `caughtUp`. */
+  stopsChecked: Promise<void> | undefined;
   readonly events: { readonly type: string; readonly data: unknown }[] = [];
   readonly endedGrants = new Set<string>();
   /** How each sensor answers, by its 1-Wire id. Others read 20 °C. */
@@ -110,9 +112,7 @@ export class Home {
   isClockSet = true;
   /** See `DevicesPorts.lastRanAtMs`. */
   lastRanAtMs: number | undefined;
-  readonly #timeConfirmed = new Emitter<void>((error) => {
-    throw error;
-  });
+  readonly #timeConfirmed = new Emitter<void>((error) => this.#errors.push(error));
   readonly #features = new Map<number, { readonly devices: DevicesFeature; readonly rules: RulesFeature }>();
   readonly #removedUsers = new Set<string>();
   readonly #trust = new Emitter<void>((error) => this.#errors.push(error));
@@ -445,6 +445,7 @@ export class Home {
       alerts: { ...noAlerts, send: async (data) => void this.events.push({ type: "alert", data }) },
       endGrants: async (kind, name) => void this.endedGrants.add(`${kind}/${name}`),
       jobs: { grant: noJobs, run: noJobs },
+      stopsChecked: () => this.stopsChecked ?? this.caughtUp,
       eventLog: { types: () => [], observe: () => () => {} },
       rights: {
         seeing,

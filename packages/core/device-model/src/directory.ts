@@ -29,6 +29,8 @@ export interface RuleHandOver {
   settled(): Promise<void>;
   /** Whether a device is as the previous peer left it. */
   wasKept(device: string): boolean;
+  /** Whether this node has an output or cover on MQTT, and no wired one. Its pins then start without waiting for the mesh. */
+  hasOnlyMqttOutputs(): boolean;
   /** The risk if a rule that sets these devices resumes. Devices of other nodes do not count. */
   classOf(devices: readonly string[]): ResumeClass;
   /** Tells the output guard when a rule is going to end its own command, in case the peer dies first. Undefined withdraws that. */

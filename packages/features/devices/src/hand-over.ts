@@ -1,12 +1,14 @@
 import type { RuleHandOver } from "@pi-controller/device-model";
 import type { Deadline, ResumeClass, Snapshot } from "@pi-controller/device-model/snapshot";
 import { SingleTimer, sleep } from "@pi-controller/runtime";
+import { isOutput } from "./contract/index.ts";
 import type { Demands } from "./demands.ts";
 import type { DevicesContext, DevicesPorts } from "./ports.ts";
 import type { DeviceRecord } from "./records.ts";
 import type { SnapshotStore } from "./snapshots/store.ts";
 
 interface RunningDevices {
+  records(): readonly DeviceRecord[];
   resumeClassOf(names: readonly string[]): ResumeClass;
   running(name: string): { expectOff(rule: string, deadline: Deadline | undefined): void } | undefined;
 }
@@ -65,6 +67,13 @@ export class HandOver implements RuleHandOver {
   wasKept(device: string): boolean {
     // Numbers, thermostats and covers adopt nothing, because their values are on the disk.
     return this.#outputs.get(device)?.wasKept ?? this.#isRecent;
+  }
+
+  hasOnlyMqttOutputs(): boolean {
+    const outputs = (this.#components.local()?.records() ?? [])
+      .map(({ settings }) => settings)
+      .filter(({ kind, virtual }) => (isOutput(kind) || kind === "cover") && virtual !== true);
+    return outputs.length > 0 && outputs.every(({ mqtt }) => mqtt !== undefined);
   }
 
   lastStopMs(): Promise<number> {

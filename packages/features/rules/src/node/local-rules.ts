@@ -5,6 +5,7 @@ import type { WriteOptions } from "@pi-controller/feature/state";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { Reconciler, SerialQueue, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
+import { blockedOutputsOf } from "../changes/change.ts";
 import { checkRule, movedOutput } from "../check-rule.ts";
 import { followWithdrawals } from "../compat/withdrawal-follower.ts";
 import {
@@ -285,11 +286,16 @@ export class LocalRules implements Service {
   }
 
   async #runStored(): Promise<void> {
-    const { catchUp, devices, onRunning, stopping } = this.#components;
-    const outputs = this.#recordsExcept(undefined).flatMap(({ spec }) => outputsOf(spec));
+    const { catchUp, caughtUp, devices, onRunning, stopping } = this.#components;
+    const specs = this.#recordsExcept(undefined).map(({ spec }) => spec);
+    const outputs = specs.flatMap(outputsOf);
+    const maySwitch = specs.some(
+      (spec) => spec.enabled && outputsOf({ ...spec, block: undefined }).length > 0,
+    );
     await devices.handOver.settled();
     // An output that was kept through a restart is already on, and needs its rules back at once.
     const wereKept = outputs.some((name) => devices.handOver.wasKept(name));
+    if (maySwitch && !wereKept && devices.handOver.hasOnlyMqttOutputs()) await caughtUp;
     if (outputs.length > 0 && !wereKept) await catchUp();
     // A time that fired now would count as done without reaching a pin. Outputs go on waiting, and so stay as they are.
     if (this.#phase !== "waiting" || stopping() !== undefined) return;
@@ -311,6 +317,9 @@ export class LocalRules implements Service {
   async #delete(name: string, call: Caller): Promise<void> {
     this.#demandControl(name, call);
     const rule = this.#rules.get(name);
+    const leaving = blockedOutputsOf(rule?.record.spec).find((each) => this.#components.isLeaving?.(each));
+    if (leaving !== undefined)
+      throw new MeshError("FAILED_PRECONDITION", `${name} keeps blocking ${leaving} until that is deleted`);
     // The document goes first: if the file still has the rule after a crash, the next start publishes it again.
     await this.#records.delete(name);
     if (rule === undefined) return;

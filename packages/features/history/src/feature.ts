@@ -19,7 +19,7 @@ import {
 import { LocalHistory } from "./local-history.ts";
 import type { manifest } from "./manifest.ts";
 import type { FormerPlaces } from "./moves/ports.ts";
-import { movedHistory } from "./moves/service.ts";
+import { historyReplicas, movedHistory } from "./moves/service.ts";
 import { savingProblems } from "./problems.ts";
 import { type Devices, recordDevices, recordMetrics } from "./recording/sources.ts";
 import { pageFile } from "./store/page-file.ts";
@@ -48,7 +48,7 @@ export function historyFeature(
     nodeClock: trust.clock,
     file: pageFile(paths.changes),
   });
-  const components = { ...context, changes, devices, wording, history };
+  const components = { ...context, changes, devices, formerPlaces, wording, history };
   const backups = historyBackups(components);
   return {
     procedures: [
@@ -88,7 +88,8 @@ export function historyFeature(
       backgroundService("history sources", (subscriptions) =>
         subscriptions.add(recordDevices({ changes, history }, devices, nodes.self)),
       ),
-      movedHistory({ ...components, formerPlaces }),
+      movedHistory(components),
+      historyReplicas(components),
       ...backups.services,
     ],
   };

@@ -17,6 +17,12 @@ export const manifest = defineManifest({
       isLarge: true,
       ifLost: "the lists of changes of this node's devices start over",
     },
+    /** The daily values of other nodes' devices, for a move off a dead node. */
+    replicas: {
+      name: "history-replicas.json",
+      ifLost: "this node copies the daily values of other nodes' devices again within an hour",
+      whenFull: "refuse",
+    },
     /** The history of lost nodes from a restored backup, until machines replace them. */
     lostHistory: {
       name: "lost-history.json",

@@ -83,7 +83,6 @@ export async function fillDays(
       manual: "concepts/clocks",
     });
   const span = keptDays(nowMs, timeZone);
-  const zone = timeZoneOrUtc(timeZone);
   const saved = new Map<Column, Buckets>(
     channels.map((channel) => {
       const { name, type, unit, decimals } = channel;
@@ -93,11 +92,35 @@ export async function fillDays(
   const missing = await history.read([...saved.keys()], span, (column, hours): Buckets => {
     const measured = daysOf(column, hours, span);
     const days = [...(saved.get(column) ?? [])].filter(([day]) => isKept(day, span) && !measured.has(day));
-    return new Map(
-      days.map(([day, bucket]) => [Math.floor(instantOf((day + 0.5) * DAY_MS, zone) / HOUR_MS), bucket]),
-    );
+    return new Map(days.map(([day, bucket]) => [noonOf(day, timeZone), bucket]));
   });
   await history.putHours(missing);
+}
+
+/**
+ * Removes the points that `fillDays` has stored for days whose hours have now arrived. Those days would otherwise count twice.
+ *
+ * @param beforeMs only the days that had ended by this Unix time are cleared
+ */
+export async function clearDays(
+  history: LocalHistory,
+  arrived: ReadonlyMap<Column, Buckets>,
+  beforeMs: number,
+  timeZone: string | undefined,
+): Promise<void> {
+  const span = keptDays(beforeMs, timeZone);
+  const empty = { min: 0, value: 0, max: 0, seconds: 0 };
+  const cleared = await history.read([...arrived.keys()], span, (column, stored): Buckets => {
+    const days = daysOf(column, arrived.get(column) ?? new Map(), span);
+    const noons = [...days.keys()].map((day) => noonOf(day, timeZone));
+    return new Map(noons.filter((hour) => stored.has(hour)).map((hour) => [hour, empty]));
+  });
+  await history.putHours(cleared);
+}
+
+/** @returns hours since 1970 */
+function noonOf(day: number, timeZone: string | undefined): number {
+  return Math.floor(instantOf((day + 0.5) * DAY_MS, timeZoneOrUtc(timeZone)) / HOUR_MS);
 }
 
 function encodeDays({ name, type, unit, decimals }: Column, days: Buckets): SavedChannel {

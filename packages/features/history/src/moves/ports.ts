@@ -1,10 +1,13 @@
 import type { MeshContext } from "@pi-controller/feature";
+import type { State } from "@pi-controller/feature/state";
 import type { NodeId } from "@pi-controller/schema";
 import type { ChangeLog } from "../changes/change-log.ts";
 import type { LocalHistory } from "../local-history.ts";
 import type { Devices } from "../recording/sources.ts";
 
 export const SERIES_METHOD = "history.series";
+export const REPLICA_METHOD = "history.replica";
+export const ANSWER_WITHIN_MS = 60_000;
 
 /** Where a device was until a time in ms since 1970. */
 export interface FormerPlace {
@@ -20,9 +23,10 @@ export interface FormerPlaces {
 }
 
 export interface MovesComponents
-  extends Pick<MeshContext, "clock" | "logger" | "membership" | "network" | "random"> {
+  extends Pick<MeshContext, "clock" | "logger" | "membership" | "network" | "random" | "timeZone"> {
   readonly changes: ChangeLog;
-  readonly devices: Pick<Devices, "get" | "observe">;
+  readonly devices: Pick<Devices, "get" | "list" | "observe">;
   readonly formerPlaces: FormerPlaces | undefined;
   readonly history: LocalHistory;
+  readonly state: State<"replicas">;
 }

@@ -1,14 +1,17 @@
-import { backgroundService, Reconciler, type Service } from "@pi-controller/runtime";
-import { type MovesComponents, SERIES_METHOD } from "./ports.ts";
+import { backgroundService, Reconciler, type Service, SingleTimer } from "@pi-controller/runtime";
+import { HOUR_MS } from "@pi-controller/schema";
+import { type MovesComponents, REPLICA_METHOD, SERIES_METHOD } from "./ports.ts";
 
+const replicas = () => import("./replicas.ts");
 const transfer = () => import("./transfer.ts");
 
 /** Fetches the history of devices that were moved here or renamed, as soon as their former node answers. */
 export function movedHistory(components: MovesComponents): Service {
   const { devices, formerPlaces, membership, network } = components;
   return backgroundService("history of moved devices", (subscriptions) => {
+    const filled = new Set<string>();
     const fetching = new Reconciler(components, {
-      pass: async () => formerPlaces && (await transfer()).fetchAll(components, formerPlaces),
+      pass: async () => formerPlaces && (await transfer()).fetchAll(components, formerPlaces, filled),
       failureMessage: "Could not fetch the history of a moved device; retrying",
       retry: { initialMs: 5_000, maximumMs: 600_000, jitterFraction: 0.2 },
     });
@@ -24,5 +27,36 @@ export function movedHistory(components: MovesComponents): Service {
       ),
     );
     fetchIfDue();
+  });
+}
+
+/** Keeps the daily values of another node's devices. It has a timer only while there are such devices, or replicas. */
+export function historyReplicas(components: MovesComponents): Service {
+  const { clock, devices, network, state } = components;
+  return backgroundService("replicas of history", (subscriptions) => {
+    const updating = new Reconciler(components, {
+      pass: async () => (await replicas()).updateReplicas(components),
+      failureMessage: "Could not copy the daily values of another node's devices",
+      logLevel: "info",
+      retry: false,
+    });
+    const timer = new SingleTimer(clock, () => {
+      updating.trigger();
+      schedule();
+    });
+    const isNeeded = () =>
+      devices.list().some(({ node }) => node !== network.self) || state.exists("replicas");
+    const schedule = (): void => {
+      if (!timer.isSet && isNeeded()) timer.set(HOUR_MS);
+    };
+    subscriptions.add(
+      () => timer.cancel(),
+      () => updating.stop(),
+      devices.observe(schedule),
+      network.handle(REPLICA_METHOD, async ({ payload }) =>
+        (await replicas()).answerReplica(components, payload),
+      ),
+    );
+    schedule();
   });
 }

@@ -37,10 +37,14 @@ async function moved() {
       observe: () => () => {},
     };
     const { changes, history } = present;
-    return fetchAll({ changes, history, network, membership } as unknown as MovesComponents, {
-      list: () => [{ device: "water", place }],
-      forget: async (_device, each) => void forgotten.push(each),
-    });
+    return fetchAll(
+      { changes, history, network, membership, timeZone: () => undefined } as unknown as MovesComponents,
+      {
+        list: () => [{ device: "water", place }],
+        forget: async (_device, each) => void forgotten.push(each),
+      },
+      new Set(),
+    );
   };
   const sum = async (step: "1h" | "1m") =>
     (await present.values("water", { step })).reduce((total: number, each) => total + (each ?? 0), 0);
@@ -52,10 +56,14 @@ function renameMeter(node: TestNode, untilMs: number): Promise<void> {
   const membership = { all: () => ["here"], stateOf: () => "alive", capabilitiesOf: () => undefined };
   const { changes, history } = node;
   const components = { changes, history, membership, network: { self: "here" }, devices: new Map() };
-  return fetchAll(components as unknown as MovesComponents, {
-    list: () => [{ device: "water", place: { node: "here", name: "meter", untilMs } }],
-    forget: async () => {},
-  });
+  return fetchAll(
+    components as unknown as MovesComponents,
+    {
+      list: () => [{ device: "water", place: { node: "here", name: "meter", untilMs } }],
+      forget: async () => {},
+    },
+    new Set(),
+  );
 }
 
 describe("the history of a moved device", () => {

@@ -5,16 +5,23 @@ import { isGone, lacksCapability, whileAlive } from "@pi-controller/procedures";
 import { attemptEach } from "@pi-controller/runtime";
 import { DAY_MS, HOUR_MS, MeshError, MINUTE_MS } from "@pi-controller/schema";
 import * as z from "zod";
+import { clearDays } from "../backup/days.ts";
 import { savedChangeSchema } from "../backup/saved.ts";
 import { type Buckets, type Column, decodeBuckets, downsample, encodeBuckets } from "../bucket.ts";
 import { channelInfoSchema, MAX_CHANNELS } from "../contract/index.ts";
 import { DAYS_KEPT } from "../period.ts";
-import type { Span } from "../store/history-store.ts";
+import type { Measurements, Span } from "../store/history-store.ts";
 import { HOURS, MINUTES, type Tier } from "../store/layout.ts";
-import { type FormerPlace, type FormerPlaces, type MovesComponents, SERIES_METHOD } from "./ports.ts";
+import {
+  ANSWER_WITHIN_MS,
+  type FormerPlace,
+  type FormerPlaces,
+  type MovesComponents,
+  SERIES_METHOD,
+} from "./ports.ts";
+import { fillFromReplica } from "./replicas.ts";
 
 const MAX_CHANGES = 2_000;
-const ANSWER_WITHIN_MS = 60_000;
 
 /** Less than the rings hold, so that no copied page takes the place of a newer one. */
 const KEPT_MS = new Map([
@@ -38,15 +45,27 @@ const seriesMethod = peerMethod({
 });
 type Series = PeerOutput<typeof seriesMethod>;
 
-/** A node that is down, or too old, keeps its place on the list. @throws the first failure, after trying all places */
-export function fetchAll(components: MovesComponents, formerPlaces: FormerPlaces): Promise<void> {
-  const { membership } = components;
+/**
+ * A node that is down, or too old, keeps its place on the list. Its replica supplies the daily values meanwhile.
+ *
+ * @param filled remembers between calls which replicas have been used
+ * @throws the first failure, after trying all places
+ */
+export function fetchAll(
+  components: MovesComponents,
+  formerPlaces: FormerPlaces,
+  filled: Set<string>,
+): Promise<void> {
+  const { membership, network } = components;
   return attemptEach(formerPlaces.list(), async ({ device, place }) => {
-    if (membership.all().includes(place.node)) {
-      if (isGone(membership, place.node) || lacksCapability(membership, place.node, "device-changes")) return;
-      if (place.node === components.network.self) await renameSeries(components, device, place);
-      else await store(components, device, await fetchSeries(components, place));
-    }
+    const { node } = place;
+    const isMember = membership.all().includes(node);
+    if (!isMember || isGone(membership, node) || lacksCapability(membership, node, "device-changes")) {
+      const key = JSON.stringify(place);
+      if (!filled.has(key) && (await fillFromReplica(components, device, place))) filled.add(key);
+      if (isMember) return;
+    } else if (node === network.self) await renameSeries(components, device, place);
+    else await moveSeries(components, device, place);
     await formerPlaces.forget(device, place);
   });
 }
@@ -82,17 +101,28 @@ async function readSeries(
   return { channels, changes: (found?.entries ?? []).toReversed() };
 }
 
+async function moveSeries(components: MovesComponents, device: string, place: FormerPlace): Promise<void> {
+  const { history, timeZone } = components;
+  const series = await fetchSeries(components, place);
+  const { hours } = measurementsOf(device, series, requireTime(history));
+  await clearDays(history, hours, place.untilMs, timeZone());
+  await store(components, device, series);
+}
+
 async function store({ changes, history }: MovesComponents, device: string, series: Series): Promise<void> {
-  const nowMs = requireTime(history);
+  await history.takeIn(measurementsOf(device, series, requireTime(history)));
+  await changes.takeIn(device, series.changes);
+}
+
+function measurementsOf(device: string, { channels }: Series, nowMs: number): Measurements {
   const byColumn = (tier: Tier, field: "hours" | "minutes") =>
     new Map(
-      series.channels.map(({ decimals, name, type, unit, ...stored }): [Column, Buckets] => [
+      channels.map(({ decimals, name, type, unit, ...stored }): [Column, Buckets] => [
         { series: device, name, type, unit, decimals },
         within(spanOf(tier, nowMs), decodeBuckets(stored[field])),
       ]),
     );
-  await history.takeIn({ minutes: byColumn(MINUTES, "minutes"), hours: byColumn(HOURS, "hours") });
-  await changes.takeIn(device, series.changes);
+  return { minutes: byColumn(MINUTES, "minutes"), hours: byColumn(HOURS, "hours") };
 }
 
 /** The original goes if the copy is whole. Otherwise the next device of the former name would continue this one's history. */

@@ -1,0 +1,135 @@
+import { existsSync, readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
+import type { DeviceInfo } from "@pi-controller/device-model";
+import { TestMesh } from "@pi-controller/feature/testing";
+import { DAY_MS, HOUR_MS } from "@pi-controller/schema";
+import { describe, expect, it } from "vitest";
+import { getDeviceHistory, mainValues } from "../contract/index.ts";
+import { historyFeature } from "../feature.ts";
+import { manifest } from "../manifest.ts";
+import { seedHours } from "../testing/seed.ts";
+import { COUNT, START_MS, WORDING } from "../testing/test-node.ts";
+import type { FormerPlace } from "./ports.ts";
+// The feature imports these on first use, which takes real time, during which the virtual clock would run away.
+import "../handlers.ts";
+import "./transfer.ts";
+
+const NODES = ["shed", "hall", "loft"];
+const MIDNIGHT_MS = Math.floor(START_MS / DAY_MS) * DAY_MS;
+
+/** The shed has `meter`, which has counted 1 in each hour of the last two days. Another node has copied those days. */
+async function startHouse() {
+  const listeners = new Set<() => void>();
+  let meter: DeviceInfo[] = [];
+  let places: FormerPlace[] = [];
+  const mesh = new TestMesh({
+    manifests: [manifest],
+    startMs: START_MS,
+    features: (context, { node }) => ({
+      history: historyFeature(context, {
+        wording: WORDING,
+        devices: {
+          get: (name) => meter.find((each) => each.name === name),
+          list: () => meter,
+          stateOf: () => ({ status: "unknown", values: {} }),
+          observe: (listener) => {
+            listeners.add(listener);
+            return () => listeners.delete(listener);
+          },
+          watchLocal: () => () => {},
+        },
+        formerPlaces: {
+          list: () => (meter[0]?.node === node.id ? places.map((place) => ({ device: "meter", place })) : []),
+          forget: async () => void places.pop(),
+        },
+      }),
+    }),
+  });
+  const moveTo = (name?: string) => {
+    places = meter.map(({ node }) => ({ node, name: "meter", untilMs: mesh.clock.now() }));
+    meter = name
+      ? [{ name: "meter", kind: "counter", node: mesh.node(name).id, channels: [COUNT] } as never]
+      : [];
+    for (const listener of listeners) listener();
+  };
+  const replicaFiles = () =>
+    NODES.map((name) => join(mesh.node(name).directory, "history-replicas.json")).filter(
+      (path) => existsSync(path) && readFileSync(path, "utf8").includes("meter"),
+    );
+  /** Files take real time, so the virtual clock moves in small steps. */
+  const eventually = <Value>(read: () => Value, stepMs = 1_000) =>
+    expect.poll(async () => {
+      await mesh.clock.advance(stepMs);
+      return read();
+    });
+  const hoursAt = async (name: string) => {
+    const query = {
+      name: "meter",
+      node: mesh.node(name).id,
+      since: new Date(MIDNIGHT_MS - 2 * DAY_MS).toISOString(),
+      step: "1h",
+    };
+    const { channels } = await mesh.call(getDeviceHistory, query, { at: name });
+    return channels.flatMap((channel) => mainValues(channel).filter(Boolean));
+  };
+
+  await mesh.add(...NODES);
+  const { history } = mesh.peer("shed").contextOf(manifest).paths;
+  await mesh.stop("shed");
+  await seedHours(history, {
+    columns: [{ ...COUNT, series: "meter" }],
+    fromMs: MIDNIGHT_MS - 2 * DAY_MS,
+    toMs: MIDNIGHT_MS,
+    valueAt: () => ({ min: 0, value: 1, max: 1 }),
+  });
+  await mesh.start("shed");
+  moveTo("shed");
+  await mesh.clock.advance(HOUR_MS);
+  await eventually(replicaFiles).toHaveLength(1);
+  return { eventually, hoursAt, mesh, moveTo, replicaFiles };
+}
+
+describe("a device that has moved off a dead node", () => {
+  it.each(["hall", "loft"])("has its daily values on the %s", async (name) => {
+    const { eventually, hoursAt, mesh, moveTo } = await startHouse();
+    await mesh.stop("shed");
+    moveTo(name);
+    await eventually(() => hoursAt(name)).toEqual([24, 24]);
+  });
+
+  it("has its hours in place of those days once that node is back", async () => {
+    const { eventually, hoursAt, mesh, moveTo } = await startHouse();
+    await mesh.stop("shed");
+    moveTo("hall");
+    await eventually(() => hoursAt("hall")).toEqual([24, 24]);
+    await mesh.start("shed");
+    await eventually(() => hoursAt("hall")).toEqual(Array.from({ length: 48 }, () => 1));
+  });
+
+  it("has its daily values although that node has been dead for days", async () => {
+    const { eventually, hoursAt, mesh, moveTo } = await startHouse();
+    await mesh.stop("shed");
+    await mesh.clock.advance(2 * DAY_MS);
+    moveTo("hall");
+    await eventually(() => hoursAt("hall")).toEqual([24, 24]);
+  });
+});
+
+describe("a replica", () => {
+  it("is not written again on the same day", async () => {
+    const { eventually, hoursAt, mesh, replicaFiles } = await startHouse();
+    const written = () => replicaFiles().map((path) => statSync(path).mtimeMs);
+    const before = written();
+    for (let hour = 0; hour < 4; hour++) {
+      await mesh.clock.advance(HOUR_MS);
+      await eventually(() => hoursAt("shed")).toHaveLength(48);
+    }
+    expect(written()).toEqual(before);
+  });
+
+  it("is erased after its device has been deleted", async () => {
+    const { eventually, moveTo, replicaFiles } = await startHouse();
+    moveTo(undefined);
+    await eventually(replicaFiles, 6 * HOUR_MS).toEqual([]);
+  });
+});

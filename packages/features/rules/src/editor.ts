@@ -26,7 +26,7 @@ import {
   withOnStale,
 } from "./contract/index.ts";
 import * as messages from "./messages.ts";
-import { awaitSequence, hasCode } from "./node-calls.ts";
+import { absentAmong, awaitSequence, briefly, countDown, hasCode, nothingChanged } from "./node-calls.ts";
 import type { RulesComponents } from "./ports.ts";
 import {
   type ChangedRule,
@@ -48,6 +48,8 @@ export interface EditorComponents extends RulesComponents {
 
 interface SaveOptions {
   readonly allowPending?: boolean | undefined;
+  /** The nodes that this request has already found not to answer. */
+  readonly absentNodes?: readonly NodeId[];
 }
 
 /** Changes rules at the node that the user is connected to: only that node can sign for them. */
@@ -94,16 +96,18 @@ export class Editor {
 
   /** Signs only a text that this node has verified, or that the rule's nodes vouch for: any member can write to their documents. */
   async enable(name: string, options: SaveOptions, call: CallContext): Promise<Answers> {
-    const { nodes, timeZone } = this.#components;
+    const { clock, nodes, timeZone } = this.#components;
+    const rest = countDown(clock, call);
+    const absentNodes = await this.#absentNodesOf(name, call);
     const state = this.#existing(name, call);
-    const absent = state.intended.find(({ node }) => !nodes.isAlive(node));
+    const absent = state.intended.find(({ node }) => absentNodes.includes(node));
     const verified = absent !== undefined || state.waiting.length > 0 ? verifiedTextOf(state) : undefined;
     if (verified === undefined && absent !== undefined) {
       const advice =
         options.allowPending === true ? ". To enable the rule now, check it and save it as enabled" : "";
       throw new MeshError(
         "UNAVAILABLE",
-        `${nodes.nameOf(absent.node)} is down, so nothing was changed${advice}`,
+        `${nothingChanged(nodes, absent.node)}${advice}`,
         options.allowPending === true ? {} : NEEDS_PENDING,
       );
     }
@@ -111,7 +115,7 @@ export class Editor {
       verified === undefined
         ? await this.#definitionOf(copiesOf(state), call)
         : withoutPlacement(currentSpec({ ...state.change?.rule, spec: verified }, timeZone()));
-    return this.update({ ...spec, enabled: true }, options, call);
+    return this.update({ ...spec, enabled: true }, { ...options, absentNodes }, rest());
   }
 
   async disable(name: string, call: CallContext): Promise<Answers> {
@@ -129,20 +133,22 @@ export class Editor {
   }
 
   async delete(name: string, options: SaveOptions, call: CallContext): Promise<void> {
-    const { changes, endGrants, nodes } = this.#components;
+    const { changes, clock, endGrants, nodes } = this.#components;
+    const rest = countDown(clock, call);
+    const absentNodes = await this.#absentNodesOf(name, call);
+    const isAbsent = ({ node }: PlacedRule): boolean => absentNodes.includes(node);
     const state = this.#toDelete(name, call);
     const device = deviceOfRule(this.#components, name);
     // A node that is down checks the deletion when it is back, and by then a right for this name alone has ended.
-    if (state.running.some(({ node }) => !nodes.isAlive(node)))
-      demand(call.requester, { verb: "delete", resource: "rules" });
+    if (state.running.some(isAbsent)) demand(call.requester, { verb: "delete", resource: "rules" });
     this.#demandControl(state, call);
     const copies = [...state.running, ...state.intended];
     // Released programs take success to mean that a rule on one node has stopped.
     const allowPending = options.allowPending === true || isShared(copies);
-    if (!allowPending && copies[0] !== undefined && copies.every(({ node }) => !nodes.isAlive(node)))
+    if (!allowPending && copies[0] !== undefined && copies.every(isAbsent))
       throw new MeshError(
         "UNAVAILABLE",
-        `${nodes.nameOf(copies[0].node)} is down, so nothing was changed. Delete the rule when it is back`,
+        `${nothingChanged(nodes, copies[0].node)}. Delete the rule when it is back`,
         NEEDS_PENDING,
       );
     const end = async (): Promise<void> => {
@@ -152,12 +158,15 @@ export class Editor {
     const needsNoGrants = copies.every(({ spec }) =>
       mayDeleteWithoutGrants(this.#components, call.requester, spec),
     );
-    const needsRecord = state.waiting.length > 0 || copies.some(({ node }) => !nodes.isAlive(node));
+    const needsRecord = state.waiting.length > 0 || copies.some(isAbsent);
     // Grants end first, so that a crash cannot leave them behind, unless the deletion could then fail.
-    const endsFirst = needsNoGrants && !needsRecord;
+    const endsFirst = needsNoGrants && !needsRecord && (await this.#wouldBeDeleted(state, call));
     if (endsFirst) await end();
     try {
-      await this.#delivery(changes.stateOf(name), { action: "delete" }, call).withdraw({ allowPending });
+      await this.#delivery(changes.stateOf(name), { action: "delete" }, rest()).withdraw({
+        absentNodes,
+        allowPending,
+      });
     } catch (error) {
       const isGone = changes.stateOf(name).intended.length === 0;
       if (isGone && needsNoGrants && !endsFirst) await end();
@@ -183,6 +192,20 @@ export class Editor {
     const running = state.running.filter(({ node }) => !untouched.includes(node));
     this.#demandControl({ running, intended: state.intended }, call, specOfChange({ ...request, name }));
     await this.#delivery(state, { ...request, isCancellation: true }, call).cancel();
+  }
+
+  #absentNodesOf(name: string, call: CallContext): Promise<NodeId[]> {
+    const { running, waiting } = this.#components.changes.stateOf(name);
+    const holders = [...running, ...waiting].map(({ node }) => node);
+    return absentAmong(this.#components, { name, holders }, call);
+  }
+
+  /** False if one of the rule's nodes would refuse its deletion, or cannot tell. */
+  async #wouldBeDeleted({ name, running }: RuleState, call: CallContext): Promise<boolean> {
+    const checks = running.map(({ node }) =>
+      this.#components.calls.call(messages.checkDeleteAtNode, { node, name }, briefly(call)),
+    );
+    return (await Promise.allSettled(checks)).every(({ status }) => status === "fulfilled");
   }
 
   async #undoing({ change, name, running, waiting }: RuleState, call: CallContext): Promise<Request> {
@@ -226,7 +249,7 @@ export class Editor {
       { action: latest === undefined ? "create" : "update", rule },
       call,
     );
-    const answers = await delivery.save({ allowPending: options.allowPending === true });
+    const answers = await delivery.save({ ...options, allowPending: options.allowPending === true });
     const atLead = answers.get(rule.nodes[0] ?? "");
     if (atLead) await awaitSequence(this.#components, atLead);
     return answers;

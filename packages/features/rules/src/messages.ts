@@ -68,6 +68,17 @@ export const checkReplaceAtNode = procedure({
   at,
 });
 
+export const checkDeleteAtNode = procedure({
+  name: "rule-node.check-delete",
+  summary: "Check that this node would delete a rule",
+  input: target,
+  output: z.null(),
+  right: may("delete"),
+  effect: "read",
+  needs: [{ capability: "rule-changes", to: "check the deletion of this rule" }],
+  at,
+});
+
 export const addAtNode = procedure({
   name: "rule-node.add",
   summary: "Store and start a new rule",

@@ -67,6 +67,7 @@ export function ruleProcedures(
     implement(messages.checkReplaceAtNode, async (submission, call) =>
       (await local()).checkReplace(submission, call),
     ),
+    implement(messages.checkDeleteAtNode, async ({ name }, call) => (await local()).checkDelete(name, call)),
     implement(messages.addAtNode, async (submission, call) => (await local()).add(submission, call)),
     implement(messages.replaceAtNode, async (submission, call) => (await local()).replace(submission, call)),
     implement(messages.renewAtNode, async (submission, call) => (await local()).renew(submission, call)),

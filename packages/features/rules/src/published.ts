@@ -130,6 +130,8 @@ export const changeSchema = z.object({
   earlier: z.string().max(64).nullable().optional(),
   /** That rule, if the change has a node that never had it. Otherwise a node that has yet to apply the change still publishes it. */
   earlierRule: changedRuleSchema.pick({ text: true, nodes: true, followsZone: true }).optional(),
+  /** The earlier change that wrote the text, if this one at most enables or disables the rule. */
+  textEdit: z.object({ version: z.int(), ...lineageField }).optional(),
   /** A node that already has the result does nothing. */
   isCancellation: z.literal(true).optional(),
   author: z.string().max(256),

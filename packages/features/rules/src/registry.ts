@@ -142,8 +142,22 @@ export class Registry {
     return found.find(([{ node }]) => this.#components.nodes.isAlive(node)) ?? found[0] ?? copiesOf(state);
   }
 
-  async #viewOf(state: RuleState, copies: Copies, ask: Ask): Promise<Rule> {
+  /** A node with a full card disables a rule, but cannot report that in its document. So it is asked. */
+  async #withUnreportedDisabling(state: RuleState, ask: Ask): Promise<RuleState> {
+    if (state.change?.action !== "disable") return state;
+    const hasDisabled = await Promise.all(
+      state.waiting.map(async ({ node, state: status }) => {
+        if (status !== "pending" || !this.#components.nodes.isAlive(node)) return false;
+        const rules = await ask(node).catch(() => []);
+        return rules.some((rule) => rule?.name === state.name && !rule.enabled);
+      }),
+    );
+    return { ...state, waiting: state.waiting.filter((_each, index) => !hasDisabled[index]) };
+  }
+
+  async #viewOf(reported: RuleState, copies: Copies, ask: Ask): Promise<Rule> {
     const { nodes } = this.#components;
+    const state = await this.#withUnreportedDisabling(reported, ask);
     const pending = pendingOf(nodes, state);
     const shareView = async (copy: PlacedRule) => ({
       node: copy.node,

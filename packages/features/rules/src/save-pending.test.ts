@@ -1,6 +1,6 @@
 import { savePending } from "@pi-controller/schema/save-pending";
-import { expect, it } from "vitest";
-import { createRule, deleteRule, enableRule, updateRule } from "./contract/index.ts";
+import { describe, expect, it } from "vitest";
+import { createRule, deleteRule, disableRule, enableRule, listRules, updateRule } from "./contract/index.ts";
 import { is, keep } from "./testing/sample-rules.ts";
 import { SHED, TestHome } from "./testing/test-home.ts";
 
@@ -43,4 +43,25 @@ it.each(changes)("%s a rule is repeated as a pending change while its node is of
 
 it.each(changes)("%s a rule is not repeated if its node refuses", async (_what, change) => {
   expect(await attempts(change, (home) => home.fullDisks.add(SHED))).toEqual([[{}], "rejected"]);
+});
+
+describe.each(["crash", "powerOff"] as const)("after a %s that nobody has noticed yet", (how) => {
+  it.each<[string, Change]>([
+    ...changes,
+    ["disabling", (home) => home.call(disableRule, { name })],
+    [
+      "moving",
+      (home, field) => home.call(updateRule, { name, ...keep(is("door", "closed"), "lamp"), ...field }),
+    ],
+  ])("%s a rule becomes pending", async (_what, change) => {
+    const home = await TestHome.start();
+    await home.create(rule);
+    home.setSeenAs(SHED, "alive");
+    home[how](SHED);
+    await savePending((field) => change(home, field));
+    const { deleting = [], items } = await home.call(listRules, {});
+    expect([...items, ...deleting].flatMap(({ pending }) => pending?.nodes ?? [])).toMatchObject([
+      { node: SHED, state: "pending" },
+    ]);
+  });
 });

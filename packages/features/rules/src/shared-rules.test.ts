@@ -2,7 +2,7 @@ import { successorsAmong } from "@pi-controller/feature/backup";
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it, vi } from "vitest";
 import { rulesBackupPart } from "./backup-part.ts";
-import { withdrawAt } from "./compat/older-nodes.ts";
+import { postWithdrawal } from "./compat/older-nodes.ts";
 import { withdrawalKey, withdrawalsCollection } from "./compat/withdrawals.ts";
 import {
   createRule,
@@ -339,7 +339,7 @@ describe("a withdrawal", () => {
   async function withdrawn(action: "delete" | "disable"): Promise<TestHome> {
     const home = await homeWith();
     await home.stop(SHED);
-    await home.run(withdrawAt(home.componentsOf(HOUSE), { action, name, node: SHED }, home.as("ada")));
+    await home.run(postWithdrawal(home.componentsOf(HOUSE), { action, name, node: SHED }, home.as("ada")));
     return home;
   }
 

@@ -4,7 +4,7 @@ import { canonicalJson } from "@pi-controller/document";
 import { type Access, type NodeId, parseJson } from "@pi-controller/schema";
 import { blocksOf, type RuleSpec, withOnStale } from "../contract/index.ts";
 import type { Submission } from "../messages.ts";
-import { type Change, type PlacedSpec, placedSpecSchema } from "../published.ts";
+import { type Change, type PlacedSpec, placedSpecSchema, withoutPlacement } from "../published.ts";
 
 const YEAR_MS = 365 * 86_400_000;
 
@@ -84,6 +84,23 @@ export function digestOfSpec(spec: RuleSpec): string {
 /** Like `digestOfSpec`, but it stays the same when release 0.3.0 rewrites the file. Null stands for no rule. */
 export function fingerprintOf(spec: RuleSpec | undefined): string | null {
   return spec === undefined ? null : digestOfSpec(withOnStale(spec));
+}
+
+/** See `Change.textEdit`. @param base the change that it replaces */
+export function textEditOf(
+  change: Pick<Change, "name" | "rule">,
+  base: Change | undefined,
+): Pick<Change, "textEdit"> {
+  if (base?.lineage === undefined || !haveSameText(change, base)) return {};
+  return { textEdit: base.textEdit ?? { version: base.version, lineage: base.lineage } };
+}
+
+/** Whether both changes have a text, and these differ at most in `enabled` and their placement. */
+export function haveSameText(one: Pick<Change, "name" | "rule">, other: Change): boolean {
+  const [first, second] = [one, other]
+    .map(specOfChange)
+    .map((spec) => spec && digestOfSpec({ ...withoutPlacement(spec), enabled: true }));
+  return first !== undefined && first === second;
 }
 
 /** The rule's nodes also check the signer's rights with `demandEffects`. */

@@ -1,12 +1,13 @@
 import { MAX_RECORD_LENGTH } from "@pi-controller/document";
 import { type CallContext, lacksCapability } from "@pi-controller/procedures";
+import { unlessLate } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { NEEDS_PENDING } from "@pi-controller/schema/save-pending";
 import { forgetWithdrawals, postWithdrawal, saveAtOlderNode, withdrawAt } from "../compat/older-nodes.ts";
 import type { Withdrawal } from "../compat/withdrawals.ts";
 import type { Rule } from "../contract/index.ts";
 import * as messages from "../messages.ts";
-import { briefly, explained, isUnanswered } from "../node-calls.ts";
+import { absentAmong, briefly, countDown, explained, isUnanswered, nothingChanged } from "../node-calls.ts";
 import type { RulesComponents } from "../ports.ts";
 import { type Change, isShared } from "../published.ts";
 import {
@@ -31,12 +32,24 @@ export interface DeliveryComponents extends RulesComponents {
   readonly changes: Pick<RuleChanges, "awaitReports" | "commit" | "states">;
 }
 
+interface DeliveryOptions {
+  readonly allowPending: boolean;
+  /** Nodes that count as up, but have not answered. */
+  readonly absentNodes?: readonly NodeId[];
+}
+
+/** A node whose check takes longer is asked whether it is there at all. */
+const USUAL_CHECK_MS = 1_000;
+/** Kept back from a request's time, to tell the caller that the change is pending. */
+const ANSWER_MS = 500;
+
 /** Takes one change to the nodes of a rule. The caller checks the user's rights first. */
 export class Delivery {
   readonly #components: DeliveryComponents;
   readonly #state: RuleState;
   readonly #draft: Draft;
   readonly #call: CallContext;
+  readonly #restOfCall: () => CallContext;
   readonly #answers = new Map<NodeId, Rule | null>();
   /** The nodes that are down, or have not answered. */
   readonly #absent: Set<NodeId>;
@@ -58,6 +71,7 @@ export class Delivery {
     this.#state = state;
     this.#draft = { ...request, name, replaces, olderNodes, ...earlierOf(state, request, { gainsNode }) };
     this.#call = call;
+    this.#restOfCall = countDown(components.clock, { ...call, timeoutMs: call.timeoutMs - ANSWER_MS });
     this.#absent = new Set(concerned.filter((node) => !nodes.isAlive(node)));
   }
 
@@ -66,30 +80,23 @@ export class Delivery {
    *
    * @throws MeshError whose message says so if the change was stored nevertheless
    */
-  async save({ allowPending }: { readonly allowPending: boolean }): Promise<Answers> {
+  async save({ absentNodes = [], allowPending }: DeliveryOptions): Promise<Answers> {
+    for (const node of absentNodes) this.#absent.add(node);
     const { olderNodes } = this.#draft;
     const targets = targetsOf(this.#draft);
     // A node of an earlier release would neither fetch the text, nor keep its block during a move.
     this.#mayPend = allowPending && olderNodes.length === 0;
-    const isLeftBehind = (node: NodeId) =>
-      !targets.includes(node) && (targets.length > 1 || isShared(this.#state.running));
-    const missing = [...this.#absent].find((node) => !isLeftBehind(node));
-    if (missing !== undefined && !this.#mayPend) {
-      const name = this.#components.nodes.nameOf(missing);
-      throw new MeshError(
-        "UNAVAILABLE",
-        `${name} is down, so nothing was changed. Save the rule when it is back`,
-        olderNodes.length === 0 ? NEEDS_PENDING : {},
-      );
-    }
-    await Promise.all(targets.map((node) => this.#check(node)));
+    this.#requireNodes();
+    await Promise.all(nodesOf(this.#draft).map((node) => this.#check(node)));
+    this.#requireNodes();
     for (const node of targets.filter((each) => olderNodes.includes(each))) await this.#saveAtOlderNode(node);
     await this.#deliverInOrder(await this.#commit());
     return this.#answers;
   }
 
   /** Disables or deletes the rule on each of its nodes, whatever the others do. @throws MeshError naming a node that has failed */
-  async withdraw({ allowPending }: { readonly allowPending: boolean }): Promise<Answers> {
+  async withdraw({ absentNodes = [], allowPending }: DeliveryOptions): Promise<Answers> {
+    for (const node of absentNodes) this.#absent.add(node);
     this.#mayPend = allowPending;
     const holders = nodesOf(this.#draft);
     if (this.#draft.action === "delete" && !this.#needsRecord()) await this.#deleteFirst(holders);
@@ -110,6 +117,29 @@ export class Delivery {
     const change = await this.#commit();
     await forgetWithdrawals(this.#components, name, olderNodes);
     if (change.action !== "keep") await this.#deliverInOrder(change);
+  }
+
+  /** @throws MeshError UNAVAILABLE if a save would have to wait for an absent node, and may not */
+  #requireNodes(): void {
+    const targets = targetsOf(this.#draft);
+    const isLeftBehind = (node: NodeId) =>
+      !targets.includes(node) && (targets.length > 1 || isShared(this.#state.running));
+    const missing = [...this.#absent].find((node) => !isLeftBehind(node));
+    if (missing === undefined || this.#mayPend) return;
+    throw new MeshError(
+      "UNAVAILABLE",
+      `${nothingChanged(this.#components.nodes, missing)}. Save the rule when it is back`,
+      this.#draft.olderNodes.length === 0 ? NEEDS_PENDING : {},
+    );
+  }
+
+  async #noteIfAbsent(node: NodeId): Promise<void> {
+    const absent = await absentAmong(
+      this.#components,
+      { name: this.#draft.name, holders: [node] },
+      this.#call,
+    );
+    if (absent.length > 0) this.#absent.add(node);
   }
 
   /** Only a record reaches a node that is down, replaces a pending change, or makes one block wait for another. */
@@ -178,12 +208,19 @@ export class Delivery {
   }
 
   async #check(node: NodeId): Promise<void> {
-    const { calls, nodes } = this.#components;
+    const { calls, clock, nodes } = this.#components;
     const submission = submissionFor(this.#draft, node);
-    if (submission === undefined || this.#absent.has(node)) return;
+    if (this.#absent.has(node)) return;
+    if (submission === undefined) return this.#noteIfAbsent(node);
     const check = this.#isNewAt(node) ? messages.checkAddAtNode : messages.checkReplaceAtNode;
+    const checked = calls.call(check, submission, this.#mayWaitFor(node) ? briefly(this.#call) : this.#call);
+    // A slow or full card looks like a lost node, but such a node still answers a request that needs no card.
+    const isInDoubt = checked.then(() => false, isUnanswered);
+    if (!this.#mayPend && (await unlessLate(clock, USUAL_CHECK_MS, isInDoubt, async () => true)))
+      await this.#noteIfAbsent(node);
+    if (this.#absent.has(node)) return;
     try {
-      await calls.call(check, submission, this.#mayWaitFor(node) ? briefly(this.#call) : this.#call);
+      await checked;
     } catch (error) {
       if (this.#mayWaitFor(node) && isUnanswered(error)) return void this.#absent.add(node);
       if (targetsOf(this.#draft).length === 1) throw error;
@@ -210,11 +247,14 @@ export class Delivery {
 
   /** Such a node reads no records, so it would never learn of a request that it has missed. */
   async #withdrawAtOlderNode(node: NodeId): Promise<void> {
+    const post = () => postWithdrawal(this.#components, this.#withdrawalFor(node), this.#call);
+    if (this.#absent.has(node)) return post();
     try {
-      await this.#withdrawAt(node, halved(this.#call));
+      await this.#withdrawAt(node, halved(this.#restOfCall()));
     } catch (error) {
-      if (isUnanswered(error)) await postWithdrawal(this.#components, this.#withdrawalFor(node), this.#call);
-      throw error;
+      if (!isUnanswered(error)) throw error;
+      await post();
+      if (!this.#mayPend) throw error;
     }
   }
 
@@ -233,19 +273,24 @@ export class Delivery {
   }
 
   async #deliverTo(change: Change, node: NodeId): Promise<void> {
-    const { calls, changes } = this.#components;
+    const { calls, changes, clock } = this.#components;
     const { action, olderNodes } = change;
     if (olderNodes.includes(node)) {
       const isSaved = action !== "disable" && targetsOf(change).includes(node);
       return isSaved ? undefined : this.#withdrawAtOlderNode(node);
     }
     if (this.#absent.has(node)) return;
-    const call = this.#mayPend ? halved(this.#call) : this.#call;
+    const call = this.#mayPend ? halved(this.#restOfCall()) : this.#restOfCall();
     const answer = await calls.call(messages.applyAtNode, { node, change }, call).catch((error: unknown) => {
       if (!this.#mayPend || !isUnanswered(error)) throw error;
     });
     if (answer === undefined || answer.state === "pending") return;
-    await changes.awaitReports(change, [node]);
+    await unlessLate(
+      clock,
+      this.#restOfCall().timeoutMs,
+      changes.awaitReports(change, [node]),
+      async () => {},
+    );
     if (answer.state === "failed") throw new MeshError(answer.code, answer.message);
     this.#answers.set(node, answer.rule);
   }
@@ -265,7 +310,7 @@ function nodesOf(change: Pick<Change, "replaces" | "rule">): NodeId[] {
   return [...new Set([...targetsOf(change), ...Object.keys(change.replaces)])];
 }
 
-/** Leaves time to tell the caller that the change is pending. */
+/** Leaves time for what follows if the node does not answer. */
 function halved(call: CallContext): CallContext {
   return { ...call, timeoutMs: call.timeoutMs / 2 };
 }

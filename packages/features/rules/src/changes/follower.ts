@@ -52,6 +52,7 @@ export class Follower {
   readonly #passes: Reconciler;
   /** Separate, because a write to the document can wait for other nodes, and outputs wait for a pass. */
   readonly #reports: Reconciler;
+  #noted: Promise<void> | undefined;
 
   constructor(components: FollowerComponents) {
     this.#components = components;
@@ -82,6 +83,7 @@ export class Follower {
     this.#passes.stop();
     this.#reports.stop();
     await this.#passes.settled();
+    await this.#noted;
   }
 
   /** Retries the failed changes until none succeeds, because one can depend on another, as a rule does on a sequence. */
@@ -120,7 +122,8 @@ export class Follower {
       this.#failures.delete(name);
       if (!isDone) return this.#passes.retryLater();
       const result = fingerprintOf(rules.held(name)?.spec);
-      await applied.put(name, { version, lineage, digest: digestOfChange(change), result });
+      // The rule is on the card, and `verdictOn` copes if a crash loses this note. So nobody waits for a slow card again.
+      this.#noted = applied.put(name, { version, lineage, digest: digestOfChange(change), result });
     } catch (cause) {
       const isExpected = cause instanceof MeshError;
       if (!isExpected) this.#components.logger.error({ error: cause, rule: name }, "Could not change a rule");

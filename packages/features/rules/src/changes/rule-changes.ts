@@ -24,6 +24,7 @@ import {
   type Rank,
   rightToMake,
   targetsOf,
+  textEditOf,
   versionFor,
   wantedAt,
 } from "./change.ts";
@@ -163,7 +164,7 @@ export class RuleChanges implements Service {
       // The caller has seen such a record's result on the rule's nodes, so replacing it loses nothing.
       const isSeen = lapsed !== undefined && lapsed.version < next && !this.#isPending(lapsed);
       const change = await this.records.sign(
-        { ...draft, ...stamp, version: versionFor(rank, next, now()) },
+        { ...draft, ...stamp, ...textEditOf(draft, base), version: versionFor(rank, next, now()) },
         call,
         isSeen ? lapsed : undefined,
       );

@@ -1,6 +1,6 @@
 import { describeResourceContract, type Variant } from "@pi-controller/feature/testing/resource-contract";
 import { describe, expect, it, vi } from "vitest";
-import { createRule, deleteRule, disableRule, listRules, updateRule } from "../contract/index.ts";
+import { createRule, deleteRule, disableRule, enableRule, listRules, updateRule } from "../contract/index.ts";
 import { type Body, block, is, set, when } from "../testing/sample-rules.ts";
 import { HOUSE, MINUTE, SHED, TestHome } from "../testing/test-home.ts";
 
@@ -57,6 +57,43 @@ async function afterSplit(before: Body | null, atHouse: Edit, ...atShed: Edit[])
   await home.clock.advance(MINUTE);
   return home;
 }
+
+async function restoreLostEdit(home: TestHome): Promise<void> {
+  const conflicts = async () => (await home.peer(HOUSE).features.rules.conflicts?.()) ?? [];
+  const [conflict] = await conflicts();
+  await home.run(Promise.resolve(conflict?.restore?.(home.caller(), undefined)));
+  expect(await conflicts()).toEqual([]);
+}
+
+describe.each<[string, Body]>([
+  ["on one node", watering],
+  ["on two nodes", when(closed, set("lamp", "on"), set("pump", "on"))],
+])("the text of a rule %s, and whether it is enabled", (_where, body) => {
+  const enabling: Edit = (home, at) => home.call(enableRule, { name, allowPending: true }, { at });
+  const editing = saving({ ...body, displayName: "Edited" });
+
+  it.each<[string, Edit, Edit]>([
+    ["an earlier", disabling, editing],
+    ["a later", editing, disabling],
+  ])("a text that has lost to %s disabling is restored as disabled", async (_when, one, other) => {
+    const home = await afterSplit(body, one, other);
+    await restoreLostEdit(home);
+    expect(await home.rule()).toMatchObject({ displayName: "Edited", status: "disabled" });
+  });
+
+  it("an enabling that has lost to a new text is restored with that text", async () => {
+    const disabled = { ...body, enabled: false };
+    const home = await afterSplit(disabled, enabling, saving({ ...disabled, displayName: "Edited" }));
+    await restoreLostEdit(home);
+    expect(await home.rule()).toMatchObject({ displayName: "Edited", status: "active" });
+  });
+});
+
+it("a disabling that has lost to the new text of a block is restored with that text", async () => {
+  const home = await afterSplit(guarding, saving({ ...guarding, displayName: "Edited" }), disabling);
+  await restoreLostEdit(home);
+  expect(await home.rule()).toMatchObject({ displayName: "Edited", status: "disabled" });
+});
 
 describe("after a split", () => {
   it("a name that was created on two nodes runs on only one", async () => {

@@ -175,15 +175,15 @@ describe("while a node of 0.3.0 is off", () => {
   ])("a request to %s that goes unanswered leaves it a withdrawal", async (action, request) => {
     const home = await olderShedOff();
     home.setSeenAs(SHED, "alive");
-    await expect(request(home)).rejects.toThrow("stays pending");
+    await request(home);
     expect(withdrawalsIn(home)).toMatchObject([{ node: SHED, action }]);
   });
 
   it("a deletion that it has missed can be repeated", async () => {
     const home = await olderShedOff();
     home.setSeenAs(SHED, "alive");
-    await expect(home.call(deleteRule, { name, allowPending: true })).rejects.toThrow("stays pending");
-    await expect(home.call(deleteRule, { name, allowPending: true })).rejects.toThrow("stays pending");
+    await home.call(deleteRule, { name, allowPending: true });
+    await expect(home.call(deleteRule, { name, allowPending: true })).resolves.toBeNull();
   });
 
   it("cancelling removes the withdrawal", async () => {

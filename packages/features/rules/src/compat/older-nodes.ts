@@ -9,7 +9,7 @@ import type { RulesContext } from "../ports.ts";
 import { rulesCollection, versionOf } from "../published.ts";
 import { type Withdrawal, withdrawalDigest, withdrawalKey, withdrawalsCollection } from "./withdrawals.ts";
 
-type Components = Pick<RulesContext, "calls" | "clock" | "documents" | "nodes">;
+type Components = Pick<RulesContext, "calls" | "clock" | "documents">;
 
 export async function saveAtOlderNode(
   components: Components,
@@ -29,12 +29,8 @@ export async function withdrawAt(
   { action, name, node }: Pick<Withdrawal, "action" | "name" | "node">,
   call: CallContext,
 ): Promise<Rule | undefined> {
-  const { calls, nodes } = components;
+  const { calls } = components;
   const target = { name, node };
-  if (!nodes.isAlive(node)) {
-    await postWithdrawal(components, { ...target, action }, call);
-    return undefined;
-  }
   if (action !== "disable") {
     await calls.call(action === "delete" ? messages.deleteAtNode : messages.releaseAtNode, target, call);
     await awaitDocument(components, target, undefined);

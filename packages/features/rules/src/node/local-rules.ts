@@ -32,7 +32,7 @@ import { appliedIn, isRenaming, isSameRule, markOutdated, thermostatsFirst } fro
 import { LocalRule, sequenceCode } from "./local-rule.ts";
 import type { LostRules } from "./lost-rules.ts";
 import { meaningsOf } from "./meanings.ts";
-import { publicationOf, type RuleFile, readRules, type StoredRule } from "./rule-file.ts";
+import { publishRule, type RuleFile, readRules, type StoredRule } from "./rule-file.ts";
 import { nodeBudget } from "./snapshot-keeper.ts";
 import { verifySubmission } from "./verify-submission.ts";
 
@@ -94,7 +94,9 @@ export class LocalRules implements Service {
     this.#listing = new Reconciler(components, {
       pass: () =>
         this.#changes.always(async () => {
-          await Promise.all(this.#recordsExcept(undefined).map((record) => this.#publish(record)));
+          await Promise.all(
+            this.#recordsExcept(undefined).map((record) => publishRule(this.#records, record)),
+          );
         }),
       failureMessage: "Could not publish this node's rules",
       logLevel: "error",
@@ -195,6 +197,12 @@ export class LocalRules implements Service {
     return { revision: this.#revisionOf(submission.name) };
   }
 
+  /** Changes nothing. @throws MeshError as `delete` */
+  async checkDelete(name: string, call: Caller): Promise<void> {
+    this.#admitDeletion(name, call);
+    await this.#file.checkWritable(this.#recordsExcept(name));
+  }
+
   /** @throws MeshError ALREADY_EXISTS; as `replace` */
   add(submission: Submission, call: CallContext): Promise<Saved> {
     return this.#changes.run(async () => {
@@ -249,7 +257,14 @@ export class LocalRules implements Service {
   }
 
   disable(name: string, call: Caller): Promise<Saved> {
-    return this.#changes.run(() => this.#disable(name, call));
+    return this.#changes.run(async () => {
+      const { suspension: _suspension, isOutdated: _isOutdated, ...record } = this.#existing(name).record;
+      this.#demandControl(name, call);
+      return this.#commit(
+        { ...record, snapshot: undefined, spec: { ...record.spec, enabled: false }, ...this.#stamp() },
+        { mustReachDisk: false },
+      );
+    });
   }
 
   /** Also removes a rule that is only in the document. */
@@ -305,21 +320,18 @@ export class LocalRules implements Service {
     onRunning(wereKept);
   }
 
-  async #disable(name: string, call: Caller): Promise<Saved> {
-    const { suspension: _suspension, isOutdated: _isOutdated, ...record } = this.#existing(name).record;
+  #admitDeletion(name: string, call: Caller): void {
     this.#demandControl(name, call);
-    return this.#commit(
-      { ...record, snapshot: undefined, spec: { ...record.spec, enabled: false }, ...this.#stamp() },
-      { mustReachDisk: false },
+    const leaving = blockedOutputsOf(this.held(name)?.spec).find((each) =>
+      this.#components.isLeaving?.(each),
     );
+    if (leaving !== undefined)
+      throw new MeshError("FAILED_PRECONDITION", `${name} keeps blocking ${leaving} until that is deleted`);
   }
 
   async #delete(name: string, call: Caller): Promise<void> {
-    this.#demandControl(name, call);
+    this.#admitDeletion(name, call);
     const rule = this.#rules.get(name);
-    const leaving = blockedOutputsOf(rule?.record.spec).find((each) => this.#components.isLeaving?.(each));
-    if (leaving !== undefined)
-      throw new MeshError("FAILED_PRECONDITION", `${name} keeps blocking ${leaving} until that is deleted`);
     // The document goes first: if the file still has the rule after a crash, the next start publishes it again.
     await this.#records.delete(name);
     if (rule === undefined) return;
@@ -434,19 +446,8 @@ export class LocalRules implements Service {
     return rule;
   }
 
-  async #publish(record: StoredRule): Promise<void> {
-    const publication = publicationOf(record);
-    const { revision, signed, spec } = publication;
-    const published = this.#records.get(spec.name);
-    // Release 0.2.0 publishes the same revision without its reminders.
-    const isSame =
-      published?.revision === revision && published.spec.remindEverySeconds === spec.remindEverySeconds;
-    if (isSame && published.signed?.signature === signed?.signature) return;
-    await this.#records.put(spec.name, publication);
-  }
-
   async #publishOrRetry(record: StoredRule): Promise<void> {
-    await this.#publish(record).catch((error: unknown) => {
+    await publishRule(this.#records, record).catch((error: unknown) => {
       this.#components.logger.error(
         { error, rule: record.spec.name },
         "A rule is running, but will not be listed until it can be published",

@@ -1,4 +1,5 @@
 import { storedSnapshotSchema } from "@pi-controller/device-model/snapshot";
+import type { Collection } from "@pi-controller/document";
 import { type StateList, stateList } from "@pi-controller/feature/state";
 import * as z from "zod";
 import { checkpointFields, withCheckpoint, withoutCheckpoint } from "../compat/snapshots.ts";
@@ -40,7 +41,7 @@ const storedRuleSchema = ruleRecordSchema.extend({
 export type StoredRule = z.infer<typeof storedRuleSchema>;
 
 /** The published form of a rule. */
-export function publicationOf(record: StoredRule): PublishedRule {
+function publicationOf(record: StoredRule): PublishedRule {
   const { author, followsZone, jobGrants, revision, signature, spec, updatedAt } = record;
   // Enabling a rule signs it again, so the signatures of a disabled one do not matter.
   const signed = spec.enabled && { text: record.text ?? JSON.stringify(spec), signature, jobGrants };
@@ -70,4 +71,16 @@ export const rulesFormat = stateList<StoredRule>(entrySchema, {
 export async function readRules(file: RuleFile): Promise<StoredRule[]> {
   await file.load();
   return withoutNamesakes(file.all());
+}
+
+/** Writes a rule's copy to its node's document, unless that has it. @throws MeshError as `Collection.put` */
+export async function publishRule(records: Collection<PublishedRule>, record: StoredRule): Promise<void> {
+  const publication = publicationOf(record);
+  const { revision, signed, spec } = publication;
+  const published = records.get(spec.name);
+  // Release 0.2.0 publishes the same revision without its reminders.
+  const isSame =
+    published?.revision === revision && published.spec.remindEverySeconds === spec.remindEverySeconds;
+  if (isSame && published.signed?.signature === signed?.signature) return;
+  await records.put(spec.name, publication);
 }

@@ -273,7 +273,7 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
     const node = this.node(name);
     const restoreDocuments = node.copyCard();
     const rules = this.disks.get(node.id);
-    const { texts } = this.#otherFilesOf(node.id);
+    const { texts } = this.otherFilesOf(node.id);
     const copy = new Map(texts);
     return () => {
       restoreDocuments();
@@ -302,12 +302,13 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
       checkWritable: async () => requireSpace(),
       copyAside: async () => requireSpace(),
     };
-    const others = this.#otherFilesOf(node);
+    const others = this.otherFilesOf(node);
     const isRules = ({ name }: { readonly name: string }) => name === manifest.stateFiles.rules.name;
     return { open: (each) => (isRules(each) ? file : others.open(each)), list: async () => [] };
   }
 
-  #otherFilesOf(node: string): MemoryDisk {
+  /** Has all state files but that of the rules. */
+  otherFilesOf(node: string): MemoryDisk {
     const disk = this.#otherFiles.get(node) ?? new MemoryDisk();
     this.#otherFiles.set(node, disk);
     return disk;

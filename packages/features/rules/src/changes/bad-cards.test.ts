@@ -1,0 +1,58 @@
+import { NodeStatuses } from "@pi-controller/feature/node-status";
+import { sleep } from "@pi-controller/runtime";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { deleteRule, disableRule, updateRule } from "../contract/index.ts";
+import { is, keep } from "../testing/sample-rules.ts";
+import { HOUSE, MINUTE, SHED, TestHome } from "../testing/test-home.ts";
+
+const name = "rule";
+const watering = keep(is("door", "closed"), "pump");
+
+async function homeWithRule(): Promise<TestHome> {
+  const home = await TestHome.start();
+  await home.create(watering);
+  return home;
+}
+
+/** Edits the rule within a request's 8 seconds, while each record that these nodes store takes `writeMs`. */
+async function editSlowly(home: TestHome, nodes: readonly string[], writeMs: number, allowPending = false) {
+  for (const node of nodes) home.otherFilesOf(node).beforeWrite = () => sleep(home.clock, writeMs);
+  const edit = { name, ...watering, displayName: "Edited", allowPending };
+  try {
+    return await home.call(updateRule, edit, { context: { timeoutMs: 8_000 } });
+  } finally {
+    await home.clock.advance(MINUTE);
+  }
+}
+
+it("answers a save without waiting for the node's note that it has applied the change", async () => {
+  const { displayName, pending } = await editSlowly(await homeWithRule(), [SHED], 5_000);
+  expect([displayName, pending]).toEqual(["Edited", undefined]);
+});
+
+it("answers a save that outlasts its request as pending, and then applies it", async () => {
+  const home = await homeWithRule();
+  expect(await editSlowly(home, [HOUSE, SHED], 5_000, true)).toMatchObject({ pending: { change: "update" } });
+  expect(await home.rule()).toMatchObject({ displayName: "Edited", status: "active" });
+});
+
+it("tells a caller that allows no pending change that a late save was stored", async () => {
+  await expect(editSlowly(await homeWithRule(), [HOUSE, SHED], 5_000)).rejects.toThrow("stays pending");
+});
+
+it("shows a rule as disabled although its node cannot write its report", async () => {
+  const home = await homeWithRule();
+  const publish = vi.spyOn(NodeStatuses.prototype, "publish").mockResolvedValue();
+  onTestFinished(() => publish.mockRestore());
+  await home.call(disableRule, { name });
+  const { pending, status } = await home.rule();
+  expect([status, pending]).toEqual(["disabled", undefined]);
+});
+
+it("keeps the grants of a thermostat rule whose deletion its node refuses", async () => {
+  const home = await TestHome.start();
+  await home.create({ thermostat: { sensor: "air", output: "pump", target: 20 } });
+  home.fullDisks.add(SHED);
+  await expect(home.call(deleteRule, { name })).rejects.toThrow("full");
+  expect(home.endedGrants).toEqual([]);
+});

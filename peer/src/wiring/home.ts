@@ -85,6 +85,7 @@ export function createHomeFeatures(
     renameIn: { views: views.renameDevice, grants: grantsRenamer(member, devicesContext) },
     endGrants: (name) => endGrantsOf("devices", name),
     reportUrls: {
+      signer: devicesContext.signer,
       apiUrls: () => member.expectedApiUrls(),
       isActiveUser: (id) => isActiveUser(member, id),
     },

@@ -105,7 +105,7 @@ export interface SensorCommands {
   follow(command: SensorCommand, signal: AbortSignal): AsyncIterable<CommandResult>;
 }
 
-export interface ReportUrlPorts {
+export interface ReportUrlPorts extends Pick<MeshContext, "signer"> {
   /** The URLs of this node's API. */
   readonly apiUrls: () => readonly string[];
   /** False for a user who is disabled or deleted. */

@@ -1,5 +1,7 @@
+import { hash } from "node:crypto";
 import { describe, expect, it } from "vitest";
 import { createReportUrl, getDevice, renameDevice, revokeReportUrl } from "./contract/index.ts";
+import { keysCollection } from "./report-urls.ts";
 import { DeviceMesh } from "./testing/device-mesh.ts";
 
 async function start() {
@@ -29,6 +31,19 @@ describe("a report URL", () => {
     await home.mesh.call(renameDevice, { name: "pond", newName: "lake" });
     await report("c", 2);
     expect(await read("lake")).toBe(2);
+  });
+
+  it("is not taken over from a copy that another member has altered", async () => {
+    const { home } = await start();
+    home.mesh.crash("b");
+    const copies = home.mesh.node("b").documents.own.collection(keysCollection);
+    expect(copies.all()).toHaveLength(1);
+    for (const copy of copies.all())
+      await copies.put(copy.device, { ...copy, sha256: hash("sha256", "other") });
+    home.mesh.mergeDocuments();
+    await home.update("pond", { node: home.id("c") });
+    const report = home.feature("c").acceptKeyedReport("other", async () => ({ value: 1 }));
+    await expect(home.mesh.run(report)).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
   });
 
   it("stays revoked on a former node, even if the sensor moves back", async () => {

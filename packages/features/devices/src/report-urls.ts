@@ -44,8 +44,12 @@ type Key = z.infer<typeof keySchema>;
 
 export const reportKeysFormat = stateList(keySchema);
 
+/** The node signs its copy, because any member can write to its document. */
+const copySchema = keySchema.extend({ signature: z.base64url().max(256) });
+type Copy = z.infer<typeof copySchema>;
+
 /** In each node's document, by device id. It is a copy, from which a sensor's next node takes its key. */
-const keysCollection = defineCollection({ name: "report-keys", schema: keySchema });
+export const keysCollection = defineCollection({ name: "report-keys", schema: copySchema });
 
 /** Passes on a report for a sensor that has moved. Its new node checks the key itself. */
 const keyedReportMethod = peerMethod({
@@ -128,10 +132,10 @@ export class ReportUrls {
 
   /** Gives a sensor that has just arrived the key that it had on its former node, or none. */
   async inherit(id: string, from: NodeId): Promise<void> {
-    const { documents, membership } = this.#components;
+    const { membership } = this.#components;
     // An earlier release does not update the copy when it revokes a key.
     const isCurrent = hasCapability(membership, from, "device-changes");
-    const key = isCurrent ? documents.node(from).collection(keysCollection).get(id) : undefined;
+    const key = isCurrent ? this.#verifiedCopy(id, from) : undefined;
     if (key === undefined && (await this.#read()).every(({ device }) => device !== id)) return;
     await this.#edit((keys) => [
       ...keys.filter(({ device }) => device !== id),
@@ -141,11 +145,14 @@ export class ReportUrls {
 
   /** Never rejects: the file is what counts. */
   async publish(): Promise<void> {
-    const { documents, logger } = this.#components;
+    const { documents, logger, signer } = this.#components;
     try {
-      const keys = await this.#read();
+      const keys = (await this.#read()).map((key) => ({
+        ...key,
+        signature: Buffer.from(signer.sign(signedBytesOf(key))).toString("base64url"),
+      }));
       const published = documents.own.collection(keysCollection).all();
-      const textOf = (list: readonly Key[]) =>
+      const textOf = (list: readonly Copy[]) =>
         canonicalJson(Object.fromEntries(list.map((each) => [each.device, each])));
       if (textOf(keys) === textOf(published)) return;
       await documents.own.transact((transaction) => {
@@ -155,6 +162,19 @@ export class ReportUrls {
     } catch (error) {
       logger.warn({ error }, "Could not publish the report URLs of this node's sensors");
     }
+  }
+
+  #verifiedCopy(id: string, node: NodeId): Key | undefined {
+    const { documents, logger, signer } = this.#components;
+    const copy = documents.node(node).collection(keysCollection).get(id);
+    if (copy === undefined) return undefined;
+    const { signature, ...key } = copy;
+    if (signer.verify(node, signedBytesOf(key), Buffer.from(signature, "base64url"))) return key;
+    logger.warn(
+      { device: id, node },
+      "A moved sensor needs a new report URL: its former node did not sign the copy",
+    );
+    return undefined;
   }
 
   async #sensorOf(key: string): Promise<Placed> {
@@ -196,6 +216,11 @@ export class ReportUrls {
     await this.#file.update((keys) => change(keys.filter(({ device }) => this.#find(device) !== undefined)));
     await this.publish();
   }
+}
+
+/** The prefix separates these signatures from the node's other ones. */
+function signedBytesOf(key: Key): Uint8Array {
+  return Buffer.from(`pi-controller/report-key/1\n${canonicalJson(key)}`);
 }
 
 function unknownKey(): MeshError {

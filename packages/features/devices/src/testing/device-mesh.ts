@@ -1,7 +1,9 @@
 // The devices feature alone, on a virtual clock. Its nodes have no pins, so outputs are virtual switches, and tests play the rules.
+
 import type { DeviceAlarm, DeviceDirectory, DeviceState, DeviceUse } from "@pi-controller/device-model";
 import { memoryState, TestMesh } from "@pi-controller/feature/testing";
 import type { SupervisedOutputs } from "@pi-controller/hardware";
+import { simulatedSigner } from "@pi-controller/mesh/simulated";
 import type { Access } from "@pi-controller/schema";
 import {
   createDevice,
@@ -217,7 +219,11 @@ export class DeviceMesh {
       machineTime: { bootId: machine.bootId, uptimeMs: () => this.mesh.clock.monotonic() },
       rulesStarted: async () => {},
       userMay: (user, access) => this.mesh.users.signer(user).requester.refusal(access) === undefined,
-      reportUrls: { apiUrls: () => ["https://192.0.2.1:8443"], isActiveUser: () => true },
+      reportUrls: {
+        apiUrls: () => ["https://192.0.2.1:8443"],
+        isActiveUser: () => true,
+        signer: simulatedSigner(this.id(node)),
+      },
       ruleUses: () => this.ruleUses,
       alarms: () => ({ byRule: () => new Map(), byDevice: () => this.alarms, observe: () => () => {} }),
       endGrants: async (name) => void this.endedGrants.add(name),

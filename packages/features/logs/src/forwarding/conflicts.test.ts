@@ -45,6 +45,19 @@ describe("after a split, log forwarding", () => {
     expect(await read("b")).toBeUndefined();
   });
 
+  it("does not list a replaced edit whose signature the other side has renewed", async () => {
+    const { conflicts, mesh, read, save } = await start();
+    await save("a", 1);
+    mesh.partition(["b"]);
+    await save("a", 2);
+    await save("a", 3);
+    const records = (await mesh.peer("b").features.logs.signedRecords?.[0]?.list()) ?? [];
+    expect(records).toHaveLength(1);
+    for (const { renew } of records) await mesh.run(renew(mesh.caller({ at: "b", user: "bea" })));
+    mesh.heal();
+    expect([await read("b"), await mesh.run(conflicts("b"))]).toEqual([3, []]);
+  });
+
   it("lists one of two edits that follow a time when it was off, also after another edit", async () => {
     const { conflicts, mesh, save } = await start();
     await save("a", 1);

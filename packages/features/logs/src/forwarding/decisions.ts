@@ -11,7 +11,7 @@ import { editVersion, MAX_VERSION_LEAD } from "@pi-controller/feature/versioned-
 import { type Random, randomInteger } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { type ForwardingSettings, syslogPort } from "../contract/index.ts";
-import { DECISION_KIND, type Decision, decisionsCollection, MAY_FORWARD } from "./records.ts";
+import { DECISION_KIND, type Decision, decisionsCollection, MAX_REPLACED, MAY_FORWARD } from "./records.ts";
 
 interface DecisionsComponents {
   readonly decisions: SignedCollection<Decision>;
@@ -70,14 +70,18 @@ export async function currentDecision(
     .toSorted((one, other) => other.revision - one.revision)[0];
 }
 
-/** The decisions that the current one has beaten. A decision deletes the one that it replaces, so these were concurrent. */
+/** The decisions that the current one has beaten, and that nobody has replaced knowingly. */
 export async function lostDecisions(
   { decisions }: Pick<DecisionsComponents, "decisions">,
   current: Decision | undefined,
 ): Promise<Decision[]> {
   if (current === undefined) return [];
-  return (await decisions.read()).inEffect.filter(
-    ({ revision, settings }) => revision < current.revision && !isDeepStrictEqual(settings, current.settings),
+  const { inEffect } = await decisions.read();
+  // A replaced decision is deleted, but comes back if another node renews its signature at the same time.
+  const seen = new Set(inEffect.flatMap(({ replaced = [] }) => replaced));
+  return inEffect.filter(
+    ({ revision, settings }) =>
+      revision < current.revision && !seen.has(revision) && !isDeepStrictEqual(settings, current.settings),
   );
 }
 
@@ -100,7 +104,8 @@ export async function decide(
   const latest = minRevision + (hasRoom ? randomInteger(random, MAX_STEP) : 0);
   // Turning it off withdraws the server's access to the logs.
   const revision = editVersion(latest, now(), settings === null && Boolean(current?.settings));
-  const decision = await decisions.sign({ revision, settings }, call);
+  const seen = current === undefined ? [] : [current.revision, ...(current.replaced ?? [])];
+  const decision = await decisions.sign({ revision, settings, replaced: seen.slice(0, MAX_REPLACED) }, call);
   const isRepeated = (each: Decision) => digestOf({ ...each, revision }) === digestOf(decision);
   const replaced = [...inEffect, ...ignored].filter((each) => !lost.includes(each) || isRepeated(each));
   await documents.mesh.transact((transaction) => {

@@ -4,11 +4,15 @@ import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { forwarderStatusSchema, forwardingSettingsSchema } from "../contract/index.ts";
 
+export const MAX_REPLACED = 32;
+
 const decisionSchema = z.object({
   /** The higher one wins. */
   revision: z.int().nonnegative(),
   /** Null turns forwarding off. */
   settings: forwardingSettingsSchema.nullable(),
+  /** The latest revisions that its author had seen. Released digests do not cover them, so they never decide the winner. */
+  replaced: z.array(z.int()).max(MAX_REPLACED).optional().catch(undefined),
   signature: z.string().max(8_192),
 });
 export type Decision = z.infer<typeof decisionSchema>;

@@ -1,4 +1,5 @@
 import { describeResourceContract, type Variant } from "@pi-controller/feature/testing/resource-contract";
+import { DAY_MS } from "@pi-controller/schema";
 import { expect, it } from "vitest";
 import { deleteServiceOffer, setServiceOffer } from "../contract/index.ts";
 import { DB, TwoClusters } from "./two-clusters.fixture.ts";
@@ -31,6 +32,24 @@ describeResourceContract("an offer of a Service", async () => {
     },
   };
 });
+
+it.each([0, 365])(
+  "a withdrawal wins over later edits on a node whose clock is %i days ahead",
+  async (days) => {
+    const { conflicts, mesh, world } = await start();
+    await mesh.call(setServiceOffer, DB, { at: "a" });
+    await mesh.clock.advance(1_000);
+    mesh.partition(["b"]);
+    await mesh.call(deleteServiceOffer, DB, { at: "a" });
+    await mesh.clock.advance(60_000);
+    mesh.node("b").clock.jumpTo(mesh.clock.now() + days * DAY_MS);
+    for (const toName of ["one", "two"]) await mesh.call(setServiceOffer, { ...DB, toName }, { at: "b" });
+    mesh.heal();
+    await mesh.clock.advance(1_000);
+    expect(await world.status("b")).toBeUndefined();
+    expect(await mesh.run(conflicts("b"))).toMatchObject([{ lost: { content: { toName: "two" } } }]);
+  },
+);
 
 it("a lost offer is not restored if another offer has taken its name", async () => {
   const { conflicts, mesh } = await start();

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { type CallContext, demand } from "@pi-controller/procedures";
-import { SerialQueue } from "@pi-controller/runtime";
+import { randomInteger, SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import {
   MAX_OFFERS_PER_CLUSTER,
@@ -17,6 +17,11 @@ import { ensureReportKey } from "./report-key.ts";
 import type { Reports } from "./reports.ts";
 
 type Content = Pick<Offer, "isWithdrawn" | "network" | "source" | "target">;
+
+/** Edits count up in random steps, because clusters tell the versions of an offer apart only by their numbers. */
+const MAX_EDIT_STEP = 500;
+/** Beats at least 60 concurrent edits, and is at most 30 seconds ahead of the version that it replaces. */
+const WITHDRAWAL_STEP = 30_000;
 
 /** The procedures of offers. */
 export class OfferApi {
@@ -158,13 +163,23 @@ export class OfferApi {
     }
   }
 
+  /**
+   * A new offer's version is the time, which keeps versions rising in a restored mesh whose clusters still have the old objects.
+   * So a withdrawal cannot have the usual lead of years, which the next offer would inherit. It wins because edits only count up.
+   */
+  #versionFor(key: string, { isWithdrawn }: Content): number {
+    const { random, store } = this.#components;
+    const { records } = store;
+    if (isWithdrawn) return Math.max(records.newVersion(key), records.nextVersion(key) + WITHDRAWAL_STEP);
+    const isEdit = store.get(key)?.isWithdrawn === false && records.unverifiedAt(key) === undefined;
+    return isEdit ? records.nextVersion(key) + randomInteger(random, MAX_EDIT_STEP) : records.newVersion(key);
+  }
+
   async #write(key: string, content: Content, call: CallContext): Promise<Offer> {
     const { now, store } = this.#components;
     const { records } = store;
     const nowMs = Math.floor(now());
-    // The time keeps versions rising in a restored mesh, whose clusters still have the objects of the old offers.
-    // So not even a withdrawal is cautious: the next offer would inherit its lead.
-    const version = records.newVersion(key);
+    const version = this.#versionFor(key, content);
     const change = { version, updatedAt: new Date(nowMs).toISOString(), updatedBy: call.requester.userName };
     const offer = await records.sign({ ...content, ...change }, call);
     await records.keep(offer);

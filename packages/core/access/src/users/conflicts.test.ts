@@ -1,7 +1,7 @@
 import type { CallContext, Procedures } from "@pi-controller/procedures";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { DAY_MS, type RoleChange, type Rule, type UserChange } from "@pi-controller/schema";
-import { overdueStatements } from "@pi-controller/trust";
+import { newTokenId, overdueStatements } from "@pi-controller/trust";
 import { TEST_PASSWORD, TEST_START_MS, type TestMesh, testMesh } from "@pi-controller/trust/testing";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Acting } from "../caller.ts";
@@ -88,6 +88,13 @@ async function heal(): Promise<void> {
 async function signOverdue(): Promise<void> {
   const { trust } = here.logins;
   await trust.publish(await overdueStatements(trust, trust.view, mesh.authority, undefined));
+}
+
+async function enableSecondFactor({ logins: { keyring, trust } }: Side): Promise<void> {
+  const key = await keyring.unlockUser({ id: bob }, OLD_PASSWORD);
+  const enabledAt = new Date(trust.now()).toISOString();
+  const factor = { id: newTokenId(), enabledAt, sealedSecret: "AAAA", recoveryCodes: [] };
+  await trust.publish([trust.sign({ kind: "second-factor", user: bob, factor, sessionsSince: 1 }, [key])]);
 }
 
 interface Edit {
@@ -200,6 +207,15 @@ describe.each([
 ])("A split that changes a $subject", ({ edits }) => {
   const cases = edits.flatMap((one) => edits.map((other) => ({ one, other })));
 
+  it.each(edits)(
+    "brings $title to a node that was off or has an old card, without a conflict",
+    async (edit) => {
+      await edit.make(there);
+      await heal();
+      expect([await edit.holds(there), listed()]).toEqual([true, []]);
+    },
+  );
+
   it.each(cases)("loses neither $one.title nor $other.title silently", async ({ one, other }) => {
     await one.make(here);
     await other.make(there);
@@ -277,6 +293,51 @@ describe("After a split", () => {
     expect(listed()).toEqual(["Second factor of the user bob"]);
   });
 
+  it("a second factor that a reset has removed unseen is listed", async () => {
+    await change(here, { newPassword: secretOf(here) });
+    await enableSecondFactor(there);
+    await change(there, { oidcSubject: null });
+    await heal();
+    expect(listed()).toEqual(["Second factor of the user bob"]);
+  });
+
+  it("a second factor that the first of two resets has seen is not listed", async () => {
+    await enableSecondFactor(there);
+    await heal();
+    for (const side of [here, there]) await change(here, { newPassword: secretOf(side) });
+    await heal();
+    expect(listed()).toEqual([]);
+  });
+
+  it("two removals of different roles are no conflict", async () => {
+    await change(here, { roles: ["monitor"] });
+    await change(there, { roles: ["operator"] });
+    await heal();
+    expect([bobNow().roles, listed()]).toEqual([[], []]);
+  });
+
+  it("an added role is listed although the other side has added and removed it too", async () => {
+    for (const side of [here, there]) await change(side, { roles: ["monitor", "airing"] });
+    await change(here, { roles: ["monitor"] });
+    await heal();
+    expect([bobNow().roles, listed()]).toEqual([["monitor"], ["Roles of the user bob"]]);
+  });
+
+  it("a role that was created twice allows only what both allow, and the other is listed", async () => {
+    await here.users.putRole("twin", { rules: [rule(["get"], "attic")], password }, ada);
+    await there.users.putRole("twin", { rules: [rule(["get"], "attic", "shed")], password }, ada);
+    await heal();
+    expect(here.logins.trust.view.roles.get("twin")?.rules).toEqual([rule(["get"], "attic")]);
+    expect(listed()).toEqual(["Rights of the role twin"]);
+  });
+
+  it.each(USER_EDITS)("a user stays removed in spite of $title", async ({ make }) => {
+    await here.users.remove(bob, { password }, ada);
+    await make(there);
+    await heal();
+    expect([there.logins.trust.view.users.has(bob), listed(there)]).toEqual([false, listed(here)]);
+  });
+
   it("an invited user who was made an admin gets no share of the authority", async () => {
     await here.invitations.reinvite(bob, { password }, ada);
     await change(there, { roles: ["admin"] });
@@ -327,14 +388,11 @@ describe("A lost edit", () => {
     await heal();
   });
 
-  it("takes effect when it is restored", async () => {
+  it("takes effect when it is restored, without the role that the other side has removed", async () => {
+    await signOverdue();
     for (const { restore } of conflicts()) await restore?.(callBy(), password);
     await heal();
-    expect([bobNow().roles, allows("get", "shed"), listed(there)]).toEqual([
-      ["operator", "monitor", "airing"],
-      true,
-      [],
-    ]);
+    expect([bobNow().roles, allows("get", "shed"), listed(there)]).toEqual([["monitor", "airing"], true, []]);
   });
 
   it("grants nothing when it is discarded", async () => {

@@ -238,7 +238,9 @@ export function mayHaveConflicts(view: TrustView, notes: ConflictNotes): boolean
  *
  * @returns a function that writes a note for each new loss. It throws as `ConflictNotes.put`, and tries again at its next call
  */
-export function lostSecretsWatch(trust: Pick<Trust, "view">): (notes: ConflictNotes) => Promise<void> {
+export function lostSecretsWatch(
+  trust: Pick<Trust, "statement" | "view">,
+): (notes: ConflictNotes) => Promise<void> {
   const secrets = () => [...trust.view.credentials.values(), ...trust.view.secondFactors.values()];
   const held = (statement: StatementOf<"credential" | "second-factor">) =>
     [keyOf(statement), { statement, signingKey: trust.view.users.get(statement.user)?.signingKey }] as const;
@@ -246,24 +248,49 @@ export function lostSecretsWatch(trust: Pick<Trust, "view">): (notes: ConflictNo
   const last = new Map(secrets().map(held));
   const unwritten = new Map<string, ConflictNote>();
   return async (notes) => {
+    const voided = [...last].flatMap(([key, { signingKey, statement }]) => {
+      if (
+        statement.kind !== "second-factor" ||
+        trust.view.users.get(statement.user)?.signingKey === signingKey
+      )
+        return [];
+      last.delete(key);
+      return wasResetUnseen(statement, trust) ? noteOf(statement) : [];
+    });
     const lost = secrets()
       .map(held)
       .flatMap(([key, now]) => {
         const before = last.get(key);
         last.set(key, now);
         if (before === undefined || hasSeen(now.statement, editOf(before.statement))) return [];
-        const { kind, lineage, user, version } = before.statement;
-        // A reset is meant to remove the second factor, and the statements themselves show a reset that has lost.
-        const isExplained = kind === "second-factor" || isLostKey(before.signingKey, trust.view);
-        if (before.signingKey !== now.signingKey && isExplained) return [];
-        return { id: `${key}/${version}/${lineage?.writer ?? ""}`, lost: { user, kind } };
+        // The statements themselves show a reset that has lost.
+        if (before.signingKey !== now.signingKey && isLostKey(before.signingKey, trust.view)) return [];
+        return noteOf(before.statement);
       });
-    for (const note of lost) unwritten.set(note.id, note);
+    for (const note of [...voided, ...lost]) unwritten.set(note.id, note);
     for (const [id, note] of unwritten) {
       if (notes.get(id) === undefined) await notes.put(id, note);
       unwritten.delete(id);
     }
   };
+}
+
+function noteOf(statement: StatementOf<"credential" | "second-factor">): ConflictNote {
+  const { kind, lineage, user, version } = statement;
+  return { id: `${keyOf(statement)}/${version}/${lineage?.writer ?? ""}`, lost: { user, kind } };
+}
+
+/** A reset of the password is meant to remove the second factor, but only one that its author knew of. Release 0.3.0 does not tell. */
+function wasResetUnseen(
+  { factor, sessionsSince, user }: StatementOf<"second-factor">,
+  trust: Pick<Trust, "statement" | "view">,
+): boolean {
+  const { contested = [], users } = trust.view;
+  const signed = [trust.statement(`user/${user}`)?.statement, ...contested.flatMap(({ sources }) => sources)];
+  const reset = signed
+    .filter((each) => each?.kind === "user")
+    .find(({ signingKey }) => signingKey === users.get(user)?.signingKey);
+  return factor !== null && (reset?.lineage?.resetFactor ?? Infinity) < sessionsSince;
 }
 
 function isLostKey(signingKey: string | undefined, { contested = [] }: TrustView): boolean {

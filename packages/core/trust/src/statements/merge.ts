@@ -14,6 +14,8 @@ export type PartValue<S extends Mergeable> = Partial<S> & Pick<S, "deleted">;
 export interface PartEdit<S extends Mergeable> extends Edit {
   readonly part: string;
   readonly value: PartValue<S>;
+  /** For a user's roles: the edit that last granted each, also those that were removed since. It is empty for their first roles. */
+  readonly grants?: [role: string, edit: string][];
 }
 
 export interface Merged<S extends Mergeable = Mergeable> {
@@ -37,6 +39,7 @@ interface Part<S extends Mergeable> {
 type Parts<S extends Mergeable> = Readonly<Record<string, Part<S>>>;
 
 const MAX_RULES_OF_ROLE = 64;
+const MAX_GRANTS = 32;
 
 const userParts: Parts<User> = {
   keys: { fields: ["signingKey", "boxKey"] },
@@ -91,7 +94,13 @@ export function merge<S extends Mergeable>(sources: readonly [S, ...S[]]): Merge
   if (statement.kind === "user" && rivals.length > 0)
     statement = withLogins(statement, sources as readonly Mergeable[] as User[]) as S;
   const result = statement;
-  const merged = { statement, sources, edits, lost: edits.filter((edit) => isLost(edit, edits, result)) };
+  const restorable = edits.map((edit) => withoutRemovedRoles(edit, edits));
+  const merged = {
+    statement,
+    sources,
+    edits,
+    lost: restorable.filter((edit) => isLost(edit, restorable, result)),
+  };
   if (rivals.length === 0) unrivalled.set(winner, merged);
   return merged;
 }
@@ -108,14 +117,71 @@ export function nextParts<S extends Mergeable>(
 ): Lineage["parts"] {
   const entries = partsOf(draft).map(([name, part]) => {
     if (before === undefined || !isDeepStrictEqual(valueIn(draft, part), valueIn(before.statement, part)))
-      return [name, [own]];
+      return [
+        name,
+        [{ ...own, ...(name === "roles" && before && { grants: nextGrants(draft, before, own) }) }],
+      ];
     const kept = before.edits.filter((edit) => edit.part === name);
     return [
       name,
-      kept.map(({ value, version, writer }) => ({ writer, version, ...(kept.length > 1 && { value }) })),
+      kept.map(({ grants, value, version, writer }) => ({
+        writer,
+        version,
+        ...(grants && { grants }),
+        ...(kept.length > 1 && { value }),
+      })),
     ];
   });
   return Object.fromEntries(entries);
+}
+
+/**
+ * See `Lineage.resetFactor`.
+ *
+ * @param factorVersion that of the user's present second factor, or 0
+ */
+export function nextResetFactor(
+  draft: User,
+  replaced: readonly Mergeable[],
+  factorVersion: number,
+): number | undefined {
+  const withSameKey = replaced.find((each) => each.kind === "user" && each.signingKey === draft.signingKey);
+  if (withSameKey !== undefined || replaced.length === 0) return withSameKey?.lineage?.resetFactor;
+  return Math.max(factorVersion, ...replaced.map(({ lineage }) => lineage?.resetFactor ?? 0));
+}
+
+function nextGrants<S extends Mergeable>(
+  draft: S,
+  { edits, statement }: Pick<Merged<S>, "edits" | "statement">,
+  { version, writer }: Edit,
+): [string, string][] {
+  const had = rolesIn(statement);
+  const grants = new Map(edits.flatMap((edit) => edit.grants ?? []));
+  for (const role of had) if (!grants.has(role)) grants.set(role, "");
+  for (const role of rolesIn(draft)) if (!had.includes(role)) grants.set(role, `${writer}/${version}`);
+  return [...grants].slice(-MAX_GRANTS);
+}
+
+/** Leaves out the roles that an edit has merely kept while another has removed them, so that restoring it does not return those. */
+function withoutRemovedRoles<S extends Mergeable>(
+  edit: PartEdit<S>,
+  edits: readonly PartEdit<S>[],
+): PartEdit<S> {
+  if (edit.grants === undefined) return edit;
+  const own = new Map(edit.grants);
+  const removed = edits.flatMap(({ grants = [], value }) =>
+    grants
+      .filter(([role, by]) => own.get(role) === by && !rolesIn(value).includes(role))
+      .map(([role]) => role),
+  );
+  const roles = rolesIn(edit.value).filter((role) => !removed.includes(role));
+  return { ...edit, value: { ...edit.value, roles } };
+}
+
+function rolesIn(
+  fields: Pick<Mergeable, "deleted"> & { readonly roles?: readonly string[] },
+): readonly string[] {
+  return fields.roles ?? [];
 }
 
 function partsOf<S extends Mergeable>({ kind }: S): [string, Part<S>][] {

@@ -10,7 +10,7 @@ import {
 import { type AccessModel, MeshError } from "@pi-controller/schema";
 import { newTokenId } from "../crypto/index.ts";
 import { MajorityClock, type MajorityClockOptions } from "./majority-clock.ts";
-import { nextParts } from "./merge.ts";
+import { nextParts, nextResetFactor } from "./merge.ts";
 import { type Edit, hasSeen, nextLineage } from "./precedence.ts";
 import {
   keyOf,
@@ -281,7 +281,11 @@ export class Trust {
     // The author of a role has seen it without the grants that have ended.
     const shown = statement.kind === "role" ? this.#view.roles.get(statement.name) : undefined;
     const before = merged && { edits: merged.edits, statement: shown ?? merged.statement };
-    return { ...lineage, parts: nextParts(statement, before, own) };
+    const parts = nextParts(statement, before, own);
+    if (statement.kind === "role") return { ...lineage, parts };
+    const factorVersion = this.#view.secondFactors.get(statement.id)?.version ?? 0;
+    const resetFactor = nextResetFactor(statement, merged?.sources ?? [], factorVersion);
+    return { ...lineage, parts, ...(resetFactor !== undefined && { resetFactor }) };
   }
 
   /** Parses new envelopes and checks their signatures, yielding periodically. */

@@ -6,6 +6,7 @@ import {
   deleteTablet,
   deleteView,
   getView,
+  listTablets,
   listViews,
   pairTablet,
   setView,
@@ -27,6 +28,32 @@ describeResourceContract("a view", async () => {
       return view && (Number(view.displayName) as Variant);
     },
     conflicts: async (at) => (await mesh.peer(at).features.views.conflicts?.()) ?? [],
+  };
+});
+
+describeResourceContract("a tablet", async () => {
+  const { mesh } = await startHome(["a", "b", "c"]);
+  const name = "kitchen";
+  for (const variant of [1, 2, 3, 4]) await mesh.call(setView, { name: `view${variant}`, items: ["lamp"] });
+  await mesh.clock.advance(1_000);
+  const variantOf = (tablet: object | null | undefined) =>
+    tablet && "view" in tablet ? (Number(String(tablet.view).at(-1)) as Variant) : undefined;
+  const read = async (at: string) => variantOf((await mesh.begin(listTablets, {}, { at })).items[0]);
+  async function save(at: string, variant: Variant): Promise<void> {
+    if ((await read(at)) !== undefined) await mesh.begin(deleteTablet, { name }, { at });
+    if (variant !== undefined)
+      await mesh.begin(pairTablet, { name, view: `view${variant}`, code: "CODE" }, { at });
+  }
+  return {
+    mesh,
+    read: (at) => mesh.run(read(at)),
+    save: (at, variant) => mesh.run(save(at, variant)),
+    // A lost pairing has no button: the user pairs the tablet again.
+    conflicts: async (at) =>
+      ((await mesh.peer(at).features.views.conflicts?.()) ?? []).map((conflict) => ({
+        ...conflict,
+        restore: conflict.restore ?? (() => save(at, variantOf(conflict.lost.content))),
+      })),
   };
 });
 

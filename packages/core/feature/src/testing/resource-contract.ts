@@ -67,20 +67,36 @@ export function describeResourceContract(kind: string, create: () => Promise<Res
       expect(await trial.agreedConflicts()).toEqual([]);
     });
 
-    it("has no conflict on a node that was off during edits on several others", async () => {
+    // A kind that runs on nodes has its own among these.
+    it.each([
+      ["a", "b", "c"],
+      ["b", "c", "a"],
+      ["c", "a", "b"],
+    ])("has no conflict if %s was off during edits on %s and %s", async (off, one, other) => {
       const trial = await start();
-      await trial.save("c", 1);
-      trial.mesh.crash("c");
-      await trial.save("a", 2);
-      await trial.mesh.restart("a");
-      for (const [at, variant] of [
-        ["b", undefined],
-        ["a", 3],
-        ["b", 4],
-      ] as const)
-        await trial.save(at, variant);
-      await trial.mesh.start("c");
+      await trial.save(off, 1);
+      trial.mesh.crash(off);
+      await trial.save(one, 2);
+      await trial.mesh.restart(one);
+      await trial.save(other, undefined);
+      await trial.save(one, 3);
+      await trial.save(other, 4);
+      await trial.mesh.start(off);
       expect([await trial.agreedVariant(), await trial.agreedConflicts()]).toEqual([4, []]);
+    });
+
+    it.each([
+      ["an edit", 2],
+      ["a deletion", undefined],
+    ] as const)("keeps %s that an old card has forgotten", async (_what, variant) => {
+      const trial = await start();
+      await trial.save("b", 1);
+      const useOldCard = trial.copyCard("b");
+      await trial.save("b", variant);
+      trial.mesh.crash("b");
+      useOldCard();
+      await trial.mesh.start("b", { isCardChanged: true });
+      expect([await trial.agreedVariant(), await trial.agreedConflicts()]).toEqual([variant, []]);
     });
 
     it("does not list a discarded edit again when a node returns with it", async () => {

@@ -1,0 +1,56 @@
+// Features: alerts, apps, backups, clusters, devices, jobs, logs, mesh-address, mqtt, nodes, pins, power, rules, upgrades, views, workloads
+// Every signed kind runs the contract of RESOURCES.md, or has a reason not to. Users and roles are statements, with tests of their own.
+import { readFileSync } from "node:fs";
+import { expect, it } from "vitest";
+import { kindsTestedElsewhere, signedKinds } from "../../support/signed-kinds.ts";
+
+/** One row for each part. The files are in packages/features. */
+const CONTRACTS: readonly (readonly [kind: string, title: string, file: string])[] = [
+  ["alert-channel", "an alert channel's destination", "alerts/src/channels/conflicts.test.ts"],
+  ["app", "an app's record", "apps/src/registry/conflicts.test.ts"],
+  ["backup-schedule", "the backup schedule", "backups/src/schedule-conflicts.test.ts"],
+  ["clock-policy", "the clock policy", "nodes/src/mesh-setting.test.ts"],
+  ["cluster-template", "a cluster template's password", "clusters/src/templates/conflicts.test.ts"],
+  ["debian-update-window", "the window for Debian's updates", "upgrades/src/debian/window/conflicts.test.ts"],
+  ["device-change", "The labels of a device whose node is off", "devices/src/changes/labels.test.ts"],
+  ["device-change", "The wiring of a device whose node is off", "devices/src/changes/pending.test.ts"],
+  ["job", "a schedule", "jobs/src/conflicts.test.ts"],
+  ["location", "the location", "nodes/src/mesh-setting.test.ts"],
+  ["log-forwarding", "log forwarding", "logs/src/forwarding/conflicts.test.ts"],
+  ["mesh-address", "the virtual address", "mesh-address/src/records.test.ts"],
+  ["mqtt-connection", "the MQTT connection's password", "mqtt/src/connection/conflicts.test.ts"],
+  ["pin-setting", "a pin quota", "pins/src/settings/conflicts.test.ts"],
+  ["pin-setting", "the pin policy", "pins/src/settings/conflicts.test.ts"],
+  ["power-protection", "a protection", "power/src/protections.test.ts"],
+  ["rule-change", "a rule", "rules/src/changes/splits.test.ts"],
+  ["service-offer", "an offer of a Service", "workloads/src/offers/conflicts.test.ts"],
+  ["tablet", "a tablet", "views/src/conflicts.test.ts"],
+  ["time-zone", "the time zone", "nodes/src/mesh-setting.test.ts"],
+  ["update-setting", "the setting for updates", "upgrades/src/updates/conflicts.test.ts"],
+  ["view", "a view", "views/src/conflicts.test.ts"],
+];
+
+/** The kinds by their reason. */
+const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
+  "It is part of a rule-change": ["rule", "rule-job"],
+  "It is only for nodes of release 0.3.0": ["device-deletion", "rule-withdrawal"],
+  "Its history keeps the loser": ["deployment", "deployment-deletion", "flag"],
+  "It is an uploaded file, which nobody edits": ["image", "k3s-release", "package", "upgrade-package"],
+  "It records an act, and is no setting": [
+    "backup-deletion",
+    "cluster-removal",
+    "former-node",
+    "machine-decision",
+  ],
+  "It is not a resource yet, so a losing edit is not listed": ["deployment-backup-policy"],
+};
+
+it("every signed kind has a contract or an exception", () => {
+  const covered = [...new Set(CONTRACTS.map(([kind]) => kind)), ...Object.values(EXCEPTIONS).flat()];
+  expect(covered.sort()).toEqual([...Object.keys(signedKinds), ...kindsTestedElsewhere].sort());
+});
+
+it.each(CONTRACTS)("%s runs the contract for %s", (_kind, title, file) => {
+  const source = readFileSync(new URL(`../../../packages/features/${file}`, import.meta.url), "utf8");
+  expect(source).toContain(`describeResourceContract("${title}"`);
+});

@@ -23,6 +23,7 @@ devices:
   - { name: water, node: pi-b, kind: counter, gpio: 16, meter: water, unit: L }
   - { name: pond, node: pi-b, kind: sensor, source: api, unit: °C, staleAfterSeconds: null }
   - { name: pump, node: pi-b, kind: switch, gpio: 17 }
+  - { name: bell, node: pi-b, kind: switch, gpio: 23 }
   - { name: lamp, node: pi-b, kind: switch, gpio: 27 }
   - { name: warm, node: pi-a, kind: sensor, formula: pond + 1 }
   - { name: dry, node: pi-a, kind: switch, virtual: true }
@@ -142,13 +143,31 @@ rules:
     await expectFits(page, "devices-of-dead-node");
   });
 
+  it("are renamed on a dead node through the page, which can cancel that", async () => {
+    await page.goto(`${house.url}/devices/bell`);
+    await page.getByRole("button", { name: "Rename" }).click();
+    await page.getByLabel("New name").fill("gong");
+    await page.getByRole("dialog").getByRole("button", { name: "Rename" }).click();
+    await page.getByText("The new name is saved, and waits for pi-b.").waitFor();
+    await page.getByRole("button", { name: "Cancel change" }).click();
+    await page.waitForURL("**/devices");
+    expect(await send("GET", "devices/bell")).not.toHaveProperty("pending");
+  });
+
+  it("are renamed on a dead node, and moved to it, with an exit code for what is pending", async () => {
+    expect(pictl("devices", "rename", "bell", "chime")).toMatchObject({ status: 7 });
+    expect(pictl("devices", "update", "lake", "--node", "pi-b")).toMatchObject({ status: 7 });
+  });
+
   it("get their history, and their pending changes, once the node is back", async () => {
-    cleanup.peer(await shed.again(["--join", house.meshAddress]));
+    shed = cleanup.peer(await shed.again(["--join", house.meshAddress]));
     await expect.poll(() => consumptionOf("water"), { timeout: 60_000 }).toBe(100);
     await expect.poll(() => send("GET", "devices/fan")).toMatchObject({ state: { values: { on: 1 } } });
     await expect
       .poll(async () => JSON.stringify(await send("GET", "devices")))
       .not.toMatch(/"pending"|duplicates/);
     expect(await send("GET", "devices/lamp")).toMatchObject({ room: "Porch", state: { status: "ok" } });
+    await expect.poll(() => send("GET", "devices/chime")).toMatchObject({ state: { status: "ok" } });
+    expect((await fetch(`${shed.url}${reportPath}?value=22`)).ok).toBe(true);
   });
 });

@@ -5,39 +5,72 @@ import { type GrantsComponents, renameGrants } from "./renamed-grants.ts";
 
 const ON_PUMP: Rule = { verbs: ["get"], resources: ["*"], names: ["pump", "lamp"] };
 
-function rename(password: string | undefined, rules: Rule[], scope: Rule[] = []) {
-  const saved: Rule[][] = [];
+/** The role `kids` has these rules. Saving the role `locked` is refused. */
+function meshWith(rules: Rule[], scope: Rule[] = []) {
+  const roles = new Map([["kids", { name: "kids", rules }]]);
+  async function call(_procedure: unknown, role: { name: string; rules: Rule[] }): Promise<void> {
+    if (role.name === "locked") throw new Error("Refused");
+    roles.set(role.name, role);
+  }
   const components = {
-    calls: { call: async (_procedure: unknown, role: { rules: Rule[] }) => saved.push(role.rules) },
+    calls: { call },
     resources: ["devices", "device-controls"],
-    view: {
-      roles: new Map([["kids", { name: "kids", rules }]]),
-      apiTokens: new Map([["1", { name: "script", scope }]]),
-    },
+    trust: { view: { roles, apiTokens: new Map([["1", { name: "script", scope }]]) } },
   } as unknown as GrantsComponents;
   return {
-    saved,
-    warnings: renameGrants(components, { from: "pump", to: "well" }, password, {} as CallContext),
+    roles,
+    rules: () => roles.get("kids")?.rules ?? [],
+    rename: (password?: string) =>
+      renameGrants(components, { from: "pump", to: "well" }, password, {} as CallContext),
   };
 }
 
 it("gives a role the device of the new name, and nothing else of that name", async () => {
-  const { saved, warnings } = rename("secret", [ON_PUMP]);
-  expect(await warnings).toEqual([]);
-  const allows = (resource: string) => rulesAllow(saved[0] ?? [], { verb: "get", resource, name: "well" });
+  const { rename, rules } = meshWith([ON_PUMP]);
+  expect((await rename("secret")).warnings).toEqual([]);
+  const allows = (resource: string) => rulesAllow(rules(), { verb: "get", resource, name: "well" });
   expect([allows("devices"), allows("rules")]).toEqual([true, false]);
 });
 
 it("needs the password only if a role names the device", async () => {
-  await expect(rename(undefined, [ON_PUMP]).warnings).rejects.toMatchObject({
+  await expect(meshWith([ON_PUMP]).rename()).rejects.toMatchObject({
     details: { fields: [{ field: "password" }] },
   });
-  const { saved, warnings } = rename(undefined, [{ ...ON_PUMP, resources: ["rules"] }]);
-  expect([await warnings, saved]).toEqual([[], []]);
+  expect((await meshWith([{ ...ON_PUMP, resources: ["rules"] }]).rename()).warnings).toEqual([]);
+});
+
+it("saves nothing when it is repeated", async () => {
+  const { rename, rules } = meshWith([ON_PUMP]);
+  await rename("secret");
+  const first = rules();
+  await rename();
+  expect(rules()).toBe(first);
+});
+
+it("keeps the rights that were prepared for the new name when it is undone", async () => {
+  const before: Rule[] = [ON_PUMP, { verbs: ["update"], resources: ["device-controls"], names: ["well"] }];
+  const { rename, rules } = meshWith(before);
+  await (await rename("secret")).undo();
+  expect(rules()).toEqual(before);
+});
+
+it("does not undo an edit of a role that was made in the meantime", async () => {
+  const { rename, roles, rules } = meshWith([ON_PUMP]);
+  const renamed = await rename("secret");
+  roles.set("kids", { name: "kids", rules: [] });
+  await renamed.undo();
+  expect(rules()).toEqual([]);
+});
+
+it("puts the other roles back if one cannot be saved", async () => {
+  const { rename, roles, rules } = meshWith([ON_PUMP]);
+  roles.set("locked", { name: "locked", rules: [ON_PUMP] });
+  await expect(rename("secret")).rejects.toThrow("Refused");
+  expect(rules()).toEqual([ON_PUMP]);
 });
 
 it("warns of a token that loses the device", async () => {
-  expect(await rename(undefined, [], [ON_PUMP]).warnings).toEqual([
+  expect((await meshWith([], [ON_PUMP]).rename()).warnings).toEqual([
     expect.stringContaining("The API token script"),
   ]);
 });

@@ -79,10 +79,11 @@ export function createHomeFeatures(
     ruleUses: () => rules.uses(),
     rules: {
       blocks: () => rules.blocks(),
+      references: () => rules.references(),
       follow: (...change) => rules.follow(...change),
       catchUp: () => rules.catchUp(),
     },
-    renameIn: { views: views.renameDevice, grants: grantsRenamer(member, devicesContext) },
+    renameIn: nameReferences(member, devicesContext, views),
     endGrants: (name) => endGrantsOf("devices", name),
     reportUrls: {
       signer: devicesContext.signer,
@@ -140,16 +141,21 @@ export function createHomeFeatures(
   };
 }
 
-function grantsRenamer(
+function nameReferences(
   { trust }: Member,
-  { calls }: Pick<MeshContext, "calls">,
-): NonNullable<DevicesPorts["renameIn"]>["grants"] {
-  const resources = Object.keys(manifests.devices.resources);
-  return async (...request) =>
-    (await import("../member/renamed-grants.ts")).renameGrants(
-      { calls, resources, view: trust.view },
-      ...request,
-    );
+  { calls, logger }: Pick<MeshContext, "calls" | "logger">,
+  views: ViewsFeature,
+): NonNullable<DevicesPorts["renameIn"]> {
+  const components = { calls, logger, resources: Object.keys(manifests.devices.resources), trust };
+  const load = () => import("../member/renamed-grants.ts");
+  return {
+    views: views.renameDevice,
+    grants: async (...request) => (await load()).renameGrants(components, ...request),
+    using: async (name) => ({
+      views: await views.showsDevice(name),
+      roles: (await load()).isInRole(components, name),
+    }),
+  };
 }
 
 /** The settings can point the pins at another GPIO chip, or at the pigpio daemon of another Pi. */

@@ -15,7 +15,7 @@ const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
 /** In an order in which each finds its object. */
-const LEFT_PENDING = ["devices update", "rules disable", "rules enable", "rules delete"];
+const LEFT_PENDING = ["devices update", "rules disable", "rules enable", "rules delete", "devices rename"];
 
 it("fails every command for a node that is off, or for its device, rule or pin, or says that it is pending", async () => {
   const [first, second] = await startMesh(cleanup, 2, { flags: NO_RATE_LIMITS });

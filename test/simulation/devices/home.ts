@@ -30,7 +30,6 @@ import { type CallContext, isGone, type ProcedureDefinition } from "@pi-controll
 import { type RulesFeature, type RulesPorts, rulesFeature } from "@pi-controller/rules";
 import { createRule, getRule, type Rule as HomeRule, type RuleInput } from "@pi-controller/rules/contract";
 import {
-  type Clock,
   Emitter,
   type Service,
   seededRandom,
@@ -47,21 +46,13 @@ import type * as z from "zod";
 import { diskWith, MemoryFile } from "../../../packages/features/devices/src/testing/memory-files.ts";
 // Members import these on first use, which would take real time.
 import "../../../packages/features/devices/src/changes/device-changes.ts";
+import "../../../packages/features/devices/src/local/rename.ts";
 import "../../../packages/features/rules/src/changes/rule-changes.ts";
 import { watchedPins } from "../gpio/watched-pins.ts";
 import { GuardedBoard } from "./guarded-board.ts";
 import { MemoryBroker } from "./memory-broker.ts";
 import { noAlerts } from "./no-alerts.ts";
-
-/** Each process has a monotonic clock of its own. */
-function startingAtZero(clock: Clock): Clock {
-  const startMs = Math.floor(clock.monotonic());
-  return {
-    now: () => clock.now(),
-    monotonic: () => clock.monotonic() - startMs,
-    setTimer: (...timer) => clock.setTimer(...timer),
-  };
-}
+import { startingAtZero } from "./process-clock.ts";
 
 interface Machine {
   readonly definitionsFile: MemoryFile;
@@ -369,6 +360,7 @@ export class Home {
       random: seededRandom(1),
       timeZone: () => this.timeZone,
       location: () => undefined,
+      vault: { seal: String, open: String },
       signatures: new TestSignatures().forNode(),
       trust: {
         view: {},
@@ -398,6 +390,7 @@ export class Home {
       lastRanAtMs: this.lastRanAtMs,
       rules: {
         blocks: () => rules.blocks(),
+        references: () => rules.references(),
         follow: (...change) => rules.follow(...change),
         catchUp: () => rules.catchUp(),
       },

@@ -189,6 +189,7 @@ function homeFeatures(machine: SimulatedMachine, parts: FeatureParts, pins: Pins
   const devices = devicesFeature(
     {
       ...parts.meshContext(manifests.devices),
+      vault: { seal: String, open: String },
       state: stateOn(machine, manifests.devices, context),
       signatures: new TestSignatures().forNode(),
     },

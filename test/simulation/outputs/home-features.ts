@@ -57,6 +57,7 @@ export function homeFeatures(components: HomeComponents): { devices: DevicesFeat
   const devices = devicesFeature(
     {
       ...parts.meshContext(manifests.devices),
+      vault: { seal: String, open: String },
       signatures,
       timeZone,
       state: stateOn(machine, manifests.devices, context),

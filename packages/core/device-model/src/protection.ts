@@ -25,6 +25,8 @@ export const deviceTripSchema = z.object({
   since: timestampSchema,
   /** The rule whose block has latched. */
   rule: dnsLabelSchema.optional(),
+  /** For a moved output: the trip ends by itself once these rules can block it on its new node. */
+  awaits: z.array(dnsLabelSchema).optional(),
   /** As in a block. */
   position: z.number().optional(),
 });

@@ -75,6 +75,12 @@ export class DeviceCatalog {
     return published && this.#entryOf(published, node).record;
   }
 
+  /** Like `publishedAt`, whatever the device is called. */
+  publishedWithId({ id, node }: { readonly id: string; readonly node: NodeId }): DeviceRecord | undefined {
+    const published = this.#recordsOf(node).find((record) => record.id === id);
+    return published && this.#entryOf(published, node).record;
+  }
+
   /** The run-time values that a device's node has last published. */
   valuesOf({ node, record }: CatalogEntry): RuntimeValues | undefined {
     return this.#documentOf(node).collection(valuesCollection).get(record.id)?.values;
@@ -82,7 +88,9 @@ export class DeviceCatalog {
 
   /** The protection that a device's node has last published. */
   protectionOf({ node, record }: CatalogEntry): StoredProtection | undefined {
-    return this.#documentOf(node).collection(devicesCollection).get(record.name)?.protection;
+    const published = this.#documentOf(node).collection(devicesCollection);
+    // During a pending rename, the device is published under another name.
+    return (published.get(record.name) ?? published.all().find(({ id }) => id === record.id))?.protection;
   }
 
   observe(listener: () => void): Unsubscribe {

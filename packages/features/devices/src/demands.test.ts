@@ -27,3 +27,14 @@ it("reports only changes, and none once it is frozen or no longer followed", () 
   demands.set("pump", "motion", undefined);
   expect(listener.mock.calls).toEqual([["motion", holding]]);
 });
+
+it("passes the demands for a former name on to a renamed output, until another device takes that name", () => {
+  const demands = new Demands();
+  const seen: unknown[] = [];
+  demands.follow("pump", (_rule, demand) => seen.push(demand?.type));
+  demands.rename("pump", "well");
+  demands.set("pump", "water", { type: "standing", value: "on" });
+  demands.follow("pump", () => {});
+  demands.set("pump", "water", { type: "suspended" });
+  expect(seen).toEqual(["standing", undefined]);
+});

@@ -30,7 +30,7 @@ import { deviceNotFound, UNKNOWN } from "./states.ts";
 export interface DirectoryComponents extends Pick<DevicesContext, "logger" | "network"> {
   readonly blocks: RuleBlocks;
   readonly catalog: DeviceCatalog;
-  readonly demands: Pick<Demands, "set">;
+  readonly demands: Pick<Demands, "presentNameOf" | "set">;
   readonly handOver: RuleHandOver;
   readonly snapshots: Snapshots;
   /** Undefined until this node has devices. */
@@ -156,7 +156,7 @@ export class MeshDirectory implements DeviceDirectory {
   async operate(name: string, command: DeviceCommand, actor: Actor): Promise<DeviceState> {
     const devices = this.#components.local();
     if (devices === undefined) throw deviceNotFound(name);
-    return devices.operate(name, command, actor);
+    return devices.operate(actor.type === "rule" ? this.#outputCalled(name) : name, command, actor);
   }
 
   catchUpOnOff(name: string, dueAtMs: number, actor: Actor): void {
@@ -164,7 +164,7 @@ export class MeshDirectory implements DeviceDirectory {
   }
 
   lastCommandOf(name: string): LastCommand | undefined {
-    return this.#components.local()?.running(name)?.lastCommand;
+    return this.#components.local()?.running(this.#outputCalled(name))?.lastCommand;
   }
 
   defineThermostats(rules: readonly ThermostatRule[]): void {
@@ -206,6 +206,12 @@ export class MeshDirectory implements DeviceDirectory {
   /** Resolves once every watched node has answered or failed to. */
   async settled(): Promise<void> {
     if (this.#watchedNodes().size > 0) await (await this.#components.remote.load()).settled();
+  }
+
+  /** A rule that has yet to follow a rename must still be able to switch its output off. */
+  #outputCalled(name: string): string {
+    const { demands, local } = this.#components;
+    return local()?.running(name) === undefined ? demands.presentNameOf(name) : name;
   }
 
   #followNodes(): void {

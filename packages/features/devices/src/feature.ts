@@ -7,13 +7,14 @@ import type { AcceptKeyedReport } from "@pi-controller/schema/payload";
 import type { DevicesApi } from "./api/devices-api.ts";
 import { devicesBackupPart } from "./backup-part.ts";
 import { DeviceCatalog } from "./catalog.ts";
+import type { FollowerComponents } from "./changes/follower.ts";
 import { ChangesLoader } from "./changes/loader.ts";
 import { createDeletions } from "./compat/deletions.ts";
 import { BlockTable, Demands } from "./demands.ts";
 import { MeshDirectory } from "./directory.ts";
 import { HandOver } from "./hand-over.ts";
 import type { BootLevels } from "./local/boot-levels.ts";
-import type { LocalDevices } from "./local/local-devices.ts";
+import type { LocalDevices, LocalDevicesComponents } from "./local/local-devices.ts";
 import type { DevicesContext, DevicesPorts } from "./ports.ts";
 import { deviceProblems, type Startup } from "./problems/source.ts";
 import { discoveryProcedure, ownerProcedures, publicProcedures } from "./procedures.ts";
@@ -42,7 +43,10 @@ export interface DevicesFeature extends Feature {
 /** Named switches, inputs and sensors. Most of the code is loaded on first use, and nothing runs until a device exists. */
 export function devicesFeature(context: DevicesContext, ports: DevicesPorts): DevicesFeature {
   let copiedCard: { readonly newerCopy?: NewerCopy } | undefined;
-  const parts = createParts(context, ports, () => copiedCard);
+  const parts = createParts(context, ports, {
+    copiedCard: () => copiedCard,
+    inheritReportUrl: (id, from): Promise<void> => urls.inherit(id, from),
+  });
   const { api, catalog, changes, deletions, directory, local, ownDevices, remote, snapshots } = parts;
   const urls = reportUrlPart({ ...context, catalog, local: ownDevices }, ports.reportUrls);
   const discover = discoveryProcedure({ ...context, ...ports, catalog });
@@ -85,10 +89,11 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
     },
     problems: deviceProblems({
       ...context,
+      ...ports,
       catalog,
+      changes,
       directory,
       local: () => local.loaded,
-      pending: () => changes.loaded?.problems() ?? [],
       startup: starter.status,
     }),
     metrics: () => local.loaded?.metrics() ?? [],
@@ -107,11 +112,13 @@ interface Parts {
   readonly snapshots: SnapshotStore;
 }
 
+type Hooks = Pick<LocalDevicesComponents, "copiedCard"> & Pick<FollowerComponents, "inheritReportUrl">;
+
 /** The parts that refer to each other. */
 function createParts(
   context: DevicesContext,
   ports: DevicesPorts,
-  copiedCard: () => { readonly newerCopy?: NewerCopy } | undefined,
+  { copiedCard, inheritReportUrl }: Hooks,
 ): Parts {
   const { network } = context;
   const catalog: DeviceCatalog = new DeviceCatalog({
@@ -123,6 +130,7 @@ function createParts(
     ...context,
     ...ports,
     catalog,
+    inheritReportUrl,
     local: () => local.load(),
   });
   const seenStates: SeenStates = new Map();

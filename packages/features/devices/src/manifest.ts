@@ -58,6 +58,7 @@ export const manifest = defineManifest({
       ),
     ),
   },
+  vaultSubject: "receipts of device changes",
   stateFiles: {
     /** The devices that are wired to this node. */
     definitions: {

@@ -36,6 +36,11 @@ export interface PinOwner {
   describe(): Promise<Pick<NodeGpio, "header" | "lastStopAt">>;
   list(ids: readonly string[] | undefined, origin: CallOrigin): Promise<readonly Reserved[]>;
   reserve(request: Omit<ReservationRequest, "node">, origin: CallOrigin): Promise<Reserved>;
+  rename(
+    id: string,
+    to: { readonly name: string; readonly token: string },
+    origin: CallOrigin,
+  ): Promise<void>;
   release(
     id: string,
     options: { readonly token: string | undefined; readonly force: boolean },
@@ -120,7 +125,17 @@ export interface BlockingRule {
   readonly needs: readonly string[];
 }
 
+export interface RuleReferences {
+  readonly node: NodeId;
+  /** All that the rule names. */
+  readonly devices: readonly string[];
+  /** Those that it sets or blocks on this node. Empty if the rule is disabled. */
+  readonly outputs: readonly string[];
+}
+
 export interface DeviceRules {
+  /** One entry for each rule and each node that has it, with the pending changes. */
+  references(): readonly RuleReferences[];
   /** The enabled blocks of all nodes, with their pending changes. */
   blocks(): readonly BlockingRule[];
   /** Saves again, as the caller, the rules that now need other nodes or the new name. @returns a warning for each failure */
@@ -132,12 +147,20 @@ export interface DeviceRules {
   catchUp(): Promise<void>;
 }
 
-/** Each of these saves as the caller, and returns a warning for everything that keeps the old name. */
+export interface RenamedGrants {
+  readonly warnings: readonly string[];
+  /** Takes back what the roles were given, and nothing that they had before. Never rejects. */
+  undo(): Promise<void>;
+}
+
+/** Roles and views. A rename saves them as the caller, and returns a warning for everything that keeps the old name. */
 export interface NameReferences {
   /** Gives the new name to the roles that have the old one. @throws MeshError if the caller may not, or the password is wrong */
-  grants(renaming: Renaming, password: string | undefined, call: CallContext): Promise<string[]>;
+  grants(renaming: Renaming, password: string | undefined, call: CallContext): Promise<RenamedGrants>;
   /** Never rejects. */
   views(renaming: Renaming, call: CallContext): Promise<string[]>;
+  /** Which of the two name a device. */
+  using(name: string): Promise<{ readonly roles: boolean; readonly views: boolean }>;
 }
 
 export interface DevicesPorts {
@@ -188,6 +211,7 @@ export interface DevicesContext
   readonly events: Pick<MeshContext<typeof manifest>["events"], "emit">;
   readonly signatures: SignedCollectionComponents["signatures"];
   readonly state: FeatureContext<typeof manifest>["state"];
+  readonly vault: FeatureContext<typeof manifest>["vault"];
   readonly trust: SignedCollectionComponents["trust"] & {
     readonly clock: Pick<NodeClock, "isKnown" | "observe">;
   };

@@ -68,7 +68,7 @@ export function ownerProcedures(
         };
         const created = await (await local.load()).editor.create(name, settings, creation);
         if (movedFrom !== undefined && settings.source === "api")
-          await urls.inherit(created.record.id, movedFrom);
+          await urls.inherit(created.record.id, arrival?.lastRanOn ?? movedFrom);
         return created;
       },
     ),

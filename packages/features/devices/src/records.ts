@@ -45,6 +45,8 @@ export const deviceRecordSchema = z.object({
   author: z.string().max(64).optional(),
   /** See `DeviceInfo.topicName`. */
   topicName: deviceNameSchema.optional(),
+  /** Its name before its latest rename. Whatever still uses that name has yet to follow. */
+  formerName: deviceNameSchema.optional(),
   /** The nodes and names from which its history has yet to be fetched. */
   formerPlaces: z.array(formerPlaceSchema).max(MAX_FORMER_PLACES).optional(),
   /** It does not run: its node has started from an old card, and only lists it until a user restores it. */
@@ -62,6 +64,12 @@ export function withFormerPlace(
   return [...formerPlaces, { ...left, name }].slice(-MAX_FORMER_PLACES);
 }
 
+/** A device keeps its first name on MQTT. */
+export function withName(record: DeviceRecord, name: string): DeviceRecord {
+  const { topicName = record.name, ...others } = record;
+  return { ...others, name, formerName: record.name, ...(topicName !== name && { topicName }) };
+}
+
 /** The lasting part of a device's protection. Only a device that can be blocked or can trip has one. */
 export const storedProtectionSchema = protectionSchema.omit({ blocks: true });
 export type StoredProtection = z.infer<typeof storedProtectionSchema>;
@@ -77,6 +85,8 @@ export type Original = z.infer<typeof originalSchema>;
 /** What a moved device brings along, besides its `Original`. */
 export const arrivalSchema = deviceRecordSchema.pick({ id: true, formerPlaces: true }).extend({
   isSetByRule: z.boolean().optional(),
+  /** The node that has its report key, if the device never ran on the node that it is moved from. */
+  lastRanOn: nodeIdSchema.optional(),
   /** See the fields of `DeviceState`. Only a counter has a `count`. */
   total: z
     .object({
@@ -166,13 +176,20 @@ export const MAX_REPLACED = 32;
 export const changeSchema = z.object({
   node: nodeIdSchema,
   name: deviceNameSchema,
-  /** The settings that it decides: the display name, room and `confirm`, or all others. Only the wiring creates or deletes a device. */
-  part: z.enum(["wiring", "labels"]),
+  /**
+   * What it decides: the display name, room and `confirm`; all other settings; or the device's name. Only the wiring creates or
+   * deletes a device.
+   */
+  part: z.enum(["wiring", "labels", "name"]),
   version: z.int().min(1),
   /** The device's id. */
   id: ulidSchema,
-  /** All its settings as JSON, so that a release which lacks one can still verify the change. Null deletes it. */
+  /** All its settings as JSON, so that a release which lacks one can still verify the change. Null deletes it. Empty for a rename. */
   text: z.string().nullable(),
+  /** For a rename: the name under which its author saw the device. */
+  formerName: deviceNameSchema.optional(),
+  /** For a device that comes from another node: a `PendingMove` as JSON. */
+  move: z.string().optional(),
   /** For listing the device until its node has worked this out itself. */
   plan: deviceRecordSchema.pick({ channels: true, intervalSeconds: true, resource: true }).optional(),
   /** The fingerprints of the versions of this part that it may replace. The first is what the node had published. */
@@ -186,8 +203,9 @@ export type Change = z.infer<typeof changeSchema>;
 /** In the mesh document, by node, name and part: the latest change that was made while the node was down. */
 export const changesCollection = defineCollection({ name: "device-changes", schema: changeSchema });
 
-export function keyOfChange({ name, node, part }: Pick<Change, "name" | "node" | "part">): string {
-  return `${node}/${name}/${part}`;
+/** A rename goes by the device's id, so that two renames of one device are edits of one record. */
+export function keyOfChange({ id, name, node, part }: Pick<Change, "id" | "name" | "node" | "part">): string {
+  return `${node}/${part === "name" ? id : name}/${part}`;
 }
 
 const deletionSchema = z.object({

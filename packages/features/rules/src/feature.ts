@@ -8,7 +8,7 @@ import { backgroundService, Emitter, Subscriptions } from "@pi-controller/runtim
 import type { NodeId } from "@pi-controller/schema";
 import { rulesBackupPart } from "./backup-part.ts";
 import type { RuleChanges } from "./changes/rule-changes.ts";
-import { blocksOf, neededInputsOf, usesOf } from "./contract/index.ts";
+import { blocksOf, devicesOf, neededInputsOf, outputsOf, usesOf } from "./contract/index.ts";
 import type { DeviceChange } from "./follow-devices.ts";
 import type { manifest } from "./manifest.ts";
 import { meshAlarms } from "./mesh-alarms.ts";
@@ -29,6 +29,8 @@ export interface RulesFeature extends Feature {
   uses(): DeviceUse[];
   /** The enabled blocks with their pending changes. One `needs` the devices without which it stops blocking. */
   blocks(): { readonly name: string; readonly targets: string[]; readonly needs: string[] }[];
+  /** For each copy of a rule, with its pending change: the devices that it names, and the outputs that it needs on its node. */
+  references(): { readonly node: NodeId; readonly devices: string[]; readonly outputs: readonly string[] }[];
   /** See `followDevices`. */
   follow(change: DeviceChange, call: CallContext): Promise<string[]>;
   /** Resolves once this node has tried the changes of rules that it has now. Never rejects. */
@@ -144,13 +146,15 @@ export function rulesFeature(context: Context, ports: RulesPorts): RulesFeature 
 function partsOfChanges(
   changes: ChangesLoader,
   { rights }: RulesPorts,
-): Pick<RulesFeature, "isStopping" | "uses"> & Pick<Required<Feature>, "conflicts" | "signedRecords"> {
+): Pick<RulesFeature, "isStopping" | "references" | "uses"> &
+  Pick<Required<Feature>, "conflicts" | "signedRecords"> {
   return {
     uses: () =>
       usesOf(
         changes.afterStops().map(({ spec }) => spec),
         rights,
       ),
+    references: () => changes.intended().map(referencesOf),
     isStopping: (node, name) =>
       !changes
         .afterStops()
@@ -160,6 +164,11 @@ function partsOfChanges(
     ],
     conflicts: async () => (await changes.ifUsed())?.records.conflicts() ?? [],
   };
+}
+
+function referencesOf({ node, spec }: PlacedRule): ReturnType<RulesFeature["references"]>[number] {
+  const share = spec.placement?.shares.find((each) => each.node === node);
+  return { node, devices: devicesOf(spec), outputs: spec.enabled ? (share?.outputs ?? outputsOf(spec)) : [] };
 }
 
 function blocksAmong(rules: readonly PlacedRule[]): ReturnType<RulesFeature["blocks"]> {

@@ -48,6 +48,10 @@ export async function followDevices(
 ): Promise<string[]> {
   const { changes } = components;
   const changed = new Set(renaming === undefined ? devices : [renaming.from]);
+  // A move that was interrupted may have taken a thermostat or sequence along, but not the rules that use its device.
+  for (const { name, intended } of renaming === undefined ? changes.states() : [])
+    if (intended.some(({ spec }) => devicesOf(spec).some((each) => devices.includes(each))))
+      changed.add(name);
   const tried = new Set<string>();
   const warnings: string[] = [];
   const isDue = ({ name, intended }: RuleState) =>

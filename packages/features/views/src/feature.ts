@@ -17,6 +17,7 @@ export interface ViewsFeature extends Feature {
   /** Takes a deleted device out of all views. */
   readonly forgetDevice: (name: string) => Promise<void>;
   readonly renameDevice: ViewsService["views"]["renameDevice"];
+  readonly showsDevice: (name: string) => Promise<boolean>;
 }
 
 export function viewsFeature(context: ViewsContext, ports: ViewsPorts): ViewsFeature {
@@ -65,6 +66,7 @@ export function viewsFeature(context: ViewsContext, ports: ViewsPorts): ViewsFea
     },
     observeTablets: (listener) => changed.on(listener),
     renameDevice: async (...renaming) => (await loader.ifUsed())?.views.renameDevice(...renaming) ?? [],
+    showsDevice: async (name) => (await loader.ifUsed())?.views.showsDevice(name) ?? false,
     forgetDevice: async (name) => (await loader.ifUsed())?.views.forgetDevice(name),
   };
 }

@@ -75,6 +75,10 @@ export class Views {
     return this.#answer(spec, call);
   }
 
+  showsDevice(name: string): boolean {
+    return this.all().some(({ items }) => shownDevices(items).includes(name));
+  }
+
   /** Saves, as the caller, each view that shows the device. @returns a warning for each that could not be saved */
   async renameDevice(renaming: Renaming, call: CallContext): Promise<string[]> {
     const warnings: string[] = [];

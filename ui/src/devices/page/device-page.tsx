@@ -9,6 +9,7 @@ import { useMay } from "../../context.ts";
 import { WithLatest } from "../../forms/revision.tsx";
 import { HistoryChart } from "../../history/history-chart.tsx";
 import { BootLevelsPanel } from "../../machine/boot-levels-panel.tsx";
+import { navigate } from "../../route/location.ts";
 import { Alarms } from "../../rules/alarms.tsx";
 import { DeviceRules } from "../../rules/device-rules.tsx";
 import { useNameOf } from "../../session/session-context.ts";
@@ -103,7 +104,10 @@ function DeviceDetails({
       </div>
       <Alarms alarms={device.alarms} />
       <DuplicatesWarning device={device} />
-      <PendingChange device={device} />
+      <PendingChange
+        device={device}
+        onCancelled={() => device.pending?.change === "rename" && navigate(DEVICES_PATH)}
+      />
       <StatePanel device={device} />
       <ProtectionPanel device={device} />
       <PartsSection device={device} />

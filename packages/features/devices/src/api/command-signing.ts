@@ -85,7 +85,8 @@ export async function prepareCommandRename(
     { command: { ...signed.command, sensor: to }, secrets: secrets ?? {} },
     call,
   );
-  return () => remove().then(submit);
+  // In this order, a rename that is interrupted still finds the signed command.
+  return () => submit().then(remove);
 }
 
 function checkProvenance(

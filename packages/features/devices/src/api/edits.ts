@@ -1,5 +1,6 @@
+import { isDeepStrictEqual } from "node:util";
 import { type CallContext, requireRevision } from "@pi-controller/procedures";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { CatalogEntry } from "../catalog.ts";
 import type { SettingsEdit } from "../changes/device-changes.ts";
@@ -59,12 +60,7 @@ export class DeviceEdits {
 
   async rename(request: InputOf<"renameDevice">, call: CallContext): Promise<contract.Device> {
     const { renameDevice } = await import("./rename.ts");
-    return renameDevice(
-      this.#components,
-      this.#components.lookup.resolve(request.name, request.node),
-      request,
-      call,
-    );
+    return renameDevice(this.#components, request, call);
   }
 
   async delete({ force, name, node }: InputOf<"deleteDevice">, call: CallContext): Promise<void> {
@@ -85,24 +81,9 @@ export class DeviceEdits {
     await this.#dropFailedChanges(before, undefined, call);
   }
 
-  /** Cancelling a change needs the same rights as an edit that undoes it. */
-  async cancel({ name, node }: InputOf<"cancelDeviceChange">, call: CallContext): Promise<void> {
-    const { catalog } = this.#components;
-    const changes = await this.#components.changes.load();
-    const open = changes.open(node).find((each) => each.name === name);
-    if (open === undefined) {
-      this.#components.lookup.resolve(name, node);
-      throw new MeshError("FAILED_PRECONDITION", `The device ${name} has no pending change`);
-    }
-    const { intended, published } = open;
-    const isElsewhere = catalog
-      .entries()
-      .some(({ record }) => record.name === name || record.id === published?.id);
-    if (intended === undefined && published !== undefined && isElsewhere)
-      throw new MeshError("FAILED_PRECONDITION", `${name} has moved to another node. Move it back instead`);
-    const [before, after] = [intended, published].map((each) => each && { ...each, node: open.node });
-    demandEffects(this.#components, call.requester, { before, after });
-    await changes.cancel(open, call);
+  async cancel(request: InputOf<"cancelDeviceChange">, call: CallContext): Promise<void> {
+    const { cancelChange } = await import("./cancel.ts");
+    await cancelChange(this.#components, request, call);
   }
 
   async #update(
@@ -128,10 +109,20 @@ export class DeviceEdits {
     const updateCommand = await prepareCommand(this.#components, change, call);
     if (node !== current.node) {
       const { moveDevice } = await import("./move.ts");
-      const destination = { node, settings, keepsTotal: !setsCount(update), afterMoving: updateCommand };
+      const destination = {
+        node,
+        settings,
+        allowPending,
+        keepsTotal: !setsCount(update),
+        afterMoving: updateCommand,
+      };
       return moveDevice(this.#components, current, destination, call);
     }
-    return this.#updateInPlace({ ...after, allowPending, current }, update, updateCommand, call);
+    const saved = await this.#updateInPlace({ ...after, allowPending, current }, update, updateCommand, call);
+    // This is what the command of a move looks like when it is repeated.
+    if (named === undefined || !isDeepStrictEqual(before.settings, after.settings)) return saved;
+    const { finishMove } = await import("./move.ts");
+    return finishMove(this.#components, current, secrets, call);
   }
 
   async #updateInPlace(

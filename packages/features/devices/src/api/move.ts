@@ -1,219 +1,182 @@
-// Moves a device to another node, with everything that belongs to it.
+// Moves a device to another node, and makes its thermostat, rules and command follow.
 import { isDeepStrictEqual } from "node:util";
-import { type DeviceState, regulatedBy } from "@pi-controller/device-model";
-import { type CallContext, demand, lacksCapability } from "@pi-controller/procedures";
+import { type DeviceTrip, regulatedBy } from "@pi-controller/device-model";
+import type { CallContext } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { CatalogEntry } from "../catalog.ts";
-import {
-  type Device,
-  type DeviceSettings,
-  isOutput,
-  protectedOutputsOf,
-  setDevice,
-} from "../contract/index.ts";
-import { isSetByRule, lastingCommandOf, tripForHeldOutput, withKeptOff } from "../kinds/carried-wishes.ts";
-import { tripsAtLimit } from "../kinds/trips.ts";
-import { createAtOwner, type OwnedDevice, resetAtOwner } from "../owner-procedures.ts";
-import { type Arrival, type StoredProtection, withFormerPlace } from "../records.ts";
-import { UNIT_PROBLEM_PREFIX } from "../states.ts";
+import { type Device, isOutput, setDevice } from "../contract/index.ts";
+import { demandEffects } from "../demand-effects.ts";
+import { isSetByRule, lastingCommandOf } from "../kinds/carried-wishes.ts";
+import { resetAtOwner } from "../owner-procedures.ts";
+import { commandsIn } from "../sensor-command.ts";
+import { type Carried, carry, type Destination } from "./carry.ts";
+import { prepareCommand } from "./command-signing.ts";
 import type { EditComponents } from "./components.ts";
-import { checkRemoval, removeDevice, undoCreation } from "./removal.ts";
+import { removeDevice } from "./removal.ts";
 import { warningIfFails } from "./warnings.ts";
 
-interface Destination {
-  readonly node: NodeId;
-  readonly settings: DeviceSettings;
-  /** False if the user has set the counter. */
-  readonly keepsTotal: boolean;
-  /** Runs as soon as the device has left its old node. */
-  readonly afterMoving?: () => Promise<unknown>;
-}
+type Secrets = Readonly<Record<string, string>> | undefined;
 
-interface Moved extends OwnedDevice {
-  /** What it had on its old node. */
-  readonly protection: StoredProtection | undefined;
-  readonly former: { readonly settings: DeviceSettings; readonly state: DeviceState };
-  readonly warnings: readonly string[];
-}
+const COMMAND_LEFT = "Its command did not follow";
 
 /**
- * A protected output arrives tripped, and is reset once its blocks have followed it. So it is never without them, wherever the move
- * is interrupted.
+ * A protected output arrives tripped, and its new node ends that trip once the blocks have followed. So it is never without them,
+ * wherever the move is interrupted.
  *
+ * @param destination its `afterMoving` runs as soon as the device has left its old node
  * @returns the device, with a warning for each thing that could not follow
  * @throws MeshError as `devices.update`
  */
 export async function moveDevice(
   components: EditComponents,
   current: CatalogEntry,
-  destination: Destination,
+  destination: Destination & { readonly afterMoving: () => Promise<unknown> },
   call: CallContext,
 ): Promise<Device> {
-  const { lookup, rules } = components;
+  const { lookup } = components;
   const { name } = current.record;
-  const { node } = destination;
-  const moved = await carry(components, current, destination, call);
-  const commandWarnings = await warningIfFails("Its command did not follow", async () =>
-    destination.afterMoving?.(),
-  );
-  await lookup.viewOnceVisible(node, moved);
-  const thermostats = await carryThermostats(components, name, node, call);
+  const { afterMoving, node } = destination;
+  const carried = await carry(components, current, destination, call);
   const warnings = [
-    ...moved.warnings,
-    ...commandWarnings,
-    ...thermostats.warnings,
-    ...((await rules?.follow({ devices: [name, ...thermostats.names] }, call)) ?? []),
-    ...(await resetOnceProtected(components, lookup.resolve(name, node), moved, call)),
+    ...carried.warnings,
+    ...(await warningIfFails(COMMAND_LEFT, afterMoving)),
+    ...(await bringDependents(components, name, node, call)),
+    ...(await resumeOutput(components, lookup.resolve(name, node), carried, call)),
   ];
-  const device = lookup.resolve(name, node);
-  const state = moved.protection === undefined ? moved.state : await lookup.stateOf(device);
-  return { ...lookup.viewOf(device, state), ...(warnings.length > 0 && { warnings }) };
+  return viewWith(components, lookup.resolve(name, node), warnings);
 }
 
-async function carry(
+/**
+ * Does whatever is left of a move that was interrupted, which is usually nothing.
+ *
+ * @param device on its new node
+ * @returns as `moveDevice`
+ * @throws MeshError if its copy on the old node cannot be deleted
+ */
+export async function finishMove(
   components: EditComponents,
-  current: CatalogEntry,
-  destination: Destination,
-  call: CallContext,
-): Promise<Moved> {
-  const { calls, catalog, lookup, membership } = components;
-  const { name, topicName, tripsByDefault } = current.record;
-  const { node, settings } = destination;
-  // Checked first, so that a move never ends halfway for lack of a right.
-  demand(call.requester, { verb: "delete", resource: "devices", name });
-  checkRemoval(current);
-  const state = await lookup.stateOf(current);
-  const isToOlderNode = lacksCapability(membership, node, "device-changes");
-  const protection = protectionOf(components, current, state);
-  checkMove(name, state, isToOlderNode && state.status !== "unknown" ? protection : undefined);
-  const hasOriginal = (protection ?? topicName) !== undefined || tripsAtLimit({ settings, tripsByDefault });
-  const values = catalog.valuesOf(current);
-  const arrival = isToOlderNode ? undefined : arrivalOf(components, current, destination, state);
-  const belongings = {
-    ...(hasOriginal && { original: { tripsByDefault, protection, topicName } }),
-    ...(values && { values }),
-    ...(arrival && { arrival }),
-  };
-  call.beginChange?.();
-  const moved = await calls.call(
-    createAtOwner,
-    { ...settings, name, node, movedFrom: current.node, ...belongings },
-    call,
-  );
-  await removeDevice(components, current, { isForced: true, endsGrants: false }, call).catch(
-    async (error: unknown) => {
-      const isStillThere = (await lookup.statesOf(current.node))(current) !== undefined;
-      if (isStillThere) await undoCreation(components, { node, record: moved.record }, error, call);
-      throw error;
-    },
-  );
-  const warnings = totalWarnings(components, current, destination, state);
-  return { ...moved, protection, former: { settings: current.record.settings, state }, warnings };
-}
-
-/** It includes the blocks that its node has yet to apply. */
-function protectionOf(
-  { catalog, membership, now, rules }: EditComponents,
   device: CatalogEntry,
-  state: DeviceState,
-): StoredProtection | undefined {
+  secrets: Secrets,
+  call: CallContext,
+): Promise<Device> {
+  const { catalog, lookup } = components;
+  const { node } = device;
   const { name } = device.record;
-  const own = state.protection ?? (state.status === "unknown" ? catalog.protectionOf(device) : undefined);
-  const blocksIt = (target: string) =>
-    protectedOutputsOf(target, catalog.find(target)?.record.settings).includes(name);
-  const saved = (rules?.blocks() ?? [])
-    .filter(({ targets }) => targets.some(blocksIt))
-    .map((rule) => rule.name);
-  const isOlder = lacksCapability(membership, device.node, "device-changes");
-  const trip = own?.trip ?? tripForHeldOutput(isOlder ? withKeptOff(state) : state, now());
-  if ((own ?? saved[0] ?? trip) === undefined) return undefined;
-  return { rules: [...new Set([...(own?.rules ?? []), ...saved])], ...(trip && { trip }) };
+  await removeTwins(components, device, call);
+  const warnings: string[] = [];
+  // The command and the rules could belong to another device of this name.
+  if (catalog.all().get(name)?.length === 1)
+    warnings.push(
+      ...(await warningIfFails(COMMAND_LEFT, () => bringCommand(components, device, secrets, call))),
+      ...(await bringDependents(components, name, node, call)),
+    );
+  return viewWith(components, lookup.resolve(name, node), warnings);
 }
 
-function arrivalOf(
-  { membership, newId, now }: EditComponents,
-  current: CatalogEntry,
-  destination: Destination,
-  state: DeviceState,
-): Arrival {
-  const { consumed, lastKnown, today, values } = state;
-  const { node, record } = current;
-  // Release 0.3.0 tells a moved device from its original by its id.
-  const id = lacksCapability(membership, node, "device-changes") ? newId() : record.id;
-  const count = keepsCount(current, destination) ? (lastKnown?.values ?? values)["count"] : undefined;
-  const isSameMeter = record.settings.kind === "counter" ? count !== undefined : destination.keepsTotal;
-  const unit = record.channels.find(({ type }) => type === "total")?.unit;
-  const formerPlaces = withFormerPlace(record, { node, untilMs: now() });
-  const arrival = { id, formerPlaces, isSetByRule: isSetByRule(state) };
-  return isSameMeter && unit !== undefined
-    ? { ...arrival, total: { count, consumed, today, unit } }
-    : arrival;
+async function viewWith(
+  { lookup }: EditComponents,
+  device: CatalogEntry,
+  warnings: string[],
+): Promise<Device> {
+  return { ...lookup.viewOf(device, await lookup.stateOf(device)), ...(warnings.length > 0 && { warnings }) };
 }
 
-function keepsCount(
-  { record: { settings: before } }: CatalogEntry,
-  { keepsTotal, settings }: Destination,
-): boolean {
-  const isSame = (["kind", "startCount", "unit"] as const).every((name) => before[name] === settings[name]);
-  return keepsTotal && isSame && settings.kind === "counter";
+/** Deletes the copies of a device that other nodes still run. */
+async function removeTwins(
+  components: EditComponents,
+  device: CatalogEntry,
+  call: CallContext,
+): Promise<void> {
+  const { catalog, lookup, membership } = components;
+  const { id, name } = device.record;
+  const hasTripped = (each: CatalogEntry) => needsReset(catalog.protectionOf(each)?.trip);
+  for (const twin of catalog.all().get(name) ?? []) {
+    if (twin.node === device.node || twin.record.id !== id) continue;
+    demandEffects(components, call.requester, { before: lookup.placed(twin) });
+    if (hasTripped(twin) && !hasTripped(device)) {
+      const message = `${name} has tripped on ${membership.nameOf(twin.node)}. Fix the cause, and reset it there first`;
+      throw new MeshError("FAILED_PRECONDITION", message, { manual: "guides/protections#trips" });
+    }
+    await removeDevice(components, twin, { isForced: true, endsGrants: false }, call);
+  }
 }
 
-function totalWarnings(
-  { membership }: EditComponents,
-  current: CatalogEntry,
-  destination: Destination,
-  { lastKnown, values }: DeviceState,
-): string[] {
-  if (!keepsCount(current, destination) || "count" in values) return [];
-  const origin = lastKnown === undefined ? "its start count" : `its total of ${lastKnown.at}`;
-  const reason = `${membership.nameOf(current.node)} did not tell the total of ${current.record.name}`;
-  return [`${reason}, so it continues from ${origin}. Set startCount to the meter's reading`];
+function needsReset(trip: DeviceTrip | undefined): boolean {
+  return trip !== undefined && trip.awaits === undefined;
+}
+
+async function bringCommand(
+  components: EditComponents,
+  { node, record: { name, settings } }: CatalogEntry,
+  secrets: Secrets,
+  call: CallContext,
+): Promise<void> {
+  if (settings.command === undefined) return;
+  const signed = await (await commandsIn(components)).signed(name);
+  if (signed === undefined || signed.command.node === node) return;
+  const places = { before: { node: signed.command.node, settings }, after: { node, settings } };
+  const submit = await prepareCommand(components, { request: { name, node }, secrets, ...places }, call);
+  await submit();
+}
+
+/** Thermostats, and then rules. @returns a warning for each that stays behind */
+async function bringDependents(
+  components: EditComponents,
+  name: string,
+  node: NodeId,
+  call: CallContext,
+): Promise<string[]> {
+  const { catalog, rules } = components;
+  const devices = [name];
+  const warnings: string[] = [];
+  for (const namesakes of catalog.all().values()) {
+    const thermostat = namesakes.find((each) => each.node === node) ?? namesakes[0];
+    if (thermostat.record.definedByRule !== undefined || !regulatedBy(thermostat.info).includes(name))
+      continue;
+    devices.push(thermostat.record.name);
+    warnings.push(...(await bringThermostat(components, thermostat, node, call)));
+  }
+  return [...warnings, ...((await rules?.follow({ devices }, call)) ?? [])];
 }
 
 /** A thermostat has to be on the node of its outputs, so it follows the last of them. */
-async function carryThermostats(
+async function bringThermostat(
   components: EditComponents,
-  output: string,
+  thermostat: CatalogEntry,
   node: NodeId,
   call: CallContext,
-): Promise<{ readonly names: string[]; readonly warnings: string[] }> {
-  const { catalog, lookup } = components;
-  const names: string[] = [];
-  const warnings: string[] = [];
-  for (const [thermostat] of catalog.all().values()) {
-    const { definedByRule, name, settings } = thermostat.record;
-    const outputs = regulatedBy(thermostat.info);
-    if (definedByRule !== undefined || thermostat.node === node || !outputs.includes(output)) continue;
-    const other = outputs.find((each) => catalog.find(each)?.node !== node);
-    const follow = async (): Promise<void> => {
-      await lookup.viewOnceVisible(
-        node,
-        await carry(components, thermostat, { node, settings, keepsTotal: true }, call),
-      );
-      names.push(name);
-    };
-    if (other === undefined)
-      warnings.push(...(await warningIfFails(`The thermostat ${name} did not follow`, follow)));
-    else warnings.push(`The thermostat ${name} follows when you move ${other} too`);
-  }
-  return { names, warnings };
+): Promise<string[]> {
+  const { name, settings } = thermostat.record;
+  const failure = `The thermostat ${name} did not follow`;
+  if (thermostat.node === node)
+    return warningIfFails(failure, () => removeTwins(components, thermostat, call));
+  const other = regulatedBy(thermostat.info).find((each) => components.catalog.find(each)?.node !== node);
+  if (other !== undefined) return [`The thermostat ${name} follows when you move ${other} too`];
+  const destination = { node, settings, keepsTotal: true, allowPending: true };
+  return warningIfFails(failure, async () => {
+    const before = components.lookup.placed(thermostat);
+    demandEffects(components, call.requester, { before, after: { name, node, settings } });
+    await carry(components, thermostat, destination, call);
+  });
 }
 
-async function resetOnceProtected(
+/** @returns a warning if a protected output stays off */
+async function resumeOutput(
   components: EditComponents,
   device: CatalogEntry,
-  { former, protection: original }: Moved,
+  { former, protection: original }: Carried,
   call: CallContext,
 ): Promise<string[]> {
   const { calls, lookup } = components;
-  if (original === undefined) return [];
+  if (original === undefined || (original.rules.length === 0 && original.trip === undefined)) return [];
   const { name } = device.record;
   const staysOff = `${name} stays off until you reset it`;
-  const { rules = [], trip } = (await lookup.stateOf(device)).protection ?? {};
-  if (trip === undefined) return [];
+  const { rules = [], trip = original.trip } = (await lookup.stateOf(device)).protection ?? {};
+  if (trip === undefined) return switchPlugOnAgain(components, device, former, call);
   if (original.trip !== undefined || trip.cause !== "lost-rule") return [`${staysOff}: It was ${trip.text}`];
   const missing = original.rules.filter((rule) => !rules.includes(rule));
   if (missing.length > 0) return [`${staysOff}: It lacks the block of ${missing.join(" and ")}`];
+  // A node of release 0.3.0 does not end the trip by itself.
   const warnings = await warningIfFails(staysOff, () =>
     calls.call(resetAtOwner, { name, node: device.node }, call),
   );
@@ -224,7 +187,7 @@ async function resetOnceProtected(
 async function switchPlugOnAgain(
   { calls, now }: EditComponents,
   { record }: CatalogEntry,
-  { settings: { mqtt }, state }: Moved["former"],
+  { settings: { mqtt }, state }: Carried["former"],
   call: CallContext,
 ): Promise<string[]> {
   const { name, settings } = record;
@@ -236,20 +199,4 @@ async function switchPlugOnAgain(
   return wasResting || isSetByRule(state)
     ? []
     : [`${name} was switched off for the move. Switch it on if it should run, and no rule does that`];
-}
-
-/**
- * The units of a formula's inputs are kept on its node.
- *
- * @param forOlderNode its protection, if it goes to a node of release 0.3.0. That could run it before its blocks have arrived
- */
-function checkMove(name: string, state: DeviceState, forOlderNode: StoredProtection | undefined): void {
-  if (state.problem?.startsWith(UNIT_PROBLEM_PREFIX) === true)
-    throw new MeshError("FAILED_PRECONDITION", `${name} cannot be moved yet. ${state.problem}`, {
-      manual: "guides/formulas",
-    });
-  const { rules = [], trip } = forOlderNode ?? {};
-  if (rules.length === 0 && trip === undefined) return;
-  const message = `${name} is protected, and its new node runs an older version. Upgrade that node first`;
-  throw new MeshError("FAILED_PRECONDITION", message, { manual: "guides/protections" });
 }

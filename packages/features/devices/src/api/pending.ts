@@ -3,11 +3,13 @@ import { type CallContext, lacksCapability } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { NEEDS_PENDING } from "@pi-controller/schema/save-pending";
 import type { CatalogEntry } from "../catalog.ts";
+import type { PendingMove } from "../changes/pending-move.ts";
 import type { DeviceSettings } from "../contract/index.ts";
 import { checkInterlock } from "../local/check-interlock.ts";
 import { checkNewDevice } from "../local/check-new-device.ts";
 import { loadCodeFor } from "../local/lazy-code.ts";
 import { checkWiring, planDevice } from "../local/plan.ts";
+import { checkBlocks } from "./check-blocks.ts";
 import type { EditComponents } from "./components.ts";
 
 export interface Wanted {
@@ -17,6 +19,9 @@ export interface Wanted {
   /** Undefined for a new device. */
   readonly current?: CatalogEntry | undefined;
   readonly allowPending: boolean | undefined;
+  /** For a device that comes from the node `movedFrom`. */
+  readonly move?: PendingMove;
+  readonly movedFrom?: NodeId;
 }
 
 /**
@@ -33,21 +38,33 @@ export async function saveAsPending(
   call: CallContext,
 ): Promise<CatalogEntry> {
   const { catalog, changes, lookup, membership, newId, sensors } = components;
-  const { allowPending, current, name, node, settings } = wanted;
+  const { allowPending, current, move, movedFrom, name, node, settings } = wanted;
   const isUnavailable = refusal instanceof MeshError && refusal.code === "UNAVAILABLE";
   if (!isUnavailable || lacksCapability(membership, node, "device-changes") || (await lookup.answers(node)))
     throw refusal;
   if (allowPending !== true)
     throw new MeshError("UNAVAILABLE", refusal.message, { ...refusal.details, ...NEEDS_PENDING });
+  if (movedFrom !== undefined && move?.from !== node) checkBlocks(components, name);
   const all = catalog.entries();
   const others = all.filter((each) => each.node === node && each !== current).map(({ record }) => record);
   const there = { catalog, membership, network: { self: node } };
-  if (current === undefined) checkNewDevice(there, name, { others, movedFrom: undefined });
+  if (current === undefined) {
+    checkNewDevice(there, name, { others, movedFrom });
+    if (changes.loaded?.open(node).some((open) => open.published?.name === name && open.name !== name))
+      throw nameStillInUse(name, membership.nameOf(node), "name");
+  }
   await loadCodeFor(settings);
   const devices = () => all.map(({ info }) => info);
   const plan = await planDevice(settings, { sensors, self: { name, node }, devices });
   checkWiring(plan, others);
-  checkInterlock(there, plan, { others, movedFrom: undefined });
-  await (await changes.load()).save({ name, node }, { ...plan, id: current?.record.id ?? newId() }, call);
+  checkInterlock(there, plan, { others, movedFrom });
+  const id = current?.record.id ?? move?.belongings.arrival?.id ?? newId();
+  await (await changes.load()).save({ name, node }, { ...plan, id, move }, call);
   return lookup.resolve(name, node);
+}
+
+/** A node that is down has not freed the name, so it could apply one device's rules to the other. */
+export function nameStillInUse(name: string, nodeName: string, field: string): MeshError {
+  const message = `${nodeName} still has a device called ${name}. Choose another name, or wait until it is back`;
+  return new MeshError("ALREADY_EXISTS", message, { fields: [{ field, message }] });
 }

@@ -1,75 +1,138 @@
 // Renames a device, and everything that refers to it.
-import {
-  devicesInFormula,
-  type Renaming,
-  renameInFormula,
-  withFormulaInputs,
-} from "@pi-controller/device-model";
+import type { Renaming } from "@pi-controller/device-model";
 import { type CallContext, demand, requireCapability } from "@pi-controller/procedures";
-import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
+import { fieldError, MeshError } from "@pi-controller/schema";
+import { NEEDS_PENDING } from "@pi-controller/schema/save-pending";
 import type * as z from "zod";
 import type { CatalogEntry } from "../catalog.ts";
-import {
-  type renameDevice as contract,
-  type Device,
-  type DeviceSettings,
-  updateDevice,
-} from "../contract/index.ts";
+import { renameAmong } from "../changes/open-changes.ts";
+import { type renameDevice as contract, type Device, updateDevice } from "../contract/index.ts";
 import { inOrderOfCreation } from "../creation-order.ts";
 import { demandEffects } from "../demand-effects.ts";
+import type { PlacedDevice } from "../effects.ts";
 import { checkNameIsFree } from "../local/check-new-device.ts";
 import { renameAtOwner } from "../owner-procedures.ts";
+import { formerNamesOf, renamedSettings } from "../references.ts";
+import { checkBlocks } from "./check-blocks.ts";
 import { prepareCommandRename } from "./command-signing.ts";
 import type { EditComponents } from "./components.ts";
+import { nameStillInUse } from "./pending.ts";
 import { checkRemoval } from "./removal.ts";
 import { warningIfFails } from "./warnings.ts";
 
-const THERMOSTAT_SETTINGS = ["sensor", "output", "heat", "cool"] as const;
+type Request = z.infer<typeof contract.input>;
 
-/** After these, the new name may be a device's: that of this one, or that of another which was added at the same time. */
-const KEEPS_GRANTS = ["ALREADY_EXISTS", "DEADLINE_EXCEEDED", "UNAUTHENTICATED", "UNAVAILABLE"];
+/** After these, the device may have got its new name nevertheless. */
+const UNCERTAIN_CODES = ["DEADLINE_EXCEEDED", "UNAVAILABLE"];
 
 /**
- * Blocks refer to the device by id until their rules have the new name.
+ * Blocks refer to the device by id until their rules have the new name. A repeated request finishes a rename that was interrupted.
  *
  * @returns the device, with a warning for each thing that still has the old name
  * @throws MeshError as `devices.rename`
  */
 export async function renameDevice(
   components: EditComponents,
-  current: CatalogEntry,
-  { name, newName, password, secrets }: z.infer<typeof contract.input>,
+  request: Request,
   call: CallContext,
 ): Promise<Device> {
-  const { calls, endGrants, lookup, renameIn, rules } = components;
-  const { node, record } = current;
-  const renaming = { from: name, to: newName };
-  checkRenaming(components, current, newName, call);
+  const { catalog, changes, lookup } = components;
+  const { name, newName, node } = request;
+  const open = changes.loaded
+    ?.open(node)
+    .find((each) => renameAmong(each)?.name === name && each.published?.name === newName);
+  if (open?.published !== undefined && name !== newName) {
+    const cancel = async () => changes.loaded?.cancel(open, call, ({ change }) => change.part === "name");
+    return undoRename(components, { ...open.published, node: open.node }, { ...request, cancel }, call);
+  }
+  const renamed = catalog.find(newName);
+  if (renamed === undefined || !formerNamesOf(components, renamed).includes(name))
+    return beginRename(components, lookup.resolve(name, node), request, call);
+  const device = lookup.placed(lookup.resolve(newName, node));
+  demandRights(components, device, request, call);
+  return renameEverywhere(components, device, request, call);
+}
+
+/**
+ * Takes back a rename that the device's node has not applied, also in all that has followed it.
+ *
+ * @param published the device as its node runs it
+ * @param request from the pending name to the published one. `cancel` withdraws the change
+ * @throws MeshError as `devices.rename`
+ */
+export async function undoRename(
+  components: EditComponents,
+  published: PlacedDevice & { readonly id: string },
+  { cancel, ...request }: Request & { readonly cancel: () => Promise<void> },
+  call: CallContext,
+): Promise<Device> {
+  const { name, newName } = request;
+  demandRights(components, published, request, call);
+  demandLastingRights(call);
   checkBlocks(components, name);
-  await checkNode(components, node);
+  // The rules and rights of the two devices could not be told apart.
+  const other = components.catalog
+    .entries()
+    .find(({ record }) => record.id !== published.id && [name, newName].includes(record.name));
+  if (other !== undefined)
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      `Another device is now called ${other.record.name}. Delete that first`,
+    );
+  return renameEverywhere(components, published, { ...request, commit: cancel }, call);
+}
+
+async function beginRename(
+  components: EditComponents,
+  current: CatalogEntry,
+  request: Request,
+  call: CallContext,
+): Promise<Device> {
+  const { calls, changes, lookup, membership } = components;
+  const { name, newName } = request;
+  const { node } = current;
+  demandRights(components, lookup.placed(current), request, call);
+  checkRenaming(components, current, newName);
+  checkBlocks(components, name);
+  requireCapability(membership, node, { capability: "device-changes", to: "rename a device" });
+  const isUp = await lookup.answers(node);
+  if (!isUp) checkPending(components, current, request, call);
+  const commit = async (): Promise<unknown> =>
+    isUp
+      ? lookup.viewOnceVisible(node, await calls.call(renameAtOwner, { name, newName, node }, call))
+      : (await changes.load()).rename(current, newName, call);
+  return renameEverywhere(components, lookup.placed(current), { ...request, commit }, call);
+}
+
+/** Each step skips what already has the new name. @param request its `commit` renames the device itself */
+async function renameEverywhere(
+  components: EditComponents,
+  { node, settings }: PlacedDevice,
+  { commit, name, newName, password, secrets }: Request & { readonly commit?: () => Promise<unknown> },
+  call: CallContext,
+): Promise<Device> {
+  const { endGrants, lookup, renameIn, rules } = components;
+  const renaming = { from: name, to: newName };
   const renameCommand = await prepareCommandRename(
     components,
-    { ...renaming, node, secrets, settings: record.settings },
+    { ...renaming, node, secrets, settings },
     call,
   );
-  const warnings: string[] = [];
   call.beginChange?.();
-  try {
-    // First, so that a wrong password changes nothing.
-    warnings.push(...((await renameIn?.grants(renaming, password, call)) ?? []));
-    await lookup.viewOnceVisible(node, await calls.call(renameAtOwner, { name, newName, node }, call));
-  } catch (error) {
-    const isRefused = error instanceof MeshError && !KEEPS_GRANTS.includes(error.code);
-    if (isRefused && password !== undefined) await endGrants?.(newName);
+  // First, so that a wrong password changes nothing.
+  const grants = await renameIn?.grants(renaming, password, call);
+  await commit?.().catch(async (error: unknown) => {
+    if (error instanceof MeshError && !UNCERTAIN_CODES.includes(error.code)) await grants?.undo();
     throw error;
-  }
-  warnings.push(
+  });
+  const warnings = [
+    ...(grants?.warnings ?? []),
     ...(await renameInDevices(components, renaming, call)),
     ...((await rules?.follow({ devices: [newName], renaming }, call)) ?? []),
     ...((await renameIn?.views(renaming, call)) ?? []),
     ...(await warningIfFails("Its command did not follow", renameCommand)),
     ...(await warningIfFails("The rights to its old name have not ended", async () => endGrants?.(name))),
-  );
+  ];
   const device = lookup.resolve(newName, node);
   const state = await lookup.stateOf(device);
   if (state.protection?.trip)
@@ -77,36 +140,41 @@ export async function renameDevice(
   return { ...lookup.viewOf(device, state), ...(warnings.length > 0 && { warnings }) };
 }
 
-async function checkNode({ lookup, membership }: EditComponents, node: NodeId): Promise<void> {
-  requireCapability(membership, node, { capability: "device-changes", to: "rename a device" });
-  if (!(await lookup.answers(node)))
-    throw new MeshError(
-      "UNAVAILABLE",
-      `${membership.nameOf(node)} does not answer. Rename the device when it is back`,
-    );
+function checkPending(
+  { catalog, membership }: EditComponents,
+  { node }: CatalogEntry,
+  { allowPending, newName }: Request,
+  call: CallContext,
+): void {
+  const nodeName = membership.nameOf(node);
+  if (allowPending !== true) throw new MeshError("UNAVAILABLE", `${nodeName} does not answer`, NEEDS_PENDING);
+  demandLastingRights(call);
+  if (catalog.publishedAt({ name: newName, node }) !== undefined)
+    throw nameStillInUse(newName, nodeName, "newName");
 }
 
-/** A rule lacks the device until it has the new name, and such a block would end for that time. */
-function checkBlocks({ catalog, rules }: EditComponents, name: string): void {
-  const infoOf = (device: string) => catalog.find(device)?.info;
-  const rule = rules?.blocks().find(({ needs }) => withFormulaInputs(needs, infoOf).includes(name));
-  if (rule === undefined) return;
-  const message = `The rule ${rule.name} would stop blocking for a moment. Remove its whileUnknown: allow first`;
-  throw new MeshError("FAILED_PRECONDITION", message, { manual: "guides/protections" });
+/** A node checks a pending rename when it is back, and by then the rights for the old name alone have ended. */
+function demandLastingRights({ requester }: CallContext): void {
+  for (const verb of ["update", "delete"] as const) demand(requester, { verb, resource: "devices" });
 }
 
 /** It takes the rights to delete the device, and to add one of the new name. */
-function checkRenaming(
+function demandRights(
   components: EditComponents,
-  current: CatalogEntry,
-  newName: string,
-  call: CallContext,
+  device: PlacedDevice,
+  { name, newName }: Request,
+  { requester }: CallContext,
 ): void {
-  const { catalog, lookup } = components;
-  const before = lookup.placed(current);
-  const { name } = before;
-  demand(call.requester, { verb: "create", resource: "devices" });
-  demand(call.requester, { verb: "delete", resource: "devices", name });
+  demand(requester, { verb: "create", resource: "devices" });
+  demand(requester, { verb: "delete", resource: "devices", name });
+  demandEffects(components, requester, { before: { ...device, name } });
+  demandEffects(components, requester, { after: { ...device, name: newName } });
+}
+
+function checkRenaming(components: EditComponents, current: CatalogEntry, newName: string): void {
+  const { catalog } = components;
+  const { node, pending, record } = current;
+  const { id, name } = record;
   checkRemoval(current);
   if (newName === name) throw fieldError("Invalid device", "newName", "must differ from its present name");
   checkNameIsFree(components, newName, { field: "newName" });
@@ -115,13 +183,11 @@ function checkRenaming(
       "FAILED_PRECONDITION",
       `Several nodes have a device called ${name}. Delete all but one first`,
     );
-  if (current.pending !== undefined)
+  if (pending?.state === "failed" || catalog.publishedWithId({ id, node }) === undefined)
     throw new MeshError(
       "FAILED_PRECONDITION",
       `${name} has a pending change. Wait for its node, or cancel that first`,
     );
-  demandEffects(components, call.requester, { before });
-  demandEffects(components, call.requester, { after: { ...before, name: newName } });
 }
 
 /** Formulas and thermostats. */
@@ -137,7 +203,7 @@ async function renameInDevices(
     name: each.record.name,
   }))) {
     const changed = renamedSettings(record.settings, renaming);
-    if (Object.keys(changed).length === 0) continue;
+    if (changed === undefined) continue;
     const update = { ...changed, name: record.name, node, allowPending: true };
     warnings.push(
       ...(await warningIfFails(`The device ${record.name} did not follow`, () =>
@@ -146,14 +212,4 @@ async function renameInDevices(
     );
   }
   return warnings;
-}
-
-/** Only the settings that change. */
-function renamedSettings(settings: DeviceSettings, renaming: Renaming): Partial<DeviceSettings> {
-  const { formula = "" } = settings;
-  const named = THERMOSTAT_SETTINGS.filter((name) => settings[name] === renaming.from);
-  return {
-    ...Object.fromEntries(named.map((name) => [name, renaming.to])),
-    ...(devicesInFormula(formula).includes(renaming.from) && { formula: renameInFormula(formula, renaming) }),
-  };
 }

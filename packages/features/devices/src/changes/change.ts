@@ -8,7 +8,7 @@ import type { Change, DeviceRecord } from "../records.ts";
 export type Part = Change["part"];
 
 /** As much of a device as a change decides. */
-export type Version = Pick<DeviceRecord, "id" | "settings">;
+export type Version = Pick<DeviceRecord, "id" | "settings"> & { readonly name?: string };
 
 /** The fingerprint of a device that does not exist. */
 export const ABSENT = "none";
@@ -42,10 +42,15 @@ export function withPart(settings: DeviceSettings, part: Part, source: DeviceSet
 
 export function fingerprintOf(version: Version | undefined, part: Part): string {
   if (version === undefined) return ABSENT;
+  if (part === "name") return fingerprintOfName(version);
   return hash("sha256", canonicalJson([version.id, partOf(version.settings, part)])).slice(0, 16);
 }
 
-/** The device as the change's author wants it. Undefined for a deletion, and for settings of a later release. */
+export function fingerprintOfName({ id, name }: Pick<Version, "id" | "name">): string {
+  return hash("sha256", `${id}/${name}`).slice(0, 16);
+}
+
+/** The device as the change's author wants it. Undefined for a deletion or a rename, and for settings of a later release. */
 export function wantedBy({ id, text }: Pick<Change, "id" | "text">): Version | undefined {
   const settings = text === null ? undefined : settingsSchema.safeParse(parseJson(text)).data;
   return settings && { id, settings };
@@ -54,6 +59,9 @@ export function wantedBy({ id, text }: Pick<Change, "id" | "text">): Version | u
 /** Whether a node that has this version of the device has nothing to do. The labels of a deleted device do not matter. */
 export function isSatisfied(change: Change, held: Version | undefined): boolean {
   const { id, part, text } = change;
+  // A cancelled rename asks for the name that the device had first, and has nothing to undo if the device is gone.
+  if (part === "name")
+    return held?.id === id ? held.name === change.name : change.replaces[0] === fingerprintOfName(change);
   if (part === "labels" && held?.id !== id) return true;
   if (held === undefined) return text === null;
   return fingerprintOf(held, part) === fingerprintOf(wantedBy(change), part);
@@ -81,7 +89,8 @@ export function actionOf({
 
 /** The device's node also checks the signer's rights with `demandEffects`. */
 export function rightToMake(change: Change): Pick<Access, "name" | "resource" | "verb"> {
-  const verb = actionOf(change);
+  // Rights for the former name end with the rename, so they cannot be what allows it.
+  const verb = change.part === "name" ? "create" : actionOf(change);
   return { verb, resource: "devices", ...(verb !== "create" && { name: change.name }) };
 }
 
@@ -90,7 +99,8 @@ export function stampOf(change: Change): { readonly version: number; readonly di
   return { version: change.version, digest: digestOf(change) };
 }
 
-export function describeChange({ name, text }: Change): string {
+export function describeChange({ formerName, name, part, text }: Change): string {
+  if (part === "name") return `Renaming of the device ${formerName} to ${name}`;
   return describeDevice(name, { isDeleted: text === null });
 }
 

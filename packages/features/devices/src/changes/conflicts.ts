@@ -9,10 +9,13 @@ import {
   createDevice,
   deleteDevice,
   describePending,
+  type PendingChange,
+  renameDevice,
   updateDevice,
 } from "../contract/index.ts";
 import type { DevicesContext } from "../ports.ts";
 import type { Change } from "../records.ts";
+import { deviceNotFound } from "../states.ts";
 import {
   actionOf,
   describeChange,
@@ -36,7 +39,7 @@ export interface ConflictComponents extends Pick<DevicesContext, "calls" | "memb
 /** For a change that has lost to another pending one. */
 export function conflictOptions(components: ConflictComponents): ConflictOptions<Change> {
   return {
-    contentOf: (change) => contentOf(change, wantedBy(change)) ?? {},
+    contentOf: (change) => wantedContentOf(change) ?? {},
     pageOf: ({ name }) => `devices/${name}`,
     restorerOf: (lost) => (call) => restore(components, lost, call),
   };
@@ -48,7 +51,7 @@ export function refusedChanges(components: ConflictComponents, open: OpenChanges
   return overtaken(open).map((change) => ({
     kind: "device",
     key: `${digestOf(change)} ${fingerprintOf(published, change.part)}`,
-    lost: { description: describeChange(change), content: contentOf(change, wantedBy(change)) },
+    lost: { description: describeChange(change), content: wantedContentOf(change) },
     current: {
       description: describeDevice(name, { isDeleted: published === undefined }),
       content: contentOf(change, published),
@@ -66,7 +69,7 @@ export function problemOf(components: ConflictComponents, open: OpenChanges): Pr
   const { intended, name, node } = open;
   const pending = unlistedPendingOf(components, open);
   const hasFailed = pending.state === "failed";
-  const advice = hasFailed ? "Check the device and save it again" : "Bring its node back";
+  const advice = hasFailed ? adviceAfterFailure(pending) : "Bring its node back";
   return {
     key: `device change ${node} ${name}`,
     severity: "warning",
@@ -84,10 +87,24 @@ export function problemOf(components: ConflictComponents, open: OpenChanges): Pr
   };
 }
 
+function adviceAfterFailure({ change }: PendingChange): string {
+  return change === "rename" || change === "move-in"
+    ? "Remove the cause"
+    : "Check the device and save it again";
+}
+
+/** A rename that has failed is a problem instead, because the rules that have followed it cannot be applied either. */
 function overtaken({ parts, published }: OpenChanges): Change[] {
   return parts
-    .filter(({ change, status }) => status.state === "failed" && !replaces(change, published))
+    .filter(
+      ({ change, status }) =>
+        status.state === "failed" && change.part !== "name" && !replaces(change, published),
+    )
     .map(({ change }) => change);
+}
+
+function wantedContentOf(change: Change): ConflictSide["content"] {
+  return change.part === "name" ? { name: change.name } : contentOf(change, wantedBy(change));
 }
 
 function contentOf(change: Change, version: Version | undefined): ConflictSide["content"] {
@@ -96,8 +113,19 @@ function contentOf(change: Change, version: Version | undefined): ConflictSide["
 }
 
 /** It is made again as an ordinary edit, so that it is checked again. */
-function restore({ calls, catalog }: ConflictComponents, lost: Change, call: CallContext): Promise<unknown> {
-  const { name, node, part } = lost;
+async function restore(
+  { calls, catalog }: ConflictComponents,
+  lost: Change,
+  call: CallContext,
+): Promise<unknown> {
+  const { node, part } = lost;
+  // The device may have been renamed since.
+  const present = catalog.entries().find(({ record }) => record.id === lost.id);
+  const name = present?.record.name ?? lost.name;
+  if (part === "name") {
+    if (present === undefined) throw deviceNotFound(lost.formerName ?? name);
+    return calls.call(renameDevice, { name, newName: lost.name, allowPending: true }, call);
+  }
   const wanted = wantedBy(lost)?.settings;
   if (wanted === undefined) return calls.call(deleteDevice, { name, node, force: true }, call);
   const namesakes = catalog.all().get(name) ?? [];

@@ -23,6 +23,7 @@ import {
   describeChange,
   digestOf,
   fingerprintOf,
+  fingerprintOfName,
   type Part,
   partOf,
   rightToMake,
@@ -34,16 +35,21 @@ import { Follower, type FollowerComponents } from "./follower.ts";
 import {
   entryOf,
   type OpenChanges,
-  openChangesOf,
+  openChangesAmong,
   type Unapplied,
   unlistedPendingOf,
 } from "./open-changes.ts";
+import type { PendingMove } from "./pending-move.ts";
+import { receiptFor } from "./receipts.ts";
 
 export const changesFormat = stateMap(changeSchema);
 
 export interface DeviceChangesComponents
   extends Omit<FollowerComponents, "accepted" | "records" | "statuses"> {
-  readonly catalog: Pick<DeviceCatalog, "all" | "entries" | "find" | "observe" | "publishedAt" | "refresh">;
+  readonly catalog: Pick<
+    DeviceCatalog,
+    "all" | "entries" | "find" | "observe" | "publishedAt" | "publishedWithId" | "refresh"
+  >;
 }
 
 type Place = Pick<Change, "name" | "node">;
@@ -58,7 +64,7 @@ export interface SettingsEdit {
 export type PlannedDevice = Pick<
   DeviceRecord,
   "channels" | "id" | "intervalSeconds" | "resource" | "settings"
->;
+> & { readonly move?: PendingMove | undefined };
 
 /** Outputs wait for it at a start, so a disk or a peer that hangs must not keep them off. */
 const APPLY_WITHIN_MS = 10_000;
@@ -83,7 +89,7 @@ export class DeviceChanges implements Service {
     const { mesh } = components.documents;
     this.#components = components;
     this.#file = state.open("changes", changesFormat);
-    // In the mesh document, so that an old card gets its node's reports together with the changes.
+    // In the mesh document, so that every node gets the reports together with the changes.
     this.#statuses = new NodeStatuses({ documents: { own: mesh, node: () => mesh } }, changesCollection);
     this.#records = new VersionedCollection(components, {
       kind: "device",
@@ -144,9 +150,19 @@ export class DeviceChanges implements Service {
       const status = this.#statusOf(change);
       return status.state === "applied" ? [] : [{ change, status }];
     });
-    return [...Map.groupBy(unapplied, ({ change }) => placeKey(change)).values()].flatMap(
-      (each) => (each[0] && openChangesOf(each, catalog.publishedAt(each[0].change))) ?? [],
-    );
+    return openChangesAmong(catalog, unapplied);
+  }
+
+  openAt({ name, node }: Place): OpenChanges | undefined {
+    // A device can take the name of one that was renamed and then deleted.
+    const named = this.open(node).filter((each) => each.name === name);
+    return named.find(({ intended }) => intended !== undefined) ?? named[0];
+  }
+
+  /** The name that a pending rename, or its cancellation, has taken from a device. Its node may never have known that name. */
+  formerNameOf({ node, record: { id, name } }: CatalogEntry): string | undefined {
+    const rename = this.#file.get(keyOfChange({ id, name, node, part: "name" }));
+    return rename?.name === name ? rename.formerName : undefined;
   }
 
   /** A node's devices as its pending changes will leave them. */
@@ -159,7 +175,7 @@ export class DeviceChanges implements Service {
         this.#entries.set(placeKey(each), entry);
       return this.#entries.get(placeKey(each)) ?? entry;
     });
-    const names = new Set(open.map(({ name }) => name));
+    const names = new Set(open.map((each) => each.published?.name));
     return [...published.filter(({ record }) => !names.has(record.name)), ...changed];
   }
 
@@ -177,15 +193,22 @@ export class DeviceChanges implements Service {
     beforeStoring?: () => Promise<void>,
   ): Promise<void> {
     return this.#writes.run(() => {
-      const open = this.#openAt(place);
+      const open = this.openAt(place);
       const shown = open === undefined ? this.#components.catalog.publishedAt(place) : open.intended;
       const parts: Part[] =
         wanted !== undefined && wanted.id === shown?.id ? ["wiring", "labels"] : ["wiring"];
+      // Under the name that its node knows, so that the edits before and after a pending rename are one record.
+      const name = (shown && open?.published?.name) ?? place.name;
       const drafts = parts
         .filter((part) => fingerprintOf(wanted, part) !== fingerprintOf(shown, part))
-        .map((part) => this.#draft({ ...place, part }, shown, wanted));
+        .map((part) => this.#draft({ ...place, name, part }, shown, wanted));
       return this.#commit(drafts, call, beforeStoring);
     });
+  }
+
+  /** Signs a new name, and stores it for the device's node. @throws MeshError as `save` */
+  rename({ node, record }: CatalogEntry, newName: string, call: CallContext): Promise<void> {
+    return this.#writes.run(() => this.#commit([this.#renameDraft({ ...record, node }, newName)], call));
   }
 
   /**
@@ -200,10 +223,14 @@ export class DeviceChanges implements Service {
     isCancelled: (each: Unapplied) => boolean = () => true,
   ): Promise<void> {
     return this.#writes.run(() => {
-      const { parts = [], published } = this.#openAt(place) ?? {};
+      const { parts = [], published } = this.openAt(place) ?? {};
       const drafts = parts
-        .filter((each) => isCancelled(each) && (each.change.part === "wiring" || published !== undefined))
-        .map(({ change }) => this.#draft(change, published, published));
+        .filter((each) => isCancelled(each) && (each.change.part !== "labels" || published !== undefined))
+        .map(({ change }) =>
+          change.part === "name"
+            ? this.#renameDraft(change, published?.id === change.id ? published.name : change.name)
+            : this.#draft(change, published, published),
+        );
       return this.#commit(drafts, call);
     });
   }
@@ -211,7 +238,8 @@ export class DeviceChanges implements Service {
   /** Cancels the failed changes that a later edit has replaced. @param edit undefined for a creation or a deletion @throws as `save` */
   dropFailed(place: Place, edit: SettingsEdit | undefined, call: CallContext): Promise<void> {
     const isEdited = (part: Part) =>
-      edit === undefined || !isDeepStrictEqual(partOf(edit.before, part), partOf(edit.after, part));
+      edit === undefined ||
+      (part !== "name" && !isDeepStrictEqual(partOf(edit.before, part), partOf(edit.after, part)));
     return this.cancel(
       place,
       call,
@@ -253,18 +281,15 @@ export class DeviceChanges implements Service {
     });
   }
 
-  #openAt({ name, node }: Place): OpenChanges | undefined {
-    return this.open(node).find((each) => each.name === name);
-  }
-
   /**
    * The node compares these with its own file, so it refuses a change that rests on a forged copy of the device. An edit
    * of an unapplied change replaces all that this one does, and its outcome.
    */
-  #replacedBy(earlier: Change | undefined, part: Part, seen: PlannedDevice | undefined): string[] {
-    const shown = fingerprintOf(seen, part);
+  #replacedBy(earlier: Change | undefined, shown: string): string[] {
     if (earlier === undefined || this.#statusOf(earlier).state === "applied") return [shown];
-    const chain = [...new Set([...earlier.replaces, fingerprintOf(wantedBy(earlier), part)])];
+    const { part, replaces } = earlier;
+    const outcome = part === "name" ? fingerprintOfName(earlier) : fingerprintOf(wantedBy(earlier), part);
+    const chain = [...new Set([...replaces, outcome])];
     if (!chain.includes(shown)) return [shown];
     return chain.length > MAX_REPLACED ? chain.toSpliced(1, 1) : chain;
   }
@@ -278,12 +303,24 @@ export class DeviceChanges implements Service {
     seen: PlannedDevice | undefined,
     wanted: PlannedDevice | undefined,
   ): Draft {
-    const earlier = this.#file.get(keyOfChange({ name, node, part }));
-    const draft = { name, node, part, replaces: this.#replacedBy(earlier, part, seen) };
+    const earlier = this.#file.get(keyOfChange({ id: "", name, node, part }));
+    const draft = { name, node, part, replaces: this.#replacedBy(earlier, fingerprintOf(seen, part)) };
     if (wanted === undefined) return { ...draft, id: seen?.id ?? earlier?.id ?? "", text: null };
     const { channels, id, intervalSeconds, resource, settings } = wanted;
     const plan = JSON.parse(canonicalJson({ channels, intervalSeconds, resource })) as Change["plan"];
-    return { ...draft, id, text: canonicalJson(settings), ...(part === "wiring" && { plan }) };
+    // An edit of a device that is on its way must not drop its protection.
+    const isOnItsWay = earlier?.id === id && this.#statusOf(earlier).state !== "applied";
+    const move =
+      wanted.move === undefined ? (isOnItsWay ? earlier.move : undefined) : canonicalJson(wanted.move);
+    const wiring = { plan, ...(move !== undefined && { move }) };
+    return { ...draft, id, text: canonicalJson(settings), ...(part === "wiring" && wiring) };
+  }
+
+  /** If both names are the same, it only withdraws the rename of a device that is gone. */
+  #renameDraft({ id, name: formerName, node }: Place & Pick<Change, "id">, name: string): Draft {
+    const draft = { id, name, formerName, node, part: "name", text: "" } as const;
+    const earlier = name === formerName ? undefined : this.#file.get(keyOfChange(draft));
+    return { ...draft, replaces: this.#replacedBy(earlier, fingerprintOfName({ id, name: formerName })) };
   }
 
   async #commit(
@@ -306,7 +343,9 @@ export class DeviceChanges implements Service {
 
   #onChange(): void {
     const { catalog, network } = this.#components;
-    if (!this.#isWatchingDevices && this.open(network.self).length > 0) {
+    const isOpen = (change: Change) =>
+      change.node === network.self && receiptFor(this.#components, change) !== "applied";
+    if (!this.#isWatchingDevices && this.#file.values().some(isOpen)) {
       this.#isWatchingDevices = true;
       // A change that has failed may have lacked another device, or its pin.
       this.#subscriptions.add(catalog.observe(() => void this.follower.catchUp()));

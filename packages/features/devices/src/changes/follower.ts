@@ -1,13 +1,14 @@
-import type { NodeStatus, NodeStatuses } from "@pi-controller/feature/node-status";
+import type { NodeStatuses } from "@pi-controller/feature/node-status";
 import { type StateMap, stateMap } from "@pi-controller/feature/state";
 import type { VersionedCollection } from "@pi-controller/feature/versioned-collection";
-import { demand } from "@pi-controller/procedures";
+import { demand, type Requester } from "@pi-controller/procedures";
 import { Reconciler } from "@pi-controller/runtime";
-import { MeshError } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
+import { operating } from "../contract/index.ts";
 import type { LocalDevices } from "../local/local-devices.ts";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
-import { type Change, keyOfChange } from "../records.ts";
+import { type Change, type DeviceRecord, keyOfChange } from "../records.ts";
 import { withExplicitRemovals } from "../settings-update.ts";
 import {
   digestOf,
@@ -20,6 +21,8 @@ import {
   type Version,
   wantedBy,
 } from "./change.ts";
+import { moveOf, withoutTotal } from "./pending-move.ts";
+import { leaveReceipt, receiptFor } from "./receipts.ts";
 
 const appliedSchema = z.object({
   version: z.int(),
@@ -32,10 +35,14 @@ export const appliedFormat = stateMap(appliedSchema);
 
 export interface FollowerComponents extends DevicesContext, Pick<DevicesPorts, "rules"> {
   readonly local: () => Promise<Pick<LocalDevices, "editor" | "listed">>;
+  /** See `ReportUrls.inherit`. */
+  readonly inheritReportUrl: (id: string, from: NodeId) => Promise<void>;
   readonly accepted: () => readonly Change[];
   readonly records: Pick<VersionedCollection<Change>, "problemOf" | "unverified">;
-  readonly statuses: Pick<NodeStatuses, "of" | "publish">;
+  readonly statuses: Pick<NodeStatuses, "publish">;
 }
+
+type Editor = LocalDevices["editor"];
 
 const OVERTAKEN = "The device was changed in the meantime";
 
@@ -72,19 +79,20 @@ export class Follower {
     return this.#passes.caughtUp();
   }
 
-  /** Its report counts too, because an old card has forgotten what this node has applied since. */
+  /** Its receipt counts too, because an old card has forgotten what this node has applied since. */
   hasApplied(change: Change): boolean {
-    return this.remembers(change) || this.#reportOn(change).state === "applied";
+    return this.remembers(change) || receiptFor(this.#components, change) === "applied";
   }
 
-  /** Whether its card says that it has applied this change. Unlike a report, no other member can forge that. */
+  /** Whether its card says that it has applied this change. */
   remembers(change: Change): boolean {
     const last = this.#applied.get(keyOfChange(change));
     return last !== undefined && (last.version > change.version || last.digest === digestOf(change));
   }
 
   hasUntried(name: string): boolean {
-    return this.#open().some((change) => change.name === name && !this.#failures.has(change));
+    const isAboutIt = (change: Change) => change.name === name || change.formerName === name;
+    return this.#open().some((change) => isAboutIt(change) && !this.#failures.has(change));
   }
 
   stop(): void {
@@ -101,10 +109,6 @@ export class Follower {
       for (const change of open) if (!this.#passes.isStopped) await this.#try(change);
     }
     this.#reports.trigger();
-  }
-
-  #reportOn(change: Change): NodeStatus {
-    return this.#components.statuses.of(change.node, keyOfChange(change), stampOf(change));
   }
 
   #own(changes: readonly Change[]): Change[] {
@@ -124,10 +128,12 @@ export class Follower {
   }
 
   async #try(change: Change): Promise<void> {
-    const { name, part, version } = change;
+    const { id, name, part, version } = change;
     try {
       const devices = await this.#components.local();
-      const held = () => devices.listed().find((record) => record.name === name);
+      const held = () =>
+        devices.listed().find((record) => record.id === id) ??
+        devices.listed().find((record) => record.name === name);
       const before = fingerprintOf(held(), part);
       if (!isSatisfied(change, held())) await this.#apply(change, held(), devices.editor);
       const after = fingerprintOf(held(), part);
@@ -141,20 +147,19 @@ export class Follower {
     }
   }
 
-  async #apply(change: Change, held: Version | undefined, editor: LocalDevices["editor"]): Promise<void> {
-    const { evidence, rules } = this.#components;
-    const { name, signature, text } = change;
-    const wanted = outcomeOf(change, held);
-    if (wanted === undefined && text !== null)
-      throw new MeshError("UNIMPLEMENTED", "It cannot read these settings: upgrade it first");
-    // A change that has lost must not take effect when that edit is undone.
-    const report = this.#reportOn(change);
-    const hasLost = report.state === "failed" && report.problem === OVERTAKEN;
-    if (hasLost || !(replaces(change, held) || this.#beatsApplied(change, held)))
-      throw new MeshError("FAILED_PRECONDITION", OVERTAKEN);
-    const requester = await evidence.verifyIntent(signature, digestOf(change), { isLasting: true });
+  async #apply(change: Change, held: DeviceRecord | undefined, editor: Editor): Promise<void> {
+    const { rules } = this.#components;
+    const requester = await this.#admit(change, held);
     const by = requester.userName;
-    demand(requester, rightToMake(change));
+    const { name } = held ?? change;
+    if (change.part === "name") {
+      demand(requester, { verb: "update", resource: "devices", name });
+      demand(requester, { verb: "delete", resource: "devices", name });
+      await editor.rename(name, change.name, { by, requester });
+      // At a start, the output waits for this pass, and so for the blocks that were saved under its new name.
+      return rules?.catchUp();
+    }
+    const wanted = outcomeOf(change, held);
     if (held !== undefined && held.id !== wanted?.id) {
       demand(requester, { verb: "delete", resource: "devices", name });
       // The effects were checked when it was signed. Rights for this name alone have ended since.
@@ -163,13 +168,52 @@ export class Follower {
     if (wanted === undefined) return;
     // A thermostat switches its output on, so the blocks that were saved with it come first.
     if (wanted.settings.kind === "thermostat") await rules?.catchUp();
-    if (held?.id === wanted.id) {
-      const update = withExplicitRemovals(held.settings, { ...wanted.settings, name, replace: true });
-      await editor.update(update, { by, requester });
-    } else {
-      demand(requester, { verb: "create", resource: "devices" });
-      await editor.create(name, wanted.settings, { by, requester, arrival: { id: wanted.id } });
-    }
+    if (held?.id !== wanted.id) return this.#create(change, wanted, editor, requester);
+    if (name !== change.name) demand(requester, { verb: "update", resource: "devices", name });
+    const update = withExplicitRemovals(held.settings, { ...wanted.settings, name, replace: true });
+    await editor.update(update, { by, requester });
+  }
+
+  /** @returns the change's signer @throws MeshError if the change is unreadable, outdated or not allowed */
+  async #admit(change: Change, held: Version | undefined): Promise<Requester> {
+    const { move, part, signature, text } = change;
+    const hasSettings = part !== "name" && text !== null;
+    if (
+      (hasSettings && wantedBy(change) === undefined) ||
+      (move !== undefined && moveOf(change) === undefined)
+    )
+      throw new MeshError("UNIMPLEMENTED", "It cannot read these settings: upgrade it first");
+    // A change that has lost must not take effect when that edit is undone.
+    const hasLost = receiptFor(this.#components, change) === "lost";
+    if (hasLost || !(replaces(change, held) || this.#beatsApplied(change, held)))
+      throw new MeshError("FAILED_PRECONDITION", OVERTAKEN);
+    const requester = await this.#components.evidence.verifyIntent(signature, digestOf(change), {
+      isLasting: true,
+    });
+    demand(requester, rightToMake(change));
+    return requester;
+  }
+
+  async #create(
+    change: Change,
+    { id, settings }: Version,
+    editor: Editor,
+    requester: Requester,
+  ): Promise<void> {
+    const { name } = change;
+    const { belongings = {}, formerSettings, from } = moveOf(change) ?? {};
+    const { arrival, original, values } =
+      formerSettings?.startCount === settings.startCount ? belongings : withoutTotal(belongings);
+    demand(requester, { verb: "create", resource: "devices" });
+    await editor.create(name, settings, {
+      by: requester.userName,
+      requester,
+      arrival: { ...arrival, id },
+      movedFrom: from,
+      original,
+      values: requester.refusal(operating(name)) === undefined ? values : undefined,
+    });
+    if (from !== undefined && settings.source === "api") await this.#components.inheritReportUrl(id, from);
   }
 
   /** Whether the device is as a concurrent change has left it, which has lost to this one. */
@@ -191,16 +235,20 @@ export class Follower {
         problems.set(keyOfChange(change), { change, problem: "The signature of the change is not valid" });
     }
     for (const [key, { change, problem }] of problems) {
-      const hasNews = problem !== undefined || this.hasApplied(change);
-      if (!hasNews || this.#reportOn(change).state === "applied") continue;
+      const isApplied = this.hasApplied(change);
+      // An old card must not replace the report that this node has made since.
+      if (isApplied ? !this.remembers(change) : problem === undefined) continue;
+      if (isApplied || problem === OVERTAKEN)
+        await leaveReceipt(this.#components, change, isApplied ? "applied" : "lost");
       const failed = problem === undefined ? undefined : { ...stampOf(change), problem };
       await statuses.publish(key, { applied: this.#applied.get(key), failed });
     }
   }
 }
 
-/** Deletions free pins, and formulas and thermostats read other devices. */
+/** Other changes use the new names, deletions free pins, and formulas and thermostats read other devices. */
 function rankOf(change: Change): number {
+  if (change.part === "name") return -1;
   const settings = wantedBy(change)?.settings;
   if (settings === undefined) return 0;
   if (settings.kind === "thermostat") return 3;

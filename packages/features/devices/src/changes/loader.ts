@@ -1,6 +1,6 @@
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import { Subscriptions } from "@pi-controller/runtime";
-import { changesCollection, keyOfChange } from "../records.ts";
+import { changesCollection } from "../records.ts";
 import type { DeviceChanges, DeviceChangesComponents } from "./device-changes.ts";
 
 /** Loads the changes of devices as soon as there is one, so that its signature is verified while it is valid. */
@@ -40,14 +40,20 @@ export class ChangesLoader extends LazyService<DeviceChanges> {
     });
   }
 
-  /** Whether this node has yet to carry out a deletion of this device. One that is not verified yet counts too. */
+  /**
+   * Whether this node has yet to delete or rename the device that its rules know by this name. A change that is not verified yet
+   * counts too.
+   */
   isLeaving(name: string): boolean {
     const { catalog, documents, network } = this.#components;
-    const deletion = documents.mesh
+    return documents.mesh
       .collection(changesCollection)
-      .get(keyOfChange({ name, node: network.self, part: "wiring" }));
-    const own = catalog.find(name);
-    if (deletion?.text !== null || own?.node !== network.self || own.record.id !== deletion.id) return false;
-    return this.loaded?.follower.remembers(deletion) !== true;
+      .all()
+      .some((change) => {
+        const own = change.node === network.self ? catalog.publishedWithId(change) : undefined;
+        if (own === undefined || this.loaded?.follower.remembers(change) === true) return false;
+        const takesName = change.text === null || (change.part === "name" && change.name !== own.name);
+        return takesName && (own.name === name || own.formerName === name);
+      });
   }
 }

@@ -4,8 +4,9 @@ import type { NodeId } from "@pi-controller/schema";
 import type { CatalogEntry, DeviceCatalog } from "../catalog.ts";
 import { isOutput, type PendingChange } from "../contract/index.ts";
 import { infoOf } from "../device-info.ts";
-import type { Change, DeviceRecord } from "../records.ts";
+import { type Change, type DeviceRecord, withName } from "../records.ts";
 import { actionOf, isSatisfied, outcomeOf, replaces } from "./change.ts";
+import { moveOf, type PendingMove } from "./pending-move.ts";
 
 export interface Unapplied {
   readonly change: Change;
@@ -14,23 +15,56 @@ export interface Unapplied {
 
 export interface OpenChanges {
   readonly node: NodeId;
+  /** With a rename that has not failed. */
   readonly name: string;
   /** As its node has published it. */
   readonly published: DeviceRecord | undefined;
   /** With the changes that have not failed. Undefined if it is deleted. */
   readonly intended: DeviceRecord | undefined;
-  /** The wiring comes first. */
+  /** A rename comes first, and the labels last. */
   readonly parts: readonly [Unapplied, ...Unapplied[]];
 }
 
+const ORDER = { name: 0, wiring: 1, labels: 2 } as const;
+
+/** Groups changes by their device. A rename has another name than the rest. */
+export function openChangesAmong(
+  catalog: Pick<DeviceCatalog, "publishedAt" | "publishedWithId">,
+  unapplied: readonly Unapplied[],
+): OpenChanges[] {
+  const publishedOf = (change: Change) => catalog.publishedWithId(change) ?? catalog.publishedAt(change);
+  const groups = Map.groupBy(
+    unapplied,
+    ({ change }) => `${change.node}/${(publishedOf(change) ?? change).name}`,
+  );
+  return [...groups.values()].flatMap(
+    (each) => (each[0] && openChangesOf(each, publishedOf(each[0].change))) ?? [],
+  );
+}
+
+export function renameAmong({ parts }: OpenChanges): Change | undefined {
+  return parts.find(({ change }) => change.part === "name")?.change;
+}
+
+/** The move of a device that has not reached its new node, and the device as it would be there. */
+export function moveAmong({
+  node,
+  parts: [{ change }],
+  published,
+}: OpenChanges): (PendingMove & { readonly device: CatalogEntry }) | undefined {
+  const move = published?.id === change.id ? undefined : moveOf(change);
+  const record = move && recordAfter(change, undefined);
+  return move && record && { ...move, device: { node, record, info: infoOf(record, node) } };
+}
+
 /** @param unapplied all for one device @returns undefined if they would change nothing, as after a cancellation */
-export function openChangesOf(
+function openChangesOf(
   unapplied: readonly Unapplied[],
   published: DeviceRecord | undefined,
 ): OpenChanges | undefined {
   let intended = published;
   const parts: Unapplied[] = [];
-  for (const each of unapplied.toSorted((one, other) => Number(isWiring(other)) - Number(isWiring(one)))) {
+  for (const each of unapplied.toSorted(inOrder)) {
     const { change, status } = each;
     if (isSatisfied(change, intended)) continue;
     parts.push(each);
@@ -38,25 +72,36 @@ export function openChangesOf(
   }
   const [first, ...others] = parts;
   if (first === undefined) return undefined;
-  return { node: first.change.node, name: first.change.name, published, intended, parts: [first, ...others] };
+  const { name } = intended ?? first.change;
+  return { node: first.change.node, name, published, intended, parts: [first, ...others] };
 }
 
-function isWiring({ change }: Unapplied): boolean {
-  return change.part === "wiring";
+function inOrder({ change: one }: Unapplied, { change: other }: Unapplied): number {
+  return ORDER[one.part] - ORDER[other.part];
 }
 
 function recordAfter(change: Change, before: DeviceRecord | undefined): DeviceRecord | undefined {
+  if (change.part === "name") return before && withName(before, change.name);
   const after = outcomeOf(change, before);
   const plan = change.part === "wiring" ? change.plan : undefined;
   if (after === undefined) return undefined;
   if (before?.id === after.id) return { ...before, ...plan, ...after };
-  const trips = isOutput(after.settings.kind) && { tripsByDefault: true as const };
-  return plan && { name: change.name, revision: 1, ...trips, ...plan, ...after };
+  const { tripsByDefault, topicName } = moveOf(change)?.belongings.original ?? { tripsByDefault: true };
+  const inherited = {
+    ...(isOutput(after.settings.kind) && tripsByDefault && { tripsByDefault }),
+    ...(topicName !== undefined && { topicName }),
+  };
+  return plan && { name: change.name, revision: 1, ...inherited, ...plan, ...after };
 }
 
-function pendingOf({ parts }: OpenChanges): PendingChange {
-  const { change, status } = parts.find((each) => each.status.state === "failed") ?? parts[0];
-  return { change: actionOf(change), since: change.savedAt, ...status };
+function pendingOf(open: OpenChanges): PendingChange {
+  const { parts } = open;
+  const { change, status } =
+    parts.find((each) => each.status.state === "failed") ??
+    parts.find((each) => each.change.text === null) ??
+    parts[0];
+  const action = change.part === "name" ? "rename" : actionOf(change);
+  return { change: moveAmong(open) === undefined ? action : "move-in", since: change.savedAt, ...status };
 }
 
 /** Like `CatalogEntry.pending`, but it also tells the last step of a move from a deletion. */

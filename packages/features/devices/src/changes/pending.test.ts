@@ -1,3 +1,4 @@
+import { reportsCollection } from "@pi-controller/feature/node-status";
 import { isProblem } from "@pi-controller/feature/problems";
 import { describeResourceContract, type Variant } from "@pi-controller/feature/testing/resource-contract";
 import { savePending } from "@pi-controller/schema/save-pending";
@@ -12,8 +13,10 @@ import {
   operating,
   updateDevice,
 } from "../contract/index.ts";
-import { changesCollection, devicesCollection } from "../records.ts";
+import { changesCollection, devicesCollection, keyOfChange } from "../records.ts";
 import { DeviceMesh } from "../testing/device-mesh.ts";
+import { stampOf } from "./change.ts";
+import { receiptsCollection } from "./receipts.ts";
 
 const LIMIT = { kind: "number", min: 0, max: 10 } as const;
 const SETTLE_MS = 20_000;
@@ -276,6 +279,25 @@ describe("a member without a user's signature", () => {
     }
     await bringBack(home);
     expect((await shown(home, "c")).settings.max).not.toBe(99);
+  });
+
+  it.each(["applied", "lost"])("cannot hold back a change by reporting it as %s", async (outcome) => {
+    const home = await homeWithNodeOff();
+    await edit(home, { max: 20 });
+    await home.run(1_000);
+    const { mesh } = home.mesh.node("b").documents;
+    for (const change of mesh.collection(changesCollection).all()) {
+      const [key, stamp] = [keyOfChange(change), stampOf(change)];
+      const failed = { ...stamp, problem: "The device was changed in the meantime" };
+      const report = outcome === "applied" ? { applied: stamp } : { failed };
+      await home.mesh.run(mesh.collection(reportsCollection(changesCollection)).put(key, report));
+      await home.mesh.run(
+        mesh.collection(receiptsCollection).put(key, { sealed: JSON.stringify({ key, ...stamp, outcome }) }),
+      );
+    }
+    await bringBack(home);
+    const { pending, settings } = await shown(home);
+    expect([settings.max, pending]).toEqual([20, undefined]);
   });
 
   it("cannot have a user sign settings that it has forged", async () => {

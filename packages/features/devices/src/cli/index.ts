@@ -118,7 +118,11 @@ export const cli: FeatureCli = {
       negatedFlags: NOT_PENDING,
       call: (client, input) => savePending((field) => client.call(updateDevice, { ...field, ...input })),
     }),
-    command(renameDevice, { example: "pump garden-pump" }),
+    command(renameDevice, {
+      example: "pump garden-pump",
+      negatedFlags: NOT_PENDING,
+      call: (client, input) => savePending((field) => client.call(renameDevice, { ...field, ...input })),
+    }),
     command(cancelDeviceChange, { example: "pump" }),
     command(getDevice, {
       example: "pump",

@@ -204,13 +204,15 @@ export type DeviceUpdate = Omit<z.infer<typeof updateDevice.input>, "allowPendin
 export const renameDevice = procedure({
   name: "devices.rename",
   summary: "Rename a device, also in its rules, formulas, views and roles",
-  description: "It keeps its history, report URL and MQTT topics. A wired output is off for a moment.",
+  description:
+    "It keeps its history, report URL and MQTT topics. Repeat a rename that was interrupted to finish it.",
   input: z.strictObject({
     name,
     newName: deviceNameSchema.describe("Its new name"),
     node: whichNode,
     secrets,
     password: passwordSchema.optional().describe("Your own password, if a role names the device"),
+    allowPending,
   }),
   output: deviceSchema,
   right: { verb: "update", resource: "devices", name: "name" },

@@ -2,8 +2,11 @@ import { timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
 export const pendingChangeSchema = z.object({
-  /** With `move`, the device runs on another node by now, and this one has yet to let go of it. That cannot be cancelled. */
-  change: z.enum(["create", "update", "delete", "move"]),
+  /**
+   * With `move-in`, the device has left its former node, and waits for this one. With `move`, it belongs to another node by now,
+   * and this one has yet to let go of it. Only that cannot be cancelled.
+   */
+  change: z.enum(["create", "update", "delete", "move", "move-in", "rename"]),
   since: timestampSchema,
   state: z.enum(["pending", "failed"]),
   /** Why it has failed. */
@@ -16,6 +19,8 @@ const NOUNS = {
   update: "The change",
   delete: "The deletion",
   move: "The move",
+  "move-in": "The move",
+  rename: "The new name",
 } as const;
 
 /** A sentence such as "The change is saved, and waits for pi-c." @param when such as "5m ago" */

@@ -4,7 +4,7 @@ import { isOutput } from "../contract/index.ts";
 import type { DeviceRecord } from "../records.ts";
 
 /**
- * A pause or an overriding "off" does not outlast a move or a rename, and rules would then switch the output on.
+ * An overriding "off" does not outlast a move or a rename, nor a pause a move. Rules would then switch the output on.
  *
  * @returns the trip that keeps such an output off instead; undefined for any other device
  */
@@ -35,7 +35,7 @@ export function lastingCommandOf(
   // Unlike the state's own `until`, this includes the end of an override.
   const { until } = reason;
   const forSeconds = until === undefined ? undefined : (Date.parse(until) - nowMs) / 1_000;
-  // A rule starts again under the new name, and would never send the "off" that was to follow its "on".
+  // A rule starts again on the new node, and would never send the "off" that was to follow its "on".
   if (changedBy?.type === "rule" && forSeconds === undefined && settings.virtual !== true) return undefined;
   if (forSeconds !== undefined && forSeconds < 1) return undefined;
   return {

@@ -128,7 +128,7 @@ export class DeviceEditor {
       if (isDeepStrictEqual(settings, before.settings) && !setsCount(update) && !isRetry)
         return this.#running.owned(before);
       const plan = await this.#plan(before.name, settings, formerUnits);
-      const { formerPlaces, id, name, revision, topicName, tripsByDefault } = before;
+      const { formerName, formerPlaces, id, name, revision, topicName, tripsByDefault } = before;
       const keepsAuthor = settings.formula === before.settings.formula && !isTakeover;
       const record = {
         id,
@@ -137,6 +137,7 @@ export class DeviceEditor {
         ...authorship(settings, keepsAuthor ? before.author : requester?.userId),
         ...(tripsByDefault && { tripsByDefault }),
         ...(topicName !== undefined && { topicName }),
+        ...(formerName !== undefined && { formerName }),
         ...(formerPlaces && { formerPlaces }),
         ...plan,
       };

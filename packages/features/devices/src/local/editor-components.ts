@@ -20,6 +20,8 @@ export interface RunningDevices {
   /** @throws MeshError NOT_FOUND; FAILED_PRECONDITION for a device that a rule defines */
   require(name: string): readonly [DeviceRecord, RunningDevice];
   owned(record: DeviceRecord): OwnedDevice;
+  /** From now on, an output goes by its new name. The rules that have not followed yet still reach it. */
+  rename(name: string, newName: string): void;
   /** From now on, commands do not find it. */
   remove(name: string): void;
   /** Closes a removed device, and tells its watchers. */

@@ -17,7 +17,7 @@ import type { DeviceCatalog } from "../catalog.ts";
 import type { Deletions } from "../compat/deletions.ts";
 import { definitionsFormat } from "../compat/stored-devices.ts";
 import { MAX_DEVICES_PER_NODE, protectedOutputsOf, type ReportedValues } from "../contract/index.ts";
-import type { BlockTable } from "../demands.ts";
+import type { BlockTable, Demands } from "../demands.ts";
 import { resumeClassOf } from "../kinds/unattended.ts";
 import type { OwnedDevice } from "../owner-procedures.ts";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
@@ -52,7 +52,7 @@ export interface LocalDevicesComponents extends DevicesContext, DevicesPorts {
   readonly devices: DeviceDirectory;
   readonly ruleDefinitions: RuleDefinitions;
   readonly deletions: Pick<Deletions, "problemOf">;
-  readonly demands: RunningDeviceComponents["demands"];
+  readonly demands: Pick<Demands, "follow" | "rename">;
   readonly handOver: RunningDeviceComponents["handOver"];
   readonly snapshots: RunningDeviceComponents["snapshots"];
   readonly onState: StateListener;
@@ -321,6 +321,7 @@ export class LocalDevices implements Service {
       add: (record) => this.#add(record),
       require: (name) => this.#require(name),
       owned: (record) => this.#owned(record),
+      rename: (name, newName) => this.#rename(name, newName),
       remove: (name) => void this.#running.delete(name),
       retire: (name, device) => this.#retire(name, device),
     });
@@ -373,6 +374,14 @@ export class LocalDevices implements Service {
       if (!this.#areRulesStarted) this.#distrustOutputs(this.#components.copiedCard()?.newerCopy, [after]);
     }
     void this.#publisher.publish();
+  }
+
+  #rename(name: string, newName: string): void {
+    this.#running.set(newName, this.#deviceOf(name));
+    this.#running.delete(name);
+    this.#components.demands.rename(name, newName);
+    this.#log.reset();
+    this.#components.onState(name, UNKNOWN);
   }
 
   #retire(name: string, device: RunningDevice): void {

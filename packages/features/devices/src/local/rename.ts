@@ -1,8 +1,10 @@
 // Gives a running device a new name.
-import { isSetByRule, lastingCommandOf, tripForHeldOutput } from "../kinds/carried-wishes.ts";
-import { type DeviceRecord, withFormerPlace } from "../records.ts";
+import { isOutput } from "../contract/index.ts";
+import { tripForHeldOutput } from "../kinds/carried-wishes.ts";
+import { type DeviceRecord, withFormerPlace, withName } from "../records.ts";
 import { checkNameIsFree } from "./check-new-device.ts";
 import type { EditorComponents, RunningDevices } from "./editor-components.ts";
+import type { RunningDevice } from "./running-device.ts";
 
 interface Components extends EditorComponents {
   readonly running: RunningDevices;
@@ -10,7 +12,7 @@ interface Components extends EditorComponents {
 }
 
 /**
- * Reservations, demands and interlocks go by name, so it starts again as a new device would. All that is stored under its id stays.
+ * An output keeps its pin and its commands. Any other device starts again as a new one would. All that is stored under its id stays.
  *
  * @throws MeshError ALREADY_EXISTS; as `RunningDevice.releaseInterlock` and `Definitions.save`. It then keeps its name
  */
@@ -19,40 +21,56 @@ export async function renameOwnDevice(
   name: string,
   newName: string,
 ): Promise<DeviceRecord> {
-  const { definitions, logger, network, now, protections, releaseUnused, running } = components;
+  const { definitions, network, now, protections, running } = components;
   const [before, device] = running.require(name);
-  const { topicName = name, ...others } = before;
   const record = {
-    ...others,
-    name: newName,
+    ...withName(before, newName),
     revision: before.revision + 1,
-    ...(topicName !== newName && { topicName }),
     formerPlaces: withFormerPlace(before, { node: network.self, untilMs: now() }),
   };
-  const trip = tripForHeldOutput(device.state, now());
-  const lasting = lastingCommandOf(before, device.state, now());
-  const start = isSetByRule(device.state) ? "forced-off" : "off";
+  const carriesOn = isOutput(before.settings.kind);
   checkNameIsFree(components, newName, { field: "newName" });
   protections.checkNameIsUnblocked(record);
   await definitions.checkWritable();
+  // Its rules start again under the new name, which ends an "off" that overrides them. A pause outlasts that.
+  const trip = device.isPaused ? undefined : tripForHeldOutput(device.state, now());
   await device.stop();
   try {
-    await device.releaseInterlock();
+    if (!carriesOn) await device.releaseInterlock();
     await definitions.save(definitions.records.map((other) => (other === before ? record : other)));
   } catch (error) {
-    await device.start(before.settings.interlock === undefined ? "keep" : "off");
+    await device.carryOn(before);
     throw error;
   }
   if (trip !== undefined) protections.inherit(record, { rules: [], trip }, { isMoved: false });
+  await (carriesOn ? carryOn : startAfresh)(components, device, name, record);
+  return record;
+}
+
+async function carryOn(
+  components: Components,
+  device: RunningDevice,
+  name: string,
+  record: DeviceRecord,
+): Promise<void> {
+  const { logger, releaseUnused, reservations, running } = components;
+  running.rename(name, record.name);
+  await reservations.rename(name, record.name).catch(async (error: unknown) => {
+    logger.warn({ device: record.name, error }, "A renamed output has to reserve its pin again");
+    await releaseUnused();
+  });
+  await device.carryOn(record);
+}
+
+async function startAfresh(
+  { releaseUnused, running }: Components,
+  device: RunningDevice,
+  name: string,
+  record: DeviceRecord,
+): Promise<void> {
   device.handOverToOtherNode();
   running.remove(name);
   await releaseUnused();
   running.retire(name, device);
-  const renamed = running.add(record);
-  await renamed.start(start);
-  if (lasting !== undefined)
-    await renamed
-      .operate(lasting.command, lasting.by)
-      .catch((error: unknown) => logger.warn({ device: newName, error }, "A renamed output stays off"));
-  return record;
+  await running.add(record).start("off");
 }

@@ -128,6 +128,13 @@ export class Reservations {
     throw new MeshError("ALREADY_EXISTS", message, { fields: [{ field: "gpio", message }] });
   }
 
+  /** Gives a device's reservations its new name, and leaves their pins as they are. @throws MeshError as the pins' owner */
+  async rename(name: string, newName: string): Promise<void> {
+    const owner = await this.#components.pins.owner();
+    for (const { id, token } of (await heldRecords(owner)).filter((record) => record.name === name))
+      await owner.rename(id, { name: newName, token: token ?? "" }, origin);
+  }
+
   /** Releases every reservation that none of these devices needs. */
   async releaseOthers(devices: readonly (DevicePlan & { readonly name: string })[]): Promise<void> {
     const owner = await this.#components.pins.owner();

@@ -26,6 +26,7 @@ import { NO_PIN, type RunnerComponents, runners } from "./drivers.ts";
 import { addressOf } from "./edit.ts";
 import { Metering, type MeteringComponents } from "./metering.ts";
 import type { MqttConnection, Successor } from "./mqtt/connection.ts";
+import { OutputController } from "./output/controller.ts";
 import { partsOf } from "./plan.ts";
 import type { HeldPin, Reservations } from "./reservations.ts";
 import { signalOf } from "./signals.ts";
@@ -90,6 +91,16 @@ export class RunningDevice {
     return laterOf(this.#lastCommand, this.#controller?.lastDemand);
   }
 
+  /** False once it is stopped. */
+  get isPaused(): boolean {
+    const pause =
+      this.#controller instanceof OutputController ? this.#controller.snapshot()?.commands.pause : undefined;
+    return (
+      pause !== undefined &&
+      (!pause.isApplied || pause.sinceMs + pause.forMs > this.#components.clock.monotonic())
+    );
+  }
+
   /** See `Controller.holdsInterlock`. */
   get holdsInterlock(): boolean {
     return this.#controller?.holdsInterlock === true;
@@ -112,6 +123,17 @@ export class RunningDevice {
     }
     this.#running = new AbortController();
     return this.#queue.always(() => this.#open(start));
+  }
+
+  /**
+   * Starts a stopped device again as it was, possibly under a new name. If its first start was still waiting for the pending
+   * changes, it goes on waiting. This does not then wait for it, because the caller may be applying one of them.
+   */
+  async carryOn(record: DeviceRecord): Promise<void> {
+    const isWaiting = this.#isRestartDue && this.isOnFirstStart;
+    if (isWaiting) this.#starts = 0;
+    const started = this.start("keep", record);
+    if (!isWaiting) await started;
   }
 
   /** Leaves the pin reserved and as it is. */

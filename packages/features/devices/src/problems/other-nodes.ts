@@ -48,13 +48,16 @@ async function problemsOf(
 }
 
 function duplicateName({ membership }: Components, namesakes: Namesakes): Problem {
-  const [{ info }] = namesakes;
+  const [{ info, record }] = namesakes;
+  const isOneDevice = namesakes.every((each) => each.record.id === record.id);
   const nodeNames = namesakes.map(({ node }) => membership.nameOf(node)).sort();
   return {
     ...about({ info, neighbours: [], nodeName: membership.nameOf(info.node) }, "exists more than once"),
     key: `duplicate ${info.name}`,
     title: `Several nodes have a device named ${info.name}`,
     text: `They are ${nodeNames.join(" and ")}.`,
-    remedy: "Delete all but one of these devices.",
+    remedy: isOneDevice
+      ? `Its move is not finished. Name the node that it belongs on: pictl devices update ${info.name} --node NODE`
+      : "Delete all but one of these devices.",
   };
 }

@@ -2,12 +2,12 @@ import type { DeviceDirectory } from "@pi-controller/device-model";
 import type { Finding, Problem, ProblemSource } from "@pi-controller/feature/problems";
 import { asSentence } from "@pi-controller/feature/sentence";
 import type { Unsubscribe } from "@pi-controller/runtime";
-import type { DeviceCatalog } from "../catalog.ts";
 import type { LocalDevices } from "../local/local-devices.ts";
 import { manifest } from "../manifest.ts";
 import type { DevicesContext } from "../ports.ts";
 import { devicesCollection } from "../records.ts";
 import { guardTrip } from "./guard-trip.ts";
+import type { UnfinishedComponents } from "./unfinished.ts";
 
 /** Keeps the alerts from before a restart open. */
 const NOT_LOADED: readonly Finding[] = [
@@ -26,23 +26,27 @@ export interface Startup {
 }
 
 interface Components
-  extends Pick<DevicesContext, "clock" | "documents" | "logger" | "membership" | "network"> {
-  readonly catalog: Pick<DeviceCatalog, "all">;
+  extends Pick<DevicesContext, "clock" | "documents" | "logger" | "membership" | "network">,
+    UnfinishedComponents {
   readonly directory: Pick<DeviceDirectory, "watchLocal">;
   readonly local: () => Pick<LocalDevices, "findings"> | undefined;
-  readonly pending: () => readonly Problem[];
   readonly startup: () => Startup;
 }
 
 /** The code that judges devices is loaded together with them, so a mesh without any pays nothing. */
 export function deviceProblems(components: Components): ProblemSource {
-  const { catalog, directory, local, network, pending } = components;
+  const { catalog, changes, directory, local, membership, network } = components;
   return {
     current: () => local()?.findings() ?? withoutDevices(components),
     async onRequest() {
       const all = [...catalog.all().values()];
-      if (all.flat().every(({ node }) => node === network.self)) return pending();
-      return [...pending(), ...(await (await import("./other-nodes.ts")).meshWideProblems(components, all))];
+      const devices = all.flat();
+      const problems = changes.loaded?.problems() ?? [];
+      if (devices.some(({ node }) => node !== network.self))
+        problems.push(...(await (await import("./other-nodes.ts")).meshWideProblems(components, all)));
+      if (devices.some(({ record }) => record.formerName !== undefined || membership.all().length > 1))
+        problems.push(...(await (await import("./unfinished.ts")).unfinishedProblems(components, all)));
+      return problems;
     },
     incidentOf: (event) => guardTrip(components, event),
     observe: (listener) => observeTrips(directory, listener),

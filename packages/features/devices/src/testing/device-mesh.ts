@@ -21,6 +21,7 @@ import { manifest } from "../manifest.ts";
 import type { DevicePins, DevicesContext, DevicesPorts, PinOwner } from "../ports.ts";
 import { diskWith, MemoryFile } from "./memory-files.ts";
 // The virtual clock does not wait for `import()`.
+import "../api/cancel.ts";
 import "../api/devices-api.ts";
 import "../api/move.ts";
 import "../api/pending.ts";
@@ -33,6 +34,7 @@ import "../local/sources/formula-source.ts";
 import "../local/thermostat/pid.ts";
 import "../local/thermostat/proportional-law.ts";
 import "../problems/other-nodes.ts";
+import "../problems/unfinished.ts";
 import "../remote/remote-states.ts";
 import "../report-urls.ts";
 import "../restoring.ts";
@@ -56,6 +58,7 @@ function noPins(): DevicePins {
     describe: async () => ({}) as Awaited<ReturnType<PinOwner["describe"]>>,
     list: async () => [],
     reserve: refuse,
+    rename: refuse,
     release: refuse,
     read: refuse,
     write: refuse,

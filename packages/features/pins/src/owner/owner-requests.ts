@@ -13,9 +13,10 @@ import type { StopRequest } from "../contract/schemas/safety.ts";
 import { reserve } from "./granting/granting.ts";
 import { changeMode } from "./granting/mode-change.ts";
 import type { OwnRequest } from "./granting/own-request.ts";
-import { release, renew, transfer } from "./leases/handover.ts";
+import { release, rename, renew, transfer } from "./leases/handover.ts";
 import type { OwnerParts } from "./parts.ts";
 import type {
+  NewName,
   OwnedReservation,
   OwnGpio,
   PinOwner,
@@ -123,6 +124,11 @@ export class OwnerRequests implements PinOwner {
       this.#inTurn(context, () => transfer(this.#parts, id, terms, context)),
     );
     return this.#view(reservation);
+  }
+
+  async rename(id: ReservationId, to: NewName, context: CallOrigin): Promise<void> {
+    this.#demandReady();
+    await this.#parts.queue.run(() => rename(this.#parts, id, to, context));
   }
 
   async release(id: ReservationId, options: ReleaseOptions, context: CallOrigin): Promise<void> {

@@ -44,6 +44,11 @@ export const writeResultSchema = z.union([
 ]);
 export type WriteResult = z.infer<typeof writeResultSchema>;
 
+export interface NewName {
+  readonly name: string;
+  readonly token: FencingToken;
+}
+
 export interface ReleaseOptions {
   readonly token: FencingToken | undefined;
   readonly force: boolean;
@@ -74,6 +79,8 @@ export interface PinOwner {
   /** Keeps the token and the lease. If it throws, the old mode remains. @throws ALREADY_EXISTS if the PWM channel is taken */
   setMode(id: ReservationId, change: ModeChange, context: CallOrigin): Promise<OwnedReservation>;
   transfer(id: ReservationId, transfer: Transfer, context: CallOrigin): Promise<OwnedReservation>;
+  /** Changes only its name, for a device that is renamed. */
+  rename(id: ReservationId, to: NewName, context: CallOrigin): Promise<void>;
   /** Succeeds if the reservation has already ended. */
   release(id: ReservationId, options: ReleaseOptions, context: CallOrigin): Promise<void>;
   /** Reads granted pins in one driver call. @returns their states, in order */

@@ -99,6 +99,9 @@ export class RecordingOwner implements PinOwner {
   transfer(id: string, transfer: unknown, context: CallOrigin) {
     return this.#answer("transfer", { id, transfer }, context, ownedOf(OWNER));
   }
+  rename(id: string, to: unknown, context: CallOrigin) {
+    return this.#answer("rename", { id, to }, context, undefined);
+  }
   release(id: string, options: unknown, context: CallOrigin) {
     return this.#answer("release", { id, options }, context, undefined);
   }

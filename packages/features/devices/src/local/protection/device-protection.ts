@@ -157,7 +157,8 @@ export class DeviceProtection {
   }
 
   #latch(trip: Omit<DeviceTrip, "since">, { isQuiet = false } = {}): void {
-    if (this.isTripped) return;
+    // A trip that ends by itself must not hide one that needs a person.
+    if (this.isTripped && (this.#trip?.awaits === undefined || trip.awaits !== undefined)) return;
     const { deviceEvents, now, saved } = this.#components;
     const { id, name } = this.#setup.record;
     saved.set(id, { ...saved.get(id), trip: { ...trip, since: timestamp(now()) } });
@@ -177,6 +178,7 @@ export class DeviceProtection {
 
   #update(): void {
     this.#expireLifts();
+    this.#endWaitForBlocks();
     const latching = this.#latchingBlock();
     if (latching !== undefined)
       this.#latch({
@@ -185,12 +187,21 @@ export class DeviceProtection {
         text: describeBlock("tripped", latching),
         position: latching.position,
       });
-    const wasTripped = this.#view?.trip !== undefined;
+    const formerTrip = this.#view?.trip;
     const before = [this.#lockout, this.#view];
     this.#lockout = lockoutOf(this.#unliftedBlocks(), this.#trip);
     this.#view = this.#currentView();
     if (!isDeepStrictEqual(before, [this.#lockout, this.#view])) this.#enforced = this.#enforce?.();
-    if (wasTripped !== this.isTripped) this.#onTripChanged();
+    if (!isDeepStrictEqual(formerTrip, this.#trip)) this.#onTripChanged();
+  }
+
+  /** Ends the trip with which a moved output has arrived, once all its blocks have followed it. */
+  #endWaitForBlocks(): void {
+    const { saved } = this.#components;
+    const { blocks, record } = this.#setup;
+    if (this.#trip?.awaits?.every((name) => blocks.some(({ rule }) => rule === name)) !== true) return;
+    const { trip: _trip, ...others } = saved.get(record.id);
+    saved.set(record.id, others);
   }
 
   #expireLifts(): void {

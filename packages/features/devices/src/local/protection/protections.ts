@@ -100,8 +100,8 @@ export class Protections {
     if (trip !== undefined) protection?.trip(trip);
     else if (lost !== undefined) {
       const text = `tripped because it was restored or moved without the rule ${lost}, which protected it`;
-      // The rules of a moved device follow in a moment.
-      protection?.trip({ cause: "lost-rule", text }, { isQuiet: isMoved });
+      // The rules of a moved device are on their way.
+      protection?.trip({ cause: "lost-rule", text, ...(isMoved && { awaits: rules }) }, { isQuiet: isMoved });
     }
   }
 
@@ -184,7 +184,7 @@ export class Protections {
     const { blocks, definitions } = this.#components;
     for (const [id, { rules }] of definitions.protections) {
       const lost = rules.find((rule) => !blocks.byRule.has(rule));
-      if (lost === undefined) continue;
+      if (lost === undefined || this.#byId.get(id)?.view?.trip?.awaits?.includes(lost) === true) continue;
       const text = `tripped because its node has lost the rule ${lost}, which protected it`;
       this.#byId.get(id)?.trip({ cause: "lost-rule", text });
     }

@@ -3,13 +3,13 @@ import { type CallOrigin, demand, requestKeyOf } from "@pi-controller/procedures
 import { fieldError, MeshError } from "@pi-controller/schema";
 import type { Renewal, Renewed, Transfer } from "../../contract/schemas/reservations.ts";
 import type { OwnerParts } from "../parts.ts";
-import type { ReleaseOptions } from "../pin-owner.ts";
+import type { NewName, ReleaseOptions } from "../pin-owner.ts";
 import { clusterField, eventDataOf } from "../reporting/events.ts";
 import type { Reservation } from "../reservation.ts";
 import { demandHeld, demandRight, isHolder, leaseExpired, notHolder, staleToken } from "../writing/guard.ts";
 import { uptimeEndIn } from "./lease-terms.ts";
 
-// A holder's operations on a lease: renew, transfer and release.
+// A holder's operations on a lease: renew, transfer, rename and release.
 
 /** Implements `PinOwner.renew`. When it resolves, the renewal is in the lease file only: no document write, no sync. */
 export async function renew(
@@ -89,6 +89,16 @@ function holderNamed(parts: OwnerParts, userName: string): ReservationRecord["ho
   const user = parts.knowsUser(userName);
   if (user !== undefined) return { userName, userId: user.userId };
   throw fieldError("Invalid transfer: to", "to", "must be the name of an existing user");
+}
+
+/** Implements `PinOwner.rename` in the change queue. */
+export async function rename(
+  parts: OwnerParts,
+  id: ReservationId,
+  { name, token }: NewName,
+  context: CallOrigin,
+): Promise<void> {
+  await parts.records.change([demandHeld(parts, id, token, context)], (record) => ({ ...record, name }));
 }
 
 /** The pin of a device that has not started yet is treated as blocked. */

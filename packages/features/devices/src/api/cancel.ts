@@ -1,0 +1,86 @@
+// Cancels the changes of a device that its node has not applied.
+import type { CallContext } from "@pi-controller/procedures";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import { moveAmong, type OpenChanges, renameAmong } from "../changes/open-changes.ts";
+import { demandEffects } from "../demand-effects.ts";
+import { prepareCommand } from "./command-signing.ts";
+import type { EditComponents } from "./components.ts";
+import { moveDevice } from "./move.ts";
+import { undoRename } from "./rename.ts";
+
+/** Cancelling needs the same rights as an edit that undoes the change. @throws MeshError as `devices.cancel` */
+export async function cancelChange(
+  components: EditComponents,
+  { name, node }: { readonly name: string; readonly node?: NodeId | undefined },
+  call: CallContext,
+): Promise<void> {
+  const changes = await components.changes.load();
+  const named = changes.open(node).filter((each) => each.name === name);
+  // If the node that a device has left is down too, it has a deletion of the same name.
+  const open = named.find((each) => moveAmong(each) !== undefined) ?? named[0];
+  if (open === undefined) {
+    components.lookup.resolve(name, node);
+    throw new MeshError("FAILED_PRECONDITION", `The device ${name} has no pending change`);
+  }
+  const move = moveAmong(open);
+  // A move that was interrupted may not have left its old node.
+  const hasLeft = !components.catalog
+    .entries()
+    .some((each) => each.node === move?.from && each.record.id === move.device.record.id);
+  if (move !== undefined && hasLeft) {
+    const moving = moveBack(components, move, call);
+    return adviseOnSecrets(moving, `move ${name} back to ${components.membership.nameOf(move.from)}`);
+  }
+  checkCancellation(components, open, call);
+  const { published } = open;
+  const rename = renameAmong(open);
+  const cancel = (): Promise<void> => changes.cancel(open, call);
+  if (rename === undefined || published?.id !== rename.id) return cancel();
+  const request = { name: rename.name, newName: published.name };
+  const undoing = undoRename(components, { ...published, node: open.node }, { ...request, cancel }, call);
+  return adviseOnSecrets(undoing, `rename ${request.name} back to ${request.newName}`);
+}
+
+function checkCancellation(
+  components: EditComponents,
+  { intended, name, node, published }: OpenChanges,
+  call: CallContext,
+): void {
+  const isElsewhere = components.catalog
+    .entries()
+    .some(({ record }) => record.name === name || record.id === published?.id);
+  if (intended === undefined && published !== undefined && isElsewhere)
+    throw new MeshError("FAILED_PRECONDITION", `${name} has moved to another node. Move it back instead`);
+  const [before, after] = [intended, published].map((each) => each && { ...each, node });
+  demandEffects(components, call.requester, { before, after });
+}
+
+async function moveBack(
+  components: EditComponents,
+  { device, formerSettings: settings, from: node }: NonNullable<ReturnType<typeof moveAmong>>,
+  call: CallContext,
+): Promise<void> {
+  const before = components.lookup.placed(device);
+  const after = { name: before.name, node, settings };
+  demandEffects(components, call.requester, { before, after });
+  const afterMoving = await prepareCommand(
+    components,
+    { request: { name: before.name, node }, before, after },
+    call,
+  );
+  await moveDevice(components, device, { ...after, allowPending: true, keepsTotal: true, afterMoving }, call);
+}
+
+/** A cancellation takes neither a password nor a command's secrets. @param advice names the edit that does */
+async function adviseOnSecrets(cancelling: Promise<unknown>, advice: string): Promise<void> {
+  try {
+    await cancelling;
+  } catch (error) {
+    const [first] = error instanceof MeshError ? (error.details.fields ?? []) : [];
+    if (first?.field !== "password" && first?.field !== "secrets") throw error;
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      `To cancel this change, ${advice}: the ${first.field} ${first.message}`,
+    );
+  }
+}

@@ -1,0 +1,235 @@
+// Takes one device from its node to another, with its protection, total and values.
+import type { DeviceState } from "@pi-controller/device-model";
+import { type CallContext, demand, lacksCapability } from "@pi-controller/procedures";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { CatalogEntry } from "../catalog.ts";
+import { moveAmong, renameAmong } from "../changes/open-changes.ts";
+import { type Belongings, type PendingMove, withoutTotal } from "../changes/pending-move.ts";
+import { type DeviceSettings, protectedOutputsOf } from "../contract/index.ts";
+import { isSetByRule, tripForHeldOutput, withKeptOff } from "../kinds/carried-wishes.ts";
+import { tripsAtLimit } from "../kinds/trips.ts";
+import { createAtOwner } from "../owner-procedures.ts";
+import { type Arrival, type DeviceRecord, type StoredProtection, withFormerPlace } from "../records.ts";
+import { UNIT_PROBLEM_PREFIX, UNKNOWN } from "../states.ts";
+import type { EditComponents } from "./components.ts";
+import { saveAsPending } from "./pending.ts";
+import { checkRemoval, removeDevice, undoCreation } from "./removal.ts";
+
+export interface Destination {
+  readonly node: NodeId;
+  readonly settings: DeviceSettings;
+  /** False if the user has set the counter. */
+  readonly keepsTotal: boolean;
+  readonly allowPending: boolean | undefined;
+}
+
+export interface Carried {
+  readonly protection: StoredProtection | undefined;
+  /** The device on its old node. */
+  readonly former: { readonly settings: DeviceSettings; readonly state: DeviceState };
+  readonly warnings: readonly string[];
+}
+
+/** Creates the device on its new node, and then deletes it on the old one. @throws MeshError as `devices.update` */
+export async function carry(
+  components: EditComponents,
+  current: CatalogEntry,
+  destination: Destination,
+  call: CallContext,
+): Promise<Carried> {
+  const { changes, lookup, membership } = components;
+  const { name, settings } = current.record;
+  const { node } = destination;
+  // Checked first, so that a move never ends halfway for lack of a right.
+  demand(call.requester, { verb: "delete", resource: "devices", name });
+  checkRemoval(current);
+  const open = changes.loaded?.openAt({ name, node: current.node });
+  // Its total and history are known only under its old name.
+  if (open !== undefined && renameAmong(open) !== undefined)
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      `${name} has a pending rename. Cancel that, and rename it after the move`,
+    );
+  const waiting = open && moveAmong(open);
+  const state = await lookup.stateOf(current);
+  const move =
+    waiting === undefined
+      ? {
+          from: current.node,
+          formerSettings: settings,
+          belongings: belongingsOf(components, current, destination, state),
+        }
+      : redirected(components, current, destination, waiting);
+  const protection = move.belongings.original?.protection;
+  const isToOlderNode = lacksCapability(membership, node, "device-changes");
+  checkMove(name, state, isToOlderNode && state.status !== "unknown" ? protection : undefined);
+  call.beginChange?.();
+  const record = await arrive(components, current, { ...destination, move }, call);
+  if (waiting === undefined) await leave(components, current, { node, record }, call);
+  else await changes.loaded?.cancel({ name, node: current.node }, call);
+  const warnings = waiting === undefined ? totalWarnings(components, current, destination, state) : [];
+  return { protection, former: { settings, state }, warnings };
+}
+
+async function arrive(
+  components: EditComponents,
+  { node: movedFrom, record: { name } }: CatalogEntry,
+  { allowPending, move, node, settings }: Destination & { readonly move: PendingMove },
+  call: CallContext,
+): Promise<DeviceRecord> {
+  const { calls, lookup } = components;
+  try {
+    const created = await calls.call(
+      createAtOwner,
+      { ...settings, name, node, movedFrom, ...move.belongings },
+      call,
+    );
+    await lookup.viewOnceVisible(node, created);
+    return created.record;
+  } catch (refusal) {
+    const wanted = { name, node, settings, allowPending, movedFrom, move: withoutToday(move) };
+    return (await saveAsPending(components, wanted, refusal, call)).record;
+  }
+}
+
+async function leave(
+  components: EditComponents,
+  current: CatalogEntry,
+  created: Pick<CatalogEntry, "node" | "record">,
+  call: CallContext,
+): Promise<void> {
+  try {
+    await removeDevice(components, current, { isForced: true, endsGrants: false }, call);
+  } catch (error) {
+    const isStillThere = (await components.lookup.statesOf(current.node))(current) !== undefined;
+    if (isStillThere) await undoCreation(components, created, error, call);
+    throw error;
+  }
+}
+
+function belongingsOf(
+  components: EditComponents,
+  current: CatalogEntry,
+  destination: Destination,
+  state: DeviceState,
+): Belongings {
+  const { catalog, membership } = components;
+  const { topicName, tripsByDefault } = current.record;
+  const { node, settings } = destination;
+  const protection = protectionOf(components, current, state);
+  const values = catalog.valuesOf(current);
+  const isToOlderNode = lacksCapability(membership, node, "device-changes");
+  const needsOriginal = (protection ?? topicName) !== undefined || tripsAtLimit({ settings, tripsByDefault });
+  return {
+    ...((needsOriginal || !isToOlderNode) && { original: { tripsByDefault, protection, topicName } }),
+    ...(values && { values }),
+    ...(!isToOlderNode && { arrival: arrivalOf(components, current, destination, state) }),
+  };
+}
+
+/** A device that has not reached its node has no state there, so it keeps what it took from the node before. */
+function redirected(
+  components: EditComponents,
+  current: CatalogEntry,
+  { keepsTotal, node }: Destination,
+  { belongings, formerSettings, from }: PendingMove,
+): PendingMove {
+  const { arrival, original, values } = keepsTotal ? belongings : withoutTotal(belongings);
+  const carried = original?.protection && { protection: { ...original.protection, blocks: [] } };
+  const protection = protectionOf(components, current, { ...UNKNOWN, ...carried });
+  const formerPlaces = arrival?.formerPlaces?.filter(
+    (each) => each.node !== node || each.name !== current.record.name,
+  );
+  const isToOlderNode = lacksCapability(components.membership, node, "device-changes");
+  const onward = arrival && !isToOlderNode && { arrival: { ...arrival, formerPlaces, lastRanOn: from } };
+  return { from, formerSettings, belongings: { original: { ...original, protection }, values, ...onward } };
+}
+
+/** A pending move can be applied on another day. */
+function withoutToday(move: PendingMove): PendingMove {
+  const { arrival } = move.belongings;
+  if (arrival?.total === undefined) return move;
+  const { today: _today, ...total } = arrival.total;
+  return { ...move, belongings: { ...move.belongings, arrival: { ...arrival, total } } };
+}
+
+/** It includes the blocks that its node has yet to apply. */
+function protectionOf(
+  { catalog, membership, now, rules }: EditComponents,
+  device: CatalogEntry,
+  state: DeviceState,
+): StoredProtection | undefined {
+  const { name } = device.record;
+  const own = state.protection ?? (state.status === "unknown" ? catalog.protectionOf(device) : undefined);
+  const blocksIt = (target: string) =>
+    protectedOutputsOf(target, catalog.find(target)?.record.settings).includes(name);
+  const saved = (rules?.blocks() ?? [])
+    .filter(({ targets }) => targets.some(blocksIt))
+    .map((rule) => rule.name);
+  const isOlder = lacksCapability(membership, device.node, "device-changes");
+  // A trip that only waits for blocks is made anew on the next node.
+  const awaited = own?.trip?.awaits;
+  const lasting = awaited === undefined ? own?.trip : undefined;
+  const trip = lasting ?? tripForHeldOutput(isOlder ? withKeptOff(state) : state, now());
+  if ((own ?? saved[0] ?? trip) === undefined) return undefined;
+  return {
+    rules: [...new Set([...(own?.rules ?? []), ...(awaited ?? []), ...saved])],
+    ...(trip && { trip }),
+  };
+}
+
+function arrivalOf(
+  { membership, newId, now }: EditComponents,
+  current: CatalogEntry,
+  destination: Destination,
+  state: DeviceState,
+): Arrival {
+  const { consumed, lastKnown, today, values } = state;
+  const { node, record } = current;
+  // Release 0.3.0 tells a moved device from its original by its id.
+  const id = lacksCapability(membership, node, "device-changes") ? newId() : record.id;
+  const count = keepsCount(current, destination) ? (lastKnown?.values ?? values)["count"] : undefined;
+  const isSameMeter = record.settings.kind === "counter" ? count !== undefined : destination.keepsTotal;
+  const unit = record.channels.find(({ type }) => type === "total")?.unit;
+  const formerPlaces = withFormerPlace(record, { node, untilMs: now() });
+  const arrival = { id, formerPlaces, isSetByRule: isSetByRule(state) };
+  return isSameMeter && unit !== undefined
+    ? { ...arrival, total: { count, consumed, today, unit } }
+    : arrival;
+}
+
+function keepsCount(
+  { record: { settings: before } }: CatalogEntry,
+  { keepsTotal, settings }: Destination,
+): boolean {
+  const isSame = (["kind", "startCount", "unit"] as const).every((name) => before[name] === settings[name]);
+  return keepsTotal && isSame && settings.kind === "counter";
+}
+
+function totalWarnings(
+  { membership }: EditComponents,
+  current: CatalogEntry,
+  destination: Destination,
+  { lastKnown, values }: DeviceState,
+): string[] {
+  if (!keepsCount(current, destination) || "count" in values) return [];
+  const origin = lastKnown === undefined ? "its start count" : `its total of ${lastKnown.at}`;
+  const reason = `${membership.nameOf(current.node)} did not tell the total of ${current.record.name}`;
+  return [`${reason}, so it continues from ${origin}. Set startCount to the meter's reading`];
+}
+
+/**
+ * The units of a formula's inputs are kept on its node.
+ *
+ * @param forOlderNode its protection, if it goes to a node of release 0.3.0. That could run it before its blocks have arrived
+ */
+function checkMove(name: string, state: DeviceState, forOlderNode: StoredProtection | undefined): void {
+  if (state.problem?.startsWith(UNIT_PROBLEM_PREFIX) === true)
+    throw new MeshError("FAILED_PRECONDITION", `${name} cannot be moved yet. ${state.problem}`, {
+      manual: "guides/formulas",
+    });
+  const { rules = [], trip } = forOlderNode ?? {};
+  if (rules.length === 0 && trip === undefined) return;
+  const message = `${name} is protected, and its new node runs an older version. Upgrade that node first`;
+  throw new MeshError("FAILED_PRECONDITION", message, { manual: "guides/protections" });
+}

@@ -1,0 +1,138 @@
+// The user's node is killed at each step of a move or rename, and the user then repeats the command.
+import {
+  cancelDeviceChange,
+  type Device,
+  getDevice,
+  renameDevice,
+  updateDevice,
+} from "@pi-controller/devices/contract";
+import { contextOf, nodeIdOf } from "@pi-controller/pins/testing";
+import type { CallContext } from "@pi-controller/procedures";
+import { expect, it } from "vitest";
+import type { Home } from "./home.ts";
+import { GONE_MS, homeWithBlockedPump, watchExposure } from "./moves.ts";
+
+type Command = (home: Home, context: CallContext) => Promise<Device>;
+
+const move: Command = (home, context) =>
+  home.mesh
+    .peer(0)
+    .procedures.call(updateDevice, { name: "pump", node: nodeIdOf(2), allowPending: true }, context);
+const rename: Command = (home, context) =>
+  home.mesh
+    .peer(0)
+    .procedures.call(renameDevice, { name: "pump", newName: "well-pump", allowPending: true }, context);
+
+async function homeWithDependents(): Promise<Home> {
+  const home = await homeWithBlockedPump(1);
+  await home.add("air", { kind: "sensor", chip: "ds18b20", serial: "28-0316a279b1ff" }, 1);
+  await home.add(
+    "room",
+    { kind: "thermostat", sensor: "air", heat: "pump", target: 25, minOffSeconds: 0 },
+    1,
+  );
+  await home.add("load", { kind: "sensor", formula: "pump * 800" }, 2);
+  return home;
+}
+
+/** A step is a signature, or a request to another node. @returns false if the command has ended before that step */
+async function killAtStep(home: Home, command: Command, step: number): Promise<boolean> {
+  const reached = Promise.withResolvers<boolean>();
+  let steps = 0;
+  async function unlessKilled(proof: string): Promise<string> {
+    if (steps++ < step) return proof;
+    reached.resolve(true);
+    return new Promise(() => {});
+  }
+  const context = contextOf("ada", {
+    evidence: () => unlessKilled("proof-of-ada"),
+    signIntent: (digest) => unlessKilled(`ada/${digest}`),
+  });
+  if (!(await home.finish(Promise.race([reached.promise, command(home, context).then(() => false)]))))
+    return false;
+  await home.crash();
+  await home.mesh.connectAll();
+  await home.run(GONE_MS);
+  return true;
+}
+
+async function runsOnceUnblocked(home: Home, name: string): Promise<unknown> {
+  await home.set("dry", "off");
+  await home.run(GONE_MS);
+  const { node, state } = await home.call(getDevice, { name });
+  return { node, protection: state.protection, load: (await home.state("load")).values };
+}
+
+it.each([
+  ["move", move, "pump", 2, "pictl devices update pump --node"],
+  ["rename", rename, "well-pump", 1, "pictl devices rename pump well-pump"],
+])(
+  "repeating a %s finishes it, at whichever step it was interrupted",
+  async (_what, command, name, node, remedy) => {
+    let step = 1;
+    for (; ; step++) {
+      const home = await homeWithDependents();
+      const lapses = [watchExposure(home, 1), watchExposure(home, 2)];
+      if (!(await killAtStep(home, command, step))) break;
+      const isListed = (await home.problems()).some((problem) => problem.remedy?.includes(remedy));
+      const last = await home.rule("water");
+      const isDone = last.runsOn === nodeIdOf(node) && last.keep?.[0]?.device === name;
+      const { warnings } = await home.finish(command(home, contextOf()));
+      expect([isListed, warnings, lapses.flat()], `step ${step}`).toEqual([!isDone, undefined, []]);
+      expect(await runsOnceUnblocked(home, name), `step ${step}`).toEqual({
+        node: nodeIdOf(node),
+        protection: { rules: ["dry-run"], blocks: [] },
+        load: { value: 800 },
+      });
+      for (const each of [0, 1, 2]) expect(await home.problems(each), `step ${step}`).toEqual([]);
+    }
+    expect(step).toBeGreaterThan(6);
+  },
+);
+
+it("does not finish a move by deleting a copy that has tripped since", async () => {
+  const home = await homeWithBlockedPump(1);
+  await home.call(updateDevice, { name: "pump", maxOnSeconds: 5, afterMaxOn: "trip" });
+  await killAtStep(home, move, 1);
+  await home.set("dry", "off");
+  await home.run(GONE_MS);
+  await expect(home.finish(move(home, contextOf()))).rejects.toThrow("reset it there first");
+});
+
+it.each([
+  ["move", move, "pump", 2],
+  ["rename", rename, "well-pump", 1],
+])(
+  "repeating a pending %s finishes it, at whichever step it was interrupted",
+  async (_what, command, name, node) => {
+    let step = 0;
+    for (; ; step++) {
+      const home = await homeWithDependents();
+      home.kill(node);
+      await home.run(GONE_MS);
+      if (!(await killAtStep(home, command, step))) break;
+      const { warnings } = await home.finish(command(home, contextOf()));
+      await home.begin(node);
+      const lapses = watchExposure(home, node);
+      await home.mesh.connectAll();
+      await home.run(GONE_MS);
+      expect([warnings, lapses], `step ${step}`).toEqual([undefined, []]);
+      expect(await runsOnceUnblocked(home, name), `step ${step}`).toMatchObject({
+        node: nodeIdOf(node),
+        load: { value: 800 },
+      });
+      expect(await home.problems(), `step ${step}`).toEqual([]);
+    }
+    expect(step).toBeGreaterThan(6);
+  },
+);
+
+it("cancels a pending move that was interrupted before the device had left", async () => {
+  const home = await homeWithBlockedPump(1);
+  home.kill(2);
+  await home.run(GONE_MS);
+  const isTwice = async () => (await home.call(getDevice, { name: "pump" })).duplicates !== undefined;
+  for (let step = 1; !(await isTwice()); step++) expect(await killAtStep(home, move, step)).toBe(true);
+  await home.call(cancelDeviceChange, { name: "pump" });
+  expect([await isTwice(), (await home.state("pump")).status]).toEqual([false, "ok"]);
+});

@@ -1,0 +1,346 @@
+// Devices that are renamed on, or moved to, a node that is down.
+import {
+  cancelDeviceChange,
+  createDevice,
+  deleteDevice,
+  getDevice,
+  listDevices,
+  renameDevice,
+  updateDevice,
+} from "@pi-controller/devices/contract";
+import { nodeIdOf } from "@pi-controller/pins/testing";
+import { createRule, listRules } from "@pi-controller/rules/contract";
+import { NEEDS_PENDING } from "@pi-controller/schema/save-pending";
+import { describe, expect, it } from "vitest";
+import { Home } from "./home.ts";
+import {
+  expectToRunOnceUnblocked,
+  GONE_MS,
+  homeWithBlockedPump,
+  move,
+  pulse,
+  rename,
+  WATER,
+  watchExposure,
+} from "./moves.ts";
+
+const PENDING = { allowPending: true } as const;
+const AIR = { kind: "sensor", chip: "ds18b20", serial: "28-0316a279b1ff" } as const;
+
+/** Brings the node back. @returns the lapses of its pumps, as `watchExposure` records them */
+type Return = () => Promise<string[]>;
+
+async function switchOff(home: Home, node: number): Promise<Return> {
+  home.kill(node);
+  await home.run(GONE_MS);
+  return async () => {
+    const caughtUp = Promise.withResolvers<void>();
+    home.machine(node).bootId = "second";
+    home.caughtUp = caughtUp.promise;
+    await home.begin(node);
+    const lapses = watchExposure(home, node);
+    await home.mesh.connectAll();
+    await home.run(20);
+    caughtUp.resolve();
+    await home.run(GONE_MS);
+    return lapses;
+  };
+}
+
+/** For a home of three nodes. */
+async function cutOff(home: Home, node: number): Promise<Return> {
+  const lapses = watchExposure(home, node);
+  home.mesh.hub.partition([[nodeIdOf(node)], [0, 1, 2].filter((each) => each !== node).map(nodeIdOf)]);
+  await home.run(GONE_MS);
+  return async () => {
+    home.mesh.hub.healAll();
+    await home.mesh.connectAll();
+    await home.run(GONE_MS);
+    return lapses;
+  };
+}
+
+function renameLater(home: Home, name = "pump", newName = "well-pump") {
+  return home.call(renameDevice, { name, newName, ...PENDING });
+}
+
+function moveLater(home: Home, name = "pump") {
+  return home.call(updateDevice, { name, node: nodeIdOf(2), gpio: 22, ...PENDING });
+}
+
+async function expectNothingPending(home: Home): Promise<void> {
+  const { items, unlisted = [] } = await home.call(listDevices, {});
+  const all = [...items, ...unlisted, ...(await home.call(listRules, {})).items];
+  expect([all.flatMap(({ pending }) => pending ?? []), await home.problems()]).toEqual([[], []]);
+}
+
+const OUTAGES = [
+  ["off", switchOff],
+  ["cut off", cutOff],
+] as const;
+
+describe.each(OUTAGES)("a rename on a node that is %s", (_outage, takeDown) => {
+  it("is pending, and then takes effect without a lapse of the block", async () => {
+    const home = await homeWithBlockedPump(1);
+    const bringBack = await takeDown(home, 1);
+    const { pending, warnings } = await renameLater(home);
+    expect([pending?.change, warnings, await home.names()]).toEqual([
+      "rename",
+      undefined,
+      ["dry", "wanted", "well-pump"],
+    ]);
+    expect(await bringBack()).toEqual([]);
+    await expectToRunOnceUnblocked(home, "well-pump");
+    await expectNothingPending(home);
+  });
+
+  it("is cancelled together with its rules and later edits", async () => {
+    const home = await homeWithBlockedPump(1);
+    const bringBack = await takeDown(home, 1);
+    await renameLater(home);
+    await home.call(updateDevice, { name: "well-pump", gpio: 22, ...PENDING });
+    await home.call(cancelDeviceChange, { name: "well-pump" });
+    expect(await bringBack()).toEqual([]);
+    await expectToRunOnceUnblocked(home, "pump");
+    await expectNothingPending(home);
+    expect((await home.call(getDevice, { name: "pump" })).settings.gpio).toBe(17);
+  });
+
+  it("keeps the edits before and after it, and a second rename", async () => {
+    const home = await homeWithBlockedPump(1);
+    const bringBack = await takeDown(home, 1);
+    await home.call(updateDevice, { name: "pump", maxOnSeconds: 600, ...PENDING });
+    await renameLater(home, "pump", "old-pump");
+    await home.call(updateDevice, { name: "old-pump", gpio: 22, room: "Shed", ...PENDING });
+    await renameLater(home, "old-pump");
+    expect(await bringBack()).toEqual([]);
+    await expectToRunOnceUnblocked(home, "well-pump");
+    await expectNothingPending(home);
+    expect((await home.call(getDevice, { name: "well-pump" })).settings).toMatchObject({
+      gpio: 22,
+      maxOnSeconds: 600,
+      room: "Shed",
+    });
+  });
+
+  it("is followed by formulas and thermostats", async () => {
+    const home = await Home.start(3);
+    await home.add("air", AIR, 1);
+    await home.add("heater", { kind: "switch", gpio: 17 }, 1);
+    await home.add("room", { kind: "thermostat", sensor: "air", heat: "heater", target: 25 }, 1);
+    await home.add("half", { kind: "sensor", formula: "air / 2" });
+    const bringBack = await takeDown(home, 1);
+    for (const name of ["air", "room", "heater"]) await renameLater(home, name, `main-${name}`);
+    await bringBack();
+    await home.run(120_000);
+    expect([(await home.state("half")).values, (await home.state("main-heater")).values]).toEqual([
+      { value: 10 },
+      { on: 1 },
+    ]);
+    await expectNothingPending(home);
+  });
+});
+
+describe("a pending rename", () => {
+  it("has to be allowed by the caller", async () => {
+    const home = await homeWithBlockedPump(1);
+    await switchOff(home, 1);
+    await expect(rename(home, "pump", "well-pump")).rejects.toMatchObject({ details: NEEDS_PENDING });
+    expect(await home.names()).toContain("pump");
+  });
+
+  it("does not keep an output from switching on after the restart", async () => {
+    const home = await Home.start(2);
+    await home.add("freezer", { kind: "switch", gpio: 17, afterRestart: "on" }, 1);
+    const bringBack = await switchOff(home, 1);
+    await renameLater(home, "freezer", "chest");
+    await bringBack();
+    expect((await home.state("chest")).values).toEqual({ on: 1 });
+  });
+
+  it.each<[string, (home: Home) => Promise<unknown>]>([
+    [
+      "blocked",
+      (home) =>
+        home.call(createRule, {
+          name: "dry-run",
+          while: { device: "wet", is: "off" },
+          block: ["well-pump"],
+          ...PENDING,
+        }),
+    ],
+    ["deleted", (home) => home.call(deleteDevice, { name: "well-pump", force: true })],
+  ])("does not let an output start that was %s under its new name", async (_what, change) => {
+    const home = await Home.start(2);
+    await home.add("wet", { kind: "switch", virtual: true });
+    await home.add("pump", { kind: "switch", gpio: 17, afterRestart: "on" }, 1);
+    const bringBack = await switchOff(home, 1);
+    await renameLater(home);
+    await change(home);
+    expect(await bringBack()).toEqual([]);
+    await expectNothingPending(home);
+  });
+
+  it("is undone on a node that has applied it unseen", async () => {
+    const home = await homeWithBlockedPump(1);
+    const bringBack = await cutOff(home, 1);
+    await renameLater(home);
+    await home.run(1_000);
+    await home.end(2);
+    await bringBack();
+    expect(await home.names(1)).toContain("well-pump");
+    home.mesh.hub.partition([[nodeIdOf(2)], [nodeIdOf(0), nodeIdOf(1)]]);
+    await home.begin(2);
+    await home.run(GONE_MS);
+    await home.call(cancelDeviceChange, { name: "well-pump" }, { at: 2 });
+    expect(await bringBack()).toEqual([]);
+    await expectToRunOnceUnblocked(home, "pump");
+    await expectNothingPending(home);
+  });
+
+  it("leaves the block in place if its node has given the new name to another device", async () => {
+    const home = await homeWithBlockedPump(1);
+    const bringBack = await cutOff(home, 1);
+    await renameLater(home, "pump", "well");
+    await home.add("well", { kind: "switch", gpio: 22 }, 1);
+    expect(await bringBack()).toEqual([]);
+    expect((await home.call(getDevice, { name: "pump" })).pending).toMatchObject({
+      change: "rename",
+      state: "failed",
+    });
+    await home.call(deleteDevice, { name: "well" });
+    await home.run(GONE_MS);
+    await expectToRunOnceUnblocked(home, "well");
+  });
+
+  it("keeps the old name taken on its node", async () => {
+    const home = await homeWithBlockedPump(1);
+    await home.add("fountain", { kind: "switch", gpio: 18 }, 1);
+    await switchOff(home, 1);
+    await renameLater(home);
+    await expect(renameLater(home, "fountain", "pump")).rejects.toThrow("still has a device called pump");
+    await expect(
+      home.call(createDevice, { name: "pump", node: nodeIdOf(1), kind: "number", ...PENDING }),
+    ).rejects.toThrow("still has a device called pump");
+  });
+});
+
+describe.each(OUTAGES)("a move to a node that is %s", (_outage, takeDown) => {
+  it("is pending, and then takes effect without a lapse of the block", async () => {
+    const home = await homeWithBlockedPump(1);
+    const lapses = watchExposure(home, 1);
+    const bringBack = await takeDown(home, 2);
+    const { node, pending, warnings } = await moveLater(home);
+    expect([node, pending?.change, warnings]).toEqual([nodeIdOf(2), "move-in", undefined]);
+    expect([await bringBack(), lapses]).toEqual([[], []]);
+    await expectToRunOnceUnblocked(home, "pump");
+    await expectNothingPending(home);
+  });
+
+  it("returns to its old node and pin when it is cancelled", async () => {
+    const home = await homeWithBlockedPump(1);
+    const lapses = watchExposure(home, 1);
+    const bringBack = await takeDown(home, 2);
+    await moveLater(home);
+    await home.call(cancelDeviceChange, { name: "pump" });
+    expect(lapses).toEqual([]);
+    await expectToRunOnceUnblocked(home, "pump");
+    expect(await bringBack()).toEqual([]);
+    await expectNothingPending(home);
+    expect(await home.call(getDevice, { name: "pump" })).toMatchObject({
+      node: nodeIdOf(1),
+      settings: { gpio: 17 },
+    });
+  });
+
+  it("takes the thermostat along, with that one's block and target", async () => {
+    const home = await Home.start(3);
+    await home.add("air", AIR);
+    await home.add("wet", { kind: "switch", virtual: true });
+    await home.add("pump", { kind: "switch", gpio: 17 });
+    await home.add("room", { kind: "thermostat", sensor: "air", heat: "pump", target: 10, minOffSeconds: 0 });
+    await home.addRule("dry-run", { while: { device: "wet", is: "off" }, block: ["room"] });
+    await home.set("room", 25);
+    const bringBack = await takeDown(home, 2);
+    expect([(await moveLater(home)).warnings, await bringBack()]).toEqual([undefined, []]);
+    await home.set("wet", "on");
+    await home.run(120_000);
+    expect((await home.state("pump")).values).toEqual({ on: 1 });
+  });
+});
+
+describe("a pending move", () => {
+  it("has to be allowed by the caller", async () => {
+    const home = await homeWithBlockedPump(1);
+    await switchOff(home, 2);
+    await expect(move(home, "pump", 2)).rejects.toMatchObject({ details: NEEDS_PENDING });
+    await expectToRunOnceUnblocked(home, "pump");
+  });
+
+  it.each([
+    ["goes ahead", 2],
+    ["is cancelled", 1],
+  ])("from a node that is off too %s", async (_outcome, node) => {
+    const home = await homeWithBlockedPump(1);
+    const returns = [await switchOff(home, 2), await switchOff(home, 1)];
+    await moveLater(home);
+    if (node === 1) await home.call(cancelDeviceChange, { name: "pump" });
+    for (const bringBack of returns) expect(await bringBack()).toEqual([]);
+    await expectToRunOnceUnblocked(home, "pump");
+    await expectNothingPending(home);
+    expect((await home.call(getDevice, { name: "pump" })).node).toBe(nodeIdOf(node));
+  });
+
+  it("is refused for the input of a block that would end without it", async () => {
+    const home = await homeWithBlockedPump(1);
+    await home.add("float", { kind: "contact", gpio: 5 });
+    await home.addRule("full", {
+      while: { device: "float", is: "open" },
+      block: ["pump"],
+      whileUnknown: "allow",
+    });
+    await switchOff(home, 2);
+    await expect(moveLater(home, "float")).rejects.toThrow("would stop blocking");
+  });
+
+  it("can be cancelled after the new node has refused it", async () => {
+    const home = await homeWithBlockedPump(1);
+    const bringBack = await cutOff(home, 2);
+    await moveLater(home);
+    await home.add("lamp", { kind: "switch", gpio: 22 }, 2);
+    await bringBack();
+    expect((await home.call(listDevices, {})).unlisted).toMatchObject([
+      { pending: { change: "move-in", state: "failed" } },
+    ]);
+    await home.call(cancelDeviceChange, { name: "pump" });
+    await expectToRunOnceUnblocked(home, "pump");
+    await expectNothingPending(home);
+  });
+
+  describe.each<[string, (home: Home, name: string) => Promise<unknown>]>([
+    ["an edit", (home, name) => home.call(updateDevice, { name, gpio: 23, ...PENDING })],
+    ["its cancellation", (home, name) => home.call(cancelDeviceChange, { name })],
+    ["a move to a third node", (home, name) => move(home, name, 0)],
+  ])("that is followed by %s", (_what, change) => {
+    async function stateAfterwards(home: Home, name: string) {
+      const bringBack = await switchOff(home, 2);
+      await moveLater(home, name);
+      await change(home, name);
+      await bringBack();
+      return home.state(name);
+    }
+
+    it("keeps a meter's total", async () => {
+      const home = await Home.start(3);
+      await home.add("water", WATER, 1);
+      await pulse(home, 1, 3);
+      expect((await stateAfterwards(home, "water")).values["count"]).toBe(6);
+    });
+
+    it("keeps a paused output off", async () => {
+      const home = await homeWithBlockedPump(1);
+      await home.set("pump", "off", 3_600);
+      expect((await stateAfterwards(home, "pump")).protection?.trip?.cause).toBe("kept-off");
+    });
+  });
+});

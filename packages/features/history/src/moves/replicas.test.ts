@@ -67,7 +67,7 @@ async function startHouse() {
       name: "meter",
       node: mesh.node(name).id,
       since: new Date(MIDNIGHT_MS - 2 * DAY_MS).toISOString(),
-      step: "1h",
+      step: "1h" as const,
     };
     const { channels } = await mesh.call(getDeviceHistory, query, { at: name });
     return channels.flatMap((channel) => mainValues(channel).filter(Boolean));

@@ -16,6 +16,7 @@ import {
   ruleSignaturesFeature,
   rulesFeature,
 } from "@pi-controller/rules";
+import { createRule, updateRule } from "@pi-controller/rules/contract";
 import { sensorsFeature } from "@pi-controller/sensors";
 import { type ViewsFeature, viewsFeature } from "@pi-controller/views";
 import { type ContextFactory, endGrants, type Member } from "../member/feature-context.ts";
@@ -85,6 +86,7 @@ export function createHomeFeatures(
     },
     renameIn: nameReferences(member, devicesContext, views),
     endGrants: (name) => endGrantsOf("devices", name),
+    batches: { auditedCalls: member.gateway.callsFor("batch"), createRule, updateRule },
     reportUrls: {
       signer: devicesContext.signer,
       apiUrls: () => member.expectedApiUrls(),

@@ -8,8 +8,10 @@ import {
   UsageError,
 } from "@pi-controller/cli-kit";
 import { channelsInMesh } from "../input/device-values.ts";
+import { batchSender } from "./batches.ts";
 import { removedBlocksText } from "./blocks.ts";
 import { affectedRuleLines, brokenRulesText } from "./broken-rules.ts";
+import { carryOut } from "./carry-out.ts";
 import { checkPlan } from "./check.ts";
 import { bootWarningsText } from "./check-pins.ts";
 import { checkRights, endedGrantsText } from "./check-rights.ts";
@@ -22,7 +24,7 @@ import { Problems } from "./problems.ts";
 import { readHome } from "./read-home.ts";
 import { ruleWarningsText } from "./rule-warnings.ts";
 import { rules, sections } from "./sections.ts";
-import { carryOut, count, stepsOf } from "./steps.ts";
+import { count, stepsOf } from "./steps.ts";
 import { suspendedJobsText } from "./suspended-jobs.ts";
 import { type ListAlertChannels, unsentAlertsText } from "./unsent-alerts.ts";
 
@@ -98,7 +100,7 @@ export async function applyHome(
       return exitCodes.failed;
     }
   }
-  await carryOut(steps);
+  await carryOut(steps, batchSender(caller, rights));
   terminal.note(`Made ${count(steps.length, "change")}.\n`);
   return reportFaults(caller, plan, terminal);
 }

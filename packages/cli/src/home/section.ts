@@ -1,8 +1,15 @@
 import type { Caller, Environment } from "@pi-controller/cli-kit";
+import type { BatchedSave } from "@pi-controller/devices/contract";
 import type * as z from "zod";
 
 export interface Item {
   readonly name: string;
+}
+
+export interface Batchable {
+  /** Consecutive saves of the same group may run in any order. */
+  readonly group: "blocks" | "devices" | "rules";
+  readonly save: BatchedSave;
 }
 
 export interface Section<Spec extends Item = Item> {
@@ -27,5 +34,7 @@ export interface Section<Spec extends Item = Item> {
   unfinished?(mesh: Caller): Promise<readonly string[]>;
   /** @param before undefined for a new item @param environment its variables have the values of secrets */
   save(mesh: Caller, spec: Spec, before: Spec | undefined, environment: Environment): Promise<unknown>;
+  /** The call that `save` makes, for a batch. Undefined if the item must be saved alone, in its place in the order. */
+  batchable?(spec: Spec, before: Spec | undefined): Batchable | undefined;
   remove(mesh: Caller, name: string, environment: Environment): Promise<unknown>;
 }

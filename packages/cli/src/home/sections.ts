@@ -65,6 +65,17 @@ export const devices: Section<NewDevice> = {
         ? mesh.call(createDevice, { ...spec, ...field })
         : mesh.call(updateDevice, { ...spec, ...field, replace: true }),
     ),
+  batchable(spec, before) {
+    const isMoved = before !== undefined && before.node !== spec.node;
+    if (isMoved || involvesOthers(spec) || (before !== undefined && involvesOthers(before))) return undefined;
+    return {
+      group: "devices",
+      save:
+        before === undefined
+          ? { procedure: "devices.create", input: spec }
+          : { procedure: "devices.update", input: { ...spec, replace: true } },
+    };
+  },
   remove: (mesh, name) =>
     mesh.call(deleteDevice, { name }).catch((error: unknown) => {
       const needsForce =
@@ -73,6 +84,11 @@ export const devices: Section<NewDevice> = {
       return mesh.call(deleteDevice, { name, force: true });
     }),
 };
+
+/** Whether a device refers to other devices, or has a job that runs its command. */
+function involvesOthers({ formula, interlock, sensor, source }: DeviceSettings): boolean {
+  return (formula ?? interlock ?? sensor) !== undefined || source === "command";
+}
 
 /** 0.1.0 stored units as they were typed. Another spelling of the same unit is not a change. */
 function withStandardUnits(settings: DeviceSettings): DeviceSettings {
@@ -114,6 +130,14 @@ export const rules: Section<RuleSpec> = {
       .map(({ name }) => name),
   save: (mesh, spec, before) =>
     savePending((field) => mesh.call(before === undefined ? createRule : updateRule, { ...spec, ...field })),
+  batchable(spec, before) {
+    // Sequences and thermostats define devices, which later rules may refer to.
+    if ([spec, before].some((rule) => (rule?.kind ?? rule?.thermostat) !== undefined)) return undefined;
+    return {
+      group: spec.block === undefined ? "rules" : "blocks",
+      save: { procedure: before === undefined ? "rules.create" : "rules.update", input: spec },
+    };
+  },
   remove: (mesh, name) => savePending((field) => mesh.call(deleteRule, { name, ...field })),
 };
 

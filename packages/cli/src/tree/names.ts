@@ -106,6 +106,7 @@ export const clusterVariants: Readonly<Record<string, string>> = {
 /** Declared commands that only mirror a route for the page or for another command. They work, but nothing lists them. */
 export const hidden: readonly string[] = [
   "deployments list",
+  "devices save-batch",
   "installation get",
   "inventory get",
   "jobs follow",

@@ -178,6 +178,7 @@ export const renameDevice: RouteOf<typeof contracts.devices.renameDevice> = {"na
 export const reportValues: RouteOf<typeof contracts.devices.reportValues> = {"name":"devices.report","http":{"method":"POST","path":"/api/v1/devices/{name}/readings"}};
 export const resetDevice: RouteOf<typeof contracts.devices.resetDevice> = {"name":"devices.reset","http":{"method":"POST","path":"/api/v1/devices/{name}/reset"}};
 export const revokeReportUrl: RouteOf<typeof contracts.devices.revokeReportUrl> = {"name":"devices.revoke-url","http":{"method":"DELETE","path":"/api/v1/devices/{name}/report-url"}};
+export const saveBatch: RouteOf<typeof contracts.devices.saveBatch> = {"name":"devices.save-batch","http":{"method":"POST","path":"/api/v1/save-batches"}};
 export const setDevice: RouteOf<typeof contracts.devices.setDevice> = {"name":"devices.set","http":{"method":"POST","path":"/api/v1/devices/{name}/state"}};
 export const updateDevice: RouteOf<typeof contracts.devices.updateDevice> = {"name":"devices.update","http":{"method":"PUT","path":"/api/v1/devices/{name}","basic":{}}};
 export const watchDevices: RouteOf<typeof contracts.devices.watchDevices> = {"name":"devices.watch","http":{"method":"GET","path":"/api/v1/device-changes","optIn":[{"kinds":"latest"},{"kinds":"all"}]}};

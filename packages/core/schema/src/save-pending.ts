@@ -6,6 +6,15 @@ const FIELD = "allowPending";
 /** The details of a refusal that has changed nothing, and that `allowPending` would avoid. */
 export const NEEDS_PENDING = { fields: [{ field: FIELD, message: "is required while a node is down" }] };
 
+/** Whether an error has the details `NEEDS_PENDING`. */
+export function needsPending(error: unknown): boolean {
+  return (
+    error instanceof MeshError &&
+    error.code === "UNAVAILABLE" &&
+    error.details.fields?.some(({ field }) => field === FIELD) === true
+  );
+}
+
 /** Saves or deletes something even if one of its nodes is down. It sends the field only when asked to, because release 0.3.0 refuses it. */
 export async function savePending<Result>(
   save: (field: { readonly allowPending?: true }) => Promise<Result>,
@@ -13,11 +22,7 @@ export async function savePending<Result>(
   try {
     return await save({});
   } catch (error) {
-    const isAsked =
-      error instanceof MeshError &&
-      error.code === "UNAVAILABLE" &&
-      error.details.fields?.some(({ field }) => field === FIELD) === true;
-    if (!isAsked) throw error;
+    if (!needsPending(error)) throw error;
     return save({ [FIELD]: true });
   }
 }

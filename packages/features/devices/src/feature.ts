@@ -17,7 +17,7 @@ import type { BootLevels } from "./local/boot-levels.ts";
 import type { LocalDevices, LocalDevicesComponents } from "./local/local-devices.ts";
 import type { DevicesContext, DevicesPorts } from "./ports.ts";
 import { deviceProblems, type Startup } from "./problems/source.ts";
-import { discoveryProcedure, ownerProcedures, publicProcedures } from "./procedures.ts";
+import { batchProcedures, discoveryProcedure, ownerProcedures, publicProcedures } from "./procedures.ts";
 import { devicesCollection, type FormerPlace, valuesCollection } from "./records.ts";
 import type { SeenStates } from "./remote/last-known.ts";
 import type { RemoteStates } from "./remote/remote-states.ts";
@@ -71,7 +71,13 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
     formerPlaces: formerPlacesOf(local),
     isLeaving: (name) => changes.isLeaving(name),
     acceptKeyedReport: urls.accept,
-    procedures: [...publicProcedures(api), ...ownerProcedures(local, urls), ...urls.procedures, discover],
+    procedures: [
+      ...publicProcedures(api),
+      ...ownerProcedures(local, urls),
+      ...urls.procedures,
+      ...batchProcedures(context, ports.batches),
+      discover,
+    ],
     signedRecords: [
       deletions,
       { kind: "device-change", list: async () => (await changes.ifUsed())?.signedRecords() ?? [] },

@@ -18,7 +18,13 @@ import type {
   ReservationRecord,
   ReservationRequest,
 } from "@pi-controller/hardware/schemas";
-import type { CallContext, CallOrigin, Feed } from "@pi-controller/procedures";
+import type {
+  CallContext,
+  CallOrigin,
+  Feed,
+  ProcedureDefinition,
+  Procedures,
+} from "@pi-controller/procedures";
 import type { NodeClock, Unsubscribe } from "@pi-controller/runtime";
 import type { Access, ErrorCode, NodeId } from "@pi-controller/schema";
 import type { manifest } from "./manifest.ts";
@@ -189,6 +195,15 @@ export interface DevicesPorts {
   readonly ruleUses: () => readonly DeviceUse[];
   /** Takes a deleted device's name out of all roles and token scopes. */
   readonly endGrants?: (name: string) => Promise<void>;
+  /** Without it, the node takes no batches. */
+  readonly batches?: BatchPorts;
+}
+
+export interface BatchPorts {
+  /** Authorizes and audits each call like a request of its own. */
+  readonly auditedCalls: Pick<Procedures, "call">;
+  readonly createRule: ProcedureDefinition;
+  readonly updateRule: ProcedureDefinition;
 }
 
 export interface DevicesContext

@@ -15,6 +15,7 @@ import {
   setAtOwner,
   updateAtOwner,
 } from "./owner-procedures.ts";
+import type { BatchPorts, DevicesContext } from "./ports.ts";
 import type { ReportUrls } from "./report-urls.ts";
 
 export function discoveryProcedure(components: SurveyComponents): Implementation {
@@ -23,6 +24,19 @@ export function discoveryProcedure(components: SurveyComponents): Implementation
     const { discover } = await import("./mqtt/discovery/survey.ts");
     return { items: await discover(components) };
   });
+}
+
+export function batchProcedures(
+  { logger }: Pick<DevicesContext, "logger">,
+  ports: BatchPorts | undefined,
+): Implementation[] {
+  if (ports === undefined) return [];
+  return [
+    implement(contract.saveBatch, async ({ saves }, call) => {
+      const { runBatch } = await import("./batch.ts");
+      return { results: await runBatch({ ...ports, logger }, saves, call) };
+    }),
+  ];
 }
 
 export function publicProcedures(api: LazyService<DevicesApi>): Implementation[] {

@@ -1,6 +1,6 @@
 import type { Mesh, Terminal } from "@pi-controller/cli-kit";
 import { testTerminal } from "@pi-controller/cli-kit/testing";
-import { deviceSettingsSchema } from "@pi-controller/devices/contract";
+import { type BatchedSave, deviceSettingsSchema, saveBatch } from "@pi-controller/devices/contract";
 import { type JobRequest, jobWithTimeZone } from "@pi-controller/jobs/contract";
 import { type RuleRequest, ruleWithTimeZone } from "@pi-controller/rules/contract";
 import { MeshError, type NodeView, type Rule, readLocation } from "@pi-controller/schema";
@@ -30,6 +30,8 @@ export function createMesh(rights?: readonly Rule[]) {
     views: new Map<string, Stored>(),
   };
   const writes: string[] = [];
+  /** The names in each batch. */
+  const batches: string[][] = [];
   let timeZone: unknown;
   let location: unknown = null;
   const views = {
@@ -51,6 +53,7 @@ export function createMesh(rights?: readonly Rule[]) {
     }),
   };
   async function call({ name: procedure }: { name: string }, input: Stored): Promise<unknown> {
+    if (procedure === saveBatch.name) return runBatch(saveBatch.input.parse(input).saves);
     if (procedure === "location.set") location = readLocation(String(input["location"]));
     if (procedure.startsWith("location.")) return { location };
     if (procedure === "time-zone.set") {
@@ -73,6 +76,17 @@ export function createMesh(rights?: readonly Rule[]) {
     writes.push(`${procedure} ${name}`);
     if (verb === "delete") return items.delete(name);
     return items.set(name, verb === "pause" ? { ...items.get(name), name, paused: true } : input);
+  }
+  async function runBatch(saves: readonly BatchedSave[]): Promise<unknown> {
+    batches.push(saves.map(({ input }) => String(input["name"])));
+    const results = saves.map(({ input, procedure }) =>
+      // Through `mesh`, so that a test which replaces `call` also sees the saves of a batch.
+      (mesh.call as typeof call)({ name: procedure }, input as Stored).then(
+        () => ({}),
+        ({ code, details, message }: MeshError) => ({ error: { code, detail: message, ...details } }),
+      ),
+    );
+    return { results: await Promise.all(results) };
   }
   const names = {
     labels: async () => new Map(nodes.map(({ id, name }) => [id, name])),
@@ -97,6 +111,7 @@ export function createMesh(rights?: readonly Rule[]) {
   ) {
     const { printed, terminal } = testTerminal(answers);
     writes.length = 0;
+    batches.length = 0;
     await applyHome(
       { env, mesh, terminal },
       { name: "home.yaml", text },
@@ -104,5 +119,5 @@ export function createMesh(rights?: readonly Rule[]) {
     );
     return printed.join("");
   }
-  return { apply, mesh, stored, writes };
+  return { apply, batches, mesh, stored, writes };
 }

@@ -27,6 +27,7 @@ import {
   reportValues,
   resetDevice,
   revokeReportUrl,
+  saveBatch,
   setDevice,
   updateDevice,
   watchDevices,
@@ -122,6 +123,13 @@ export const cli: FeatureCli = {
       example: "pump garden-pump",
       negatedFlags: NOT_PENDING,
       call: (client, input) => savePending((field) => client.call(renameDevice, { ...field, ...input })),
+    }),
+    command(saveBatch, {
+      example: "devices.update,input=name=pump",
+      problems: ({ results }) =>
+        results.flatMap(({ error }, index) =>
+          error === undefined ? [] : [`Save ${index + 1}: ${error.detail}`],
+        ),
     }),
     command(cancelDeviceChange, { example: "pump" }),
     command(getDevice, {

@@ -19,6 +19,7 @@ import { deviceSettingsSchema, durationSecondsSchema, MAX_LIFT_SECONDS, REPORT_R
 import { basicScheduleSchema } from "./thermostat.ts";
 
 export { commandsOf } from "@pi-controller/device-model";
+export * from "./batch.ts";
 export * from "./cover.ts";
 export * from "./kind-advice.ts";
 export * from "./pending.ts";

@@ -14,6 +14,7 @@ import { updatedSettings } from "../settings-update.ts";
 import { stateWithTotal } from "./carried-total.ts";
 import { checkInterlock } from "./check-interlock.ts";
 import { checkNewDevice, freeTopicName } from "./check-new-device.ts";
+import { type Admitted, CreationGroup, catalogWith, type Listing } from "./creation-group.ts";
 import type { Definitions } from "./definitions.ts";
 import { editOf, needsNewAuthor, setsCount, withStoredUnits } from "./edit.ts";
 import type { EditorComponents, RunningDevices } from "./editor-components.ts";
@@ -48,11 +49,13 @@ interface Removal extends Change {
   readonly isFromOlderNode?: boolean;
 }
 
-/** Adds, changes and deletes this node's devices, one at a time. Commands never wait for that. */
+/** Adds, changes and deletes this node's devices, in order. Commands never wait for that. */
 export class DeviceEditor {
   readonly #components: EditorComponents;
   readonly #definitions: Definitions;
   readonly #running: RunningDevices;
+  /** Unset once another change is queued behind the group, because later devices must not overtake that change. */
+  #lastGroup: CreationGroup | undefined;
 
   constructor(components: EditorComponents, running: RunningDevices) {
     this.#components = components;
@@ -61,50 +64,13 @@ export class DeviceEditor {
   }
 
   /** Whatever it does after a restart, a new output is off, or on MQTT as it was found. @throws MeshError as `devices.create` */
-  create(
-    name: string,
-    settings: DeviceSettings,
-    { arrival, beginChange, by, movedFrom, original, requester, values }: Creation,
-  ): Promise<OwnedDevice> {
-    return this.#change(async () => {
-      beginChange?.();
-      // An old card lists the devices that it lacks, and creating one replaces it.
-      const missing = this.#definitions.missing.find((each) => each.name === name);
-      if (missing !== undefined) this.#demand(requester, { before: this.#placed(missing) });
-      this.#demand(requester, { after: { name, node: this.#components.network.self, settings } });
-      checkNewDevice(this.#components, name, { others: this.#definitions.records, movedFrom });
-      const { formerPlaces, id = this.#components.newId() } = arrival ?? {};
-      if (this.#definitions.records.some((other) => other.id === id))
-        throw new MeshError(
-          "ALREADY_EXISTS",
-          `This node still has ${name} under another name. Delete that first`,
-        );
-      const topicName = original?.topicName ?? freeTopicName(this.#components, name);
-      const record: DeviceRecord = {
-        id,
-        name,
-        revision: 1,
-        ...(topicName !== undefined && { topicName }),
-        ...(formerPlaces && { formerPlaces }),
-        ...(isOutput(settings.kind) &&
-          this.#tripsByDefault(name, { movedFrom, original }) && { tripsByDefault: true }),
-        ...authorship(settings, requester?.userId),
-        ...(await this.#plan(name, settings)),
-      };
-      this.#components.protections.checkNameIsUnblocked(record);
-      await this.#checkWiring(record, movedFrom);
-      await this.#definitions.ensureFile();
-      try {
-        await this.#components.reservations.holdAll(name, record);
-        await this.#add(record, original, { isMoved: movedFrom !== undefined });
-      } catch (error) {
-        await this.releaseUnused();
-        throw error;
-      }
-      await this.#startNew(record, values, arrival);
-      await this.#announce("created", record, by);
-      return this.#running.owned(record);
-    });
+  async create(name: string, settings: DeviceSettings, creation: Creation): Promise<OwnedDevice> {
+    // A formula or thermostat can refer only to devices that are stored.
+    const hasInputs = (settings.formula ?? settings.sensor) !== undefined;
+    const group = this.#lastGroup?.isOpen === true && !hasInputs ? this.#lastGroup : this.#newGroup();
+    const created = group.add((earlier) => this.#admit({ ...creation, name, settings }, earlier));
+    this.#lastGroup = group;
+    return this.#running.owned(await created);
   }
 
   /** An output keeps its state unless its wiring or interlock changes. @throws MeshError as `devices.update` */
@@ -230,12 +196,14 @@ export class DeviceEditor {
     return this.#change(() => this.#listAsMissing(list()));
   }
 
-  /** Never rejects: what is left over is released by the next change or start. */
-  async releaseUnused(): Promise<void> {
-    await this.#components.reservations.releaseOthers(this.#definitions.records).catch((error: unknown) => {
-      if (!this.#components.shutdown.aborted)
-        this.#components.logger.warn({ error }, "Could not release a device's pin");
-    });
+  /** Never rejects: what is left over is released by the next change or start. @param admitted new devices that keep their pins too */
+  async releaseUnused(admitted: readonly DeviceRecord[] = []): Promise<void> {
+    await this.#components.reservations
+      .releaseOthers([...this.#definitions.records, ...admitted])
+      .catch((error: unknown) => {
+        if (!this.#components.shutdown.aborted)
+          this.#components.logger.warn({ error }, "Could not release a device's pin");
+      });
   }
 
   /** Taking a device's pin has the effects of deleting the device, and of operating it. */
@@ -255,8 +223,16 @@ export class DeviceEditor {
     );
   }
 
-  #demand(requester: Requester | undefined, edit: DeviceEdit): void {
-    if (requester !== undefined) demandEffects(this.#components, requester, edit);
+  #demand(requester: Requester | undefined, edit: DeviceEdit, admitted: readonly DeviceRecord[] = []): void {
+    if (requester !== undefined) demandEffects(this.#componentsWith(admitted), requester, edit);
+  }
+
+  /** @param admitted new devices that are not stored yet, but count in all checks */
+  #componentsWith(
+    admitted: readonly DeviceRecord[],
+  ): Omit<EditorComponents, "catalog"> & { readonly catalog: Listing } {
+    const { catalog, network } = this.#components;
+    return { ...this.#components, catalog: catalogWith(catalog, network.self, admitted) };
   }
 
   #placed(record: DeviceRecord): PlacedDevice {
@@ -267,6 +243,7 @@ export class DeviceEditor {
   }
 
   #change<T>(work: () => Promise<T>): Promise<T> {
+    this.#lastGroup = undefined;
     return this.#components.changes.run(() => {
       this.#components.shutdown.throwIfAborted();
       return work().finally(() => void this.#components.bootLevels.update());
@@ -280,20 +257,81 @@ export class DeviceEditor {
     return source === undefined || source.tripsByDefault === true;
   }
 
-  /** An inherited protection is in the same write, so that a crash cannot separate the device from it. */
-  async #add(
-    record: DeviceRecord,
-    original: Original | undefined,
-    options: { readonly isMoved: boolean },
-  ): Promise<void> {
-    const protection = original?.protection;
-    const { missing, protections, records } = this.#definitions;
-    await this.#definitions.save(
-      [...records, record],
-      missing,
-      protection && new Map(protections).set(record.id, protection),
-    );
-    if (protection !== undefined) this.#components.protections.inherit(record, protection, options);
+  #newGroup(): CreationGroup {
+    return new CreationGroup({
+      enqueue: (work) => this.#change(work),
+      store: (devices) => this.#store(devices),
+      publish: () => this.#components.publisher.publish(),
+    });
+  }
+
+  /** Checks a new device, and reserves its pins. @param earlier the devices of its group that were admitted before */
+  async #admit(
+    request: Creation & Pick<DeviceRecord, "name" | "settings">,
+    earlier: readonly DeviceRecord[],
+  ): Promise<Admitted> {
+    const { arrival, beginChange, by, movedFrom, name, original, requester, settings, values } = request;
+    this.#components.shutdown.throwIfAborted();
+    beginChange?.();
+    const others = [...this.#definitions.records, ...earlier];
+    const components = this.#componentsWith(earlier);
+    // An old card lists the devices that it lacks, and creating one replaces it.
+    const missing = this.#definitions.missing.find((each) => each.name === name);
+    if (missing !== undefined) this.#demand(requester, { before: this.#placed(missing) });
+    this.#demand(requester, { after: { name, node: this.#components.network.self, settings } }, earlier);
+    checkNewDevice(components, name, { others, movedFrom });
+    const { formerPlaces, id = this.#components.newId() } = arrival ?? {};
+    if (others.some((other) => other.id === id))
+      throw new MeshError(
+        "ALREADY_EXISTS",
+        `This node still has ${name} under another name. Delete that first`,
+      );
+    const topicName = original?.topicName ?? freeTopicName(components, name);
+    const record: DeviceRecord = {
+      id,
+      name,
+      revision: 1,
+      ...(topicName !== undefined && { topicName }),
+      ...(formerPlaces && { formerPlaces }),
+      ...(isOutput(settings.kind) &&
+        this.#tripsByDefault(name, { movedFrom, original }) && { tripsByDefault: true }),
+      ...authorship(settings, requester?.userId),
+      ...(await this.#plan(name, settings)),
+    };
+    this.#components.protections.checkNameIsUnblocked(record);
+    await this.#checkWiring(record, movedFrom, earlier);
+    if (earlier.length === 0) await this.#definitions.ensureFile();
+    try {
+      await this.#components.reservations.holdAll(name, record);
+    } catch (error) {
+      await this.releaseUnused(earlier);
+      throw error;
+    }
+    const start = async (): Promise<void> => {
+      await this.#startNew(record, values, arrival);
+      this.#components.deviceEvents.configured("created", record, by);
+    };
+    return { record, protection: original?.protection, isMoved: movedFrom !== undefined, start };
+  }
+
+  /** An inherited protection is in the same write, so that a crash cannot separate a device from it. */
+  async #store(devices: readonly Admitted[]): Promise<void> {
+    const { missing, records } = this.#definitions;
+    const protections = new Map(this.#definitions.protections);
+    for (const { protection, record } of devices)
+      if (protection !== undefined) protections.set(record.id, protection);
+    try {
+      await this.#definitions.save(
+        [...records, ...devices.map(({ record }) => record)],
+        missing,
+        protections,
+      );
+    } catch (error) {
+      await this.releaseUnused();
+      throw error;
+    }
+    for (const { isMoved, protection, record } of devices)
+      if (protection !== undefined) this.#components.protections.inherit(record, protection, { isMoved });
   }
 
   /** See `Surroundings.formerUnits`. Saving the formula again accepts the new ones. */
@@ -356,16 +394,20 @@ export class DeviceEditor {
     );
   }
 
-  async #checkWiring(record: DeviceRecord, movedFrom?: NodeId): Promise<void> {
-    const others = this.#definitions.records.filter(({ id }) => id !== record.id);
+  async #checkWiring(
+    record: DeviceRecord,
+    movedFrom?: NodeId,
+    admitted: readonly DeviceRecord[] = [],
+  ): Promise<void> {
+    const others = [...this.#definitions.records, ...admitted].filter(({ id }) => id !== record.id);
     checkWiring(record, others);
     if (record.settings.mqtt !== undefined)
-      await (await import("./mqtt/index.ts")).checkAddress(this.#components, record);
+      await (await import("./mqtt/index.ts")).checkAddress(this.#componentsWith(admitted), record);
     checkInterlock(this.#components, record, { others, movedFrom });
     await this.#components.reservations.checkDataPin(record.name, record);
   }
 
-  async #announce(what: "created" | "updated" | "deleted", record: DeviceRecord, by: string): Promise<void> {
+  async #announce(what: "updated" | "deleted", record: DeviceRecord, by: string): Promise<void> {
     this.#components.deviceEvents.configured(what, record, by);
     await this.#components.publisher.publish();
   }

@@ -16,6 +16,9 @@ import type { Span } from "../store/history-store.ts";
 import { HOURS } from "../store/layout.ts";
 import type { SavedChannel, SavedSeries } from "./saved.ts";
 
+/** A bucket that covers more stands for a whole day. The margin allows for a clock that was corrected. */
+const LONGEST_HOUR_SECONDS = 3_900;
+
 export interface KeptDays extends Span {
   /** The first date, in days since 1970. */
   readonly firstDay: number;
@@ -98,24 +101,35 @@ export async function fillDays(
 }
 
 /**
- * Removes the points that `fillDays` has stored for days whose hours have now arrived. Those days would otherwise count twice.
+ * Makes way for another node's hours. A day would count twice if it had both its hours and the single point of `fillDays`. So this
+ * erases the stored points whose days have arrived, and then leaves out the arriving points whose days are stored.
  *
- * @param beforeMs only the days that had ended by this Unix time are cleared
+ * @returns the hours to store
  */
-export async function clearDays(
+export async function withoutDoubledDays(
   history: LocalHistory,
   arrived: ReadonlyMap<Column, Buckets>,
-  beforeMs: number,
+  nowMs: number,
   timeZone: string | undefined,
-): Promise<void> {
-  const span = keptDays(beforeMs, timeZone);
-  const empty = { min: 0, value: 0, max: 0, seconds: 0 };
-  const cleared = await history.read([...arrived.keys()], span, (column, stored): Buckets => {
-    const days = daysOf(column, arrived.get(column) ?? new Map(), span);
-    const noons = [...days.keys()].map((day) => noonOf(day, timeZone));
-    return new Map(noons.filter((hour) => stored.has(hour)).map((hour) => [hour, empty]));
+): Promise<Map<Column, Buckets>> {
+  const span = keptDays(nowMs, timeZone);
+  const pointsCoveredBy = (column: Column, hours: Buckets, others: Buckets): number[] =>
+    [...daysOf(column, others, span)].flatMap(([day, { seconds }]) => {
+      const noon = noonOf(day, timeZone);
+      const pointSeconds = hours.get(noon)?.seconds ?? 0;
+      return pointSeconds > LONGEST_HOUR_SECONDS && seconds > pointSeconds - LONGEST_HOUR_SECONDS ? noon : [];
+    });
+  const kept = new Map<Column, Buckets>();
+  const erased = await history.read([...arrived.keys()], span, (column, stored): Buckets => {
+    const hours = new Map(arrived.get(column));
+    const replaced = pointsCoveredBy(column, stored, hours);
+    for (const noon of replaced) stored.delete(noon);
+    for (const noon of pointsCoveredBy(column, hours, stored)) hours.delete(noon);
+    kept.set(column, hours);
+    return new Map(replaced.map((noon) => [noon, { min: 0, value: 0, max: 0, seconds: 0 }]));
   });
-  await history.putHours(cleared);
+  await history.putHours(erased);
+  return kept;
 }
 
 /** @returns hours since 1970 */

@@ -86,7 +86,7 @@ async function startHouse() {
   moveTo("shed");
   await mesh.clock.advance(HOUR_MS);
   await eventually(replicaFiles).toHaveLength(1);
-  return { eventually, hoursAt, mesh, moveTo, replicaFiles };
+  return { eventually, hoursAt, isFetched: () => places.length === 0, mesh, moveTo, replicaFiles };
 }
 
 describe("a device that has moved off a dead node", () => {
@@ -104,6 +104,17 @@ describe("a device that has moved off a dead node", () => {
     await eventually(() => hoursAt("hall")).toEqual([24, 24]);
     await mesh.start("shed");
     await eventually(() => hoursAt("hall")).toEqual(Array.from({ length: 48 }, () => 1));
+  });
+
+  it("counts no day twice if it moves back before its hours have followed", async () => {
+    const { eventually, hoursAt, isFetched, mesh, moveTo } = await startHouse();
+    await mesh.stop("shed");
+    moveTo("hall");
+    await eventually(() => hoursAt("hall")).toEqual([24, 24]);
+    moveTo("shed");
+    await mesh.start("shed");
+    await eventually(isFetched).toBe(true);
+    expect(await hoursAt("shed")).toEqual(Array.from({ length: 48 }, () => 1));
   });
 
   it("has its daily values although that node has been dead for days", async () => {

@@ -13,6 +13,8 @@ import { ANSWER_WITHIN_MS, type FormerPlace, type MovesComponents, REPLICA_METHO
 
 /** For each node. It holds the full history of 240 channels. */
 const MAX_CHARACTERS = 2 * 1024 ** 2;
+/** How old the replica of a removed node may get. Its keeper may have been down while the devices moved. */
+const DAYS_AFTER_REMOVAL = 30;
 
 const replicaSchema = z.object({
   /** See `KeptDays.firstDay`. It changes at midnight, when there is another day to fetch. */
@@ -40,7 +42,10 @@ export async function updateReplicas(components: MovesComponents): Promise<void>
   const withDevices = new Set(devices.list().map(({ node }) => node));
   const known = new Set([...withDevices, ...file.all().map(([node]) => node)]);
   await attemptEach([...known], async (node) => {
-    if (!membership.all().includes(node)) return file.update(node, () => undefined);
+    if (!membership.all().includes(node))
+      return file.update(node, (kept) =>
+        kept && firstDay - kept.firstDay <= DAYS_AFTER_REMOVAL ? kept : undefined,
+      );
     if (membership.stateOf(node) !== "alive" || file.get(node)?.firstDay === firstDay) return;
     const isKeptHere = withDevices.has(node) && keepersOf(components, node)[0] === network.self;
     const replica = isKeptHere ? { firstDay, series: await fetchDays(components, node) } : undefined;

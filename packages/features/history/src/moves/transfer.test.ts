@@ -55,7 +55,14 @@ function renameMeter(node: TestNode, untilMs: number): Promise<void> {
   node.history.recorder.define("meter", []);
   const membership = { all: () => ["here"], stateOf: () => "alive", capabilitiesOf: () => undefined };
   const { changes, history } = node;
-  const components = { changes, history, membership, network: { self: "here" }, devices: new Map() };
+  const components = {
+    changes,
+    history,
+    membership,
+    network: { self: "here" },
+    devices: new Map(),
+    timeZone: () => undefined,
+  };
   return fetchAll(
     components as unknown as MovesComponents,
     {

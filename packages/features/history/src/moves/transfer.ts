@@ -5,12 +5,12 @@ import { isGone, lacksCapability, whileAlive } from "@pi-controller/procedures";
 import { attemptEach } from "@pi-controller/runtime";
 import { DAY_MS, HOUR_MS, MeshError, MINUTE_MS } from "@pi-controller/schema";
 import * as z from "zod";
-import { clearDays } from "../backup/days.ts";
+import { withoutDoubledDays } from "../backup/days.ts";
 import { savedChangeSchema } from "../backup/saved.ts";
 import { type Buckets, type Column, decodeBuckets, downsample, encodeBuckets } from "../bucket.ts";
 import { channelInfoSchema, MAX_CHANNELS } from "../contract/index.ts";
 import { DAYS_KEPT } from "../period.ts";
-import type { Measurements, Span } from "../store/history-store.ts";
+import type { Span } from "../store/history-store.ts";
 import { HOURS, MINUTES, type Tier } from "../store/layout.ts";
 import {
   ANSWER_WITHIN_MS,
@@ -63,9 +63,10 @@ export function fetchAll(
     if (!isMember || isGone(membership, node) || lacksCapability(membership, node, "device-changes")) {
       const key = JSON.stringify(place);
       if (!filled.has(key) && (await fillFromReplica(components, device, place))) filled.add(key);
-      if (isMember) return;
+      const mayBeOnDownNode = !filled.has(key) && membership.all().some((each) => isGone(membership, each));
+      if (isMember || mayBeOnDownNode) return;
     } else if (node === network.self) await renameSeries(components, device, place);
-    else await moveSeries(components, device, place);
+    else await store(components, device, await fetchSeries(components, place));
     await formerPlaces.forget(device, place);
   });
 }
@@ -101,28 +102,22 @@ async function readSeries(
   return { channels, changes: (found?.entries ?? []).toReversed() };
 }
 
-async function moveSeries(components: MovesComponents, device: string, place: FormerPlace): Promise<void> {
-  const { history, timeZone } = components;
-  const series = await fetchSeries(components, place);
-  const { hours } = measurementsOf(device, series, requireTime(history));
-  await clearDays(history, hours, place.untilMs, timeZone());
-  await store(components, device, series);
-}
-
-async function store({ changes, history }: MovesComponents, device: string, series: Series): Promise<void> {
-  await history.takeIn(measurementsOf(device, series, requireTime(history)));
-  await changes.takeIn(device, series.changes);
-}
-
-function measurementsOf(device: string, { channels }: Series, nowMs: number): Measurements {
+async function store(
+  { changes, history, timeZone }: MovesComponents,
+  device: string,
+  series: Series,
+): Promise<void> {
+  const nowMs = requireTime(history);
   const byColumn = (tier: Tier, field: "hours" | "minutes") =>
     new Map(
-      channels.map(({ decimals, name, type, unit, ...stored }): [Column, Buckets] => [
+      series.channels.map(({ decimals, name, type, unit, ...stored }): [Column, Buckets] => [
         { series: device, name, type, unit, decimals },
         within(spanOf(tier, nowMs), decodeBuckets(stored[field])),
       ]),
     );
-  return { minutes: byColumn(MINUTES, "minutes"), hours: byColumn(HOURS, "hours") };
+  const hours = await withoutDoubledDays(history, byColumn(HOURS, "hours"), nowMs, timeZone());
+  await history.takeIn({ minutes: byColumn(MINUTES, "minutes"), hours });
+  await changes.takeIn(device, series.changes);
 }
 
 /** The original goes if the copy is whole. Otherwise the next device of the former name would continue this one's history. */

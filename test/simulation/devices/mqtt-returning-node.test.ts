@@ -60,6 +60,15 @@ describe("a returning node whose outputs are all on MQTT", () => {
     expect([wasOn, valve.isOn]).toEqual([false, true]);
   });
 
+  it("closes a valve that it finds open, without waiting for the other nodes", async () => {
+    const { freezer, home, valve } = await unpluggedShed();
+    valve.switch(true);
+    const endWait = await boot(home);
+    expect([valve.isOn, freezer.switchings]).toEqual([false, []]);
+    await endWait();
+    expect(valve.isOn).toBe(true);
+  });
+
   it("leaves a freezer on if it is shut down during the wait", async () => {
     const { freezer, home } = await unpluggedShed();
     await boot(home);

@@ -58,6 +58,11 @@ export function returnsDespiteBlocks(settings: DeviceSettings): boolean {
   return !failsSafe(settings, { isRegulated: false });
 }
 
+/** Whether the owner has asked for the output to come back on after a power cut. */
+export function returnsAfterRestart({ afterRestart }: DeviceSettings): boolean {
+  return afterRestart === "on" || afterRestart === "last";
+}
+
 /** Warnings about a plug that is off although nobody has asked for that. */
 export const LEFT_OFF = {
   upgrade: "It is off, and may have been switched off by the upgrade from 0.3.0",

@@ -1,6 +1,6 @@
 // How an output on MQTT reacts when contact is lost, or the device does something unexpected. These are pure functions.
 import { type DeviceSettings, isHazardousClass } from "../../contract/index.ts";
-import { failsSafe, type OutputUse } from "../../kinds/unattended.ts";
+import { failsSafe, type OutputUse, returnsAfterRestart } from "../../kinds/unattended.ts";
 import type { Traits } from "../../mqtt/dialects/dialect.ts";
 
 /**
@@ -38,11 +38,6 @@ export function responseTo(surprise: Surprise, profile: Profile): Response {
   if (!surprise.isOn && profile.use.needsRest === true) return "interrupt";
   const isAccident = surprise.isOn ? wentOnByAccident : wentOffByAccident;
   return isAccident(surprise, profile) ? "restore" : "follow";
-}
-
-/** Whether the owner has asked for the output to come back on after a power cut. */
-export function returnsAfterRestart({ afterRestart }: DeviceSettings): boolean {
-  return afterRestart === "on" || afterRestart === "last";
 }
 
 function wentOnByAccident({ doubt, wasCommanded }: Surprise, { settings }: Profile): boolean {

@@ -1,15 +1,18 @@
+import type { Timer } from "@pi-controller/runtime";
 import type { DeviceSettings } from "../../contract/index.ts";
 import {
   failsSafe,
   LEFT_OFF,
   type OutputUse,
   reliesOnOffRule,
+  returnsAfterRestart,
   returnsDespiteBlocks,
 } from "../../kinds/unattended.ts";
 import type { DevicesPorts } from "../../ports.ts";
 import type { DeviceRecord } from "../../records.ts";
 import type { DriverComponents, OutputStart } from "../driver.ts";
 import type { DeviceProtection } from "../protection/device-protection.ts";
+import type { HeldPin } from "../reservations.ts";
 import { isOn } from "../signals.ts";
 import type { Facts } from "./decision.ts";
 import type { Intent } from "./intent.ts";
@@ -18,13 +21,16 @@ import type { RemoteSwitch } from "./remote-switch.ts";
 import { keepsOwnState } from "./restart.ts";
 
 interface Components
-  extends Pick<DriverComponents, "machineTime" | "now" | "saved">,
+  extends Pick<DriverComponents, "clock" | "machineTime" | "now" | "saved">,
     Pick<DevicesPorts, "ruleUses"> {
   readonly record: () => DeviceRecord;
   readonly intent: Intent;
   readonly pin: OutputPin;
   readonly protection: Pick<DeviceProtection, "canBeBlocked">;
 }
+
+/** Unless they wait for the mesh. */
+const RULES_START_WITHIN_MS = 2_000;
 
 /** A pin starts off, but a device on MQTT has a state already. Unless something wants another, that state becomes its first command. */
 export class Adoption {
@@ -78,6 +84,21 @@ export class Adoption {
     // An edit must not turn a run that was going to end into a lasting one.
     const mayAdopt = this.#components.record().settings.mqtt !== undefined && this.#use.isTemporary !== true;
     this.#start = mayAdopt && start !== "forced-off" ? start : undefined;
+  }
+
+  /**
+   * No block or time limit acts while the rules wait for the mesh, which can take minutes. So a heater's plug that has come
+   * back on after a power cut is told off meanwhile.
+   *
+   * @returns the timer to cancel once the rules have started
+   */
+  failSafeSoon(held: HeldPin): Timer | undefined {
+    const { clock, record } = this.#components;
+    const { settings } = record();
+    const startsOff = failsSafe(settings, { isRegulated: false }) && !returnsAfterRestart(settings);
+    if (held.remote === undefined || !startsOff) return undefined;
+    // An unconfirmed "off" is repeated, and the first pass reports it.
+    return clock.setTimer(() => void held.makeSafe().catch(() => undefined), RULES_START_WITHIN_MS);
   }
 
   /** Adopts the device's state if the time has come, and tells the device how it is used. */

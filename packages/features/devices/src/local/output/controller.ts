@@ -143,7 +143,9 @@ export class OutputController implements Controller {
       start: async () => {
         await abortable(this.#components.handOver.settled(), signal);
         // Only the rules can tell whether it is blocked, a thermostat controls it, or a time to switch it off was missed.
-        await abortable(this.#components.rulesStarted(), signal);
+        const fallback =
+          start === "restart" && !this.#guard.isAdopted ? this.#adoption.failSafeSoon(held) : undefined;
+        await abortable(this.#components.rulesStarted(), signal).finally(() => fallback?.cancel());
         if (held.remote !== undefined) await abortable(held.remote.firstReport(), signal);
         // Lets virtual switches report first. A rule that reads one may keep the thermostat off.
         if (start === "restart" && this.#intent.thermostat !== undefined)

@@ -119,6 +119,7 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
     relays: gateway.relays,
     metrics: gateway.metrics,
     signedRecords,
+    conflicts: () => signed.backupPolicies.conflicts(),
     services: [...signedRecords, store, gateway.service, backups, ...backupEntries.services, cluster, watch],
   };
 }

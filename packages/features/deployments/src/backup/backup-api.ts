@@ -24,6 +24,7 @@ export interface BackupApiComponents
   /** Why a data set's last backup failed. */
   readonly failureOf: (dataSet: DataSet) => string | undefined;
   readonly policyOf: (deployment: string) => DataBackupPolicy;
+  readonly policyRevisionOf: (deployment: string) => string;
   readonly putPolicy: (deployment: string, policy: DataBackupPolicy, call: CallContext) => Promise<void>;
 }
 
@@ -35,7 +36,8 @@ export class BackupApi {
     this.#components = components;
   }
 
-  list(id: string): DataBackups {
+  list(id: string, { tell }: Pick<CallContext, "tell"> = {}): DataBackups {
+    tell?.({ revision: this.#components.policyRevisionOf(nameOf(id)) });
     const { failureOf, policyOf, repositories } = this.#components;
     const all = this.#dataSets(id).map((each) => ({ ...each, backups: repositories.backupsOf(each.name) }));
     const items = all.flatMap(({ backups, title }) =>

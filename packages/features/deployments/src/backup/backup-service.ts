@@ -8,8 +8,8 @@ import * as z from "zod";
 import { type DataBackupPolicy, dataBackupPolicySchema } from "../contract/backups.ts";
 import type { DeploymentsComponents } from "../ports.ts";
 import type { SavedPolicy } from "../registry/backup-format.ts";
-import { authorShape, contentReader, textOf } from "../registry/record-content.ts";
-import type { SignedRegistry } from "../registry/signed-registry.ts";
+import { authorShape, textOf } from "../registry/record-content.ts";
+import { policyIn, type SignedRegistry } from "../registry/signed-registry.ts";
 import { StatusReader } from "../rollout/status-reader.ts";
 import { BackupApi } from "./backup-api.ts";
 import { BackupWork, backupProblemsCollection } from "./backup-work.ts";
@@ -50,15 +50,15 @@ export class BackupService implements Service {
       failureOf: (dataSet) => this.#failureOf(dataSet),
       dataSetsOf: (deployment) => this.#dataSetsOf(deployment),
       policyOf: (deployment) => this.#policyOf(deployment),
+      policyRevisionOf: (deployment) => components.signed.backupPolicies.revisionOf(deployment),
       putPolicy: (deployment, policy, call) => this.#putPolicy(deployment, policy, call),
     });
   }
 
   async start(): Promise<void> {
-    const { logger, signed } = this.#components;
-    const read = contentReader(storedPolicySchema, logger);
+    const { signed } = this.#components;
     const adopt = ({ inEffect }: Awaited<ReturnType<typeof signed.backupPolicies.read>>): void => {
-      const stored = inEffect.flatMap((header) => read(header) ?? []);
+      const stored = inEffect.flatMap((record) => policyIn(record) ?? []);
       this.#policies = new Map(stored.map(({ name, policy }) => [name, policy]));
     };
     this.#subscriptions.add(signed.backupPolicies.observe(adopt));

@@ -44,7 +44,7 @@ export function backupEntryPoints(
   const subscriptions = new Subscriptions();
   return {
     procedures: [
-      implement(listDataBackups, async ({ id }) => (await load()).api.list(id)),
+      implement(listDataBackups, async ({ id }, call) => (await load()).api.list(id, call)),
       implement(backUpData, async (input, call) => (await load()).api.backUp(input, call)),
       implement(restoreData, async (input, call) => (await load()).api.restore(input, call)),
       implement(setDataBackupPolicy, async (input, call) => (await load()).api.setPolicy(input, call)),

@@ -56,10 +56,12 @@ export const DATA_RIGHT = { verb: "create", resource: "deployments" } as const;
 export const listDataBackups = procedure({
   name: "deployments.backups",
   summary: "List the backups of a cluster app's volumes and objects, newest first",
+  description: "The revision is that of the policy.",
   input: z.strictObject({ id }),
   output: dataBackupsSchema,
   right: { verb: "get", resource: "deployments" },
   errors: ["NOT_FOUND"],
+  isRevised: true,
   http: { method: "GET", path: `${path}/backups` },
 });
 
@@ -107,6 +109,7 @@ export const setDataBackupPolicy = procedure({
   right: DATA_RIGHT,
   changes: "configuration",
   errors: ["NOT_FOUND"],
+  isRevised: true,
   http: { method: "PUT", path: `${path}/backup-policy` },
 });
 

@@ -64,7 +64,7 @@ async function startNode(collections = new Map<string, Collection<object>>(), la
     random: seededRandom(1),
     now: () => 0,
     newId: () => String(++ids).padStart(4, "0"),
-    documents: { mesh: { collection } },
+    documents: { mesh: { collection, transact: vi.fn() } },
     onOverruled: vi.fn(),
     trust: users,
     signatures: users.forNode(),

@@ -2,12 +2,16 @@
 import { hash } from "node:crypto";
 import {
   SignedCollection,
-  type SignedCollectionComponents,
   type SignedCollectionOptions,
   type SignedValues,
 } from "@pi-controller/feature/signed-collection";
+import {
+  TrackedCollection,
+  type TrackedCollectionComponents,
+} from "@pi-controller/feature/tracked-collection";
 import { parseJson } from "@pi-controller/schema";
 import * as z from "zod";
+import { DATA_RIGHT, dataBackupPolicySchema, setDataBackupPolicy } from "../contract/backups.ts";
 import { deleteDeployment } from "../contract/deployments.ts";
 import { deletePackage } from "../contract/packages.ts";
 import type { DeploymentsContext } from "../ports.ts";
@@ -33,6 +37,9 @@ const entryHeaderSchema = z.object({
   deletesObjects: z.boolean().optional(),
   deletesVolumes: z.boolean().optional(),
 });
+const namedPolicySchema = z.object({ name: z.string().max(256), policy: dataBackupPolicySchema });
+
+type Components = TrackedCollectionComponents & Pick<DeploymentsContext, "calls">;
 
 /** The identifying fields of a record, with the record itself. `contentReader` parses the rest. */
 export type Header<Fields = unknown> = Fields & { readonly record: SignedRecord };
@@ -42,12 +49,10 @@ export interface SignedRegistry {
   readonly packages: SignedCollection<SignedRecord, Header<z.infer<typeof packageHeaderSchema>>>;
   readonly revisions: SignedCollection<SignedRecord, EntryHeader>;
   readonly deletions: SignedCollection<SignedRecord, EntryHeader>;
-  readonly backupPolicies: SignedCollection<SignedRecord, Header<{ readonly name: string }>>;
+  readonly backupPolicies: TrackedCollection<SignedRecord>;
 }
 
-export function createSignedRegistry(
-  components: SignedCollectionComponents & Pick<DeploymentsContext, "calls" | "now">,
-): SignedRegistry {
+export function createSignedRegistry(components: Components): SignedRegistry {
   const { calls, now } = components;
   const packages: SignedRegistry["packages"] = new SignedCollection(components, {
     ...storageOf(packagesCollection, packageHeaderSchema),
@@ -87,18 +92,40 @@ export function createSignedRegistry(
       return now() - createdAtMs > DELETION_APPLIED_WITHIN_MS;
     },
   });
-  const backupPolicies: SignedRegistry["backupPolicies"] = new SignedCollection(components, {
-    ...storageOf(backupPoliciesCollection, entryHeaderSchema.pick({ name: true })),
+  return { packages, revisions, deletions, backupPolicies: createBackupPolicies(components, revisions) };
+}
+
+function createBackupPolicies(
+  components: Components,
+  revisions: SignedRegistry["revisions"],
+): SignedRegistry["backupPolicies"] {
+  const { collection, digestOf, whenLapsed } = storageOf(backupPoliciesCollection, namedPolicySchema);
+  const nameOf = (record: SignedRecord): string => policyIn(record)?.name ?? "";
+  return new TrackedCollection(components, {
     kind: "deployment-backup-policy",
-    keyOf: ({ name }) => name,
-    describe: ({ name }) => `Backup settings of the deployment ${name}`,
-    async isObsolete({ name }) {
+    collection,
+    digestOf,
+    whenLapsed,
+    right: DATA_RIGHT,
+    page: "apps",
+    keyOf: nameOf,
+    describe: (record) => `Backup settings of the deployment ${nameOf(record)}`,
+    subjectOf: (name) => `the backup policy of the deployment ${name}`,
+    contentOf: (record) => policyIn(record)?.policy ?? {},
+    isCautious: (record) => record !== undefined && policyIn(record)?.policy.enabled === true,
+    restore: (lost, call) =>
+      components.calls.call(setDataBackupPolicy, { id: nameOf(lost), ...policyIn(lost)?.policy }, call),
+    async isObsolete(record) {
       // The deployment's own signature may have lapsed too, and then both need renewing.
       const { ignored, inEffect } = await revisions.read();
-      return ![...inEffect, ...ignored].some((revision) => revision.name === name);
+      return ![...inEffect, ...ignored].map(({ name }) => name).includes(nameOf(record));
     },
   });
-  return { packages, revisions, deletions, backupPolicies };
+}
+
+/** A backup policy with its deployment's name; undefined if the record is malformed. */
+export function policyIn({ text }: SignedRecord): z.infer<typeof namedPolicySchema> | undefined {
+  return namedPolicySchema.safeParse(parseJson(text)).data;
 }
 
 export function revisionKey({ id, name, number }: Pick<EntryHeader, "id" | "name" | "number">): string {

@@ -1,3 +1,4 @@
+import { deleteDevice } from "@pi-controller/devices/contract";
 import { disableRule } from "@pi-controller/rules/contract";
 import { describe, expect, it } from "vitest";
 import { Home } from "./home.ts";
@@ -88,4 +89,44 @@ it("a returning node with a wired output waits no longer than its pins", async (
   const { home, valve } = await unpluggedShed({ hasWiredOutput: true });
   await boot(home);
   expect(valve.isOn).toBe(true);
+});
+
+describe("a returning node whose thermostat switches a plug", () => {
+  async function coldShed() {
+    const home = await Home.start(2);
+    const heater = home.broker.addPlug("heater", home.clock);
+    await home.add("heater", { kind: "switch", class: "heater", mqtt: { tasmota: "heater" } }, 1);
+    await home.add("air", { kind: "sensor", chip: "ds18b20", serial: "28-0316a279b1ff" }, 1);
+    const regulation = {
+      sensor: "air",
+      output: "heater",
+      minOffSeconds: 0,
+      schedule: [{ at: "07:00", target: 25 }],
+    };
+    await home.add("climate", { kind: "thermostat", ...regulation }, 1);
+    await home.run(10_000);
+    home.kill(1);
+    heater.switch(false);
+    await home.run(GONE_MS);
+    heater.switchings.length = 0;
+    return { heater, home };
+  }
+
+  it("does not heat if the thermostat was deleted meanwhile", async () => {
+    const { heater, home } = await coldShed();
+    await home.call(deleteDevice, { name: "climate", force: true });
+    const endWait = await boot(home);
+    await home.mesh.connectAll();
+    await home.run(500);
+    await endWait();
+    expect(heater.switchings).toEqual([]);
+  });
+
+  it("heats after the wait if no other node has answered", async () => {
+    const { heater, home } = await coldShed();
+    const endWait = await boot(home);
+    const wasOn = heater.isOn;
+    await endWait();
+    expect([wasOn, heater.isOn]).toEqual([false, true]);
+  });
 });

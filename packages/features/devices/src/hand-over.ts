@@ -76,6 +76,12 @@ export class HandOver implements RuleHandOver {
     return outputs.length > 0 && outputs.every(({ mqtt }) => mqtt !== undefined);
   }
 
+  thermostatOutputs(): string[] {
+    return (this.#components.local()?.records() ?? []).flatMap(({ settings }) =>
+      settings.kind === "thermostat" ? (settings.output ?? []) : [],
+    );
+  }
+
   lastStopMs(): Promise<number> {
     return this.#components.snapshots.lastStopMs();
   }

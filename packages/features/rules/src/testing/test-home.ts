@@ -130,6 +130,7 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
       expectOff() {},
       settled: async () => {},
       wasKept: () => false,
+      thermostatOutputs: () => [],
       hasOnlyMqttOutputs: () => false,
       lastStopMs: async () => 0,
       afterWrites: (record) => void this.clock.setTimer(record, 0),

@@ -47,6 +47,8 @@ it("shows a rule as disabled although its node cannot write its report", async (
   await home.call(disableRule, { name });
   const { pending, status } = await home.rule();
   expect([status, pending]).toEqual(["disabled", undefined]);
+  for (const node of [HOUSE, SHED])
+    expect(await home.peer(node).features.rules.problems?.onRequest?.()).toEqual([]);
 });
 
 it("keeps the grants of a thermostat rule whose deletion its node refuses", async () => {

@@ -37,7 +37,7 @@ export function publishedProblems(
     ...pending.flatMap((state) => unapplied(components, state) ?? []),
   ];
   return [
-    ...meshWide.map((problem) => ({ ...problem, isMeshWide: true })),
+    ...meshWide.map((problem) => ({ isMeshWide: true, ...problem })),
     ...lost.map((rule) => lostRule(components, rule)),
   ];
 }
@@ -66,6 +66,9 @@ function unapplied({ nodes }: Components, state: RuleState): Problem | undefined
     key: `rule change ${name}`,
     text: describePending(pending),
     remedy: `${hasFailed ? "Check the rule and save it again" : "Bring its nodes back"}, or cancel the change.`,
+    // Other nodes cannot tell whether this one has disabled the rule.
+    isMeshWide:
+      hasFailed || pending.change !== "disable" || pending.nodes.some(({ node }) => node !== nodes.self),
     sinceMs: Date.parse(pending.since),
     causes: hasFailed ? [] : pending.nodes.map(({ node }) => nodeProblemKey(node)),
   };

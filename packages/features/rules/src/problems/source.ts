@@ -8,7 +8,7 @@ import { publishedRules } from "../published.ts";
 
 interface Components extends Pick<RulesComponents, "devices" | "documents" | "nodes"> {
   readonly state: Pick<State<"rules">, "damageKeys">;
-  readonly local: () => Pick<LocalRules, "problems"> | undefined;
+  readonly local: () => Pick<LocalRules, "held" | "problems"> | undefined;
   readonly lostRules: Pick<LostRules, "all">;
   /** True until the first attempt to load this node's rules has ended. */
   readonly isLoading: () => boolean;
@@ -24,11 +24,25 @@ export function ruleProblems(components: Components): ProblemSource {
     async onRequest() {
       const own = local()?.problems.others() ?? [];
       const published = publishedRules(components);
-      const pending = components.states().filter(({ waiting }) => waiting.length > 0);
+      const pending = components
+        .states()
+        .map((state) => withoutUnreported(components, state))
+        .filter(({ waiting }) => waiting.length > 0);
       if (published.length + pending.length === 0) return own;
       const { publishedProblems } = await import("./published-rules.ts");
       const lost = isLoading() ? [] : lostRules.all();
       return [...own, ...publishedProblems(components, { published, pending, lost })];
     },
   };
+}
+
+/** A node with a full card disables a rule, but cannot report that in its document. So a node that is up judges itself. */
+function withoutUnreported({ local, nodes }: Components, state: RuleState): RuleState {
+  const { change, name } = state;
+  if (change?.action !== "disable") return state;
+  const waiting = state.waiting.filter(({ node, state: status }) => {
+    if (status !== "pending" || !nodes.isAlive(node) || change.olderNodes.includes(node)) return true;
+    return node === nodes.self && local()?.held(name)?.spec.enabled !== false;
+  });
+  return { ...state, waiting };
 }

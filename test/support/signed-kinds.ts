@@ -2,7 +2,7 @@
 import { cpSync, readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { join } from "node:path";
-import type { BackupView } from "@pi-controller/backups";
+import type { BackupList, BackupView } from "@pi-controller/backups";
 import type { ClusterChange } from "@pi-controller/clusters";
 import { writePeerPackage } from "@pi-controller/hosts/testing";
 import type { OperationView } from "@pi-controller/operations";
@@ -268,6 +268,16 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
   },
   "former-node": { make: revokeSpareNode, whenLapsed: ends },
   "machine-decision": { make: decideBetweenCopies, whenLapsed: ends },
+  "report-url-revocation": {
+    async make({ homeId, send }) {
+      await send("POST", "devices", { name: "pond", node: homeId, kind: "sensor", source: "api" });
+      await send("POST", "devices/pond/report-url", {});
+      await send("DELETE", "devices/pond/report-url");
+      await send("DELETE", "devices/pond");
+    },
+    whenLapsed: "history",
+  },
+  "backup-target-removal": { make: removeAndKeepTarget, whenLapsed: "history" },
   "rule-change": {
     async make(scene) {
       await takeShedDown(scene);
@@ -355,6 +365,19 @@ async function revokeSpareNode({ author, cleanup, home, send }: Scene): Promise<
   );
   await spare.kill("SIGKILL");
   await send("POST", `nodes/${id}/revoke`, { password: author.password });
+}
+
+async function removeAndKeepTarget(scene: Scene): Promise<void> {
+  const { cleanup, send, shedId } = scene;
+  const path = `nodes/${shedId}/backup-targets`;
+  await send("POST", path, { kind: "folder", place: cleanup.temporaryDirectory() });
+  const { id } = await waitFor(
+    "the target is listed",
+    async () => ((await send("GET", "backups")) as BackupList).targets[0],
+  );
+  await takeShedDown(scene);
+  await send("DELETE", `${path}/${id}?allowPending=true`);
+  await send("POST", `${path}/${id}/keep`, {});
 }
 
 async function takeShedDown({ home, shed }: Scene): Promise<void> {

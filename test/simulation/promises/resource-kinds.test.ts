@@ -1,4 +1,4 @@
-// Features: alerts, apps, backups, clusters, devices, jobs, logs, mesh-address, mqtt, nodes, pins, power, rules, upgrades, views, workloads
+// Features: alerts, apps, backups, clusters, deployments, devices, jobs, logs, mesh-address, mqtt, nodes, pins, power, rules, upgrades, views, workloads
 // Every signed kind runs the contract of RESOURCES.md, or has a reason not to. Users and roles are statements, with tests of their own.
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
@@ -12,6 +12,11 @@ const CONTRACTS: readonly (readonly [kind: string, title: string, file: string])
   ["clock-policy", "the clock policy", "nodes/src/mesh-setting.test.ts"],
   ["cluster-template", "a cluster template's password", "clusters/src/templates/conflicts.test.ts"],
   ["debian-update-window", "the window for Debian's updates", "upgrades/src/debian/window/conflicts.test.ts"],
+  [
+    "deployment-backup-policy",
+    "a deployment's backup policy",
+    "deployments/src/backup/policy-conflicts.test.ts",
+  ],
   ["device-change", "The labels of a device whose node is off", "devices/src/changes/labels.test.ts"],
   ["device-change", "The wiring of a device whose node is off", "devices/src/changes/pending.test.ts"],
   ["job", "a schedule", "jobs/src/conflicts.test.ts"],
@@ -38,11 +43,12 @@ const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
   "It is an uploaded file, which nobody edits": ["image", "k3s-release", "package", "upgrade-package"],
   "It records an act, and is no setting": [
     "backup-deletion",
+    "backup-target-removal",
     "cluster-removal",
     "former-node",
     "machine-decision",
+    "report-url-revocation",
   ],
-  "It is not a resource yet, so a losing edit is not listed": ["deployment-backup-policy"],
 };
 
 it("every signed kind has a contract or an exception", () => {

@@ -58,7 +58,7 @@ const EXCEPTIONS: readonly (readonly [pattern: RegExp, reason: string])[] = [
     "They use what every node knows",
   ],
   [
-    /^node off: (backups delete-target|nodes keep-machine|pins (i2c|spi)|rules update)$/,
+    /^node off: (backups (delete|keep)-target|nodes keep-machine|pins (i2c|spi)|rules update)$/,
     "Their examples name something else that is missing",
   ],
   [/^no right: (status|top|whoami|client-certificates revoke)$/, "They find only what the user may see"],

@@ -1,4 +1,9 @@
-import { addBackupTarget, removeBackupTarget, type TargetView } from "@pi-controller/backups/contract";
+import {
+  addBackupTarget,
+  keepBackupTarget,
+  removeBackupTarget,
+  type TargetView,
+} from "@pi-controller/backups/contract";
 import { parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
@@ -19,8 +24,13 @@ export function TargetsPanel({ list: { targets }, onChange }: BackupsProperties)
   const may = useMay();
   const submission = useSubmission(onChange);
   const [isAdding, setAdding] = useState(false);
-  const remove = ({ id, node }: TargetView) =>
-    submission.run(() => client.call(removeBackupTarget, { id, node }));
+  // Release 0.3.0 refuses the field, and a target whose node is down always has a problem.
+  const remove = ({ id, node, problem }: TargetView) =>
+    submission.run(() =>
+      client.call(removeBackupTarget, { id, node, ...(problem !== null && { allowPending: true }) }),
+    );
+  const keep = ({ id, node }: TargetView) =>
+    submission.run(() => client.call(keepBackupTarget, { id, node }));
   return (
     <Panel title="Backup targets">
       <ListTable
@@ -63,6 +73,23 @@ export function TargetsPanel({ list: { targets }, onChange }: BackupsProperties)
           )
         }
       />
+      {targets.map(
+        (target) =>
+          target.pending && (
+            <p key={target.id} class="warning" role="status">
+              The removal of {target.place} is pending until {target.nodeName} is back. It was requested{" "}
+              <Ago timestamp={target.pending.since} />.{" "}
+              {may("delete", "backups") && (
+                <Button
+                  text="Cancel removal"
+                  of={target.place}
+                  disabled={submission.busy}
+                  onClick={() => void keep(target)}
+                />
+              )}
+            </p>
+          ),
+      )}
       <SubmissionError of={submission} />
       {may("update", "backups") && <Button text="Add a backup target" onClick={() => setAdding(true)} />}
       {isAdding && <AddTargetDialog onDone={onChange} onClose={() => setAdding(false)} />}

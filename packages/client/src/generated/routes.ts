@@ -113,6 +113,7 @@ export const downloadBackup: RouteOf<typeof contracts.backups.downloadBackup> = 
 export const finishRekeying: RouteOf<typeof contracts.backups.finishRekeying> = {"name":"keys.finish","http":{"method":"POST","path":"/api/v1/key-replacement/finish"}};
 export const forgetLostNode: RouteOf<typeof contracts.backups.forgetLostNode> = {"name":"backups.forget-node","http":{"method":"DELETE","path":"/api/v1/lost-nodes/{lostNode}"}};
 export const getRekeying: RouteOf<typeof contracts.backups.getRekeying> = {"name":"keys.status","http":{"method":"GET","path":"/api/v1/key-replacement"}};
+export const keepBackupTarget: RouteOf<typeof contracts.backups.keepBackupTarget> = {"name":"backups.keep-target","http":{"method":"POST","path":"/api/v1/nodes/{node}/backup-targets/{id}/keep"}};
 export const listBackups: RouteOf<typeof contracts.backups.listBackups> = {"name":"backups.list","http":{"method":"GET","path":"/api/v1/backups"}};
 export const listOldCards: RouteOf<typeof contracts.backups.listOldCards> = {"name":"old-cards.list","http":{"method":"GET","path":"/api/v1/old-cards"}};
 export const planRekeying: RouteOf<typeof contracts.backups.planRekeying> = {"name":"keys.plan","http":{"method":"POST","path":"/api/v1/key-replacement/plan"}};

@@ -1,4 +1,4 @@
-import type { Service } from "@pi-controller/runtime";
+import type { Logger, Service, Unsubscribe } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 
 /** A service that is imported, created and started on first use, and stopped with the peer. */
@@ -53,5 +53,46 @@ export class LazyService<T extends Service> implements Service {
     }
     this.#loaded = service;
     return service;
+  }
+}
+
+interface RecordSource {
+  readonly logger: Logger;
+  /** The service's collection in the mesh document. */
+  readonly published: () => { all(): readonly unknown[]; observe(listener: () => void): Unsubscribe };
+  /** Whether this node has a state file for the service. */
+  readonly isStored: () => boolean;
+}
+
+/** Also loads its service as soon as there is a signed record, so that the signature is verified while it is valid. */
+export class RecordLoader<T extends Service> extends LazyService<T> {
+  readonly #source: RecordSource;
+  #unsubscribe: Unsubscribe | undefined;
+
+  constructor(name: string, source: RecordSource, create: () => Promise<T>) {
+    super(name, create);
+    this.#source = source;
+  }
+
+  override async start(): Promise<void> {
+    await super.start();
+    this.#unsubscribe = this.#source.published().observe(() => void this.ifUsed());
+    await this.ifUsed();
+  }
+
+  override stop(): Promise<void> {
+    this.#unsubscribe?.();
+    return super.stop();
+  }
+
+  /** Never rejects. */
+  async ifUsed(): Promise<T | undefined> {
+    const { isStored, logger, published } = this.#source;
+    if (this.loaded !== undefined) return this.loaded;
+    if (published().all().length === 0 && !isStored()) return undefined;
+    return this.load().catch((error: unknown) => {
+      logger.warn({ error }, `Could not load the ${this.name}`);
+      return undefined;
+    });
   }
 }

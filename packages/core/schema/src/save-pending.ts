@@ -26,3 +26,11 @@ export async function savePending<Result>(
     return save({ [FIELD]: true });
   }
 }
+
+/** For a failed look at whether a change is pending. Making a change needs no right to read. @returns the lines to show */
+export function uncheckedPending(error: unknown): readonly string[] {
+  if (!(error instanceof MeshError)) throw error;
+  return error.code === "PERMISSION_DENIED"
+    ? []
+    : [`Could not check whether the change is pending: ${error.message}`];
+}

@@ -27,7 +27,7 @@ export function backupsFeature(
   options: BackupsOptions,
 ): BackupsFeature {
   const modules = createModules(context, ports, options);
-  const { clusters, deleted, directory, finisher, maker, schedule, targets, maintenance } = modules;
+  const { clusters, deleted, directory, finisher, maker, removals, schedule, targets, maintenance } = modules;
   const onChange = (): void => {
     maintenance.checkSoon();
     clusters.checkSoon();
@@ -42,13 +42,21 @@ export function backupsFeature(
     problems: backupProblemSource({ ...context, ...modules }),
     downloads: clusters.downloads,
     uploads: clusters.uploads,
-    signedRecords: [deleted.deletions, schedule.records],
-    conflicts: () => schedule.records.conflicts(),
+    signedRecords: [
+      deleted.deletions,
+      schedule.records,
+      { kind: "backup-target-removal", list: async () => (await removals.ifUsed())?.records.list() ?? [] },
+    ],
+    conflicts: async () => [
+      ...(await schedule.records.conflicts()),
+      ...((await removals.loaded?.records.conflicts()) ?? []),
+    ],
     services: [
       deleted.deletions,
       afterLoading([schedule.file], schedule),
       afterLoading(finisher.files, finisher),
       targets,
+      removals,
       { name: "backup trials", start: () => maker.start(), stop: () => maker.stop() },
       maintenance,
       clusters.service,

@@ -71,6 +71,12 @@ export const manifest = defineManifest({
       name: "shared-backup-targets",
       ifLost: "other nodes hand over the credentials of backup targets again",
     },
+    /** The removals of targets that were signed while their node was down. */
+    removals: {
+      name: "backup-target-removals.json",
+      whenFull: "spill",
+      ifLost: "pending removals of backup targets are fetched from the mesh again",
+    },
     /** The schedule that this node has accepted. */
     schedule: {
       ...sealed,

@@ -1,5 +1,6 @@
 import type { FeatureContext } from "@pi-controller/feature";
 import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
+import { RecordLoader } from "@pi-controller/feature/lazy-service";
 import type { KeptCopy } from "@pi-controller/feature/old-card";
 import type { NodeId } from "@pi-controller/schema";
 import type { Trust } from "@pi-controller/trust";
@@ -19,11 +20,12 @@ import type { manifest } from "./manifest.ts";
 import { MeshSource } from "./mesh-source.ts";
 import { RestoreFinisher } from "./pending-restore.ts";
 import type { ClusterSource, K3sSnapshots, PinRestores, RestoreTrial } from "./ports.ts";
-import { MESH, restorationCollection } from "./records.ts";
+import { MESH, removalsCollection, restorationCollection } from "./records.ts";
 import type { Succession } from "./rekeying/succession.ts";
 import { adoptRestoreSource } from "./restore-source.ts";
 import { Schedule, type ScheduleComponents } from "./schedule.ts";
 import { openTarget } from "./targets/open-target.ts";
+import type { Removals, RemovalsComponents } from "./targets/removals.ts";
 import { Targets } from "./targets/targets.ts";
 
 /** The dependencies of backups, beyond the context of every feature. */
@@ -64,6 +66,7 @@ export interface BackupModules {
   readonly maker: BackupMaker;
   readonly schedule: Schedule;
   readonly targets: Targets;
+  readonly removals: RecordLoader<Removals>;
   readonly maintenance: BackupMaintenance;
 }
 
@@ -144,5 +147,19 @@ export function createModules(
     onBackupFailed: (problem) =>
       context.events.emit("backup.creation.failed", { node: nodes.self, data: { problem } }),
   });
-  return { ...modules, source: shared.source, clusters, finisher, lostNodes, maintenance };
+  const removals = removalsLoader({ ...context, targets });
+  return { ...modules, removals, source: shared.source, clusters, finisher, lostNodes, maintenance };
+}
+
+export function removalsLoader(components: RemovalsComponents): RecordLoader<Removals> {
+  const { documents, logger, state } = components;
+  return new RecordLoader(
+    "removals of backup targets",
+    {
+      logger,
+      published: () => documents.mesh.collection(removalsCollection),
+      isStored: () => state.exists("removals"),
+    },
+    async () => new (await import("./targets/removals.ts")).Removals(components),
+  );
 }

@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import type { FeatureContext } from "@pi-controller/feature";
-import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
+import { type CallContext, type Implementation, implement, isAway } from "@pi-controller/procedures";
 import * as contract from "./contract/index.ts";
 import type { KitChangeComponents } from "./kit/changes.ts";
 import { problemOf } from "./maintenance-rules.ts";
@@ -16,7 +16,10 @@ const FETCH_TIMEOUT_MS = 30_000;
 export interface BackupProceduresComponents
   extends BackupModules,
     Pick<BackupsPorts, "auditedCalls" | "parts" | "signer" | "withAuthority">,
-    Pick<FeatureContext<typeof manifest>, "clock" | "documents" | "events" | "nodes" | "now"> {}
+    Pick<
+      FeatureContext<typeof manifest>,
+      "calls" | "clock" | "documents" | "events" | "membership" | "nodes" | "now"
+    > {}
 
 export function backupProcedures(components: BackupProceduresComponents): readonly Implementation[] {
   const { clock, directory, kit, lostNodes, maker, schedule, targets, maintenance } = components;
@@ -49,8 +52,28 @@ export function backupProcedures(components: BackupProceduresComponents): readon
       maintenance.checkSoon();
       return { hostKey: null, target: targets.all().find(({ id }) => id === added.id) ?? null };
     }),
-    implement(contract.removeBackupTarget, ({ id }, { beginChange }) => targets.remove(id, beginChange)),
+    ...removalProcedures(components),
     implement(contract.forgetLostNode, ({ lostNode }) => lostNodes.forget(lostNode)),
+  ];
+}
+
+export function removalProcedures(
+  components: Pick<BackupProceduresComponents, "calls" | "membership" | "removals" | "targets">,
+): readonly Implementation[] {
+  const { calls, membership, removals, targets } = components;
+  return [
+    implement(contract.removeBackupTarget, async ({ allowPending, ...target }, call) => {
+      if (allowPending === undefined) return targets.remove(target.id, call.beginChange);
+      try {
+        await calls.call(contract.removeBackupTarget, target, call);
+      } catch (error) {
+        if (!allowPending || !isAway(error, membership.stateOf(target.node))) throw error;
+        await (await removals.load()).request(target, call);
+      }
+    }),
+    implement(contract.keepBackupTarget, async (target, call) =>
+      (await removals.load()).cancel(target, call),
+    ),
   ];
 }
 
@@ -99,7 +122,9 @@ async function listBackups(components: BackupProceduresComponents): Promise<cont
   const backups = directory.all();
   const clusters = clusterDirectory.all();
   components.targets.noteViewer();
-  const targets = [...components.targets.all()];
+  const targets = components.targets
+    .all()
+    .map((each) => components.removals.loaded?.withPending(each) ?? each);
   return {
     items: backups.map((record) => directory.viewOf(record, kit)),
     clusters: clusters.map((record) => clusterDirectory.viewOf(record, kit)),

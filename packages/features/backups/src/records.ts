@@ -85,7 +85,8 @@ const copiesSchema = z.object({
 
 /** A backup target and the copies on it, without credentials: key `backup-targets/<id>` of the copying node's document. */
 export const targetRecordSchema = z.object({
-  ...targetViewSchema.omit({ node: true, nodeName: true, standbyNames: true, copies: true }).shape,
+  ...targetViewSchema.omit({ node: true, nodeName: true, standbyNames: true, pending: true, copies: true })
+    .shape,
   ...copiesSchema.shape,
   /** Identifies a server's credentials; see `retirementsCollection`. */
   secretDigest: sha256Schema.exactOptional(),
@@ -112,6 +113,18 @@ export function isRetired(
   const token = mesh.collection(retirementsCollection).get(secretDigest)?.token;
   return token !== undefined && hash("sha256", token) === secretDigest;
 }
+
+/** A user's removal of a target whose node was down, by the target's id, in the mesh document. */
+export const removalSchema = z.object({
+  id: ulidSchema,
+  isCancelled: z.boolean(),
+  savedAt: timestampSchema,
+  version: z.int().positive(),
+  ...lineageField,
+  signature: z.string().max(8_192),
+});
+export type Removal = z.infer<typeof removalSchema>;
+export const removalsCollection = defineCollection({ name: "backup-target-removals", schema: removalSchema });
 
 /** The request by which a holder gives a target's credentials to another node. */
 export const HAND_OVER_TARGET = "backups.hand-over-target";

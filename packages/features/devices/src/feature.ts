@@ -80,10 +80,14 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
     ],
     signedRecords: [
       deletions,
+      {
+        kind: "report-url-revocation",
+        list: async () => (await urls.loader.ifUsed())?.revocations.records.list() ?? [],
+      },
       { kind: "device-change", list: async () => (await changes.ifUsed())?.signedRecords() ?? [] },
     ],
     conflicts: async () => (await changes.ifUsed())?.conflicts() ?? [],
-    services: [deletions, snapshots, local, changes, remote, api, starter, urls.service],
+    services: [deletions, urls.loader, snapshots, local, changes, remote, api, starter, urls.service],
     beforeStop: (stop) => snapshots.beforeStop(stop),
     backupParts: [devicesBackupPart({ ...context, catalog, local })],
     oldCardPart: {

@@ -218,3 +218,20 @@ export type Deletion = z.infer<typeof deletionSchema>;
 
 /** In the mesh document, by device id: the deletions that release 0.3.0 has left for a node, or that wait for a node of that release. */
 export const deletionsCollection = defineCollection({ name: "device-deletions", schema: deletionSchema });
+
+/** A user's revocation of a sensor's report URLs, by device id, in the mesh document. */
+export const revocationSchema = z.object({
+  device: z.string().max(64),
+  /** The sensor's name at the time, on which the signer's right depends. */
+  name: z.string().max(256),
+  /** Keys that were created up to this Unix time in ms are revoked. So a higher version includes all lower ones. */
+  version: z.int().nonnegative().max(Date.UTC(9999, 0)),
+  savedAt: timestampSchema,
+  ...lineageField,
+  signature: z.string().max(8_192),
+});
+export type Revocation = z.infer<typeof revocationSchema>;
+export const revocationsCollection = defineCollection({
+  name: "report-url-revocations",
+  schema: revocationSchema,
+});

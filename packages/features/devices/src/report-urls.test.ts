@@ -1,6 +1,7 @@
 import { hash } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { createReportUrl, getDevice, renameDevice, revokeReportUrl } from "./contract/index.ts";
+import { createReportUrl, getDevice, getReportUrl, renameDevice, revokeReportUrl } from "./contract/index.ts";
+import { revocationsCollection } from "./records.ts";
 import { keysCollection } from "./report-urls.ts";
 import { DeviceMesh } from "./testing/device-mesh.ts";
 
@@ -53,5 +54,69 @@ describe("a report URL", () => {
     await expect(report("b", 1)).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
     await home.update("pond", { node: home.id("b") });
     await expect(report("b", 1)).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
+  });
+});
+
+describe("revoking a report URL", () => {
+  const name = "pond";
+  const refused = { code: "UNAUTHENTICATED" };
+
+  it("needs allowPending while the sensor's node is off", async () => {
+    const { home } = await start();
+    home.mesh.crash("b");
+    await expect(home.mesh.call(revokeReportUrl, { name })).rejects.toMatchObject({
+      code: "UNAVAILABLE",
+      details: { fields: [{ field: "allowPending" }] },
+    });
+  });
+
+  it("is pending until the node returns", async () => {
+    const { home, report } = await start();
+    home.mesh.crash("b");
+    await home.mesh.call(revokeReportUrl, { name, allowPending: true });
+    expect(await home.mesh.call(getReportUrl, { name })).toMatchObject({
+      pendingRevocation: { nodeName: "b" },
+    });
+    await home.mesh.start("b");
+    await home.mesh.clock.advance(1_000);
+    await expect(report("b", 1)).rejects.toMatchObject(refused);
+    expect(home.mesh.node("b").documents.own.collection(keysCollection).all()).toEqual([]);
+  });
+
+  it("is listed for renewal if its signer is removed while it is pending", async () => {
+    const { home } = await start();
+    home.mesh.crash("b");
+    await home.mesh.call(revokeReportUrl, { name, allowPending: true }, { user: "kim" });
+    home.mesh.removeUser("kim");
+    const source = home.feature("a").signedRecords?.find(({ kind }) => kind === "report-url-revocation");
+    expect(await source?.list()).toMatchObject([{ problem: "user-removed", isObsolete: false }]);
+  });
+
+  it.each(["revoked", "replaced"])(
+    "keeps a moved sensor from taking over an old copy of a %s key",
+    async (how) => {
+      const { home, report } = await start();
+      const copies = home.mesh.node("b").documents.own.collection(keysCollection);
+      const old = copies.all()[0] ?? expect.unreachable();
+      await (how === "revoked"
+        ? home.mesh.call(revokeReportUrl, { name })
+        : home.mesh.call(createReportUrl, { name }));
+      await home.mesh.clock.advance(1_000);
+      home.mesh.crash("b");
+      await copies.put(old.device, old);
+      await home.mesh.node("b").documents.mesh.collection(revocationsCollection).delete(old.device);
+      home.mesh.mergeDocuments();
+      await home.update(name, { node: home.id("c") });
+      await expect(report("c", 1)).rejects.toMatchObject(refused);
+    },
+  );
+
+  it("does not affect a later URL, even if the clock was set back", async () => {
+    const { home } = await start();
+    await home.mesh.call(revokeReportUrl, { name });
+    await home.mesh.clock.advance(1_000);
+    home.mesh.setTime(home.mesh.clock.now() - 60_000);
+    await home.mesh.call(createReportUrl, { name });
+    expect(await home.mesh.call(getReportUrl, { name })).toMatchObject({ exists: true });
   });
 });

@@ -4,6 +4,7 @@ import { canonicalJson, defineCollection } from "@pi-controller/document";
 import { type StateList, stateList } from "@pi-controller/feature/state";
 import { answerRequest, askPeer, peerMethod } from "@pi-controller/mesh";
 import { type CallContext, demand, hasCapability } from "@pi-controller/procedures";
+import type { Service } from "@pi-controller/runtime";
 import { MeshError, type NodeId, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { DeviceCatalog } from "./catalog.ts";
@@ -11,15 +12,13 @@ import { type getReportUrl, type ReportedValues, reportValues } from "./contract
 import type { LocalDevices } from "./local/local-devices.ts";
 import type { DevicesContext, ReportUrlPorts } from "./ports.ts";
 import type { DeviceRecord } from "./records.ts";
+import { Revocations } from "./report-revocations.ts";
 import { deviceNotFound, deviceTakesNoReports, KEYED_REPORT_METHOD } from "./states.ts";
 
-interface Components
-  extends ReportUrlPorts,
-    Pick<DevicesContext, "documents" | "logger" | "membership" | "network" | "state"> {
+interface Components extends ReportUrlPorts, DevicesContext {
   readonly catalog: Pick<DeviceCatalog, "entries">;
   /** Undefined on a node without devices. */
   readonly local: () => Pick<LocalDevices, "acceptReport" | "listed"> | undefined;
-  readonly now: () => number;
 }
 
 interface Placed {
@@ -60,13 +59,27 @@ const keyedReportMethod = peerMethod({
 const FORWARD_WITHIN_MS = 5_000;
 
 /** The keys with which devices report to this node's sensors, or to those that it had. Only their hashes are stored. */
-export class ReportUrls {
+export class ReportUrls implements Service {
+  readonly name = "report URLs";
+  readonly revocations: Revocations;
   readonly #components: Components;
   readonly #file: StateList<Key>;
 
   constructor(components: Components) {
     this.#components = components;
     this.#file = components.state.open("reportKeys", reportKeysFormat);
+    this.revocations = new Revocations(components, {
+      published: (id) => components.membership.all().flatMap((node) => this.copyOf(id, node) ?? []),
+      eraseRevoked: () => this.#eraseRevoked(),
+    });
+  }
+
+  start(): Promise<void> {
+    return this.revocations.start();
+  }
+
+  stop(): Promise<void> {
+    return this.revocations.records.stop();
   }
 
   async create(name: string, { beginChange, requester }: CallContext): Promise<{ url: string }> {
@@ -75,12 +88,17 @@ export class ReportUrls {
     const { id, settings } = this.#recordOf(name);
     if (settings.source !== "api") throw deviceTakesNoReports(name);
     const key = randomBytes(KEY_BYTES).toString("hex");
+    // Revocations go by this time, so it has to rise whatever the clock says.
+    const earlier = (await this.#read())
+      .filter(({ device }) => device === id)
+      .map(({ createdAt }) => Date.parse(createdAt));
+    const lastMs = Math.max(this.revocations.latest(id)?.version ?? 0, ...earlier);
     const stored = {
       device: id,
       sha256: hash("sha256", key),
       createdBy: requester.userName,
       userId: requester.userId,
-      createdAt: new Date(now()).toISOString(),
+      createdAt: new Date(Math.max(now(), lastMs + 1)).toISOString(),
     };
     beginChange?.();
     await this.#edit((keys) => [...keys.filter(({ device }) => device !== id), stored]);
@@ -132,14 +150,11 @@ export class ReportUrls {
 
   /** Gives a sensor that has just arrived the key that it had on its former node, or none. */
   async inherit(id: string, from: NodeId): Promise<void> {
-    const { membership } = this.#components;
-    // An earlier release does not update the copy when it revokes a key.
-    const isCurrent = hasCapability(membership, from, "device-changes");
-    const key = isCurrent ? this.#verifiedCopy(id, from) : undefined;
+    const key = this.copyOf(id, from);
     if (key === undefined && (await this.#read()).every(({ device }) => device !== id)) return;
     await this.#edit((keys) => [
       ...keys.filter(({ device }) => device !== id),
-      ...(key?.device === id ? [key] : []),
+      ...(key === undefined || this.revocations.covering(key) ? [] : [key]),
     ]);
   }
 
@@ -164,16 +179,15 @@ export class ReportUrls {
     }
   }
 
-  #verifiedCopy(id: string, node: NodeId): Key | undefined {
-    const { documents, logger, signer } = this.#components;
+  /** The key that a node has signed for a sensor. It may be revoked. */
+  copyOf(id: string, node: NodeId): Key | undefined {
+    const { documents, logger, membership, signer } = this.#components;
     const copy = documents.node(node).collection(keysCollection).get(id);
-    if (copy === undefined) return undefined;
+    // An earlier release does not update the copy when it revokes a key.
+    if (copy?.device !== id || !hasCapability(membership, node, "device-changes")) return undefined;
     const { signature, ...key } = copy;
     if (signer.verify(node, signedBytesOf(key), Buffer.from(signature, "base64url"))) return key;
-    logger.warn(
-      { device: id, node },
-      "A moved sensor needs a new report URL: its former node did not sign the copy",
-    );
+    logger.warn({ device: id, node }, "Ignoring the copy of a report key that its node did not sign");
     return undefined;
   }
 
@@ -209,7 +223,18 @@ export class ReportUrls {
 
   async #read(): Promise<readonly Key[]> {
     await this.#file.load();
-    return this.#file.all();
+    return this.#unrevoked(this.#file.all());
+  }
+
+  #unrevoked(keys: readonly Key[]): readonly Key[] {
+    return keys.filter((key) => this.revocations.covering(key) === undefined);
+  }
+
+  /** Release 0.3.0 reads only the file. */
+  async #eraseRevoked(): Promise<void> {
+    if ((await this.#read()).length === this.#file.all().length) return;
+    await this.#file.update((keys) => this.#unrevoked(keys));
+    await this.publish();
   }
 
   async #edit(change: (keys: readonly Key[]) => readonly Key[]): Promise<void> {

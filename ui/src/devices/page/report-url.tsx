@@ -1,7 +1,9 @@
 import { createReportUrl, getReportUrl, revokeReportUrl } from "@pi-controller/devices/contract";
+import { savePending } from "@pi-controller/schema/save-pending";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
 import { CopyField } from "../../components/copy-field.tsx";
+import { Ago } from "../../components/time.tsx";
 import { useClient, useMay } from "../../context.ts";
 import { FormDialog } from "../../forms/form.tsx";
 import { useLoaded } from "../../session/session-context.ts";
@@ -10,17 +12,26 @@ import { useLoaded } from "../../session/session-context.ts";
 export function ReportUrl({ name }: { readonly name: string }) {
   const client = useClient();
   const mayEdit = useMay()("update", "devices", name);
-  const status = useLoaded(() => client.call(getReportUrl, { name })).value;
   /** Null after it was revoked here. */
   const [url, setUrl] = useState<string | null>();
+  const status = useLoaded(() => client.call(getReportUrl, { name }), [url]).value;
   const [isAsking, setAsking] = useState(false);
   if (status === null || !mayEdit) return null;
+  if (status.pendingRevocation !== undefined) {
+    const { nodeName, since } = status.pendingRevocation;
+    return (
+      <p class="warning" role="status">
+        The revocation of its report URL is pending until {nodeName} is back. It was requested{" "}
+        <Ago timestamp={since} />.
+      </p>
+    );
+  }
   const exists = url === undefined ? status.exists : url !== null;
   const action = exists ? "Revoke" : "Create";
   const submit = async (): Promise<void> => {
     setUrl(
       exists
-        ? await client.call(revokeReportUrl, { name })
+        ? await savePending((field) => client.call(revokeReportUrl, { name, ...field }))
         : (await client.call(createReportUrl, { name })).url,
     );
     setAsking(false);

@@ -42,6 +42,11 @@ export const backupList: CommandEntry = command(listBackups, {
           title: "Copies",
           of: ({ copies, problem }) => (problem === null ? copies : `${copies} when last seen`),
         },
+        {
+          title: "Pending",
+          isOptional: true,
+          of: ({ pending }) => pending && `${pending.change}, for ${ageText(pending.since)}`,
+        },
         { title: "Id", isWide: true, of: ({ id }) => id },
         { title: "Problem", of: ({ problem }) => problem },
       ],

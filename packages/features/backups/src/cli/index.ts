@@ -18,7 +18,6 @@ import {
   listBackups,
   listOldCards,
   type PartRestoreResult,
-  removeBackupTarget,
   replaceLostNode,
   restoreBackupPart,
   restoreOldCard,
@@ -29,6 +28,7 @@ import { backupList } from "./backup-list.ts";
 import { catalogs } from "./catalogs.ts";
 import { confirmPrintedKit, createPendingKit, KIT_TIMEOUT_MS } from "./confirm-kit.ts";
 import { rekeyingCommands } from "./rekeying.ts";
+import { removalCommands } from "./removals.ts";
 
 export { confirmPrintedKit, createPendingKit } from "./confirm-kit.ts";
 export {
@@ -58,6 +58,7 @@ export const cli: FeatureCli = {
     "backups id": "backup",
     "backups lost-node": "lost node",
     "backups.download-cluster id": "cluster backup",
+    "backups.keep-target id": "backup target",
     "backups.remove-target id": "backup target",
   },
   commands: [
@@ -104,10 +105,7 @@ export const cli: FeatureCli = {
       example: "kitchen folder /media/usb",
       problems: ({ hostKey, target }, format) => (target === null ? unconfirmedHostKey(hostKey, format) : []),
     }),
-    command(removeBackupTarget, {
-      verb: "delete-target",
-      complete: (values, words) => (words.length === 1 ? values.names("backup target", words[0]) : undefined),
-    }),
+    ...removalCommands,
   ],
 };
 

@@ -161,8 +161,21 @@ export const removeBackupTarget = procedure({
   output: z.null(),
   right: { verb: "delete", resource: "backups" },
   changes: "configuration",
-  at: ({ node }) => node,
+  // Only the node that the user has called can sign a pending removal.
+  at: ({ allowPending, node }) => (allowPending === undefined ? node : undefined),
   http: { method: "DELETE", path: "/api/v1/nodes/{node}/backup-targets/{id}" },
+});
+
+export const keepBackupTarget = procedure({
+  name: "backups.keep-target",
+  summary: "Cancel the pending removal of a backup target",
+  input: targetRemovalSchema.omit({ allowPending: true }),
+  output: z.null(),
+  right: { verb: "delete", resource: "backups" },
+  changes: "configuration",
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
+  effect: "write",
+  http: { method: "POST", path: "/api/v1/nodes/{node}/backup-targets/{id}/keep" },
 });
 
 export const deleteBackup = procedure({

@@ -16,6 +16,8 @@ export const targetViewSchema = z.object({
   copiedAt: timestampSchema.nullable(),
   /** Why the target gets no copies: the last attempt failed, or its node is offline. */
   problem: z.string().nullable(),
+  /** A removal that its node has yet to carry out. */
+  pending: z.object({ change: z.literal("delete"), since: timestampSchema }).optional(),
 });
 export type TargetView = z.infer<typeof targetViewSchema>;
 
@@ -61,4 +63,11 @@ export const targetAdditionResultSchema = z.object({
   target: targetViewSchema.nullable(),
 });
 
-export const targetRemovalSchema = z.strictObject({ node: nodeIdSchema, id: ulidSchema });
+export const targetRemovalSchema = z.strictObject({
+  node: nodeIdSchema,
+  id: ulidSchema,
+  allowPending: z
+    .boolean()
+    .optional()
+    .describe("Removes it even if its node is down, which may copy to it until it is back"),
+});

@@ -6,12 +6,21 @@ import type { FeatureContext } from "@pi-controller/feature";
 import { TestMesh } from "@pi-controller/feature/testing";
 import { describe, expect, it } from "vitest";
 import * as z from "zod";
+import { keepBackupTarget, removeBackupTarget } from "../contract/index.ts";
 import type { Listed } from "../directory.ts";
 import { manifest } from "../manifest.ts";
-import { HAND_OVER_TARGET, retirementsCollection, targetsCollection } from "../records.ts";
+import { removalsLoader } from "../modules.ts";
+import { removalProcedures } from "../procedures.ts";
+import {
+  HAND_OVER_TARGET,
+  removalsCollection,
+  retirementsCollection,
+  targetsCollection,
+} from "../records.ts";
 import type { CopyTarget, TargetSettings } from "./copy-target.ts";
 import { Targets, targetsFormat } from "./targets.ts";
 // Preloaded, because the virtual clock does not wait for imports.
+import "./removals.ts";
 import "./shared-targets.ts";
 import "./ssh-target.ts";
 import "./takeover.ts";
@@ -84,7 +93,9 @@ async function startMesh(...names: string[]) {
         sign: (bytes) => Buffer.concat([Buffer.from(node.id), bytes]),
         onCopyFailed: (_, problem) => void alerts.push(problem),
       });
-      return { backups: { services: [targets], targets } };
+      const removals = removalsLoader({ ...context, targets });
+      const procedures = removalProcedures({ ...context, removals, targets });
+      return { backups: { procedures, removals, services: [targets, removals], targets } };
     },
   });
   await mesh.add(...names);
@@ -344,5 +355,68 @@ describe("a member without a target's credentials", () => {
     mesh.crash("a");
     await copy(1);
     expect([cardsWith("first-key"), bucket.writes]).toEqual([["a", "b", "c"], [1]]);
+  });
+});
+
+describe("removing a target whose node is off", () => {
+  async function start(settings: TargetSettings = { kind: "folder", place: "/mnt/usb" }) {
+    const { add, at, cardsWith, copy, mesh } = await startMesh("a", "b", "c");
+    await add("b", settings);
+    await copy();
+    mesh.crash("b");
+    const target = { id: ID, node: mesh.node("b").id };
+    const listed = async () => {
+      await mesh.clock.advance(1_000);
+      return at("c")
+        .all()
+        .map(
+          (each) =>
+            mesh.peer("c").features.backups.removals.loaded?.withPending(each).pending?.change ?? "kept",
+        );
+    };
+    const remove = () => mesh.call(removeBackupTarget, { ...target, allowPending: true });
+    return { cardsWith, listed, mesh, remove, target };
+  }
+
+  it("is refused without allowPending", async () => {
+    const { mesh, target } = await start();
+    await expect(mesh.call(removeBackupTarget, target)).rejects.toMatchObject({ code: "UNAVAILABLE" });
+  });
+
+  it("is pending until the node returns", async () => {
+    const { cardsWith, listed, mesh, remove } = await start();
+    await remove();
+    expect(await listed()).toEqual(["delete"]);
+    await mesh.start("b");
+    expect([await listed(), cardsWith("/mnt/usb")]).toEqual([[], []]);
+  });
+
+  it("can be cancelled on another node", async () => {
+    const { listed, mesh, remove, target } = await start();
+    await remove();
+    await listed();
+    await mesh.call(keepBackupTarget, target, { at: "c" });
+    await mesh.start("b");
+    expect(await listed()).toEqual(["kept"]);
+  });
+
+  it("is carried out at once by a standby", async () => {
+    const { cardsWith, listed, remove } = await start(BUCKET);
+    await remove();
+    expect([await listed(), cardsWith("first-key")]).toEqual([[], ["b"]]);
+  });
+
+  it("needs a user's signature", async () => {
+    const { listed, mesh } = await start();
+    const unsigned = {
+      id: ID,
+      isCancelled: false,
+      savedAt: new Date(0).toISOString(),
+      version: 1,
+      signature: "none",
+    };
+    await mesh.run(mesh.node("a").documents.mesh.collection(removalsCollection).put(ID, unsigned));
+    await mesh.start("b");
+    expect(await listed()).toEqual(["kept"]);
   });
 });

@@ -277,6 +277,12 @@ export class Targets implements Service {
     });
   }
 
+  /** Whether this node can `remove` a target. */
+  async holds(id: string): Promise<boolean> {
+    await this.#load();
+    return (this.#settingsOf(id) ?? this.#components.own.collection(targetsCollection).get(id)) !== undefined;
+  }
+
   /** Makes all nodes forget a target and its credentials. The copies stay. @throws MeshError NOT_FOUND */
   async remove(id: string, beginChange?: CallOrigin["beginChange"]): Promise<void> {
     const { own } = this.#components;

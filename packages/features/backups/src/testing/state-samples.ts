@@ -6,6 +6,7 @@ import { moveFormat, type PendingRestore, pendingRestoreFormat } from "../pendin
 import { type Progress, progressFormat } from "../rekeying/progress.ts";
 import { scheduleFormat } from "../schedule.ts";
 import type { TargetSettings } from "../targets/copy-target.ts";
+import { removalsFormat } from "../targets/removals.ts";
 import { sharedTargetsFormat } from "../targets/shared-targets.ts";
 import { targetsFormat } from "../targets/targets.ts";
 
@@ -44,6 +45,10 @@ export const stateSamples: StateSamples<typeof manifest> = {
   sharedTargets: stateSample(sharedTargetsFormat, [
     { record: sharedRecord, secret: { salt: "first", settings: bucket, replaces: null } },
     { record: sharedRecord, secret: { salt: "second", settings: bucket, replaces: "b".repeat(64) } },
+  ]),
+  removals: stateSample(removalsFormat, [
+    { id: sharedRecord.id, isCancelled: false, savedAt: at, version: 1, signature: "signature" },
+    { id: sharedRecord.id, isCancelled: true, savedAt: at, version: 2, signature: "signature" },
   ]),
   schedule: stateSample(scheduleFormat, [
     { schedule, version: 0, signature: "" },

@@ -1,7 +1,7 @@
 import { ageText, type Column, clockText, command, type FeatureCli, plainText } from "@pi-controller/cli-kit";
 import type { DeviceState } from "@pi-controller/device-model";
 import { zonedTimeText } from "@pi-controller/runtime";
-import { savePending } from "@pi-controller/schema/save-pending";
+import { savePending, uncheckedPending } from "@pi-controller/schema/save-pending";
 import {
   cancelDeviceChange,
   createDevice,
@@ -173,7 +173,21 @@ export const cli: FeatureCli = {
       note: () => "It is shown only once. Anyone who has it can report values to this sensor.",
     }),
     command(getReportUrl, { example: "pond" }),
-    command(revokeReportUrl, { example: "pond" }),
+    command(revokeReportUrl, {
+      example: "pond",
+      negatedFlags: NOT_PENDING,
+      call: (client, input) => savePending((field) => client.call(revokeReportUrl, { ...field, ...input })),
+      pending: (client, { input }) =>
+        client
+          .call(getReportUrl, { name: (input as { readonly name: string }).name })
+          .then(
+            ({ pendingRevocation }) =>
+              pendingRevocation
+                ? [`The revocation is pending until ${pendingRevocation.nodeName} is back.`]
+                : [],
+            uncheckedPending,
+          ),
+    }),
     command(watchDevices, { example: "--room Garden" }),
   ],
   catalogs: {

@@ -387,6 +387,7 @@ export const getReportUrl = procedure({
     createdBy: z.string().optional(),
     createdAt: timestampSchema.optional(),
     problem: z.string().optional(),
+    pendingRevocation: z.object({ nodeName: z.string(), since: timestampSchema }).optional(),
   }),
   right: { verb: "get", resource: "devices", name: "name" },
   at: ({ node }) => node,
@@ -397,7 +398,12 @@ export const getReportUrl = procedure({
 export const revokeReportUrl = procedure({
   name: "devices.revoke-url",
   summary: "Revoke a sensor's report URL",
-  input: sensorTargetSchema,
+  input: sensorTargetSchema.extend({
+    allowPending: z
+      .boolean()
+      .optional()
+      .describe("Revokes it even if its node is down, which may accept reports until it is back"),
+  }),
   output: z.null(),
   right: { verb: "update", resource: "devices", name: "name" },
   effect: "destructive",

@@ -37,6 +37,7 @@ import "../problems/other-nodes.ts";
 import "../problems/unfinished.ts";
 import "../remote/remote-states.ts";
 import "../report-urls.ts";
+import "../api/report-url-requests.ts";
 import "../restoring.ts";
 import "../snapshots/inheritance.ts";
 
@@ -47,6 +48,7 @@ interface Machine {
   readonly changesFile: MemoryFile;
   readonly appliedChangesFile: MemoryFile;
   readonly reportKeysFile: MemoryFile;
+  readonly revocationsFile: MemoryFile;
   bootId: string;
 }
 
@@ -118,6 +120,7 @@ export class DeviceMesh {
       changesFile: new MemoryFile(),
       appliedChangesFile: new MemoryFile(),
       reportKeysFile: new MemoryFile(),
+      revocationsFile: new MemoryFile(),
       bootId: "first",
     };
     this.#machines.set(this.id(node), machine);
@@ -210,6 +213,7 @@ export class DeviceMesh {
         "device-changes.json": machine.changesFile,
         "device-changes-applied.json": machine.appliedChangesFile,
         "report-keys.json": machine.reportKeysFile,
+        "report-url-revocations.json": machine.revocationsFile,
       }),
       context,
     );

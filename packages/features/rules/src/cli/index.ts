@@ -8,7 +8,7 @@ import {
   plainText,
 } from "@pi-controller/cli-kit";
 import { MeshError } from "@pi-controller/schema";
-import { savePending } from "@pi-controller/schema/save-pending";
+import { savePending, uncheckedPending } from "@pi-controller/schema/save-pending";
 import * as z from "zod";
 import { ruleProblemsAfterEdit, usedByText } from "../after-edit.ts";
 import {
@@ -183,10 +183,7 @@ async function pendingLinesOf(client: Caller, name: string): Promise<readonly st
     const { deleting = [], items } = await client.call(listRules, {});
     return [...items, ...deleting].filter((rule) => rule.name === name).flatMap(pendingLines);
   } catch (error) {
-    // Changing a rule does not need the right to list rules.
-    if (!(error instanceof MeshError)) throw error;
-    const lines = [`Could not check whether the change is pending: ${error.message}`];
-    return error.code === "PERMISSION_DENIED" ? [] : lines;
+    return uncheckedPending(error);
   }
 }
 

@@ -92,10 +92,10 @@ it("a returning node with a wired output waits no longer than its pins", async (
 });
 
 describe("a returning node whose thermostat switches a plug", () => {
-  async function coldShed() {
+  async function coldShed(settings: { readonly class?: "heater" } = { class: "heater" }) {
     const home = await Home.start(2);
     const heater = home.broker.addPlug("heater", home.clock);
-    await home.add("heater", { kind: "switch", class: "heater", mqtt: { tasmota: "heater" } }, 1);
+    await home.add("heater", { kind: "switch", ...settings, mqtt: { tasmota: "heater" } }, 1);
     await home.add("air", { kind: "sensor", chip: "ds18b20", serial: "28-0316a279b1ff" }, 1);
     const regulation = {
       sensor: "air",
@@ -120,6 +120,19 @@ describe("a returning node whose thermostat switches a plug", () => {
     await home.run(500);
     await endWait();
     expect(heater.switchings).toEqual([]);
+  });
+
+  it("switches the plug off during the wait if it has come back on", async () => {
+    const { heater, home } = await coldShed();
+    heater.switch(true);
+    await boot(home);
+    expect(heater.isOn).toBe(false);
+  });
+
+  it("regulates at once if the plug would not be held off during a wait", async () => {
+    const { heater, home } = await coldShed({});
+    await boot(home);
+    expect(heater.isOn).toBe(true);
   });
 
   it("heats after the wait if no other node has answered", async () => {

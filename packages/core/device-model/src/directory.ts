@@ -31,8 +31,8 @@ export interface RuleHandOver {
   wasKept(device: string): boolean;
   /** Whether this node has an output or cover on MQTT, and no wired one. Its pins then start without waiting for the mesh. */
   hasOnlyMqttOutputs(): boolean;
-  /** The outputs of the thermostats that this node stores as devices. */
-  thermostatOutputs(): string[];
+  /** Whether this node has only MQTT outputs, and thermostat devices whose plugs are all held off until the rules start. */
+  canThermostatsWait(): Promise<boolean>;
   /** The risk if a rule that sets these devices resumes. Devices of other nodes do not count. */
   classOf(devices: readonly string[]): ResumeClass;
   /** Tells the output guard when a rule is going to end its own command, in case the peer dies first. Undefined withdraws that. */

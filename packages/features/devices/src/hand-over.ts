@@ -76,10 +76,18 @@ export class HandOver implements RuleHandOver {
     return outputs.length > 0 && outputs.every(({ mqtt }) => mqtt !== undefined);
   }
 
-  thermostatOutputs(): string[] {
-    return (this.#components.local()?.records() ?? []).flatMap(({ settings }) =>
+  async canThermostatsWait(): Promise<boolean> {
+    const records = this.#components.local()?.records() ?? [];
+    const names = records.flatMap(({ settings }) =>
       settings.kind === "thermostat" ? (settings.output ?? []) : [],
     );
+    if (names.length === 0 || !this.hasOnlyMqttOutputs()) return false;
+    // A node without devices never loads this module.
+    const { failsSafe, returnsAfterRestart } = await import("./kinds/unattended.ts");
+    await this.settled();
+    const startsOff = ({ name, settings }: DeviceRecord): boolean =>
+      !this.wasKept(name) && failsSafe(settings, { isRegulated: false }) && !returnsAfterRestart(settings);
+    return records.filter(({ name }) => names.includes(name)).every(startsOff);
   }
 
   lastStopMs(): Promise<number> {

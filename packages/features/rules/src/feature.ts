@@ -242,22 +242,14 @@ class ChangesLoader extends LazyService<RuleChanges> {
     return this.#caughtUp;
   }
 
-  /** Plugs do not share the pins' wait. One that was kept through a restart needs its thermostat back at once. */
-  async #mayThermostatSwitchPlug(): Promise<boolean> {
-    const { handOver } = this.#components.devices;
-    const outputs = handOver.thermostatOutputs();
-    if (outputs.length === 0 || !handOver.hasOnlyMqttOutputs()) return false;
-    await handOver.settled();
-    return !outputs.some((name) => handOver.wasKept(name));
-  }
-
   async #catchUp(): Promise<void> {
-    const { caughtUp, clock, logger, stopsChecked } = this.#components;
+    const { caughtUp, clock, devices, logger, stopsChecked } = this.#components;
     // A node whose pins have failed can switch nothing on, and so has nothing to wait for.
     await Promise.race([caughtUp, stopsChecked?.().catch(() => {}) ?? caughtUp]);
     // Devices start first, and so can ask before this service runs.
     await this.#started.promise;
-    if (await this.#mayThermostatSwitchPlug()) await caughtUp;
+    // Plugs do not share the pins' wait.
+    if (await devices.handOver.canThermostatsWait()) await caughtUp;
     const applied = this.ifUsed().then((changes) => changes?.catchUp());
     await within(clock, APPLY_WITHIN_MS, "Applying the changes of rules", applied, "DEADLINE_EXCEEDED").catch(
       (error: unknown) => logger.warn({ error }, "Starting the rules without their latest changes"),

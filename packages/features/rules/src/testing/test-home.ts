@@ -130,7 +130,7 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
       expectOff() {},
       settled: async () => {},
       wasKept: () => false,
-      thermostatOutputs: () => [],
+      canThermostatsWait: async () => false,
       hasOnlyMqttOutputs: () => false,
       lastStopMs: async () => 0,
       afterWrites: (record) => void this.clock.setTimer(record, 0),

@@ -9,7 +9,7 @@ import {
 import { contextOf, nodeIdOf } from "@pi-controller/pins/testing";
 import type { CallContext } from "@pi-controller/procedures";
 import { expect, it } from "vitest";
-import type { Home } from "./home.ts";
+import { Home } from "./home.ts";
 import { GONE_MS, homeWithBlockedPump, watchExposure } from "./moves.ts";
 
 type Command = (home: Home, context: CallContext) => Promise<Device>;
@@ -89,6 +89,19 @@ it.each([
     expect(step).toBeGreaterThan(6);
   },
 );
+
+it("warns that a plug is off when it finishes the plug's move", async () => {
+  const home = await Home.start(3);
+  const plug = home.broker.addPlug("plug", home.clock);
+  await home.add("pump", { kind: "switch", mqtt: { tasmota: "plug" } }, 1);
+  await home.add("dry", { kind: "switch", virtual: true }, 1);
+  await home.addRule("dry-run", { while: { device: "dry", is: "on" }, block: ["pump"] });
+  await home.set("pump", "on");
+  await killAtStep(home, move, 2);
+  const { warnings } = await home.finish(move(home, contextOf()));
+  await home.run(GONE_MS);
+  expect([plug.isOn, warnings]).toEqual([false, [expect.stringContaining("Switch it on")]]);
+});
 
 it("does not finish a move by deleting a copy that has tripped since", async () => {
   const home = await homeWithBlockedPump(1);

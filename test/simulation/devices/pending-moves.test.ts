@@ -213,6 +213,25 @@ describe("a pending rename", () => {
     await expectToRunOnceUnblocked(home, "well");
   });
 
+  it("keeps the device's last known values", async () => {
+    const home = await Home.start(2);
+    await home.add("air", AIR, 1);
+    await home.run(70_000);
+    await switchOff(home, 1);
+    expect((await renameLater(home, "air", "attic")).state.lastKnown?.values).toEqual({ temperature: 20 });
+  });
+
+  it("names the command that lets the device move off its dead node", async () => {
+    const home = await homeWithBlockedPump(1);
+    await switchOff(home, 1);
+    await renameLater(home);
+    await expect(move(home, "well-pump", 2)).rejects.toThrow("pictl devices rename well-pump pump");
+    await rename(home, "well-pump", "pump");
+    await move(home, "pump", 2);
+    await rename(home, "pump", "well-pump");
+    await expectToRunOnceUnblocked(home, "well-pump");
+  });
+
   it("keeps the old name taken on its node", async () => {
     const home = await homeWithBlockedPump(1);
     await home.add("fountain", { kind: "switch", gpio: 18 }, 1);

@@ -66,3 +66,32 @@ describe("a renamed output", () => {
     expect(reservations.map(({ name }) => name)).toEqual(["porch"]);
   });
 });
+
+describe.each([
+  ["the same", 0],
+  ["another", 1],
+])("renaming a rule's input on %s node", (_where, node) => {
+  it.each([
+    [
+      "warns of a pump that the fallback has switched off",
+      "off",
+      "on",
+      [expect.stringContaining("pump went off")],
+    ],
+    ["leaves a pump off whose fallback is on", "on", "off", undefined],
+  ] as const)("%s", async (_claim, onStale, before, expected) => {
+    const home = await Home.start(2);
+    await home.add("pump", { kind: "switch", gpio: 17 });
+    await home.add("float", { kind: "contact", gpio: 5 }, node);
+    await home.addRule("level", {
+      when: { type: "change", device: "float", to: "closed" },
+      actions: [{ type: "set", device: "pump", value: onStale }],
+      onStale,
+    });
+    await home.set("pump", before);
+    await home.run(2_000);
+    const { warnings } = await rename(home, "float", "tank");
+    await home.run(60_000);
+    expect([(await home.state("pump")).values, warnings]).toEqual([{ on: 0 }, expected]);
+  });
+});

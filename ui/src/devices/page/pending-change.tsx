@@ -4,11 +4,13 @@ import {
   describePending,
   listDevices,
 } from "@pi-controller/devices/contract";
+import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
 import { Ago } from "../../components/time.tsx";
 import { useClient, useMay } from "../../context.ts";
 import { SubmissionError, useSubmission } from "../../forms/submission.tsx";
 import { useChanges, useLoaded } from "../../session/session-context.ts";
+import { SavedWithProblems } from "../edit/use-device-update.tsx";
 
 interface Properties {
   readonly device: Pick<Device, "name" | "node" | "nodeName" | "pending">;
@@ -25,9 +27,21 @@ export function PendingChange({
 }: Properties) {
   const client = useClient();
   const may = useMay();
-  const submission = useSubmission(() => onCancelled?.());
+  const [warnings, setWarnings] = useState<readonly string[]>([]);
+  const submission = useSubmission(() => {});
+  const finish = (): void => {
+    setWarnings([]);
+    onCancelled?.();
+  };
+  if (warnings.length > 0)
+    return <SavedWithProblems title="Cancelled, with warnings" problems={warnings} onClose={finish} />;
   if (pending === undefined) return null;
-  const cancel = () => void submission.run(() => client.call(cancelDeviceChange, { name, node }));
+  const cancel = () =>
+    void submission.run(async () => {
+      const cancelled = await client.call(cancelDeviceChange, { name, node });
+      if (cancelled.warnings.length === 0) finish();
+      else setWarnings(cancelled.warnings);
+    });
   return (
     <>
       <p class="warning">

@@ -43,7 +43,7 @@ export function RenameDialog({ device: { displayName, name, node }, onClose }: P
     else setWarnings(renamed.warnings);
   };
   if (warnings.length > 0)
-    return <SavedWithProblems title="Renamed, but not everywhere" problems={warnings} onClose={finish} />;
+    return <SavedWithProblems title="Renamed, with warnings" problems={warnings} onClose={finish} />;
   return (
     <FormDialog
       title={`Rename ${displayName}`}

@@ -2,18 +2,24 @@
 import type { CallContext } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { moveAmong, type OpenChanges, renameAmong } from "../changes/open-changes.ts";
+import type { Device } from "../contract/index.ts";
 import { demandEffects } from "../demand-effects.ts";
 import { prepareCommand } from "./command-signing.ts";
 import type { EditComponents } from "./components.ts";
 import { moveDevice } from "./move.ts";
 import { undoRename } from "./rename.ts";
 
-/** Cancelling needs the same rights as an edit that undoes the change. @throws MeshError as `devices.cancel` */
+/**
+ * Cancelling needs the same rights as an edit that undoes the change.
+ *
+ * @returns the warnings from moving or renaming the device back
+ * @throws MeshError as `devices.cancel`
+ */
 export async function cancelChange(
   components: EditComponents,
   { name, node }: { readonly name: string; readonly node?: NodeId | undefined },
   call: CallContext,
-): Promise<void> {
+): Promise<string[]> {
   const changes = await components.changes.load();
   const named = changes.open(node).filter((each) => each.name === name);
   // If the node that a device has left is down too, it has a deletion of the same name.
@@ -29,16 +35,16 @@ export async function cancelChange(
     .some((each) => each.node === move?.from && each.record.id === move.device.record.id);
   if (move !== undefined && hasLeft) {
     const moving = moveBack(components, move, call);
-    return adviseOnSecrets(moving, `move ${name} back to ${components.membership.nameOf(move.from)}`);
+    return warningsOf(moving, `move ${name} back to ${components.membership.nameOf(move.from)}`);
   }
   checkCancellation(components, open, call);
   const { published } = open;
   const rename = renameAmong(open);
   const cancel = (): Promise<void> => changes.cancel(open, call);
-  if (rename === undefined || published?.id !== rename.id) return cancel();
+  if (rename === undefined || published?.id !== rename.id) return cancel().then(() => []);
   const request = { name: rename.name, newName: published.name };
   const undoing = undoRename(components, { ...published, node: open.node }, { ...request, cancel }, call);
-  return adviseOnSecrets(undoing, `rename ${request.name} back to ${request.newName}`);
+  return warningsOf(undoing, `rename ${request.name} back to ${request.newName}`);
 }
 
 function checkCancellation(
@@ -59,7 +65,7 @@ async function moveBack(
   components: EditComponents,
   { device, formerSettings: settings, from: node }: NonNullable<ReturnType<typeof moveAmong>>,
   call: CallContext,
-): Promise<void> {
+): Promise<Device> {
   const before = components.lookup.placed(device);
   const after = { name: before.name, node, settings };
   demandEffects(components, call.requester, { before, after });
@@ -68,13 +74,18 @@ async function moveBack(
     { request: { name: before.name, node }, before, after },
     call,
   );
-  await moveDevice(components, device, { ...after, allowPending: true, keepsTotal: true, afterMoving }, call);
+  return moveDevice(
+    components,
+    device,
+    { ...after, allowPending: true, keepsTotal: true, afterMoving },
+    call,
+  );
 }
 
-/** A cancellation takes neither a password nor a command's secrets. @param advice names the edit that does */
-async function adviseOnSecrets(cancelling: Promise<unknown>, advice: string): Promise<void> {
+/** @param advice the edit to make instead if a password or a command's secrets are needed, which a cancellation does not take */
+async function warningsOf(cancelling: Promise<Device>, advice: string): Promise<string[]> {
   try {
-    await cancelling;
+    return (await cancelling).warnings ?? [];
   } catch (error) {
     const [first] = error instanceof MeshError ? (error.details.fields ?? []) : [];
     if (first?.field !== "password" && first?.field !== "secrets") throw error;

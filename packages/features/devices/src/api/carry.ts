@@ -3,7 +3,7 @@ import type { DeviceState } from "@pi-controller/device-model";
 import { type CallContext, demand, lacksCapability } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { CatalogEntry } from "../catalog.ts";
-import { moveAmong, renameAmong } from "../changes/open-changes.ts";
+import { moveAmong, type OpenChanges, renameAmong } from "../changes/open-changes.ts";
 import { type Belongings, type PendingMove, withoutTotal } from "../changes/pending-move.ts";
 import { type DeviceSettings, protectedOutputsOf } from "../contract/index.ts";
 import { isSetByRule, tripForHeldOutput, withKeptOff } from "../kinds/carried-wishes.ts";
@@ -44,12 +44,7 @@ export async function carry(
   demand(call.requester, { verb: "delete", resource: "devices", name });
   checkRemoval(current);
   const open = changes.loaded?.openAt({ name, node: current.node });
-  // Its total and history are known only under its old name.
-  if (open !== undefined && renameAmong(open) !== undefined)
-    throw new MeshError(
-      "FAILED_PRECONDITION",
-      `${name} has a pending rename. Cancel that, and rename it after the move`,
-    );
+  if (open !== undefined && renameAmong(open) !== undefined) throw hasPendingRename(open);
   const waiting = open && moveAmong(open);
   const state = await lookup.stateOf(current);
   const move =
@@ -69,6 +64,14 @@ export async function carry(
   else await changes.loaded?.cancel({ name, node: current.node }, call);
   const warnings = waiting === undefined ? totalWarnings(components, current, destination, state) : [];
   return { protection, former: { settings, state }, warnings };
+}
+
+/** The device's history is known only under its old name. Renaming it back keeps its other pending edits, unlike a cancellation. */
+function hasPendingRename({ name, published }: OpenChanges): MeshError {
+  const oldName = published?.name ?? name;
+  const command = oldName === name ? `cancel ${name}` : `rename ${name} ${oldName}`;
+  const advice = `Undo the rename with pictl devices ${command}, move the device, and then rename it`;
+  return new MeshError("FAILED_PRECONDITION", `${name} has a pending rename. ${advice}`);
 }
 
 async function arrive(
@@ -153,7 +156,7 @@ function withoutToday(move: PendingMove): PendingMove {
   return { ...move, belongings: { ...move.belongings, arrival: { ...arrival, total } } };
 }
 
-/** It includes the blocks that its node has yet to apply. */
+/** Includes the blocks that the device's node has yet to apply. */
 function protectionOf(
   { catalog, membership, now, rules }: EditComponents,
   device: CatalogEntry,
@@ -221,7 +224,7 @@ function totalWarnings(
 /**
  * The units of a formula's inputs are kept on its node.
  *
- * @param forOlderNode its protection, if it goes to a node of release 0.3.0. That could run it before its blocks have arrived
+ * @param forOlderNode the device's protection, if its new node runs release 0.3.0, which could start it before its blocks arrive
  */
 function checkMove(name: string, state: DeviceState, forOlderNode: StoredProtection | undefined): void {
   if (state.problem?.startsWith(UNIT_PROBLEM_PREFIX) === true)

@@ -81,9 +81,9 @@ export class DeviceEdits {
     await this.#dropFailedChanges(before, undefined, call);
   }
 
-  async cancel(request: InputOf<"cancelDeviceChange">, call: CallContext): Promise<void> {
+  async cancel(request: InputOf<"cancelDeviceChange">, call: CallContext): Promise<{ warnings: string[] }> {
     const { cancelChange } = await import("./cancel.ts");
-    await cancelChange(this.#components, request, call);
+    return { warnings: await cancelChange(this.#components, request, call) };
   }
 
   async #update(
@@ -119,7 +119,7 @@ export class DeviceEdits {
       return moveDevice(this.#components, current, destination, call);
     }
     const saved = await this.#updateInPlace({ ...after, allowPending, current }, update, updateCommand, call);
-    // This is what the command of a move looks like when it is repeated.
+    // A request that names the device's node and changes nothing may be a repeated move.
     if (named === undefined || !isDeepStrictEqual(before.settings, after.settings)) return saved;
     const { finishMove } = await import("./move.ts");
     return finishMove(this.#components, current, secrets, call);

@@ -1,10 +1,10 @@
 // Moves a device to another node, and makes its thermostat, rules and command follow.
 import { isDeepStrictEqual } from "node:util";
-import { type DeviceTrip, regulatedBy } from "@pi-controller/device-model";
+import { type DeviceState, type DeviceTrip, regulatedBy } from "@pi-controller/device-model";
 import type { CallContext } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { CatalogEntry } from "../catalog.ts";
-import { type Device, isOutput, setDevice } from "../contract/index.ts";
+import { type Device, type DeviceSettings, isOutput, setDevice } from "../contract/index.ts";
 import { demandEffects } from "../demand-effects.ts";
 import { isSetByRule, lastingCommandOf } from "../kinds/carried-wishes.ts";
 import { resetAtOwner } from "../owner-procedures.ts";
@@ -18,6 +18,7 @@ import { warningIfFails } from "./warnings.ts";
 type Secrets = Readonly<Record<string, string>> | undefined;
 
 const COMMAND_LEFT = "Its command did not follow";
+const SWITCH_ON = "Switch it on if it should run and no rule controls it";
 
 /**
  * A protected output arrives tripped, and its new node ends that trip once the blocks have followed. So it is never without them,
@@ -62,8 +63,11 @@ export async function finishMove(
   const { catalog, lookup } = components;
   const { node } = device;
   const { name } = device.record;
+  const isPlugOff =
+    isPlug(device.record.settings) && catalog.protectionOf(device)?.trip?.awaits !== undefined;
   await removeTwins(components, device, call);
-  const warnings: string[] = [];
+  // Whether the plug was running before the move is no longer known.
+  const warnings = isPlugOff ? [leftOff(name)] : [];
   // The command and the rules could belong to another device of this name.
   if (catalog.all().get(name)?.length === 1)
     warnings.push(
@@ -160,16 +164,20 @@ async function bringThermostat(
   });
 }
 
-/** @returns a warning if a protected output stays off */
+/** @returns a warning if the move leaves an output off */
 async function resumeOutput(
   components: EditComponents,
   device: CatalogEntry,
   { former, protection: original }: Carried,
   call: CallContext,
 ): Promise<string[]> {
-  const { calls, lookup } = components;
-  if (original === undefined || (original.rules.length === 0 && original.trip === undefined)) return [];
+  const { calls, lookup, membership } = components;
   const { name } = device.record;
+  if (device.pending?.change === "move-in" && original?.trip === undefined) {
+    const gap = `${name} may be off, because nothing controls it until ${membership.nameOf(device.node)} is back`;
+    return isSamePlug(device, former) && mayHaveRunByCommand(former.state) ? [`${gap}. ${SWITCH_ON}`] : [];
+  }
+  if (original === undefined || (original.rules.length === 0 && original.trip === undefined)) return [];
   const staysOff = `${name} stays off until you reset it`;
   const { rules = [], trip = original.trip } = (await lookup.stateOf(device)).protection ?? {};
   if (trip === undefined) return switchPlugOnAgain(components, device, former, call);
@@ -183,20 +191,35 @@ async function resumeOutput(
   return warnings.length > 0 ? warnings : switchPlugOnAgain(components, device, former, call);
 }
 
-/** The trip has switched it off, but unlike a pin it still feeds the same load, such as a freezer. */
+/** The trip has switched the plug off. Unlike a pin, a plug still feeds the same load, such as a freezer. */
 async function switchPlugOnAgain(
   { calls, now }: EditComponents,
-  { record }: CatalogEntry,
-  { settings: { mqtt }, state }: Carried["former"],
+  device: CatalogEntry,
+  former: Carried["former"],
   call: CallContext,
 ): Promise<string[]> {
-  const { name, settings } = record;
-  if (mqtt === undefined || !isDeepStrictEqual(mqtt, settings.mqtt) || !isOutput(settings.kind)) return [];
-  const { command } = lastingCommandOf(record, state, now()) ?? {};
+  const { name } = device.record;
+  if (!isSamePlug(device, former)) return [];
+  const { command } = lastingCommandOf(device.record, former.state, now()) ?? {};
   if (command !== undefined)
     return warningIfFails(`${name} stays off`, () => calls.call(setDevice, { ...command, name }, call));
+  return mayHaveRunByCommand(former.state) ? [leftOff(name)] : [];
+}
+
+function leftOff(name: string): string {
+  return `${name} was switched off for the move. ${SWITCH_ON}`;
+}
+
+function isPlug({ kind, mqtt }: DeviceSettings): boolean {
+  return isOutput(kind) && mqtt !== undefined;
+}
+
+function isSamePlug({ record: { settings } }: CatalogEntry, former: Carried["former"]): boolean {
+  return isPlug(settings) && isDeepStrictEqual(settings.mqtt, former.settings.mqtt);
+}
+
+/** True for an unknown state too. */
+function mayHaveRunByCommand(state: DeviceState): boolean {
   const wasResting = Object.values(state.values)[0] === 0 && state.reason?.overruled === undefined;
-  return wasResting || isSetByRule(state)
-    ? []
-    : [`${name} was switched off for the move. Switch it on if it should run, and no rule does that`];
+  return !wasResting && !isSetByRule(state);
 }

@@ -65,6 +65,6 @@ export async function saveAsPending(
 
 /** A node that is down has not freed the name, so it could apply one device's rules to the other. */
 export function nameStillInUse(name: string, nodeName: string, field: string): MeshError {
-  const message = `${nodeName} still has a device called ${name}. Choose another name, or wait until it is back`;
+  const message = `${nodeName} still has a device called ${name}. Choose another name, or wait until the node is back`;
   return new MeshError("ALREADY_EXISTS", message, { fields: [{ field, message }] });
 }

@@ -18,17 +18,18 @@ import { prepareCommandRename } from "./command-signing.ts";
 import type { EditComponents } from "./components.ts";
 import { nameStillInUse } from "./pending.ts";
 import { checkRemoval } from "./removal.ts";
+import { noteRunningOutputs } from "./stopped-outputs.ts";
 import { warningIfFails } from "./warnings.ts";
 
 type Request = z.infer<typeof contract.input>;
 
-/** After these, the device may have got its new name nevertheless. */
+/** After these errors, the device may have been renamed anyway. */
 const UNCERTAIN_CODES = ["DEADLINE_EXCEEDED", "UNAVAILABLE"];
 
 /**
  * Blocks refer to the device by id until their rules have the new name. A repeated request finishes a rename that was interrupted.
  *
- * @returns the device, with a warning for each thing that still has the old name
+ * @returns the device, with a warning for each thing that still has the old name, and each output that was left off
  * @throws MeshError as `devices.rename`
  */
 export async function renameDevice(
@@ -77,7 +78,7 @@ export async function undoRename(
   if (other !== undefined)
     throw new MeshError(
       "FAILED_PRECONDITION",
-      `Another device is now called ${other.record.name}. Delete that first`,
+      `Another device is now called ${other.record.name}. Delete that device first`,
     );
   return renameEverywhere(components, published, { ...request, commit: cancel }, call);
 }
@@ -118,6 +119,7 @@ async function renameEverywhere(
     { ...renaming, node, secrets, settings },
     call,
   );
+  const stoppedOutputs = await noteRunningOutputs(components, name);
   call.beginChange?.();
   // First, so that a wrong password changes nothing.
   const grants = await renameIn?.grants(renaming, password, call);
@@ -132,6 +134,7 @@ async function renameEverywhere(
     ...((await renameIn?.views(renaming, call)) ?? []),
     ...(await warningIfFails("Its command did not follow", renameCommand)),
     ...(await warningIfFails("The rights to its old name have not ended", async () => endGrants?.(name))),
+    ...(await stoppedOutputs()),
   ];
   const device = lookup.resolve(newName, node);
   const state = await lookup.stateOf(device);
@@ -158,7 +161,7 @@ function demandLastingRights({ requester }: CallContext): void {
   for (const verb of ["update", "delete"] as const) demand(requester, { verb, resource: "devices" });
 }
 
-/** It takes the rights to delete the device, and to add one of the new name. */
+/** A rename needs the rights to delete the device, and to add one of the new name. */
 function demandRights(
   components: EditComponents,
   device: PlacedDevice,
@@ -186,7 +189,7 @@ function checkRenaming(components: EditComponents, current: CatalogEntry, newNam
   if (pending?.state === "failed" || catalog.publishedWithId({ id, node }) === undefined)
     throw new MeshError(
       "FAILED_PRECONDITION",
-      `${name} has a pending change. Wait for its node, or cancel that first`,
+      `${name} has a pending change. Wait for its node, or cancel the change first`,
     );
 }
 

@@ -77,7 +77,7 @@ export function problemOf(components: ConflictComponents, open: OpenChanges): Pr
     text: describePending(pending, components.membership.nameOf(node)),
     remedy:
       pending.change === "move"
-        ? "Bring its former node back, or remove that from the mesh."
+        ? "Bring its former node back, or remove that node from the mesh."
         : `${advice}, or cancel the change with pictl devices cancel ${name}.`,
     page: intended === undefined ? "devices" : `devices/${name}`,
     right: { verb: "get", resource: "devices", name },
@@ -112,7 +112,7 @@ function contentOf(change: Change, version: Version | undefined): ConflictSide["
   return actionOf(change) === "create" ? version.settings : partOf(version.settings, change.part);
 }
 
-/** It is made again as an ordinary edit, so that it is checked again. */
+/** The change is made again as an ordinary edit, so that it is checked again. */
 async function restore(
   { calls, catalog }: ConflictComponents,
   lost: Change,

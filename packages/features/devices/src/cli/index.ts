@@ -131,7 +131,11 @@ export const cli: FeatureCli = {
           error === undefined ? [] : [`Save ${index + 1}: ${error.detail}`],
         ),
     }),
-    command(cancelDeviceChange, { example: "pump" }),
+    command(cancelDeviceChange, {
+      example: "pump",
+      text: async () => "Cancelled\n",
+      note: (output) => warningLines(output).join("\n") || null,
+    }),
     command(getDevice, {
       example: "pump",
       hasTimes: ({ state }) => hasTimes(state),
@@ -230,7 +234,7 @@ function pendingLines({ name, nodeName, pending }: Pick<Device, "name" | "nodeNa
   ];
 }
 
-function warningLines({ warnings = [] }: Device): string[] {
+function warningLines({ warnings = [] }: Pick<Device, "warnings">): string[] {
   return warnings.map((warning) => `Warning: ${warning}`);
 }
 

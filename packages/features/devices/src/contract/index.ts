@@ -230,7 +230,7 @@ export const cancelDeviceChange = procedure({
   summary: "Cancel the change of a device that its node has not applied yet",
   description: "Grants that ended with a deletion do not come back.",
   input: z.strictObject({ name, node: whichNode }),
-  output: z.null(),
+  output: z.object({ warnings: z.array(z.string()) }),
   right: { verb: "update", resource: "devices", name: "name" },
   changes: "configuration",
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],

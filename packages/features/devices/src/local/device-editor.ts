@@ -216,7 +216,10 @@ export class DeviceEditor {
 
   #hasMoved({ id, name, settings }: DeviceRecord): boolean {
     const { catalog, network } = this.#components;
-    const elsewhere = catalog.entries().filter(({ node }) => node !== network.self);
+    // A node that is down cannot take over a running heater.
+    const elsewhere = catalog
+      .entries()
+      .filter(({ node, pending }) => node !== network.self && pending?.change !== "move-in");
     return elsewhere.some(
       ({ record }) =>
         (record.id === id || record.name === name) && isDeepStrictEqual(record.settings.mqtt, settings.mqtt),

@@ -54,7 +54,7 @@ async function unfinishedRename(
     key: `unfinished rename ${from} ${name}`,
     title: `The renaming of ${from} to ${name} is not finished`,
     text: `These still use the old name: ${left}.`,
-    remedy: `Finish it with: pictl devices rename ${from} ${name}`,
+    remedy: `Unless they mean another device, finish the rename with: pictl devices rename ${from} ${name}`,
   };
 }
 
@@ -73,11 +73,11 @@ function unfinishedMove(
     key: `unfinished move ${name}`,
     title: `The move of ${name} is not finished`,
     text: `These are still on its former node: ${left}.`,
-    remedy: `Finish it with: pictl devices update ${name} --node ${membership.nameOf(node)}`,
+    remedy: `Finish the move with: pictl devices update ${name} --node ${membership.nameOf(node)}`,
   };
 }
 
-/** It gives no names, because whoever may see the device need not have the right to see roles or rules. */
+/** Gives no names, because whoever may see the device need not have the right to see roles or rules. */
 function kindsAmong(isLeft: Readonly<Record<string, boolean>>): string {
   return Object.keys(isLeft)
     .filter((kind) => isLeft[kind])

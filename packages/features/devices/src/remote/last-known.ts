@@ -1,7 +1,7 @@
 // The last values of the devices of a node that is out of reach.
 import type { DeviceState } from "@pi-controller/device-model";
 import type { NodeId } from "@pi-controller/schema";
-import type { CatalogEntry } from "../catalog.ts";
+import type { CatalogEntry, DeviceCatalog } from "../catalog.ts";
 import type { DevicesContext } from "../ports.ts";
 import { READINGS_KEY, readingsCollection } from "../records.ts";
 import { unitsOf } from "./protocol.ts";
@@ -19,6 +19,7 @@ export type SeenStates = Map<
 >;
 
 export interface LastKnownComponents extends Pick<DevicesContext, "documents" | "now"> {
+  readonly catalog: Pick<DeviceCatalog, "publishedWithId">;
   readonly seenStates: SeenStates;
 }
 
@@ -32,15 +33,17 @@ export function rememberStates(
 
 /** Adds what this node has last seen of a device or, if that is newer, what the device's node has last published. */
 export function withLastKnown(
-  { documents, seenStates }: LastKnownComponents,
-  { info, node }: CatalogEntry,
+  { catalog, documents, seenStates }: LastKnownComponents,
+  { info, node, pending, record }: CatalogEntry,
   state: DeviceState,
 ): DeviceState {
+  // The node has not heard of a pending rename.
+  const { name } = (pending && catalog.publishedWithId({ id: record.id, node })) ?? record;
   const seen = seenStates.get(node);
   const published = documents.node(node).collection(readingsCollection).get(READINGS_KEY);
   const [latest] = [
-    { atMs: seen?.atMs ?? 0, ...seen?.get(info.name) },
-    { atMs: published?.atMs ?? 0, ...published?.readings.find(({ name }) => name === info.name) },
+    { atMs: seen?.atMs ?? 0, ...seen?.get(name) },
+    { atMs: published?.atMs ?? 0, ...published?.readings.find((each) => each.name === name) },
   ]
     .filter(
       ({ units, values = {} }) =>

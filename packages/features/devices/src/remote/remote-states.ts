@@ -13,7 +13,7 @@ import { requestStates, type StatesAnswer, unitsOf, unreachableState } from "./p
 export interface RemoteStatesComponents
   extends Pick<DevicesContext, "clock" | "logger" | "membership" | "network" | "now">,
     LastKnownComponents {
-  readonly catalog: Pick<DeviceCatalog, "all" | "find" | "valuesOf">;
+  readonly catalog: Pick<DeviceCatalog, "all" | "find" | "publishedWithId" | "valuesOf">;
   readonly onState: (node: NodeId, name: string, state: DeviceState) => void;
 }
 

@@ -129,10 +129,11 @@ describe("a returning node whose thermostat switches a plug", () => {
     expect(heater.isOn).toBe(false);
   });
 
-  it("regulates at once if the plug would not be held off during a wait", async () => {
+  it("switches a plug without a class off during the wait too", async () => {
     const { heater, home } = await coldShed({});
+    heater.switch(true);
     await boot(home);
-    expect(heater.isOn).toBe(true);
+    expect(heater.isOn).toBe(false);
   });
 
   it("heats after the wait if no other node has answered", async () => {

@@ -31,7 +31,7 @@ export interface RuleHandOver {
   wasKept(device: string): boolean;
   /** Whether this node has an output or cover on MQTT, and no wired one. Its pins then start without waiting for the mesh. */
   hasOnlyMqttOutputs(): boolean;
-  /** Whether this node has only MQTT outputs, and thermostat devices whose plugs are all held off until the rules start. */
+  /** Whether this node has only MQTT outputs, and thermostats. False if a restart has kept one of their plugs, which needs its thermostat at once. */
   canThermostatsWait(): Promise<boolean>;
   /** The risk if a rule that sets these devices resumes. Devices of other nodes do not count. */
   classOf(devices: readonly string[]): ResumeClass;

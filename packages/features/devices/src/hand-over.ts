@@ -8,6 +8,7 @@ import type { DeviceRecord } from "./records.ts";
 import type { SnapshotStore } from "./snapshots/store.ts";
 
 interface RunningDevices {
+  listed(): readonly DeviceRecord[];
   records(): readonly DeviceRecord[];
   resumeClassOf(names: readonly string[]): ResumeClass;
   running(name: string): { expectOff(rule: string, deadline: Deadline | undefined): void } | undefined;
@@ -76,18 +77,20 @@ export class HandOver implements RuleHandOver {
     return outputs.length > 0 && outputs.every(({ mqtt }) => mqtt !== undefined);
   }
 
+  /** The outputs of this node's thermostats, including those that rules define. */
+  thermostatOutputs(): string[] {
+    return (this.#components.local()?.listed() ?? [])
+      .filter(({ settings }) => settings.kind === "thermostat")
+      .flatMap(({ settings: { cool, heat, output } }) =>
+        [cool, heat, output].filter((name) => name !== undefined),
+      );
+  }
+
   async canThermostatsWait(): Promise<boolean> {
-    const records = this.#components.local()?.records() ?? [];
-    const names = records.flatMap(({ settings }) =>
-      settings.kind === "thermostat" ? (settings.output ?? []) : [],
-    );
-    if (names.length === 0 || !this.hasOnlyMqttOutputs()) return false;
-    // A node without devices never loads this module.
-    const { failsSafe, returnsAfterRestart } = await import("./kinds/unattended.ts");
+    const outputs = this.thermostatOutputs();
+    if (outputs.length === 0 || !this.hasOnlyMqttOutputs()) return false;
     await this.settled();
-    const startsOff = ({ name, settings }: DeviceRecord): boolean =>
-      !this.wasKept(name) && failsSafe(settings, { isRegulated: false }) && !returnsAfterRestart(settings);
-    return records.filter(({ name }) => names.includes(name)).every(startsOff);
+    return !outputs.some((name) => this.wasKept(name));
   }
 
   lastStopMs(): Promise<number> {

@@ -1,5 +1,6 @@
 import type { Timer } from "@pi-controller/runtime";
 import type { DeviceSettings } from "../../contract/index.ts";
+import type { HandOver } from "../../hand-over.ts";
 import {
   failsSafe,
   LEFT_OFF,
@@ -24,6 +25,7 @@ interface Components
   extends Pick<DriverComponents, "clock" | "machineTime" | "now" | "saved">,
     Pick<DevicesPorts, "ruleUses"> {
   readonly record: () => DeviceRecord;
+  readonly handOver: Pick<HandOver, "thermostatOutputs">;
   readonly intent: Intent;
   readonly pin: OutputPin;
   readonly protection: Pick<DeviceProtection, "canBeBlocked">;
@@ -93,12 +95,17 @@ export class Adoption {
    * @returns the timer to cancel once the rules have started
    */
   failSafeSoon(held: HeldPin): Timer | undefined {
-    const { clock, record } = this.#components;
-    const { settings } = record();
-    const startsOff = failsSafe(settings, { isRegulated: false }) && !returnsAfterRestart(settings);
-    if (held.remote === undefined || !startsOff) return undefined;
-    // An unconfirmed "off" is repeated, and the first pass reports it.
-    return clock.setTimer(() => void held.makeSafe().catch(() => undefined), RULES_START_WITHIN_MS);
+    if (held.remote === undefined) return undefined;
+    return this.#components.clock.setTimer(() => {
+      // An unconfirmed "off" is repeated, and the first pass reports it.
+      if (this.#startsOff) held.makeSafe({ level: "low" }).catch(() => undefined);
+    }, RULES_START_WITHIN_MS);
+  }
+
+  get #startsOff(): boolean {
+    const { name, settings } = this.#components.record();
+    const isRegulated = this.#components.handOver.thermostatOutputs().includes(name);
+    return failsSafe(settings, { isRegulated }) && (isRegulated || !returnsAfterRestart(settings));
   }
 
   /** Adopts the device's state if the time has come, and tells the device how it is used. */

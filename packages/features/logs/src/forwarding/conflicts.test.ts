@@ -53,7 +53,7 @@ describe("after a split, log forwarding", () => {
     await save("a", 3);
     const records = (await mesh.peer("b").features.logs.signedRecords?.[0]?.list()) ?? [];
     expect(records).toHaveLength(1);
-    for (const { renew } of records) await mesh.run(renew(mesh.caller({ at: "b", user: "bea" })));
+    for (const record of records) await mesh.run(record.renew(mesh.caller({ at: "b", user: "bea" })));
     mesh.heal();
     expect([await read("b"), await mesh.run(conflicts("b"))]).toEqual([3, []]);
   });

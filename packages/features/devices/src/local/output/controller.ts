@@ -21,16 +21,14 @@ import { CardHold } from "./card-hold.ts";
 import {
   type Command,
   type Decision,
-  deadlineOf,
   decide,
   describeCommand,
   type Facts,
   isCutOff,
+  nextDecisionMs,
   overrideEndOf,
   usedBeforePause,
-  waitEndOf,
 } from "./decision.ts";
-import { nextStepMs } from "./fade.ts";
 import { GuardedOutput } from "./guarded-output.ts";
 import { canWaitOut, Intent } from "./intent.ts";
 import { InterlockedOutput } from "./interlocked-output.ts";
@@ -412,12 +410,7 @@ export class OutputController implements Controller {
     const facts = this.#facts();
     const next = decide(facts);
     const isSettled = next.value === position.value && next.endsCommands !== true;
-    const deadlineMs = deadlineOf(facts);
-    const waitEndMs = waitEndOf(facts.command) > facts.nowMs ? waitEndOf(facts.command) : Infinity;
-    const nextMs =
-      outage === undefined && !isBusy
-        ? Math.min(next.untilMs ?? Infinity, deadlineMs, waitEndMs, nextStepMs(next.fade, facts.nowMs))
-        : facts.nowMs + RETRY_MS;
+    const nextMs = outage === undefined && !isBusy ? nextDecisionMs(facts, next) : facts.nowMs + RETRY_MS;
     if (nextMs === Infinity) this.#timer.cancel();
     else this.#timer.set(Math.max(0, Math.ceil(nextMs - facts.nowMs)));
     const isPending = next.value !== position.value || next.command?.isApplied === false;

@@ -346,3 +346,9 @@ export function describeCommand(by: Actor): Pick<Decision, "source" | "text"> {
   if (by.type === "timer") return { source: "time-limit", text: "its time ran out" };
   return { source: "command", text: `set by ${describeActor(by)}` };
 }
+
+/** When time alone may next change a decision, by the monotonic clock. Infinity if it never does. */
+export function nextDecisionMs(facts: Facts, { fade, untilMs = Infinity }: Decision): number {
+  const waitEndMs = waitEndOf(facts.command) > facts.nowMs ? waitEndOf(facts.command) : Infinity;
+  return Math.min(untilMs, deadlineOf(facts), waitEndMs, nextStepMs(fade, facts.nowMs));
+}

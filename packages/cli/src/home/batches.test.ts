@@ -55,6 +55,16 @@ rules:
   ]);
 });
 
+it("does not save the MQTT devices of different nodes at the same time", async () => {
+  const { apply, batches } = createMesh();
+  await apply(`devices:
+  - { name: a1, node: pi-a, kind: switch, mqtt: { tasmota: one } }
+  - { name: a2, node: pi-a, kind: switch, mqtt: { tasmota: two } }
+  - { name: b1, node: pi-b, kind: switch, mqtt: { tasmota: three } }
+`);
+  expect(batches).toEqual([["a1", "a2"]]);
+});
+
 it("names the failed save of a batch, and counts the others as made", async () => {
   const { apply, mesh } = createMesh();
   refuse(mesh, (_, { name }) => name === "n1" && new MeshError("PERMISSION_DENIED", "Not allowed"));

@@ -69,7 +69,8 @@ export const devices: Section<NewDevice> = {
     const isMoved = before !== undefined && before.node !== spec.node;
     if (isMoved || involvesOthers(spec) || (before !== undefined && involvesOthers(before))) return undefined;
     return {
-      group: "devices",
+      // Two nodes that save at the same time could both take one plug.
+      group: spec.mqtt === undefined ? "devices" : `MQTT devices on ${spec.node}`,
       save:
         before === undefined
           ? { procedure: "devices.create", input: spec }

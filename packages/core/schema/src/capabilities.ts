@@ -18,6 +18,8 @@ export const ownCapabilities = [
   "rule-changes",
   /** Applies the signed changes of devices, renames devices, and takes in what belongs to a moved one. */
   "device-changes",
+  /** Carries out the signed removals of its backup targets. */
+  "target-removals",
 ] as const;
 
 export type Capability = (typeof ownCapabilities)[number];

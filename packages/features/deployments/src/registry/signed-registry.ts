@@ -113,8 +113,12 @@ function createBackupPolicies(
     subjectOf: (name) => `the backup policy of the deployment ${name}`,
     contentOf: (record) => policyIn(record)?.policy ?? {},
     isCautious: (record) => record !== undefined && policyIn(record)?.policy.enabled === true,
-    restore: (lost, call) =>
-      components.calls.call(setDataBackupPolicy, { id: nameOf(lost), ...policyIn(lost)?.policy }, call),
+    restore(lost, call) {
+      const policy = policyIn(lost)?.policy;
+      // A target implies its keeper, which may be another node by now.
+      const keeper = policy?.target ? null : policy?.keeper;
+      return components.calls.call(setDataBackupPolicy, { id: nameOf(lost), ...policy, keeper }, call);
+    },
     async isObsolete(record) {
       // The deployment's own signature may have lapsed too, and then both need renewing.
       const { ignored, inEffect } = await revisions.read();

@@ -1,10 +1,10 @@
 import type { DeviceUse, MeshAlarms } from "@pi-controller/device-model";
 import type { Feature, FeatureContext } from "@pi-controller/feature";
-import { LazyService } from "@pi-controller/feature/lazy-service";
+import { LazyService, RecordLoader } from "@pi-controller/feature/lazy-service";
 import { reportsCollection } from "@pi-controller/feature/node-status";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
 import { type CallContext, within } from "@pi-controller/procedures";
-import { backgroundService, Emitter, Subscriptions } from "@pi-controller/runtime";
+import { backgroundService, Emitter } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { rulesBackupPart } from "./backup-part.ts";
 import type { RuleChanges } from "./changes/rule-changes.ts";
@@ -184,17 +184,21 @@ function blocksAmong(rules: readonly PlacedRule[]): ReturnType<RulesFeature["blo
 type LoaderComponents = Context & RulesPorts & { readonly local: () => Promise<LocalRules> };
 
 /** Loads the changes of rules as soon as there is one, so that its signature is verified while it is valid. */
-class ChangesLoader extends LazyService<RuleChanges> {
+class ChangesLoader extends RecordLoader<RuleChanges> {
   readonly changed = new Emitter<void>((error) =>
     this.#components.logger.error({ error }, "A listener for rules failed"),
   );
   readonly #components: LoaderComponents;
-  readonly #subscriptions = new Subscriptions();
   readonly #started = Promise.withResolvers<void>();
   #caughtUp: Promise<void> | undefined;
 
   constructor(components: LoaderComponents) {
-    super("rule changes", async () => {
+    const source = {
+      logger: components.logger,
+      published: () => components.documents.mesh.collection(changesCollection),
+      isStored: () => components.state.exists("changes"),
+    };
+    super("rule changes", source, async () => {
       const { RuleChanges } = await import("./changes/rule-changes.ts");
       return new RuleChanges({ ...components, onChange: () => this.changed.emit() });
     });
@@ -202,28 +206,8 @@ class ChangesLoader extends LazyService<RuleChanges> {
   }
 
   override async start(): Promise<void> {
-    const { documents } = this.#components;
     await super.start();
-    this.#subscriptions.add(documents.mesh.collection(changesCollection).observe(() => void this.ifUsed()));
-    await this.ifUsed();
     this.#started.resolve();
-  }
-
-  override stop(): Promise<void> {
-    this.#subscriptions.end();
-    return super.stop();
-  }
-
-  /** Never rejects. */
-  async ifUsed(): Promise<RuleChanges | undefined> {
-    const { documents, logger, state } = this.#components;
-    if (this.loaded !== undefined) return this.loaded;
-    if (documents.mesh.collection(changesCollection).all().length === 0 && !state.exists("changes"))
-      return undefined;
-    return this.load().catch((error: unknown) => {
-      logger.warn({ error }, "Could not load the changes of rules");
-      return undefined;
-    });
   }
 
   /** See `RuleState.intended`. */

@@ -33,7 +33,7 @@ async function boot(home: Home): Promise<() => Promise<void>> {
   const caughtUp = Promise.withResolvers<void>();
   home.caughtUp = caughtUp.promise;
   home.stopsChecked = Promise.resolve();
-  home.machine(1).bootId = "second";
+  home.machine(1).bootId += " again";
   await home.begin(1);
   await home.run(10_000);
   return () => {
@@ -89,6 +89,24 @@ it("a returning node with a wired output waits no longer than its pins", async (
   const { home, valve } = await unpluggedShed({ hasWiredOutput: true });
   await boot(home);
   expect(valve.isOn).toBe(true);
+});
+
+it.each([
+  ["leaves a plug with a block on if it was running", "on", true],
+  ["switches a plug with a block off if it has come on by itself", "off", false],
+] as const)("a node that waits for the mesh %s", async (_claim, before, isOn) => {
+  const { freezer, home } = await unpluggedShed();
+  const endWait = await boot(home);
+  await home.mesh.connectAll();
+  await endWait();
+  await home.addRule("frost", { while: { device: "air", below: -5 }, block: ["freezer"] });
+  await home.run(GONE_MS);
+  await home.set("freezer", before);
+  home.kill(1);
+  await home.run(10 * GONE_MS);
+  freezer.switch(true);
+  await boot(home);
+  expect(freezer.isOn).toBe(isOn);
 });
 
 describe("a returning node whose thermostat switches a plug", () => {

@@ -1,7 +1,7 @@
 import type { RuleHandOver } from "@pi-controller/device-model";
 import type { Deadline, ResumeClass, Snapshot } from "@pi-controller/device-model/snapshot";
 import { SingleTimer, sleep } from "@pi-controller/runtime";
-import { isOutput } from "./contract/index.ts";
+import { isOutput, sidesOf } from "./contract/index.ts";
 import type { Demands } from "./demands.ts";
 import type { DevicesContext, DevicesPorts } from "./ports.ts";
 import type { DeviceRecord } from "./records.ts";
@@ -81,9 +81,7 @@ export class HandOver implements RuleHandOver {
   thermostatOutputs(): string[] {
     return (this.#components.local()?.listed() ?? [])
       .filter(({ settings }) => settings.kind === "thermostat")
-      .flatMap(({ settings: { cool, heat, output } }) =>
-        [cool, heat, output].filter((name) => name !== undefined),
-      );
+      .flatMap(({ settings }) => sidesOf(settings).map(({ output }) => output));
   }
 
   async canThermostatsWait(): Promise<boolean> {

@@ -1,4 +1,4 @@
-import type { Timer } from "@pi-controller/runtime";
+import { SingleTimer, type Timer } from "@pi-controller/runtime";
 import type { DeviceSettings } from "../../contract/index.ts";
 import type { HandOver } from "../../hand-over.ts";
 import {
@@ -96,16 +96,26 @@ export class Adoption {
    */
   failSafeSoon(held: HeldPin): Timer | undefined {
     if (held.remote === undefined) return undefined;
-    return this.#components.clock.setTimer(() => {
+    const timer = new SingleTimer(this.#components.clock, () => {
       // An unconfirmed "off" is repeated, and the first pass reports it.
-      if (this.#startsOff) held.makeSafe({ level: "low" }).catch(() => undefined);
-    }, RULES_START_WITHIN_MS);
+      if (this.#mustWaitOff) held.makeSafe({ level: "low" }).catch(() => undefined);
+      // A slow node may not have read its blocks and thermostat rules yet.
+      else timer.set(RULES_START_WITHIN_MS);
+    });
+    timer.set(RULES_START_WITHIN_MS);
+    return timer;
   }
 
-  get #startsOff(): boolean {
-    const { name, settings } = this.#components.record();
-    const isRegulated = this.#components.handOver.thermostatOutputs().includes(name);
-    return failsSafe(settings, { isRegulated }) && (isRegulated || !returnsAfterRestart(settings));
+  /** It spares a run that is going to be restored anyway, such as that of a freezer with a block. */
+  get #mustWaitOff(): boolean {
+    const { handOver, protection, record, saved } = this.#components;
+    const { id, name, settings } = record();
+    if (handOver.thermostatOutputs().includes(name)) return failsSafe(settings, { isRegulated: true });
+    const mayReturn = protection.canBeBlocked
+      ? returnsDespiteBlocks(settings)
+      : returnsAfterRestart(settings);
+    const isRestored = mayReturn && (saved.get(id).output?.value ?? 0) > 0;
+    return !isRestored && failsSafe(settings, { isRegulated: protection.canBeBlocked });
   }
 
   /** Adopts the device's state if the time has come, and tells the device how it is used. */

@@ -62,6 +62,7 @@ export function TargetsPanel({ list: { targets }, onChange }: BackupsProperties)
           },
         ]}
         actions={(target) =>
+          target.pending === undefined &&
           may("delete", "backups") && (
             <Button
               text="Remove"

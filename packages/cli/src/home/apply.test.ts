@@ -48,6 +48,13 @@ describe("apply", () => {
     expect(output).toMatch(/^create device heater\n[^]*create rule report-heat\n$/);
   });
 
+  it("moves a device to a node that is down", async () => {
+    const { apply, writes } = createMesh();
+    await apply(switches({ pump: 17 }));
+    await apply(switches({ pump: 17 }).replace("pi-a", "pi-b"));
+    expect(writes).toEqual(["devices.update pump"]);
+  });
+
   it("shows and applies only the differences", async () => {
     const { apply, writes } = createMesh();
     await apply(HOME);

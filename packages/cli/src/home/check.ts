@@ -123,14 +123,8 @@ async function checkDevices(
     if (planned.at(-1)?.name !== name) faulty.add(name);
   }
   for (const save of plan.of(devices).saves) {
-    const node = nodes.find(({ id }) => id === save.spec.node);
-    if (node?.membership.state === "alive" || node?.membership.state === "suspect") continue;
-    // Any other change waits for the node.
-    if (node !== undefined && (save.before?.node ?? node.id) === node.id) continue;
-    problems.addField(save, {
-      field: "node",
-      message: `${node?.name ?? save.spec.node} is down or was shut down, so nothing can move there`,
-    });
+    if (!nodes.some(({ id }) => id === save.spec.node))
+      problems.addField(save, { field: "node", message: `${save.spec.node} is not a node of this mesh` });
   }
   return planned;
 }

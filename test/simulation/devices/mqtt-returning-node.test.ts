@@ -85,6 +85,24 @@ describe("a returning node whose outputs are all on MQTT", () => {
   });
 });
 
+it("a returning node with only a virtual switch starts its rules after the wait", async () => {
+  const home = await Home.start(2);
+  await home.add("wanted", { kind: "switch", virtual: true, afterRestart: "off" }, 1);
+  await home.add("air", { kind: "sensor", chip: "ds18b20", serial: "28-0316a279b1ff" }, 1);
+  await home.addRule("water", {
+    while: { device: "air", above: 10 },
+    keep: [{ device: "wanted", value: "on" }],
+  });
+  await home.run(10_000);
+  home.kill(1);
+  await home.run(10 * GONE_MS);
+  const isOn = () => home.directory(1).stateOf("wanted")?.values["on"] === 1;
+  const endWait = await boot(home);
+  const wasOn = isOn();
+  await endWait();
+  expect([wasOn, isOn()]).toEqual([false, true]);
+});
+
 it("a returning node with a wired output waits no longer than its pins", async () => {
   const { home, valve } = await unpluggedShed({ hasWiredOutput: true });
   await boot(home);

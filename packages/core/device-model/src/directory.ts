@@ -29,8 +29,8 @@ export interface RuleHandOver {
   settled(): Promise<void>;
   /** Whether a device is as the previous peer left it. */
   wasKept(device: string): boolean;
-  /** Whether this node has an output or cover on MQTT, and no wired one. Its pins then start without waiting for the mesh. */
-  hasOnlyMqttOutputs(): boolean;
+  /** Whether this node has a wired output or cover. Otherwise its pins start without waiting for the mesh. */
+  hasWiredOutputs(): boolean;
   /** Whether this node has only MQTT outputs, and thermostats. False if a restart has kept one of their plugs, which needs its thermostat at once. */
   canThermostatsWait(): Promise<boolean>;
   /** The risk if a rule that sets these devices resumes. Devices of other nodes do not count. */

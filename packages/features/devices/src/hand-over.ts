@@ -70,11 +70,14 @@ export class HandOver implements RuleHandOver {
     return this.#outputs.get(device)?.wasKept ?? this.#isRecent;
   }
 
-  hasOnlyMqttOutputs(): boolean {
-    const outputs = (this.#components.local()?.records() ?? [])
+  hasWiredOutputs(): boolean {
+    return this.#physicalOutputs().some(({ mqtt }) => mqtt === undefined);
+  }
+
+  #physicalOutputs(): DeviceRecord["settings"][] {
+    return (this.#components.local()?.records() ?? [])
       .map(({ settings }) => settings)
       .filter(({ kind, virtual }) => (isOutput(kind) || kind === "cover") && virtual !== true);
-    return outputs.length > 0 && outputs.every(({ mqtt }) => mqtt !== undefined);
   }
 
   /** The outputs of this node's thermostats, including those that rules define. */
@@ -86,7 +89,7 @@ export class HandOver implements RuleHandOver {
 
   async canThermostatsWait(): Promise<boolean> {
     const outputs = this.thermostatOutputs();
-    if (outputs.length === 0 || !this.hasOnlyMqttOutputs()) return false;
+    if (outputs.length === 0 || this.#physicalOutputs().length === 0 || this.hasWiredOutputs()) return false;
     await this.settled();
     return !outputs.some((name) => this.wasKept(name));
   }

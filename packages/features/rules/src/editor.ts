@@ -16,6 +16,7 @@ import type { RuleChanges } from "./changes/rule-changes.ts";
 import { placeProblems } from "./check-condition.ts";
 import { checkFormulas, checkRule } from "./check-rule.ts";
 import {
+  devicesOf,
   type RuleRequest,
   type RuleSpec,
   rightsToRun,
@@ -190,8 +191,23 @@ export class Editor {
     // The nodes that have not applied the change keep what they run, so nothing ends there.
     const untouched = state.waiting.map(({ node }) => node);
     const running = state.running.filter(({ node }) => !untouched.includes(node));
-    this.#demandControl({ running, intended: state.intended }, call, specOfChange({ ...request, name }));
+    const earlier = specOfChange({ ...request, name });
+    this.#demandControl({ running, intended: state.intended }, call, earlier);
+    this.#requireDevices(state, earlier === undefined ? kept.map(({ spec }) => spec) : [earlier]);
     await this.#delivery(state, { ...request, isCancellation: true }, call).cancel();
+  }
+
+  /** @throws MeshError FAILED_PRECONDITION if going back to the `earlier` texts would bring back the name of a device that is gone */
+  #requireDevices({ intended, name }: RuleState, earlier: readonly RuleSpec[]): void {
+    const named = intended.flatMap(({ spec }) => devicesOf(spec));
+    const missing = earlier
+      .flatMap((spec) => devicesOf(spec))
+      .find((device) => !named.includes(device) && this.#components.devices.get(device) === undefined);
+    if (missing === undefined) return;
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      `The earlier version of ${name} uses ${missing}, which was renamed or deleted. Undo that change of the device, or save the rule as it should be`,
+    );
   }
 
   #absentNodesOf(name: string, call: CallContext): Promise<NodeId[]> {

@@ -171,11 +171,13 @@ export class Follower {
     const submission = submissionFor(change, nodes.self);
     if (submission === undefined && (action === "delete" || change.rule !== undefined))
       return rules.delete(name, signer);
-    if (action === "disable" && stored !== undefined) {
+    // A later edit, such as a device's new name, turns a pending disabling into an update.
+    const isSavedAsDisabled = stored?.spec.enabled === true && specOfChange(change)?.enabled === false;
+    if (isSavedAsDisabled || (action === "disable" && stored !== undefined)) {
       // This comes first and alone, so that it works even if the node would refuse the text.
       await rules.disable(name, signer);
       const result = fingerprintOf(rules.held(name)?.spec);
-      if (result === fingerprintOf(specOfChange(change))) return;
+      if (action === "disable" && result === fingerprintOf(specOfChange(change))) return;
       await applied.put(name, { version: 0, digest: "", ...applied.get(name), result });
     }
     if (submission === undefined) return;

@@ -70,6 +70,12 @@ describe("while a rule's only node is off", () => {
     expect(await list(home)).toMatchObject({ items: [pending] });
   });
 
+  it("a disabling is still shown after an edit", async () => {
+    const home = await shedOff();
+    await home.call(disableRule, { name });
+    expect((await save(home, { ...edited, enabled: false })).pending?.change).toBe("disable");
+  });
+
   it("a pending change is a problem", async () => {
     const home = await shedOff();
     await home.call(deleteRule, { name, allowPending: true });
@@ -167,6 +173,20 @@ describe("a node that returns", () => {
     const whileCatchingUp = home.wanted("pump");
     await home.clock.advance(MINUTE);
     expect([whileCatchingUp, home.wanted("pump")]).toEqual([undefined, undefined]);
+  });
+
+  it("does not start a disabled rule whose new text has to wait for a device", async () => {
+    const home = await shedOff(keep(closed, "pump"));
+    await home.call(disableRule, { name });
+    await save(home, { ...keep({ device: "air", above: 30 }, "pump"), enabled: false });
+    await home.feed("door", 1);
+    const addAgain = home.deleteDevice("air");
+    await bringBack(home);
+    expect(home.wanted("pump")).toBeUndefined();
+    addAgain();
+    await home.clock.advance(1_000);
+    const rule = await home.rule();
+    expect([rule.status, rule.pending]).toEqual(["disabled", undefined]);
   });
 
   it("has its first block in force before its outputs may start", async () => {
@@ -323,6 +343,16 @@ describe("cancelling", () => {
     await bringBack(home);
     await home.feed("door", 1);
     expect([home.isOn("lamp"), home.isOn("pump")]).toEqual([true, false]);
+  });
+
+  it("is refused if the earlier version names a device that is gone", async () => {
+    const home = await shedOff(block({ device: "air", above: 30 }, "pump"));
+    await save(home, block(closed, "pump"));
+    home.deleteDevice("air");
+    await expect(home.call(cancelRuleChange, { name })).rejects.toThrow(
+      "uses air, which was renamed or deleted",
+    );
+    expect((await home.rule()).pending?.change).toBe("update");
   });
 
   it("is refused once the change is applied", async () => {

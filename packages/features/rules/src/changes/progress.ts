@@ -89,11 +89,18 @@ function intendedAt(components: ProgressComponents, change: Change, node: NodeId
 /** Undefined once all nodes have applied the change. */
 export function pendingOf(
   nodes: Pick<RulesContext["nodes"], "nameOf">,
-  { change, waiting }: Pick<RuleState, "change" | "waiting">,
+  { change, running, waiting }: Pick<RuleState, "change" | "running" | "waiting">,
 ): PendingChange | undefined {
   if (change === undefined || waiting.length === 0) return undefined;
+  // An edit of a rule that is being disabled must not hide that a node still runs the rule.
+  const disables = running.some(
+    ({ node, spec }) =>
+      spec.enabled &&
+      waiting.some((each) => each.node === node) &&
+      wantedAt(change, node, spec)?.enabled === false,
+  );
   return {
-    change: change.action,
+    change: change.action === "update" && disables ? "disable" : change.action,
     since: change.savedAt,
     nodes: waiting.map((each) => ({ ...each, name: nodes.nameOf(each.node) })),
   };

@@ -310,7 +310,7 @@ export class LocalRules implements Service {
     await devices.handOver.settled();
     // An output that was kept through a restart is already on, and needs its rules back at once.
     const wereKept = outputs.some((name) => devices.handOver.wasKept(name));
-    if (maySwitch && !wereKept && devices.handOver.hasOnlyMqttOutputs()) await caughtUp;
+    if (maySwitch && !wereKept && !devices.handOver.hasWiredOutputs()) await caughtUp;
     if (outputs.length > 0 && !wereKept) await catchUp();
     // A time that fired now would count as done without reaching a pin. Outputs go on waiting, and so stay as they are.
     if (this.#phase !== "waiting" || stopping() !== undefined) return;

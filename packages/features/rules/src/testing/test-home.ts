@@ -131,7 +131,7 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
       settled: async () => {},
       wasKept: () => false,
       canThermostatsWait: async () => false,
-      hasOnlyMqttOutputs: () => false,
+      hasWiredOutputs: () => true,
       lastStopMs: async () => 0,
       afterWrites: (record) => void this.clock.setTimer(record, 0),
       freeze() {},

@@ -148,7 +148,7 @@ rules:
     await page.getByRole("button", { name: "Rename" }).click();
     await page.getByLabel("New name").fill("gong");
     await page.getByRole("dialog").getByRole("button", { name: "Rename" }).click();
-    await page.getByText("The new name is saved, and waits for pi-b.").waitFor();
+    await page.getByText("The new name for bell is saved, and waits for pi-b.").waitFor();
     await page.getByRole("button", { name: "Cancel change" }).click();
     await page.waitForURL("**/devices");
     expect(await send("GET", "devices/bell")).not.toHaveProperty("pending");

@@ -94,12 +94,13 @@ describe.each(OUTAGES)("a rename on a node that is %s", (_outage, takeDown) => {
     await expectNothingPending(home);
   });
 
-  it("is cancelled together with its rules and later edits", async () => {
+  it("is cancelled together with its rules, and its edits by a second cancellation", async () => {
     const home = await homeWithBlockedPump(1);
     const bringBack = await takeDown(home, 1);
     await renameLater(home);
     await home.call(updateDevice, { name: "well-pump", gpio: 22, ...PENDING });
     await home.call(cancelDeviceChange, { name: "well-pump" });
+    await home.call(cancelDeviceChange, { name: "pump" });
     expect(await bringBack()).toEqual([]);
     await expectToRunOnceUnblocked(home, "pump");
     await expectNothingPending(home);

@@ -1,7 +1,7 @@
 // Cancels the changes of a device that its node has not applied.
 import type { CallContext } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import { moveAmong, type OpenChanges, renameAmong } from "../changes/open-changes.ts";
+import { moveAmong, type OpenChanges, pendingOf, renameAmong } from "../changes/open-changes.ts";
 import type { Device } from "../contract/index.ts";
 import { demandEffects } from "../demand-effects.ts";
 import { prepareCommand } from "./command-signing.ts";
@@ -37,14 +37,29 @@ export async function cancelChange(
     const moving = moveBack(components, move, call);
     return warningsOf(moving, `move ${name} back to ${components.membership.nameOf(move.from)}`);
   }
+  return cancelInPlace(components, open, call);
+}
+
+/** A pending rename is all that the user is shown, so cancelling it keeps the device's other edits. */
+async function cancelInPlace(
+  components: EditComponents,
+  open: OpenChanges,
+  call: CallContext,
+): Promise<string[]> {
+  const changes = await components.changes.load();
   checkCancellation(components, open, call);
-  const { published } = open;
+  const { parts, published } = open;
+  const shown = pendingOf(open);
+  const keepsEdits = shown.change === "rename" && shown.state === "pending" && parts.length > 1;
   const rename = renameAmong(open);
-  const cancel = (): Promise<void> => changes.cancel(open, call);
+  const cancel = (): Promise<void> =>
+    changes.cancel(open, call, ({ change }) => !keepsEdits || change.part === "name");
   if (rename === undefined || published?.id !== rename.id) return cancel().then(() => []);
   const request = { name: rename.name, newName: published.name };
   const undoing = undoRename(components, { ...published, node: open.node }, { ...request, cancel }, call);
-  return warningsOf(undoing, `rename ${request.name} back to ${request.newName}`);
+  const warnings = await warningsOf(undoing, `rename ${request.name} back to ${request.newName}`);
+  const kept = `The other changes of ${published.name} are still pending. Cancel again to drop them too`;
+  return keepsEdits ? [...warnings, kept] : warnings;
 }
 
 function checkCancellation(

@@ -1,10 +1,12 @@
 // Saves a device for a node that is down.
+import { headerOf, parsePin } from "@pi-controller/hardware";
 import { type CallContext, lacksCapability } from "@pi-controller/procedures";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { type Board, MeshError, type NodeId } from "@pi-controller/schema";
 import { NEEDS_PENDING } from "@pi-controller/schema/save-pending";
 import type { CatalogEntry } from "../catalog.ts";
 import type { PendingMove } from "../changes/pending-move.ts";
-import type { DeviceSettings } from "../contract/index.ts";
+import { type DeviceSettings, pinSettings } from "../contract/index.ts";
+import { type DevicePlan, invalid } from "../kinds/kind.ts";
 import { checkInterlock } from "../local/check-interlock.ts";
 import { checkNewDevice } from "../local/check-new-device.ts";
 import { loadCodeFor } from "../local/lazy-code.ts";
@@ -56,11 +58,27 @@ export async function saveAsPending(
   await loadCodeFor(settings);
   const devices = () => all.map(({ info }) => info);
   const plan = await planDevice(settings, { sensors, self: { name, node }, devices });
+  checkPins(plan, components.boardOf(node));
   checkWiring(plan, others);
   checkInterlock(there, plan, { others, movedFrom });
   const id = current?.record.id ?? move?.belongings.arrival?.id ?? newId();
   await (await changes.load()).save({ name, node }, { ...plan, id, move }, call);
   return lookup.resolve(name, node);
+}
+
+/** @throws MeshError INVALID_ARGUMENT for a pin that the board's header lacks */
+function checkPins({ settings }: DevicePlan, board: Board | undefined): void {
+  const header = board && headerOf(board);
+  // Without a header, as on a PC, only the node knows its GPIO lines.
+  if (header === undefined || header.places.length === 0 || settings.expander !== undefined) return;
+  for (const field of pinSettings) {
+    try {
+      if (settings[field] !== undefined) parsePin(String(settings[field]), header);
+    } catch (error) {
+      const [problem] = error instanceof MeshError ? (error.details.fields ?? []) : [];
+      throw problem === undefined ? error : invalid(field, problem.message);
+    }
+  }
 }
 
 /** A node that is down has not freed the name, so it could apply one device's rules to the other. */

@@ -94,14 +94,20 @@ function recordAfter(change: Change, before: DeviceRecord | undefined): DeviceRe
   return plan && { name: change.name, revision: 1, ...inherited, ...plan, ...after };
 }
 
-function pendingOf(open: OpenChanges): PendingChange {
-  const { parts } = open;
+/** The one change that users are shown. */
+export function pendingOf(open: OpenChanges): PendingChange {
+  const { parts, published } = open;
   const { change, status } =
     parts.find((each) => each.status.state === "failed") ??
     parts.find((each) => each.change.text === null) ??
     parts[0];
   const action = change.part === "name" ? "rename" : actionOf(change);
-  return { change: moveAmong(open) === undefined ? action : "move-in", since: change.savedAt, ...status };
+  return {
+    change: moveAmong(open) === undefined ? action : "move-in",
+    since: change.savedAt,
+    ...(action === "rename" && published && { formerName: published.name }),
+    ...status,
+  };
 }
 
 /** Like `CatalogEntry.pending`, but it also tells the last step of a move from a deletion. */

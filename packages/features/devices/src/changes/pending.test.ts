@@ -1,6 +1,7 @@
 import { reportsCollection } from "@pi-controller/feature/node-status";
 import { isProblem } from "@pi-controller/feature/problems";
 import { describeResourceContract, type Variant } from "@pi-controller/feature/testing/resource-contract";
+import type { Board } from "@pi-controller/schema";
 import { savePending } from "@pi-controller/schema/save-pending";
 import { describe, expect, it } from "vitest";
 import {
@@ -8,9 +9,11 @@ import {
   createDevice,
   type DeviceSettings,
   deleteDevice,
+  describePending,
   getDevice,
   listDevices,
   operating,
+  renameDevice,
   updateDevice,
 } from "../contract/index.ts";
 import { changesCollection, devicesCollection, keyOfChange } from "../records.ts";
@@ -56,6 +59,39 @@ describe("an edit of a device whose node is off", () => {
     const home = await homeWithNodeOff();
     await expect(home.update("limit", { max: 20 })).rejects.toMatchObject({ code: "UNAVAILABLE" });
     expect((await shown(home)).settings).toEqual(LIMIT);
+  });
+
+  it("is refused for a pin that the node's board lacks", async () => {
+    const home = await homeWithNodeOff();
+    home.board = { family: "pi-4" } as Board;
+    await create(home, "pump", { kind: "switch", gpio: 27 });
+    await expect(
+      home.mesh.call(updateDevice, { name: "pump", gpio: 40, allowPending: true }),
+    ).rejects.toMatchObject({
+      details: { fields: [{ field: "gpio", message: expect.stringContaining("must be GPIO0 to GPIO27") }] },
+    });
+  });
+
+  it("outlasts the cancellation of a later rename", async () => {
+    const home = await homeWithNodeOff();
+    await edit(home, { max: 5 });
+    await home.mesh.call(renameDevice, { name: "limit", newName: "cap", allowPending: true });
+    const { warnings } = await home.mesh.call(cancelDeviceChange, { name: "cap" });
+    await bringBack(home);
+    expect((await shown(home, "c")).settings.max).toBe(5);
+    expect(warnings).toEqual([expect.stringContaining("other changes of limit are still pending")]);
+  });
+
+  it("is described with the old name if it is a rename", async () => {
+    const home = await homeWithNodeOff();
+    const { pending } = await home.mesh.call(renameDevice, {
+      name: "limit",
+      newName: "cap",
+      allowPending: true,
+    });
+    expect(pending && describePending(pending, "c")).toBe(
+      "The new name for limit is saved, and waits for c.",
+    );
   });
 
   it("is shown as pending on every node, and applied when its node is back", async () => {

@@ -7,6 +7,8 @@ export const pendingChangeSchema = z.object({
    * and this one has yet to let go of it. Only that cannot be cancelled.
    */
   change: z.enum(["create", "update", "delete", "move", "move-in", "rename"]),
+  /** With `rename`, the name that its node still uses. */
+  formerName: z.string().max(100).optional(),
   since: timestampSchema,
   state: z.enum(["pending", "failed"]),
   /** Why it has failed. */
@@ -25,11 +27,12 @@ const NOUNS = {
 
 /** A sentence such as "The change is saved, and waits for pi-c." @param when such as "5m ago" */
 export function describePending(
-  { change, problem, state }: PendingChange,
+  { change, formerName, problem, state }: PendingChange,
   nodeName: string,
   when?: string,
 ): string {
-  const saved = `${NOUNS[change]} ${when === undefined ? "is saved" : `was saved ${when}`}`;
+  const noun = formerName === undefined ? NOUNS[change] : `${NOUNS[change]} for ${formerName}`;
+  const saved = `${noun} ${when === undefined ? "is saved" : `was saved ${when}`}`;
   if (state === "failed")
     return `${saved}, but ${nodeName} could not apply it: ${problem?.replace(/\.$/, "")}.`;
   return change === "move"

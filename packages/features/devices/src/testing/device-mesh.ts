@@ -4,7 +4,7 @@ import type { DeviceAlarm, DeviceDirectory, DeviceState, DeviceUse } from "@pi-c
 import { memoryState, TestMesh } from "@pi-controller/feature/testing";
 import type { SupervisedOutputs } from "@pi-controller/hardware";
 import { simulatedSigner } from "@pi-controller/mesh/simulated";
-import type { Access } from "@pi-controller/schema";
+import type { Access, Board } from "@pi-controller/schema";
 import {
   createDevice,
   type Device,
@@ -83,7 +83,7 @@ export class DeviceMesh {
     manifests: [manifest],
     features: (context) => ({
       devices: devicesFeature(
-        { ...context, state: this.#stateOf(context) },
+        { ...context, boardOf: () => this.board, state: this.#stateOf(context) },
         this.#portsOf(context.network.self),
       ),
     }),
@@ -91,6 +91,8 @@ export class DeviceMesh {
   readonly alarms = new Map<string, DeviceAlarm[]>();
   readonly ruleUses: DeviceUse[] = [];
   readonly endedGrants = new Set<string>();
+  /** The board that every node has published. */
+  board: Board | undefined;
   /** How every chip answers. It measures a temperature from -55 to 125 °C. */
   read: () => Promise<Record<string, number>> = async () => ({ temperature: 15 });
   readonly #machines = new Map<string, Machine>();

@@ -8,7 +8,7 @@ export interface Item {
 
 export interface Batchable {
   /** Consecutive saves of the same group may run in any order. */
-  readonly group: "blocks" | "devices" | "rules";
+  readonly group: string;
   readonly save: BatchedSave;
 }
 

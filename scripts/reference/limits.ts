@@ -9,7 +9,7 @@ import * as apiTokens from "../../packages/core/access/src/tokens/api-tokens.ts"
 import * as terminalLogins from "../../packages/core/access/src/tokens/terminal-logins.ts";
 import * as roles from "../../packages/core/access/src/users/roles.ts";
 import * as users from "../../packages/core/access/src/users/users.ts";
-import * as documents from "../../packages/core/document/src/documents.ts";
+import * as documents from "../../packages/core/document/src/content/limits.ts";
 import * as idempotency from "../../packages/core/procedures/src/idempotency.ts";
 import * as procedure from "../../packages/core/procedures/src/procedure.ts";
 import * as relay from "../../packages/core/procedures/src/relay.ts";

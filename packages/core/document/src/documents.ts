@@ -16,6 +16,7 @@ import type { Applied } from "./commit/batch.ts";
 import { Committer } from "./commit/committer.ts";
 import type { Replica } from "./commit/replica.ts";
 import type { Draft } from "./content/draft.ts";
+import { MAX_DOCUMENT_BYTES } from "./content/limits.ts";
 import type { SharedDocument } from "./content/shared-document.ts";
 import { DocumentSet, type Scope } from "./document-set.ts";
 import { updateIntake } from "./intake.ts";
@@ -42,8 +43,6 @@ const PROBE_AFTER_MS = 4_000;
 
 const MESH: Scope = { kind: "mesh" };
 
-/** Limit on a document's log for this peer's writes, because it must fit into one response. */
-export const MAX_DOCUMENT_BYTES = 8 * 1024 * 1024;
 /** Spreads the exchanges over new connections, which often arrive in bursts. */
 const CONNECTED_WITHIN_MS = 250;
 /** Delay for updates that a broadcast will probably still deliver. */

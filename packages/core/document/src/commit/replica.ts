@@ -1,3 +1,4 @@
+import { MAX_DOCUMENT_BYTES } from "../content/limits.ts";
 import { SharedDocument, type Touched } from "../content/shared-document.ts";
 
 /** A log is compacted into a snapshot after this many appended entries or bytes. */
@@ -26,7 +27,9 @@ export class Replica {
 
   /** Whether the log has grown enough to be compacted. */
   get wantsSnapshot(): boolean {
-    return this.#appended >= MAX_ENTRIES || this.#appendedBytes > Math.max(MIN_BYTES, this.#snapshotBytes);
+    // A large log must not double first, because writes are refused at the limit.
+    const allowedBytes = Math.min(this.#snapshotBytes, (MAX_DOCUMENT_BYTES - this.#snapshotBytes) / 2);
+    return this.#appended >= MAX_ENTRIES || this.#appendedBytes > Math.max(MIN_BYTES, allowedBytes);
   }
 
   /** Applies the entries read from the log. */

@@ -82,6 +82,7 @@ export const UNTRIED_LIMITS: Readonly<Record<string, readonly string[]>> = {
   "It takes hundreds of large records, or of running jobs": [
     "The mesh's shared document, which holds nodes, jobs, deployments and flags",
     "All rules on a node together, as JSON",
+    "All rules of a mesh, with signatures",
     "Unfinished one-off jobs that one node looks after",
     "Jobs whose secrets a node keeps",
     "All stored packages and deployments together",

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { type RuleSpec, ruleSpecSchema } from "./contract/index.ts";
 import type { Change } from "./published.ts";
-import { MAX_RULES_BYTES, requireMeshRoom, requireRoom } from "./room.ts";
+import { MAX_MESH_RULES_BYTES, MAX_RULES_BYTES, requireMeshRoom, requireRoom } from "./room.ts";
 import { TestHome } from "./testing/test-home.ts";
 
 const ruleNamed = (name: string): RuleSpec => ruleSpecSchema.parse({ name });
@@ -33,10 +33,10 @@ it("the records of deleted rules count towards the mesh's total size, which neve
     savedAt: "2026-01-05T00:00:00Z",
     signature: "x".repeat(1_024),
   });
-  const deleted = Array.from({ length: MAX_RULES_BYTES / 1_024 }, (_, index) =>
+  const deleted = Array.from({ length: MAX_MESH_RULES_BYTES / 1_024 }, (_, index) =>
     change(`old-${index}`, "delete"),
   );
-  expect(() => requireMeshRoom(deleted, change("new", "create"))).toThrow("at most 3 MiB");
+  expect(() => requireMeshRoom(deleted, change("new", "create"))).toThrow("at most 5 MiB");
   expect(() => requireMeshRoom(deleted, change("other", "delete"))).not.toThrow();
 });
 

@@ -5,6 +5,9 @@ import type { Change, PlacedSpec, PublishedRule, SignedRule } from "./published.
 /** A node's document holds 8 MiB, and has each rule twice. A rule that did not fit would run without being listed. */
 export const MAX_RULES_BYTES = 3 * 1024 ** 2;
 
+/** Enough for a node at its limits, with about 2 kB of signatures for each rule. The mesh document holds 8 MiB for all features. */
+export const MAX_MESH_RULES_BYTES = 5 * 1024 ** 2;
+
 /** In characters of JSON. Both copies of a rule share one record with its signatures. */
 export const MAX_RULE_LENGTH = 28_000;
 /** For the record's author, time and revision. */
@@ -47,10 +50,11 @@ export function requireRoom(
 export function requireMeshRoom(changes: readonly Change[], change: Change): void {
   if (change.action !== "create" && change.action !== "update") return;
   const growth = bytesOf(change) - bytesOf(changes.find(({ name }) => name === change.name));
-  if (growth <= 0 || changes.reduce((sum, each) => sum + bytesOf(each), growth) <= MAX_RULES_BYTES) return;
+  if (growth <= 0 || changes.reduce((sum, each) => sum + bytesOf(each), growth) <= MAX_MESH_RULES_BYTES)
+    return;
   throw new MeshError(
     "RESOURCE_EXHAUSTED",
-    `The mesh's rules can take at most ${MAX_RULES_BYTES / 1024 ** 2} MiB together, with their signatures and a record for each deleted name. Shorten or delete some, or reuse a name`,
+    `The mesh's rules can take at most ${MAX_MESH_RULES_BYTES / 1024 ** 2} MiB together, with their signatures and a record for each deleted name. Shorten or delete some, or reuse a name`,
   );
 }
 

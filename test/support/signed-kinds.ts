@@ -370,7 +370,9 @@ async function revokeSpareNode({ author, cleanup, home, send }: Scene): Promise<
 async function removeAndKeepTarget(scene: Scene): Promise<void> {
   const { cleanup, send, shedId } = scene;
   const path = `nodes/${shedId}/backup-targets`;
-  await send("POST", path, { kind: "folder", place: cleanup.temporaryDirectory() });
+  const target = { kind: "folder", place: cleanup.temporaryDirectory() };
+  // Right after the decision between its copies, the shed can still count as down.
+  await waitFor("the shed takes the target", () => send("POST", path, target).catch(() => undefined));
   const { id } = await waitFor(
     "the target is listed",
     async () => ((await send("GET", "backups")) as BackupList).targets[0],

@@ -7,6 +7,7 @@ import { silentLogger, systemClock, systemRandom } from "@pi-controller/runtime"
 import type { NodeId } from "@pi-controller/schema";
 import { selfReportSigner } from "@pi-controller/trust";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { CALL_METHOD } from "../../packages/core/procedures/src/mesh/call-message.ts";
 import { bearerOf, nodeOf, statusWith } from "../support/acts.ts";
 import { forgeWriting } from "../support/forged-writing.ts";
 import { startMesh } from "../support/meshes.ts";
@@ -28,7 +29,7 @@ let rogueNode: NodeId;
 /** The rogue's response to the next requests for its pins. */
 let answer: () => Uint8Array = () => encoded(null);
 /** The requests that it has received. */
-const heard: { readonly evidence: string; readonly operation: string }[] = [];
+const heard: { readonly evidence: string; readonly procedure: string }[] = [];
 
 function encoded(value: unknown): Uint8Array {
   return new TextEncoder().encode(JSON.stringify(value));
@@ -46,7 +47,7 @@ beforeAll(async () => {
     { node: secondNode, address: second.meshAddress },
   ]);
   const { network, gossip } = rogue.stranger;
-  network.handle(CALL, async ({ payload }) => {
+  network.handle(CALL_METHOD, async ({ payload }) => {
     heard.push(JSON.parse(new TextDecoder().decode(payload)) as (typeof heard)[number]);
     return answer();
   });
@@ -87,7 +88,7 @@ describe("a hostile owner", () => {
   it("cannot use a requester's evidence for anything but its own pins", async () => {
     heard.length = 0;
     expect(await codeOf(reserveOutput(clientOf(first), rogueNode, "GPIO18"))).toBe("UNAVAILABLE");
-    const evidence = heard.find(({ operation }) => operation === "reserve")?.evidence ?? "";
+    const evidence = heard.find(({ procedure }) => procedure === "pin-owner.reserve")?.evidence ?? "";
     expect(evidence.split(".")).toHaveLength(3);
     // It works neither at an API, nor on other nodes' pins or audit logs.
     for (const peer of [first, second]) expect(await statusWith(peer, bearerOf(evidence))).toBe(401);

@@ -12,7 +12,6 @@ const ADDED_OUTPUT: Readonly<Record<string, string>> = { "get roles --output=nam
 describe.each(recordings("pictl.json"))("a command line written for $commit", ({ recorded }) => {
   let pictl: ReturnType<typeof loggedInPictl>;
   const cleanup = new Cleanup();
-  // On an idle machine, the commands of all releases together exceed one peer's rate limit.
   beforeAll(async () => {
     pictl = loggedInPictl(run, await startWatchedPeer(cleanup), cleanup.temporaryDirectory());
   });

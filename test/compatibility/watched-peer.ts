@@ -2,7 +2,9 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { GpioView } from "@pi-controller/pins/contract";
+import { RateLimiter } from "@pi-controller/runtime";
 import type { MeshAccess } from "../../scripts/mesh-setup.ts";
 import { type Cleanup, PeerProcess } from "../support/peer-process.ts";
 import { type Names, named } from "./match.ts";
@@ -33,6 +35,9 @@ export interface WatchedPeer {
 /** Reads that get 404 too. The first builds a whole package of the peer, and the outcome of the others depends on timing or the machine. */
 const REFUSED_READS = /^\/api\/v1\/(installation|locks|lock-voters|topology\/probe|nodes\/\w+\/doctor)\b/;
 
+/** Below the peer's limit for one address, which a fast machine exceeds. The rest is for requests that bypass the proxy. */
+const PROXY_RATE = { burst: 300, perSecond: 90, maxSenders: 1 };
+
 /** @param program runs the peer; this repository's by default */
 export async function startWatchedPeer(cleanup: Cleanup, program?: readonly string[]): Promise<WatchedPeer> {
   const options = { name: "pi-a", dataDirectory: cleanup.temporaryDirectory(), flags: ["--no-mdns"] };
@@ -40,9 +45,11 @@ export async function startWatchedPeer(cleanup: Cleanup, program?: readonly stri
   const access = await peer.claim("garden");
   const names = await reserveLamp(peer);
   const requests: SentRequest[] = [];
+  const limiter = new RateLimiter(PROXY_RATE);
   const server = createServer((request, response) => {
     void noted(request)
       .then((sent) => requests.push(named(sent, names)))
+      .then(() => awaitTurn(limiter))
       .then(() => answer(peer, request, response))
       .catch(() => response.destroy());
   });
@@ -51,6 +58,11 @@ export async function startWatchedPeer(cleanup: Cleanup, program?: readonly stri
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   names.set("proxy-url", url).set("peer-url", peer.url);
   return { url, peerUrl: peer.url, access, names, takeRequests: () => requests.splice(0) };
+}
+
+async function awaitTurn(limiter: RateLimiter): Promise<void> {
+  const take = () => limiter.take("proxy", performance.now());
+  for (let waitMs = take(); waitMs > 0; waitMs = take()) await sleep(waitMs);
 }
 
 async function reserveLamp(peer: PeerProcess): Promise<Names> {

@@ -154,7 +154,7 @@ rules:
     expect(await send("GET", "devices/bell")).not.toHaveProperty("pending");
   });
 
-  it("are renamed on a dead node, and moved to it, with an exit code for what is pending", async () => {
+  it("stay pending when renamed on a dead node or moved to one", async () => {
     expect(pictl("devices", "rename", "bell", "chime")).toMatchObject({ status: 7 });
     expect(pictl("devices", "update", "lake", "--node", "pi-b")).toMatchObject({ status: 7 });
   });

@@ -80,7 +80,7 @@ const OUTAGES = [
 ] as const;
 
 describe.each(OUTAGES)("a rename on a node that is %s", (_outage, takeDown) => {
-  it("is pending, and then takes effect without a lapse of the block", async () => {
+  it("never leaves the output without its block", async () => {
     const home = await homeWithBlockedPump(1);
     const bringBack = await takeDown(home, 1);
     const { pending, warnings } = await renameLater(home);
@@ -94,7 +94,7 @@ describe.each(OUTAGES)("a rename on a node that is %s", (_outage, takeDown) => {
     await expectNothingPending(home);
   });
 
-  it("is cancelled together with its rules, and its edits by a second cancellation", async () => {
+  it("is cancelled separately from the device's other edits", async () => {
     const home = await homeWithBlockedPump(1);
     const bringBack = await takeDown(home, 1);
     await renameLater(home);
@@ -107,7 +107,7 @@ describe.each(OUTAGES)("a rename on a node that is %s", (_outage, takeDown) => {
     expect((await home.call(getDevice, { name: "pump" })).settings.gpio).toBe(17);
   });
 
-  it("keeps the edits before and after it, and a second rename", async () => {
+  it("keeps the device's other pending changes", async () => {
     const home = await homeWithBlockedPump(1);
     const bringBack = await takeDown(home, 1);
     await home.call(updateDevice, { name: "pump", maxOnSeconds: 600, ...PENDING });
@@ -246,7 +246,7 @@ describe("a pending rename", () => {
 });
 
 describe.each(OUTAGES)("a move to a node that is %s", (_outage, takeDown) => {
-  it("is pending, and then takes effect without a lapse of the block", async () => {
+  it("never leaves the output without its block", async () => {
     const home = await homeWithBlockedPump(1);
     const lapses = watchExposure(home, 1);
     const bringBack = await takeDown(home, 2);

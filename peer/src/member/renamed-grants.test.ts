@@ -15,19 +15,28 @@ function meshWith(rules: Rule[], scope: Rule[] = []) {
   const components = {
     calls: { call },
     resources: ["devices", "device-controls"],
-    trust: { view: { roles, apiTokens: new Map([["1", { name: "script", scope }]]) } },
+    trust: {
+      now: () => 0,
+      view: {
+        roles,
+        users: new Map([["bob", { roles: ["operator"] }]]),
+        apiTokens: new Map([["1", { user: "ada", expiresAt: new Date(1).toISOString(), scope }]]),
+      },
+    },
   } as unknown as GrantsComponents;
   return {
     roles,
     rules: () => roles.get("kids")?.rules ?? [],
     rename: (password?: string) =>
-      renameGrants(components, { from: "pump", to: "well" }, password, {} as CallContext),
+      renameGrants(components, { from: "pump", to: "well" }, password, {
+        requester: { userId: "bob" },
+      } as CallContext),
   };
 }
 
 it("gives a role the device of the new name, and nothing else of that name", async () => {
   const { rename, rules } = meshWith([ON_PUMP]);
-  expect((await rename("secret")).warnings).toEqual([]);
+  await rename("secret");
   const allows = (resource: string) => rulesAllow(rules(), { verb: "get", resource, name: "well" });
   expect([allows("devices"), allows("rules")]).toEqual([true, false]);
 });
@@ -36,7 +45,7 @@ it("needs the password only if a role names the device", async () => {
   await expect(meshWith([ON_PUMP]).rename()).rejects.toMatchObject({
     details: { fields: [{ field: "password" }] },
   });
-  expect((await meshWith([{ ...ON_PUMP, resources: ["rules"] }]).rename()).warnings).toEqual([]);
+  await expect(meshWith([{ ...ON_PUMP, resources: ["rules"] }]).rename()).resolves.toBeDefined();
 });
 
 it("saves nothing when it is repeated", async () => {
@@ -69,8 +78,12 @@ it("puts the other roles back if one cannot be saved", async () => {
   expect(rules()).toEqual([ON_PUMP]);
 });
 
-it("warns of a token that loses the device", async () => {
-  expect((await meshWith([], [ON_PUMP]).rename()).warnings).toEqual([
-    expect.stringContaining("The API token script"),
-  ]);
+it("needs the password if an API token names the device", async () => {
+  await expect(meshWith([], [ON_PUMP]).rename()).rejects.toThrow("because an API token names it");
+});
+
+it("changes nothing if a user who is no admin would extend another user's token", async () => {
+  const { rename, rules } = meshWith([ON_PUMP], [ON_PUMP]);
+  await expect(rename("secret")).rejects.toThrow("Only an admin can rename this device");
+  expect(rules()).toEqual([ON_PUMP]);
 });

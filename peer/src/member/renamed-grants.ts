@@ -4,13 +4,21 @@ import { putRole } from "@pi-controller/access/contract";
 import type { Renaming } from "@pi-controller/device-model";
 import type { MeshContext } from "@pi-controller/feature";
 import type { CallContext } from "@pi-controller/procedures";
-import { fieldError, type Resource, type Rule } from "@pi-controller/schema";
-import type { TrustView } from "@pi-controller/trust";
+import { fieldError, MeshError, type Resource, type Rule } from "@pi-controller/schema";
+import type { Trust } from "@pi-controller/trust";
+import {
+  coveredBy,
+  draftRenamedGrants,
+  publishRenamedGrants,
+  type RenamedGrantDraft,
+} from "@pi-controller/trust/renamed-tokens";
+import type { MemberSecurity } from "./security.ts";
 
 const MAX_NAMES_PER_RULE = 64;
 
 export interface GrantsComponents extends Pick<MeshContext, "calls" | "logger"> {
-  readonly trust: { readonly view: Pick<TrustView, "apiTokens" | "roles"> };
+  readonly trust: Pick<Trust, "now" | "publish" | "sign" | "view">;
+  readonly security: Pick<MemberSecurity, "unlockUser" | "withAuthority">;
   /** Those whose names refer to devices. */
   readonly resources: readonly Resource[];
 }
@@ -21,53 +29,93 @@ interface RoleEdit {
   readonly after: Rule[];
 }
 
+type Undo = () => Promise<void>;
+
 /**
- * Adds the new name to each role that has the old one, as the caller. A token's scope is signed for good, so it cannot follow.
+ * Adds the new name to each role and API token that has the old one, as the caller.
  *
- * @returns a warning for each such token, and a function that puts the roles back as they were
- * @throws MeshError INVALID_ARGUMENT if a role has to be saved, and there is no password; as `roles.put`, after putting back the others
+ * @returns a function that puts them back as they were, and never rejects
+ * @throws MeshError INVALID_ARGUMENT if one has to follow, and there is no password; PERMISSION_DENIED for another user's token,
+ *   unless the caller is an admin; as `roles.put`. The others are put back first
  */
 export async function renameGrants(
   components: GrantsComponents,
   renaming: Renaming,
   password: string | undefined,
   call: CallContext,
-): Promise<{ readonly warnings: string[]; undo(): Promise<void> }> {
-  const { calls, logger, trust } = components;
-  const saved: RoleEdit[] = [];
-  async function put(name: string, rules: Rule[]): Promise<void> {
-    if (password === undefined)
-      throw fieldError(
-        "Cannot rename the device",
-        "password",
-        `is required, because the role ${name} names it`,
-      );
-    await calls.call(putRole, { name, rules, password }, call);
-  }
+): Promise<{ readonly undo: Undo }> {
+  const { logger, resources, trust } = components;
+  const steps: Undo[] = [];
   async function undo(): Promise<void> {
-    for (const { after, before, name } of saved) {
-      // An edit that somebody has made since must stand.
-      if (!isDeepStrictEqual(trust.view.roles.get(name)?.rules, after)) continue;
-      await put(name, before).catch((error: unknown) =>
-        logger.warn({ role: name, error }, "A role keeps the name that a device was to get"),
+    for (const step of steps)
+      await step().catch((error: unknown) =>
+        logger.warn(
+          { device: renaming.to, error },
+          "A role or API token keeps the name that a device was to get",
+        ),
       );
-    }
   }
   try {
-    for (const edit of roleEdits(components, renaming)) {
-      await put(edit.name, edit.after);
-      saved.push(edit);
-    }
+    for (const edit of roleEdits(components, renaming))
+      steps.push(await saveRole(components, edit, requirePassword(password, `the role ${edit.name}`), call));
+    const grants = draftRenamedGrants(trust, resources, renaming);
+    if (grants.length > 0)
+      steps.push(await extendTokens(components, grants, requirePassword(password, "an API token"), call));
   } catch (error) {
     await undo();
     throw error;
   }
-  return { warnings: tokenWarnings(components, renaming.from), undo };
+  return { undo };
 }
 
-/** Whether any role names this device. */
-export function isInRole({ resources, trust }: GrantsComponents, name: string): boolean {
-  return [...trust.view.roles.values()].some(({ rules }) => namesDevice(rules, resources, name));
+/** Whether any role, and any API token, names this device. */
+export function grantsNaming(
+  { resources, trust: { view } }: GrantsComponents,
+  name: string,
+): { readonly roles: boolean; readonly tokens: boolean } {
+  return {
+    roles: [...view.roles.values()].some(({ rules }) => namesDevice(rules, resources, name)),
+    tokens: [...view.apiTokens.values()].some(
+      ({ revoked, scope }) => !revoked && namesDevice(scope ?? [], resources, name),
+    ),
+  };
+}
+
+function requirePassword(password: string | undefined, holder: string): string {
+  if (password !== undefined) return password;
+  throw fieldError("Cannot rename the device", "password", `is required, because ${holder} names it`);
+}
+
+async function saveRole(
+  { calls, trust }: GrantsComponents,
+  { after, before, name }: RoleEdit,
+  password: string,
+  call: CallContext,
+): Promise<Undo> {
+  await calls.call(putRole, { name, rules: after, password }, call);
+  return async () => {
+    // An edit that somebody has made since must stand.
+    if (isDeepStrictEqual(trust.view.roles.get(name)?.rules, after))
+      await calls.call(putRole, { name, rules: before, password }, call);
+  };
+}
+
+/** As for a revocation, users sign for their own tokens, and the authority for those of others. */
+async function extendTokens(
+  { security, trust }: GrantsComponents,
+  grants: readonly RenamedGrantDraft[],
+  password: string,
+  call: CallContext,
+): Promise<Undo> {
+  const { userId } = call.requester;
+  if (grants.every(({ user }) => user === userId))
+    return publishRenamedGrants(trust, grants, await security.unlockUser(password, call));
+  if (userId === null || trust.view.users.get(userId)?.roles.includes("admin") !== true)
+    throw new MeshError(
+      "PERMISSION_DENIED",
+      "Only an admin can rename this device, because another user's API token names it",
+    );
+  return security.withAuthority(password, call, (key) => publishRenamedGrants(trust, grants, key));
 }
 
 function roleEdits({ resources, trust }: GrantsComponents, { from, to }: Renaming): RoleEdit[] {
@@ -80,26 +128,8 @@ function roleEdits({ resources, trust }: GrantsComponents, { from, to }: Renamin
     .filter(({ after, before }) => !isDeepStrictEqual(after, before));
 }
 
-function tokenWarnings({ resources, trust }: GrantsComponents, from: string): string[] {
-  return [...trust.view.apiTokens.values()]
-    .filter(({ revoked, scope }) => !revoked && namesDevice(scope ?? [], resources, from))
-    .map(
-      ({ name }) =>
-        `The API token ${name} was limited to ${from}, and has lost that right. Create a new token`,
-    );
-}
-
 function namesDevice(rules: readonly Rule[], resources: readonly Resource[], name: string): boolean {
   return rules.some((rule) => coveredBy(rule, resources, name).length > 0);
-}
-
-/** Those of the resources for which a rule lists this name. */
-function coveredBy(
-  { names = [], resources: own }: Rule,
-  resources: readonly Resource[],
-  name: string,
-): Resource[] {
-  return names.includes(name) ? resources.filter((each) => own.includes(each) || own.includes("*")) : [];
 }
 
 /**

@@ -38,6 +38,7 @@ import {
   publishOverdue,
   revocationInquiry,
   signAsUser,
+  type UserKey,
   unlockUser,
   waitingRequests,
   withAuthority,
@@ -95,6 +96,8 @@ export interface MemberSecurity extends CoreSecurity, Pick<Authentication, "obse
   unknownTo(): readonly string[];
   /** Checks the calling user's password. @throws MeshError UNAUTHENTICATED, PERMISSION_DENIED */
   confirm(password: string, context: CallContext): Promise<void>;
+  /** Unseals the calling user's own key. @throws MeshError like `confirm` */
+  unlockUser(password: string, context: CallContext): Promise<UserKey>;
   /** Signs with the calling user's own key. @throws MeshError UNAUTHENTICATED, PERMISSION_DENIED */
   signAsUser(bytes: Uint8Array, password: string, context: CallContext): Promise<Uint8Array>;
   readonly recoverAdmin: Authentication["recoverAdmin"];
@@ -182,7 +185,8 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
     expiryWarnings: expiry,
     enrolment,
     unknownTo: () => inquiry.unknownTo(),
-    confirm: (password, call) => unlockUser(keyring, actingUser(call), password),
+    confirm: async (password, call) => void (await unlockUser(keyring, actingUser(call), password)),
+    unlockUser: (password, call) => unlockUser(keyring, actingUser(call), password),
     signAsUser: (bytes, password, call) => signAsUser(keyring, actingUser(call), password, bytes),
     recoverAdmin: authentication.recoverAdmin,
     withAuthority: (password, call, use) => withAuthority(keyring, actingUser(call), password, use),

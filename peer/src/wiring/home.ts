@@ -144,18 +144,18 @@ export function createHomeFeatures(
 }
 
 function nameReferences(
-  { trust }: Member,
+  { security, trust }: Member,
   { calls, logger }: Pick<MeshContext, "calls" | "logger">,
   views: ViewsFeature,
 ): NonNullable<DevicesPorts["renameIn"]> {
-  const components = { calls, logger, resources: Object.keys(manifests.devices.resources), trust };
+  const components = { calls, logger, resources: Object.keys(manifests.devices.resources), security, trust };
   const load = () => import("../member/renamed-grants.ts");
   return {
     views: views.renameDevice,
     grants: async (...request) => (await load()).renameGrants(components, ...request),
     using: async (name) => ({
       views: await views.showsDevice(name),
-      roles: (await load()).isInRole(components, name),
+      ...(await load()).grantsNaming(components, name),
     }),
   };
 }

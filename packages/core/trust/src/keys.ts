@@ -112,13 +112,13 @@ export async function withAuthority<Result>(
   }
 }
 
-/** Makes sure that the acting user knows their password. @throws MeshError UNAUTHENTICATED, RESOURCE_EXHAUSTED, PERMISSION_DENIED */
+/** Unseals the acting user's key, which proves that they know their password. @throws MeshError UNAUTHENTICATED, RESOURCE_EXHAUSTED, PERMISSION_DENIED */
 export async function unlockUser(
   keyring: Pick<Keyring, "unlockUser">,
   acting: ActingUser,
   password: string,
-): Promise<void> {
-  await keyring.unlockUser({ id: userOf(acting) }, password);
+): Promise<UserKey> {
+  return keyring.unlockUser({ id: userOf(acting) }, password);
 }
 
 /**

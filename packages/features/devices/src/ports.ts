@@ -154,19 +154,20 @@ export interface DeviceRules {
 }
 
 export interface RenamedGrants {
-  readonly warnings: readonly string[];
-  /** Takes back what the roles were given, and nothing that they had before. Never rejects. */
+  /** Takes back what the roles and API tokens were given, and nothing that they had before. Never rejects. */
   undo(): Promise<void>;
 }
 
-/** Roles and views. A rename saves them as the caller, and returns a warning for everything that keeps the old name. */
+/** Roles, API tokens and views. A rename saves them as the caller. */
 export interface NameReferences {
-  /** Gives the new name to the roles that have the old one. @throws MeshError if the caller may not, or the password is wrong */
+  /** Gives the new name to the roles and tokens that have the old one. @throws MeshError if the caller may not, or the password is wrong */
   grants(renaming: Renaming, password: string | undefined, call: CallContext): Promise<RenamedGrants>;
-  /** Never rejects. */
+  /** Never rejects. @returns a warning for each view that keeps the old name */
   views(renaming: Renaming, call: CallContext): Promise<string[]>;
-  /** Which of the two name a device. */
-  using(name: string): Promise<{ readonly roles: boolean; readonly views: boolean }>;
+  /** Which of the three name a device. */
+  using(
+    name: string,
+  ): Promise<{ readonly roles: boolean; readonly tokens: boolean; readonly views: boolean }>;
 }
 
 export interface DevicesPorts {

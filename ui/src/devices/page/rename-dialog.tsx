@@ -57,7 +57,7 @@ export function RenameDialog({ device: { displayName, name, node }, onClose }: P
       <NameField
         label="New name"
         name="newName"
-        hint="Its rules, formulas, views, roles and history follow."
+        hint="Its rules, formulas, views, roles, API tokens and history follow."
         code
         autoFocus
         taken={taken}

@@ -1,5 +1,6 @@
 import type { NodeId, Resource } from "@pi-controller/schema";
 import type { SigningKey, StatementOf } from "./statements.ts";
+import { endingOf } from "./token-scope.ts";
 import type { Trust } from "./trust.ts";
 import { grantKeyOf } from "./view.ts";
 
@@ -20,7 +21,7 @@ export async function endGrants(
   resources: readonly Resource[],
   name: string,
 ): Promise<void> {
-  const { apiTokens, contested = [], roles } = trust.view;
+  const { apiTokens, contested = [], renamedGrants, roles } = trust.view;
   const current = [...roles.values(), ...[...apiTokens.values()].filter(({ revoked }) => !revoked)];
   if (current.every((grant) => entriesOf(grant, resources, name).length === 0)) return;
   const own = trust.statement(`ended-grants/${nodeKey.node}`)?.statement;
@@ -29,7 +30,12 @@ export async function endGrants(
   const grants: Record<string, string[]> = {};
   const rivals = contested.flatMap(({ sources }) => sources.slice(1)).filter((each) => each.kind === "role");
   for (const grant of [...current, ...rivals]) {
-    const entries = [...(earlier[grantKeyOf(grant)] ?? []), ...entriesOf(grant, resources, name)];
+    const renamed = grant.kind === "api-token" ? renamedGrants?.get(grant.id) : undefined;
+    const entries = [
+      ...(earlier[grantKeyOf(grant)] ?? []),
+      ...entriesOf(grant, resources, name),
+      ...endingsOf(renamed ?? [], resources, name),
+    ];
     if (entries.length > 0) grants[grantKeyOf(grant)] = [...new Set(entries)];
   }
   await trust.publish([trust.sign({ kind: "ended-grants", node: nodeKey.node, grants }, [nodeKey])]);
@@ -44,4 +50,15 @@ function entriesOf(
     .filter(({ names }) => names?.includes(name) === true)
     .flatMap((rule) => rule.resources.filter((each) => each === "*" || resources.includes(each)))
     .map((resource) => `${resource}/${name}`);
+}
+
+function endingsOf(
+  renamed: readonly StatementOf<"renamed-grant">[],
+  resources: readonly Resource[],
+  name: string,
+): string[] {
+  return renamed
+    .filter((grant) => grant.name === name)
+    .filter(({ rules }) => rules.some((rule) => rule.resources.some((each) => resources.includes(each))))
+    .map(endingOf);
 }

@@ -32,7 +32,7 @@ export function credentialsInUse(statements: Iterable<SignedStatement>): Readonl
 
 /** @param inUse from `credentialsInUse` */
 export function isInUse(statement: Statement, inUse: ReadonlySet<string>): boolean {
-  if (statement.kind === "dating") return inUse.has(statement.token);
+  if (amendsToken(statement)) return inUse.has(statement.token);
   if (statement.kind === "api-token") return inUse.has(statement.id);
   return statement.kind === "client-certificate" && inUse.has(shortCredentialId(statement.fingerprint));
 }
@@ -74,7 +74,7 @@ export function forgettable(standing: Standing, before: Standing, nowMs: number)
   const kept = keptCredentials(oldCredentials(old, find), { before, inUse: credentialsInUse(all), nowMs });
   const over = old.filter(({ key, statement }) => {
     if (statement.kind === "join-token") return !admitting.has(statement.id);
-    return !kept.has(statement.kind === "dating" ? `api-token/${statement.token}` : key);
+    return !kept.has(amendsToken(statement) ? `api-token/${statement.token}` : key);
   });
   return new Set(over.map(({ key }) => key));
 }
@@ -141,6 +141,11 @@ function isNewlyRevoked(statement: Statement, nowMs: number): boolean {
     statement.revoked &&
     nowMs <= Date.parse(statement.issuedAt) + KEPT_DAYS * DAY_MS
   );
+}
+
+/** Such a statement is kept as long as its token. */
+function amendsToken(statement: Statement): statement is StatementOf<"dating" | "renamed-grant"> {
+  return statement.kind === "dating" || statement.kind === "renamed-grant";
 }
 
 function isCredential(statement: Statement): statement is Credential {

@@ -194,6 +194,8 @@ export function keyOf(statement: Statement): string {
       return `${statement.kind}/${statement.user}/${statement.node}`;
     case "role":
       return `${statement.kind}/${statement.name}`;
+    case "renamed-grant":
+      return `${statement.kind}/${statement.user}/${statement.token}/${statement.name}`;
     case "dating":
       return `${statement.kind}/${statement.node}/${statement.token}`;
     case "client-certificate":

@@ -73,6 +73,7 @@ export function whyNotSigned(signed: SignedStatement, foundation: Foundation): s
     case "code-use":
       return whyNotOfUser(signed, statement.user, foundation);
     case "logout":
+    case "renamed-grant":
       return byAuthority ? undefined : whyNotOfUser(signed, statement.user, foundation);
     case "second-factor":
       // The authority may reset a factor, but cannot set one up in a user's name.

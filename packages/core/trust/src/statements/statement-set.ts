@@ -179,7 +179,8 @@ class StatementCapacity {
 
   #accountsOf({ envelope, statement }: SignedStatement): readonly Account[] {
     if (isByAuthority(envelope)) return [this.#all];
-    if (statement.kind !== "api-token" && statement.kind !== "code-use") return [this.#all, this.#others];
+    if (statement.kind !== "api-token" && statement.kind !== "renamed-grant" && statement.kind !== "code-use")
+      return [this.#all, this.#others];
     // Counted apart, so that a user with many tokens can still log in, and old tokens leave room for new ones.
     const isKept = isOld(statement, this.#nowMs);
     const owner = `${isKept ? "kept" : statement.kind} ${statement.user}`;

@@ -344,6 +344,19 @@ export const endedGrantsSchema = statement("ended-grants", {
   grants: z.record(z.string().max(128), z.array(z.string().max(320))),
 });
 
+/** Extends an API token's scope to the new name of an object. Releases up to 0.3.0 ignore it, and so allow less. */
+export const renamedGrantSchema = statement("renamed-grant", {
+  /** Random, so that a name whose grant has ended can be granted again. */
+  id: tokenIdSchema,
+  token: tokenIdSchema,
+  /** The token's user and expiry. */
+  user: userIdSchema,
+  expiresAt: timestampSchema,
+  name: z.string().min(1).max(63),
+  /** What the token may do with the object of that name. */
+  rules: z.array(ruleSchema.omit({ names: true })).max(64),
+});
+
 /** Corrects the dates of a token that a node created while its clock was wrong. The lifetime stays the same. */
 export const datingSchema = statement("dating", {
   node: nodeIdSchema,
@@ -435,6 +448,7 @@ export const statementSchema = z.discriminatedUnion("kind", [
   roleSchema,
   apiTokenSchema,
   endedGrantsSchema,
+  renamedGrantSchema,
   datingSchema,
   clientCertificateSchema,
   credentialUseSchema,

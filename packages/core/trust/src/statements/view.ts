@@ -7,12 +7,13 @@ import {
   type SecondFactorRequirement,
 } from "@pi-controller/schema";
 import { fromBase64Url } from "../crypto/index.ts";
-import { dated } from "./dating.ts";
+import { dated, type Lookup } from "./dating.ts";
 import type { Merged } from "./merge.ts";
 import { type Resolution, resolve } from "./resolve.ts";
 import { readEnvelope, type SignedStatement } from "./signed-statement.ts";
 import { isRevoked } from "./signer-rules.ts";
 import type { Envelope, StatementKind, StatementOf, UserId } from "./statements.ts";
+import { endingOf, extendedScope, MAX_RULES_OF_SCOPE } from "./token-scope.ts";
 
 export interface RejectedStatement {
   /** Undefined if the statement could not be read. */
@@ -66,6 +67,8 @@ export interface TrustView {
   readonly endedSessions: ReadonlyMap<NodeId, StatementOf<"ended-sessions">>;
   /** Includes those of former members too. `roles` and `apiTokens` already take them into account. */
   readonly endedGrants: ReadonlyMap<NodeId, StatementOf<"ended-grants">>;
+  /** By token id, without those that have ended. The scopes in `apiTokens` already include them. */
+  readonly renamedGrants?: ReadonlyMap<string, readonly StatementOf<"renamed-grant">[]>;
   readonly secondFactorRequiredOf: SecondFactorRequirement;
   /** The resources and built-in roles of this peer's features. These are not signed, and can differ between versions. */
   readonly accessModel: AccessModel;
@@ -130,13 +133,11 @@ export function viewOf(
   const users = indexed(all("user"), "id", ({ deleted }) => !deleted);
   const [authorityBoxes] = all("authority").map((authority) => withoutStaleBoxes(authority, users));
   const ended = all("ended-grants");
-  const roles = all("role").map((role) => {
-    const sources = (resolution.merged.get(`role/${role.name}`)?.sources ?? []) as (typeof role)[];
-    return { ...role, rules: sources.reduce((rules, each) => withoutEnded(rules, each, ended), role.rules) };
-  });
+  const roles = all("role").map((role) => roleInEffect(role, resolution, ended));
+  const renamedGrants = grantsInEffect(all("renamed-grant"), ended, find);
   const apiTokens = all("api-token")
     .filter((token) => users.has(token.user) && !isOfRevokedNode(token, resolution))
-    .map((token) => ({ ...token, scope: token.scope && withoutEnded(token.scope, token, ended) }))
+    .map((token) => ({ ...token, scope: scopeOf(token, ended, renamedGrants.get(token.id)) }))
     .map((token) => dated(token, find));
   const joinTokens = all("join-token").map((token) => dated(token, find));
   const rootReplacement = all("root").find(({ isCancelled }) => !isCancelled);
@@ -171,6 +172,7 @@ export function viewOf(
     logouts: indexed(all("logout"), "user"),
     endedSessions: indexed(all("ended-sessions"), "node"),
     endedGrants: indexed(ended, "node"),
+    renamedGrants,
     secondFactorRequiredOf: all("login-policy")[0]?.secondFactor ?? "nobody",
     accessModel,
     roles: indexed(roles, "name", ({ deleted }) => !deleted),
@@ -201,6 +203,15 @@ export function grantKeyOf(grant: StatementOf<"api-token" | "role">): string {
     : `api-token/${grant.id}`;
 }
 
+function roleInEffect(
+  role: StatementOf<"role">,
+  resolution: Resolution,
+  ended: readonly StatementOf<"ended-grants">[],
+): StatementOf<"role"> {
+  const sources = (resolution.merged.get(`role/${role.name}`)?.sources ?? []) as (typeof role)[];
+  return { ...role, rules: sources.reduce((rules, each) => withoutEnded(rules, each, ended), role.rules) };
+}
+
 function withoutEnded(
   rules: Rule[],
   grant: StatementOf<"api-token" | "role">,
@@ -213,6 +224,33 @@ function withoutEnded(
     if (names === undefined) return rule;
     return names.length === 0 ? [] : { ...rule, names };
   });
+}
+
+/** Groups by token the grants that have not ended, and that name the token's own user: anybody can sign one in their own name. */
+function grantsInEffect(
+  renamed: readonly StatementOf<"renamed-grant">[],
+  ended: readonly StatementOf<"ended-grants">[],
+  find: Lookup,
+): Map<string, StatementOf<"renamed-grant">[]> {
+  const inEffect = renamed.filter((grant) => {
+    const token = find(`api-token/${grant.token}`)?.statement;
+    if (token?.kind !== "api-token" || token.user !== grant.user) return false;
+    return !ended.some(({ grants }) => grants[grantKeyOf(token)]?.includes(endingOf(grant)));
+  });
+  // Sorted, so that all nodes arrive at the same scope.
+  inEffect.sort((one, other) => (one.name < other.name ? -1 : 1));
+  return Map.groupBy(inEffect, ({ token }) => token);
+}
+
+function scopeOf(
+  token: StatementOf<"api-token">,
+  ended: readonly StatementOf<"ended-grants">[],
+  renamed: readonly StatementOf<"renamed-grant">[] | undefined,
+): Rule[] | null {
+  if (token.scope === null) return null;
+  const scope = withoutEnded(token.scope, token, ended);
+  // A revocation signs this scope again, so it has to fit into a statement.
+  return renamed === undefined ? scope : extendedScope(scope, renamed).slice(0, MAX_RULES_OF_SCOPE);
 }
 
 /** A thief may have kept the tokens shown on the node. Tokens created after it enrolled again are valid. */

@@ -26,14 +26,14 @@ async function homeWithReferences() {
           if (password === undefined) throw fieldError("Cannot rename the device", "password", "is required");
           const before = new Set(names.role);
           names.role.add(to);
-          return { warnings: [], undo: async () => void Object.assign(names, { role: before }) };
+          return { undo: async () => void Object.assign(names, { role: before }) };
         },
         async views({ to }) {
           pass("views");
           names.view = to;
           return [];
         },
-        using: async (name) => ({ views: names.view === name, roles: names.role.has(name) }),
+        using: async (name) => ({ views: names.view === name, roles: names.role.has(name), tokens: false }),
       },
     },
   );

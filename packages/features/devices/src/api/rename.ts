@@ -128,7 +128,6 @@ async function renameEverywhere(
     throw error;
   });
   const warnings = [
-    ...(grants?.warnings ?? []),
     ...(await renameInDevices(components, renaming, call)),
     ...((await rules?.follow({ devices: [newName], renaming }, call)) ?? []),
     ...((await renameIn?.views(renaming, call)) ?? []),

@@ -204,7 +204,7 @@ export type DeviceUpdate = Omit<z.infer<typeof updateDevice.input>, "allowPendin
 
 export const renameDevice = procedure({
   name: "devices.rename",
-  summary: "Rename a device, also in its rules, formulas, views and roles",
+  summary: "Rename a device, also in its rules, formulas, views, roles and API tokens",
   description:
     "It keeps its history, report URL and MQTT topics. Repeat a rename that was interrupted to finish it.",
   input: z.strictObject({
@@ -212,7 +212,9 @@ export const renameDevice = procedure({
     newName: deviceNameSchema.describe("Its new name"),
     node: whichNode,
     secrets,
-    password: passwordSchema.optional().describe("Your own password, if a role names the device"),
+    password: passwordSchema
+      .optional()
+      .describe("Your own password, if a role or API token names the device"),
     allowPending,
   }),
   output: deviceSchema,

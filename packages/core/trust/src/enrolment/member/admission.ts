@@ -164,6 +164,7 @@ function isNeeded(node: NodeId, statement: Statement): boolean {
     case "credential":
     case "code-use":
     case "api-token":
+    case "renamed-grant":
     case "dating":
     case "ended-sessions":
     case "root-report":

@@ -21,6 +21,7 @@ const SAVED: readonly Statement["kind"][] = [
   "role",
   "api-token",
   "ended-grants",
+  "renamed-grant",
   "join-token",
   "member",
   "revocation",
@@ -105,7 +106,9 @@ export async function refoundMesh(
     const isVoid =
       token.revoked || users.get(token.user)?.signingKey !== view.users.get(token.user)?.signingKey;
     const envelope = standing.get(`api-token/${token.id}`);
-    if (!isVoid && envelope !== undefined) envelopes.push(envelope);
+    if (isVoid || envelope === undefined) continue;
+    const renamed = view.renamedGrants?.get(token.id) ?? [];
+    envelopes.push(envelope, ...renamed.map((grant) => signer.sign(grant, [authority])));
   }
   // Tokens keep their signed scopes, which may still name deleted objects.
   for (const statement of view.endedGrants.values()) envelopes.push(signer.sign(statement, [authority]));

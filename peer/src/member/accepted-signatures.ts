@@ -5,6 +5,7 @@ import {
   type Logger,
   SerialQueue,
   type Service,
+  SharedWrite,
   syncPath,
   writePrivateFile,
 } from "@pi-controller/runtime";
@@ -30,6 +31,7 @@ export class AcceptedSignatures implements Service {
   readonly #components: AcceptedSignaturesComponents;
   readonly #directory: string;
   readonly #writes = new SerialQueue();
+  readonly #appends = new SharedWrite<string>((digests) => this.#append(digests), this.#writes);
   #digests: Promise<Set<string>> | undefined;
   #untilCompaction = COMPACT_AFTER;
   /** Set after a read error. The file may then have digests that a compaction would erase. */
@@ -50,8 +52,7 @@ export class AcceptedSignatures implements Service {
     const digests = await this.#load();
     if (digests.has(digest)) return;
     digests.add(digest);
-    // The line break comes first, so that a line that a power cut has torn does not spoil the next one.
-    void this.#write((path) => appendFile(path, `\n${digest}`, { mode: 0o600 }).then(() => syncPath(path)));
+    void this.#appends.add(digest);
     if (--this.#untilCompaction > 0 || this.#isIncomplete) return;
     this.#untilCompaction = COMPACT_AFTER;
     // Not awaited: listing the records verifies them, which can wait for this very call.
@@ -76,15 +77,19 @@ export class AcceptedSignatures implements Service {
       return;
     }
     for (const digest of unused) digests.delete(digest);
-    await this.#write((path) => writePrivateFile(path, [...digests].join("\n")));
+    await this.#writes.run(() => this.#write((path) => writePrivateFile(path, [...digests].join("\n"))));
+  }
+
+  #append(digests: readonly string[]): Promise<void> {
+    // The line break comes first, so that a line that a power cut has torn does not spoil the next one.
+    const lines = `\n${digests.join("\n")}`;
+    return this.#write((path) => appendFile(path, lines, { mode: 0o600 }).then(() => syncPath(path)));
   }
 
   #write(write: (path: string) => Promise<void>): Promise<void> {
-    return this.#writes
-      .run(() => write(join(this.#directory, ACCEPTED)))
-      .catch((error: unknown) =>
-        this.#components.logger.warn({ error }, "Could not save the accepted signatures"),
-      );
+    return write(join(this.#directory, ACCEPTED)).catch((error: unknown) =>
+      this.#components.logger.warn({ error }, "Could not save the accepted signatures"),
+    );
   }
 
   #load(): Promise<Set<string>> {

@@ -40,6 +40,8 @@ export interface OwnCopy<Stored> {
   get(key: string): Stored | undefined;
   /** Called for a newer version, or for the same version with another signature. Calls never overlap. */
   put(key: string, record: Stored): Promise<void>;
+  /** For a copy whose `put` changes only memory, so that many records can share a write. Resolves once all are written. */
+  flush?(): Promise<void>;
 }
 
 /** Keeps the own copy in a state file. */
@@ -143,6 +145,7 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
     this.#reconciler.stop();
     await this.#reconciler.settled();
     await this.#writes.drained();
+    await this.#options.copy.flush?.();
   }
 
   /** Resolves once the service has handled everything that has arrived so far. */
@@ -245,6 +248,16 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
 
   /** Stores a trusted record in the own copy, unless that has the same or a newer one. */
   keep(record: Stored): Promise<void> {
+    return this.keepAll([record]);
+  }
+
+  /** Like `keep`. The records share one write if the own copy has `flush`. */
+  async keepAll(records: readonly Stored[]): Promise<void> {
+    for (const record of records) await this.#putIfNewer(record);
+    await this.#options.copy.flush?.();
+  }
+
+  #putIfNewer(record: Stored): Promise<void> {
     const { copy, keyOf } = this.#options;
     return this.#writes.run(async () => {
       const own = copy.get(keyOf(record));
@@ -271,7 +284,9 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
 
   /** Keeps the document's newer records that it can verify. It waits for a peer only to list a lost edit, for up to 3 s. */
   async adopt(): Promise<void> {
-    for (const record of this.unverified()) if (await this.isAcceptable(record)) await this.keep(record);
+    const records = this.unverified();
+    for (const record of records) if (await this.isAcceptable(record)) await this.#putIfNewer(record);
+    if (records.length > 0) await this.#options.copy.flush?.();
   }
 
   /** Adopts newer records, and writes back those that the document has lost. */
@@ -393,6 +408,7 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
       const own = copy.get(keyOf(record));
       if (own !== undefined && own.signature !== signature && this.#digestOf(own) === this.#digestOf(record))
         await copy.put(keyOf(record), { ...own, lineage, signature });
+      await copy.flush?.();
     });
   }
 

@@ -45,6 +45,7 @@ export { Reconciler, type ReconcilerComponents } from "./reconciler.ts";
 export { rendezvousOrder } from "./rendezvous.ts";
 export { SerialQueue } from "./serial-queue.ts";
 export { type Service, startAll, stopAll } from "./service.ts";
+export { SharedWrite } from "./shared-write.ts";
 export { backgroundService, SingleTimer, Subscriptions } from "./subscriptions.ts";
 export { didYouMean } from "./suggest.ts";
 export {

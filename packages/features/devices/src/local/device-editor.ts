@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { devicesInFormula } from "@pi-controller/device-model";
 import type { CallOrigin, Requester } from "@pi-controller/procedures";
 import { sleepUntilWoken } from "@pi-controller/runtime";
+import { type Admitted, GroupCommit, type Solitary } from "@pi-controller/runtime/group-commit";
 import { type Access, MeshError, type NodeId } from "@pi-controller/schema";
 import { type DeviceSettings, type DeviceUpdate, isOutput, operating } from "../contract/index.ts";
 import { demandEffects, effectsInMesh } from "../demand-effects.ts";
@@ -11,16 +12,16 @@ import { isProtected } from "../kinds/trips.ts";
 import type { OwnedDevice } from "../owner-procedures.ts";
 import type { Arrival, DeviceRecord, FormerPlace, Original, RuntimeValues } from "../records.ts";
 import { updatedSettings } from "../settings-update.ts";
+import { type AdmittedDevice, catalogWith, type Listing, recordsOf, recordsWith } from "./admitted.ts";
 import { stateWithTotal } from "./carried-total.ts";
 import { checkInterlock } from "./check-interlock.ts";
 import { checkNewDevice, freeTopicName } from "./check-new-device.ts";
-import { type Admitted, CreationGroup, catalogWith, type Listing } from "./creation-group.ts";
 import type { Definitions } from "./definitions.ts";
 import { editOf, needsNewAuthor, setsCount, withStoredUnits } from "./edit.ts";
 import type { EditorComponents, RunningDevices } from "./editor-components.ts";
 import { loadCodeFor } from "./lazy-code.ts";
 import { checkWiring, planDevice } from "./plan.ts";
-import { reconfigure } from "./reconfigure.ts";
+import { isMinor, type Reconfiguration, reconfigure, restartWith } from "./reconfigure.ts";
 import { hasRuntimeValues } from "./runtime-values.ts";
 import { inputUnitsOf, unitChanges } from "./sources/input-units.ts";
 
@@ -54,8 +55,11 @@ export class DeviceEditor {
   readonly #components: EditorComponents;
   readonly #definitions: Definitions;
   readonly #running: RunningDevices;
-  /** Unset once another change is queued behind the group, because later devices must not overtake that change. */
-  #lastGroup: CreationGroup | undefined;
+  readonly #changes = new GroupCommit<AdmittedDevice, DeviceRecord>({
+    enqueue: (work) => this.#enqueue(work),
+    store: (devices) => this.#store(devices),
+    publish: () => this.#components.publisher.publish(),
+  });
 
   constructor(components: EditorComponents, running: RunningDevices) {
     this.#components = components;
@@ -65,68 +69,25 @@ export class DeviceEditor {
 
   /** Whatever it does after a restart, a new output is off, or on MQTT as it was found. @throws MeshError as `devices.create` */
   async create(name: string, settings: DeviceSettings, creation: Creation): Promise<OwnedDevice> {
-    // A formula or thermostat can refer only to devices that are stored.
-    const hasInputs = (settings.formula ?? settings.sensor) !== undefined;
-    const group = this.#lastGroup?.isOpen === true && !hasInputs ? this.#lastGroup : this.#newGroup();
-    const created = group.add((earlier) => this.#admit({ ...creation, name, settings }, earlier));
-    this.#lastGroup = group;
-    return this.#running.owned(await created);
+    if (hasInputs(settings)) this.#changes.closeGroup();
+    const request = { ...creation, name, settings };
+    return this.#running.owned(
+      await this.#changes.add(name, (earlier) => this.#admit(request, recordsOf(earlier))),
+    );
   }
 
   /** An output keeps its state unless its wiring or interlock changes. @throws MeshError as `devices.update` */
-  update(update: DeviceUpdate, { beginChange, by, requester }: Change): Promise<OwnedDevice> {
-    return this.#change(async () => {
-      beginChange?.();
-      const [before, device] = this.#running.require(update.name);
-      const settings = withStoredUnits(before.settings, updatedSettings(before.settings, update), update);
-      const placed = this.#placed(before);
-      this.#demand(requester, {
-        before: placed,
-        after: { ...placed, settings },
-        setsCount: setsCount(update),
-      });
-      // Saving a failed thermostat again accepts a change of its sensor.
-      const isFailedThermostat = settings.kind === "thermostat" && device.state.status === "failed";
-      const isTakeover = needsNewAuthor(this.#components, before);
-      const formerUnits = this.#formerUnitsOf(before);
-      const isRetry = isFailedThermostat || isTakeover || formerUnits.length > 0;
-      if (isRetry) this.#demand(requester, { after: placed });
-      if (isDeepStrictEqual(settings, before.settings) && !setsCount(update) && !isRetry)
-        return this.#running.owned(before);
-      const plan = await this.#plan(before.name, settings, formerUnits);
-      const { formerName, formerPlaces, id, name, revision, topicName, tripsByDefault } = before;
-      const keepsAuthor = settings.formula === before.settings.formula && !isTakeover;
-      const record = {
-        id,
-        name,
-        revision: revision + 1,
-        ...authorship(settings, keepsAuthor ? before.author : requester?.userId),
-        ...(tripsByDefault && { tripsByDefault }),
-        ...(topicName !== undefined && { topicName }),
-        ...(formerName !== undefined && { formerName }),
-        ...(formerPlaces && { formerPlaces }),
-        ...plan,
-      };
-      const edit = editOf(before, record, update);
-      if (edit.changesOnlyLabels && !isRetry) await this.#replace(record);
-      else {
-        await this.#checkWiring(record);
-        await this.#definitions.checkWritable();
-        await this.#components.bootLevels.withdraw(before, record);
-        const steps = {
-          replace: (next: DeviceRecord) => this.#replace(next),
-          releaseUnused: () => this.releaseUnused(),
-        };
-        await reconfigure({ ...this.#components, ...steps }, { device, before, record, edit });
-      }
-      await this.#announce("updated", record, by);
-      return this.#running.owned(record);
-    });
+  async update(update: DeviceUpdate, change: Change): Promise<OwnedDevice> {
+    if (hasInputs(update)) this.#changes.closeGroup();
+    const updated = this.#changes.add(update.name, (earlier) =>
+      this.#admitEdit(update, change, recordsOf(earlier)),
+    );
+    return this.#running.owned(await updated);
   }
 
   /** See `renameOwnDevice`. @throws MeshError as `devices.rename` */
   rename(name: string, newName: string, { beginChange, by, requester }: Change): Promise<OwnedDevice> {
-    return this.#change(async () => {
+    return this.#changes.run(async () => {
       const { renameOwnDevice } = await import("./rename.ts");
       beginChange?.();
       const before = this.#placed(this.#running.require(name)[0]);
@@ -142,7 +103,7 @@ export class DeviceEditor {
 
   /** Call it once the history from there has been fetched. @throws as `Definitions.save` */
   forgetPlace(name: string, place: FormerPlace): Promise<void> {
-    return this.#change(async () => {
+    return this.#changes.run(async () => {
       const [{ formerPlaces = [], ...record }] = this.#running.require(name);
       const others = formerPlaces.filter((each) => !isDeepStrictEqual(each, place));
       await this.#replace({ ...record, ...(others.length > 0 && { formerPlaces: others }) });
@@ -155,7 +116,7 @@ export class DeviceEditor {
     name: string,
     { beginChange, by, endsGrants = false, isFromOlderNode = false, requester }: Removal,
   ): Promise<void> {
-    return this.#change(async () => {
+    return this.#changes.run(async () => {
       beginChange?.();
       const missing = this.#definitions.missing.find((record) => record.name === name);
       if (missing !== undefined) {
@@ -193,7 +154,7 @@ export class DeviceEditor {
 
   /** Replaces the devices that an old card lacks. @param list called once earlier changes are done @throws as `Definitions.save` */
   setMissing(list: () => readonly DeviceRecord[]): Promise<void> {
-    return this.#change(() => this.#listAsMissing(list()));
+    return this.#changes.run(() => this.#listAsMissing(list()));
   }
 
   /** Never rejects: what is left over is released by the next change or start. @param admitted new devices that keep their pins too */
@@ -230,7 +191,7 @@ export class DeviceEditor {
     if (requester !== undefined) demandEffects(this.#componentsWith(admitted), requester, edit);
   }
 
-  /** @param admitted new devices that are not stored yet, but count in all checks */
+  /** @param admitted devices that are not stored yet, but count in all checks */
   #componentsWith(
     admitted: readonly DeviceRecord[],
   ): Omit<EditorComponents, "catalog"> & { readonly catalog: Listing } {
@@ -245,8 +206,7 @@ export class DeviceEditor {
     return { ...record, node: network.self, protection };
   }
 
-  #change<T>(work: () => Promise<T>): Promise<T> {
-    this.#lastGroup = undefined;
+  #enqueue<T>(work: () => Promise<T>): Promise<T> {
     return this.#components.changes.run(() => {
       this.#components.shutdown.throwIfAborted();
       return work().finally(() => void this.#components.bootLevels.update());
@@ -260,23 +220,91 @@ export class DeviceEditor {
     return source === undefined || source.tripsByDefault === true;
   }
 
-  #newGroup(): CreationGroup {
-    return new CreationGroup({
-      enqueue: (work) => this.#change(work),
-      store: (devices) => this.#store(devices),
-      publish: () => this.#components.publisher.publish(),
-    });
+  /** Only an edit that leaves the device running until it is stored can share a write. @param earlier as for `#admit` */
+  async #admitEdit(
+    update: DeviceUpdate,
+    change: Change,
+    earlier: readonly DeviceRecord[],
+  ): Promise<Admitted<AdmittedDevice, DeviceRecord> | Solitary<DeviceRecord>> {
+    const { bootLevels, deviceEvents, reservations, shutdown } = this.#components;
+    shutdown.throwIfAborted();
+    change.beginChange?.();
+    const planned = await this.#planEdit(update, change, earlier);
+    if (planned === undefined) return { runAlone: async () => this.#running.require(update.name)[0] };
+    const { before, needsRestart, record } = planned;
+    if (needsRestart) {
+      if (!isMinor(planned)) return { runAlone: () => this.#rewire(planned, change) };
+      await this.#checkWiring(record, undefined, earlier);
+      await bootLevels.withdraw(before, record);
+      await reservations.holdAll(record.name, record);
+    }
+    const start = async (): Promise<DeviceRecord> => {
+      if (needsRestart) await restartWith(this.#components, planned);
+      deviceEvents.configured("updated", record, change.by);
+      return record;
+    };
+    return { item: { record }, start };
+  }
+
+  /** @returns undefined if the update changes nothing */
+  async #planEdit(
+    update: DeviceUpdate,
+    { requester }: Change,
+    earlier: readonly DeviceRecord[],
+  ): Promise<(Reconfiguration & { readonly needsRestart: boolean }) | undefined> {
+    const [before, device] = this.#running.require(update.name);
+    const settings = withStoredUnits(before.settings, updatedSettings(before.settings, update), update);
+    const placed = this.#placed(before);
+    const after = { ...placed, settings };
+    this.#demand(requester, { before: placed, after, setsCount: setsCount(update) }, earlier);
+    // Saving a failed thermostat again accepts a change of its sensor.
+    const isFailedThermostat = settings.kind === "thermostat" && device.state.status === "failed";
+    const isTakeover = needsNewAuthor(this.#components, before);
+    const formerUnits = this.#formerUnitsOf(before);
+    const isRetry = isFailedThermostat || isTakeover || formerUnits.length > 0;
+    if (isRetry) this.#demand(requester, { after: placed }, earlier);
+    if (isDeepStrictEqual(settings, before.settings) && !setsCount(update) && !isRetry) return undefined;
+    const plan = await this.#plan(before.name, settings, formerUnits);
+    const { formerName, formerPlaces, id, name, revision, topicName, tripsByDefault } = before;
+    const keepsAuthor = settings.formula === before.settings.formula && !isTakeover;
+    const record = {
+      id,
+      name,
+      revision: revision + 1,
+      ...authorship(settings, keepsAuthor ? before.author : requester?.userId),
+      ...(tripsByDefault && { tripsByDefault }),
+      ...(topicName !== undefined && { topicName }),
+      ...(formerName !== undefined && { formerName }),
+      ...(formerPlaces && { formerPlaces }),
+      ...plan,
+    };
+    const edit = editOf(before, record, update);
+    return { device, before, record, edit, needsRestart: isRetry || !edit.changesOnlyLabels };
+  }
+
+  async #rewire(planned: Reconfiguration, { by }: Change): Promise<DeviceRecord> {
+    const { before, record } = planned;
+    await this.#checkWiring(record);
+    await this.#definitions.checkWritable();
+    await this.#components.bootLevels.withdraw(before, record);
+    const steps = {
+      replace: (next: DeviceRecord) => this.#replace(next),
+      releaseUnused: () => this.releaseUnused(),
+    };
+    await reconfigure({ ...this.#components, ...steps }, planned);
+    await this.#announce("updated", record, by);
+    return record;
   }
 
   /** Checks a new device, and reserves its pins. @param earlier the devices of its group that were admitted before */
   async #admit(
     request: Creation & Pick<DeviceRecord, "name" | "settings">,
     earlier: readonly DeviceRecord[],
-  ): Promise<Admitted> {
+  ): Promise<Admitted<AdmittedDevice, DeviceRecord>> {
     const { arrival, beginChange, by, movedFrom, name, original, requester, settings, values } = request;
     this.#components.shutdown.throwIfAborted();
     beginChange?.();
-    const others = [...this.#definitions.records, ...earlier];
+    const others = recordsWith(this.#definitions.records, earlier);
     const components = this.#componentsWith(earlier);
     // An old card lists the devices that it lacks, and creating one replaces it.
     const missing = this.#definitions.missing.find((each) => each.name === name);
@@ -310,30 +338,27 @@ export class DeviceEditor {
       await this.releaseUnused(earlier);
       throw error;
     }
-    const start = async (): Promise<void> => {
+    const start = async (): Promise<DeviceRecord> => {
       await this.#startNew(record, values, arrival);
       this.#components.deviceEvents.configured("created", record, by);
+      return record;
     };
-    return { record, protection: original?.protection, isMoved: movedFrom !== undefined, start };
+    return { item: { record, protection: original?.protection, isMoved: movedFrom !== undefined }, start };
   }
 
   /** An inherited protection is in the same write, so that a crash cannot separate a device from it. */
-  async #store(devices: readonly Admitted[]): Promise<void> {
+  async #store(devices: readonly AdmittedDevice[]): Promise<void> {
     const { missing, records } = this.#definitions;
     const protections = new Map(this.#definitions.protections);
     for (const { protection, record } of devices)
       if (protection !== undefined) protections.set(record.id, protection);
     try {
-      await this.#definitions.save(
-        [...records, ...devices.map(({ record }) => record)],
-        missing,
-        protections,
-      );
+      await this.#definitions.save(recordsWith(records, recordsOf(devices)), missing, protections);
     } catch (error) {
       await this.releaseUnused();
       throw error;
     }
-    for (const { isMoved, protection, record } of devices)
+    for (const { isMoved = false, protection, record } of devices)
       if (protection !== undefined) this.#components.protections.inherit(record, protection, { isMoved });
   }
 
@@ -392,9 +417,7 @@ export class DeviceEditor {
   }
 
   #replace(record: DeviceRecord): Promise<void> {
-    return this.#definitions.save(
-      this.#definitions.records.map((other) => (other.id === record.id ? record : other)),
-    );
+    return this.#definitions.save(recordsWith(this.#definitions.records, [record]));
   }
 
   async #checkWiring(
@@ -402,7 +425,7 @@ export class DeviceEditor {
     movedFrom?: NodeId,
     admitted: readonly DeviceRecord[] = [],
   ): Promise<void> {
-    const others = [...this.#definitions.records, ...admitted].filter(({ id }) => id !== record.id);
+    const others = recordsWith(this.#definitions.records, admitted).filter(({ id }) => id !== record.id);
     checkWiring(record, others);
     if (record.settings.mqtt !== undefined)
       await (await import("./mqtt/index.ts")).checkAddress(this.#componentsWith(admitted), record);
@@ -414,6 +437,11 @@ export class DeviceEditor {
     this.#components.deviceEvents.configured(what, record, by);
     await this.#components.publisher.publish();
   }
+}
+
+/** A formula or thermostat can refer only to devices that are stored. */
+function hasInputs({ formula, sensor }: Pick<DeviceUpdate, "formula" | "sensor">): boolean {
+  return typeof (formula ?? sensor) === "string";
 }
 
 function authorship(

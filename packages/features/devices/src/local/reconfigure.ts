@@ -19,7 +19,7 @@ interface Components extends Pick<DevicesPorts, "sensors"> {
   readonly releaseUnused: () => Promise<void>;
 }
 
-interface Change {
+export interface Reconfiguration {
   readonly device: RunningDevice;
   readonly before: DeviceRecord;
   readonly record: DeviceRecord;
@@ -27,14 +27,31 @@ interface Change {
 }
 
 /** @throws MeshError as `devices.update`; the device then runs with its old settings */
-export function reconfigure(components: Components, change: Change): Promise<void> {
+export function reconfigure(components: Components, change: Reconfiguration): Promise<void> {
   return keepingDriver(components, change, () => rewire(components, change));
+}
+
+/** Whether the device can run undisturbed until its new record is stored, and no other device depends on the difference. */
+export function isMinor({ edit, record: { settings } }: Reconfiguration): boolean {
+  const involvesOthers = (settings.formula ?? settings.sensor ?? settings.interlock) !== undefined;
+  return edit.keepsOutput && !edit.changesMeaning && !involvesOthers;
+}
+
+/** Like `reconfigure`, for a minor change whose record is already stored. */
+export function restartWith(
+  components: Pick<Components, "saved" | "sensors" | "shutdown">,
+  change: Reconfiguration,
+): Promise<void> {
+  return keepingDriver(components, change, async () => {
+    await change.device.stop();
+    await startAgain(components.saved, change);
+  });
 }
 
 /** Keeps an unchanged sensor open during `work`, because removing its overlay would interrupt other sensors. */
 async function keepingDriver(
-  { sensors, shutdown }: Components,
-  { before, record }: Change,
+  { sensors, shutdown }: Pick<Components, "sensors" | "shutdown">,
+  { before, record }: Reconfiguration,
   work: () => Promise<void>,
 ): Promise<void> {
   const [old, source] = [before, record].map(({ settings }) =>
@@ -52,7 +69,7 @@ async function keepingDriver(
 
 async function rewire(
   { releaseUnused, replace, reservations, saved }: Components,
-  { before, device, edit, record }: Change,
+  { before, device, edit, record }: Reconfiguration,
 ): Promise<void> {
   // Wiring on another pin is tried first, so that a refusal leaves the device undisturbed.
   const sharesPin = partsOf(before).some((old) =>
@@ -89,6 +106,13 @@ async function rewire(
   }
   await stop();
   await releaseUnused();
+  await startAgain(saved, { before, device, edit, record });
+}
+
+async function startAgain(
+  saved: Components["saved"],
+  { before, device, edit, record }: Reconfiguration,
+): Promise<void> {
   // Saving new settings ends the hold after an old card, as when the newer ones are restored.
   const { inputUnits: _inputUnits, isHeld: _isHeld, notations: _notations, ...others } = saved.get(record.id);
   // Setting a meter does not undo what it has counted today.

@@ -2,6 +2,7 @@ import type { NodeReport, NodeStatuses } from "@pi-controller/feature/node-statu
 import type { VersionedCollection } from "@pi-controller/feature/versioned-collection";
 import { demand } from "@pi-controller/procedures";
 import { Reconciler } from "@pi-controller/runtime";
+import { MAX_GROUP_SIZE } from "@pi-controller/runtime/group-commit";
 import { MeshError } from "@pi-controller/schema";
 import { outputsOf } from "../contract/index.ts";
 import type { LocalRules } from "../node/local-rules.ts";
@@ -52,7 +53,6 @@ export class Follower {
   readonly #passes: Reconciler;
   /** Separate, because a write to the document can wait for other nodes, and outputs wait for a pass. */
   readonly #reports: Reconciler;
-  #noted: Promise<void> | undefined;
 
   constructor(components: FollowerComponents) {
     this.#components = components;
@@ -83,7 +83,7 @@ export class Follower {
     this.#passes.stop();
     this.#reports.stop();
     await this.#passes.settled();
-    await this.#noted;
+    await this.#components.applied.flush();
   }
 
   /** Retries the failed changes until none succeeds, because one can depend on another, as a rule does on a sequence. */
@@ -91,15 +91,32 @@ export class Follower {
     let open = this.#open();
     for (let before = Infinity; open.length > 0 && open.length < before; open = this.#open()) {
       before = open.length;
-      for (const change of open) if (!this.#passes.isStopped) await this.#try(change);
+      while (open.length > 0 && !this.#passes.isStopped) {
+        await Promise.all(open.splice(0, this.#groupSize(open)).map((change) => this.#try(change)));
+        // The rules are on the card, and `verdictOn` copes if a crash loses these notes. So nobody waits for a slow card again.
+        void this.#components.applied.flush();
+      }
     }
     this.#reports.trigger();
+  }
+
+  /** How many of the first changes can share a write. One that may set an output or end a block needs the outcome of earlier blocks. */
+  #groupSize(open: readonly Change[]): number {
+    const group = open.slice(0, MAX_GROUP_SIZE);
+    if (!group.some(hasBlock)) return group.length;
+    const end = group.findIndex((change, index) => index > 0 && !this.#onlyAddsBlock(change));
+    return end === -1 ? group.length : end;
+  }
+
+  #onlyAddsBlock(change: Change): boolean {
+    const { applied, nodes } = this.#components;
+    const mayReplace = nodes.self in change.replaces || (applied.get(change.name)?.result ?? null) !== null;
+    return hasBlock(change) && !mayReplace && this.#outputsSetBy(change).length === 0;
   }
 
   /** The changes that this node has yet to apply, with blocks first. */
   #open(): Change[] {
     const { accepted, applied, nodes } = this.#components;
-    const blocks = (change: Change) => Number(blockedOutputsOf(specOfChange(change)).length > 0);
     const open = accepted.all().filter((change) => {
       if (this.#settled.has(change)) return false;
       const last = applied.get(change.name);
@@ -109,7 +126,7 @@ export class Follower {
       this.#failures.delete(change.name);
       return false;
     });
-    return open.sort((one, other) => blocks(other) - blocks(one));
+    return open.sort((one, other) => Number(hasBlock(other)) - Number(hasBlock(one)));
   }
 
   async #try(change: Change): Promise<void> {
@@ -122,8 +139,7 @@ export class Follower {
       this.#failures.delete(name);
       if (!isDone) return this.#passes.retryLater();
       const result = fingerprintOf(rules.held(name)?.spec);
-      // The rule is on the card, and `verdictOn` copes if a crash loses this note. So nobody waits for a slow card again.
-      this.#noted = applied.put(name, { version, lineage, digest: digestOfChange(change), result });
+      await applied.put(name, { version, lineage, digest: digestOfChange(change), result });
     } catch (cause) {
       const isExpected = cause instanceof MeshError;
       if (!isExpected) this.#components.logger.error({ error: cause, rule: name }, "Could not change a rule");
@@ -179,6 +195,7 @@ export class Follower {
       const result = fingerprintOf(rules.held(name)?.spec);
       if (action === "disable" && result === fingerprintOf(specOfChange(change))) return;
       await applied.put(name, { version: 0, digest: "", ...applied.get(name), result });
+      await applied.flush();
     }
     if (submission === undefined) return;
     await rules.replace(
@@ -210,7 +227,7 @@ export class Follower {
   #isBlockOnItsWay(change: Change): boolean {
     const { nodes } = this.#components;
     const targets = targetsOf(change).filter((node) => nodes.all().includes(node));
-    if (targets.includes(nodes.self) || blockedOutputsOf(specOfChange(change)).length === 0) return false;
+    if (targets.includes(nodes.self) || !hasBlock(change)) return false;
     return targets.some((node) => statusAt(this.#components, change, node).state !== "applied");
   }
 
@@ -225,9 +242,15 @@ export class Follower {
       if ((await records.problemOf(change)) !== undefined)
         fail(change, "The signature of the change is not valid");
     }
+    const writes: Promise<void>[] = [];
     for (const name of new Set([...accepted.all().map((each) => each.name), ...failed.keys()])) {
       const report = { applied: applied.get(name), failed: failed.get(name) };
-      if ((report.applied ?? report.failed) !== undefined) await statuses.publish(name, report);
+      if ((report.applied ?? report.failed) !== undefined) writes.push(statuses.publish(name, report));
     }
+    await Promise.all(writes);
   }
+}
+
+function hasBlock(change: Change): boolean {
+  return blockedOutputsOf(specOfChange(change)).length > 0;
 }

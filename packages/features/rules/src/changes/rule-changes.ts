@@ -4,6 +4,7 @@ import { type State, stateMap } from "@pi-controller/feature/state";
 import { VersionedCollection } from "@pi-controller/feature/versioned-collection";
 import type { CallContext } from "@pi-controller/procedures";
 import { SerialQueue, type Service, Subscriptions, sleepUntilWoken } from "@pi-controller/runtime";
+import { GroupCommit } from "@pi-controller/runtime/group-commit";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { deleteRule } from "../contract/index.ts";
 import type { Delivered } from "../messages.ts";
@@ -57,6 +58,11 @@ export class RuleChanges implements Service {
   readonly #applied: Memory<Applied>;
   readonly #follower: Follower;
   readonly #writes = new SerialQueue();
+  readonly #commits = new GroupCommit<Change, Change>({
+    enqueue: (work) => this.#writes.run(work),
+    store: (changes) => this.records.keepAll(changes),
+    publish: (changes) => Promise.all(changes.map((change) => this.#publish(change))),
+  });
   readonly #subscriptions = new Subscriptions();
 
   constructor(components: RuleChangesComponents) {
@@ -152,9 +158,9 @@ export class RuleChanges implements Service {
     { base, rank }: { readonly base: Change | undefined; readonly rank: Rank },
     call: CallContext,
   ): Promise<Change> {
-    const { logger, now } = this.#components;
+    const { now } = this.#components;
     const { name } = draft;
-    return this.#writes.run(async () => {
+    return this.#commits.add(name, async (unstored) => {
       if (this.#accepted.get(name)?.signature !== base?.signature) throw concurrentEdit();
       // Other nodes may have accepted a record whose signature has lapsed since, and `nextVersion` ignores its lead.
       const lapsed = this.records.unverifiedAt(name);
@@ -168,16 +174,17 @@ export class RuleChanges implements Service {
         call,
         isSeen ? lapsed : undefined,
       );
-      requireMeshRoom(this.#accepted.all(), change);
+      const latest = new Map([...this.#accepted.all(), ...unstored].map((each) => [each.name, each]));
+      requireMeshRoom([...latest.values()], change);
       call.beginChange?.();
-      await this.records.keep(change);
-      // The collection tries again, and the nodes that are up get the change by request.
-      await this.records
-        .publish(name)
-        .catch((error: unknown) =>
-          logger.warn({ error, rule: name }, "Could not publish the change of a rule"),
-        );
-      return change;
+      return { item: change, start: async () => change };
+    });
+  }
+
+  /** Never rejects: the collection tries again, and the nodes that are up get the change by request. */
+  async #publish({ name }: Change): Promise<void> {
+    await this.records.publish(name).catch((error: unknown) => {
+      this.#components.logger.warn({ error, rule: name }, "Could not publish the change of a rule");
     });
   }
 

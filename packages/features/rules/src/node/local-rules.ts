@@ -1,37 +1,35 @@
-import { isDeepStrictEqual } from "node:util";
 import type { Collection } from "@pi-controller/document";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
 import type { WriteOptions } from "@pi-controller/feature/state";
 import { type CallContext, demand } from "@pi-controller/procedures";
-import { Reconciler, SerialQueue, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
+import {
+  Reconciler,
+  SerialQueue,
+  type Service,
+  SharedWrite,
+  SingleTimer,
+  Subscriptions,
+} from "@pi-controller/runtime";
+import { type Admitted, GroupCommit } from "@pi-controller/runtime/group-commit";
 import { MeshError } from "@pi-controller/schema";
 import { blockedOutputsOf } from "../changes/change.ts";
-import { checkRule, movedOutput } from "../check-rule.ts";
 import { followWithdrawals } from "../compat/withdrawal-follower.ts";
-import {
-  type Explanation,
-  inputsOf,
-  MAX_RULES_PER_NODE,
-  neededInputsOf,
-  outputsOf,
-  type Rule,
-  type RuleSpec,
-} from "../contract/index.ts";
+import { type Explanation, inputsOf, outputsOf, type Rule, type RuleSpec } from "../contract/index.ts";
 import { findCycle } from "../cycles.ts";
 import { thermostatRules } from "../engine/thermostat.ts";
 import { TimeTriggers } from "../engine/time-triggers.ts";
 import type { Checked, Replacement, Saved, Submission } from "../messages.ts";
 import type { RulesComponents } from "../ports.ts";
 import { OwnRuleProblems } from "../problems/own-rules.ts";
-import { type PublishedRule, publishedRules, rulesCollection } from "../published.ts";
+import { type PublishedRule, rulesCollection } from "../published.ts";
 import { demandEffects, demandTakeOver } from "../rights.ts";
-import { leadOf, shareOf } from "../shares.ts";
+import { leadOf } from "../shares.ts";
+import { admitRule, newStamp, specsInMesh } from "./admit-rule.ts";
 import { RuleAlarms } from "./alarms.ts";
 import { AnnouncedRestarts } from "./announced-restarts.ts";
 import { appliedIn, isRenaming, isSameRule, markOutdated, thermostatsFirst } from "./comparisons.ts";
 import { LocalRule, sequenceCode } from "./local-rule.ts";
 import type { LostRules } from "./lost-rules.ts";
-import { meaningsOf } from "./meanings.ts";
 import { publishRule, type RuleFile, readRules, type StoredRule } from "./rule-file.ts";
 import { nodeBudget } from "./snapshot-keeper.ts";
 import { verifySubmission } from "./verify-submission.ts";
@@ -71,7 +69,15 @@ export class LocalRules implements Service {
   readonly #restarts: AnnouncedRestarts;
   readonly #times: TimeTriggers;
   readonly #budget = nodeBudget();
-  readonly #changes = new SerialQueue();
+  readonly #queue = new SerialQueue();
+  readonly #changes = new GroupCommit<StoredRule, LocalRule>({
+    enqueue: (work) => this.#queue.run(work),
+    store: (records) => this.#file.replace(this.#recordsWith(records), DURABLY),
+    publish: (records) => Promise.all(records.map((record) => this.#publishOrRetry(record))),
+  });
+  readonly #trialWrites = new SharedWrite<StoredRule>((records) =>
+    this.#file.checkWritable(this.#recordsWith(records)),
+  );
   readonly #subscriptions = new Subscriptions();
   readonly #saveTimer: SingleTimer;
   readonly #faultTimer: SingleTimer;
@@ -93,7 +99,7 @@ export class LocalRules implements Service {
     this.#saveTimer = new SingleTimer(components.clock, () => void this.#saveProgress());
     this.#listing = new Reconciler(components, {
       pass: () =>
-        this.#changes.always(async () => {
+        this.#queue.always(async () => {
           await Promise.all(
             this.#recordsExcept(undefined).map((record) => publishRule(this.#records, record)),
           );
@@ -149,7 +155,7 @@ export class LocalRules implements Service {
     this.#phase = "stopped";
     this.#subscriptions.end();
     this.#listing.stop();
-    await this.#changes.drained();
+    await this.#queue.drained();
     for (const rule of this.#rules.values()) rule.freeze();
     if (wasRunning) this.#components.devices.handOver.freeze();
     if (this.#components.stopping()?.comesBack === true) {
@@ -192,8 +198,7 @@ export class LocalRules implements Service {
 
   /** Changes nothing. @throws MeshError as `replace` */
   async checkReplace(submission: Submission, call: CallContext): Promise<Checked> {
-    const record = await this.#admit(submission, call);
-    await this.#file.checkWritable([...this.#recordsExcept(submission.name), record]);
+    await this.#trialWrites.add(await this.#admit(submission, call));
     return { revision: this.#revisionOf(submission.name) };
   }
 
@@ -208,7 +213,7 @@ export class LocalRules implements Service {
     return this.#changes.run(async () => {
       call.beginChange?.();
       this.#demandUnused(submission.name);
-      return this.#commit(await this.#admit(submission, call));
+      return this.#commitAlone(this.#replacement(await this.#admit(submission, call)));
     });
   }
 
@@ -217,11 +222,11 @@ export class LocalRules implements Service {
    * @throws MeshError PERMISSION_DENIED, UNAUTHENTICATED, RESOURCE_EXHAUSTED, UNAVAILABLE, FAILED_PRECONDITION; as `checkRule`
    */
   replace({ replaces, ...submission }: Replacement, call: Caller, changeDigest?: string): Promise<Saved> {
-    return this.#changes.run(async () => {
+    const saved = this.#changes.add(submission.name, async (unstored) => {
       call.beginChange?.();
       if (replaces !== undefined && replaces !== this.#revisionOf(submission.name))
         throw new MeshError("FAILED_PRECONDITION", "Someone else changed the rule at the same time");
-      const record = await this.#admit(submission, call);
+      const record = await this.#admit(submission, call, unstored);
       if (changeDigest !== undefined) this.#changeDigests.set(record, changeDigest);
       this.#markRepeated([record]);
       const rule = this.#rules.get(submission.name);
@@ -230,12 +235,11 @@ export class LocalRules implements Service {
         rule?.isRunning !== true ||
         !isRenaming(rule.currentSpec, record.spec)
       )
-        return this.#commit(record);
+        return this.#replacement(record);
       const { author, followsZone, jobGrants, signature, spec, text } = record;
-      await this.#amend(rule, { author, followsZone, jobGrants, signature, spec, text });
-      this.#defineDevices(this.#recordsExcept(undefined));
-      return { rule: rule.view(), revision: rule.record.revision };
+      return this.#amendment(rule, { author, followsZone, jobGrants, signature, spec, text });
     });
+    return saved.then(savedAs);
   }
 
   /**
@@ -251,8 +255,7 @@ export class LocalRules implements Service {
       const { record } = rule;
       const { spec, ...signed } = await verifySubmission(this.#components, submission, call);
       demandTakeOver(this.#components, call.requester, record);
-      if (isSameRule(spec, record.spec)) await this.#amend(rule, signed);
-      return { rule: rule.view(), revision: record.revision };
+      return isSameRule(spec, record.spec) ? this.#commitAlone(this.#amendment(rule, signed)) : savedAs(rule);
     });
   }
 
@@ -260,10 +263,9 @@ export class LocalRules implements Service {
     return this.#changes.run(async () => {
       const { suspension: _suspension, isOutdated: _isOutdated, ...record } = this.#existing(name).record;
       this.#demandControl(name, call);
-      return this.#commit(
-        { ...record, snapshot: undefined, spec: { ...record.spec, enabled: false }, ...this.#stamp() },
-        { mustReachDisk: false },
-      );
+      const spec = { ...record.spec, enabled: false };
+      const disabled = { ...record, snapshot: undefined, spec, ...newStamp(this.#components) };
+      return this.#commitAlone(this.#replacement(disabled), { mustReachDisk: false });
     });
   }
 
@@ -347,29 +349,13 @@ export class LocalRules implements Service {
     await this.#components.devices.blocks.saved();
   }
 
-  async #admit(submission: Submission, call: Caller): Promise<StoredRule> {
-    const signed = await verifySubmission(this.#components, submission, call);
-    const { spec } = signed;
-    if (spec.kind === "sequence") await sequenceCode.load();
-    this.#demandControl(spec.name, call, spec);
-    const { self } = this.#components.nodes;
-    const share = shareOf(spec, self);
-    checkRule(this.#components, spec, this.#allSpecs());
-    const moved = movedOutput(this.#components, share, self);
-    if (moved !== undefined) throw new MeshError("FAILED_PRECONDITION", `Save the rule again: ${moved}`);
-    const earlier = this.#rules.get(spec.name)?.record;
-    if (earlier === undefined && this.#rules.size >= MAX_RULES_PER_NODE)
-      throw new MeshError("RESOURCE_EXHAUSTED", `A node can run at most ${MAX_RULES_PER_NODE} rules`);
-    return {
-      ...signed,
-      ...(submission.followsZone && { followsZone: true }),
-      meanings: meaningsOf(this.#components.devices, share),
-      lastFiredAtMs: earlier?.lastFiredAtMs,
-      ...(earlier?.isBlocking === true &&
-        earlier.spec.enabled &&
-        isDeepStrictEqual(neededInputsOf(earlier.spec), neededInputsOf(spec)) && { isBlocking: true }),
-      ...this.#stamp(),
-    };
+  /** @param unstored the earlier rules of its group, which count in all checks */
+  #admit(
+    submission: Submission,
+    { requester }: Caller,
+    unstored: readonly StoredRule[] = [],
+  ): Promise<StoredRule> {
+    return admitRule(this.#components, submission, { own: this.#recordsWith(unstored), requester });
   }
 
   #demandUnused(name: string): void {
@@ -380,28 +366,42 @@ export class LocalRules implements Service {
     return this.#rules.get(name)?.record.revision ?? null;
   }
 
-  #demandControl(name: string, { requester }: Caller, after?: RuleSpec): void {
+  #demandControl(name: string, { requester }: Caller): void {
     const record = this.#rules.get(name)?.record;
-    demandEffects(this.#components, requester, { before: record?.spec, signature: record?.signature, after });
+    demandEffects(this.#components, requester, { before: record?.spec, signature: record?.signature });
   }
 
   /** Changes a rule's record without restarting the rule. */
-  async #amend(rule: LocalRule, fields: Partial<StoredRule>): Promise<void> {
+  #amendment(rule: LocalRule, fields: Partial<StoredRule>): Admitted<StoredRule, LocalRule> {
     const { record } = rule;
-    const change = { ...fields, ...this.#stamp() };
-    await this.#file.replace([...this.#recordsExcept(record.spec.name), { ...record, ...change }], DURABLY);
-    Object.assign(record, change);
-    rule.onRenewed();
-    await this.#publishOrRetry(record);
+    const change = { ...fields, ...newStamp(this.#components) };
+    const start = async (): Promise<LocalRule> => {
+      Object.assign(record, change);
+      rule.onRenewed();
+      if (fields.spec !== undefined) this.#defineDevices(this.#recordsExcept(undefined));
+      return rule;
+    };
+    return { item: { ...record, ...change }, start };
   }
 
-  async #commit(record: StoredRule, options = DURABLY): Promise<Saved> {
+  #replacement(record: StoredRule): Admitted<StoredRule, LocalRule> {
+    return { item: record, start: () => this.#switchTo(record) };
+  }
+
+  async #commitAlone({ item, start }: Admitted<StoredRule, LocalRule>, options = DURABLY): Promise<Saved> {
+    await this.#file.replace(this.#recordsWith([item]), options);
+    const rule = await start();
+    await this.#publishOrRetry(item);
+    return savedAs(rule);
+  }
+
+  /** Runs a rule that has been stored, instead of its earlier version. */
+  async #switchTo(record: StoredRule): Promise<LocalRule> {
     const { name } = record.spec;
-    await this.#file.replace([...this.#recordsExcept(name), record], options);
     // A newer copy may have arrived during the write.
     this.#markRepeated([record]);
     // Before the old version stops, because the change of devices would start it again.
-    this.#defineDevices([...this.#recordsExcept(name), record]);
+    this.#defineDevices(this.#recordsWith([record]));
     const earlier = this.#rules.get(name);
     const known = earlier?.record.leftOff;
     earlier?.stop();
@@ -413,8 +413,7 @@ export class LocalRules implements Service {
     }
     const rule = this.#activate(record);
     await this.#components.devices.blocks.saved();
-    await this.#publishOrRetry(record);
-    return { rule: rule.view(), revision: record.revision };
+    return rule;
   }
 
   #defineDevices(records: readonly StoredRule[]): void {
@@ -467,10 +466,7 @@ export class LocalRules implements Service {
   }
 
   #allSpecs(): RuleSpec[] {
-    const elsewhere = publishedRules(this.#components).filter(
-      ({ node }) => node !== this.#components.nodes.self,
-    );
-    return [...this.#recordsExcept(undefined), ...elsewhere].map(({ spec }) => spec);
+    return specsInMesh(this.#components, this.#recordsExcept(undefined));
   }
 
   #inOrder(): LocalRule[] {
@@ -481,14 +477,19 @@ export class LocalRules implements Service {
     return [...this.#rules.values()].map(({ record }) => record).filter(({ spec }) => spec.name !== name);
   }
 
+  /** This node's rules as they will be once these are stored. */
+  #recordsWith(records: readonly StoredRule[]): StoredRule[] {
+    const names = new Set(records.map(({ spec }) => spec.name));
+    return [...this.#recordsExcept(undefined).filter(({ spec }) => !names.has(spec.name)), ...records];
+  }
+
   #existing(name: string): LocalRule {
     const rule = this.#rules.get(name);
     if (rule === undefined) throw new MeshError("NOT_FOUND", `The node has no rule named ${name}`);
     return rule;
   }
+}
 
-  #stamp(): Pick<StoredRule, "revision" | "updatedAt"> {
-    const { newId, now } = this.#components;
-    return { revision: newId(), updatedAt: new Date(now()).toISOString() };
-  }
+function savedAs(rule: LocalRule): Saved {
+  return { rule: rule.view(), revision: rule.record.revision };
 }

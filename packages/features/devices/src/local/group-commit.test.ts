@@ -1,6 +1,13 @@
 import type { MeshError } from "@pi-controller/schema";
 import { expect, it } from "vitest";
-import { createDevice, type DeviceSettings, MAX_DEVICES_PER_NODE } from "../contract/index.ts";
+import {
+  createDevice,
+  type DeviceSettings,
+  type DeviceUpdate,
+  getDevice,
+  MAX_DEVICES_PER_NODE,
+  updateDevice,
+} from "../contract/index.ts";
 import { DeviceMesh } from "../testing/device-mesh.ts";
 
 type Named = DeviceSettings & { readonly name: string };
@@ -67,4 +74,61 @@ it("acknowledges no device of a group that the disk refuses", async () => {
     "RESOURCE_EXHAUSTED",
   ]);
   expect(await home.names()).toEqual(["first"]);
+});
+
+const startWithSwitches = (): Promise<DeviceMesh> =>
+  DeviceMesh.start({
+    one: { kind: "switch", virtual: true },
+    two: { kind: "switch", virtual: true },
+    three: { kind: "switch", virtual: true },
+  });
+
+/** @returns for each edit, the device's settings or the error's code */
+function editTogether(home: DeviceMesh, edits: readonly DeviceUpdate[]): Promise<unknown[]> {
+  const outcomes = edits.map((edit) =>
+    home.mesh.begin(updateDevice, edit).then(
+      ({ settings }) => settings,
+      ({ code }: MeshError) => code,
+    ),
+  );
+  return home.mesh.run(Promise.all(outcomes));
+}
+
+it.each<Omit<DeviceUpdate, "name">>([{ room: "Hall" }, { maxOnSeconds: 600 }])(
+  "stores the edit %o of several outputs in one write, and leaves them on",
+  async (edit) => {
+    const home = await startWithSwitches();
+    await home.set("two", "on");
+    const { definitionsFile } = home.machine();
+    definitionsFile.writes = 0;
+    const edits = ["one", "two", "three"].map((name) => ({ name, ...edit }));
+    expect(await editTogether(home, edits)).toMatchObject([edit, edit, edit]);
+    expect([definitionsFile.writes, home.state("two").values]).toEqual([1, { on: 1 }]);
+  },
+);
+
+it("loses no edit of a group that also changes the kind of a device, and edits another twice", async () => {
+  const home = await startWithSwitches();
+  await editTogether(home, [
+    { name: "one", room: "Hall" },
+    { name: "two", kind: "number", replace: true },
+    { name: "three", room: "Shed" },
+    { name: "three", displayName: "Fan" },
+  ]);
+  await home.crash();
+  const stored = ["one", "two", "three"].map((name) => home.mesh.begin(getDevice, { name }));
+  expect((await home.mesh.run(Promise.all(stored))).map(({ settings }) => settings)).toMatchObject([
+    { room: "Hall" },
+    { kind: "number" },
+    { room: "Shed", displayName: "Fan" },
+  ]);
+});
+
+it("leaves outputs on when the disk refuses their edits", async () => {
+  const home = await startWithSwitches();
+  await home.set("two", "on");
+  home.machine().definitionsFile.isFull = true;
+  const edits = ["one", "two"].map((name) => ({ name, maxOnSeconds: 600 }));
+  expect(await editTogether(home, edits)).toEqual(["RESOURCE_EXHAUSTED", "RESOURCE_EXHAUSTED"]);
+  expect(home.state("two").values).toEqual({ on: 1 });
 });

@@ -2,6 +2,7 @@ import type { CallContext, Procedures } from "@pi-controller/procedures";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { DAY_MS, type RoleChange, type Rule, type UserChange } from "@pi-controller/schema";
 import { newTokenId, overdueStatements } from "@pi-controller/trust";
+import { endGrants } from "@pi-controller/trust/ended-grants";
 import { TEST_PASSWORD, TEST_START_MS, type TestMesh, testMesh } from "@pi-controller/trust/testing";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Acting } from "../caller.ts";
@@ -405,6 +406,26 @@ describe("A lost edit", () => {
     await expect(conflicts()[0]?.discard(callBy("no right"))).rejects.toMatchObject({
       code: "PERMISSION_DENIED",
     });
+  });
+});
+
+describe("Restoring a role's lost rights does not return the name of an object", () => {
+  const end = (name: string) =>
+    endGrants({ trust: here.logins.trust, nodeKey: mesh.node.key }, ["fans"], name);
+  const deleteAttic = () => end("attic");
+  const deleteShed = () => end("shed");
+
+  it.each([
+    ["during the split", "attic", [deleteAttic, heal]],
+    ["after the split", "shed", [heal, deleteShed]],
+    ["before the merge was signed", "shed", [heal, deleteShed, signOverdue]],
+    ["after the merge was signed", "shed", [heal, signOverdue, deleteShed]],
+  ])("that was deleted %s", async (_when, name, steps) => {
+    await saveRole(here, { rules: [rule(["get"], "attic")] });
+    await saveRole(there, { rules: [rule(["get"], "attic", "shed", "porch")] });
+    for (const step of steps) await step();
+    await conflicts()[0]?.restore?.(callBy(), password);
+    expect([allows("get", name), allows("get", "porch")]).toEqual([false, true]);
   });
 });
 

@@ -32,6 +32,7 @@ const LABELS: Readonly<Record<string, string>> = {
 
 const COMMON_ACCESS =
   "Only the access that both changes allow is granted, so restoring this one may grant more.";
+const WHOLE_RULES = `${COMMON_ACCESS} That includes any of its rights that the other change has removed.`;
 const RESET_PASSWORD =
   "Reset the password if the user does not know the one that works. Then discard this edit.";
 
@@ -89,7 +90,7 @@ function ofRole({ calls }: UserConflictsComponents, role: Role, edit: PartEdit<R
     current: deleted
       ? { description: `Deletion of the role ${name}`, content: null }
       : { description, content: fieldIn(role) },
-    note: part === "rules" ? COMMON_ACCESS : undefined,
+    note: part === "rules" ? WHOLE_RULES : undefined,
     needsPassword: true,
     restore(call, password = "") {
       const change = { description: value.description ?? role.description, rules: value.rules ?? role.rules };

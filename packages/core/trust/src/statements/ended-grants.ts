@@ -2,7 +2,7 @@ import type { NodeId, Resource } from "@pi-controller/schema";
 import type { SigningKey, StatementOf } from "./statements.ts";
 import { endingOf } from "./token-scope.ts";
 import type { Trust } from "./trust.ts";
-import { grantKeyOf } from "./view.ts";
+import { grantKeyOf, type TrustView } from "./view.ts";
 
 export interface EndedGrantsComponents {
   readonly trust: Pick<Trust, "publish" | "sign" | "statement" | "view">;
@@ -21,8 +21,11 @@ export async function endGrants(
   resources: readonly Resource[],
   name: string,
 ): Promise<void> {
-  const { apiTokens, contested = [], renamedGrants, roles } = trust.view;
-  const current = [...roles.values(), ...[...apiTokens.values()].filter(({ revoked }) => !revoked)];
+  const { apiTokens, contested = [], renamedGrants } = trust.view;
+  const current = [
+    ...rolesWithLostRules(trust.view),
+    ...[...apiTokens.values()].filter(({ revoked }) => !revoked),
+  ];
   if (current.every((grant) => entriesOf(grant, resources, name).length === 0)) return;
   const own = trust.statement(`ended-grants/${nodeKey.node}`)?.statement;
   const earlier = own?.kind === "ended-grants" ? own.grants : {};
@@ -39,6 +42,17 @@ export async function endGrants(
     if (entries.length > 0) grants[grantKeyOf(grant)] = [...new Set(entries)];
   }
   await trust.publish([trust.sign({ kind: "ended-grants", node: nodeKey.node, grants }, [nodeKey])]);
+}
+
+/** The rules of lost edits count too, because an admin can restore them, even for a deleted role. */
+function rolesWithLostRules({ contested = [], roles }: TrustView): StatementOf<"role">[] {
+  const all = new Map(roles);
+  for (const { lost, statement } of contested) {
+    if (statement.kind !== "role") continue;
+    const lostRules = lost.flatMap(({ value }) => ("rules" in value ? value.rules : []));
+    all.set(statement.name, { ...statement, rules: [...statement.rules, ...lostRules] });
+  }
+  return [...all.values()];
 }
 
 function entriesOf(

@@ -280,7 +280,8 @@ export class Trust {
     if (statement.kind !== "user" && statement.kind !== "role") return lineage;
     // The author of a role has seen it without the grants that have ended.
     const shown = statement.kind === "role" ? this.#view.roles.get(statement.name) : undefined;
-    const before = merged && { edits: merged.edits, statement: shown ?? merged.statement };
+    const contested = this.#view.contested?.find((each) => keyOf(each.statement) === key);
+    const before = merged && { edits: (contested ?? merged).edits, statement: shown ?? merged.statement };
     const parts = nextParts(statement, before, own);
     if (statement.kind === "role") return { ...lineage, parts };
     const factorVersion = this.#view.secondFactors.get(statement.id)?.version ?? 0;

@@ -8,7 +8,7 @@ import {
 } from "@pi-controller/schema";
 import { fromBase64Url } from "../crypto/index.ts";
 import { dated, type Lookup } from "./dating.ts";
-import type { Merged } from "./merge.ts";
+import type { Merged, PartEdit } from "./merge.ts";
 import { type Resolution, resolve } from "./resolve.ts";
 import { readEnvelope, type SignedStatement } from "./signed-statement.ts";
 import { isRevoked } from "./signer-rules.ts";
@@ -55,7 +55,7 @@ export interface TrustView {
   readonly deletedUserNames?: ReadonlyMap<UserId, string>;
   /** Users who count as admins although their statements say otherwise. See `lastKeepers`. */
   readonly lastKeepers?: ReadonlySet<UserId>;
-  /** The users and roles that have concurrent statements, or edits that have lost. */
+  /** The users and roles that have concurrent statements, or edits that have lost. Only their `sources` have the grants that have ended. */
   readonly contested?: readonly Merged[];
   readonly credentials: ReadonlyMap<UserId, StatementOf<"credential">>;
   /** Includes those that were turned off. */
@@ -94,10 +94,11 @@ export function viewOf(
 ): TrustView {
   const { genesis, standing } = resolution;
   const find = (key: string) => standing.get(key);
-  const merged = [...resolution.merged.values()];
   const single = [...standing.values()].filter(
     ({ statement: { kind } }) => kind !== "user" && kind !== "role",
   );
+  const ended = single.flatMap(({ statement }) => (statement.kind === "ended-grants" ? [statement] : []));
+  const merged = [...resolution.merged.values()].map((each) => withoutEndedNames(each, ended));
   const byKind = Map.groupBy(
     [...single, ...merged].map(({ statement }) => statement),
     ({ kind }) => kind,
@@ -132,8 +133,6 @@ export function viewOf(
 
   const users = indexed(all("user"), "id", ({ deleted }) => !deleted);
   const [authorityBoxes] = all("authority").map((authority) => withoutStaleBoxes(authority, users));
-  const ended = all("ended-grants");
-  const roles = all("role").map((role) => roleInEffect(role, resolution, ended));
   const renamedGrants = grantsInEffect(all("renamed-grant"), ended, find);
   const apiTokens = all("api-token")
     .filter((token) => users.has(token.user) && !isOfRevokedNode(token, resolution))
@@ -175,7 +174,7 @@ export function viewOf(
     renamedGrants,
     secondFactorRequiredOf: all("login-policy")[0]?.secondFactor ?? "nobody",
     accessModel,
-    roles: indexed(roles, "name", ({ deleted }) => !deleted),
+    roles: indexed(all("role"), "name", ({ deleted }) => !deleted),
     joinTokens: indexed(joinTokens, "id"),
     suspectJoinTokens,
     apiTokens: indexed(apiTokens, "id"),
@@ -203,13 +202,21 @@ export function grantKeyOf(grant: StatementOf<"api-token" | "role">): string {
     : `api-token/${grant.id}`;
 }
 
-function roleInEffect(
-  role: StatementOf<"role">,
-  resolution: Resolution,
-  ended: readonly StatementOf<"ended-grants">[],
-): StatementOf<"role"> {
-  const sources = (resolution.merged.get(`role/${role.name}`)?.sources ?? []) as (typeof role)[];
-  return { ...role, rules: sources.reduce((rules, each) => withoutEnded(rules, each, ended), role.rules) };
+/** Also covers a role's lost edits, so that restoring one does not grant a later object of a deleted one's name. */
+function withoutEndedNames(merged: Merged, ended: readonly StatementOf<"ended-grants">[]): Merged {
+  if (merged.statement.kind !== "role") return merged;
+  const { edits, lost, sources, statement } = merged as Merged<Role>;
+  const remaining = (rules: Rule[]) => sources.reduce((left, each) => withoutEnded(left, each, ended), rules);
+  const inEdit = ({ value, ...edit }: PartEdit<Role>): PartEdit<Role> => ({
+    ...edit,
+    value: { ...value, ...(value.rules && { rules: remaining(value.rules) }) },
+  });
+  return {
+    statement: { ...statement, rules: remaining(statement.rules) },
+    sources,
+    edits: edits.map(inEdit),
+    lost: lost.map(inEdit),
+  };
 }
 
 function withoutEnded(
@@ -261,6 +268,7 @@ function isOfRevokedNode(token: StatementOf<"api-token">, resolution: Resolution
 
 const ADMIN = "admin";
 
+type Role = StatementOf<"role">;
 type User = StatementOf<"user">;
 
 function withoutStaleBoxes(

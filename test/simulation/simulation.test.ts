@@ -100,6 +100,11 @@ describe("outputs in a mesh whose nodes, cards, clocks and sensors fail", () => 
     // One run is too short for every situation, but all of them together are not.
     if (seed === SEEDS.at(-1)) expect(USUAL_SITUATIONS.filter((each) => !seen.has(each))).toEqual([]);
   });
+
+  it("follow a skipped time rule that is edited after the clock has gone back", async () => {
+    const plan = scenarioPlan("outputs", 515, { peers: 3, minutes: 2 });
+    expect(found(await run(plan, { parts: scenarios.outputs.parts }))).toEqual({ seed: 515, violations: [] });
+  });
 });
 
 describe("outputs in a mesh whose cards fill up", () => {

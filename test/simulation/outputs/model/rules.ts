@@ -233,7 +233,8 @@ function actIfAllowed(state: NodeState, rule: RunningRule, either: Either): void
   const { judgement } = run;
   run.wasSkipped = judgement !== undefined && judgement.truth !== true;
   run.isDeferred = judgement !== undefined && judgement.truth === undefined && isAwaiting(judgement);
-  if (!run.isDeferred && spec.when?.type === "time") rule.firedAtWallMs = Math.round(wallTimeOf(state));
+  if (!run.isDeferred && spec.when?.type === "time")
+    rule[run.wasSkipped ? "skippedAtWallMs" : "firedAtWallMs"] = Math.round(wallTimeOf(state));
   const isRestoring = run.restores === "due";
   if (isRestoring && !run.isDeferred) run.restores = undefined;
   if (!run.wasSkipped) (isRestoring ? restoreStates : startSequence)(state, rule, either);

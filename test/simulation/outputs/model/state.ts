@@ -154,6 +154,8 @@ export interface Rule {
   hasReported?: boolean;
   readonly savedAtWallMs: number;
   firedAtWallMs?: number | undefined;
+  /** When its `if` last skipped a time. Unlike a firing, this does not outlast a save. */
+  skippedAtWallMs?: number;
   /** Whether its card says that a sequence was waiting. */
   unfinished?: "certainly" | "perhaps" | undefined;
 }

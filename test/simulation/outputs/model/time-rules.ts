@@ -20,10 +20,10 @@ const NO_REPEAT_MS = 3 * 3_600_000;
 function openTimes(state: NodeState): { rule: RunningRule; at: string; timesMs: number[] }[] {
   const wallMs = wallTimeOf(state);
   return runningRules(state).flatMap((rule) => {
-    const { firedAtWallMs = 0, run, savedAtWallMs, spec } = rule;
+    const { firedAtWallMs = 0, run, savedAtWallMs, skippedAtWallMs = 0, spec } = rule;
     if (spec.when?.type !== "time") return [];
     const { at } = spec.when;
-    const marks = [savedAtWallMs, firedAtWallMs, run.handledWallMs ?? 0];
+    const marks = [savedAtWallMs, firedAtWallMs, skippedAtWallMs, run.handledWallMs ?? 0];
     const doneMs = Math.max(...marks.filter((markMs) => markMs - wallMs < NO_REPEAT_MS));
     return [{ rule, at, timesMs: dueTimes(at, wallMs).filter((dueMs) => dueMs > doneMs) }];
   });

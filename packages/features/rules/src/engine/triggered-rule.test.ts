@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from "vitest";
-import { enableRule, type RuleInput } from "../contract/index.ts";
+import { enableRule, type RuleInput, updateRule } from "../contract/index.ts";
 import { HOUSE, MINUTE, SHED, TestHome } from "../testing/test-home.ts";
 
 type When = NonNullable<RuleInput["when"]>;
@@ -173,6 +173,22 @@ describe("a time trigger", () => {
       await home.clock.advance(10 * MINUTE);
     }
     expect(times(home)).toEqual(["2026-01-05T00:05", "2026-01-10T00:08"]);
+  });
+
+  it.each([
+    ["fired", 1],
+    ["was skipped", 0],
+  ])("fires once in all if it %s, the clock goes back, and its `if` is removed", async (_what, door) => {
+    const home = await TestHome.start();
+    const rule = { when: at("01:05"), actions: [alert] };
+    await home.feed("door", door);
+    await home.create({ ...rule, if: { device: "door", is: "on" } });
+    await home.clock.advance(6 * MINUTE);
+    expect(home.alerts).toHaveLength(door);
+    home.setTime(Date.parse("2026-01-05T00:01:00Z"));
+    await home.call(updateRule, { name: "rule", ...rule });
+    await home.clock.advance(10 * MINUTE);
+    expect(times(home)).toEqual(["2026-01-05T00:05"]);
   });
 
   it("waits until the clock is set, and recovers from one that was years ahead", async () => {

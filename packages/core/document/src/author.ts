@@ -1,4 +1,5 @@
 import type { NodeId } from "@pi-controller/schema";
+import { HotKeys } from "./content/hot-keys.ts";
 import { meshClient } from "./names.ts";
 
 /**
@@ -11,6 +12,8 @@ export class Author {
   epoch = "";
   /** The Yjs client id for the mesh document. */
   meshClient = 0;
+  /** Its further client ids for the mesh document. */
+  hotKeys: HotKeys | undefined;
 
   constructor(self: NodeId) {
     this.self = self;
@@ -20,5 +23,6 @@ export class Author {
   begin(epoch: string): void {
     this.epoch = epoch;
     this.meshClient = meshClient(this.self, epoch);
+    this.hotKeys = new HotKeys(this.meshClient);
   }
 }

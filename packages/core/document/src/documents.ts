@@ -356,7 +356,7 @@ export class Documents implements Service {
     const results: R[] = [];
     await this.#committer.commit((batch) => {
       const { mesh } = this.#set;
-      const draft = batch.draft(mesh, this.#author.meshClient);
+      const draft = batch.draft(mesh, this.#author.meshClient, this.#author.hotKeys);
       if (draft !== undefined)
         results.push(this.#run(change, { draft, document: mesh.document, bytes: mesh.bytes }));
       return draft !== undefined;

@@ -105,11 +105,17 @@ describe("the mesh document", { timeout: 900_000 }, () => {
     expect(bytes).toBeLessThan(10_000);
   });
 
-  // Yjs joins the remains of two replaced records only if one peer has written them in a row, under the same key.
-  it.each([
-    ["resources", (index: number) => ({ at: takingTurns(index), name: `lamp-${index % 3}` })],
-    ["nodes", (index: number) => ({ at: index % 2, name: "hall" })],
-  ])("grows by less than 15 bytes for each edit if they alternate between %s", async (_, editOf) => {
-    expect(await bytesAfter(5_000, editOf)).toBeLessThan(15 * 5_000);
+  // Each of the 100 runs leaves about 250 bytes for each resource, however often it edits that resource.
+  it("stays below 100 kB after 100,000 edits that alternate between resources", async () => {
+    const bytes = await bytesAfter(100_000, (index) => ({
+      at: takingTurns(index),
+      name: `lamp-${index % 3}`,
+    }));
+    expect(bytes).toBeLessThan(100_000);
+  });
+
+  // Yjs never merges the tombstones of different peers.
+  it("grows by less than 15 bytes for each edit if they alternate between nodes", async () => {
+    expect(await bytesAfter(5_000, (index) => ({ at: index % 2, name: "hall" }))).toBeLessThan(15 * 5_000);
   });
 });

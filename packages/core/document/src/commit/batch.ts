@@ -1,4 +1,5 @@
 import { Draft, type Write } from "../content/draft.ts";
+import type { HotKeys } from "../content/hot-keys.ts";
 import type { Touched } from "../content/shared-document.ts";
 import type { LogChange } from "../store/store.ts";
 import type { Replica } from "./replica.ts";
@@ -19,6 +20,7 @@ interface Local {
 
 interface Staged {
   draft: Draft | undefined;
+  hotKeys?: HotKeys | undefined;
   readonly remote: Uint8Array[];
   readonly clocks: Map<number, number>;
 }
@@ -50,11 +52,12 @@ export class Batch {
   /**
    * The draft for local writes, or undefined if they must wait for remote updates that are already staged.
    */
-  draft(replica: Replica, client: number): Draft | undefined {
+  draft(replica: Replica, client: number, hotKeys?: HotKeys): Draft | undefined {
     const staged = this.#of(replica);
     // A draft is encoded against the current document, which those updates are about to change.
     if (staged.remote.length > 0) return undefined;
     staged.draft ??= new Draft(replica.document, client);
+    staged.hotKeys ??= hotKeys;
     return staged.draft;
   }
 
@@ -100,9 +103,9 @@ export class Batch {
 
   /** Returns the changes to store. Call only once. */
   encode(): readonly LogChange[] {
-    this.#encoded = [...this.#staged].map(([replica, { draft, remote }]) => {
+    this.#encoded = [...this.#staged].map(([replica, { draft, hotKeys, remote }]) => {
       const writes = draft?.changes() ?? [];
-      const update = writes.length > 0 ? draft?.encode() : undefined;
+      const update = writes.length > 0 ? draft?.encode(hotKeys) : undefined;
       const local = update === undefined ? undefined : { update, writes };
       return { replica, updates: local === undefined ? remote : [local.update, ...remote], local };
     });

@@ -1,4 +1,5 @@
 import * as Y from "yjs";
+import type { HotKeys } from "./hot-keys.ts";
 import type { SharedDocument } from "./shared-document.ts";
 
 /** A put of one JSON record, or a delete if `record` is undefined. */
@@ -7,6 +8,11 @@ export interface Write {
   readonly id: string;
   readonly record: string | undefined;
 }
+
+/** The new structs of an update, by author. */
+type Structs = Map<number, (Y.GC | Y.Item)[]>;
+/** The ranges that an update deletes, by the author of the deleted structs. */
+type Deletions = Map<number, { clock: number; length: number }[]>;
 
 /**
  * Pending writes to one document. Only the last value per id is kept, so earlier ones leave no tombstones.
@@ -69,9 +75,9 @@ export class Draft {
   }
 
   /** Encodes the changes as a Yjs update; undefined if there are none. */
-  encode(): Uint8Array | undefined {
+  encode(hotKeys?: HotKeys): Uint8Array | undefined {
     const changes = this.changes();
-    return changes.length === 0 ? undefined : encodeWrites(this.#document, this.#client, changes);
+    return changes.length === 0 ? undefined : encodeWrites(this.#document, this.#client, changes, hotKeys);
   }
 }
 
@@ -90,16 +96,18 @@ export function writesOf(document: SharedDocument): readonly Write[] {
  * stored or rejected before it is visible. Yjs only encodes what it has already applied, and cannot roll that
  * back.
  *
- * Layout (Yjs update format 1): number of authors; for each the number of structs, author, first clock,
- * structs; then the deletions: number of authors; for each author, number of ranges, clock and length.
- *
  * @param client the author, whose state is complete in `document`
  * @param writes at most one per id
+ * @param hotKeys the author's further client ids; only for the mesh document
  */
-export function encodeWrites(document: SharedDocument, client: number, writes: readonly Write[]): Uint8Array {
-  const firstClock = document.clockOf(client);
-  const items: Y.Item[] = [];
-  const deleted = new Map<number, { clock: number; length: number }[]>();
+export function encodeWrites(
+  document: SharedDocument,
+  client: number,
+  writes: readonly Write[],
+  hotKeys?: HotKeys,
+): Uint8Array {
+  const structs: Structs = new Map();
+  const deleted: Deletions = new Map();
   for (const { collection, id, record } of writes) {
     const last = document.lastStruct(collection, id);
     if (last !== undefined && !last.deleted) {
@@ -108,18 +116,38 @@ export function encodeWrites(document: SharedDocument, client: number, writes: r
       deleted.set(last.client, ranges);
     }
     if (record === undefined) continue;
-    const own = Y.createID(client, firstClock + items.length);
+    const author = hotKeys?.clientFor(document, collection, id) ?? client;
+    const items = structs.get(author) ?? [];
+    structs.set(author, items);
+    const own = Y.createID(author, document.clockOf(author) + items.length);
     const origin = last === undefined ? null : Y.createID(last.client, last.clock);
     // Yjs's own update decoder also uses a name as the parent, although the type does not allow it.
     const parent = collection as unknown as Y.ID;
     items.push(new Y.Item(own, null, origin, null, null, parent, id, new Y.ContentAny([record])));
   }
+  // Each put advances the author's own clock, so that receivers keep its updates in order and notice a missing one.
+  if (structs.size > 0 && !structs.has(client))
+    structs.set(client, [new Y.GC(Y.createID(client, document.clockOf(client)), 1)]);
+  return encodeUpdate(document, structs, deleted);
+}
+
+/** Whether an update has structs of more than one client id. */
+export function hasSeveralAuthors([authorCount = 0]: Uint8Array): boolean {
+  return authorCount > 1;
+}
+
+/**
+ * Layout (Yjs update format 1): number of authors; for each the number of structs, author, first clock,
+ * structs; then the deletions: number of authors; for each author, number of ranges, clock and length.
+ */
+function encodeUpdate(document: SharedDocument, structs: Structs, deleted: Deletions): Uint8Array {
   const encoder = new Y.UpdateEncoderV1();
-  encoder.writeLen(items.length > 0 ? 1 : 0);
-  if (items.length > 0) {
+  encoder.writeLen(structs.size);
+  // Yjs lists the authors in descending order.
+  for (const [author, items] of [...structs].sort(([one], [other]) => other - one)) {
     encoder.writeLen(items.length);
-    encoder.writeClient(client);
-    encoder.writeLen(firstClock);
+    encoder.writeClient(author);
+    encoder.writeLen(document.clockOf(author));
     for (const item of items) item.write(encoder, 0);
   }
   encoder.writeLen(deleted.size);

@@ -143,6 +143,16 @@ export class SharedDocument {
     return { client: item.id.client, clock: item.id.clock + item.length - 1, deleted: item.deleted };
   }
 
+  /** The authors of up to `count` structs under an id, latest first. Merged tombstones are one struct. */
+  lastAuthors(collection: string, id: string, count: number): number[] {
+    this.#opened();
+    const authors: number[] = [];
+    const last = this.#map(collection)?._map.get(id) ?? null;
+    for (let item = last; item !== null && authors.length < count; item = item.left)
+      authors.push(item.id.client);
+    return authors;
+  }
+
   /** The heads of all ids that were ever written in a collection, sorted by id. */
   #heads(collection: string): Head[] {
     this.#opened();

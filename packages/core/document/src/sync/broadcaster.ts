@@ -1,6 +1,8 @@
 import type { Gossip, GossipMessage } from "@pi-controller/mesh";
 import type { Clock, Logger } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import { broadcastParts } from "../compat/broadcast-parts.ts";
+import { belongsToRun } from "../content/hot-keys.ts";
 import type { Intake, RemoteUpdate } from "../intake.ts";
 import { meshClient } from "../names.ts";
 import { decodeFrame, encodeFrame, UPDATE_TOPIC, type UpdateHeader, updateHeaderSchema } from "./messages.ts";
@@ -30,7 +32,7 @@ export type Broadcast = (header: UpdateHeader, update: Uint8Array) => void;
 /** Broadcasts this peer's updates. Exchanges repair any losses. */
 export function broadcaster({ gossip, clock, logger, reachablePeers }: BroadcastComponents): Broadcast {
   return (header, update) => {
-    const frame = encodeFrame(header, update.length > MAX_BROADCAST_BYTES ? [] : [update]);
+    const frame = encodeFrame(header, update.length > MAX_BROADCAST_BYTES ? [] : broadcastParts(update));
     tell(frame, 0).catch((error: unknown) => {
       logger.warn({ error }, "Could not broadcast an update; other peers will fetch it");
     });
@@ -63,7 +65,7 @@ export function broadcastReceiver(
   return async ({ from, payload }) => {
     try {
       const { header, parts } = decodeFrame(updateHeaderSchema, payload);
-      const [update] = parts;
+      const update = parts.at(-1);
       if (update === undefined) return onMissing(from, "large");
       const outcome = await intake(remoteUpdate(from, header, update));
       if (outcome.verdict === "gap") onMissing(from, "gap");
@@ -90,5 +92,5 @@ export function broadcastReceiver(
 function remoteUpdate(from: NodeId, header: UpdateHeader, update: Uint8Array): RemoteUpdate {
   if (header.kind === "node") return { kind: "node", node: from, guid: header.guid, update };
   const author = meshClient(from, header.epoch);
-  return { kind: "mesh", update, isAuthor: (client) => client === author };
+  return { kind: "mesh", update, isAuthor: (client) => belongsToRun(client, author) };
 }

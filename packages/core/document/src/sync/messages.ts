@@ -69,7 +69,7 @@ export const fetchAnswerSchema = z.object({
 export const updateHeaderSchema = z.discriminatedUnion("kind", [
   z.object({
     kind: z.literal("mesh"),
-    /** With the sender's id, determines the only client id allowed in the update. */
+    /** With the sender's id, determines the client ids allowed in the update. */
     epoch: epochSchema,
   }),
   /** An update to the sender's own document. */

@@ -41,7 +41,7 @@ it("gives a role the device of the new name, and nothing else of that name", asy
   expect([allows("devices"), allows("rules")]).toEqual([true, false]);
 });
 
-it("needs the password only if a role names the device", async () => {
+it("needs the password for a role only if that role names the device", async () => {
   await expect(meshWith([ON_PUMP]).rename()).rejects.toMatchObject({
     details: { fields: [{ field: "password" }] },
   });

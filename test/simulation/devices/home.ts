@@ -105,6 +105,7 @@ export class Home {
   lastRanAtMs: number | undefined;
   readonly #timeConfirmed = new Emitter<void>((error) => this.#errors.push(error));
   readonly #features = new Map<number, { readonly devices: DevicesFeature; readonly rules: RulesFeature }>();
+  readonly #removed = new Set<string>();
   readonly #removedUsers = new Set<string>();
   readonly #trust = new Emitter<void>((error) => this.#errors.push(error));
   readonly #machines = new Map<number, Machine>();
@@ -285,6 +286,11 @@ export class Home {
     this.#trust.emit();
   }
 
+  removeNode(index: number): void {
+    this.#removed.add(nodeIdOf(index));
+    this.#trust.emit();
+  }
+
   restoreUser(name: string): void {
     this.#removedUsers.delete(name);
     this.#trust.emit();
@@ -342,7 +348,8 @@ export class Home {
     { documents, parts }: GpioPeer,
     machine: Machine,
   ): { devices: DevicesFeature; rules: RulesFeature } {
-    const { dispatcher, network, nodes, pins } = parts;
+    const { dispatcher, network, pins } = parts;
+    const nodes = { ...parts.nodes, all: () => parts.nodes.all().filter((id) => !this.#removed.has(id)) };
     const clock = startingAtZero(parts.clock);
     const pinsReady = this.pinsDelayMs === 0 ? undefined : sleep(clock, this.pinsDelayMs);
     const context = {

@@ -289,6 +289,75 @@ describe.each(OUTAGES)("a move to a node that is %s", (_outage, takeDown) => {
   });
 });
 
+describe("a device whose new node is removed before it arrives", () => {
+  async function strand(home: Home): Promise<Home> {
+    await switchOff(home, 2);
+    await moveLater(home);
+    home.removeNode(2);
+    await home.run(2_000);
+    return home;
+  }
+
+  async function homeWithPump(): Promise<Home> {
+    const home = await Home.start(3);
+    await home.add("pump", { kind: "switch", gpio: 17 }, 1);
+    return home;
+  }
+
+  it("is listed as a problem", async () => {
+    const home = await strand(await homeWithPump());
+    expect(await home.problems()).toMatchObject([
+      { remedy: expect.stringContaining("pictl devices cancel pump") },
+    ]);
+  });
+
+  it("returns to its old node and pin when the move is cancelled", async () => {
+    const home = await strand(await homeWithPump());
+    await home.call(cancelDeviceChange, { name: "pump" });
+    expect(await home.call(getDevice, { name: "pump" })).toMatchObject({
+      node: nodeIdOf(1),
+      settings: { gpio: 17 },
+    });
+    await home.call(deleteDevice, { name: "pump" });
+    await expectNothingPending(home);
+  });
+
+  it("can be moved to another node with its thermostat", async () => {
+    const home = await homeWithPump();
+    await home.add("air", AIR);
+    await home.add(
+      "room",
+      { kind: "thermostat", sensor: "air", heat: "pump", target: 25, minOffSeconds: 0 },
+      1,
+    );
+    await move(await strand(home), "pump", 0);
+    await home.run(120_000);
+    expect((await home.state("pump")).values).toEqual({ on: 1 });
+    await expectNothingPending(home);
+  });
+
+  it("is never left without its block", async () => {
+    const home = await strand(await homeWithBlockedPump(1));
+    const lapses = watchExposure(home, 1);
+    await home.call(cancelDeviceChange, { name: "pump" });
+    await expect(home.set("pump", "on")).rejects.toThrow("dry-run");
+    expect(lapses).toEqual([]);
+  });
+
+  it("can be deleted with its grants", async () => {
+    const home = await strand(await homeWithPump());
+    await home.call(deleteDevice, { name: "pump" });
+    await expectNothingPending(home);
+    expect([...home.endedGrants]).toEqual(["devices/pump"]);
+  });
+
+  it("gives way to a new device of its name", async () => {
+    const home = await strand(await homeWithPump());
+    await home.add("pump", { kind: "switch", gpio: 17 });
+    await expectNothingPending(home);
+  });
+});
+
 describe("a pending move", () => {
   it("has to be allowed by the caller", async () => {
     const home = await homeWithBlockedPump(1);

@@ -46,7 +46,7 @@ export async function carry(
   const open = changes.loaded?.openAt({ name, node: current.node });
   if (open !== undefined && renameAmong(open) !== undefined) throw hasPendingRename(open);
   const waiting = open && moveAmong(open);
-  const state = await lookup.stateOf(current);
+  const state = membership.all().includes(current.node) ? await lookup.stateOf(current) : UNKNOWN;
   const move =
     waiting === undefined
       ? {

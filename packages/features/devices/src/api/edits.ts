@@ -65,11 +65,11 @@ export class DeviceEdits {
 
   async delete({ force, name, node }: InputOf<"deleteDevice">, call: CallContext): Promise<void> {
     const { catalog, endGrants, logger, lookup } = this.#components;
-    const entry = lookup.resolve(name, node);
+    const entry = this.#stranded(name, node) ?? lookup.resolve(name, node);
     const before = lookup.placed(entry);
     checkRemoval(entry);
     demandEffects(this.#components, call.requester, { before });
-    const endsGrants = catalog.all().get(name)?.length === 1;
+    const endsGrants = (catalog.all().get(name)?.length ?? 0) <= 1;
     const removeCommand = await prepareCommand(this.#components, { request: { name }, before }, call);
     await removeDevice(this.#components, entry, { isForced: force === true, endsGrants }, call);
     // The grants have already ended, unless the device's node runs a release before 0.3.0 or has not heard of a new grant yet.
@@ -96,7 +96,7 @@ export class DeviceEdits {
       .all()
       .get(name)
       ?.find(({ node }) => node === request.node);
-    const current = named ?? lookup.resolve(name);
+    const current = named ?? this.#stranded(name) ?? lookup.resolve(name);
     requireRevision(revisionOf({ ...current.record, node: current.node }), `The device ${name}`, call);
     const update =
       call.isFromOlderClient === true ? request : withExplicitRemovals(current.record.settings, request);
@@ -123,6 +123,14 @@ export class DeviceEdits {
     if (named === undefined || !isDeepStrictEqual(before.settings, after.settings)) return saved;
     const { finishMove } = await import("./move.ts");
     return finishMove(this.#components, current, secrets, call);
+  }
+
+  #stranded(name: string, node?: NodeId): CatalogEntry | undefined {
+    const { catalog, changes } = this.#components;
+    if (catalog.find(name) !== undefined) return undefined;
+    return changes.loaded
+      ?.stranded()
+      .find((each) => each.record.name === name && (node === undefined || each.node === node));
   }
 
   async #updateInPlace(

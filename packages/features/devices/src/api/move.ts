@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { type DeviceState, type DeviceTrip, regulatedBy } from "@pi-controller/device-model";
 import type { CallContext } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import type { CatalogEntry } from "../catalog.ts";
+import type { CatalogEntry, Namesakes } from "../catalog.ts";
 import { type Device, type DeviceSettings, isOutput, setDevice } from "../contract/index.ts";
 import { demandEffects } from "../demand-effects.ts";
 import { isSetByRule, lastingCommandOf } from "../kinds/carried-wishes.ts";
@@ -130,10 +130,11 @@ async function bringDependents(
   node: NodeId,
   call: CallContext,
 ): Promise<string[]> {
-  const { catalog, rules } = components;
+  const { catalog, changes, rules } = components;
   const devices = [name];
   const warnings: string[] = [];
-  for (const namesakes of catalog.all().values()) {
+  const stranded = (changes.loaded?.stranded() ?? []).map((device): Namesakes => [device]);
+  for (const namesakes of [...catalog.all().values(), ...stranded]) {
     const thermostat = namesakes.find((each) => each.node === node) ?? namesakes[0];
     if (thermostat.record.definedByRule !== undefined || !regulatedBy(thermostat.info).includes(name))
       continue;

@@ -24,8 +24,10 @@ export async function removeDevice(
   removal: Removal,
   call: CallContext,
 ): Promise<void> {
-  const { calls, lookup, membership } = components;
+  const { calls, changes, lookup, membership } = components;
   const { node, record } = entry;
+  // All that is left of a stranded device is its pending move.
+  if (!membership.all().includes(node)) return changes.loaded?.cancel({ name: record.name, node }, call);
   try {
     const target = { name: record.name, node };
     const options = { endsGrants: removal.endsGrants, knowsProtections: true } as const;

@@ -69,7 +69,9 @@ export function problemOf(components: ConflictComponents, open: OpenChanges): Pr
   const { intended, name, node } = open;
   const pending = unlistedPendingOf(components, open);
   const hasFailed = pending.state === "failed";
-  const advice = hasFailed ? adviceAfterFailure(pending) : "Bring its node back";
+  const advice = components.membership.all().includes(node)
+    ? adviceFor(pending)
+    : `Move the device with pictl devices update ${name} --node NODE, delete it`;
   return {
     key: `device change ${node} ${name}`,
     severity: "warning",
@@ -87,7 +89,8 @@ export function problemOf(components: ConflictComponents, open: OpenChanges): Pr
   };
 }
 
-function adviceAfterFailure({ change }: PendingChange): string {
+function adviceFor({ change, state }: PendingChange): string {
+  if (state === "pending") return "Bring its node back";
   return change === "rename" || change === "move-in"
     ? "Remove the cause"
     : "Check the device and save it again";

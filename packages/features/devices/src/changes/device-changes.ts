@@ -34,6 +34,7 @@ import { conflictOptions, problemOf, refusedChanges } from "./conflicts.ts";
 import { Follower, type FollowerComponents } from "./follower.ts";
 import {
   entryOf,
+  moveAmong,
   type OpenChanges,
   openChangesAmong,
   type Unapplied,
@@ -68,6 +69,8 @@ export type PlannedDevice = Pick<
 
 /** Outputs wait for it at a start, so a disk or a peer that hangs must not keep them off. */
 const APPLY_WITHIN_MS = 10_000;
+
+const NODE_REMOVED = { state: "failed", problem: "That node is no longer in the mesh" } as const;
 
 /** The changes that users have made to devices while their nodes were down. See the README. */
 export class DeviceChanges implements Service {
@@ -141,16 +144,28 @@ export class DeviceChanges implements Service {
     if (this.follower.hasUntried(name)) await this.follower.catchUp();
   }
 
-  /** @param node by default, all members */
+  /** Of the changes for a removed node, only the moves to it stay open, as failed. @param node by default, all nodes */
   open(node?: NodeId): OpenChanges[] {
     const { catalog, membership } = this.#components;
-    const nodes = node === undefined ? membership.all() : [node];
+    const members = membership.all();
+    // Replacing the removed node creates its devices anew.
+    const isReplaced = ({ name }: Change) => node === undefined && catalog.find(name) !== undefined;
     const unapplied = this.#file.values().flatMap((change): Unapplied[] => {
-      if (!nodes.includes(change.node)) return [];
+      if (node !== undefined && change.node !== node) return [];
       const status = this.#statusOf(change);
-      return status.state === "applied" ? [] : [{ change, status }];
+      if (status.state === "applied") return [];
+      if (members.includes(change.node)) return [{ change, status }];
+      return change.move === undefined || isReplaced(change) ? [] : [{ change, status: NODE_REMOVED }];
     });
     return openChangesAmong(catalog, unapplied);
+  }
+
+  /** The devices whose new node was removed before they arrived. The catalog lacks them, but they can be moved or deleted. */
+  stranded(): CatalogEntry[] {
+    const members = this.#components.membership.all();
+    return this.open()
+      .filter(({ node }) => !members.includes(node))
+      .flatMap((open) => moveAmong(open)?.device ?? []);
   }
 
   openAt({ name, node }: Place): OpenChanges | undefined {

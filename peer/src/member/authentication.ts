@@ -63,6 +63,7 @@ import { authorityWork } from "./authority-work.ts";
 /** In each node's document: its sessions that have a failover pass. Other nodes accept a pass only while it is listed. */
 const failoverSessions = defineCollection({
   name: "failover-sessions",
+  backup: { omitted: "identity" },
   schema: z.object({
     id: z.string(),
     /** Lets users find and end the session while its node is off. Releases before 0.3.0 omit it. */

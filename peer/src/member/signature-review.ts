@@ -20,6 +20,7 @@ const NOTICE_ID = "announced";
 /** In each node's own document: short hashes of the lapsed signatures that it knows to have been announced. */
 const noticesCollection = defineCollection({
   name: "lapsed-signatures",
+  backup: { omitted: "derived" },
   schema: z.object({ hashes: z.array(z.string()).max(MAX_NOTICED) }),
 });
 

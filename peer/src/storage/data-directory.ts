@@ -41,14 +41,21 @@ export const ownState = {
     /** The card's serial number, and the newer copy of this node's document after a start from an old card. */
     card: {
       name: "card.json",
+      backup: { omitted: "identity" },
       ifLost: "a card swap since the last start will not be detected",
       whenFull: "refuse",
     },
     /** Where the time has come from since the last boot. */
-    clock: { name: "clock.json", ifLost: "the node has to confirm its time again", whenFull: "refuse" },
+    clock: {
+      name: "clock.json",
+      backup: { omitted: "derived" },
+      ifLost: "the node has to confirm its time again",
+      whenFull: "refuse",
+    },
     /** The statements that the trust database has refused, until it accepts them. */
     unsavedStatements: {
       name: "unsaved-statements",
+      backup: { part: "users" },
       ifLost: "those statements are fetched from other nodes again",
       whenFull: "spill",
     },
@@ -57,24 +64,47 @@ export const ownState = {
 
 /** The peer's other files. `mendDataDirectory` has special handling for the identity, the documents and the trust database. */
 const CORE_FILES: readonly StateFile[] = [
-  { name: IDENTITY, kind: "text" },
+  { name: IDENTITY, backup: { omitted: "identity" }, kind: "text" },
   // It is set aside even after a read error: if it became readable again, the counter would go backwards.
-  { name: BOOT_EPOCH, kind: "text", ifLost: "the boot counter continues from a higher number" },
-  { name: DOCUMENTS, kind: "directory" },
-  { name: TRUST, kind: "database" },
-  { name: UNSAVED_LOGOUTS, kind: "text" },
-  { name: "sessions.db", kind: "database", ifLost: "all users have to log in on this node again" },
-  { name: AUDIT_LOG, kind: "database", ifLost: "the audit log starts over" },
-  { name: "events.db", kind: "database", ifLost: "the event log starts over" },
+  {
+    name: BOOT_EPOCH,
+    backup: { omitted: "identity" },
+    kind: "text",
+    ifLost: "the boot counter continues from a higher number",
+  },
+  // Each collection makes its own choice about backups.
+  { name: DOCUMENTS, backup: { omitted: "derived" }, kind: "directory" },
+  { name: TRUST, backup: { part: "users" }, kind: "database" },
+  { name: UNSAVED_LOGOUTS, backup: { omitted: "identity" }, kind: "text" },
+  {
+    name: "sessions.db",
+    backup: { omitted: "identity" },
+    kind: "database",
+    ifLost: "all users have to log in on this node again",
+  },
+  { name: AUDIT_LOG, backup: { omitted: "log" }, kind: "database", ifLost: "the audit log starts over" },
+  { name: "events.db", backup: { omitted: "log" }, kind: "database", ifLost: "the event log starts over" },
   {
     name: AUTHORITY_KEY,
+    backup: { omitted: "identity" },
     kind: "text",
     ifLost: "browsers show a certificate warning for this node until an admin logs in on it",
   },
-  { name: LEAF, kind: "text", ifLost: "a new certificate is generated" },
-  { name: TPM_KEY, kind: "text" },
-  { name: FILES, kind: "directory", isLarge: true, ifLost: "files are fetched from other nodes again" },
-  { name: ACCEPTED, kind: "journal", ifLost: "user signatures are verified again" },
+  { name: LEAF, backup: { omitted: "derived" }, kind: "text", ifLost: "a new certificate is generated" },
+  { name: TPM_KEY, backup: { omitted: "identity" }, kind: "text" },
+  {
+    name: FILES,
+    backup: { omitted: "derived" },
+    kind: "directory",
+    isLarge: true,
+    ifLost: "files are fetched from other nodes again",
+  },
+  {
+    name: ACCEPTED,
+    backup: { omitted: "derived" },
+    kind: "journal",
+    ifLost: "user signatures are verified again",
+  },
   ...FIRST_RELEASE_FILES,
 ];
 

@@ -11,6 +11,7 @@ import { AUTHORITY_KEY, DOCUMENTS, IDENTITY, OWNED_FILES, TRUST } from "./data-d
 /** Checked like the owned files, but not wiped with them: an unclaimed peer writes and removes it itself. */
 const SETUP_CODE: StateFile = {
   name: "setup-code",
+  backup: { omitted: "identity" },
   kind: "text",
   ifLost: "the set-up code file is written again",
 };

@@ -22,7 +22,11 @@ import type { ContextFactory, Member } from "../member/feature-context.ts";
 import { signatureWatch } from "../member/signature-watch.ts";
 import { createReplacement, savingRevokedNodes } from "../replacement/feature.ts";
 
-const conflictNotes = defineCollection({ name: "user-conflicts", schema: conflictNoteSchema });
+const conflictNotes = defineCollection({
+  name: "user-conflicts",
+  backup: { omitted: "log" },
+  schema: conflictNoteSchema,
+});
 
 interface SecurityNeeds {
   readonly apps: AppsFeature;

@@ -17,6 +17,7 @@ export type Reservation = z.infer<typeof reservationSchema>;
 
 export const reservations: CollectionDefinition<Reservation> = defineCollection({
   name: "reservations",
+  backup: { omitted: "transient" },
   schema: reservationSchema,
 });
 

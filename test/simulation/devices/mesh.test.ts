@@ -23,7 +23,8 @@ const [first, second] = [nodeIdOf(0), nodeIdOf(1)];
 const relay: DeviceSettings = { kind: "switch", gpio: 17 };
 
 /** Lets a test write whatever it likes into a collection. */
-const rawCollection = (name: string) => defineCollection({ name, schema: z.looseObject({}) });
+const rawCollection = (name: string) =>
+  defineCollection({ name, backup: { omitted: "transient" }, schema: z.looseObject({}) });
 
 async function withRemotePump(): Promise<Home> {
   const home = await Home.start(2);

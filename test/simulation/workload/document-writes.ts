@@ -8,6 +8,7 @@ import type { Workload } from "./workload.ts";
 /** What the simulation writes: the number grows with every write of a key. */
 export const countersCollection = defineCollection({
   name: "counters",
+  backup: { omitted: "transient" },
   schema: z.object({ id: z.string(), count: z.int() }),
 });
 

@@ -8,6 +8,7 @@ import type { Workload } from "./workload.ts";
 /** Records that come and go; some are long, so that logs are compacted now and then. */
 export const marksCollection = defineCollection({
   name: "marks",
+  backup: { omitted: "transient" },
   schema: z.object({ id: z.string(), text: z.string() }),
 });
 

@@ -5,7 +5,11 @@ import type { World } from "../world/world.ts";
 import type { Workload } from "./workload.ts";
 
 /** Records that are written once and never deleted, so that no later write hides the loss of one. */
-export const notesCollection = defineCollection({ name: "notes", schema: z.object({ id: z.string() }) });
+export const notesCollection = defineCollection({
+  name: "notes",
+  backup: { omitted: "transient" },
+  schema: z.object({ id: z.string() }),
+});
 
 /** Machines add notes to the mesh document, each under a new key. */
 export class Notes implements Workload {

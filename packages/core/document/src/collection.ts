@@ -1,5 +1,12 @@
 import type { Unsubscribe } from "@pi-controller/runtime";
-import { fieldProblems, issueMessage, MeshError, parseInput, problemText } from "@pi-controller/schema";
+import {
+  type BackupChoice,
+  fieldProblems,
+  issueMessage,
+  MeshError,
+  parseInput,
+  problemText,
+} from "@pi-controller/schema";
 import type * as z from "zod";
 import { MAX_KEY_LENGTH, MAX_RECORD_LENGTH } from "./content/limits.ts";
 import { type SharedDocument, textOf } from "./content/shared-document.ts";
@@ -14,10 +21,10 @@ export interface CollectionDefinition<T extends object> {
  * Defines a collection.
  *
  * @param definition a `name` such as `nodes`, and the `schema` of a plain JSON object. The schema must accept its own
- *   output, because records are parsed both when written and when read
+ *   output, because records are parsed both when written and when read. `backup` says how they survive a dead card
  */
 export function defineCollection<T extends object>(
-  definition: CollectionDefinition<T>,
+  definition: CollectionDefinition<T> & { readonly backup: BackupChoice },
 ): CollectionDefinition<T> {
   return Object.freeze({ ...definition });
 }

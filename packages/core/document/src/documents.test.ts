@@ -73,6 +73,7 @@ describe("a collection", () => {
     const peer = await new Fixture().add("a");
     const newer = defineCollection({
       name: "things",
+      backup: { omitted: "transient" },
       schema: z.object({ id: z.string(), colour: z.string() }),
     });
     await peer.documents.mesh.collection(newer).put("x", { id: "x", colour: "red" });

@@ -25,7 +25,11 @@ const announcedDocumentSchema = z.object({
 export type AnnouncedDocument = z.infer<typeof announcedDocumentSchema>;
 
 /** A node without an entry has no document. Deleting the entry makes all peers drop it. */
-export const announcedDocuments = defineCollection({ name: "documents", schema: announcedDocumentSchema });
+export const announcedDocuments = defineCollection({
+  name: "documents",
+  backup: { omitted: "derived" },
+  schema: announcedDocumentSchema,
+});
 
 /** The log that holds the store's metadata. */
 export const STORAGE_LOG = "storage";

@@ -17,7 +17,7 @@ const schema = z.object({
   ...lineageField,
 });
 type Lamp = z.infer<typeof schema>;
-const collection = defineCollection({ name: "lamps", schema });
+const collection = defineCollection({ name: "lamps", backup: { omitted: "transient" }, schema });
 
 interface Edit {
   /** The index of the peer that takes it. */

@@ -40,6 +40,7 @@ export class LostEdits<Stored extends object> {
     this.#components = components;
     this.#definition = defineCollection({
       name: `lost-${name}`,
+      backup: { omitted: "log" },
       // Lazy, because most meshes never have a conflict.
       schema: z.lazy(() =>
         z.object({

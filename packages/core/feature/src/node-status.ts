@@ -38,7 +38,11 @@ export interface NodeStatusComponents {
 
 /** In each node's own document. @param resources the collection of the signed records */
 export function reportsCollection(resources: { readonly name: string }): CollectionDefinition<NodeReport> {
-  return defineCollection({ name: `applied-${resources.name}`, schema: reportSchema });
+  return defineCollection({
+    name: `applied-${resources.name}`,
+    backup: { omitted: "derived" },
+    schema: reportSchema,
+  });
 }
 
 /** The nodes' reports about one kind of resource. They are in each node's own document, where any member could forge them. */

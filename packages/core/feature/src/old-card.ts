@@ -40,6 +40,7 @@ export interface KeptCopy {
 /** In a node's own document, under `OLD_CARD_NOTICE`, for as long as it keeps a newer copy. */
 export const oldCardNotices = defineCollection({
   name: "old-card",
+  backup: { omitted: "transient" },
   schema: z.object({ foundAt: timestampSchema }),
 });
 export const OLD_CARD_NOTICE = "notice";

@@ -55,7 +55,7 @@ export function provenHolders<Stored extends Digested, Secret>(
     count: 3,
     replaceAfterMs: REPLACE_AFTER_MS,
     rankingKey: `${collection}\0`,
-    holdings: defineCollection({ name: collection, schema: holdingSchema }),
+    holdings: defineCollection({ name: collection, backup: { omitted: "derived" }, schema: holdingSchema }),
     proofOf: (secret, node) =>
       createHmac("sha256", saltOf(secret))
         .update(canonicalJson({ holder: node }))

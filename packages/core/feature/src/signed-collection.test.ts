@@ -9,6 +9,7 @@ import { TestSignatures } from "./testing/index.ts";
 
 const collection = defineCollection({
   name: "notes",
+  backup: { omitted: "transient" },
   schema: z.object({ name: z.string(), text: z.string(), signature: z.string() }),
 });
 type Note = z.infer<typeof collection.schema>;

@@ -11,6 +11,7 @@ import { TestSignatures } from "./testing/index.ts";
 
 const collection = defineCollection({
   name: "programs",
+  backup: { omitted: "transient" },
   schema: z.object({ version: z.string(), sha256: z.string(), bytes: z.int(), signature: z.string() }),
 });
 type Program = z.infer<typeof collection.schema>;

@@ -9,8 +9,12 @@ import { TrackedCollection } from "./tracked-collection.ts";
 
 const schema = z.object({ colour: z.string(), signature: z.string() });
 type Lamp = z.infer<typeof schema>;
-const collection = defineCollection({ name: "lamp", schema });
-const notes = defineCollection({ name: "edits-lamp", schema: z.looseObject({}) });
+const collection = defineCollection({ name: "lamp", backup: { omitted: "transient" }, schema });
+const notes = defineCollection({
+  name: "edits-lamp",
+  backup: { omitted: "transient" },
+  schema: z.looseObject({}),
+});
 const manifest = defineManifest({ name: "lamp" });
 const KEY = "lamp";
 const NODES = ["a", "b", "c"];

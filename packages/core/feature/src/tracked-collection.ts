@@ -79,6 +79,7 @@ export class TrackedCollection<
     this.#options = options;
     this.#notes = defineCollection({
       name: `edits-${name}`,
+      backup: { omitted: "derived" },
       // Lazy, because most meshes leave most of these settings alone.
       schema: z.lazy(() =>
         z.object({

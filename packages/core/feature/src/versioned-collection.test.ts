@@ -15,7 +15,7 @@ const schema = z.object({
   signature: z.string(),
   ...lineageField,
 });
-const collection = defineCollection({ name: "lamp", schema });
+const collection = defineCollection({ name: "lamp", backup: { omitted: "transient" }, schema });
 const entrySchema = z.object({
   record: schema,
   secret: z.string().optional(),
@@ -24,7 +24,15 @@ const entrySchema = z.object({
 const manifest = defineManifest({
   name: "lamp",
   resources: {},
-  stateFiles: { copy: { name: "lamp", ifLost: "it is fetched again", whenFull: "refuse", isSealed: true } },
+  stateFiles: {
+    copy: {
+      name: "lamp",
+      backup: { omitted: "transient" },
+      ifLost: "it is fetched again",
+      whenFull: "refuse",
+      isSealed: true,
+    },
+  },
   vaultSubject: "lamp",
 });
 const KEY = "lamp";

@@ -9,7 +9,11 @@ const followerSchema = z.object({ timeZone: z.string().max(64) });
 type Follower = z.infer<typeof followerSchema>;
 
 /** In the mesh document, by `KIND/NAME`. A record counts only while its schedule is in that zone. */
-const followersCollection = defineCollection({ name: "zone-followers", schema: followerSchema });
+const followersCollection = defineCollection({
+  name: "zone-followers",
+  backup: { part: "rules" },
+  schema: followerSchema,
+});
 
 interface Components extends Pick<MeshContext, "timeZone"> {
   readonly documents: { readonly mesh: Pick<MeshContext["documents"]["mesh"], "collection"> };

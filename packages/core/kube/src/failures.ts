@@ -28,7 +28,7 @@ export type FailureReport = z.infer<typeof reportSchema>;
 
 /** Defines a collection of reports by cluster id. A cluster without failures has no record. */
 export function failuresCollection(name: string): CollectionDefinition<FailureReport> {
-  return defineCollection({ name, schema: reportSchema });
+  return defineCollection({ name, backup: { omitted: "derived" }, schema: reportSchema });
 }
 
 /** Such as `Deployment shop/web`, which is unique in a cluster. */

@@ -97,14 +97,31 @@ export const outcomeSchema = z.object({
 /** `stuck`: it could not be undone. */
 export type StepOutcome = z.infer<typeof outcomeSchema>;
 
-export const operationsCollection = defineCollection({ name: "operations", schema: operationRecordSchema });
-export const planPartsCollection = defineCollection({ name: "operation-plan-parts", schema: planPartSchema });
+export const operationsCollection = defineCollection({
+  name: "operations",
+  backup: { omitted: "transient" },
+  schema: operationRecordSchema,
+});
+export const planPartsCollection = defineCollection({
+  name: "operation-plan-parts",
+  backup: { omitted: "transient" },
+  schema: planPartSchema,
+});
 export const cancellationsCollection = defineCollection({
   name: "operation-cancellations",
+  backup: { omitted: "transient" },
   schema: cancellationSchema,
 });
-export const runsCollection = defineCollection({ name: "operation-runs", schema: runSchema });
-export const outcomesCollection = defineCollection({ name: "operation-steps", schema: outcomeSchema });
+export const runsCollection = defineCollection({
+  name: "operation-runs",
+  backup: { omitted: "transient" },
+  schema: runSchema,
+});
+export const outcomesCollection = defineCollection({
+  name: "operation-steps",
+  backup: { omitted: "transient" },
+  schema: outcomeSchema,
+});
 
 /**
  * Each node that takes part in operations says so in its own document. Peers of 5d809ce do not take part, and
@@ -112,6 +129,7 @@ export const outcomesCollection = defineCollection({ name: "operation-steps", sc
  */
 export const participantsCollection = defineCollection({
   name: "operation-participants",
+  backup: { omitted: "derived" },
   schema: z.object({
     node: nodeIdSchema,
     /** Always set. Without it, releases up to 0.3.0 would not elect the node for some operations. */

@@ -7,19 +7,29 @@ import {
 } from "@pi-controller/schema";
 
 /** The roster, in the mesh document: every node, alive or not, until an operator removes it. */
-export const nodesCollection = defineCollection({ name: "nodes", schema: nodeRecordSchema });
+export const nodesCollection = defineCollection({
+  name: "nodes",
+  backup: { part: "nodes" },
+  schema: nodeRecordSchema,
+});
 
 /** The nodes' display names, in the mesh document. */
 export const displayNamesCollection = defineCollection({
   name: "display-names",
+  backup: { part: "nodes" },
   schema: nodeDisplayNameSchema,
 });
 
 /** Each peer's self-description, in the mesh document. Only that peer writes it. */
 export const announcementsCollection = defineCollection({
   name: "announcements",
+  backup: { omitted: "derived" },
   schema: announcementSchema,
 });
 
 /** Each machine's board description, in its node's own document. */
-export const boardsCollection = defineCollection({ name: "board", schema: boardRecordSchema });
+export const boardsCollection = defineCollection({
+  name: "board",
+  backup: { omitted: "derived" },
+  schema: boardRecordSchema,
+});

@@ -11,6 +11,7 @@ export const manifest = defineManifest({
     /** The channels, with the secrets of those that this node sends for, encrypted. */
     channels: {
       name: "alert-channels",
+      backup: { part: "alerts" },
       ifLost: "alert channels are fetched from other nodes again, or need their destinations entered again",
       whenFull: "refuse",
       isSealed: true,
@@ -18,6 +19,7 @@ export const manifest = defineManifest({
     /** The alerts that wait for delivery, and those that were delivered recently, encrypted. */
     queue: {
       name: "alert-queue",
+      backup: { omitted: "transient" },
       ifLost: "pending alerts that only this node had will not be sent",
       whenFull: "spill",
       isSealed: true,

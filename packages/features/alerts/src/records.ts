@@ -39,7 +39,11 @@ export type ChannelRecord = z.infer<typeof channelRecordSchema>;
 export const CHANNEL_KIND = "alert-channel";
 
 /** In the mesh document, by name. */
-export const channelsCollection = defineCollection({ name: "alert-channels", schema: channelRecordSchema });
+export const channelsCollection = defineCollection({
+  name: "alert-channels",
+  backup: { part: "alerts" },
+  schema: channelRecordSchema,
+});
 
 /**
  * In the mesh document, by channel id. Release ca314f6b would strip a new field from the signed record, and then refuse its
@@ -47,18 +51,21 @@ export const channelsCollection = defineCollection({ name: "alert-channels", sch
  */
 export const displayNamesCollection = defineCollection({
   name: "alert-channel-names",
+  backup: { part: "alerts" },
   schema: z.object({ displayName: displayNameSchema }),
 });
 
 /** In the mesh document, by channel id, if the topics do not follow from the signed record. See `channels/topics.ts`. */
 export const topicsCollection = defineCollection({
   name: "alert-channel-topics",
+  backup: { part: "alerts" },
   schema: channelOptionsSchema.pick({ topics: true }),
 });
 
 /** In a node's own document, by digest: the secrets that it holds. */
 export const holdingsCollection = defineCollection({
   name: "alert-holdings",
+  backup: { omitted: "derived" },
   schema: z.object({ secretDigest: sha256Schema }),
 });
 
@@ -67,6 +74,7 @@ export const MAX_ADDRESS_CHARACTERS = 200;
 /** In a node's own document, as its only record: the address that its owner has configured for its web UI. */
 export const pageAddressCollection = defineCollection({
   name: "alert-page-address",
+  backup: { omitted: "derived" },
   schema: z.object({
     url: z
       .string()

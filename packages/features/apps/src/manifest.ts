@@ -51,25 +51,33 @@ export const manifest = defineManifest({
     },
   ],
   stateFiles: {
-    directory: { name: "apps", kind: "directory" },
+    directory: { name: "apps", backup: { omitted: "separate-backup" }, kind: "directory" },
     /** The newest record of each app that this node has verified. */
-    records: { ...sealed, name: "apps/records", ifLost: "the list of apps is fetched from the mesh again" },
+    records: {
+      ...sealed,
+      name: "apps/records",
+      backup: { part: "apps" },
+      ifLost: "the list of apps is fetched from the mesh again",
+    },
     /** The files of this node's apps, and their unfinished changes. */
     copies: {
       ...sealed,
       name: "apps/copies",
+      backup: { omitted: "separate-backup" },
       ifLost: "this node's apps keep their data, but have to be deployed again",
     },
     /** Where this node's apps are backed up, with the passwords. */
     repositories: {
       ...sealed,
       name: "apps/repositories",
+      backup: { part: "apps" },
       ifLost: "this node's apps start new backups, and their earlier ones can still be restored",
     },
     /** The passwords of the repositories that this node keeps. */
     passwords: {
       ...sealed,
       name: "apps/passwords",
+      backup: { omitted: "separate-backup" },
       ifLost: "the backups of apps that this node keeps may need the recovery kit",
     },
   },

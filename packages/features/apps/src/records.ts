@@ -50,7 +50,11 @@ export const appRecordSchema = z.object({
 export type AppRecord = z.infer<typeof appRecordSchema>;
 
 /** In the mesh document, by name. */
-export const appsCollection = defineCollection({ name: "apps", schema: appRecordSchema });
+export const appsCollection = defineCollection({
+  name: "apps",
+  backup: { part: "apps" },
+  schema: appRecordSchema,
+});
 
 /** The SHA-256 that the user signs, in hexadecimal. It ignores the fields `signature` and `lineage`. */
 export function appDigest({ lineage: _lineage, ...record }: Omit<AppRecord, "signature">): string {
@@ -81,12 +85,14 @@ export type InstanceReport = z.infer<typeof instanceReportSchema>;
 /** In the document of the app's node, by name. CPU and memory are asked for instead, to spare the card. */
 export const instanceReportsCollection = defineCollection({
   name: "app-instances",
+  backup: { omitted: "derived" },
   schema: instanceReportSchema,
 });
 
 /** In the document of the app's node, by name: the risks that only that node can see. */
 export const backupRisksCollection = defineCollection({
   name: "app-backup-risks",
+  backup: { omitted: "derived" },
   schema: z.object({
     copy: ulidSchema,
     /** The version of the app's record when they were found. */
@@ -114,5 +120,6 @@ export type RepositoryReport = z.infer<typeof repositoryReportSchema>;
 /** In the keeper's document, by the repository's id, so that it is known when the app's node is down. */
 export const repositoriesCollection = defineCollection({
   name: "app-repositories",
+  backup: { part: "apps" },
   schema: repositoryReportSchema,
 });

@@ -29,14 +29,22 @@ export const deletionSchema = z.object({
   signature: z.string().max(8_192),
 });
 export type Deletion = z.infer<typeof deletionSchema>;
-export const deletionsCollection = defineCollection({ name: "deleted-backups", schema: deletionSchema });
+export const deletionsCollection = defineCollection({
+  name: "deleted-backups",
+  backup: { omitted: "log" },
+  schema: deletionSchema,
+});
 
 /**
  * A node's statement that it verified a deletion on arrival: key `witnessed-deletions/<id>` of its own document. The node signs it,
  * because another member could briefly forge that document.
  */
 const witnessedSchema = z.object({ id: ulidSchema, signature: z.string().max(200) });
-const witnessedCollection = defineCollection({ name: "witnessed-deletions", schema: witnessedSchema });
+const witnessedCollection = defineCollection({
+  name: "witnessed-deletions",
+  backup: { omitted: "log" },
+  schema: witnessedSchema,
+});
 /** The domain separator for a witness's signature. */
 const DOMAIN = "pi-controller deletion of a backup v1\0";
 /**

@@ -44,12 +44,14 @@ export const manifest = defineManifest({
     /** The data that remains to be applied from the backup that this node was restored from. */
     restored: {
       name: "restored.json",
+      backup: { omitted: "transient" },
       whenFull: "refuse",
       ifLost: "the restore is incomplete, so have this node leave the mesh and restore the backup again",
     },
     /** Which node this machine was before the mesh's keys were replaced, until it has taken that node's place. */
     move: {
       name: "move.json",
+      backup: { omitted: "transient" },
       whenFull: "refuse",
       ifLost: "this machine has to be added to the new mesh by hand, and chosen to replace its former node",
     },
@@ -57,23 +59,27 @@ export const manifest = defineManifest({
     rekeying: {
       ...sealed,
       name: "key-replacement",
+      backup: { omitted: "transient" },
       ifLost: "rules, jobs and settings have to be restored from the backup",
     },
     /** The credentials of this node's backup targets. */
     targets: {
       ...sealed,
       name: "backup-targets",
+      backup: { part: "backup-targets" },
       ifLost: "this node's backup targets have to be added again",
     },
     /** The credentials of the SSH and S3 targets for which this node is one of the holders. */
     sharedTargets: {
       ...sealed,
       name: "shared-backup-targets",
+      backup: { part: "backup-targets" },
       ifLost: "other nodes hand over the credentials of backup targets again",
     },
     /** The removals of targets that were signed while their node was down. */
     removals: {
       name: "backup-target-removals.json",
+      backup: { part: "backup-targets" },
       whenFull: "spill",
       ifLost: "pending removals of backup targets are fetched from the mesh again",
     },
@@ -81,20 +87,27 @@ export const manifest = defineManifest({
     schedule: {
       ...sealed,
       name: "backup-schedule",
+      backup: { part: "backups" },
       ifLost: "the backup schedule is fetched from the mesh again",
     },
     /** The keys of the cluster backups that this node is restoring. */
     clusterKeys: {
       ...sealed,
       name: "cluster-keys",
+      backup: { omitted: "transient" },
       ifLost: "a cluster that was being restored has to be restored again",
     },
     /** The hash of the code that proves access to this machine. */
-    resetCode: { name: "reset-code", kind: "input", ifLost: "resetting a password needs a new reset code" },
+    resetCode: {
+      name: "reset-code",
+      backup: { omitted: "transient" },
+      kind: "input",
+      ifLost: "resetting a password needs a new reset code",
+    },
     /** The contents of a cluster backup, while it is inspected or handed to K3s. */
-    clusterData: { name: "cluster-data", kind: "scratch" },
+    clusterData: { name: "cluster-data", backup: { omitted: "transient" }, kind: "scratch" },
     /** The data directory of the temporary peer that test-restores a backup. */
-    trial: { name: "backup-trial", kind: "scratch" },
+    trial: { name: "backup-trial", backup: { omitted: "transient" }, kind: "scratch" },
   },
   vaultSubject: "backup targets",
 });

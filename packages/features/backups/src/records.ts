@@ -18,7 +18,11 @@ import { savedReservationSchema } from "./format/mesh-content.ts";
 export const MESH = "mesh";
 
 /** Unsigned: releases 5d809ce and e8588053 read and write only this one. */
-export const scheduleCollection = defineCollection({ name: "backup-schedule", schema: backupScheduleSchema });
+export const scheduleCollection = defineCollection({
+  name: "backup-schedule",
+  backup: { part: "backups" },
+  schema: backupScheduleSchema,
+});
 
 export const versionedScheduleSchema = z.object({
   schedule: backupScheduleSchema,
@@ -31,6 +35,7 @@ const signedScheduleSchema = versionedScheduleSchema.extend({ signature: z.strin
 export type SignedSchedule = z.infer<typeof signedScheduleSchema>;
 export const signedScheduleCollection = defineCollection({
   name: "signed-backup-schedule",
+  backup: { part: "backups" },
   schema: signedScheduleSchema,
 });
 
@@ -47,7 +52,11 @@ export const backupRecordSchema = z.object({
   trial: trialSchema,
 });
 export type BackupRecord = z.infer<typeof backupRecordSchema>;
-export const backupsCollection = defineCollection({ name: "backups", schema: backupRecordSchema });
+export const backupsCollection = defineCollection({
+  name: "backups",
+  backup: { omitted: "derived" },
+  schema: backupRecordSchema,
+});
 
 /** Limited by the size of a record. */
 export const MAX_FORMER_NODES = 1_000;
@@ -62,12 +71,21 @@ export const restorationSchema = z.object({
   /** The name of the node that began to replace the keys, until an admin dismisses what is left to do. */
   rekeyingNode: z.string().max(64).exactOptional(),
 });
-export const restorationCollection = defineCollection({ name: "restoration", schema: restorationSchema });
+export const restorationCollection = defineCollection({
+  name: "restoration",
+  backup: { omitted: "transient" },
+  schema: restorationSchema,
+});
 
 /** The original mesh's nodes and their reservations, until machines replace them. */
-export const lostNodesCollection = defineCollection({ name: "lost-nodes", schema: savedNodeSchema });
+export const lostNodesCollection = defineCollection({
+  name: "lost-nodes",
+  backup: { part: "nodes" },
+  schema: savedNodeSchema,
+});
 export const lostReservationsCollection = defineCollection({
   name: "lost-reservations",
+  backup: { part: "reservations" },
   schema: savedReservationSchema,
 });
 
@@ -98,11 +116,16 @@ export const targetRecordSchema = z.object({
   lost: copiesSchema.exactOptional(),
 });
 export type TargetRecord = z.infer<typeof targetRecordSchema>;
-export const targetsCollection = defineCollection({ name: "backup-targets", schema: targetRecordSchema });
+export const targetsCollection = defineCollection({
+  name: "backup-targets",
+  backup: { part: "backup-targets" },
+  schema: targetRecordSchema,
+});
 
 /** Removed and replaced credentials, by digest, in the mesh document. Only a holder knows the token, whose hash is the digest. */
 export const retirementsCollection = defineCollection({
   name: "retired-backup-targets",
+  backup: { part: "backup-targets" },
   schema: z.object({ token: sha256Schema }),
 });
 
@@ -124,7 +147,11 @@ export const removalSchema = z.object({
   signature: z.string().max(8_192),
 });
 export type Removal = z.infer<typeof removalSchema>;
-export const removalsCollection = defineCollection({ name: "backup-target-removals", schema: removalSchema });
+export const removalsCollection = defineCollection({
+  name: "backup-target-removals",
+  backup: { part: "backup-targets" },
+  schema: removalSchema,
+});
 
 /** The request by which a holder gives a target's credentials to another node. */
 export const HAND_OVER_TARGET = "backups.hand-over-target";

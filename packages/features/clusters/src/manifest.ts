@@ -34,12 +34,18 @@ export const manifest = defineManifest({
     /** The templates that this node has accepted, with their contents, encrypted. */
     templates: {
       name: "cluster-templates",
+      backup: { part: "cluster-templates" },
       ifLost: "cluster templates are fetched from other nodes again",
       whenFull: "refuse",
       isSealed: true,
     },
     /** Exists only while the root helper copies it. */
-    stagedManifest: { name: "cluster-manifest", ifLost: "nothing is lost", kind: "scratch" },
+    stagedManifest: {
+      name: "cluster-manifest",
+      backup: { omitted: "transient" },
+      ifLost: "nothing is lost",
+      kind: "scratch",
+    },
   },
   vaultSubject: "cluster templates",
   settings: [

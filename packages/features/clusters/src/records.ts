@@ -41,6 +41,7 @@ export type TemplateRecord = z.infer<typeof templateRecordSchema>;
 
 export const templatesCollection = defineCollection({
   name: "cluster-templates",
+  backup: { part: "cluster-templates" },
   schema: templateRecordSchema,
 });
 
@@ -141,7 +142,11 @@ export function disabledIn({
 /** The settings that must be the same on all servers of a cluster. */
 export const clusterSettingsSchema = clusterRecordSchema.pick({ network: true, disable: true });
 
-export const clustersCollection = defineCollection({ name: "clusters", schema: clusterRecordSchema });
+export const clustersCollection = defineCollection({
+  name: "clusters",
+  backup: { part: "clusters" },
+  schema: clusterRecordSchema,
+});
 
 /**
  * The cluster that a node is in: key `kube-node/<id>` of its own document. Only its own peer writes it, so a node is in at most one
@@ -187,7 +192,11 @@ const kubeNodeRecordSchema = z.object({
 });
 export type KubeNodeRecord = z.infer<typeof kubeNodeRecordSchema>;
 
-export const kubeNodesCollection = defineCollection({ name: "kube-node", schema: kubeNodeRecordSchema });
+export const kubeNodesCollection = defineCollection({
+  name: "kube-node",
+  backup: { omitted: "separate-backup" },
+  schema: kubeNodeRecordSchema,
+});
 
 /** The health of a node's machine, written when it changes: key `kube-health/<id>` of its own document. */
 const kubeHealthRecordSchema = z.object({
@@ -209,4 +218,8 @@ export type KubeHealthRecord = z.infer<typeof kubeHealthRecordSchema>;
 /** The source of the drift that other features report. */
 export const OTHER_FEATURES = "other features";
 
-export const kubeHealthCollection = defineCollection({ name: "kube-health", schema: kubeHealthRecordSchema });
+export const kubeHealthCollection = defineCollection({
+  name: "kube-health",
+  backup: { omitted: "derived" },
+  schema: kubeHealthRecordSchema,
+});

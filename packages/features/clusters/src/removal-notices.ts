@@ -22,6 +22,7 @@ export type RemovalNotice = z.infer<typeof removalNoticeSchema>;
 
 export const removalNoticesCollection = defineCollection({
   name: "kube-removals",
+  backup: { omitted: "transient" },
   schema: removalNoticeSchema,
 });
 

@@ -63,6 +63,7 @@ export const manifest = defineManifest({
     /** The devices that are wired to this node. */
     definitions: {
       name: "devices.json",
+      backup: { part: "devices" },
       whenFull: "refuse",
       // A working copy would take a definition without its reservations.
       needsRealDisk: true,
@@ -71,18 +72,21 @@ export const manifest = defineManifest({
     /** The latest signed change of each device that was edited while its node was down. */
     changes: {
       name: "device-changes.json",
+      backup: { part: "devices" },
       whenFull: "spill",
       ifLost: "the pending changes of devices are read from the mesh's shared data again",
     },
     /** Those of them that this node has applied. */
     appliedChanges: {
       name: "device-changes-applied.json",
+      backup: { omitted: "derived" },
       whenFull: "spill",
       ifLost: "an earlier change of a device may be listed as a lost edit",
     },
     /** The hashes of the keys in the report URLs of this node's sensors. */
     reportKeys: {
       name: "report-keys.json",
+      backup: { part: "devices" },
       whenFull: "refuse",
       // A working copy would forget that a key was revoked.
       needsRealDisk: true,
@@ -91,18 +95,21 @@ export const manifest = defineManifest({
     /** The signed revocations of report URLs, for the sensors of all nodes. */
     revocations: {
       name: "report-url-revocations.json",
+      backup: { part: "devices" },
       whenFull: "spill",
       ifLost: "the revocations of report URLs are read from the mesh's shared data again",
     },
     /** The state of this node's rules and devices at an orderly stop. The next start removes it. */
     snapshots: {
       name: "snapshots.json",
+      backup: { omitted: "transient" },
       whenFull: "spill",
       ifLost: "timers and sequences end, as after a power cut",
     },
     /** The totals of this node's counters, and the states that its outputs return to after a restart. */
     states: {
       name: "device-states.json",
+      backup: { part: "devices" },
       whenFull: "spill",
       ifLost: "counters are reset, and outputs lose their last state",
     },

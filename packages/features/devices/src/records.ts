@@ -121,7 +121,11 @@ export function fromPublished(record: PublishedRecord): DeviceRecord {
 }
 
 /** In each node's document, by name. It is a copy for listing: the node itself only trusts its own file. */
-export const devicesCollection = defineCollection({ name: "devices", schema: publishedRecordSchema });
+export const devicesCollection = defineCollection({
+  name: "devices",
+  backup: { part: "devices" },
+  schema: publishedRecordSchema,
+});
 
 /** What commands have made of a virtual device or a thermostat. It is durable, but no part of the settings. */
 export const runtimeValuesSchema = z.object({
@@ -155,6 +159,7 @@ export type RuntimeValues = z.infer<typeof runtimeValuesSchema>;
 /** In each node's document, by device id. Rules on other nodes use it while the node is down, and backups save it. */
 export const valuesCollection = defineCollection({
   name: "device-values",
+  backup: { part: "devices" },
   schema: z.object({ id: ulidSchema, values: runtimeValuesSchema }),
 });
 
@@ -163,6 +168,7 @@ export const READINGS_KEY = "latest";
 /** In each node's document, under `READINGS_KEY`: the values that its devices had at a time in ms since 1970. */
 export const readingsCollection = defineCollection({
   name: "device-readings",
+  backup: { part: "devices" },
   schema: z.object({
     atMs: z.number().min(0).max(1e14),
     readings: z.array(
@@ -201,7 +207,11 @@ export const changeSchema = z.object({
 export type Change = z.infer<typeof changeSchema>;
 
 /** In the mesh document, by node, name and part: the latest change that was made while the node was down. */
-export const changesCollection = defineCollection({ name: "device-changes", schema: changeSchema });
+export const changesCollection = defineCollection({
+  name: "device-changes",
+  backup: { part: "devices" },
+  schema: changeSchema,
+});
 
 /** A rename goes by the device's id, so that two renames of one device are edits of one record. */
 export function keyOfChange({ id, name, node, part }: Pick<Change, "id" | "name" | "node" | "part">): string {
@@ -217,7 +227,11 @@ const deletionSchema = z.object({
 export type Deletion = z.infer<typeof deletionSchema>;
 
 /** In the mesh document, by device id: the deletions that release 0.3.0 has left for a node, or that wait for a node of that release. */
-export const deletionsCollection = defineCollection({ name: "device-deletions", schema: deletionSchema });
+export const deletionsCollection = defineCollection({
+  name: "device-deletions",
+  backup: { part: "devices" },
+  schema: deletionSchema,
+});
 
 /** A user's revocation of a sensor's report URLs, by device id, in the mesh document. */
 export const revocationSchema = z.object({
@@ -233,5 +247,6 @@ export const revocationSchema = z.object({
 export type Revocation = z.infer<typeof revocationSchema>;
 export const revocationsCollection = defineCollection({
   name: "report-url-revocations",
+  backup: { part: "devices" },
   schema: revocationSchema,
 });

@@ -48,7 +48,11 @@ const copySchema = keySchema.extend({ signature: z.base64url().max(256) });
 type Copy = z.infer<typeof copySchema>;
 
 /** In each node's document, by device id. It is a copy, from which a sensor's next node takes its key. */
-export const keysCollection = defineCollection({ name: "report-keys", schema: copySchema });
+export const keysCollection = defineCollection({
+  name: "report-keys",
+  backup: { part: "devices" },
+  schema: copySchema,
+});
 
 /** Passes on a report for a sensor that has moved. Its new node checks the key itself. */
 const keyedReportMethod = peerMethod({

@@ -17,7 +17,11 @@ import { createAtOwner, updateAtOwner } from "./owner-procedures.ts";
 import { type BackupComponents, type SavedDevice, savedDeviceSchema } from "./saved-device.ts";
 
 /** In the mesh document of a restored mesh, by name: devices that wait for a machine to replace their node. */
-const lostDevicesCollection = defineCollection({ name: "lost-devices", schema: savedDeviceSchema });
+const lostDevicesCollection = defineCollection({
+  name: "lost-devices",
+  backup: { part: "devices" },
+  schema: savedDeviceSchema,
+});
 
 /** @returns undefined if there are none */
 export function devicesToSave({

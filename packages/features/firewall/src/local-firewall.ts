@@ -13,6 +13,7 @@ import { RulesUpdater } from "./rules-updater.ts";
 /** Each node's firewall state, kept in its own document so that it is known while the node is offline. */
 export const firewallsCollection = defineCollection({
   name: "firewall",
+  backup: { part: "firewall" },
   schema: z.object({
     node: nodeIdSchema,
     /** Null while it is off. */

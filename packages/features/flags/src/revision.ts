@@ -27,7 +27,11 @@ const recordSchema = z.object({ text: z.string().max(8_192), signature: z.string
 export type RevisionRecord = z.infer<typeof recordSchema>;
 
 /** In the mesh document. Any member can write there, so a record counts only with a user's signature. */
-export const revisionsCollection = defineCollection({ name: "flag-revisions", schema: recordSchema });
+export const revisionsCollection = defineCollection({
+  name: "flag-revisions",
+  backup: { part: "flags" },
+  schema: recordSchema,
+});
 
 export interface Revision extends RevisionContent, RevisionRecord {
   /** The start of `digest`. */

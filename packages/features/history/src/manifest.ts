@@ -6,6 +6,7 @@ export const manifest = defineManifest({
     /** The history of this node's devices and metrics. */
     history: {
       name: "history",
+      backup: { part: "history" },
       kind: "database",
       isLarge: true,
       ifLost: "the history of this node and its devices starts over",
@@ -13,6 +14,7 @@ export const manifest = defineManifest({
     /** The lists of changes of this node's devices. */
     changes: {
       name: "device-changes",
+      backup: { part: "history" },
       kind: "database",
       isLarge: true,
       ifLost: "the lists of changes of this node's devices start over",
@@ -20,12 +22,14 @@ export const manifest = defineManifest({
     /** The daily values of other nodes' devices, for a move off a dead node. */
     replicas: {
       name: "history-replicas.json",
+      backup: { omitted: "derived" },
       ifLost: "this node copies the daily values of other nodes' devices again within an hour",
       whenFull: "refuse",
     },
     /** The history of lost nodes from a restored backup, until machines replace them. */
     lostHistory: {
       name: "lost-history.json",
+      backup: { part: "history" },
       ifLost: "the history of lost nodes has to be restored from the backup again",
       whenFull: "refuse",
     },

@@ -231,12 +231,14 @@ const duplicatedIdentitySchema = z.object({
 
 export const duplicatedIdentitiesCollection = defineCollection({
   name: "duplicated-identities",
+  backup: { omitted: "identity" },
   schema: duplicatedIdentitySchema,
 });
 
 /** Admins' decisions about duplicated identities: key `dismissed-machines/<run>` of the mesh document. */
 export const dismissedMachinesCollection = defineCollection({
   name: "dismissed-machines",
+  backup: { omitted: "identity" },
   schema: dismissalSchema,
 });
 

@@ -14,6 +14,7 @@ export const manifest = defineManifest({
     /** Exists while another machine has this node's identity. */
     contest: {
       name: "identity-contest",
+      backup: { omitted: "identity" },
       ifLost: "detection of other machines with this identity starts over",
       whenFull: "refuse",
     },

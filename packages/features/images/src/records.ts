@@ -35,7 +35,11 @@ const recordSchema = z.object({
 export type ImageRecord = z.infer<typeof recordSchema>;
 
 /** In the mesh document, one record for each tag and digest, so that concurrent uploads never overwrite each other. */
-export const imagesCollection = defineCollection({ name: "images", schema: recordSchema });
+export const imagesCollection = defineCollection({
+  name: "images",
+  backup: { part: "images" },
+  schema: recordSchema,
+});
 
 const statusSchema = z.object({
   /** The key of the image's record. */
@@ -50,4 +54,8 @@ const statusSchema = z.object({
 export type ImageStatus = z.infer<typeof statusSchema>;
 
 /** In each node's own document, by `id`. */
-export const statusCollection = defineCollection({ name: "image-status", schema: statusSchema });
+export const statusCollection = defineCollection({
+  name: "image-status",
+  backup: { omitted: "derived" },
+  schema: statusSchema,
+});

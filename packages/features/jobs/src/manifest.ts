@@ -89,7 +89,7 @@ export const manifest = defineManifest({
   ],
   stateFiles: {
     /** The jobs that this node knows, its runs, and their secrets and files. */
-    directory: { name: "jobs", kind: "directory" },
+    directory: { name: "jobs", backup: { part: "jobs" }, kind: "directory" },
   },
   vaultSubject: "job secrets",
 });

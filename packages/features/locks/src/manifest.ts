@@ -26,6 +26,6 @@ export const manifest = defineManifest({
   },
   stateFiles: {
     /** This node's persistent state as a lock voter. */
-    voter: { name: "lock-voter", kind: "journal" },
+    voter: { name: "lock-voter", backup: { omitted: "identity" }, kind: "journal" },
   },
 });

@@ -8,6 +8,7 @@ export const manifest = defineManifest({
     /** How far the journal was forwarded to syslog. */
     checkpoint: {
       name: "log-forwarding",
+      backup: { omitted: "derived" },
       ifLost: "log forwarding continues with new lines",
       whenFull: "refuse",
     },

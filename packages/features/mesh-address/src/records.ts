@@ -15,6 +15,7 @@ export const MESH = "mesh";
 /** Signed by the user who chose the address. Otherwise any member could make all nodes take the router's address. */
 export const meshAddressesCollection = defineCollection({
   name: "mesh-address",
+  backup: { part: "mesh-address" },
   schema: z.object({
     address: z.ipv4(),
     /** The site at which it was found to be free. Like the nodes' labels, it is not signed. Omitted for the default site. */
@@ -51,6 +52,7 @@ export function createSignedAddress(
 /** Each node's state regarding the shared address, in its own document. */
 export const addressNodesCollection = defineCollection({
   name: "mesh-address-node",
+  backup: { omitted: "derived" },
   schema: z.object({
     node: nodeIdSchema,
     address: z.ipv4(),

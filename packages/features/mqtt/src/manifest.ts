@@ -7,6 +7,7 @@ export const manifest = defineManifest({
     /** The connection that this node has accepted, and its password, encrypted. */
     connection: {
       name: "mqtt-connection",
+      backup: { part: "mqtt" },
       whenFull: "refuse",
       isSealed: true,
       ifLost: "the MQTT connection is fetched from other nodes again",

@@ -22,7 +22,11 @@ export const connectionRecordSchema = z.object({
 export type ConnectionRecord = z.infer<typeof connectionRecordSchema>;
 
 /** Holds one record, under `CONNECTION`. Any member can write there, so it counts only with a user's signature. */
-export const connectionCollection = defineCollection({ name: "mqtt", schema: connectionRecordSchema });
+export const connectionCollection = defineCollection({
+  name: "mqtt",
+  backup: { part: "mqtt" },
+  schema: connectionRecordSchema,
+});
 export const CONNECTION = "connection";
 /** See `SignedRecordSource.kind`. */
 export const CONNECTION_KIND = "mqtt-connection";

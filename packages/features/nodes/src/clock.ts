@@ -18,6 +18,7 @@ import { meshSetting } from "./mesh-setting.ts";
 
 const policyCollection = defineCollection({
   name: "clock-policy",
+  backup: { part: "clock-policy" },
   schema: z.object({ afterBoot: timePolicySchema, signature: z.string().max(8_192) }),
 });
 

@@ -19,6 +19,7 @@ import { meshSetting } from "./mesh-setting.ts";
 
 export const locationCollection = defineCollection({
   name: "location",
+  backup: { part: "location" },
   schema: z.object({ location: locationSchema, signature: z.string().max(8_192) }),
 });
 

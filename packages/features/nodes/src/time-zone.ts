@@ -12,7 +12,11 @@ import { meshSetting } from "./mesh-setting.ts";
 
 const signedTimeZoneSchema = z.object({ timeZone: timeZoneSchema, signature: z.string().max(8_192) });
 
-export const timeZoneCollection = defineCollection({ name: "time-zone", schema: signedTimeZoneSchema });
+export const timeZoneCollection = defineCollection({
+  name: "time-zone",
+  backup: { part: "time-zone" },
+  schema: signedTimeZoneSchema,
+});
 
 const NO_TIME_ZONE: Problem = {
   key: "time zone",

@@ -15,6 +15,7 @@ import { isIdOf } from "./reservation-id.ts";
 /** A node's granted and queued reservations. They are in its own document, which only it writes. */
 export const reservationsCollection = defineCollection({
   name: "gpio-reservations",
+  backup: { part: "reservations" },
   schema: reservationRecordSchema,
 });
 
@@ -28,7 +29,11 @@ export function reservationsIn(document: ReadonlyDocument, node: NodeId): readon
  * Emergency stops: in the mesh document for all nodes, or in one node's document. Each has its own record, so that clearing one
  * never clears another that the user has not seen.
  */
-export const stopsCollection = defineCollection({ name: "gpio-stops", schema: emergencyStopSchema });
+export const stopsCollection = defineCollection({
+  name: "gpio-stops",
+  backup: { omitted: "transient" },
+  schema: emergencyStopSchema,
+});
 
 /**
  * The active stops in a document. A record whose key differs from its id is ignored: no peer writes one, and it could not be
@@ -40,13 +45,25 @@ export function stopsIn(document: ReadonlyDocument): readonly EmergencyStop[] {
 }
 
 /** Quotas by namespace, in the mesh document. */
-export const quotasCollection = defineCollection({ name: "gpio-quotas", schema: gpioQuotaSchema });
+export const quotasCollection = defineCollection({
+  name: "gpio-quotas",
+  backup: { part: "settings" },
+  schema: gpioQuotaSchema,
+});
 
 /** One record, `mesh`, in the mesh document. */
-export const policyCollection = defineCollection({ name: "gpio-policy", schema: gpioPolicySchema });
+export const policyCollection = defineCollection({
+  name: "gpio-policy",
+  backup: { part: "settings" },
+  schema: gpioPolicySchema,
+});
 
 /** Deferred writes by reservation, in the mesh document. */
-export const desiredCollection = defineCollection({ name: "gpio-desired", schema: desiredRecordSchema });
+export const desiredCollection = defineCollection({
+  name: "gpio-desired",
+  backup: { omitted: "transient" },
+  schema: desiredRecordSchema,
+});
 
 /**
  * The digest that a user signs for a deferred write. It covers the reservation, value and deadline, and the time of signing, so

@@ -114,6 +114,11 @@ export const manifest = defineManifest({
   ],
   stateFiles: {
     /** The expiry times of the leases on this node's pins. */
-    leases: { name: "gpio-leases", kind: "page", ifLost: "leases expire as if they had not been renewed" },
+    leases: {
+      name: "gpio-leases",
+      backup: { omitted: "transient" },
+      kind: "page",
+      ifLost: "leases expire as if they had not been renewed",
+    },
   },
 });

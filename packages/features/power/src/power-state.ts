@@ -7,7 +7,11 @@ const downtimeSchema = z.object({ action: powerActionSchema, since: timestampSch
 export type Downtime = z.infer<typeof downtimeSchema>;
 
 /** In a node's own document, under its id: written before it goes down, and deleted when it is back. */
-export const downtimeCollection = defineCollection({ name: "power-downtime", schema: downtimeSchema });
+export const downtimeCollection = defineCollection({
+  name: "power-downtime",
+  backup: { omitted: "transient" },
+  schema: downtimeSchema,
+});
 
 /** The same as the time that an operation waits for a node. */
 const RESTART_WITHIN_MS = 10 * 60_000;

@@ -18,6 +18,7 @@ export type Protection = z.infer<typeof protectionSchema>;
 
 export const protectionsCollection = defineCollection({
   name: "power-protections",
+  backup: { part: "power" },
   schema: protectionSchema,
 });
 

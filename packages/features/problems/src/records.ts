@@ -65,10 +65,18 @@ const dismissalSchema = z.object({
 export type Dismissal = z.infer<typeof dismissalSchema>;
 
 /** In the mesh document, by the problem's id. */
-export const dismissalsCollection = defineCollection({ name: "problem-dismissals", schema: dismissalSchema });
+export const dismissalsCollection = defineCollection({
+  name: "problem-dismissals",
+  backup: { omitted: "log" },
+  schema: dismissalSchema,
+});
 
 /** In a node's own document, by a hash of the key. */
-export const incidentsCollection = defineCollection({ name: "problem-incidents", schema: problemSchema });
+export const incidentsCollection = defineCollection({
+  name: "problem-incidents",
+  backup: { omitted: "log" },
+  schema: problemSchema,
+});
 
 /** The request for a node's own problems. */
 export const REPORT_METHOD = "problems.report";

@@ -33,18 +33,21 @@ export const manifest = defineManifest({
     /** The rules that this node runs. */
     rules: {
       name: "rules.json",
+      backup: { part: "rules" },
       whenFull: "spill",
       ifLost: "this node's rules do not run until they are saved again",
     },
     /** The latest signed change of each rule in the mesh. */
     changes: {
       name: "rule-changes.json",
+      backup: { part: "rules" },
       whenFull: "spill",
       ifLost: "the changes of rules are read from the mesh's shared data again",
     },
     /** The last change that this node has applied to each of its rules. */
     appliedChanges: {
       name: "rule-changes-applied.json",
+      backup: { omitted: "derived" },
       whenFull: "spill",
       ifLost: "a change of a rule that was waiting for this node may have to be made again",
     },

@@ -82,7 +82,11 @@ export type PublishedRule = z.infer<typeof publishedRuleSchema>;
 export type PlacedRule = PublishedRule & { readonly node: NodeId; readonly alarm?: AlarmRecord | undefined };
 
 /** In each node's own document, by name. It is only for listing and finding rules and their signatures: a node runs what is in its own file. */
-export const rulesCollection = defineCollection({ name: "rules", schema: publishedRuleSchema });
+export const rulesCollection = defineCollection({
+  name: "rules",
+  backup: { part: "rules" },
+  schema: publishedRuleSchema,
+});
 
 const alarmRecordSchema = deviceAlarmSchema.extend({
   /** `unknown` is the warning that the alarm's condition cannot be checked. */
@@ -101,7 +105,11 @@ const alarmRecordSchema = deviceAlarmSchema.extend({
 export type AlarmRecord = z.infer<typeof alarmRecordSchema>;
 
 /** In each node's own document, by `alarmKey`: the raised alarms of its rules. */
-export const alarmsCollection = defineCollection({ name: "rule-alarms", schema: alarmRecordSchema });
+export const alarmsCollection = defineCollection({
+  name: "rule-alarms",
+  backup: { omitted: "derived" },
+  schema: alarmRecordSchema,
+});
 
 export function alarmKey({ kind, rule }: Pick<AlarmRecord, "kind" | "rule">): string {
   return `${rule}/${kind}`;
@@ -142,7 +150,11 @@ export const changeSchema = z.object({
 export type Change = z.infer<typeof changeSchema>;
 
 /** In the mesh document, by name: the latest change of each rule. */
-export const changesCollection = defineCollection({ name: "rule-changes", schema: changeSchema });
+export const changesCollection = defineCollection({
+  name: "rule-changes",
+  backup: { part: "rules" },
+  schema: changeSchema,
+});
 
 export function versionOf({ revision, spec }: Pick<PublishedRule, "revision" | "spec">): string {
   return spec.placement?.version ?? revision;

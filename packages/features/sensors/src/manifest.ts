@@ -5,6 +5,11 @@ export const manifest = defineManifest({
   resources: { sensors: writableByOperators },
   stateFiles: {
     /** Sets the values of simulated sensors. */
-    simulation: { name: "simulated-sensors", kind: "input", isWrittenByUser: true },
+    simulation: {
+      name: "simulated-sensors",
+      backup: { omitted: "transient" },
+      kind: "input",
+      isWrittenByUser: true,
+    },
   },
 });

@@ -26,6 +26,7 @@ export const manifest = defineManifest({
     /** The setting that this node has accepted, encrypted. */
     updateSetting: {
       name: "update-setting",
+      backup: { part: "updates" },
       ifLost: "the setting for updates is fetched from the mesh again",
       whenFull: "refuse",
       isSealed: true,

@@ -8,6 +8,7 @@ import type { UpgradeClient } from "./root/index.ts";
 /** Each node's installed version, in its own document, so that it is known while the node is offline. */
 const nodeVersionsCollection = defineCollection({
   name: "peer-version",
+  backup: { omitted: "derived" },
   schema: nodeVersionViewSchema
     .pick({ version: true, architecture: true, obstacle: true })
     .extend({ node: nodeIdSchema }),

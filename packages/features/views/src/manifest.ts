@@ -6,12 +6,14 @@ export const manifest = defineManifest({
   stateFiles: {
     views: {
       name: "views",
+      backup: { part: "views" },
       ifLost: "the views are read from the mesh's shared data again",
       whenFull: "refuse",
       isSealed: true,
     },
     tablets: {
       name: "tablets",
+      backup: { part: "tablets" },
       ifLost: "the wall tablets are read from the mesh's shared data again",
       whenFull: "refuse",
       isSealed: true,

@@ -17,11 +17,20 @@ export type NamedRecord = z.infer<typeof namedRecordSchema>;
 /** The records that this node has accepted, by name. */
 export const ownCopyFormat = stateMap(namedRecordSchema);
 
-export const viewsCollection = defineCollection({ name: "views", schema: namedRecordSchema });
-export const tabletsCollection = defineCollection({ name: "tablets", schema: namedRecordSchema });
+export const viewsCollection = defineCollection({
+  name: "views",
+  backup: { part: "views" },
+  schema: namedRecordSchema,
+});
+export const tabletsCollection = defineCollection({
+  name: "tablets",
+  backup: { part: "tablets" },
+  schema: namedRecordSchema,
+});
 
 /** Devices that were deleted after a version of a view was saved, by `VIEW/DEVICE`. They only take away, so they are not signed. */
 export const deletedDevicesCollection = defineCollection({
   name: "view-deleted-devices",
+  backup: { part: "views" },
   schema: z.object({ view: dnsLabelSchema, version: z.int(), device: dnsLabelSchema }),
 });

@@ -17,6 +17,7 @@ export const manifest = defineManifest({
     /** The offers and withdrawals that this node has accepted, encrypted. */
     offers: {
       name: "service-offers",
+      backup: { part: "service-offers" },
       ifLost: "the offers of Services are fetched from the mesh again",
       whenFull: "refuse",
       isSealed: true,

@@ -5,14 +5,19 @@ import type { StateFile } from "@pi-controller/schema";
 
 /** The predecessors of `accepted-signatures`, which are only read. */
 export const OLD_DIGEST_FILES: readonly StateFile[] = [
-  { name: "accepted-flag-signatures", kind: "journal" },
-  { name: "accepted-deployment-signatures", kind: "journal" },
+  { name: "accepted-flag-signatures", backup: { omitted: "derived" }, kind: "journal" },
+  { name: "accepted-deployment-signatures", backup: { omitted: "derived" }, kind: "journal" },
 ];
 
 /** Nothing writes these any more, but they are wiped with the others. */
 export const FIRST_RELEASE_FILES: readonly StateFile[] = [
   ...OLD_DIGEST_FILES,
-  { name: "document-clocks", kind: "page", ifLost: "nothing changes, because only release 0.1.0 used it" },
+  {
+    name: "document-clocks",
+    backup: { omitted: "derived" },
+    kind: "page",
+    ifLost: "nothing changes, because only release 0.1.0 used it",
+  },
 ];
 
 /**

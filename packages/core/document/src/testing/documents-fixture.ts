@@ -11,7 +11,11 @@ import { SimulatedDisk } from "./simulated-disk.ts";
 import { SimulatedStore } from "./simulated-store.ts";
 
 export const thingSchema = z.object({ id: z.string(), n: z.number(), note: z.string().optional() });
-export const things = defineCollection({ name: "things", schema: thingSchema });
+export const things = defineCollection({
+  name: "things",
+  backup: { omitted: "transient" },
+  schema: thingSchema,
+});
 export type Thing = z.infer<typeof thingSchema>;
 
 export interface LogLine {

@@ -13,6 +13,7 @@ import { levelStore } from "../store/level-store.ts";
 const WRITERS = 8;
 const counters = defineCollection({
   name: "counters",
+  backup: { omitted: "transient" },
   schema: z.object({ id: z.string(), n: z.number() }),
 });
 

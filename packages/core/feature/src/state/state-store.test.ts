@@ -6,7 +6,12 @@ import { isProblem } from "../problems.ts";
 import { MemoryDisk } from "../testing/memory-state.ts";
 import { afterLoading, damageSuffix, StateStore, stateList, stateMap, stateValue } from "./index.ts";
 
-const notes = { name: "notes", ifLost: "notes are gone", whenFull: "refuse" } as const;
+const notes = {
+  name: "notes",
+  backup: { omitted: "transient" },
+  ifLost: "notes are gone",
+  whenFull: "refuse",
+} as const;
 const noteSchema = z.object({ text: z.string() });
 const map = stateMap(noteSchema);
 const list = stateList(noteSchema, { field: "notes" });
@@ -18,7 +23,7 @@ async function start(text: string, disk = new MemoryDisk()) {
   disk.texts.set("notes", text);
   const store = new StateStore({ clock, disk, logger: silentLogger, random: seededRandom(1) }, [
     notes,
-    { name: "identity", kind: "text" },
+    { name: "identity", backup: { omitted: "identity" }, kind: "text" },
   ]);
   await store.start();
   const titles = () =>

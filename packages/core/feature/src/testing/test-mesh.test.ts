@@ -13,11 +13,21 @@ const manifest = defineManifest({
   resources: { notes: readableByAll },
   events: { "notes.note.written": meshEvent({ text: z.string() }, ({ text }) => eventText.info(text)) },
   stateFiles: {
-    secrets: { name: "note-secrets", ifLost: "the secrets are lost", whenFull: "refuse", isSealed: true },
+    secrets: {
+      name: "note-secrets",
+      backup: { omitted: "transient" },
+      ifLost: "the secrets are lost",
+      whenFull: "refuse",
+      isSealed: true,
+    },
   },
   vaultSubject: "notes",
 });
-const notes = defineCollection({ name: "notes", schema: z.object({ text: z.string() }) });
+const notes = defineCollection({
+  name: "notes",
+  backup: { omitted: "transient" },
+  schema: z.object({ text: z.string() }),
+});
 const keepSecret = procedure({
   name: "notes.keep-secret",
   summary: "Stores a secret on a node",

@@ -1,3 +1,5 @@
+import type { BackupChoice } from "./backup-choice.ts";
+
 /** A file or directory in the data directory. The peer wipes it when the node leaves its mesh. */
 export type StateFile = ManagedFile | RawFile;
 
@@ -5,6 +7,7 @@ export type StateFile = ManagedFile | RawFile;
 export interface ManagedFile {
   /** Its path in the data directory. A parent directory must be declared too. Once released, it must never change. */
   readonly name: string;
+  readonly backup: BackupChoice;
   /** The consequence of losing it. It completes the warning "A damaged file was set aside: ". */
   readonly ifLost: string;
   /** Whether a write to a full or read-only disk fails, or is kept in memory until the disk accepts it. */
@@ -19,6 +22,7 @@ export interface ManagedFile {
 export interface RawFile {
   /** Its name in the data directory. Once released, it must never change. */
   readonly name: string;
+  readonly backup: BackupChoice;
   /**
    * A `journal` is appended to, and a `page` is overwritten in place. `scratch` is needed only during one task. An `input`
    * is written by another process. `text` is not JSON, such as a private key.

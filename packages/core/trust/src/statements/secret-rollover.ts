@@ -29,6 +29,7 @@ const DOMAIN = "mesh secret acknowledgement";
 /** The mesh secret that each node has, by node id. */
 export const acknowledgementsCollection = defineCollection({
   name: "trust-acknowledgements",
+  backup: { omitted: "identity" },
   schema: z.object({
     id: nodeIdSchema,
     epoch: z.int().min(1),

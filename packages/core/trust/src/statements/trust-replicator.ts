@@ -19,7 +19,11 @@ import { type Envelope, envelopeSchema } from "./statements.ts";
 import type { Trust } from "./trust.ts";
 
 /** Statements in the mesh document, by key. The records are untrusted: each peer verifies them. */
-export const trustCollection = defineCollection({ name: "trust", schema: envelopeSchema });
+export const trustCollection = defineCollection({
+  name: "trust",
+  backup: { part: "users" },
+  schema: envelopeSchema,
+});
 
 /** Maximum records merged or rewritten in one step. */
 const BATCH = 500;

@@ -29,6 +29,7 @@ type BackupOptions = Parameters<DataBackups["backUp"]>[2];
 /** The keeper of this node's last backup of a data set, by its name. Any node could claim to be that keeper, to be sent the data. */
 export const usedKeepersCollection = defineCollection({
   name: "app-used-keepers",
+  backup: { omitted: "derived" },
   schema: z.object({ keeper: nodeIdSchema }),
 });
 

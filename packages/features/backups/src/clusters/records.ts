@@ -31,5 +31,6 @@ export const clusterBackupRecordSchema = z.object({
 export type ClusterBackupRecord = z.infer<typeof clusterBackupRecordSchema>;
 export const clusterBackupsCollection = defineCollection({
   name: "cluster-backups",
+  backup: { omitted: "separate-backup" },
   schema: clusterBackupRecordSchema,
 });

@@ -21,7 +21,11 @@ const endingHash = z.string().max(64);
 /** The kit that backups are encrypted for. Only `recipient` is signed. Nodes of 0.2.0 know no other record. */
 export const kitRecordSchema = z.object({ ...kitViewSchema.shape, signature });
 export type KitRecord = z.infer<typeof kitRecordSchema>;
-export const kitCollection = defineCollection({ name: "backup-kit", schema: kitRecordSchema });
+export const kitCollection = defineCollection({
+  name: "backup-kit",
+  backup: { part: "backups" },
+  schema: kitRecordSchema,
+});
 
 /** A kit that its owner has not confirmed yet. */
 export const pendingKitSchema = z.object({
@@ -34,7 +38,11 @@ export const pendingKitSchema = z.object({
   signature,
 });
 export type PendingKit = z.infer<typeof pendingKitSchema>;
-export const pendingKitCollection = defineCollection({ name: "pending-kit", schema: pendingKitSchema });
+export const pendingKitCollection = defineCollection({
+  name: "pending-kit",
+  backup: { omitted: "transient" },
+  schema: pendingKitSchema,
+});
 
 export const MAX_RETIRED_KITS = 100;
 
@@ -51,7 +59,11 @@ export const confirmedKitSchema = z.object({
   signature,
 });
 export type ConfirmedKit = z.infer<typeof confirmedKitSchema>;
-export const confirmedKitCollection = defineCollection({ name: "confirmed-kit", schema: confirmedKitSchema });
+export const confirmedKitCollection = defineCollection({
+  name: "confirmed-kit",
+  backup: { part: "backups" },
+  schema: confirmedKitSchema,
+});
 
 export type Kind = "backup kit" | "pending kit" | "confirmed kit";
 

@@ -12,6 +12,7 @@ const GRACE_MS = 3_600_000;
 
 const reminders = defineCollection({
   name: "kit-reminder",
+  backup: { omitted: "derived" },
   schema: z.object({ task: z.string().max(32), at: timestampSchema }),
 });
 

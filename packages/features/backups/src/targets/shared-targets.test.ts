@@ -39,6 +39,7 @@ const ID = "01JAAAAAAAAAAAAAAAAAAAA900";
 const FILES = ["backup-targets", "shared-backup-targets"];
 const holdings = defineCollection({
   name: "held-backup-targets",
+  backup: { omitted: "transient" },
   schema: z.object({ secretDigest: z.string(), proof: z.string() }),
 });
 

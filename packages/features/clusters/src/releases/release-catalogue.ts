@@ -23,7 +23,11 @@ const releaseRecordSchema = releaseFileSchema.extend({
 });
 type ReleaseRecord = z.infer<typeof releaseRecordSchema>;
 
-const releasesCollection = defineCollection({ name: "k3s-releases", schema: releaseRecordSchema });
+const releasesCollection = defineCollection({
+  name: "k3s-releases",
+  backup: { omitted: "program" },
+  schema: releaseRecordSchema,
+});
 
 export function releaseKey({ version, fileName }: Pick<ReleaseFile, "version" | "fileName">): string {
   return `${version}/${fileName}`;

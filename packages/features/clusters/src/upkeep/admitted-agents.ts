@@ -25,6 +25,7 @@ export type AgentToken = PeerOutput<typeof agentTokenMethod>;
  */
 export const admittedAgentsCollection = defineCollection({
   name: "kube-agents",
+  backup: { omitted: "derived" },
   schema: z.object({ node: nodeIdSchema, cluster: clusterKeySchema, kubeName: nodeNameSchema }),
 });
 

@@ -22,6 +22,7 @@ const SWITCH_POLL_MS = 1_000;
 /** In the document of the node that backs up a data set, by its name, until a backup succeeds. */
 export const backupProblemsCollection = defineCollection({
   name: "deployment-backup-problems",
+  backup: { omitted: "derived" },
   schema: z.object({ problem: z.string().max(MAX_PROBLEM_LENGTH) }),
 });
 

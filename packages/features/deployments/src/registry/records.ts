@@ -24,7 +24,10 @@ export interface RegistryCollection extends CollectionDefinition<SignedRecord> {
 }
 
 function registryCollection(name: string, right: Access): RegistryCollection {
-  return { ...defineCollection({ name, schema: signedRecordSchema }), right };
+  return {
+    ...defineCollection({ name, backup: { part: "deployments" }, schema: signedRecordSchema }),
+    right,
+  };
 }
 
 /** By `NAME@VERSION`. */

@@ -47,12 +47,14 @@ export type UnitStatus = z.infer<typeof unitStatusSchema>;
 /** By deployment name. */
 export const unitStatusesCollection = defineCollection({
   name: "deployment-units",
+  backup: { omitted: "derived" },
   schema: unitStatusSchema,
 });
 
 /** Each new leader takes a higher term. Among a cluster's servers, only the statuses of the highest term count. */
 export const termsCollection = defineCollection({
   name: "deployment-terms",
+  backup: { omitted: "derived" },
   schema: z.object({ clusterUid: z.string().max(64), term: z.int().min(1), isLeading: z.boolean() }),
 });
 export const TERM_ID = "term";

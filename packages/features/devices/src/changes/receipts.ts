@@ -9,6 +9,7 @@ import { digestOf, stampOf } from "./change.ts";
 /** By the key of the change. */
 export const receiptsCollection = defineCollection({
   name: "device-change-receipts",
+  backup: { omitted: "transient" },
   schema: z.object({ sealed: z.string().max(1_024) }),
 });
 

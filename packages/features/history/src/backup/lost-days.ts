@@ -23,6 +23,7 @@ export const lostHistoryFormat = stateList(savedHistorySchema.element, { isRemov
 /** By the id of a lost node. The values themselves are too large for a document. */
 const holdersCollection = defineCollection({
   name: "lost-history",
+  backup: { part: "history" },
   schema: z.object({ holder: nodeIdSchema }),
 });
 

@@ -16,7 +16,11 @@ const placementSchema = z.object({
   atMs: z.number(),
 });
 type Placement = z.infer<typeof placementSchema>;
-const placements = defineCollection({ name: "kube-placement", schema: placementSchema });
+const placements = defineCollection({
+  name: "kube-placement",
+  backup: { omitted: "derived" },
+  schema: placementSchema,
+});
 
 export interface FormerNodesComponents {
   readonly documents: Pick<Documents, "node" | "own">;

@@ -17,7 +17,11 @@ const guestNodeSchema = z.object({
   clusterUid: z.string().min(1).max(64),
   kubeName: z.string().min(1).max(253),
 });
-const guestNodesCollection = defineCollection({ name: "guest-kube-node", schema: guestNodeSchema });
+const guestNodesCollection = defineCollection({
+  name: "guest-kube-node",
+  backup: { omitted: "derived" },
+  schema: guestNodeSchema,
+});
 
 /** This pod's identity, from the environment variables that the chart sets. */
 export interface OwnPod {

@@ -30,7 +30,11 @@ export const voterSetSchema = setIdSchema.extend({
 export type VoterSet = z.infer<typeof voterSetSchema>;
 
 /** In the mesh document, so that all peers find the voters. It only spreads what the voters have decided. */
-export const voterSetsCollection = defineCollection({ name: "lock-voters", schema: voterSetSchema });
+export const voterSetsCollection = defineCollection({
+  name: "lock-voters",
+  backup: { omitted: "identity" },
+  schema: voterSetSchema,
+});
 
 export function majorityOf(count: number): number {
   return Math.floor(count / 2) + 1;

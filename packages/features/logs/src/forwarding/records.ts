@@ -23,7 +23,11 @@ export const DECISION_KIND = "log-forwarding";
 export const MAY_FORWARD = { verb: "update", resource: "log-forwarding" } as const;
 
 /** In the mesh document, by revision. Any member can write there, so a record counts only with a user's signature. */
-export const decisionsCollection = defineCollection({ name: "log-forwarding", schema: decisionSchema });
+export const decisionsCollection = defineCollection({
+  name: "log-forwarding",
+  backup: { part: "log-forwarding" },
+  schema: decisionSchema,
+});
 
 /** The part of `log-forwarding.status` that each node answers for itself. */
 export const inspectForwarder = procedure({

@@ -32,7 +32,11 @@ export type FormerNode = z.infer<typeof formerNodeSchema>;
 const recordSchema = z.object({ text: z.string().max(1_024 * 1_024), signature: z.string().max(8_192) });
 
 /** In the mesh document, by the old node's id. */
-export const formerNodesCollection = defineCollection({ name: "former-nodes", schema: recordSchema });
+export const formerNodesCollection = defineCollection({
+  name: "former-nodes",
+  backup: { omitted: "transient" },
+  schema: recordSchema,
+});
 
 export type FormerNodes = SignedCollection<z.infer<typeof recordSchema>, FormerNode>;
 

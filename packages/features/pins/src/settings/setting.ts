@@ -37,7 +37,11 @@ const settingSchema = z.object({
 });
 export type Setting = z.infer<typeof settingSchema>;
 
-export const settingsCollection = defineCollection({ name: "gpio-settings", schema: settingSchema });
+export const settingsCollection = defineCollection({
+  name: "gpio-settings",
+  backup: { part: "settings" },
+  schema: settingSchema,
+});
 
 export const POLICY = "policy";
 export const stopKey = (id: string) => `stop/${id}`;

@@ -19,7 +19,11 @@ const withdrawalSchema = z.object({
 export type Withdrawal = z.infer<typeof withdrawalSchema>;
 
 /** In the mesh document, by `withdrawalKey`: what nodes that were down must do with their shares. */
-export const withdrawalsCollection = defineCollection({ name: "rule-withdrawals", schema: withdrawalSchema });
+export const withdrawalsCollection = defineCollection({
+  name: "rule-withdrawals",
+  backup: { part: "rules" },
+  schema: withdrawalSchema,
+});
 
 export function withdrawalKey({ name, node }: Pick<Withdrawal, "name" | "node">): string {
   return `${node}/${name}`;

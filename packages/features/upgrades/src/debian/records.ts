@@ -54,6 +54,7 @@ export const NEVER_CHECKED: UpdateSummary = {
 /** Each node's updates, in its own document. Nodes of 0.1.0 have no record. */
 export const nodeUpdatesCollection = defineCollection({
   name: "debian-updates",
+  backup: { omitted: "derived" },
   schema: z.object({
     node: nodeIdSchema,
     hasRoot: z.boolean(),
@@ -73,6 +74,7 @@ export type SignedWindow = z.infer<typeof signedWindowSchema>;
 
 export const windowCollection = defineCollection({
   name: "debian-update-window",
+  backup: { part: "debian-updates" },
   schema: signedWindowSchema,
 });
 export const WINDOW_KEY = "mesh";

@@ -10,7 +10,11 @@ export const packageRecordSchema = peerPackageSchema.extend({
 });
 export type PackageRecord = z.infer<typeof packageRecordSchema>;
 
-export const packagesCollection = defineCollection({ name: "peer-packages", schema: packageRecordSchema });
+export const packagesCollection = defineCollection({
+  name: "peer-packages",
+  backup: { omitted: "program" },
+  schema: packageRecordSchema,
+});
 
 export type SignedPackage = Pick<PeerPackage, "version" | "architecture" | "sha256" | "bytes">;
 

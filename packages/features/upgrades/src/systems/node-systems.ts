@@ -7,6 +7,7 @@ import type { UpgradeClient } from "../root/index.ts";
 /** Each node's operating system, in its own document, so that it is known while the node is offline. */
 const nodeSystemsCollection = defineCollection({
   name: "system-version",
+  backup: { omitted: "derived" },
   schema: nodeSystemViewSchema
     .pick({ operatingSystem: true, kernel: true, obstacle: true, heldPackages: true })
     .extend({ node: nodeIdSchema }),

@@ -16,9 +16,14 @@ import {
 type Components = Pick<UpdatesComponents, "documents" | "nodes" | "now">;
 
 // Both are in a node's own document. They are separate, so that a daily check writes only the small one.
-export const checksCollection = defineCollection({ name: "update-check", schema: checkSchema });
+export const checksCollection = defineCollection({
+  name: "update-check",
+  backup: { omitted: "derived" },
+  schema: checkSchema,
+});
 export const releasesCollection = defineCollection({
   name: "update-release",
+  backup: { omitted: "derived" },
   schema: signedDescriptionSchema.extend({ setting: z.int() }),
 });
 const OWN = "own";

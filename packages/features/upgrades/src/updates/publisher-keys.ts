@@ -9,6 +9,7 @@ type Components = Pick<UpdatesComponents, "documents" | "nodes">;
 /** In a node's own document. The records outlive the setting, so that no mirror can bring back a replaced key. */
 export const keyListsCollection = defineCollection({
   name: "update-keys",
+  backup: { part: "updates" },
   schema: z.object({ chain: z.string(), list: z.string(), signatures: z.array(z.string()) }),
 });
 

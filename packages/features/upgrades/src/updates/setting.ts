@@ -33,7 +33,11 @@ const settingSchema = z.object({
 export type StoredSetting = z.infer<typeof settingSchema>;
 export type EnabledSetting = StoredSetting & { readonly source: ChosenSource };
 
-export const settingCollection = defineCollection({ name: "update-setting", schema: settingSchema });
+export const settingCollection = defineCollection({
+  name: "update-setting",
+  backup: { part: "updates" },
+  schema: settingSchema,
+});
 export const settingFormat = stateMap(settingSchema);
 const KEY = "mesh";
 

@@ -41,11 +41,16 @@ const offerSchema = z.object({
 export type Offer = z.infer<typeof offerSchema>;
 
 export const offersFormat = stateMap(offerSchema);
-export const offersCollection = defineCollection({ name: "service-offers", schema: offerSchema });
+export const offersCollection = defineCollection({
+  name: "service-offers",
+  backup: { part: "service-offers" },
+  schema: offerSchema,
+});
 
 /** In a server's own document, under `OWN`: the withdrawals for which it has cleaned its cluster up. */
 const cleanupsCollection = defineCollection({
   name: "service-offer-cleanups",
+  backup: { omitted: "derived" },
   schema: z.object({ digest: z.string().max(64) }),
 });
 export const OWN = "own";

@@ -82,7 +82,11 @@ export interface Report extends Findings, Pick<SignedReport, "author" | "sequenc
 /** A leader's last report, under `OWN` in its own document. Only `text` is signed, so a term can end without the key. */
 const recordSchema = z.object({ text: z.string(), signature: z.string().max(128), isLeading: z.boolean() });
 type ReportRecord = z.infer<typeof recordSchema>;
-export const reportsCollection = defineCollection({ name: "service-offer-reports", schema: recordSchema });
+export const reportsCollection = defineCollection({
+  name: "service-offer-reports",
+  backup: { omitted: "derived" },
+  schema: recordSchema,
+});
 
 /** Finds the entry for exactly this version of an offer. */
 export function entryFor<Entry extends ExportReport | ImportReport>(

@@ -33,6 +33,13 @@ function countWrites(home: TestHome): () => Record<string, number> {
   return () => ({ ...counts, "rules.json": ruleWrites.mock.calls.length });
 }
 
+/** A node whose writes take no time has applied each change before the next one arrives. */
+async function startWithSlowCard(): Promise<TestHome> {
+  const home = await TestHome.start();
+  home.otherFilesOf(SHED).beforeWrite = () => sleep(home.clock, 20);
+  return home;
+}
+
 async function statuses(home: TestHome): Promise<string[]> {
   return (await home.call(listRules, {})).items.map(({ problem, status }) => problem ?? status);
 }
@@ -54,14 +61,18 @@ it.each<[string, Body | undefined, Body]>([
   expect(Object.entries(writes()).filter(([, count]) => count > 3)).toEqual([]);
 });
 
-it("has every rule of a batch on its node's card when it answers", async () => {
-  const home = await TestHome.start();
-  await saveTogether(home, twenty(watering));
-  expect(JSON.parse(home.disks.get(SHED) ?? "")).toHaveProperty("rules.length", 20);
+it("has each block of a batch on its node's card before the block takes effect", async () => {
+  const home = await startWithSlowCard();
+  const wasStored = new Map<string, boolean | undefined>();
+  vi.spyOn(home.devices.blocks, "set").mockImplementation((name) => {
+    if (!wasStored.has(name)) wasStored.set(name, home.disks.get(SHED)?.includes(`"${name}"`));
+  });
+  await saveTogether(home, twenty(block(closed, "pump")));
+  expect([...wasStored.values()]).toEqual(Array(20).fill(true));
 });
 
 it("acknowledges no rule of a batch whose shared write fails, and applies all once the card has room", async () => {
-  const home = await TestHome.start();
+  const home = await startWithSlowCard();
   // The card fills up after the checks.
   home.otherFilesOf(HOUSE).beforeWrite = () => void home.fullDisks.add(SHED);
   expect(await saveTogether(home, twenty(watering))).toEqual(Array(20).fill("UNAVAILABLE"));

@@ -344,6 +344,13 @@ describe("a device whose new node is removed before it arrives", () => {
     expect(lapses).toEqual([]);
   });
 
+  it("brings its rules back with it", async () => {
+    const home = await strand(await homeWithBlockedPump(1));
+    expect(await home.call(cancelDeviceChange, { name: "pump" })).toEqual({ warnings: [] });
+    await expectToRunOnceUnblocked(home, "pump");
+    await expectNothingPending(home);
+  });
+
   it("can be deleted with its grants", async () => {
     const home = await strand(await homeWithPump());
     await home.call(deleteDevice, { name: "pump" });

@@ -146,7 +146,11 @@ export interface DeviceRules {
   blocks(): readonly BlockingRule[];
   /** Saves again, as the caller, the rules that now need other nodes or the new name. @returns a warning for each failure */
   follow(
-    change: { readonly devices: readonly string[]; readonly renaming?: Renaming },
+    change: {
+      readonly devices: readonly string[];
+      readonly renaming?: Renaming;
+      readonly removedNode?: NodeId | undefined;
+    },
     call: CallContext,
   ): Promise<string[]>;
   /** Resolves once this node has tried the pending changes of rules. Never rejects. */

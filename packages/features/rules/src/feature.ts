@@ -103,7 +103,7 @@ export function rulesFeature(context: Context, ports: RulesPorts): RulesFeature 
       started.promise.then(({ wereOutputsKept }) => (wereOutputsKept ? undefined : changes.caughtUp())),
     blocks: () => blocksAmong(changes.intended()),
     async follow(change, call) {
-      if (changes.intended().length === 0) return [];
+      if (changes.intended().length === 0 && change.removedNode === undefined) return [];
       const { followDevices } = await import("./follow-devices.ts");
       return followDevices({ ...components, changes: await changes.load() }, change, call);
     },

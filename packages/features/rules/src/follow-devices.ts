@@ -3,10 +3,11 @@ import { isDeepStrictEqual } from "node:util";
 import { type Renaming, renameInFormula, renameInText } from "@pi-controller/device-model";
 import type { CallContext } from "@pi-controller/procedures";
 import { errorMessage } from "@pi-controller/runtime";
-import { MeshError, parseJson } from "@pi-controller/schema";
+import { MeshError, type NodeId, parseJson } from "@pi-controller/schema";
 import type { RuleState } from "./changes/progress.ts";
 import {
   blocksOf,
+  createRule,
   devicesOf,
   formulasAmong,
   type RuleSpec,
@@ -29,6 +30,8 @@ export interface DeviceChange {
   /** By their present names. */
   readonly devices: readonly string[];
   readonly renaming?: Renaming;
+  /** Set if the devices, and so their rules, were waiting for a node that has been removed. */
+  readonly removedNode?: NodeId | undefined;
 }
 
 type Components = EditorComponents & Pick<RuleSignaturesContext, "signatures">;
@@ -43,10 +46,14 @@ const NAME_FIELDS = ["device", "sensor", "output", "block"];
  */
 export async function followDevices(
   components: Components,
-  { devices, renaming }: DeviceChange,
+  { devices, removedNode, renaming }: DeviceChange,
   call: CallContext,
 ): Promise<string[]> {
   const { changes } = components;
+  const states = () => [
+    ...changes.states(),
+    ...(removedNode === undefined ? [] : changes.strandedOn(removedNode)),
+  ];
   const changed = new Set(renaming === undefined ? devices : [renaming.from]);
   // A move that was interrupted may have taken a thermostat or sequence along, but not the rules that use its device.
   for (const { name, intended } of renaming === undefined ? changes.states() : [])
@@ -61,7 +68,7 @@ export async function followDevices(
         devicesOf(copy.spec).some((device) => changed.has(device)) &&
         (renaming !== undefined || isMisplaced(components, copy)),
     );
-  for (let due = changes.states().filter(isDue); due.length > 0; due = changes.states().filter(isDue)) {
+  for (let due = states().filter(isDue); due.length > 0; due = states().filter(isDue)) {
     for (const state of due.toSorted((one, other) => Number(blocks(other)) - Number(blocks(one)))) {
       tried.add(state.name);
       await saveAgain(components, state, renaming, call).catch((error: unknown) =>
@@ -90,7 +97,7 @@ async function saveAgain(
   renaming: Renaming | undefined,
   call: CallContext,
 ): Promise<void> {
-  const { calls, timeZone } = components;
+  const { calls, nodes, timeZone } = components;
   const [latest] = copiesOf(state);
   const signed = verifiedTextOf(state) ?? (await signedTextOf(components, latest));
   if (signed === undefined)
@@ -98,7 +105,8 @@ async function saveAgain(
   const spec = withoutPlacement(currentSpec({ ...latest, spec: signed }, timeZone()));
   const renamed = renaming === undefined ? spec : renameInRule(spec, renaming);
   const request = latest.followsZone === true ? ruleInTimeZone(renamed, undefined) : renamed;
-  await calls.call(updateRule, { ...request, allowPending: true }, call);
+  const isStranded = state.intended.every(({ node }) => !nodes.all().includes(node));
+  await calls.call(isStranded ? createRule : updateRule, { ...request, allowPending: true }, call);
 }
 
 /** For a rule that an earlier release has saved. Its published copy alone could be forged. */

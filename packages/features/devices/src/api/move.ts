@@ -34,14 +34,15 @@ export async function moveDevice(
   destination: Destination & { readonly afterMoving: () => Promise<unknown> },
   call: CallContext,
 ): Promise<Device> {
-  const { lookup } = components;
+  const { lookup, membership } = components;
   const { name } = current.record;
   const { afterMoving, node } = destination;
+  const removedNode = membership.all().includes(current.node) ? undefined : current.node;
   const carried = await carry(components, current, destination, call);
   const warnings = [
     ...carried.warnings,
     ...(await warningIfFails(COMMAND_LEFT, afterMoving)),
-    ...(await bringDependents(components, name, node, call)),
+    ...(await bringDependents(components, { name, node, removedNode }, call)),
     ...(await resumeOutput(components, lookup.resolve(name, node), carried, call)),
   ];
   return viewWith(components, lookup.resolve(name, node), warnings);
@@ -72,7 +73,7 @@ export async function finishMove(
   if (catalog.all().get(name)?.length === 1)
     warnings.push(
       ...(await warningIfFails(COMMAND_LEFT, () => bringCommand(components, device, secrets, call))),
-      ...(await bringDependents(components, name, node, call)),
+      ...(await bringDependents(components, { name, node }, call)),
     );
   return viewWith(components, lookup.resolve(name, node), warnings);
 }
@@ -126,8 +127,11 @@ async function bringCommand(
 /** Thermostats, and then rules. @returns a warning for each that stays behind */
 async function bringDependents(
   components: EditComponents,
-  name: string,
-  node: NodeId,
+  {
+    name,
+    node,
+    removedNode,
+  }: { readonly name: string; readonly node: NodeId; readonly removedNode?: NodeId | undefined },
   call: CallContext,
 ): Promise<string[]> {
   const { catalog, changes, rules } = components;
@@ -141,7 +145,7 @@ async function bringDependents(
     devices.push(thermostat.record.name);
     warnings.push(...(await bringThermostat(components, thermostat, node, call)));
   }
-  return [...warnings, ...((await rules?.follow({ devices }, call)) ?? [])];
+  return [...warnings, ...((await rules?.follow({ devices, removedNode }, call)) ?? [])];
 }
 
 /** A thermostat has to be on the node of its outputs, so it follows the last of them. */

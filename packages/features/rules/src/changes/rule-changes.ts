@@ -131,6 +131,17 @@ export class RuleChanges implements Service {
     ).filter(({ intended, waiting }) => intended.length + waiting.length > 0);
   }
 
+  /** The rules that are left only as changes for a removed node, as they would be there. */
+  strandedOn(removed: NodeId): RuleState[] {
+    const components = { ...this.#components, nodes: { ...this.#components.nodes, all: () => [removed] } };
+    const present = new Set(this.states().flatMap(({ intended, name }) => (intended.length > 0 ? name : [])));
+    return this.#accepted
+      .all()
+      .filter(({ name }) => !present.has(name))
+      .map((change) => stateOf(components, { name: change.name, change, running: [] }))
+      .filter(({ intended }) => intended.length > 0);
+  }
+
   stateOf(name: string): RuleState {
     const running = publishedRules(this.#components).filter(({ spec }) => spec.name === name);
     return stateOf(this.#components, { name, change: this.#accepted.get(name), running });

@@ -19,6 +19,8 @@ export interface BackupPart<Saved = unknown> {
   readonly description: string;
   /** Whether restoring it into a running mesh takes `PartRestoreRequest.password`. */
   readonly needsPassword?: boolean;
+  /** The kind of its objects' signed records, whose keys end with the object's name. A replacement finds `suspects` by it. */
+  readonly signedKind?: string;
   /** Validates the data of a backup. It has to accept whatever earlier releases saved. */
   readonly schema: z.ZodType<Saved>;
   /** @returns JSON data, or undefined if there is nothing to save */
@@ -45,6 +47,8 @@ export interface BackupPart<Saved = unknown> {
    *   no later change is undone
    */
   ofNode?(node: Pick<SavedNode, "id" | "name">, earlier?: Saved): Saved | Promise<Saved>;
+  /** Sentences for the result of a restore or replacement: what cannot come back, and what people have to do. */
+  remarks?(saved: Saved, request: PartRestoreRequest): readonly string[];
   /** One line about the object with this name, by which a user can tell whether it is theirs. It must contain no secret. */
   summarize?(saved: Saved, name: string): string | undefined;
   /** Converts the newer copy that this node keeps after a start from an old card, so that `compare` can offer it. */
@@ -69,6 +73,12 @@ export interface PartRestoreRequest {
   readonly suspects?: readonly string[];
   /** Set if each object is restored only once. One that refers to something missing must then fail, so that it is tried again. */
   readonly mustBeWhole?: boolean;
+  /** Undefined for a partial restore. After `new-keys` and `old-card`, the machines still have their data. */
+  readonly occasion?: "restore" | "replacement" | "new-keys" | "old-card";
+  /** Whether somebody else may have the old cards. */
+  readonly stolen?: boolean;
+  /** The key of the emergency kit that opens the backup, if the user gave it. It must never be stored. */
+  readonly kitKey?: string | undefined;
   /** The user's own password, if they gave it. */
   readonly password?: string | undefined;
   /** The password for accounts that have to be created again, if the user chose one. */
@@ -110,6 +120,11 @@ export type Difference = {
       readonly validate?: () => void;
       /** Makes the change through `PartRestoreRequest.calls`. A MeshError is reported, and the other changes go ahead. */
       readonly apply: () => Promise<unknown>;
+      /**
+       * Set if `apply` starts an operation on this subject, and resolves to an object with the operation's `id`. A recovery
+       * waits for it, and for any other that is running on the subject.
+       */
+      readonly operationSubject?: string;
     }
   | { readonly problem: string }
 );

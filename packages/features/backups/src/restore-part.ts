@@ -51,6 +51,7 @@ export async function restorePart(
   const { madeAt, mesh, node } = backup.about;
   const request = {
     ...passwords,
+    kitKey,
     calls: auditedCalls,
     context,
     origin: { meshId: mesh.id, node },

@@ -1,4 +1,5 @@
 // How a feature takes part in backups.
+
 import { isDeepStrictEqual } from "node:util";
 import type { CallContext, MeshNodes, Procedures } from "@pi-controller/procedures";
 import {
@@ -9,6 +10,7 @@ import {
   typedLabelsSchema,
 } from "@pi-controller/schema";
 import * as z from "zod";
+import type { OpenedSecret, PartSecrets } from "./escrow.ts";
 import type { NewerCopy } from "./old-card.ts";
 
 /** Data that a feature saves in every backup of the mesh, and the two ways to restore it. */
@@ -23,6 +25,8 @@ export interface BackupPart<Saved = unknown> {
   readonly signedKind?: string;
   /** Validates the data of a backup. It has to accept whatever earlier releases saved. */
   readonly schema: z.ZodType<Saved>;
+  /** Set if the data refers to secrets, which are saved through the escrow. */
+  readonly secrets?: PartSecrets<Saved>;
   /** @returns JSON data, or undefined if there is nothing to save */
   save(): Saved | undefined | Promise<Saved | undefined>;
   /**
@@ -79,6 +83,8 @@ export interface PartRestoreRequest {
   readonly stolen?: boolean;
   /** The key of the emergency kit that opens the backup, if the user gave it. It must never be stored. */
   readonly kitKey?: string | undefined;
+  /** The saved secrets, as the kit or an admin's password has opened them. */
+  readonly secrets?: readonly OpenedSecret[] | undefined;
   /** The user's own password, if they gave it. */
   readonly password?: string | undefined;
   /** The password for accounts that have to be created again, if the user chose one. */

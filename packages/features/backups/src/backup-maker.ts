@@ -110,7 +110,12 @@ export class BackupMaker {
     const madeAt = new Date(now()).toISOString();
     const isKitConfirmed = this.#components.kit.status().checkedAt !== null;
     const recipients = [kit.recipient, ...this.#components.kit.extraRecipients(), trialRecipient];
-    const content = await source.collect({ kit, isKitConfirmed, schedule: schedule.current() });
+    const content = await source.collect({
+      kit,
+      isKitConfirmed,
+      trialRecipient,
+      schedule: schedule.current(),
+    });
     const summary = source.summarize(content);
     const about = { version: this.#version, madeAt, node: nodes.self, mesh: source.describe(), summary };
     const file = await sealBackup(about, content, { recipients, sign });

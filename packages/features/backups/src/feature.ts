@@ -57,6 +57,7 @@ export function backupsFeature(
       afterLoading(finisher.files, finisher),
       targets,
       removals,
+      modules.escrow,
       { name: "backup trials", start: () => maker.start(), stop: () => maker.stop() },
       maintenance,
       clusters.service,

@@ -1,6 +1,7 @@
 import type { BackupPart } from "@pi-controller/feature/backup";
 import { keepersOf, type Trust } from "@pi-controller/trust";
 import type { BackupSummary } from "./contract/index.ts";
+import type { Escrow } from "./escrow/escrow.ts";
 import type { About } from "./format/backup-file.ts";
 import { contentOf, type MeshContent, type SavedParts } from "./format/mesh-content.ts";
 
@@ -8,6 +9,7 @@ export interface MeshSourceComponents {
   readonly trust: Pick<Trust, "view">;
   readonly timeZone: () => string | undefined;
   readonly parts: () => readonly BackupPart[];
+  readonly escrow: Pick<Escrow, "collect">;
 }
 
 /** Reads the current state of the mesh for a backup. */
@@ -36,7 +38,8 @@ export class MeshSource {
       const data = await part.save();
       if (data !== undefined) saved[part.name] = data;
     }
-    return contentOf(saved, backups);
+    const escrow = await this.#components.escrow.collect(saved);
+    return { ...contentOf(saved, backups), ...(escrow.length > 0 && { escrow }) };
   }
 
   summarize({ clusters, nodes, quotas, reservations }: MeshContent): BackupSummary {

@@ -10,6 +10,7 @@ import { type ClusterBackups, createClusterBackups } from "./clusters/create-clu
 import { DeletedBackups } from "./deleted-backups.ts";
 import { Directory } from "./directory.ts";
 import { EmergencyKit } from "./emergency-kit.ts";
+import { Escrow } from "./escrow/escrow.ts";
 import type { NodeSigner } from "./format/backup-file.ts";
 import type { KitChangeComponents } from "./kit/changes.ts";
 import type { RecoveryComponents } from "./kit/recovery.ts";
@@ -60,6 +61,7 @@ export interface BackupModules {
   readonly deleted: DeletedBackups;
   readonly directory: Directory;
   readonly finisher: RestoreFinisher;
+  readonly escrow: Escrow;
   readonly kit: EmergencyKit;
   readonly source: MeshSource;
   readonly lostNodes: LostNodes;
@@ -78,6 +80,8 @@ export function createModules(
 ): BackupModules {
   const { boardOf, documents, nodes, paths } = context;
   const { signer, trust } = ports;
+  const kit = new EmergencyKit({ mesh: documents.mesh, own: documents.own, trust, now: context.now });
+  const escrow = new Escrow({ ...context, ...ports, kit });
   const shared = {
     ...context,
     ...ports,
@@ -86,7 +90,7 @@ export function createModules(
     own: documents.own,
     documentOf: (node: NodeId) => documents.node(node),
     nodes: { ...nodes, memoryBytesOf: (node: NodeId) => boardOf(node)?.memoryBytes },
-    source: new MeshSource({ ...ports, timeZone: context.timeZone }),
+    source: new MeshSource({ ...ports, escrow, timeZone: context.timeZone }),
     sign: (bytes: Uint8Array) => signer.sign(bytes),
   };
   const verify: NodeSigner["verify"] = (node, bytes, signature) => signer.verify(node, bytes, signature);
@@ -98,7 +102,6 @@ export function createModules(
 
   const deleted = new DeletedBackups({ ...shared, trust: context.trust, verify });
   const directory = new Directory({ ...shared, deleted });
-  const kit = new EmergencyKit(shared);
   const schedule = new Schedule({ ...shared, trust: context.trust });
   const lostNodes = new LostNodes(shared);
   const finisher = new RestoreFinisher({
@@ -131,7 +134,7 @@ export function createModules(
     },
     { ...options, clusterDataPath: paths.clusterData },
   );
-  const modules = { deleted, directory, kit, maker, schedule, targets };
+  const modules = { deleted, directory, escrow, kit, maker, schedule, targets };
   const maintenance: BackupMaintenance = new BackupMaintenance({
     ...shared,
     ...modules,

@@ -49,7 +49,9 @@ export async function restorePart(
   const backup = await openBackup(await readFile(path, "utf8"), key, "kitKey");
   requireSigned(backup, signer);
   const { madeAt, mesh, node } = backup.about;
+  const { openWithKit } = await import("./escrow/opening.ts");
   const request = {
+    secrets: await openWithKit(backup.content, key),
     ...passwords,
     kitKey,
     calls: auditedCalls,

@@ -2,6 +2,7 @@ import { savedNodeSchema } from "@pi-controller/feature/backup";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { backupScheduleSchema, kitViewSchema } from "../contract/backup.ts";
+import { sealedSecretSchema } from "../escrow/records.ts";
 
 /** The fields by which a lost node's reservations are listed. The pins feature defines and validates the others. */
 export const savedReservationSchema = z.looseObject({
@@ -28,11 +29,15 @@ export const meshContentSchema = z.object({
   reservations: z.array(savedReservationSchema),
   clusters: z.array(z.record(z.string(), z.unknown())),
   parts: savedPartsSchema.exactOptional(),
+  /** The secrets that the parts refer to. Releases up to 0.3.0 ignore them. */
+  escrow: z.array(sealedSecretSchema).exactOptional(),
   backups: z.object({
     kit: kitViewSchema,
     schedule: backupScheduleSchema,
     /** Whether the kit can reset a password. The kits of version 0.2.0 say on paper that they cannot. */
     isKitConfirmed: z.boolean().exactOptional(),
+    /** The public key of the trial restore, which opens the backup but not `escrow`. */
+    trialRecipient: z.string().exactOptional(),
   }),
 });
 export type MeshContent = z.infer<typeof meshContentSchema>;

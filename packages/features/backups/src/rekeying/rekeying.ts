@@ -21,7 +21,7 @@ export type RekeyingComponents = Pick<
   "apiUrlsOf" | "clock" | "documents" | "newId" | "nodes" | "now" | "state" | "timeZone"
 > &
   Pick<BackupsPorts, "auditedCalls" | "parts" | "succession" | "trust"> &
-  Pick<BackupModules, "lostNodes" | "schedule" | "targets">;
+  Pick<BackupModules, "escrow" | "lostNodes" | "schedule" | "targets">;
 
 const PLAN_LIFETIME_MS = 3_600_000;
 const MAX_PLANS = 4;

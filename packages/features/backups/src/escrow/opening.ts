@@ -1,0 +1,49 @@
+// Produces `PartRestoreRequest.secrets`. A copy that does not open is skipped: its part reports the secret as missing.
+import type { OpenedSecret } from "@pi-controller/feature/escrow";
+import { nextTurn } from "@pi-controller/runtime/turns";
+import { MeshError } from "@pi-controller/schema";
+import type { AuthorityKey } from "@pi-controller/trust";
+import { openAsAuthority } from "@pi-controller/trust/authority-box";
+import { unseal } from "@pi-controller/trust/crypto";
+import { type AgeKey, decrypt } from "../format/age.ts";
+import type { MeshContent } from "../format/mesh-content.ts";
+import { keyOf, type SealedSecret } from "./records.ts";
+
+/** Opens a backup's secrets with the key that has opened the backup. A trial's key only lists those that the kit would open. */
+export async function openWithKit(
+  { backups, escrow = [] }: Pick<MeshContent, "backups" | "escrow">,
+  key: AgeKey,
+): Promise<OpenedSecret[]> {
+  const sealedTo = (recipient: string) => escrow.filter(({ kits }) => kits.includes(recipient));
+  if (key.recipient === backups.trialRecipient)
+    return sealedTo(backups.kit.recipient).map(({ digest, piece }) => ({ digest, piece, content: null }));
+  return openAll(sealedTo(key.recipient), ({ keyForKits }) => decrypt(keyForKits ?? "", key));
+}
+
+/** Opens copies without the kit, in the mesh in which they were sealed. */
+export function openWithAuthority(
+  copies: readonly SealedSecret[],
+  { seed }: Pick<AuthorityKey, "seed">,
+): Promise<OpenedSecret[]> {
+  return openAll(copies, (copy) => openAsAuthority(seed, copy.keyForAuthority, keyOf(copy)));
+}
+
+async function openAll(
+  copies: readonly SealedSecret[],
+  unwrapKey: (copy: SealedSecret) => Promise<Uint8Array>,
+): Promise<OpenedSecret[]> {
+  // Most secrets have several holders.
+  const distinct = new Map<string, OpenedSecret>();
+  for (const copy of copies) {
+    try {
+      const key = await unwrapKey(copy);
+      if (key.byteLength !== 32) continue;
+      const content = Buffer.from(unseal(key, copy.content, keyOf(copy))).toString("base64");
+      distinct.set(`${keyOf(copy)} ${content}`, { digest: copy.digest, piece: copy.piece, content });
+    } catch (error) {
+      if (!(error instanceof MeshError)) throw error;
+    }
+    await nextTurn();
+  }
+  return [...distinct.values()];
+}

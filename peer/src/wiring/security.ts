@@ -16,7 +16,7 @@ import type { ReplacementFeature } from "@pi-controller/nodes";
 import type { PinsFeature } from "@pi-controller/pins";
 import { provisioningFeature } from "@pi-controller/provisioning";
 import { backgroundService } from "@pi-controller/runtime";
-import { signaturesFeature } from "@pi-controller/signatures";
+import { type SignaturesFeature, signaturesFeature } from "@pi-controller/signatures";
 import { trustIntroduction } from "@pi-controller/trust";
 import type { ContextFactory, Member } from "../member/feature-context.ts";
 import { signatureWatch } from "../member/signature-watch.ts";
@@ -52,25 +52,27 @@ export function createSecurityFeatures(
   const { gateway } = member;
   const calls = gateway.callsFor("replacement");
   const replacement = createReplacement(context(manifests.roster), { calls, clusters, features, gateway });
+  const signatures = createSignatures(member, context, features);
   return {
     replacement,
-    security: createSecurity(member, apps, replacement),
+    security: createSecurity(member, { apps, signatures }, replacement),
     identity: createIdentity(member, context, pins),
     provisioning: createProvisioning(member, context),
-    signatures: createSignatures(member, context, features),
+    signatures,
   };
 }
 
 function createSecurity(
   member: Member,
-  { recertify }: AppsFeature,
+  { apps, signatures }: { readonly apps: AppsFeature; readonly signatures: SignaturesFeature },
   replacement: ReplacementFeature,
 ): Feature {
   const procedures = securityProcedures({
     security: member.security.useCases,
     procedures: member.procedures,
     inventory: () => member.api().inventory(),
-    recertify,
+    recertify: apps.recertify,
+    takeOver: signatures.takeOver,
   });
   return {
     procedures: savingRevokedNodes(procedures, replacement),
@@ -134,7 +136,7 @@ function createSignatures(
   { events, nodeKey, trust }: Member,
   context: ContextFactory,
   features: () => readonly Feature[],
-): Feature {
+): SignaturesFeature {
   const own = context(manifests.signatures);
   const sources = () => features().flatMap(({ signedRecords = [] }) => signedRecords);
   const watch = signatureWatch({
@@ -144,5 +146,7 @@ function createSignatures(
     trust,
     onLapsed: (data) => events.emit("security.signatures.lapsed", { node: nodeKey.node, data }),
   });
-  return { ...signaturesFeature(own, { sources }), services: [watch] };
+  const ownedBy = async (userId: string) =>
+    (await Promise.all(features().map(async (feature) => feature.ownedBy?.(userId) ?? []))).flat();
+  return { ...signaturesFeature(own, { ownedBy, sources }), services: [watch] };
 }

@@ -1,6 +1,6 @@
 import type { CallOrigin } from "@pi-controller/procedures";
 import type { Access, PrincipalView, Rule } from "@pi-controller/schema";
-import type { RequestOrigin, UserId } from "@pi-controller/trust";
+import type { ActingUser, RequestOrigin, UserId } from "@pi-controller/trust";
 
 /** An authenticated user, with the rights of the credential that they presented. */
 export interface Principal {
@@ -45,7 +45,10 @@ export interface LoginOrigin extends RequestOrigin {
 }
 
 /** The user on whose behalf a request runs, and where it came from. */
-export interface Acting extends RequestOrigin, Pick<CallOrigin, "beginChange"> {
+export interface Acting
+  extends RequestOrigin,
+    Pick<CallOrigin, "beginChange">,
+    Pick<ActingUser, "beforeRemoval"> {
   readonly principal: Principal;
 }
 

@@ -37,6 +37,8 @@ export interface SecurityProceduresComponents {
   readonly inventory: () => Inventory;
   /** Has features renew the CAs that they keep. Never rejects. @returns a message for each failure */
   readonly recertify?: (password: string, call: CallContext) => Promise<readonly string[]>;
+  /** Makes the caller the author of whatever depends on a user, token or node. @throws MeshError if the removal must not follow */
+  readonly takeOver?: (removal: contract.Removal, call: CallContext) => Promise<void>;
 }
 
 /** Implements the procedures for users, logins, certificates, enrolment and the audit log. */
@@ -52,6 +54,7 @@ export function securityProcedures(components: SecurityProceduresComponents): re
       (await components.security.failover()).issue(publicKey, by, credentials),
     ),
     ...meshLoginProcedures(components),
+    ...removalProcedures(components),
     local(contract.listApiTokens, ({ all }, by) => ({ items: [...apiTokens.list(by, all === "true")] })),
     local(contract.createApiToken, (request, by) => apiTokens.create(request, by)),
     local(contract.revokeApiToken, ({ id, ...confirmation }, by) => apiTokens.revoke(id, confirmation, by)),
@@ -98,7 +101,6 @@ export function securityProcedures(components: SecurityProceduresComponents): re
     local(contract.revokeJoinToken, ({ id, ...confirmation }, by) =>
       enrolment.revokeJoinToken(id, confirmation, by),
     ),
-    local(contract.revokeNode, ({ id, ...request }, by) => enrolment.revoke(id, request, by)),
     local(contract.leaveMesh, (confirmation, by) => enrolment.leave(confirmation, by)),
     implement(contract.listCertificates, () => certificates.list()),
     local(contract.renewCertificate, () => certificates.renew()),
@@ -128,6 +130,19 @@ export function securityProcedures(components: SecurityProceduresComponents): re
       (page, { node }) => page.node === node,
     ),
     implement(contract.getInventory, () => components.inventory()),
+  ];
+}
+
+function removalProcedures(components: SecurityProceduresComponents): Implementation[] {
+  const { enrolment } = components.security;
+  const takingOver = (removal: contract.Removal, by: Acting, call: CallContext): Acting => ({
+    ...by,
+    beforeRemoval: async () => components.takeOver?.(removal, call),
+  });
+  return [
+    local(contract.revokeNode, ({ id, ...request }, by, _, call) =>
+      enrolment.revoke(id, request, request.retired ? takingOver({ kind: "node", id }, by, call) : by),
+    ),
   ];
 }
 

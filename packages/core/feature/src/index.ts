@@ -38,7 +38,7 @@ import type { ConflictSource } from "./conflicts.ts";
 import type { MetricsCollector } from "./metrics.ts";
 import type { OldCardPart } from "./old-card.ts";
 import type { ProblemSource } from "./problems.ts";
-import type { SignedRecordSource, UserSignatures } from "./signatures.ts";
+import type { OwnedObject, SignedRecordSource, UserSignatures } from "./signatures.ts";
 import type { State, Vault } from "./state/index.ts";
 
 export type * from "./signatures.ts";
@@ -71,6 +71,8 @@ export interface Feature {
   readonly oldCardPart?: OldCardPart;
   /** The records that users sign for it. */
   readonly signedRecords?: readonly SignedRecordSource[];
+  /** What would stop with a user, besides their signed records. */
+  readonly ownedBy?: (userId: string) => Promise<readonly OwnedObject[]>;
   /** The problems of the things that it runs. */
   readonly problems?: ProblemSource;
   /** The edits of its resources that have lost to concurrent ones. */

@@ -1,6 +1,6 @@
 // Any member can write to the mesh document, so what users decide there counts only with their signature. Types only.
 import type { CallContext } from "@pi-controller/procedures";
-import type { Access, SignatureProblem } from "@pi-controller/schema";
+import type { Access, NodeId, SignatureProblem } from "@pi-controller/schema";
 
 /** The rights that a record's signer needs: all of a list, or one of `anyOf`. */
 export type RequiredRights = readonly Access[] | { readonly anyOf: readonly Access[] };
@@ -43,6 +43,8 @@ export interface SignedRecord extends Signed {
    * of password like any other, but nobody is asked to renew it.
    */
   readonly isObsolete?: boolean;
+  /** Set if only these nodes store the record, so that it ends with the last of them. */
+  readonly holders?: readonly NodeId[];
   /**
    * Signs the same content again as the caller. Does nothing if the record has changed meanwhile.
    *
@@ -64,4 +66,11 @@ export interface SignedRecordSource {
   /** Identifies it in the API and in `pictl security signatures`, such as `power-protection`, so it must never change. */
   readonly kind: string;
   list(): Promise<readonly SignedRecord[]>;
+}
+
+/** An object that has no signature, but works only while the user who made it is active. */
+export interface OwnedObject extends Pick<SignedRecord, "description" | "rights"> {
+  readonly kind: string;
+  /** Makes the caller its owner, and changes nothing else. @throws MeshError PERMISSION_DENIED, UNAVAILABLE */
+  takeOver(call: CallContext): Promise<void>;
 }

@@ -83,6 +83,10 @@ export const revocationRequestSchema = z.strictObject({
     .max(200, "must have at most 200 characters")
     .optional()
     .describe("Why you are doing this, for others to read"),
+  retired: z
+    .boolean()
+    .optional()
+    .describe("The card was not stolen: keep its API tokens, and take over what was set up through it"),
   password: passwordSchema,
 });
 export type RevocationRequest = z.infer<typeof revocationRequestSchema>;

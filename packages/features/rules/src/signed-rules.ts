@@ -151,6 +151,7 @@ export class SignedRules {
     const { holders, node, spec } = entry;
     return {
       ...signed,
+      holders,
       isObsolete: holders.every(
         (holder) => !nodes.isAlive(holder) && isStopping?.(holder, spec.name) === true,
       ),

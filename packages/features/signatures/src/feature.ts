@@ -1,21 +1,28 @@
-import type { Feature, FeatureContext, SignedRecordSource } from "@pi-controller/feature";
+import type { Feature, FeatureContext, OwnedObject, SignedRecordSource } from "@pi-controller/feature";
 import type { ProblemSource } from "@pi-controller/feature/problems";
 import { implement } from "@pi-controller/procedures";
 import { listSignatures, removeSignedRecord, renewSignatures } from "./contract/index.ts";
+import type { Removals } from "./removals.ts";
 
 export interface SignaturesPorts {
   /** The signed records of all features. Called only after the member is assembled. */
   readonly sources: () => readonly SignedRecordSource[];
+  /** `Feature.ownedBy` of all features. */
+  readonly ownedBy: (userId: string) => Promise<readonly OwnedObject[]>;
 }
+
+export type SignaturesFeature = Feature & Pick<Removals, "takeOver">;
 
 /** Lists, renews and removes the records that users have signed, whichever feature they belong to. */
 export function signaturesFeature(
-  context: Pick<FeatureContext, "clock" | "nodes" | "signatures" | "trust">,
-  { sources }: SignaturesPorts,
-): Feature {
+  context: Pick<FeatureContext, "clock" | "logger" | "nodes" | "now" | "signatures" | "trust">,
+  { ownedBy, sources }: SignaturesPorts,
+): SignaturesFeature {
+  const removals = async () => new (await import("./removals.ts")).Removals({ ...context, ownedBy, sources });
   const list = async () => new (await import("./signature-list.ts")).SignatureList({ ...context, sources });
   let checkLapses: ProblemSource["onRequest"];
   return {
+    takeOver: async (removal, call) => (await removals()).takeOver(removal, call),
     procedures: [
       implement(listSignatures, async (filter, call) => ({
         items: await (await list()).views(filter, call),

@@ -1,1 +1,1 @@
-export { signaturesFeature } from "./feature.ts";
+export { type SignaturesFeature, signaturesFeature } from "./feature.ts";

@@ -5,4 +5,5 @@ export * from "./invitations.ts";
 export * from "./logins.ts";
 export * from "./mesh-logins.ts";
 export * from "./oidc-providers.ts";
+export * from "./removal.ts";
 export * from "./users.ts";

@@ -18,6 +18,8 @@ export interface RequestOrigin {
 export interface ActingUser {
   readonly principal: { readonly userId: UserId | null; readonly userName: string };
   readonly correlationId: string;
+  /** Runs once the removal of a user, token or node has passed its checks. If it rejects, nothing is removed. */
+  readonly beforeRemoval?: () => Promise<void>;
 }
 
 /** The use cases of an unclaimed node. */

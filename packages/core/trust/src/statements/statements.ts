@@ -106,6 +106,9 @@ export const memberSchema = statement("member", {
   ]),
 });
 
+/** Keeps a revocation within the size limit of a statement. */
+export const MAX_KEPT_TOKENS = 2_000;
+
 export const revocationSchema = statement("revocation", {
   node: nodeIdSchema,
   /** A revocation voids the node's entries up to this version; a departure voids only this version. */
@@ -113,6 +116,11 @@ export const revocationSchema = statement("revocation", {
   reason: z.string().max(200),
   /** The admin who revoked it; the node itself when it left. */
   by: z.union([userIdSchema, nodeIdSchema]),
+  /**
+   * Set if the card was not stolen, with the API tokens from that node that stay valid. Listing them keeps those that an earlier
+   * theft has ended from coming back. Releases up to 0.3.0 ignore the field, and so assume a theft.
+   */
+  retired: z.object({ keptTokens: z.array(tokenIdSchema).max(MAX_KEPT_TOKENS) }).optional(),
 });
 
 export const meshSecretSchema = statement("mesh-secret", {

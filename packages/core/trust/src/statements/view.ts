@@ -23,7 +23,7 @@ export interface RejectedStatement {
 
 /**
  * An immutable snapshot of the verified statements. Unless a field says otherwise, it leaves out revoked members,
- * expired or revoked tokens, deleted users, and tokens of revoked nodes.
+ * expired or revoked tokens, deleted users, and tokens of stolen nodes.
  */
 export interface TrustView {
   readonly meshId: string;
@@ -116,7 +116,8 @@ export function viewOf(
     if (isRevoked(member, resolution)) {
       const revocation = resolution.revocations.get(node)?.statement;
       if (revocation !== undefined) revocations.set(node, revocation);
-      if (admittedBy.token !== undefined) suspectJoinTokens.add(admittedBy.token);
+      if (admittedBy.token !== undefined && revocation?.retired === undefined)
+        suspectJoinTokens.add(admittedBy.token);
     } else if (departure?.memberVersion === version) revocations.set(node, departure);
     else {
       members.set(node, member);
@@ -135,7 +136,7 @@ export function viewOf(
   const [authorityBoxes] = all("authority").map((authority) => withoutStaleBoxes(authority, users));
   const renamedGrants = grantsInEffect(all("renamed-grant"), ended, find);
   const apiTokens = all("api-token")
-    .filter((token) => users.has(token.user) && !isOfRevokedNode(token, resolution))
+    .filter((token) => users.has(token.user) && !isOfStolenNode(token, resolution))
     .map((token) => ({ ...token, scope: scopeOf(token, ended, renamedGrants.get(token.id)) }))
     .map((token) => dated(token, find));
   const joinTokens = all("join-token").map((token) => dated(token, find));
@@ -261,9 +262,10 @@ function scopeOf(
 }
 
 /** A thief may have kept the tokens shown on the node. Tokens created after it enrolled again are valid. */
-function isOfRevokedNode(token: StatementOf<"api-token">, resolution: Resolution): boolean {
+function isOfStolenNode(token: StatementOf<"api-token">, resolution: Resolution): boolean {
   const revocation = resolution.revocations.get(token.node);
-  return revocation !== undefined && Date.parse(token.createdAt) <= revocation.issuedAtMs;
+  if (revocation === undefined || revocation.statement.retired?.keptTokens.includes(token.id)) return false;
+  return Date.parse(token.createdAt) <= revocation.issuedAtMs;
 }
 
 const ADMIN = "admin";

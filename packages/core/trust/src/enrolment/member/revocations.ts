@@ -14,24 +14,33 @@ import type { Enrolment, EnrolmentComponents } from "./types.ts";
 
 /**
  * Revokes nodes and rotates the mesh secret. The revocation and a new epoch's secret for all other members are
- * published atomically, with no manual step. Revoking a revoked node does nothing.
+ * published atomically, with no manual step. Revoking a revoked node does nothing, except that a retired one can be
+ * declared stolen.
  */
 export function revoker(components: EnrolmentComponents): Enrolment["revoke"] {
   const { events, keyring, nameOf, nodeKey, tellBeforeCut, trust } = components;
   const turns = new SerialQueue();
 
-  return async (node, { password, reason = "" }, acting) => {
+  return async (node, { password, reason = "", retired = false }, acting) => {
     const { members, revocations } = trust.view;
     if (!members.has(node) && !revocations.has(node)) {
       throw new MeshError("NOT_FOUND", `${node} is not a member of this mesh`);
     }
     // Serialized, because each revocation starts the next epoch of the mesh secret.
     const revoke = async (authority: AuthorityKey) => {
-      const view = viewToRevoke(node);
+      await acting.beforeRemoval?.();
+      const view = viewToRevoke(node, retired);
       if (view === undefined) return;
       // Read first, because only members have names.
       const data = { name: nameOf(node), by: acting.principal.userName, reason };
-      const statements = await revocationStatements(trust, view, node, reason, authority);
+      const statements = await revocationStatements(
+        trust,
+        view,
+        node,
+        reason,
+        authority,
+        retired ? "retired" : "stolen",
+      );
       // Notify the node first: publishing cuts it off everywhere, and an honest node should learn why.
       await tell(node, statements);
       await trust.publish(statements);
@@ -61,11 +70,13 @@ export function revoker(components: EnrolmentComponents): Enrolment["revoke"] {
    * Returns a view in which the node is a member, or undefined if it is already revoked. A node that left by itself
    * still counts as a member, because a thief could have signed the departure and knows the mesh secret.
    */
-  function viewToRevoke(node: NodeId): TrustView | undefined {
+  function viewToRevoke(node: NodeId, isRetiring: boolean): TrustView | undefined {
     const { view } = trust;
     if (view.members.has(node)) return view;
     const [entry] = trust.envelopes([`member/${node}`]);
-    if (entry === undefined || view.revocations.get(node)?.by !== node) return undefined;
+    const earlier = view.revocations.get(node);
+    const isNowStolen = earlier?.retired !== undefined && !isRetiring;
+    if (entry === undefined || (earlier?.by !== node && !isNowStolen)) return undefined;
     const member = memberSchema.parse(JSON.parse(entry.statement));
     return { ...view, members: new Map(view.members).set(node, member) };
   }

@@ -1,5 +1,5 @@
 import type { Rule } from "@pi-controller/schema";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { publicKeyOfSeed } from "../../crypto/ed25519.ts";
 import { toBase64Url } from "../../crypto/encoding.ts";
 import { joinTokenSigningKey } from "../../crypto/signing-keys.ts";
@@ -92,6 +92,56 @@ describe("revocationStatements", () => {
     expect(trust.view.revocations.get(second.node)?.by).toBe(authority.user.user.id);
     expect([...trust.view.members.keys()].sort()).toEqual([first.node, third.node].sort());
     expect(trust.view.meshSecrets.get(third.node)?.epoch).toBe(2);
+  });
+});
+
+describe("a retirement", () => {
+  const ID = "t0ken00000000002";
+  const statementsFor = (meaning: "retired" | "stolen") =>
+    revocationStatements(mesh.trust, mesh.trust.view, second.node, "", mesh.authority, meaning);
+
+  beforeEach(async () => {
+    mesh = await chain();
+    const { user } = mesh.authority;
+    const token = {
+      kind: "api-token",
+      id: ID,
+      user: user.user.id,
+      name: "script",
+      publicKey: "A".repeat(43),
+      scope: null,
+      createdAt: new Date(TEST_START_MS).toISOString(),
+      expiresAt: new Date(TEST_START_MS + 86_400_000).toISOString(),
+      node: second.node,
+      revoked: false,
+    } as const;
+    await mesh.trust.publish([mesh.trust.sign(token, [user])]);
+  });
+
+  it("ends the membership, but not the API tokens that were made on the node", async () => {
+    await mesh.trust.publish(await statementsFor("retired"));
+    expect(mesh.trust.view.members.has(second.node)).toBe(false);
+    expect(mesh.trust.view.apiTokens.has(ID)).toBe(true);
+  });
+
+  it.each([
+    ["retired", "stolen"],
+    ["stolen", "retired"],
+  ] as const)("loses to a concurrent theft, in the order %s, %s", async (one, other) => {
+    for (const statements of [await statementsFor(one), await statementsFor(other)])
+      await mesh.trust.merge(statements);
+    expect(mesh.trust.view.apiTokens.has(ID)).toBe(false);
+  });
+
+  it("does not revive the tokens that an earlier theft of the node has ended", async () => {
+    const { authority, trust } = mesh;
+    await trust.publish(await statementsFor("stolen"));
+    const admittedBy = { kind: "authority", user: authority.user.user.id } as const;
+    const boxKey = toBase64Url(second.key.box.publicKey);
+    await trust.publish([trust.sign({ kind: "member", node: second.node, boxKey, admittedBy }, [authority])]);
+    await trust.publish(await statementsFor("retired"));
+    expect(trust.view.members.has(second.node)).toBe(false);
+    expect(trust.view.apiTokens.has(ID)).toBe(false);
   });
 });
 

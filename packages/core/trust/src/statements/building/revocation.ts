@@ -1,9 +1,12 @@
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { NodeKey } from "../../crypto/index.ts";
 import type { AuthorityKey } from "../../keys.ts";
-import type { Envelope, StatementSigner } from "../statements.ts";
+import { type Envelope, MAX_KEPT_TOKENS, type StatementSigner } from "../statements.ts";
 import type { TrustView } from "../view.ts";
 import { meshSecretStatements, nextMeshSecret } from "./mesh-secrets.ts";
+
+/** A theft outranks a retirement of the same membership, even a concurrent one, in the order that all releases apply. */
+const VERSIONS = { retired: 1, stolen: 2 } as const;
 
 /**
  * Builds the statements that revoke a member, which must be published together: the revocation, re-signed entries for
@@ -18,13 +21,18 @@ export async function revocationStatements(
   node: NodeId,
   reason: string,
   authority: AuthorityKey,
+  meaning: keyof typeof VERSIONS = "stolen",
 ): Promise<Envelope[]> {
   const departure = view.revocations.get(node);
   const left = departure?.by === node ? departure.memberVersion : undefined;
   const memberVersion = view.members.get(node)?.version ?? left;
   if (memberVersion === undefined) throw new MeshError("NOT_FOUND", `${node} is not a member of this mesh`);
   const by = authority.user.user.id;
-  const revocation = signer.sign({ kind: "revocation", node, memberVersion, reason, by }, [authority]);
+  const retirement = meaning === "retired" ? { retired: { keptTokens: tokensMadeOn(node, view) } } : {};
+  const revocation = signer.sign(
+    { kind: "revocation", version: VERSIONS[meaning], node, memberVersion, reason, by, ...retirement },
+    [authority],
+  );
   const others = [...view.members.values()].filter((member) => member.node !== node);
   return [
     revocation,
@@ -32,6 +40,15 @@ export async function revocationStatements(
     ...adoptEndedGrants(signer, view, authority),
     ...(await meshSecretStatements(signer, others, nextMeshSecret(view), authority)),
   ];
+}
+
+/** Includes expired tokens, whose keys still verify what they have signed. */
+function tokensMadeOn(node: NodeId, { apiTokens }: TrustView): string[] {
+  return [...apiTokens.values()]
+    .filter((token) => token.node === node)
+    .sort((one, other) => Date.parse(other.expiresAt) - Date.parse(one.expiresAt))
+    .slice(0, MAX_KEPT_TOKENS)
+    .map(({ id }) => id);
 }
 
 /**

@@ -88,6 +88,7 @@ function portsOf(named: ReturnType<typeof createNamedFeatures>): MemberPorts {
     place: placeOf(named),
     recovery: named.backups.recovery,
     reservedHostNames: named.apps.reservedHostNames,
+    sealRoot: named.backups.sealRoot,
     sharedAddresses: named.address.sharedAddresses,
     timePolicy: named.clock.policy,
     verifyController: named.kubernetes.verify,

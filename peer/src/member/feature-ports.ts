@@ -31,6 +31,7 @@ export interface SecurityPorts extends Pick<CorePorts, "reservedHostNames"> {
   /** Identifies the jobs that call the API with a role. */
   readonly jobRuns: JobRuns;
   readonly findTablet: FindTablet;
+  readonly sealRoot: BackupsFeature["sealRoot"];
   /** Verifies a cluster's controller that calls from another node. @returns undefined for evidence of another kind */
   readonly verifyController: (evidence: string) => Promise<Requester> | undefined;
   /** Virtual IP addresses that any node may hold. They go into each node's certificate. */

@@ -229,7 +229,7 @@ function hostNamesOf(
 }
 
 function createCertifier(
-  { context, documents, roster, trust }: MemberSecurityComponents,
+  { context, documents, featurePorts, roster, trust }: MemberSecurityComponents,
   names: MemberNames,
 ) {
   const nodeName = (id: NodeId) => roster.nameOf(id);
@@ -243,6 +243,8 @@ function createCertifier(
     const waiting = waitingRequests(trust.view).map((request) => request.node);
     await untilInRoster({ clock: context.clock, documents }, waiting);
     await signCertificates(key, order);
+    // Every admin login and every change of the root passes through here.
+    await featurePorts().sealRoot(key);
   }
   return { certifier, certifyListed, signCertificates };
 }

@@ -4,6 +4,7 @@ import type { Network, PendingAnnouncer } from "@pi-controller/mesh";
 import type { loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
 import type { Board, NodeId, RestoreRequest } from "@pi-controller/schema";
 import {
+  type CertificateNames,
   createRoot,
   type Envelope,
   type FoundedMesh,
@@ -66,10 +67,11 @@ export function createUnclaimedEnrolment(
     nodeKey,
     hasher: new PasswordHasher(component("users")),
     createRoot: (meshName: string) => createRoot(meshName, plausibleNow()),
-    signFirst: (mesh: FoundedMesh) =>
+    signFirst: (mesh: FoundedMesh, inherited?: CertificateNames) =>
       firstCertificate(
         { ...component("certificates"), certificates, nodeKey, nodeName: config.name, now: plausibleNow },
         mesh,
+        inherited,
       ),
     store: async (meshId: string, envelopes: readonly Envelope[]) =>
       TrustStore.create(config.dataDir, meshId, envelopes),

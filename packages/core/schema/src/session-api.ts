@@ -75,6 +75,13 @@ export const restoreRequestSchema = z
         "The node that this one replaces. It takes over that node's name, labels and reservations, and drives its " +
           "outputs. Omit it to choose later",
       ),
+    stolen: z
+      .boolean()
+      .optional()
+      .describe(
+        "True if a card was stolen: the mesh gets a new root certificate, and all API tokens and client certificates end. " +
+          "False keeps them all. If omitted, a new password ends the admin's own",
+      ),
   })
   .refine(({ newPassword, password }) => (newPassword === undefined) !== (password === undefined), {
     path: ["password"],

@@ -3,10 +3,11 @@ export {
   certifyWaiting,
   createRoot,
   firstCertificate,
+  inheritedNames,
   rootIssuer,
   waitingRequests,
 } from "./certificates/certificate-authority.ts";
-export { namesOfNode } from "./certificates/certificate-names.ts";
+export { type CertificateNames, namesOfNode } from "./certificates/certificate-names.ts";
 export {
   addressConflicts,
   certificateNeed,
@@ -23,6 +24,7 @@ export {
   readRequest,
 } from "./certificates/read-certificate.ts";
 export { isOverlapping } from "./certificates/root-chains.ts";
+export { isConstrained } from "./certificates/root-constraints.ts";
 export { createTokenAuthority } from "./certificates/token-authority.ts";
 export * from "./crypto/index.ts";
 export { askUnverified } from "./enrolment/inquiry/ask-member.ts";

@@ -20,7 +20,7 @@ export interface BackupMakerComponents {
   readonly own: WritableDocument;
   readonly files: Pick<FileStore, "add">;
   readonly nodes: Pick<BackupNodes, "self">;
-  readonly kit: Pick<EmergencyKit, "current" | "extraRecipients" | "status">;
+  readonly kit: Pick<EmergencyKit, "current" | "extraRecipients" | "sealedRoot" | "status">;
   readonly schedule: Pick<Schedule, "current">;
   readonly source: MeshSource;
   readonly trial: RestoreTrial;
@@ -113,6 +113,7 @@ export class BackupMaker {
     const content = await source.collect({
       kit,
       isKitConfirmed,
+      root: this.#components.kit.sealedRoot(),
       trialRecipient,
       schedule: schedule.current(),
     });

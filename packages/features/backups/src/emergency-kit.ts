@@ -10,6 +10,8 @@ import {
   kitCollection,
   type PendingKit,
   pendingKitCollection,
+  type SealedRoot,
+  sealedRootCollection,
 } from "./kit/records.ts";
 import { MESH } from "./records.ts";
 
@@ -82,6 +84,25 @@ export class EmergencyKit {
     return [pending?.isExtraRecipient === true ? pending.kit : undefined, rival].flatMap(
       (kit) => kit?.recipient ?? [],
     );
+  }
+
+  /** The public keys of all kits that backups are encrypted for. */
+  recipients(): readonly string[] {
+    const { record } = this.state();
+    return record === undefined ? [] : [record.recipient, ...this.extraRecipients()];
+  }
+
+  /** The sealed key of the current root certificate. Undefined until an admin's password has supplied it. */
+  sealedRoot(): SealedRoot | undefined {
+    const { rootCertificate } = this.#components.trust.view;
+    return this.#read(sealedRootCollection).find(
+      (each) => each.certificate === rootCertificate && this.#isSigned("sealed root", each),
+    );
+  }
+
+  /** Whether a kit in use could not bring back the current root certificate. */
+  lacksRoot(): boolean {
+    return this.recipients().some((recipient) => !this.sealedRoot()?.recipients.includes(recipient));
   }
 
   /** Copies the kit into this node's document. Otherwise any member could void it by deleting it from the mesh document. */

@@ -1,6 +1,7 @@
 import { basename, join } from "node:path";
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import { afterLoading } from "@pi-controller/feature/state";
+import type { AuthorityKey } from "@pi-controller/trust";
 import { type BackupStorage, backupStorage } from "./backup-storage.ts";
 import { backupWatch } from "./backup-watch.ts";
 import type { ClusterRestores } from "./clusters/cluster-restores.ts";
@@ -16,6 +17,8 @@ export interface BackupsFeature extends Feature {
   readonly clusters: ClusterRestores;
   readonly storage: BackupStorage;
   readonly recovery: Pick<Recovery, "recover">;
+  /** Seals the key of the root certificate to the kits that lack it. It logs a failure, and the next call tries again. */
+  readonly sealRoot: (authority: AuthorityKey) => Promise<void>;
   /** Whether a file in the file store is a backup that has to be kept. */
   isBackup(sha256: string): boolean;
 }
@@ -66,6 +69,16 @@ export function backupsFeature(
     clusters: clusters.restores,
     storage: backupStorage(modules),
     recovery: lazyRecovery(context, { kit: modules.kit, recoverAdmin: ports.recoverAdmin }, options),
+    async sealRoot(authority) {
+      if (!modules.kit.lacksRoot()) return;
+      const { resealRoot } = await import("./kit/sealed-root.ts");
+      await resealRoot(
+        { kit: modules.kit, mesh: context.documents.mesh, trust: ports.trust },
+        authority,
+      ).catch((error: unknown) =>
+        context.logger.warn({ error }, "Could not seal the root certificate's key for backups"),
+      );
+    },
     isBackup: (sha256) =>
       directory.all().some((record) => record.sha256 === sha256) ||
       clusters.clusterDirectory.all().some(({ file }) => file?.sha256 === sha256),

@@ -18,6 +18,8 @@ import {
   kitRecordSchema,
   pendingKitCollection,
   pendingKitSchema,
+  sealedRootCollection,
+  sealedRootSchema,
 } from "./kit/records.ts";
 import { type LostNodes, lostReservationKey } from "./lost-nodes.ts";
 import type { MeshSource } from "./mesh-source.ts";
@@ -50,6 +52,7 @@ const pendingRestoreSchema = z.object({
   kit: kitRecordSchema,
   confirmedKit: confirmedKitSchema.optional(),
   pendingKit: pendingKitSchema.optional(),
+  sealedRoot: sealedRootSchema.optional(),
   /** Pin quotas and policy, signed by the admin who restored the mesh. */
   settings: z.array(z.unknown()),
   /** Nodes of 0.1.0 did not keep it. */
@@ -201,6 +204,7 @@ export class RestoreFinisher implements Service {
       if (pending.confirmedKit !== undefined)
         transaction.put(confirmedKitCollection, MESH, pending.confirmedKit);
       if (pending.pendingKit !== undefined) transaction.put(pendingKitCollection, MESH, pending.pendingKit);
+      if (pending.sealedRoot !== undefined) transaction.put(sealedRootCollection, MESH, pending.sealedRoot);
     });
     await schedule.restore(pending.schedule);
     if (pending.replaces !== null) await lostNodes.replaceWithSelf(pending.replaces, "restore");

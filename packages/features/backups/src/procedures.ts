@@ -15,7 +15,7 @@ const FETCH_TIMEOUT_MS = 30_000;
 
 export interface BackupProceduresComponents
   extends BackupModules,
-    Pick<BackupsPorts, "auditedCalls" | "parts" | "signer" | "withAuthority">,
+    Pick<BackupsPorts, "auditedCalls" | "parts" | "signer" | "trust" | "withAuthority">,
     Pick<
       FeatureContext<typeof manifest>,
       "calls" | "clock" | "documents" | "events" | "membership" | "nodes" | "now"

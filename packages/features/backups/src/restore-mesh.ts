@@ -2,9 +2,11 @@ import { firstIntents } from "@pi-controller/access";
 import { fieldError, MeshError, type RestoreRequest } from "@pi-controller/schema";
 import {
   type AuthorityKey,
+  type CertificateNames,
   type createRoot,
   type Envelope,
   type FoundedMesh,
+  inheritedNames,
   type NodeKey,
   type PasswordHasher,
   refoundMesh,
@@ -15,6 +17,7 @@ import { type NodeSigner, type OpenedBackup, openBackup, requireSigned } from ".
 import type { MeshContent } from "./format/mesh-content.ts";
 import { confirmedKit, endingHashOf } from "./kit/changes.ts";
 import { signed } from "./kit/records.ts";
+import { openRoot, sealRoot } from "./kit/sealed-root.ts";
 import { type PendingRestore, pendingRestoreFormat } from "./pending-restore.ts";
 import { MAX_FORMER_NODES } from "./records.ts";
 import { rootLabel } from "./root-label.ts";
@@ -26,7 +29,7 @@ export interface RestoreMeshComponents {
   readonly hasher: PasswordHasher;
   readonly createRoot: (meshName: string) => ReturnType<typeof createRoot>;
   /** Signs the further statements that every new mesh starts with. See `SetupComponents`. */
-  readonly signFirst: (mesh: FoundedMesh) => Promise<readonly Envelope[]>;
+  readonly signFirst: (mesh: FoundedMesh, inherited?: CertificateNames) => Promise<readonly Envelope[]>;
   /** Creates the trust store, which makes this node a member. */
   readonly store: (meshId: string, envelopes: readonly Envelope[]) => Promise<void>;
   /** Validates the pin data, and has the restoring admin sign its settings. @returns undefined if the data is invalid */
@@ -57,7 +60,13 @@ export async function restoreMesh(
   const { about, content } = opened;
   const replaces = replacedNode(opened, request.replaces);
   const { displayName, name, timeZone } = about.mesh;
-  const root = await createRoot(rootLabel(name, now()));
+  // Browsers cannot learn that a stolen card's CA has ended, so a theft needs a new root.
+  const kept = request.stolen
+    ? undefined
+    : await openRoot(content.backups, saved.view, { key, nowMs: now() });
+  const root = kept ?? (await createRoot(rootLabel(name, now())));
+  const roots = { rootCertificate: root.certificatePem, rootReplacement: undefined };
+  const replaced = content.nodes.find((node) => node.name === replaces);
   try {
     const nowMs = now();
     const { newPassword, password = "", userName } = request;
@@ -72,6 +81,7 @@ export async function restoreMesh(
         node: nodeKey,
         nowMs,
         saved,
+        stolen: request.stolen,
         restorer: { userName, password: newPassword ?? password, isNewPassword: newPassword !== undefined },
       },
     );
@@ -92,6 +102,7 @@ export async function restoreMesh(
         parts: content.parts ?? {},
         schedule: content.backups.schedule,
         ...(await restoredKit(content.backups, { key, nowMs }, mesh.authority)),
+        sealedRoot: await sealRoot(roots, [key.recipient], mesh.authority),
         source: {
           file: request.backup,
           by: userName,
@@ -100,7 +111,8 @@ export async function restoreMesh(
           summary: about.summary,
         },
       });
-      await store(mesh.meshId, [...mesh.envelopes, ...(await signFirst(mesh))]);
+      const certificate = await signFirst(mesh, replaced && inheritedNames(saved.view, replaced));
+      await store(mesh.meshId, [...mesh.envelopes, ...certificate]);
       return mesh.meshId;
     } finally {
       mesh.authority.wipe();

@@ -108,8 +108,8 @@ const P256_KEY_SUFFIX = Buffer.from("a00a06082a8648ce3d030107", "hex");
 const isPrivate = addressFilter(privateNetworks);
 
 /**
- * The newest requests that have no answer, or a stale one, or one without an address that another node has since given up. A new
- * router often hands a node the former address of one that is still off.
+ * The newest requests that have no answer, or a stale one, or one without a name or address that another node has since given up.
+ * A new router often hands a node the former address of one that is still off.
  *
  * @param confirmedAddress counts as free, although several nodes request it
  */
@@ -127,11 +127,20 @@ export function waitingRequests(
   return requests.filter((request) => {
     const answer = view.certificates.get(request.node);
     if (answer === undefined || request.version > answer.requestVersion || isStale(view, answer)) return true;
-    const { ipAddresses } = certifiedNames(answer);
+    const { dnsNames, ipAddresses } = certifiedNames(answer);
+    // A new card has the host name of the dead one, which keeps that name until it is revoked.
+    const lacksName = request.dnsNames.some((name) => name.endsWith(".local") && !dnsNames.includes(name));
+    if (lacksName && hasRevokedSince(view, answer.issuedAt)) return true;
     return normalNames(request).ipAddresses.some(
       (address) => !ipAddresses.includes(address) && isFree(address),
     );
   });
+}
+
+function hasRevokedSince({ revocations }: TrustView, time: string): boolean {
+  return [...revocations.values()].some(
+    ({ by, issuedAt, node }) => by !== node && Date.parse(issuedAt) > Date.parse(time),
+  );
 }
 
 /** An admin's explicit request to certify the waiting nodes, unlike a password that was entered for another purpose. */
@@ -218,6 +227,15 @@ function certifiedNames(statement: StatementOf<"certificate"> | undefined): Cert
   return names;
 }
 
+/** The names under which clients knew a node of a backup. Backups up to release 0.3.0 have no certificates. */
+export function inheritedNames(
+  saved: Pick<TrustView, "certificates">,
+  { id, name }: { readonly id: NodeId; readonly name: string },
+): CertificateNames {
+  const { dnsNames, ipAddresses } = certifiedNames(saved.certificates.get(id));
+  return normalNames({ dnsNames: [`${name}.local`, ...dnsNames], ipAddresses });
+}
+
 export interface FirstCertificateComponents {
   /** The node's certificates from before it joins a mesh. */
   readonly certificates: { certificateRequest(node: NodeId, key: NodeKey): Promise<Envelope> };
@@ -230,11 +248,13 @@ export interface FirstCertificateComponents {
 /**
  * Certifies the first member while the mesh is being founded, before a `Trust` exists.
  *
+ * @param inherited the names of the node that it replaces. Of these addresses, it serves only those that it has
  * @returns its request, and its certificate if any name is permitted
  */
 export async function firstCertificate(
   components: FirstCertificateComponents,
   mesh: Pick<FoundedMesh, "authority" | "envelopes">,
+  inherited: CertificateNames = NO_NAMES,
 ): Promise<readonly Envelope[]> {
   const { certificates, logger, nodeKey, nodeName, now } = components;
   const { node } = nodeKey;
@@ -246,7 +266,9 @@ export async function firstCertificate(
   if (request.kind !== "certificate-request" || genesis === undefined) {
     throw new MeshError("INTERNAL", "Cannot create a mesh without a genesis statement");
   }
-  const claim = { node, name: nodeName, requested: normalNames(request), certified: NO_NAMES };
+  const ipAddresses = [...request.ipAddresses, ...inherited.ipAddresses];
+  const requested = normalNames({ dnsNames: request.dnsNames, ipAddresses });
+  const claim = { node, name: nodeName, requested, certified: inherited };
   const certifier = {
     roots: [issuerOf(genesis.rootCertificate, 1, mesh.authority)],
     rootCertificate: genesis.rootCertificate,

@@ -42,7 +42,9 @@ export async function startRootReplacement({ trust }: Components, authority: Aut
   const generation = rootGeneration(view) + 1;
   const privateKey = derivedRootKey(authority, generation);
   const publicKey = createPublicKey(privateKey);
-  const template = laterRootTemplate({ meshName: view.meshName, generation, key: publicKey }, nowMs);
+  // A restored mesh counts its generations from 1, but may have kept a later root. Two roots must not share a name.
+  const number = Number(/ (\d+)$/.exec(old.commonName)?.[1] ?? 1) + 1;
+  const template = laterRootTemplate({ meshName: view.meshName, generation: number, key: publicKey }, nowMs);
   const issuer = { commonName: template.commonName, privateKey, publicKey };
   const certificate = buildCertificate(template, issuer);
   const crossCertificate = buildCertificate(crossTemplate(old, nowMs), issuer);

@@ -36,6 +36,8 @@ export const meshContentSchema = z.object({
     schedule: backupScheduleSchema,
     /** Whether the kit can reset a password. The kits of version 0.2.0 say on paper that they cannot. */
     isKitConfirmed: z.boolean().exactOptional(),
+    /** The key of the root certificate, as an age file for these kits. Releases up to 0.3.0 neither save nor read it. */
+    root: z.object({ recipients: z.array(z.string()), sealedKey: z.string() }).optional(),
     /** The public key of the trial restore, which opens the backup but not `escrow`. */
     trialRecipient: z.string().exactOptional(),
   }),

@@ -1,5 +1,4 @@
 import { hash } from "node:crypto";
-import type { WritableDocument } from "@pi-controller/document";
 import type { CallContext } from "@pi-controller/procedures";
 import { fieldError, MeshError } from "@pi-controller/schema";
 import { type AuthorityKey, packAuthority } from "@pi-controller/trust";
@@ -9,7 +8,6 @@ import {
   type KitCreation,
   type KitView,
 } from "../contract/index.ts";
-import type { EmergencyKit } from "../emergency-kit.ts";
 import { type AgeKey, decrypt, encrypt, newAgeKey, readAgeKey, withoutLookalikes } from "../format/age.ts";
 import type { MeshSource } from "../mesh-source.ts";
 import { MESH } from "../records.ts";
@@ -21,15 +19,15 @@ import {
   MAX_RETIRED_KITS,
   type PendingKit,
   pendingKitCollection,
+  sealedRootCollection,
   signed,
 } from "./records.ts";
+import { type SealRootComponents, sealRoot } from "./sealed-root.ts";
 
 /** Enough to catch the wrong sheet, and too few to weaken the key for somebody who reads a card. */
 const ENDING_HASH_DIGITS = 5;
 
-export interface KitChangeComponents {
-  readonly kit: EmergencyKit;
-  readonly mesh: WritableDocument;
+export interface KitChangeComponents extends SealRootComponents {
   readonly source: Pick<MeshSource, "describe">;
   /** @throws MeshError UNAUTHENTICATED for a wrong password, PERMISSION_DENIED if the caller is not an admin */
   readonly withAuthority: <Result>(
@@ -48,7 +46,7 @@ export interface KitChangeComponents {
  * @returns the page to print, which contains the secret key
  */
 export function createKit(
-  { kit, mesh, now, source, withAuthority }: KitChangeComponents,
+  { kit, mesh, now, source, trust, withAuthority }: KitChangeComponents,
   { needsConfirmation = false, password }: KitCreation,
   context: CallContext,
 ): Promise<string> {
@@ -65,10 +63,14 @@ export function createKit(
       replaces: record?.recipient ?? null,
       isExtraRecipient: !needsConfirmation && confirmed !== undefined,
     };
+    // Stored together with the kit, because the first backup follows at once.
+    const recipients = [key.recipient, ...(confirmed === undefined ? [] : [confirmed.kit.recipient])];
+    const root = needsConfirmation ? undefined : await sealRoot(trust.view, recipients, authority);
     // Throws if the caller has left during the slow steps above, and so would never see the key.
     context.beginChange?.();
     await mesh.transact((transaction) => {
       transaction.put(pendingKitCollection, MESH, pendingKit(terms, key, authority));
+      if (root !== undefined) transaction.put(sealedRootCollection, MESH, root);
       if (!needsConfirmation && confirmed === undefined)
         transaction.put(kitCollection, MESH, signed("backup kit", view, authority));
     });
@@ -82,7 +84,7 @@ export function createKit(
  * @throws MeshError INVALID_ARGUMENT naming `kitKey`; FAILED_PRECONDITION if there is no kit to confirm
  */
 export function confirmKit(
-  { kit, mesh, now, onKitConfirmed, withAuthority }: KitChangeComponents,
+  { kit, mesh, now, onKitConfirmed, trust, withAuthority }: KitChangeComponents,
   { kitKey, password, pendingOnly = false }: KitConfirmation,
   context: CallContext,
 ): Promise<void> {
@@ -107,7 +109,9 @@ export function confirmKit(
       },
       authority,
     );
+    const root = await sealRoot(trust.view, [chosen.kit.recipient], authority);
     await mesh.transact((transaction) => {
+      if (root !== undefined) transaction.put(sealedRootCollection, MESH, root);
       transaction.put(kitCollection, MESH, confirmation.kit);
       transaction.put(confirmedKitCollection, MESH, confirmation);
       transaction.delete(pendingKitCollection, MESH);

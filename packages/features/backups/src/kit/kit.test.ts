@@ -9,23 +9,31 @@ import type { CallContext } from "@pi-controller/procedures";
 import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { DAY_MS } from "@pi-controller/schema";
 import { inDomain, packAuthority, toBase64Url } from "@pi-controller/trust";
-import { testMesh } from "@pi-controller/trust/testing";
+import { certificateMesh, START_MS } from "@pi-controller/trust/certificates-testing";
+import { startRootReplacement } from "@pi-controller/trust/root-replacement";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { EmergencyKit } from "../emergency-kit.ts";
-import { readAgeKey } from "../format/age.ts";
+import { type AgeKey, decrypt, readAgeKey } from "../format/age.ts";
 import { MESH } from "../records.ts";
 import { confirmKit, createKit, type KitChangeComponents } from "./changes.ts";
-import { confirmedKitCollection, kitCollection, pendingKitCollection, signed } from "./records.ts";
+import {
+  confirmedKitCollection,
+  kitCollection,
+  pendingKitCollection,
+  sealedRootCollection,
+  signed,
+} from "./records.ts";
 import { Recovery } from "./recovery.ts";
 import { remindOfKit } from "./reminder.ts";
 import { acceptsResetCode, readBootTime, resetCodeText } from "./reset-code.ts";
+import { restoreNotes } from "./restore-notes.ts";
+import { openRoot, resealRoot } from "./sealed-root.ts";
 
 const CODE = "green teapot 4711";
 const ada = { requester: { userName: "ada" } } as CallContext;
 
-async function setUp() {
-  const founded = await testMesh();
-  const { authority, clock, trust } = founded;
+async function setUp({ isReleasedRoot = false } = {}) {
+  const { authorityKey: authority, clock, trust } = await certificateMesh(START_MS, { isReleasedRoot });
   const common = { clock, random: seededRandom(1), logger: silentLogger };
   const peers = new FilesMesh();
   const { gossip, network } = (await peers.startMany(1))[0] ?? expect.fail("One was started");
@@ -36,7 +44,6 @@ async function setUp() {
   onTestFinished(async () => {
     await documents.stop();
     await peers.close();
-    founded.dispose();
     rmSync(folder, { recursive: true });
   });
   const { mesh, own } = documents;
@@ -49,6 +56,7 @@ async function setUp() {
     kit,
     mesh,
     now,
+    trust,
     source: { describe: () => ({ id: "0", name: "home" }) },
     withAuthority: (_password, _context, use) => use(authority),
     onKitConfirmed() {},
@@ -96,6 +104,12 @@ async function setUp() {
     messages,
     print,
     time,
+    trust,
+    reseal: () => resealRoot(changes, authority),
+    replaceRoot: () => startRootReplacement({ trust, nodeName: () => undefined }, authority),
+    /** The root that a restore with this key would keep. */
+    keptRoot: async (key: AgeKey, root = kit.sealedRoot()) =>
+      (await openRoot({ root }, trust.view, { key, nowMs: now() }))?.certificatePem,
     recover: (kitKey: string, resetCode = CODE) =>
       recovery.recover({ kitKey, resetCode, newPassword: "" }, { address: "192.0.2.1" }),
     remind: () => remindOfKit({ kit, mesh, nodeClock, nodes, onReminder: tell }),
@@ -296,3 +310,70 @@ describe("a reset", () => {
     expect([accepts("a", 3_609), accepts("a", 3_610), accepts("b", 20)]).toEqual([true, false, false]);
   });
 });
+
+describe("the root certificate's key", () => {
+  it("is sealed to a script's kit in time for the first backup", async () => {
+    const { create, keptRoot, trust } = await setUp();
+    expect(await keptRoot(await create(false))).toBe(trust.view.rootCertificate);
+  });
+
+  it("opens with the confirmed kit, but not with a replaced or pending one", async () => {
+    const { create, keptRoot, print, trust } = await setUp();
+    const keys = [await print(), await print(), await create()];
+    expect(await Promise.all(keys.map((key) => keptRoot(key)))).toEqual([
+      undefined,
+      trust.view.rootCertificate,
+      undefined,
+    ]);
+  });
+
+  it("is sealed without the authority", async () => {
+    const { authority, kit, print } = await setUp();
+    const key = await print();
+    expect([...(await decrypt(kit.sealedRoot()?.sealedKey ?? "", key))]).toEqual([...authority.rootKey]);
+  });
+
+  it("follows a replacement of the root", async () => {
+    const { keptRoot, kit, print, replaceRoot, reseal, trust } = await setUp();
+    const key = await print();
+    const earlier = kit.sealedRoot();
+    await replaceRoot();
+    expect([kit.lacksRoot(), await keptRoot(key, earlier)]).toEqual([true, undefined]);
+    await reseal();
+    expect([kit.lacksRoot(), await keptRoot(key)]).toEqual([false, trust.view.rootCertificate]);
+  });
+
+  it("counts as missing if its record was altered", async () => {
+    const { kit, mesh, print } = await setUp();
+    await print();
+    const record = kit.sealedRoot() ?? expect.fail("It was sealed");
+    await mesh.collection(sealedRootCollection).put(MESH, { ...record, sealedKey: "junk" });
+    expect(kit.lacksRoot()).toBe(true);
+  });
+
+  it("is not restored after the root has expired", async () => {
+    const { keptRoot, print, time } = await setUp();
+    const key = await print();
+    time.days = 4_000;
+    expect(await keptRoot(key)).toBeUndefined();
+  });
+
+  it("stays out of backups if the root has no name constraints", async () => {
+    const { kit, print } = await setUp({ isReleasedRoot: true });
+    await print();
+    expect(kit.sealedRoot()).toBeUndefined();
+  });
+});
+
+it.each([
+  { isRootKept: true, stolen: false, advice: [] },
+  { isRootKept: false, stolen: false, advice: ["install the new one"] },
+  { isRootKept: false, stolen: true, advice: ["Remove the old root", "Reset every user's password"] },
+])(
+  "a restore with isRootKept $isRootKept and stolen $stolen advises $advice",
+  async ({ advice, isRootKept, stolen }) => {
+    const { view } = (await certificateMesh()).trust;
+    const notes = restoreNotes({ view, isRootKept, request: { userName: "ada", stolen }, nowMs: START_MS });
+    expect(notes).toEqual(advice.map((words) => expect.stringContaining(words)));
+  },
+);

@@ -65,7 +65,22 @@ export const confirmedKitCollection = defineCollection({
   schema: confirmedKitSchema,
 });
 
-export type Kind = "backup kit" | "pending kit" | "confirmed kit";
+/** The key of a root certificate, as an age file for the kits. Unlike the authority, it goes into backups. */
+export const sealedRootSchema = z.object({
+  /** In PEM format. */
+  certificate: z.string().max(8_192),
+  recipients: z.array(recipient).max(8),
+  sealedKey: z.string().max(8_192),
+  signature,
+});
+export type SealedRoot = z.infer<typeof sealedRootSchema>;
+export const sealedRootCollection = defineCollection({
+  name: "sealed-root",
+  backup: { part: "backups" },
+  schema: sealedRootSchema,
+});
+
+export type Kind = "backup kit" | "pending kit" | "confirmed kit" | "sealed root";
 
 export function signed<Fields extends object>(
   kind: Kind,

@@ -47,7 +47,7 @@ describe("a mesh recreated from a backup", () => {
   afterEach(() => mesh.dispose());
 
   const next = testNode("next");
-  const refound = (restorer: Restorer) =>
+  const refound = (restorer: Restorer, stolen?: boolean) =>
     refoundMesh(mesh, {
       meshName: "home",
       rootCertificate: "PEM",
@@ -56,6 +56,7 @@ describe("a mesh recreated from a backup", () => {
       nowMs: TEST_START_MS,
       saved: verifySaved(savedStatements(mesh.trust), mesh.trust.meshId, mesh.node.node),
       restorer,
+      stolen,
     });
 
   it("keeps its users, passwords and tokens under a new mesh id", async () => {
@@ -83,6 +84,54 @@ describe("a mesh recreated from a backup", () => {
     const { id } = (await keyring.unlockUser({ userName: "ada" }, OTHER_PASSWORD)).user;
     await expect(keyring.unlockAuthority(id, OTHER_PASSWORD)).resolves.toBeDefined();
     await expect(keyring.unlockUser({ userName: "ada" }, TEST_PASSWORD)).rejects.toThrow("Wrong");
+  });
+
+  it.each([
+    { stolen: undefined, isNewPassword: false, tokens: 2, certificates: 1 },
+    { stolen: undefined, isNewPassword: true, tokens: 1, certificates: 0 },
+    { stolen: false, isNewPassword: true, tokens: 2, certificates: 1 },
+    { stolen: true, isNewPassword: false, tokens: 0, certificates: 0 },
+  ])(
+    "keeps $tokens tokens and $certificates client certificates if stolen is $stolen and isNewPassword is $isNewPassword",
+    async ({ certificates, isNewPassword, stolen, tokens }) => {
+      const { authority, trust } = mesh;
+      const certificate = {
+        kind: "client-certificate",
+        user: authority.user.user.id,
+        name: "laptop",
+        createdAt: new Date(TEST_START_MS).toISOString(),
+        expiresAt: new Date(TEST_START_MS + 1e9).toISOString(),
+      } as const;
+      await trust.publish([
+        trust.sign({ ...certificate, fingerprint: "a".repeat(64), revoked: false }, [authority]),
+        trust.sign({ ...certificate, fingerprint: "b".repeat(64), revoked: true }, [authority]),
+      ]);
+      const { envelopes, meshId } = await refound({ ...ADA, isNewPassword }, stolen);
+      const { rejected, view } = verifyAll(envelopes, meshId);
+      expect([rejected, view.apiTokens.size, view.clientCertificates.size]).toEqual([
+        [],
+        tokens,
+        certificates,
+      ]);
+    },
+  );
+
+  it("trusts the same OpenID provider", async () => {
+    const { authority, trust } = mesh;
+    const issuer = "https://login.example.org";
+    const provider = {
+      id: "01dc000000000000",
+      issuer,
+      jwksUri: issuer,
+      clientId: "pis",
+      roleClaim: null,
+      keys: [],
+    };
+    await trust.publish([
+      trust.sign({ kind: "oidc-provider", ...provider, loginSeconds: 60, revoked: false }, [authority]),
+    ]);
+    const { envelopes, meshId } = await refound(ADA);
+    expect([...verifyAll(envelopes, meshId).view.oidcProviders.values()]).toMatchObject([provider]);
   });
 
   it("does not seal its authority to an admin who has only an invitation", async () => {

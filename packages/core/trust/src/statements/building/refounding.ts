@@ -2,7 +2,7 @@ import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import type { Hasher } from "../../crypto/index.ts";
 import type { UserKey } from "../../keys.ts";
 import { passwordKeyring } from "../keyring.ts";
-import { claimedKey, keyOf } from "../signed-statement.ts";
+import { claimedKey, keyOf, readEnvelope } from "../signed-statement.ts";
 import { type Envelope, type Statement, type StatementOf } from "../statements.ts";
 import type { Trust } from "../trust.ts";
 import { type VerifiedMesh, verifyAll } from "../view.ts";
@@ -25,6 +25,10 @@ const SAVED: readonly Statement["kind"][] = [
   "join-token",
   "member",
   "revocation",
+  "root",
+  "certificate",
+  "client-certificate",
+  "oidc-provider",
 ];
 
 /** The admin who restores a mesh, with their password, or a new one if they have forgotten it. */
@@ -33,6 +37,16 @@ export interface Restorer {
   readonly password: string;
   readonly isNewPassword: boolean;
 }
+
+export interface Refounding extends NewFoundation {
+  readonly restorer: Restorer;
+  /** From `verifySaved`. */
+  readonly saved: VerifiedMesh;
+  /** True ends all API tokens and client certificates, and false keeps them all. By default, a new password ends the restorer's. */
+  readonly stolen?: boolean | undefined;
+}
+
+type Credential = StatementOf<"api-token" | "client-certificate">;
 
 export interface RefoundedMesh extends FoundedMesh {
   readonly admin: UserKey;
@@ -61,17 +75,16 @@ export function verifySaved(envelopes: readonly unknown[], meshId: string, maker
 }
 
 /**
- * Founds a mesh with the users, roles and API tokens of another one. It has its own authority, id and secret, and one
+ * Founds a mesh with the users, roles and credentials of another one. It has its own authority, id and secret, and one
  * member, so the two meshes never mix and the old authority is not needed. Users keep their keys and passwords, so
  * the statements that they signed stay valid.
  *
- * @param saved from `verifySaved`
  * @throws MeshError INVALID_ARGUMENT naming `userName` or `password`; RESOURCE_EXHAUSTED when the password queue is
  *   full
  */
 export async function refoundMesh(
   { hasher }: { readonly hasher: Hasher },
-  { restorer, saved, ...mesh }: NewFoundation & { readonly restorer: Restorer; readonly saved: VerifiedMesh },
+  { restorer, saved, stolen, ...mesh }: Refounding,
 ): Promise<RefoundedMesh> {
   const { view } = saved;
   const before = adminOf(saved, restorer.userName);
@@ -101,14 +114,20 @@ export async function refoundMesh(
     envelopes.push(
       signer.sign({ kind: "login-policy", secondFactor: view.secondFactorRequiredOf }, [authority]),
     );
-  for (const token of view.apiTokens.values()) {
-    // Signatures by a user's former keys are void.
-    const isVoid =
-      token.revoked || users.get(token.user)?.signingKey !== view.users.get(token.user)?.signingKey;
+  for (const provider of view.oidcProviders.values())
+    if (!provider.revoked) envelopes.push(signer.sign(provider, [authority]));
+  const isKept = ({ revoked, user }: Credential): boolean =>
+    !revoked && !(stolen ?? (restorer.isNewPassword && user === before.id));
+  for (const certificate of [...view.clientCertificates.values()].filter(isKept))
+    envelopes.push(signer.sign(certificate, [authority]));
+  for (const token of [...view.apiTokens.values()].filter(isKept)) {
     const envelope = standing.get(`api-token/${token.id}`);
-    if (isVoid || envelope === undefined) continue;
-    const renamed = view.renamedGrants?.get(token.id) ?? [];
-    envelopes.push(envelope, ...renamed.map((grant) => signer.sign(grant, [authority])));
+    if (envelope === undefined) continue;
+    // A new password comes with new keys, and signatures by the former ones are void.
+    const isVoid = restorer.isNewPassword && token.user === before.id;
+    envelopes.push(isVoid ? signer.sign(readEnvelope(envelope).statement, [admin]) : envelope);
+    for (const grant of view.renamedGrants?.get(token.id) ?? [])
+      envelopes.push(signer.sign(grant, [authority]));
   }
   // Tokens keep their signed scopes, which may still name deleted objects.
   for (const statement of view.endedGrants.values()) envelopes.push(signer.sign(statement, [authority]));

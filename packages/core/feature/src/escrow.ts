@@ -9,7 +9,7 @@ export interface HeldSecret {
   /** It must cover a secret salt, and change whenever the content does. */
   readonly digest: string;
   readonly piece?: number | undefined;
-  /** At most 44 KiB. For more, hand in a key, and save the ciphertext in the part. */
+  /** At most 44 KiB. For more, see `escrowed-key.ts`. */
   readonly content: Uint8Array;
 }
 
@@ -32,6 +32,10 @@ const openedSecretSchema = z.object({
 /** Any member can publish a copy under any digest, so check the content against the digest. Store it only encrypted. */
 export type OpenedSecret = z.infer<typeof openedSecretSchema>;
 export const openedSecretsSchema = z.array(openedSecretSchema);
+
+/** Data in a part that is encrypted with an escrowed key. */
+export const sealedDataSchema = z.object({ keyDigest: sha256Schema, ciphertext: z.string() });
+export type SealedData = z.infer<typeof sealedDataSchema>;
 
 /** What a trial restore uses in place of a secret. */
 export const PLACEHOLDER = "trial-restore";

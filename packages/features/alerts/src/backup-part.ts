@@ -4,7 +4,8 @@ import {
   describeChanges,
   type PartRestoreRequest,
 } from "@pi-controller/feature/backup";
-import { displayNameSchema } from "@pi-controller/schema";
+import { heldAsJson, type PartSecrets } from "@pi-controller/feature/escrow";
+import { displayNameSchema, sha256Schema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { ChannelStore, StoredChannel } from "./channels/channel-store.ts";
 import { allTopicsOf } from "./channels/topics.ts";
@@ -24,13 +25,17 @@ const savedChannelSchema = z.object({
   kind: channelKindSchema,
   options: basicOptionsSchema.extend({ displayName: displayNameSchema.optional() }),
   allTopics: channelOptionsSchema.shape.topics.optional(),
-  /** Left out if the node that made the backup was not a holder. */
+  /** Left out if the node that made the backup was not a holder. The escrow has it either way. */
   destination: destinationFieldsSchema.optional(),
+  secretDigest: sha256Schema.optional(),
 });
 type SavedChannel = z.infer<typeof savedChannelSchema>;
 
 /** There is no `restore`: a channel needs the signature of a user who is logged in, and a trial restore must send nothing. */
-export function alertsBackupPart(alerting: LazyAlerting): BackupPart<{ channels: SavedChannel[] }> {
+export function alertsBackupPart(
+  alerting: LazyAlerting,
+  observe: PartSecrets<unknown>["observe"],
+): BackupPart<{ channels: SavedChannel[] }> {
   const current = async () => {
     const store = (await alerting.loadIfUsed())?.store;
     return store?.all().map((channel) => toSaved(channel, store)) ?? [];
@@ -39,6 +44,11 @@ export function alertsBackupPart(alerting: LazyAlerting): BackupPart<{ channels:
     name: "alerts",
     description: "Alert channels",
     schema: z.object({ channels: z.array(savedChannelSchema) }),
+    secrets: {
+      observe,
+      held: async () => heldAsJson((await alerting.loadIfUsed())?.store.all() ?? []),
+      neededBy: ({ channels }) => channels.flatMap(({ secretDigest }) => secretDigest ?? []),
+    },
 
     async save() {
       const channels = await current();
@@ -48,12 +58,14 @@ export function alertsBackupPart(alerting: LazyAlerting): BackupPart<{ channels:
     summarize: ({ channels }, name) => channels.find((each) => each.name === name)?.kind,
 
     async compare({ channels }, request) {
+      const { savedDestination } = await import("./channels/saved-destination.ts");
       const existing = new Map((await current()).map((channel) => [channel.name, channel]));
       return {
         names: channels.map(({ name }) => name),
-        differences: channels.flatMap(
-          (saved) => differenceOf(saved, existing.get(saved.name), request) ?? [],
-        ),
+        differences: channels.flatMap((saved) => {
+          const destination = saved.destination ?? savedDestination(saved, request.secrets);
+          return differenceOf({ ...saved, destination }, existing.get(saved.name), request) ?? [];
+        }),
       };
     },
   };
@@ -65,6 +77,7 @@ function toSaved({ record, secret }: StoredChannel, store: ChannelStore): SavedC
   const saved = {
     name,
     kind,
+    secretDigest: record.secretDigest,
     allTopics: store.topicsOf(record),
     options: { topics, delaySeconds, paused, ...(displayName && { displayName }) },
   };

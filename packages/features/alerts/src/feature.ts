@@ -74,7 +74,11 @@ export function alertsFeature(
       },
     ],
     conflicts: async () => (await alerting.loadIfUsed())?.store.settings.records.conflicts() ?? [],
-    backupParts: [alertsBackupPart(alerting)],
+    backupParts: [
+      alertsBackupPart(alerting, (listener) =>
+        documents.own.collection(holdingsCollection).observe(listener),
+      ),
+    ],
     problems: {
       async onRequest() {
         const { channelProblems } = await import("./channel-problems.ts");

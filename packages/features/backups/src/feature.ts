@@ -11,6 +11,7 @@ import { type BackupsOptions, type BackupsPorts, createModules } from "./modules
 import { oldCardProcedures } from "./old-cards.ts";
 import { backupProblemSource } from "./problems/problem-source.ts";
 import { backupProcedures, rekeyingProcedures } from "./procedures.ts";
+import { targetsBackupPart } from "./targets/backup-part.ts";
 
 export interface BackupsFeature extends Feature {
   /** Finds and opens the backups that clusters are restored from. */
@@ -43,6 +44,9 @@ export function backupsFeature(
       ...oldCardProcedures({ ...ports, ...context }),
     ],
     problems: backupProblemSource({ ...context, ...modules }),
+    backupParts: [
+      targetsBackupPart({ ...context, targets, isRemoved: (id) => removals.loaded?.has(id) ?? false }),
+    ],
     downloads: clusters.downloads,
     uploads: clusters.uploads,
     signedRecords: [

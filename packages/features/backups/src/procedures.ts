@@ -6,7 +6,7 @@ import type { KitChangeComponents } from "./kit/changes.ts";
 import { problemOf } from "./maintenance-rules.ts";
 import type { manifest } from "./manifest.ts";
 import type { BackupModules, BackupsOptions, BackupsPorts } from "./modules.ts";
-import { MESH, restorationCollection } from "./records.ts";
+import { MESH, restorationCollection, restoreTarget } from "./records.ts";
 import type { Rekeying, RekeyingComponents } from "./rekeying/rekeying.ts";
 import { restorableParts, restorePart } from "./restore-part.ts";
 import { waitForRecord } from "./wait-for-record.ts";
@@ -51,6 +51,10 @@ export function backupProcedures(components: BackupProceduresComponents): readon
       if ("hostKey" in added) return { hostKey: added.hostKey, target: null };
       maintenance.checkSoon();
       return { hostKey: null, target: targets.all().find(({ id }) => id === added.id) ?? null };
+    }),
+    implement(restoreTarget, async (saved) => {
+      await targets.restore(saved);
+      maintenance.checkSoon();
     }),
     ...removalProcedures(components),
     implement(contract.forgetLostNode, ({ lostNode }) => lostNodes.forget(lostNode)),

@@ -2,12 +2,14 @@ import { hash } from "node:crypto";
 import { defineCollection, type ReadonlyDocument } from "@pi-controller/document";
 import { savedNodeSchema } from "@pi-controller/feature/backup";
 import { lineageField } from "@pi-controller/feature/lineage";
+import { procedure } from "@pi-controller/procedures/contract";
 import { nodeIdSchema, sha256Schema, timestampSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { savedClusterIdSchema } from "./contract/cluster-backup.ts";
 import {
   backupScheduleSchema,
   backupSummarySchema,
+  targetAdditionSchema,
   targetViewSchema,
   trialSchema,
 } from "./contract/index.ts";
@@ -114,6 +116,8 @@ export const targetRecordSchema = z.object({
   mountPoint: z.string().max(4_096).exactOptional(),
   /** Copies that have vanished from a folder. If their drive comes back, they are counted and expire as usual. */
   lost: copiesSchema.exactOptional(),
+  /** Set until a restored target has been searched for the copies that it already has. */
+  isRestored: z.literal(true).exactOptional(),
 });
 export type TargetRecord = z.infer<typeof targetRecordSchema>;
 export const targetsCollection = defineCollection({
@@ -155,3 +159,26 @@ export const removalsCollection = defineCollection({
 
 /** The request by which a holder gives a target's credentials to another node. */
 export const HAND_OVER_TARGET = "backups.hand-over-target";
+
+/** A target in a backup. */
+export const savedTargetSchema = targetRecordSchema
+  .pick({ id: true, kind: true, place: true, mountPoint: true, secretDigest: true })
+  .extend({ node: nodeIdSchema, nodeName: z.string() });
+export type SavedTarget = z.infer<typeof savedTargetSchema>;
+
+/** Unlike `addBackupTarget`, it keeps the id, by which apps name the target, and does not need the drive or server. */
+export const restoreTarget = procedure({
+  name: "backup-targets.restore",
+  summary: "Give a node a saved backup target",
+  input: z.strictObject({
+    node: nodeIdSchema,
+    id: ulidSchema,
+    settings: targetAdditionSchema.omit({ node: true }),
+    mountPoint: z.string().max(4_096).optional(),
+    retirementToken: sha256Schema.optional(),
+  }),
+  output: z.null(),
+  right: { verb: "update", resource: "backups" },
+  changes: "configuration",
+  at: ({ node }) => node,
+});

@@ -1,4 +1,5 @@
 import { defineCollection } from "@pi-controller/document";
+import { sealedDataSchema } from "@pi-controller/feature/escrow";
 import { lineageField } from "@pi-controller/feature/lineage";
 import { stateMap } from "@pi-controller/feature/state";
 import { hostFactsSchema, k3sVersionSchema } from "@pi-controller/hosts/contract";
@@ -84,6 +85,8 @@ export const savedTemplateSchema = z.object({
   description: z.string(),
   /** Without its secrets. */
   packed: z.string(),
+  /** The whole revision, if it has secrets. */
+  sealed: sealedDataSchema.extend({ revision: sha256Schema }).optional(),
 });
 export type SavedTemplate = z.infer<typeof savedTemplateSchema>;
 
@@ -96,6 +99,15 @@ export const redactedTemplateMethod = peerMethod({
   name: "clusters.redacted-template",
   input: templateReferenceSchema,
   output: z.string().nullable(),
+  maxRequestBytes: 512,
+  maxResponseBytes: MAX_TEMPLATE_MESSAGE_BYTES,
+});
+
+/** Fetches the current revision for a backup, encrypted with an escrowed key. Null if it has no secrets. */
+export const sealedTemplateMethod = peerMethod({
+  name: "clusters.sealed-template",
+  input: templateReferenceSchema,
+  output: sealedDataSchema.nullable(),
   maxRequestBytes: 512,
   maxResponseBytes: MAX_TEMPLATE_MESSAGE_BYTES,
 });

@@ -29,8 +29,8 @@ export interface AttachmentPorts
 export interface JobAttachments
   extends Required<Pick<Feature, "downloads" | "procedures" | "services" | "uploads">> {
   readonly secrets: Pick<JobSecrets, "admit" | "distribute" | "obtain">;
-  readonly deposits: Pick<DepositStore, "get">;
-  readonly inputs: Pick<InputFiles, "fetch">;
+  readonly deposits: Pick<DepositStore, "get" | "getIfIntact" | "isEmpty" | "observe">;
+  readonly inputs: Pick<InputFiles, "add" | "fetch">;
 }
 
 /**

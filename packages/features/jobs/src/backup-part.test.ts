@@ -1,12 +1,18 @@
 import { type PartRestoreRequest, successorsAmong } from "@pi-controller/feature/backup";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { jobsBackupPart } from "./backup-part.ts";
 import { pauseJob } from "./contract/index.ts";
 import { JobMesh } from "./testing/job-mesh.ts";
 
 function partOf(mesh: JobMesh) {
   const nodes = { all: () => mesh.nodes.map(({ id }) => id), nameOf: (id: string) => mesh.node(id).name };
-  return jobsBackupPart(() => mesh.peers[0]?.features.jobs.scheduler.standingJobs() ?? [], nodes);
+  const inputs = { addInput: vi.fn(), isInMesh: () => false, readInputs: async () => new Map() };
+  const attachments = { held: vi.fn(), observe: vi.fn(), load: async () => inputs };
+  return jobsBackupPart(
+    () => mesh.peers[0]?.features.jobs.scheduler.standingJobs() ?? [],
+    nodes,
+    attachments,
+  );
 }
 
 it("restores services into another mesh by node name, and keeps paused ones paused", async () => {

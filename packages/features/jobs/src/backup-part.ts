@@ -1,41 +1,75 @@
 import { isDeepStrictEqual } from "node:util";
 import type { KnownNodes } from "@pi-controller/feature";
 import type { BackupPart, Difference, PartRestoreRequest } from "@pi-controller/feature/backup";
+import type { PartSecrets } from "@pi-controller/feature/escrow";
+import { demand } from "@pi-controller/procedures";
+import { sha256Schema } from "@pi-controller/schema";
 import * as z from "zod";
-import { pauseJob, resumeJob, submitJob } from "./contract/jobs.ts";
+import type { SecretValues } from "./contract/attachments.ts";
+import { pauseJob, RUN_JOBS, resumeJob, submitJob } from "./contract/jobs.ts";
 import { jobNameSchema, jobSpecSchema } from "./contract/spec.ts";
 import type { JobDefinition } from "./model/definition.ts";
+import type { SavedAttachments } from "./saved-attachments.ts";
 
 const savedJobSchema = z.object({
   spec: jobSpecSchema.extend({ name: jobNameSchema }),
   isPaused: z.boolean(),
-  /** Their values are never saved. */
   secretNames: z.array(z.string()),
+  /** Identifies the values in the escrow. */
+  secretDigest: sha256Schema.optional(),
+  /** Input files in base64, by SHA-256. A file that several jobs use is saved with the first. */
+  files: z.record(z.string(), z.string()).optional(),
   /** By id, for the nodes that the job names. */
   nodeNames: z.record(z.string(), z.string()),
 });
 type SavedJob = z.infer<typeof savedJobSchema>;
 type StandingJob = Pick<JobDefinition, "secrets" | "spec" | "state">;
 
+type Inputs = Pick<SavedAttachments, "addInput" | "isInMesh" | "readInputs">;
+
+export interface AttachmentsInBackups extends Omit<PartSecrets<unknown>, "neededBy"> {
+  load(): Promise<Inputs>;
+}
+
+/** What a job needs besides its spec. */
+interface Supplies {
+  readonly inputs: Inputs;
+  /** The saved input files of all jobs. */
+  readonly files: ReadonlyMap<string, string>;
+  readonly secrets: SecretValues | undefined;
+}
+
 /** Saves schedules and services. There is no `restore`, because a job needs the signature of a user who is logged in. */
 export function jobsBackupPart(
   standingJobs: () => readonly StandingJob[],
   nodes: Pick<KnownNodes, "nameOf">,
+  attachments: AttachmentsInBackups,
 ): BackupPart<SavedJob[]> {
   const all = (): SavedJob[] =>
     standingJobs().map(({ secrets, spec, state }) => {
       const named = spec.placement.kind === "nodes" ? spec.placement.nodes : [];
       const nodeNames = Object.fromEntries(named.map((node) => [node, nodes.nameOf(node)]));
-      return { spec, isPaused: state === "paused", secretNames: secrets?.names ?? [], nodeNames };
+      return {
+        spec,
+        isPaused: state === "paused",
+        secretNames: secrets?.names ?? [],
+        nodeNames,
+        ...(secrets && { secretDigest: secrets.digest }),
+      };
     });
   return {
     name: "jobs",
-    description: "Scheduled jobs and services, without their secrets and input files",
+    description: "Scheduled jobs and services, with their secrets and input files",
     schema: z.array(savedJobSchema),
+    secrets: {
+      held: () => attachments.held(),
+      observe: (listener) => attachments.observe(listener),
+      neededBy: (saved) => saved.flatMap(({ secretDigest }) => secretDigest ?? []),
+    },
 
-    save() {
+    async save() {
       const saved = all();
-      return saved.length === 0 ? undefined : saved;
+      return saved.length === 0 ? undefined : withFiles(saved, await attachments.load());
     },
 
     ofNode: ({ id }) => all().filter(({ nodeNames }) => Object.hasOwn(nodeNames, id)),
@@ -46,19 +80,52 @@ export function jobsBackupPart(
       return words.filter(Boolean).join(" ");
     },
 
-    compare(saved, request) {
+    async compare(saved, request) {
+      const { savedValues } = await import("./secrets/escrowed.ts");
+      const inputs = await attachments.load();
+      const files = new Map(saved.flatMap((job) => Object.entries(job.files ?? {})));
       const current = new Map(standingJobs().map((job) => [job.spec.name, job]));
       return {
         names: saved.map(({ spec }) => spec.name),
-        differences: saved.flatMap((job) => differenceOf(job, current.get(job.spec.name), request) ?? []),
+        differences: saved.flatMap((job) => {
+          const { secretDigest: digest = "", secretNames: names, spec } = job;
+          const secrets = savedValues(spec.name, { digest, names }, request.secrets ?? []);
+          return (
+            differenceOf(
+              { saved: job, current: current.get(spec.name) },
+              { files, inputs, secrets },
+              request,
+            ) ?? []
+          );
+        }),
       };
     },
   };
 }
 
+async function withFiles(jobs: readonly SavedJob[], inputs: Inputs): Promise<SavedJob[]> {
+  const contents = [...(await inputs.readInputs(jobs.flatMap(({ spec }) => spec.inputs)))];
+  const byJob = Map.groupBy(contents, ([sha256]) =>
+    jobs.find(({ spec }) => spec.inputs.some((file) => file.sha256 === sha256)),
+  );
+  return jobs.map((job) =>
+    byJob.has(job) ? { ...job, files: Object.fromEntries(byJob.get(job) ?? []) } : job,
+  );
+}
+
+/** Says what the job cannot be submitted without. */
+function lackOf({ secretNames, spec }: SavedJob, { files, inputs, secrets }: Supplies): string | undefined {
+  if (secretNames.length > 0 && secrets === undefined)
+    return `Its secrets were not saved: submit the job again with ${secretNames.join(", ")}`;
+  const missing = spec.inputs.filter((file) => !files.has(file.sha256) && !inputs.isInMesh(file));
+  if (missing.length === 0) return undefined;
+  return `These input files were not saved: ${missing.map(({ name }) => name).join(", ")}. Submit the job again with them`;
+}
+
+/** The values of a running job's secrets cannot be read, so only their names are compared. */
 function differenceOf(
-  saved: SavedJob,
-  current: StandingJob | undefined,
+  { current, saved }: { readonly saved: SavedJob; readonly current: StandingJob | undefined },
+  supplies: Supplies,
   { calls, context, successorOf, suspects = [] }: PartRestoreRequest,
 ): Difference | undefined {
   const { isPaused, nodeNames, secretNames } = saved;
@@ -69,7 +136,7 @@ function differenceOf(
     ...saved.spec,
     placement: placement.kind === "nodes" ? { ...placement, nodes: named } : placement,
   };
-  const isSame = isDeepStrictEqual(current?.spec, spec);
+  const isSame = isDeepStrictEqual([current?.spec, current?.secrets?.names ?? []], [spec, secretNames]);
   const input = { id: name };
   if (isSame && (current?.state === "paused") === isPaused) return undefined;
   if (isSame) {
@@ -86,12 +153,16 @@ function differenceOf(
       change,
       problem: "Its signature is no longer trusted. Review the job, and renew its signature or delete it",
     };
-  if (secretNames.length > 0) {
-    return {
-      name,
-      change,
-      problem: `Backups do not contain secrets: submit the job again with ${secretNames.join(", ")}`,
-    };
+  const problem = lackOf(saved, supplies);
+  if (problem !== undefined) return { name, change, problem };
+  const { files, inputs, secrets } = supplies;
+  async function apply(): Promise<unknown> {
+    demand(context.requester, RUN_JOBS);
+    for (const file of spec.inputs) {
+      const content = files.get(file.sha256);
+      if (content !== undefined) await inputs.addInput(file, content);
+    }
+    return calls.call(submitJob, { ...spec, paused: isPaused, ...(secrets && { secrets }) }, context);
   }
-  return { name, change, apply: () => calls.call(submitJob, { ...spec, paused: isPaused }, context) };
+  return { name, change, apply };
 }

@@ -3,10 +3,10 @@ import type { Feature, FeatureContext } from "@pi-controller/feature";
 import type { ClusterAccess } from "@pi-controller/kube";
 import type { CallContext, JobRuns } from "@pi-controller/procedures";
 import { labelMatcher } from "@pi-controller/roster";
-import { backgroundService } from "@pi-controller/runtime";
+import { backgroundService, Subscriptions } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import { jobAttachments } from "./attachments.ts";
-import { jobsBackupPart } from "./backup-part.ts";
+import { type JobAttachments, jobAttachments } from "./attachments.ts";
+import { type AttachmentsInBackups, jobsBackupPart } from "./backup-part.ts";
 import { withClusterJobs } from "./cluster/index.ts";
 import { directoriesFeature } from "./directories/feature.ts";
 import { inputCopies } from "./files/input-copies.ts";
@@ -21,6 +21,7 @@ import { JobPins, type JobPinsPorts } from "./runner/job-pins.ts";
 import { SchedulerLoader } from "./scheduler-loader.ts";
 import type { SensorCommands } from "./sensors/sensor-commands.ts";
 import { jobRunsOf, serveScheduler } from "./serve.ts";
+import { standingJobsCollection } from "./standing-collection.ts";
 import { type ContainerTerminals, type TerminalPorts, terminalFeature } from "./terminal/feature.ts";
 
 export interface JobsPorts extends Pick<TerminalPorts, "signAsUser"> {
@@ -129,7 +130,13 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
     async followTimeZone(timeZone, call) {
       if (loader.isInUse) await (await loader.load()).api.submissions.followTimeZone(timeZone, call);
     },
-    backupParts: [jobsBackupPart(() => loader.loaded?.standingJobs() ?? [], context.nodes)],
+    backupParts: [
+      jobsBackupPart(
+        () => loader.loaded?.standingJobs() ?? [],
+        context.nodes,
+        attachmentsInBackups(context, loader, attachments),
+      ),
+    ],
     signedRecords: [
       {
         kind: "job",
@@ -139,5 +146,30 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
     conflicts: async () => (await loader.loaded?.conflicts(context.signatures)) ?? [],
     problems: jobProblemSource(context, loader, attachments.deposits),
     metrics: () => loader.loaded?.metrics() ?? jobMetrics(NO_JOBS),
+  };
+}
+
+function attachmentsInBackups(
+  { documents, files }: Pick<FeatureContext, "documents" | "files">,
+  loader: SchedulerLoader,
+  { deposits, inputs }: JobAttachments,
+): AttachmentsInBackups {
+  const records = () => documents.mesh.collection(standingJobsCollection);
+  const load = async () => {
+    const { SavedAttachments } = await import("./saved-attachments.ts");
+    return new SavedAttachments({ deposits, files, inputs, published: () => records().all() });
+  };
+  return {
+    load,
+    async held() {
+      const scheduler = loader.isInUse ? await loader.load() : undefined;
+      if (scheduler === undefined || deposits.isEmpty) return [];
+      return (await load()).held(scheduler.standingSecrets().map(({ binding }) => binding.digest));
+    },
+    observe(listener) {
+      const subscriptions = new Subscriptions();
+      subscriptions.add(deposits.observe(listener), records().observe(listener));
+      return () => subscriptions.end();
+    },
   };
 }

@@ -4,7 +4,7 @@ import { LazyService } from "@pi-controller/feature/lazy-service";
 import { afterLoading } from "@pi-controller/feature/state";
 import { serveMethod } from "@pi-controller/mesh";
 import { implement } from "@pi-controller/procedures";
-import { backgroundService } from "@pi-controller/runtime";
+import { backgroundService, Emitter } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { mqttBackupPart } from "./backup-part.ts";
 import { deleteMqtt, getMqtt, setMqtt } from "./contract/index.ts";
@@ -30,6 +30,7 @@ export function mqttFeature(components: MqttComponents): MqttFeature {
   const { documents, logger, network, state } = components;
   const records = documents.mesh.collection(connectionCollection);
   const links = new Map<BrokerUse, DeviceLink>();
+  const changes = new Emitter<void>((error) => logger.error({ error }, "A listener for MQTT failed"));
   let access: LinkAccess | undefined;
   const service = new LazyService("mqtt", async () => {
     const { MqttService } = await import("./mqtt-service.ts");
@@ -48,6 +49,7 @@ export function mqttFeature(components: MqttComponents): MqttFeature {
 
   function onAccess(next: LinkAccess): void {
     access = next;
+    changes.emit();
     for (const link of links.values()) link.configure(next);
   }
 
@@ -88,6 +90,11 @@ export function mqttFeature(components: MqttComponents): MqttFeature {
     },
     signedRecords: [{ kind: CONNECTION_KIND, list: async () => (await ifUsed())?.signedRecords() ?? [] }],
     conflicts: async () => (await ifUsed())?.conflicts() ?? [],
-    backupParts: [mqttBackupPart(async () => (await ifUsed())?.connection())],
+    backupParts: [
+      mqttBackupPart(
+        async () => (await ifUsed())?.stored(),
+        (listener) => changes.on(listener),
+      ),
+    ],
   };
 }

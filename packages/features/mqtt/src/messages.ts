@@ -1,5 +1,6 @@
 // Records in the mesh document, and requests between nodes.
 
+import { hash } from "node:crypto";
 import { defineCollection } from "@pi-controller/document";
 import { lineageField } from "@pi-controller/feature/lineage";
 import { stateMap } from "@pi-controller/feature/state";
@@ -33,6 +34,10 @@ export const CONNECTION_KIND = "mqtt-connection";
 
 export const secretSchema = z.object({ salt: z.string().max(64), password: z.string().max(1_024) });
 export type Secret = z.infer<typeof secretSchema>;
+
+export function digestOfSecret({ password, salt }: Secret): string {
+  return hash("sha256", JSON.stringify([salt, password]));
+}
 
 /** A request from node to node, because no user is present when a node joins or comes back. */
 export const secretMethod = peerMethod({

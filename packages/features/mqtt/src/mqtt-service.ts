@@ -71,6 +71,10 @@ export class MqttService implements Service {
     await this.#active?.bridge.stop({ withdraw: false });
   }
 
+  stored(): ReturnType<ConnectionStore["stored"]> {
+    return this.#store.stored();
+  }
+
   connection(): MqttConnection | undefined {
     const current = this.#store.current();
     return (

@@ -120,7 +120,7 @@ it("keeps a channel's secret when its signature is renewed", async () => {
 it("restores a deleted channel from a backup, without showing its destination", async () => {
   const mesh = await meshWithChannel("a");
   const { alerting } = mesh.pi("a");
-  const part = alertsBackupPart({ load: async () => alerting, loadIfUsed: async () => alerting });
+  const part = alertsBackupPart({ load: async () => alerting, loadIfUsed: async () => alerting }, vi.fn());
   const saved = part.schema.parse(JSON.parse(JSON.stringify(await part.save())));
   const call = vi.fn(async (_procedure: unknown, input: never) => mesh.create("a", input));
   const compare = async () => (await part.compare?.(saved, { calls: { call } } as never))?.differences ?? [];
@@ -131,6 +131,29 @@ it("restores a deleted channel from a backup, without showing its destination", 
   await mesh.delete("a");
   for (const difference of await compare()) if ("apply" in difference) await difference.apply();
   expect(alerting.store.get("phone").secret?.destination).toMatchObject({ url: SECRET_URL });
+});
+
+it("restores a channel that a node without its secret has backed up", async () => {
+  const mesh = await meshWithChannel("abcd");
+  const partAt = (name: string) => {
+    const { alerting } = mesh.pi(name);
+    return alertsBackupPart({ load: async () => alerting, loadIfUsed: async () => alerting }, vi.fn());
+  };
+  const holders = holdersOf(mesh);
+  const part = partAt(["a", "b", "c", "d"].find((name) => !holders.includes(name)) ?? "");
+  const saved = part.schema.parse(await part.save());
+  expect(JSON.stringify(saved)).not.toContain(SECRET_URL);
+  const held = (await partAt(holders[0] ?? "").secrets?.held()) ?? [];
+  const secrets = held.map(({ content, digest }) => ({
+    digest,
+    content: Buffer.from(content).toString("base64"),
+  }));
+  await mesh.delete("a");
+  await mesh.minutes(1);
+  const call = vi.fn();
+  const comparison = await part.compare?.(saved, { calls: { call }, secrets } as never);
+  for (const difference of comparison?.differences ?? []) if ("apply" in difference) await difference.apply();
+  expect(call.mock.calls[0]?.[1]).toMatchObject({ name: "phone", url: SECRET_URL });
 });
 
 describe("a webhook for a service", () => {

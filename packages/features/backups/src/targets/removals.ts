@@ -63,6 +63,11 @@ export class Removals implements Service {
     return this.records.stop();
   }
 
+  /** Whether a user has asked for this target to be removed. */
+  has(id: string): boolean {
+    return this.#file.get(id)?.isCancelled === false;
+  }
+
   /** Adds a target's pending removal, if it has one. */
   withPending(target: TargetView): TargetView {
     const removal = this.#file.get(target.id);

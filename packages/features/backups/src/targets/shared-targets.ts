@@ -1,6 +1,7 @@
 import { hash } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
 import type { MeshContext } from "@pi-controller/feature";
+import { type HeldSecret, heldAsJson } from "@pi-controller/feature/escrow";
 import {
   type HandOverRequest,
   type ProvenHolders,
@@ -42,7 +43,7 @@ const recordSchema = z.object({
   /** The members that it came through. Each receiver adds the sender, so its author cannot hide behind a false `home`. */
   senders: z.array(nodeIdSchema).max(MAX_SENDERS).optional(),
 });
-const entrySchema = z.object({ record: recordSchema, secret: secretSchema });
+export const entrySchema = z.object({ record: recordSchema, secret: secretSchema });
 type Secret = z.infer<typeof secretSchema>;
 type SharedRecord = z.infer<typeof recordSchema>;
 type Entry = z.infer<typeof entrySchema>;
@@ -54,6 +55,8 @@ export interface SharedTargetsComponents
   readonly state: BackupsState;
   /** Called once when a node that a target came from has left the mesh. @param message complete, for the owner */
   readonly onInherited?: (message: string) => void;
+  /** Called when this node has stored or erased credentials. */
+  readonly onChange: () => void;
   /** Signs with this node's key, deterministically. */
   readonly sign: (bytes: Uint8Array) => Uint8Array;
   /** The targets that were added on this node. They stay in that file, which is the one that nodes of 0.2.0 read. */
@@ -118,6 +121,27 @@ export class SharedTargets implements Service {
 
   digestOf(id: string): string | undefined {
     return this.#file.get(id)?.record.secretDigest;
+  }
+
+  homeOf(id: string): NodeId | undefined {
+    return this.#file.get(id)?.record.home;
+  }
+
+  heldSecrets(): HeldSecret[] {
+    return heldAsJson(this.#entries().map((entry) => ({ record: entry.record, secret: entry })));
+  }
+
+  /** Makes this node the home of a saved target. @param replaces the saved credentials' retirement token, for their holders */
+  restore(id: string, settings: TargetSettings, replaces: string | null): Promise<void> {
+    const { nodes, secrets, siteOf } = this.#components;
+    return this.#writes.run(async () => {
+      const record = { id, home: nodes.self, site: siteOf(nodes.self) };
+      let entry = this.#entryOf(record, settings, replaces);
+      // The target may have been restored and removed before.
+      while (this.#isRetired(entry.record)) entry = this.#entryOf(record, settings, tokenOf(entry));
+      await secrets.set(id, settings);
+      await this.#put(id, entry);
+    });
   }
 
   /** A target's holders, in the order in which they take over. Empty unless this node is one of them. */
@@ -186,18 +210,31 @@ export class SharedTargets implements Service {
   }
 
   async #create(id: string, settings: TargetSettings): Promise<void> {
-    const { nodes, sign, siteOf } = this.#components;
+    const { nodes, siteOf } = this.#components;
     const before = this.#file.get(id);
     const record = before?.record ?? { id, home: nodes.self, site: siteOf(nodes.self) };
-    const replaces = before === undefined ? null : tokenOf(before);
+    await this.#put(id, this.#entryOf(record, settings, before === undefined ? null : tokenOf(before)));
+  }
+
+  #entryOf(
+    record: Omit<SharedRecord, "secretDigest">,
+    settings: TargetSettings,
+    replaces: string | null,
+  ): Entry {
+    const { sign } = this.#components;
+    const { id } = record;
     // Not random, so that a card from before the target was shared arrives at the same digest, and sees a retirement.
     const salt = hash(
       "sha256",
       sign(Buffer.from(canonicalJson({ purpose: "target salt", id, replaces, settings }))),
     );
     const secret = { salt, settings, replaces };
-    const secretDigest = hash("sha256", tokenOf({ record, secret }));
-    await this.#file.set(id, { record: { ...record, secretDigest }, secret });
+    return { record: { ...record, secretDigest: digestOfEntry({ record, secret }) }, secret };
+  }
+
+  async #put(id: string, entry: Entry | undefined): Promise<void> {
+    await this.#file.set(id, entry);
+    this.#components.onChange();
   }
 
   /** Only a node that knows a target's credentials can replace them. */
@@ -205,7 +242,7 @@ export class SharedTargets implements Service {
     const { nodes, secrets } = this.#components;
     const { home, id, secretDigest } = entry.record;
     const held = this.#file.get(id);
-    if (hash("sha256", tokenOf(entry)) !== secretDigest) return false;
+    if (digestOfEntry(entry) !== secretDigest) return false;
     if (held?.record.secretDigest === secretDigest) return true;
     const isAllowed =
       held === undefined
@@ -213,7 +250,7 @@ export class SharedTargets implements Service {
         : entry.secret.replaces === tokenOf(held);
     if (!isAllowed) return false;
     if (secrets.get(id) !== undefined) await secrets.set(id, undefined);
-    await this.#file.set(id, entry);
+    await this.#put(id, entry);
     // For a downgrade. The old settings went first, or a power cut would make them look like the newer ones.
     if (home === nodes.self) await secrets.set(id, entry.secret.settings);
     return true;
@@ -235,7 +272,7 @@ export class SharedTargets implements Service {
     if (this.#file.get(id)?.record !== record) return;
     if (this.#isListed(id)) await documents.own.collection(targetsCollection).delete(id);
     if (secrets.get(id) !== undefined) await secrets.set(id, undefined);
-    await this.#file.set(id, undefined);
+    await this.#put(id, undefined);
   }
 
   async #publishRetirement(token: string): Promise<void> {
@@ -258,7 +295,7 @@ export class SharedTargets implements Service {
 }
 
 /** The retirement token. The salt keeps it from revealing anything about the credentials. */
-function tokenOf({
+export function tokenOf({
   record: { home, id, site },
   secret,
 }: {
@@ -266,4 +303,8 @@ function tokenOf({
   readonly secret: Secret;
 }): string {
   return hash("sha256", canonicalJson({ home, id, site, secret }));
+}
+
+export function digestOfEntry(entry: Parameters<typeof tokenOf>[0]): string {
+  return hash("sha256", tokenOf(entry));
 }

@@ -56,6 +56,7 @@ export class TargetSync {
   async run(target: CopyTarget, signal: AbortSignal): Promise<void> {
     const { mountPoint } = target;
     if (mountPoint !== undefined) this.#record = { ...this.#record, mountPoint };
+    if (this.#record.isRestored) await this.#adoptCopies(target);
     const failures = await this.#findCopies(target);
     // A copy that cannot be deleted, as under an object lock, must not keep new ones from being made.
     await attemptAll(
@@ -67,6 +68,14 @@ export class TargetSync {
         attemptEach(missingCopies(this.#present, this.#wanted), (copy) => this.#copy(target, copy, signal)),
     );
     if (failures.length > 0) throw failures[0];
+  }
+
+  /** Counts the intact copies that a restored target already has, since writing one again could destroy it. */
+  async #adoptCopies(target: CopyTarget): Promise<void> {
+    for (const { file, ...copy } of missingCopies(this.#present, this.#wanted))
+      if ((await target.sizeOf(nameOf(copy))) === file.bytes) this.#present = [...this.#present, copy];
+    const { isRestored: _, ...record } = this.#record;
+    this.#record = record;
   }
 
   /** @returns the errors for the copies that could not be checked, which stay as the record has them */

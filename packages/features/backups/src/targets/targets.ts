@@ -1,19 +1,29 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ReadonlyDocument, WritableDocument } from "@pi-controller/document";
+import type { HeldSecret } from "@pi-controller/feature/escrow";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import { type StateFormat, type StateMap, stateMap } from "@pi-controller/feature/state";
 import type { CallOrigin } from "@pi-controller/procedures";
 import {
   abortable,
+  Emitter,
   errorMessage,
   type Logger,
   SerialQueue,
   type Service,
   Subscriptions,
+  type Unsubscribe,
 } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import type * as z from "zod";
 import { type TargetView, targetAdditionSchema } from "../contract/target.ts";
-import { HAND_OVER_TARGET, isRetired, type TargetRecord, targetsCollection } from "../records.ts";
+import {
+  HAND_OVER_TARGET,
+  isRetired,
+  type restoreTarget,
+  type TargetRecord,
+  targetsCollection,
+} from "../records.ts";
 import type { CopiedBackups } from "./copy-plan.ts";
 import type { CopyTarget, TargetSettings } from "./copy-target.ts";
 import type { openTarget } from "./open-target.ts";
@@ -36,7 +46,7 @@ export const targetsFormat: StateFormat<TargetSettings, StateMap<TargetSettings>
 export interface TargetsComponents
   extends TargetSyncComponents,
     Pick<TargetWatchComponents, "onCopyFailed">,
-    Omit<SharedTargetsComponents, "secrets"> {
+    Omit<SharedTargetsComponents, "onChange" | "secrets"> {
   readonly own: WritableDocument;
   readonly documentOf: (node: NodeId) => ReadonlyDocument;
   readonly openTarget: typeof openTarget;
@@ -59,6 +69,7 @@ export class Targets implements Service {
   readonly #additions = new SerialQueue();
   /** When each target was last checked, by id. */
   readonly #checkedMs = new Map<string, number>();
+  readonly #secretsChanged: Emitter<void>;
   #isWatched = false;
   /** Loaded once the mesh has a target. */
   #watch: TargetWatch | undefined;
@@ -66,9 +77,16 @@ export class Targets implements Service {
   constructor(components: TargetsComponents) {
     this.#components = components;
     this.#secrets = components.state.open("targets", targetsFormat);
+    this.#secretsChanged = new Emitter((error) =>
+      components.logger.error({ error }, "A listener for backup targets failed"),
+    );
     this.#shared = new LazyService("shared backup targets", async () => {
       const { SharedTargets } = await import("./shared-targets.ts");
-      return new SharedTargets({ ...components, secrets: this.#secrets });
+      return new SharedTargets({
+        ...components,
+        secrets: this.#secrets,
+        onChange: () => this.#secretsChanged.emit(),
+      });
     });
   }
 
@@ -107,6 +125,44 @@ export class Targets implements Service {
       standbyNames: standbys.filter((each) => nodes.all().includes(each)).map((each) => nodes.nameOf(each)),
       copies: copies.length,
     }));
+  }
+
+  /** The records of all targets. Each names the node that it was added on, if known, even while a standby copies. */
+  atHome(): readonly ListedTarget[] {
+    return this.#records().map((record) => {
+      const home = this.#components.nodes
+        .all()
+        .find((node) => node === this.#shared.loaded?.homeOf(record.id));
+      return { ...record, ...this.#digestOf(record.id), node: home ?? record.node };
+    });
+  }
+
+  /** See `PartSecrets.held`. */
+  async heldSecrets(): Promise<readonly HeldSecret[]> {
+    await this.#load();
+    return this.#shared.loaded?.heldSecrets() ?? [];
+  }
+
+  observeSecrets(listener: () => void): Unsubscribe {
+    return this.#secretsChanged.on(listener);
+  }
+
+  /** Adds a saved target without contacting it, unless this node has it. Files of backups that the mesh does not list are left alone. */
+  async restore({
+    id,
+    mountPoint,
+    retirementToken,
+    settings,
+  }: z.output<typeof restoreTarget.input>): Promise<void> {
+    const records = this.#components.own.collection(targetsCollection);
+    await this.#load();
+    await this.#additions.run(async () => {
+      if (records.get(id) !== undefined) return;
+      if (settings.kind === "folder") await this.#secrets.set(id, settings);
+      else await (await this.#shared.load()).restore(id, settings, retirementToken ?? null);
+      await records.put(id, { ...this.#newRecord(id, settings, mountPoint), isRestored: true });
+    });
+    await this.#share();
   }
 
   /** Whether any target is a server or a drive, rather than a folder on its node's system disk. */
@@ -214,10 +270,18 @@ export class Targets implements Service {
   async #create(id: string, settings: TargetSettings, mountPoint: string | undefined): Promise<void> {
     const { own } = this.#components;
     await this.#store(id, settings);
-    const { kind, place } = settings;
+    await own.collection(targetsCollection).put(id, this.#newRecord(id, settings, mountPoint));
+  }
+
+  #newRecord(id: string, { kind, place }: TargetSettings, mountPoint: string | undefined): TargetRecord {
     const drive = mountPoint === undefined ? {} : { mountPoint };
     const empty = { copies: [], clusterCopies: [], copiedAt: null, problem: null };
-    await own.collection(targetsCollection).put(id, { id, kind, place, ...drive, ...empty });
+    return { id, kind, place, ...drive, ...empty, ...this.#digestOf(id) };
+  }
+
+  #digestOf(id: string): Pick<TargetRecord, "secretDigest"> {
+    const secretDigest = this.#shared.loaded?.digestOf(id);
+    return secretDigest === undefined ? {} : { secretDigest };
   }
 
   /** Keeps the record, so that the existing copies still count and expire. */
@@ -230,7 +294,9 @@ export class Targets implements Service {
       throw new MeshError("ALREADY_EXISTS", `This node already has the backup target ${record.place}`);
     }
     await this.#store(id, settings);
-    await own.collection(targetsCollection).put(id, { ...record, place: settings.place, problem: null });
+    await own
+      .collection(targetsCollection)
+      .put(id, { ...record, ...this.#digestOf(id), place: settings.place, problem: null });
     this.#checkedMs.delete(id);
   }
 

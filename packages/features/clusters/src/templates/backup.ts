@@ -1,4 +1,5 @@
 // Templates in backups of the mesh. Restoring one needs a user's signature, so it goes through `cluster-templates.apply`.
+
 import { isDeepStrictEqual } from "node:util";
 import type { Difference, PartComparison, PartRestoreRequest } from "@pi-controller/feature/backup";
 import { applyTemplate } from "../contract/index.ts";
@@ -6,20 +7,23 @@ import type { SavedTemplate } from "../records.ts";
 import { differences } from "./differences.ts";
 import { unpack } from "./packing.ts";
 import { HIDDEN } from "./read-registries.ts";
+import { openRevision } from "./sealed-revisions.ts";
 import { EMPTY_TEMPLATE, SECTIONS, type Template } from "./template.ts";
 import type { TemplateStore } from "./template-store.ts";
 
-/** Leaves out passwords, and the text of each manifest that has a Secret. A missing template must not stop the whole backup. */
+/** Passwords, and manifests that have a Secret, are saved only in sealed form. A missing template must not stop the whole backup. */
 export async function saveTemplates(
   store: TemplateStore,
   onOmitted: (template: string, problem: string) => void,
 ): Promise<SavedTemplate[]> {
   const saved: SavedTemplate[] = [];
   for (const summary of store.all()) {
-    const { description, name, updatedAt } = summary;
+    const { description, name, revision, updatedAt } = summary;
     if (updatedAt === null) continue;
     const packed = await store.fetchRedacted(summary);
-    if (packed !== null) saved.push({ name, description, packed });
+    const sealed = packed === null ? null : await store.fetchSealed(summary);
+    if (packed !== null)
+      saved.push({ name, description, packed, ...(sealed && { sealed: { ...sealed, revision } }) });
     else
       onOmitted(
         name,
@@ -32,20 +36,25 @@ export async function saveTemplates(
 export async function compareTemplates(
   store: TemplateStore,
   saved: readonly SavedTemplate[],
-  { calls, context }: PartRestoreRequest,
+  { calls, context, secrets }: PartRestoreRequest,
 ): Promise<PartComparison> {
   await store.loans.borrow(
     saved.map(({ name }) => name),
     context,
   );
-  const compare = ({ description, name, packed }: SavedTemplate): Difference[] => {
+  const compare = (entry: SavedTemplate): Difference[] => {
+    const { description, name, packed } = entry;
     const summary = store.all().find((each) => each.name === name);
     // Without the current contents, a restore would drop the secrets that their holders still have.
     const current = summary && (store.mayBeHeld(name) ? store.latest(name) : store.find(summary))?.template;
-    const { missing, template } = withSecretsOf(current ?? EMPTY_TEMPLATE, unpack(packed));
+    const whole = openRevision(entry, secrets);
+    const { missing, template } = whole
+      ? { missing: [], template: unpack(whole) }
+      : withSecretsOf(current ?? EMPTY_TEMPLATE, unpack(packed));
     if (isDeepStrictEqual(current, template) && summary?.description === description) return [];
     const changes = current === undefined ? ["Create it"] : differences(current, template);
-    const note = missing.length === 0 ? "" : ` (backups do not contain ${missing.join(", ")})`;
+    const note =
+      missing.length === 0 || whole === null ? "" : ` (the backup does not contain ${missing.join(", ")})`;
     const source = JSON.stringify({
       name,
       description,
@@ -55,7 +64,14 @@ export async function compareTemplates(
     });
     const files = Object.fromEntries(template.manifests.map((each) => [each.name, each.text]));
     const change = `${changes.join("; ") || "Change its description"}${note}`;
-    return [{ name, change, apply: () => calls.call(applyTemplate, { source, files }, context) }];
+    return [
+      {
+        name,
+        change,
+        caveat: note || undefined,
+        apply: () => calls.call(applyTemplate, { source, files }, context),
+      },
+    ];
   };
   return { names: saved.map(({ name }) => name), differences: saved.flatMap(compare) };
 }

@@ -175,7 +175,7 @@ describe("a backup", () => {
     const { current, mesh, restore } = await backUp();
     await mesh.call(deleteTemplate, { name: "mine" });
     expect(await restore()).toEqual([
-      "Create it (backups do not contain the password for nas, the manifest login)",
+      "Create it (the backup does not contain the password for nas, the manifest login)",
     ]);
     expect((await current()).manifests).toMatchObject([{ name: "notes", text: PLAIN }]);
   });

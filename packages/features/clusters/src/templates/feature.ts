@@ -6,7 +6,7 @@ import { LazyService } from "@pi-controller/feature/lazy-service";
 import type { Problem } from "@pi-controller/feature/problems";
 import { serveMethod } from "@pi-controller/mesh";
 import { implement } from "@pi-controller/procedures";
-import { backgroundService } from "@pi-controller/runtime";
+import { backgroundService, Emitter } from "@pi-controller/runtime";
 import { MeshError, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import type { ClusterDirectory } from "../cluster-directory.ts";
@@ -19,6 +19,7 @@ import {
   redactedTemplateMethod,
   type SavedTemplate,
   savedTemplateSchema,
+  sealedTemplateMethod,
   TEMPLATE_KIND,
   TEMPLATE_QUESTION,
   templateContentsMethod,
@@ -45,9 +46,16 @@ export function templatesFeature(components: TemplatesComponents): Templates {
   const { documents, events, logger, network, nodes, operations, state } = components;
   const file = state.open("templates", templatesFormat);
   const records = () => documents.mesh.collection(templatesCollection);
+  const changes = new Emitter<void>((error) =>
+    logger.error({ error }, "A listener for cluster templates failed"),
+  );
   const store: LazyService<TemplateStore> = new LazyService("cluster templates", async () => {
     const { TemplateStore } = await import("./template-store.ts");
-    return new TemplateStore(components, file, async (lost, call) => (await api()).restore(lost, call));
+    const created = new TemplateStore(components, file, async (lost, call) =>
+      (await api()).restore(lost, call),
+    );
+    created.observe(() => changes.emit());
+    return created;
   });
   const ifUsed = async () => (records().all().length === 0 ? store.loaded : store.load());
   const used = async () => {
@@ -71,6 +79,7 @@ export function templatesFeature(components: TemplatesComponents): Templates {
       serveMethod(network, redactedTemplateMethod, async (reference) =>
         (await used()).findRedacted(reference),
       ),
+      serveMethod(network, sealedTemplateMethod, async (reference) => (await used()).findSealed(reference)),
       network.handle(HAND_OVER_TEMPLATE, async (request) => (await store.load()).placement.answer(request)),
       operations.handle(TEMPLATE_QUESTION, async (payload, from) =>
         (await used()).loans.contentsForStep(
@@ -86,8 +95,13 @@ export function templatesFeature(components: TemplatesComponents): Templates {
   };
   const backupPart: BackupPart<SavedTemplate[]> = {
     name: "cluster-templates",
-    description: "Cluster templates, without their passwords and Secrets",
+    description: "Cluster templates",
     schema: z.array(savedTemplateSchema),
+    secrets: {
+      held: async () => (await ifUsed())?.escrowedKeys() ?? [],
+      observe: (listener) => changes.on(listener),
+      neededBy: (saved) => saved.flatMap(({ sealed }) => sealed?.keyDigest ?? []),
+    },
     async save() {
       const loaded = await ifUsed();
       return loaded && (await import("./backup.ts")).saveTemplates(loaded, onOmitted);

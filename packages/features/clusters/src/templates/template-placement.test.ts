@@ -21,6 +21,7 @@ import { clusterRecord } from "../testing/members.fixture.ts";
 import { templatesFeature } from "./feature.ts";
 import { awaitTemplate } from "./node-files.ts";
 import { unpack } from "./packing.ts";
+import { openRevision } from "./sealed-revisions.ts";
 // Preloaded, because the virtual clock does not wait for imports.
 import "./backup.ts";
 import "./template-api.ts";
@@ -204,6 +205,23 @@ describe("a node that does not hold a template", () => {
     const [part] = mesh.peer(outsider).features.templates.backupParts;
     expect(await mesh.run(Promise.resolve(part?.save()))).toEqual([]);
     expect(emit.mock.calls).toMatchObject([["kubernetes.template.omitted", { data: { template: "mine" } }]]);
+  });
+
+  it("backs up its password in a form that only a holder's escrowed key opens", async () => {
+    const { holders, mesh, outsider } = await startMesh();
+    const partAt = (name = "") => mesh.peer(name).features.templates.backupParts[0];
+    const [saved] = (await mesh.run(Promise.resolve(partAt(outsider)?.save()))) as [SavedTemplate];
+    expect(await partAt(outsider)?.secrets?.held()).toEqual([]);
+    const held = (await partAt(holders()[0])?.secrets?.held()) ?? [];
+    const secrets = held.map(({ content, digest }) => ({
+      digest,
+      content: Buffer.from(content).toString("base64"),
+    }));
+    expect(unpack(openRevision(saved, secrets) ?? "").registries.configs.nas?.auth.password).toBe(
+      "correct-horse",
+    );
+    const substituted = { ...saved, sealed: saved.sealed && { ...saved.sealed, revision: "0".repeat(64) } };
+    expect(openRevision(substituted, secrets)).toBeUndefined();
   });
 
   it("backs it up without its password", async () => {

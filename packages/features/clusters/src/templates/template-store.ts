@@ -2,12 +2,13 @@ import { hash, randomBytes } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
 import type { SignedRecord } from "@pi-controller/feature";
 import type { Conflict } from "@pi-controller/feature/conflicts";
+import type { HeldSecret, SealedData } from "@pi-controller/feature/escrow";
 import type { Problem } from "@pi-controller/feature/problems";
 import { SecretSettings } from "@pi-controller/feature/secret-settings";
 import type { StateMap } from "@pi-controller/feature/state";
 import { askPeer } from "@pi-controller/mesh";
 import type { CallContext } from "@pi-controller/procedures";
-import { didYouMean, SerialQueue, type Service } from "@pi-controller/runtime";
+import { didYouMean, SerialQueue, type Service, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { deleteTemplate, type TemplateSummary } from "../contract/index.ts";
 import type { ClustersComponents } from "../ports.ts";
@@ -15,13 +16,15 @@ import {
   type PackedRevision,
   redactedTemplateMethod,
   type StoredTemplate,
+  sealedTemplateMethod,
   TEMPLATE_KIND,
   type TemplateRecord,
   type TemplateReference,
   templatesCollection,
 } from "../records.ts";
 import { builtInTemplates } from "./built-in.ts";
-import { digestOfSecret, pack, redacted, revisionOf, unpack } from "./packing.ts";
+import { digestOfSecret, hasSecrets, pack, redacted, revisionOf, unpack } from "./packing.ts";
+import { keyOfRevision, sealRevision } from "./sealed-revisions.ts";
 import type { Template } from "./template.ts";
 import type { NamedTemplate } from "./template-file.ts";
 import { TemplateLoans } from "./template-loans.ts";
@@ -267,6 +270,44 @@ export class TemplateStore implements Service {
         .catch(() => null);
     }
     return packed;
+  }
+
+  /** Calls back when this node has stored or dropped a template. */
+  observe(listener: () => void): Unsubscribe {
+    return this.#settings.observe(listener);
+  }
+
+  /** The keys for `findSealed`. */
+  escrowedKeys(): HeldSecret[] {
+    return this.#heldWithSecrets().map(keyOfRevision);
+  }
+
+  /** A current revision with its secrets, which only the emergency kit or an admin's password opens. */
+  findSealed({ revision }: TemplateReference): SealedData | null {
+    const held = this.#heldWithSecrets().find((each) => revisionOf(each) === revision);
+    return held === undefined ? null : sealRevision(held);
+  }
+
+  /** Like `findSealed`, but asks the holders if this node is not one. */
+  async fetchSealed({ name, revision }: TemplateReference): Promise<SealedData | null> {
+    const { record, secret } = this.#settings.get(name) ?? {};
+    if (record === undefined || secret !== undefined) return this.findSealed({ name, revision });
+    let sealed: SealedData | null = null;
+    for (const node of this.placement.sourcesOf(record))
+      sealed ??= await askPeer(
+        this.#components.network,
+        node,
+        sealedTemplateMethod,
+        { name, revision },
+        TRANSFER,
+      ).catch(() => null);
+    return sealed;
+  }
+
+  #heldWithSecrets(): PackedRevision[] {
+    return this.#settings
+      .all()
+      .flatMap(({ secret }) => (secret && hasSecrets(secret) ? secret.slice(0, 1) : []));
   }
 
   #holdersOf(name: string): readonly NodeId[] {

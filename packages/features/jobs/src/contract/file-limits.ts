@@ -3,3 +3,5 @@
 /** Limit on one job's input files, and separately on its output files. */
 export const MAX_JOB_FILES = 16;
 export const MAX_JOB_FILE_BYTES = 256 * 1024 ** 2;
+/** For the input files of all schedules and services in one backup. */
+export const MAX_SAVED_INPUT_BYTES = 2 * 1024 ** 2;

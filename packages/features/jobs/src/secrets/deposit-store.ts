@@ -4,12 +4,14 @@ import type { Vault } from "@pi-controller/feature/state";
 import {
   attemptEach,
   type Clock,
+  Emitter,
   errorCode,
   ifThere,
   type Logger,
   type NodeClock,
   SerialQueue,
   type Service,
+  type Unsubscribe,
   writePrivateFile,
 } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
@@ -38,6 +40,7 @@ export class DepositStore implements Service {
   readonly #changes = new SerialQueue();
   readonly #sweeps = new SerialQueue();
   readonly #sweeper: Sweeper;
+  readonly #changed: Emitter<void>;
   #isListed = false;
   #isStopped = false;
 
@@ -45,6 +48,9 @@ export class DepositStore implements Service {
   constructor(components: DepositStoreComponents, directory: string) {
     this.#components = components;
     this.#directory = directory;
+    this.#changed = new Emitter((error) =>
+      components.logger.error({ error }, "A listener for job secrets failed"),
+    );
     this.#sweeper = new Sweeper(components, () => this.#sweeps.run(() => this.#sweep()));
   }
 
@@ -60,6 +66,11 @@ export class DepositStore implements Service {
     this.#sweeper.stop();
     await this.#sweeps.drained();
     await this.#changes.drained();
+  }
+
+  /** Calls back when a deposit has been stored or deleted. */
+  observe(listener: () => void): Unsubscribe {
+    return this.#changed.on(listener);
   }
 
   get isEmpty(): boolean {
@@ -140,6 +151,7 @@ export class DepositStore implements Service {
     const sealed = this.#components.vault.seal(JSON.stringify(deposit));
     await writePrivateFile(join(this.#directory, deposit.digest), sealed);
     this.#fileNames.add(deposit.digest);
+    this.#changed.emit();
     this.#sweeper.schedule();
   }
 
@@ -154,6 +166,7 @@ export class DepositStore implements Service {
         if (isNeeded(name)) return;
         await rm(join(this.#directory, name), { force: true });
         this.#fileNames.delete(name);
+        this.#changed.emit();
       });
     });
     return this.#fileNames.size > 0;

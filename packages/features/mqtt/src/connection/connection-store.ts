@@ -3,7 +3,7 @@ import { canonicalJson } from "@pi-controller/document";
 import type { SignedRecord } from "@pi-controller/feature";
 import type { Conflict } from "@pi-controller/feature/conflicts";
 import { secretFetcher } from "@pi-controller/feature/secret-placement";
-import { SecretSettings } from "@pi-controller/feature/secret-settings";
+import { type SecretEntry, SecretSettings } from "@pi-controller/feature/secret-settings";
 import type { Signer } from "@pi-controller/feature/signing";
 import { askPeer } from "@pi-controller/mesh";
 import type { CallContext } from "@pi-controller/procedures";
@@ -16,6 +16,7 @@ import {
   type ConnectionRecord,
   connectionCollection,
   connectionFormat,
+  digestOfSecret,
   type Secret,
   secretMethod,
 } from "../messages.ts";
@@ -112,6 +113,10 @@ export class ConnectionStore {
   /** @throws MeshError FAILED_PRECONDITION if the caller has read another revision */
   requireRevision(call: Pick<CallContext, "ifMatch">): void {
     this.#settings.records.requireRevision(CONNECTION, "The MQTT connection", call);
+  }
+
+  stored(): SecretEntry<ConnectionRecord, Secret> | undefined {
+    return this.#settings.get(CONNECTION);
   }
 
   current(): AcceptedConnection | undefined {
@@ -213,8 +218,4 @@ function contentOf({ secretDigest, settings }: ConnectionRecord): object {
 
 function digestOf({ secretDigest, settings, version }: Omit<ConnectionRecord, "signature">): string {
   return hash("sha256", canonicalJson({ kind: "mqtt connection", secretDigest, settings, version }));
-}
-
-function digestOfSecret({ password, salt }: Secret): string {
-  return hash("sha256", JSON.stringify([salt, password]));
 }

@@ -1,0 +1,56 @@
+import type { BackupPart } from "@pi-controller/feature/backup";
+import * as z from "zod";
+import {
+  isRetired,
+  type SavedTarget,
+  savedTargetSchema,
+  type TargetRecord,
+  targetsCollection,
+} from "../records.ts";
+import type { Targets, TargetsComponents } from "./targets.ts";
+
+export interface TargetsPartComponents extends Pick<TargetsComponents, "documents" | "nodes"> {
+  readonly targets: Pick<Targets, "all" | "atHome" | "heldSecrets" | "observeSecrets">;
+  /** Whether a user has removed the target while its node was down. */
+  readonly isRemoved: (id: string) => boolean;
+}
+
+/** Saves where backups are copied to, so that the copies go on after a card has died. */
+export function targetsBackupPart(components: TargetsPartComponents): BackupPart<SavedTarget[]> {
+  const { documents, isRemoved, nodes, targets } = components;
+  const toSaved = (records: readonly (TargetRecord & Pick<SavedTarget, "node">)[]): SavedTarget[] =>
+    records
+      .filter(({ id }) => !isRemoved(id))
+      .map((record) => savedTargetSchema.parse({ ...record, nodeName: nodes.nameOf(record.node) }));
+  return {
+    name: "backup-targets",
+    description: "Backup targets",
+    schema: z.array(savedTargetSchema),
+    secrets: {
+      held: () => targets.heldSecrets(),
+      observe: (listener) => targets.observeSecrets(listener),
+      neededBy: (saved) => saved.flatMap(({ secretDigest }) => secretDigest ?? []),
+    },
+
+    save() {
+      const saved = toSaved(targets.atHome());
+      return saved.length === 0 ? undefined : saved;
+    },
+
+    ofNode({ id: node }, earlier = []) {
+      const saved = nodes.all().includes(node)
+        ? toSaved(
+            documents
+              .node(node)
+              .collection(targetsCollection)
+              .all()
+              .map((record) => ({ ...record, node })),
+          )
+        : earlier;
+      return saved.filter((target) => !isRetired(documents.mesh, target));
+    },
+
+    compare: async (saved, request) =>
+      (await import("./restoring.ts")).compareTargets(components, saved, request),
+  };
+}

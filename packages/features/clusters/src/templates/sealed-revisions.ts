@@ -1,0 +1,25 @@
+// A template with its secrets in a backup. Its holders encrypt it with a key that follows from its secret salt.
+import type { HeldSecret, OpenedSecret, SealedData } from "@pi-controller/feature/escrow";
+import { escrowedKey, openData, sealData } from "@pi-controller/feature/escrowed-key";
+import { parseJson } from "@pi-controller/schema";
+import { type PackedRevision, packedRevisionsSchema, type SavedTemplate } from "../records.ts";
+import { revisionOf } from "./packing.ts";
+
+export function keyOfRevision({ salt }: PackedRevision): HeldSecret {
+  return escrowedKey(Buffer.from(salt));
+}
+
+export function sealRevision(revision: PackedRevision): SealedData {
+  return sealData(keyOfRevision(revision), Buffer.from(JSON.stringify(revision)));
+}
+
+/** @returns the packed template, if it is the revision that an admin had signed; null as `openData` */
+export function openRevision(
+  { sealed }: SavedTemplate,
+  secrets: readonly OpenedSecret[] | undefined,
+): string | null | undefined {
+  const opened = sealed && openData(secrets, sealed);
+  if (!opened) return opened;
+  const { data } = packedRevisionsSchema.element.safeParse(parseJson(opened.toString()));
+  return data !== undefined && revisionOf(data) === sealed?.revision ? data.packed : undefined;
+}

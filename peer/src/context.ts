@@ -1,3 +1,4 @@
+import type { RestoreSecrets } from "@pi-controller/backups";
 import type { TestableGuard } from "@pi-controller/hardware";
 import type { libp2pNetwork } from "@pi-controller/mesh/libp2p";
 import type { MachineTime } from "@pi-controller/pins";
@@ -46,6 +47,8 @@ export interface PeerContext extends PeerEnvironment {
   /** Creates a connection to this peer's output guard. Only one can be open at a time. */
   readonly connectGuard: () => TestableGuard;
   readonly memory: MemoryProfile;
+  /** Passes a restore's password and key from the unclaimed stage to the member, because no card may store them. */
+  readonly restoreSecrets: { current?: RestoreSecrets | undefined };
   /** Undefined without the setting `tls-cert`. */
   readonly ownCertificates?: OwnCertificates | undefined;
 }

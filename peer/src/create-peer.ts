@@ -228,5 +228,13 @@ async function contextOf(
   const connectGuard = () =>
     environment.platform?.connectGuard() ??
     processGuard(component("gpio"), { address, dataDirectory: resolve(dataDir) });
-  return { ...environment, clock, random, component, connectGuard, memory: memoryProfile() };
+  return {
+    ...environment,
+    clock,
+    random,
+    component,
+    connectGuard,
+    memory: memoryProfile(),
+    restoreSecrets: {},
+  };
 }

@@ -13,6 +13,7 @@ import type { Mdns } from "@pi-controller/mesh";
 import type { Manifest, OwnCertificateView, StorageProblem } from "@pi-controller/schema";
 import { type Config, settingsOf } from "../config/config.ts";
 import type { FeatureManifest } from "../config/feature-manifest.ts";
+import type { PeerContext } from "../context.ts";
 import { isSimulated } from "../machine/board.ts";
 import type { OwnHost } from "../machine/host.ts";
 import { isReady } from "../network/is-ready.ts";
@@ -45,6 +46,9 @@ export interface Member extends FeatureParts<MemberSecurity> {
   /** Restarts this member, or makes it forget its mesh, once an admin has resolved a duplicate identity. */
   readonly onIdentitySettled: (outcome: "kept" | "dismissed") => void;
   readonly succession: Succession;
+  readonly restoreSecrets: PeerContext["restoreSecrets"];
+  /** Resolves once all services have started. It stays pending if one fails. */
+  readonly started: Promise<void>;
   /** Like `apiUrls`, but may be called before the API listens. Empty while the port is unknown. */
   readonly expectedApiUrls: () => readonly string[];
   /** The API is built from the features, so call this and the two below only after the member has started. */

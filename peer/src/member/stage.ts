@@ -86,6 +86,7 @@ export class MemberStage implements Stage {
   readonly #core: MemberCore<MemberSecurity, MemberPorts>;
   readonly #api: Api;
   readonly #services: readonly Service[];
+  readonly #started = Promise.withResolvers<void>();
   readonly #end = Promise.withResolvers<StageEnd>();
   readonly ended: Promise<StageEnd> = this.#end.promise;
   readonly #disk: DiskRefusal | undefined;
@@ -149,6 +150,7 @@ export class MemberStage implements Stage {
     await wipeEnrolmentSecrets(enrolmentSecretsOptions(this.#config), log.component("enrolment"));
     await startAll(this.#services, signal);
     this.#phase = "serving";
+    this.#started.resolve();
     if (discovery !== undefined) {
       secrets.observe(() => discovery.retag());
       // With port 0, the first announcement could not include the API's URLs.
@@ -345,6 +347,8 @@ export class MemberStage implements Stage {
       multicast: this.#networking.multicast,
       onIdentitySettled: (outcome) => void this.#onIdentitySettled(outcome),
       succession: this.#succession(),
+      restoreSecrets: this.#context.restoreSecrets,
+      started: this.#started.promise,
       expectedApiUrls: () => this.#expectedApiUrls(),
       ownCertificates: () => this.#context.ownCertificates?.list() ?? [],
       recentLog: this.#context.log.recent,

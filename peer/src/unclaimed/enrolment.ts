@@ -19,7 +19,7 @@ import {
 } from "@pi-controller/trust";
 import { UnclaimedNode } from "@pi-controller/trust/unclaimed-node";
 import type { Config } from "../config/config.ts";
-import type { Component } from "../context.ts";
+import type { Component, PeerContext } from "../context.ts";
 import { foundingTimeZone } from "../machine/time-zone.ts";
 import { joinOriginsOf } from "../network/addresses.ts";
 import { enrolmentSecretsOptions } from "../storage/enrolment-secrets.ts";
@@ -38,7 +38,7 @@ export interface UnclaimedIdentity {
   readonly joinOrigin: string | undefined;
 }
 
-export interface UnclaimedEnrolmentComponents {
+export interface UnclaimedEnrolmentComponents extends Pick<PeerContext, "restoreSecrets"> {
   readonly component: Component;
   readonly identity: UnclaimedIdentity;
   readonly network: Network;
@@ -58,7 +58,7 @@ export function plausibleNow(): number {
  */
 export function createUnclaimedEnrolment(
   config: Config,
-  { announcer, certificates, component, identity, network }: UnclaimedEnrolmentComponents,
+  { announcer, certificates, component, identity, network, restoreSecrets }: UnclaimedEnrolmentComponents,
 ): { readonly node: UnclaimedNode; readonly setup: SetupUseCases } {
   const { joinOrigin, privateKey, secrets, self } = identity;
   const joinOrigins = [joinOrigin ?? [], joinOriginsOf(config.join, config.port)].flat();
@@ -99,7 +99,9 @@ export function createUnclaimedEnrolment(
     const { restoreFromBackup } = await import("./restore-mesh.ts");
     const { logger } = component("enrolment");
     const components = { ...founding, logger, signer: selfReportSigner(privateKey), now: plausibleNow };
-    return restoreFromBackup(components, request, config.dataDir);
+    const meshId = await restoreFromBackup({ ...components, privateKey }, request, config.dataDir);
+    restoreSecrets.current = { kitKey: request.key, password: request.newPassword ?? request.password ?? "" };
+    return meshId;
   };
   const setup: SetupUseCases = {
     ...node.setup,

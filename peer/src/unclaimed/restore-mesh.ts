@@ -5,13 +5,18 @@ import { stateIn } from "@pi-controller/feature/state";
 import { preparePinRestore } from "@pi-controller/pins";
 import type { Logger } from "@pi-controller/runtime";
 import type { RestoreRequest } from "@pi-controller/schema";
+import { ownVault } from "../member/own-seal.ts";
 
 /** Founds a mesh from a backup. See `restoreMesh` for the result and errors. */
 export function restoreFromBackup(
-  components: Omit<RestoreMeshComponents, "preparePins" | "state"> & { readonly logger: Logger },
+  components: Omit<RestoreMeshComponents, "preparePins" | "state"> & {
+    readonly logger: Logger;
+    readonly privateKey: { readonly raw: Uint8Array };
+  },
   request: RestoreRequest,
   dataDir: string,
 ): Promise<string> {
-  const state = stateIn(dataDir, manifests.backups, components);
+  const vault = ownVault(components.privateKey, manifests.backups.vaultSubject);
+  const state = stateIn(dataDir, manifests.backups, { ...components, vault });
   return restoreMesh({ ...components, preparePins: preparePinRestore, state }, request);
 }

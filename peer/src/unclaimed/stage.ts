@@ -92,6 +92,7 @@ class UnclaimedStage implements Stage {
     this.#machineNames = machineNamesWatch(component("network"));
     this.#certificates = this.#createCertificates();
     const { node, setup } = createUnclaimedEnrolment(config, {
+      restoreSecrets: context.restoreSecrets,
       component,
       identity,
       network: this.#network,

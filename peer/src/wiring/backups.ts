@@ -1,8 +1,14 @@
 // Backups of the mesh and of its clusters.
-import { type BackupsFeature, type BackupsPorts, backupsFeature } from "@pi-controller/backups";
+import {
+  type BackupsFeature,
+  type BackupsPorts,
+  backupsFeature,
+  type UnattendedRestore,
+} from "@pi-controller/backups";
 import { manifests } from "@pi-controller/catalog/manifests";
 import { k3sActions } from "@pi-controller/clusters/root";
 import { PeerTrial } from "../backup-trial/peer-trial.ts";
+import { isTrial } from "../backup-trial/temporary-peer.ts";
 import type { ContextFactory, Member } from "../member/feature-context.ts";
 import { productVersion } from "../version.ts";
 
@@ -23,6 +29,7 @@ export function createBackups(
       meshSync: documents,
       keptCopy: member.keptCopy,
       succession: member.succession,
+      unattended: unattendedRestore(member),
       auditedCalls: member.gateway.callsFor("restore"),
       withAuthority: (password, call, use) => security.withAuthority(password, call, use),
       recoverAdmin: security.recoverAdmin,
@@ -30,4 +37,39 @@ export function createBackups(
     },
     { version: productVersion(), runtimeDirectory: member.env["RUNTIME_DIRECTORY"] },
   );
+}
+
+function unattendedRestore({
+  component,
+  gateway,
+  restoreSecrets,
+  security,
+  started,
+  trust,
+}: Member): UnattendedRestore {
+  return {
+    skipsSignedParts: isTrial(),
+    takeSecrets() {
+      const { current } = restoreSecrets;
+      restoreSecrets.current = undefined;
+      return current;
+    },
+    async logIn(token) {
+      await started;
+      const { callerOfToken } = await import("../member/token-calls.ts");
+      const purpose = { userAgent: "restore", correlationId: "restore" };
+      const caller = await callerOfToken({ ...component("backups"), gateway, trust }, token, purpose);
+      const calls = gateway.callsFor("restore");
+      return {
+        context: gateway.contextOf(caller),
+        calls: {
+          call(definition, input, call) {
+            // The emergency kit counts as the second factor, which it could also reset.
+            if (caller.principal !== undefined) security.useCases.gate.noteCode(caller.principal);
+            return calls.call(definition, input, call);
+          },
+        },
+      };
+    },
+  };
 }

@@ -6,12 +6,13 @@ import {
   readTextFile,
   UsageError,
 } from "@pi-controller/cli-kit";
-import { createClient } from "@pi-controller/client";
-import { MAX_BACKUP_FILE_BYTES } from "@pi-controller/schema";
+import { type Client, createClient } from "@pi-controller/client";
+import { MAX_BACKUP_FILE_BYTES, MeshError, type RestoreRequest } from "@pi-controller/schema";
 import { OWN_PEER, urlOf } from "../connection/login.ts";
+import { awaitRestore } from "./await-restore.ts";
 
 const NOTHING_REPLACED = `This machine has not replaced any node of the backup, so it drives no outputs.
-If it is wired like one of them, give it that node's name and reservations: pictl backups replace-node --help
+If it is wired like one of them, give it that node's name and devices: pictl backups replace-node --help
 `;
 
 const flags = {
@@ -20,22 +21,24 @@ const flags = {
   forgotten: { help: "Set a new password for the admin, if the old one is forgotten" },
   replaces: {
     value: "NAME",
-    help: "The node in the backup whose name, labels and reservations this node takes over (default: none)",
+    help: "The node in the backup that this Pi is wired like, and takes over from (default: none)",
   },
+  stolen: { help: "Somebody else may have an old card: make a new root certificate, and end all tokens" },
   kit: { value: "FILE", help: "File with the emergency kit's key; prompted for if omitted" },
   "code-file": { value: "FILE", help: "File with the node's set-up code; prompted for if omitted" },
 } as const;
 
 export const restoreCommand: CustomCommand = {
   summary: "Restore a mesh from a backup, on a node that is not set up yet",
-  description: "Scripts pass the password in the environment variable PICTL_PASSWORD.",
+  description:
+    "It waits until everything is back, and says what is left.\nScripts pass the password in the environment variable PICTL_PASSWORD.",
   usage: "FILE",
   flags,
   example: "home.age --replaces kitchen",
   run: restore,
 };
 
-async function restore(args: readonly string[], { env, terminal }: Environment): Promise<void> {
+async function restore(args: readonly string[], { env, terminal }: Environment): Promise<number> {
   const {
     values,
     words: [path],
@@ -49,7 +52,8 @@ async function restore(args: readonly string[], { env, terminal }: Environment):
   } = values;
   if (path === undefined) throw new UsageError("No backup given. Specify the backup file");
   const backup = await readTextFile(path, MAX_BACKUP_FILE_BYTES);
-  const client = createClient({ baseUrl: urlOf(address ?? OWN_PEER) });
+  const baseUrl = urlOf(address ?? OWN_PEER);
+  const client = createClient({ baseUrl });
   const { nodeName, state } = await client.session.status();
   if (state !== "unclaimed")
     throw new UsageError(`${nodeName} already belongs to a mesh: restore on a new node`);
@@ -62,7 +66,8 @@ async function restore(args: readonly string[], { env, terminal }: Environment):
   const userName = values.user ?? (await terminal.ask("Admin user name: "));
   const question = isForgotten ? "New password: " : "Password: ";
   const password = env[PASSWORD_VARIABLE] ?? (await terminal.askSecret(question));
-  await client.restore({
+  await found(client, {
+    stolen: values.stolen === true,
     code: code.trim(),
     backup,
     key,
@@ -70,6 +75,21 @@ async function restore(args: readonly string[], { env, terminal }: Environment):
     ...(isForgotten ? { newPassword: password } : { password }),
     ...(replaces === undefined ? {} : { replaces }),
   });
-  terminal.note("The mesh is restored. Log in with: pictl login\n");
+  terminal.note("The backup is verified. Restoring the mesh…\n");
+  const exitCode = await awaitRestore(baseUrl, { userName, password, kitKey: key }, terminal);
   if (replaces === undefined) terminal.note(NOTHING_REPLACED);
+  terminal.note("Log in with: pictl login\n");
+  return exitCode;
+}
+
+/** A node of 0.3.0 refuses the field `stolen`. */
+async function found(client: Client, { stolen, ...request }: RestoreRequest): Promise<void> {
+  try {
+    await client.restore({ ...request, stolen });
+  } catch (error) {
+    const isUnknown =
+      error instanceof MeshError && error.details.fields?.some(({ field }) => field === "stolen") === true;
+    if (!isUnknown || stolen === true) throw error;
+    await client.restore(request);
+  }
 }

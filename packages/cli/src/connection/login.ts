@@ -170,7 +170,7 @@ function baseOf({ origin, pathname }: URL): string {
 }
 
 /** A fetch that keeps the session cookie, as a browser does. */
-function withCookies(trust: ServerTrust): ClientFetch {
+export function withCookies(trust: ServerTrust): ClientFetch {
   let cookies: readonly string[] = [];
   const fetch = quickFetch(
     (url) => trustIn(trust, url),

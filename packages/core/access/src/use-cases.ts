@@ -27,7 +27,7 @@ type PublicPart<Class> = Pick<Class, keyof Class>;
 export interface SecurityUseCases {
   readonly authenticator: PublicPart<CredentialAuthenticator>;
   readonly authorize: Authorize;
-  readonly gate: Pick<ChangeGate, "check">;
+  readonly gate: Pick<ChangeGate, "check" | "noteCode">;
   readonly onCredentialsChanged: (change: CredentialChange, correlationId: string) => void;
   readonly sessions: Omit<Sessions, keyof Service | "publishKeepingSession">;
   /** Loaded on first use. */

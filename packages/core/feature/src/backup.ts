@@ -21,6 +21,8 @@ export interface BackupPart<Saved = unknown> {
   readonly description: string;
   /** Whether restoring it into a running mesh takes `PartRestoreRequest.password`. */
   readonly needsPassword?: boolean;
+  /** The words before an object's name in the steps of a recovery, such as "Restore device". */
+  readonly stepTitle?: string;
   /** The kind of its objects' signed records, whose keys end with the object's name. A replacement finds `suspects` by it. */
   readonly signedKind?: string;
   /** Validates the data of a backup. It has to accept whatever earlier releases saved. */

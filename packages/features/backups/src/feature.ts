@@ -45,6 +45,7 @@ export function backupsFeature(
     ],
     problems: backupProblemSource({ ...context, ...modules }),
     backupParts: [
+      modules.unrestored,
       targetsBackupPart({ ...context, targets, isRemoved: (id) => removals.loaded?.has(id) ?? false }),
     ],
     downloads: clusters.downloads,
@@ -61,6 +62,7 @@ export function backupsFeature(
     services: [
       deleted.deletions,
       afterLoading([schedule.file], schedule),
+      modules.restore,
       afterLoading(finisher.files, finisher),
       targets,
       removals,

@@ -1,11 +1,37 @@
 import type { WritableDocument } from "@pi-controller/document";
 import type { FeatureContext } from "@pi-controller/feature";
 import type { BackupPart, SavedNode } from "@pi-controller/feature/backup";
+import { type CallContext, procedure } from "@pi-controller/procedures";
 import type { Logger } from "@pi-controller/runtime";
-import { MeshError } from "@pi-controller/schema";
-import type { LostNode, ReplacementResult } from "./contract/index.ts";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import { type LostNode, type ReplacementResult, replaceLostNode } from "./contract/index.ts";
 import type { PinRestores } from "./ports.ts";
-import { lostNodesCollection, lostReservationsCollection } from "./records.ts";
+import { lostNodesCollection, lostReservationsCollection, successorsCollection } from "./records.ts";
+
+/** The part of `backups.replace-node` that runs on the chosen machine. Only the user's own node can sign the rest. */
+export const takeOverLostNode = procedure({
+  name: "lost-node-successor.take-over",
+  summary: "Give this node the name, labels, reservations and devices of a lost node",
+  input: replaceLostNode.input,
+  output: replaceLostNode.output,
+  right: replaceLostNode.right,
+  effect: "write",
+  at: ({ node }) => node,
+});
+
+/** Calls `takeOverLostNode`, which a node of 0.3.0 knows as `backups.replace-node`. */
+export async function requestTakeover(
+  calls: FeatureContext["calls"],
+  request: { readonly lostNode: string; readonly node: NodeId },
+  call: CallContext,
+): Promise<ReplacementResult> {
+  try {
+    return await calls.call(takeOverLostNode, request, call);
+  } catch (error) {
+    if (!(error instanceof MeshError) || error.code !== "UNIMPLEMENTED") throw error;
+    return calls.call({ ...takeOverLostNode, name: replaceLostNode.name }, request, call);
+  }
+}
 
 export interface LostNodesComponents {
   readonly mesh: WritableDocument;
@@ -53,6 +79,7 @@ export class LostNodes {
     const { displayName, labels, name } = node;
     const update = { name, labels, ...(displayName === undefined ? {} : { displayName }) };
     await roster.update(nodes.self, update, undefined, { correlationId });
+    await mesh.collection(successorsCollection).put(name, { node: nodes.self });
     const reservations = mesh.collection(lostReservationsCollection);
     const problems: string[] = [];
     let made = 0;

@@ -42,6 +42,8 @@ export interface BackupMaintenanceComponents {
   readonly schedule: Pick<Schedule, "current">;
   /** While this is true, nothing is made or dropped: the default schedule may keep fewer backups than the user's. */
   readonly isScheduleUnreadable?: () => boolean;
+  /** The hash of the backup that an unfinished restore still needs, which never expires. */
+  readonly restoreSource?: () => string | undefined;
   readonly targets: Pick<Targets, "copy">;
   readonly now: () => number;
   readonly nodeClock: Pick<NodeClock, "isKnown" | "isSteady">;
@@ -163,7 +165,8 @@ export class BackupMaintenance implements Service {
     const byDate = nodeClock.isSteady()
       ? []
       : all.toSorted((one, other) => other.madeAt.localeCompare(one.madeAt));
-    const wanted = [...new Set([...kept(all, limits), ...kept(byDate, limits)])];
+    const needed = all.filter(({ sha256 }) => sha256 === this.#components.restoreSource?.());
+    const wanted = [...new Set([...kept(all, limits), ...kept(byDate, limits), ...needed])];
     const ids = new Set(wanted.map(({ id }) => id));
     const wantedClusters = clusterBackupsToKeep(allClusters, { all, wanted });
     for (const file of [...all.map(meshBackupFile), ...allClusters.flatMap(clusterBackupFiles)])

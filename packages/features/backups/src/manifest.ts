@@ -48,6 +48,13 @@ export const manifest = defineManifest({
       whenFull: "refuse",
       ifLost: "the restore is incomplete, so have this node leave the mesh and restore the backup again",
     },
+    /** The decrypted backup that this node was restored from, while something of it is left to restore. */
+    restoreContent: {
+      ...sealed,
+      name: "restore-content",
+      backup: { omitted: "transient" },
+      ifLost: "the restore has to be continued with the emergency kit",
+    },
     /** Which node this machine was before the mesh's keys were replaced, until it has taken that node's place. */
     move: {
       name: "move.json",

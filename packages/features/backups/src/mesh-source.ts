@@ -10,6 +10,8 @@ export interface MeshSourceComponents {
   readonly timeZone: () => string | undefined;
   readonly parts: () => readonly BackupPart[];
   readonly escrow: Pick<Escrow, "collect">;
+  /** Adds what a half-restored mesh still waits for. */
+  readonly complete?: (content: MeshContent) => MeshContent;
 }
 
 /** Reads the current state of the mesh for a backup. */
@@ -39,7 +41,8 @@ export class MeshSource {
       if (data !== undefined) saved[part.name] = data;
     }
     const escrow = await this.#components.escrow.collect(saved);
-    return { ...contentOf(saved, backups), ...(escrow.length > 0 && { escrow }) };
+    const content = { ...contentOf(saved, backups), ...(escrow.length > 0 && { escrow }) };
+    return this.#components.complete?.(content) ?? content;
   }
 
   summarize({ clusters, nodes, quotas, reservations }: MeshContent): BackupSummary {

@@ -1,6 +1,6 @@
 import type { FeatureContext } from "@pi-controller/feature";
 import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
-import { RecordLoader } from "@pi-controller/feature/lazy-service";
+import { LazyService, RecordLoader } from "@pi-controller/feature/lazy-service";
 import type { KeptCopy } from "@pi-controller/feature/old-card";
 import type { NodeId } from "@pi-controller/schema";
 import type { Trust } from "@pi-controller/trust";
@@ -13,6 +13,7 @@ import { EmergencyKit } from "./emergency-kit.ts";
 import { Escrow } from "./escrow/escrow.ts";
 import type { NodeSigner } from "./format/backup-file.ts";
 import type { KitChangeComponents } from "./kit/changes.ts";
+import { isSigned } from "./kit/records.ts";
 import type { RecoveryComponents } from "./kit/recovery.ts";
 import { remindOfKit } from "./kit/reminder.ts";
 import { LostNodes } from "./lost-nodes.ts";
@@ -20,10 +21,19 @@ import { BackupMaintenance } from "./maintenance.ts";
 import type { manifest } from "./manifest.ts";
 import { MeshSource } from "./mesh-source.ts";
 import { RestoreFinisher } from "./pending-restore.ts";
-import type { ClusterSource, K3sSnapshots, PinRestores, RestoreTrial } from "./ports.ts";
-import { MESH, removalsCollection, restorationCollection } from "./records.ts";
+import type { ClusterSource, K3sSnapshots, PinRestores, RestoreTrial, UnattendedRestore } from "./ports.ts";
+import {
+  MESH,
+  type RestoreProgress,
+  removalsCollection,
+  restorationCollection,
+  restoreProgressCollection,
+  unfinishedRestore,
+} from "./records.ts";
 import type { Succession } from "./rekeying/succession.ts";
 import { adoptRestoreSource } from "./restore-source.ts";
+import type { MeshRestore } from "./restoring/mesh-restore.ts";
+import { unrestoredPart, withLostNodes } from "./restoring/unrestored.ts";
 import { Schedule, type ScheduleComponents } from "./schedule.ts";
 import { openTarget } from "./targets/open-target.ts";
 import type { Removals, RemovalsComponents } from "./targets/removals.ts";
@@ -46,6 +56,7 @@ export interface BackupsPorts
   readonly trial: RestoreTrial;
   readonly signer: NodeSigner;
   readonly succession: Succession;
+  readonly unattended: UnattendedRestore;
 }
 
 export interface BackupsOptions {
@@ -61,6 +72,8 @@ export interface BackupModules {
   readonly deleted: DeletedBackups;
   readonly directory: Directory;
   readonly finisher: RestoreFinisher;
+  readonly restore: LazyService<MeshRestore>;
+  readonly unrestored: BackupPart;
   readonly escrow: Escrow;
   readonly kit: EmergencyKit;
   readonly source: MeshSource;
@@ -90,7 +103,12 @@ export function createModules(
     own: documents.own,
     documentOf: (node: NodeId) => documents.node(node),
     nodes: { ...nodes, memoryBytesOf: (node: NodeId) => boardOf(node)?.memoryBytes },
-    source: new MeshSource({ ...ports, escrow, timeZone: context.timeZone }),
+    source: new MeshSource({
+      ...ports,
+      escrow,
+      timeZone: context.timeZone,
+      complete: (content) => withLostNodes(content, documents.mesh),
+    }),
     sign: (bytes: Uint8Array) => signer.sign(bytes),
   };
   const verify: NodeSigner["verify"] = (node, bytes, signature) => signer.verify(node, bytes, signature);
@@ -104,8 +122,10 @@ export function createModules(
   const directory = new Directory({ ...shared, deleted });
   const schedule = new Schedule({ ...shared, trust: context.trust });
   const lostNodes = new LostNodes(shared);
+  const { signedRestore, ...restoring } = restoreModules(context, ports, directory);
   const finisher = new RestoreFinisher({
     ...shared,
+    signedRestore,
     lostNodes,
     schedule,
     adopt: (source, signal) => adoptRestoreSource(shared, source, signal),
@@ -139,6 +159,7 @@ export function createModules(
     ...shared,
     ...modules,
     clusters: clusters.clusterDirectory,
+    restoreSource: () => unfinishedRestore(documents.mesh)?.source.sha256,
     isScheduleUnreadable: () => schedule.file.isUnreadable,
     remindOfKit: () =>
       remindOfKit({
@@ -151,7 +172,46 @@ export function createModules(
       context.events.emit("backup.creation.failed", { node: nodes.self, data: { problem } }),
   });
   const removals = removalsLoader({ ...context, targets });
-  return { ...modules, removals, source: shared.source, clusters, finisher, lostNodes, maintenance };
+  return {
+    ...modules,
+    ...restoring,
+    removals,
+    source: shared.source,
+    clusters,
+    finisher,
+    lostNodes,
+    maintenance,
+  };
+}
+
+function restoreModules(
+  context: FeatureContext<typeof manifest>,
+  ports: BackupsPorts,
+  directory: Directory,
+): Pick<BackupModules, "restore" | "unrestored"> & {
+  readonly signedRestore: () => Promise<MeshRestore | undefined>;
+} {
+  const {
+    documents: { mesh },
+    nodes,
+    state,
+    trust,
+  } = context;
+  const isGenuine = (source: RestoreProgress["source"]): boolean =>
+    isSigned("restore source", source, trust.view.authority);
+  const components = { ...context, ...ports, directory, isGenuine, mesh };
+  const restore = new LazyService("restore", async () => {
+    const module = await import("./restoring/mesh-restore.ts");
+    return new module.MeshRestore({ ...components, meshId: trust.view.meshId });
+  });
+  const hasShare = (): boolean =>
+    state.exists("restoreContent") ||
+    mesh.collection(restoreProgressCollection).get(MESH)?.coordinator === nodes.self;
+  return {
+    restore,
+    unrestored: unrestoredPart(components),
+    signedRestore: async () => (hasShare() ? restore.load() : undefined),
+  };
 }
 
 export function removalsLoader(components: RemovalsComponents): RecordLoader<Removals> {

@@ -32,6 +32,7 @@ import {
   restorationSchema,
 } from "./records.ts";
 import { type RestoreSource, restoreSourceSchema } from "./restore-source.ts";
+import type { MeshRestore } from "./restoring/mesh-restore.ts";
 import type { Schedule } from "./schedule.ts";
 import type { BackupsState } from "./state.ts";
 
@@ -87,6 +88,8 @@ export interface RestoreFinisherComponents {
   readonly pins: Pick<PinRestores, "activeStop" | "restoreSettings" | "restoreStop">;
   readonly lostNodes: Pick<LostNodes, "replaceWithSelf">;
   readonly schedule: Pick<Schedule, "restore">;
+  /** Undefined unless this node has a share in a restore that is not over. */
+  readonly signedRestore: () => Promise<Pick<MeshRestore, "plan" | "resume" | "savedParts"> | undefined>;
   /** See `adoptRestoreSource`. */
   readonly adopt: (source: RestoreSource, signal: AbortSignal) => Promise<void>;
   /** Called once a mesh that was founded to replace the keys has its content. @param by the admin's name */
@@ -96,7 +99,10 @@ export interface RestoreFinisherComponents {
   readonly logger: Logger;
 }
 
-/** Finishes a pending restore or move. Every step is idempotent, so after an error or a crash it simply starts over. */
+/**
+ * Writes the data of a pending restore or move that needs no signature, and then starts `MeshRestore`. Every write is idempotent,
+ * so after an error or a crash it simply starts over.
+ */
 export class RestoreFinisher implements Service {
   readonly name = "restored mesh";
   /** For `afterLoading`. */
@@ -125,6 +131,7 @@ export class RestoreFinisher implements Service {
     const move = await this.#ofThisMesh(this.#move);
     this.#done = (async () => {
       if (pending !== undefined) await this.#retryUntilDone(() => this.#restore(pending));
+      await this.#retryUntilDone(async () => (await this.#components.signedRestore())?.resume());
       if (move === undefined) return;
       const { stop } = move;
       if (stop !== undefined) await this.#retryUntilDone(() => this.#stopAgain(stop));
@@ -194,7 +201,9 @@ export class RestoreFinisher implements Service {
   async #finish(pending: PendingRestore): Promise<readonly string[]> {
     const { adopt, lostNodes, mesh, pins, schedule } = this.#components;
     await pins.restoreSettings(pending.settings);
-    const skippedParts = await this.#restoreParts({ ...pending.parts, clusters: pending.clusters });
+    const signedRestore = await this.#components.signedRestore();
+    const saved = signedRestore?.savedParts() ?? pending.parts;
+    const skippedParts = await this.#restoreParts({ ...saved, clusters: pending.clusters });
     await mesh.transact((transaction) => {
       for (const node of pending.nodes) transaction.put(lostNodesCollection, node.id, node);
       for (const reservation of pending.reservations) {
@@ -209,6 +218,7 @@ export class RestoreFinisher implements Service {
     await schedule.restore(pending.schedule);
     if (pending.replaces !== null) await lostNodes.replaceWithSelf(pending.replaces, "restore");
     if (pending.source !== undefined) await adopt(pending.source, this.#stopped.signal);
+    await signedRestore?.plan();
     const restoration = { ...pending.from, ...(skippedParts.length === 0 ? {} : { skippedParts }) };
     await mesh.collection(restorationCollection).put(MESH, restoration);
     await this.#pending.set(undefined);

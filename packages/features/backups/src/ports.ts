@@ -1,4 +1,5 @@
 import type { KnownNodes } from "@pi-controller/feature";
+import type { PartRestoreRequest } from "@pi-controller/feature/backup";
 import type { NodeId } from "@pi-controller/schema";
 import type { ClusterData } from "./clusters/cluster-file.ts";
 import type { BackupSummary } from "./contract/index.ts";
@@ -25,6 +26,22 @@ export interface PinRestores {
   activeStop(): SavedStop | undefined;
   /** Stops this node's outputs. */
   restoreStop(saved: SavedStop): Promise<void>;
+}
+
+/** What the admin has typed for a restore. It is only ever kept in memory. */
+export interface RestoreSecrets {
+  readonly password: string;
+  readonly kitKey: string;
+}
+
+/** Port: lets a restore act for the admin who began it, before anybody has logged in. */
+export interface UnattendedRestore {
+  /** Set in the peer of a trial restore. */
+  readonly skipsSignedParts: boolean;
+  /** Hands over the secrets once, if this process has founded the mesh. */
+  takeSecrets(): RestoreSecrets | undefined;
+  /** Resolves once all features have started. @throws MeshError UNAUTHENTICATED if the token has expired */
+  logIn(token: string): Promise<Pick<PartRestoreRequest, "calls" | "context">>;
 }
 
 export interface TrialRequest {

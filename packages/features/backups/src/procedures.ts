@@ -3,10 +3,17 @@ import type { FeatureContext } from "@pi-controller/feature";
 import { type CallContext, type Implementation, implement, isAway } from "@pi-controller/procedures";
 import * as contract from "./contract/index.ts";
 import type { KitChangeComponents } from "./kit/changes.ts";
+import { requestTakeover, takeOverLostNode } from "./lost-nodes.ts";
 import { problemOf } from "./maintenance-rules.ts";
 import type { manifest } from "./manifest.ts";
 import type { BackupModules, BackupsOptions, BackupsPorts } from "./modules.ts";
-import { MESH, restorationCollection, restoreTarget } from "./records.ts";
+import {
+  MESH,
+  restorationCollection,
+  restoreTarget,
+  successorsCollection,
+  unfinishedRestore,
+} from "./records.ts";
 import type { Rekeying, RekeyingComponents } from "./rekeying/rekeying.ts";
 import { restorableParts, restorePart } from "./restore-part.ts";
 import { waitForRecord } from "./wait-for-record.ts";
@@ -22,7 +29,7 @@ export interface BackupProceduresComponents
     > {}
 
 export function backupProcedures(components: BackupProceduresComponents): readonly Implementation[] {
-  const { clock, directory, kit, lostNodes, maker, schedule, targets, maintenance } = components;
+  const { clock, directory, kit, maker, schedule, targets, maintenance } = components;
   return [
     implement(contract.listBackups, (_, { tell }) => {
       tell?.({ revision: schedule.revision });
@@ -41,10 +48,7 @@ export function backupProcedures(components: BackupProceduresComponents): readon
     implement(contract.restoreBackupPart, (request, context) => restorePart(components, request, context)),
     ...kitProcedures(components),
     implement(contract.scheduleBackups, (wanted, context) => schedule.set(wanted, context)),
-    implement(contract.replaceLostNode, async ({ lostNode }, { correlationId }) => {
-      await waitForRecord(clock, () => lostNodes.all().find(({ name }) => name === lostNode));
-      return lostNodes.replaceWithSelf(lostNode, correlationId);
-    }),
+    ...restoreProcedures(components),
     implement(contract.addBackupTarget, async (addition, { beginChange }) => {
       const { node: _, ...settings } = addition;
       const added = await targets.add(settings, beginChange);
@@ -57,7 +61,40 @@ export function backupProcedures(components: BackupProceduresComponents): readon
       maintenance.checkSoon();
     }),
     ...removalProcedures(components),
-    implement(contract.forgetLostNode, ({ lostNode }) => lostNodes.forget(lostNode)),
+  ];
+}
+
+function restoreProcedures({
+  calls,
+  clock,
+  documents,
+  lostNodes,
+  restore,
+}: BackupProceduresComponents): readonly Implementation[] {
+  const continueRestore = async (call: CallContext): Promise<void> => {
+    if (unfinishedRestore(documents.mesh) !== undefined) (await restore.load()).continueWithoutSecrets(call);
+  };
+  return [
+    implement(contract.getRestore, async () => (await restore.load()).status()),
+    implement(contract.continueRestore, async (secrets, call) =>
+      (await restore.load()).continue(secrets, call),
+    ),
+    implement(contract.dismissRestore, async () => (await restore.load()).dismiss()),
+    implement(contract.replaceLostNode, async (request, call) => {
+      const result = await requestTakeover(calls, request, call);
+      // The machine's own record may not have arrived yet.
+      await documents.mesh.collection(successorsCollection).put(request.lostNode, { node: request.node });
+      await continueRestore(call);
+      return result;
+    }),
+    implement(takeOverLostNode, async ({ lostNode }, { correlationId }) => {
+      await waitForRecord(clock, () => lostNodes.all().find(({ name }) => name === lostNode));
+      return lostNodes.replaceWithSelf(lostNode, correlationId);
+    }),
+    implement(contract.forgetLostNode, async ({ lostNode }, call) => {
+      await lostNodes.forget(lostNode);
+      await continueRestore(call);
+    }),
   ];
 }
 

@@ -9,6 +9,8 @@ import { savedClusterIdSchema } from "./contract/cluster-backup.ts";
 import {
   backupScheduleSchema,
   backupSummarySchema,
+  type RestoreStatus,
+  restoreStatusSchema,
   targetAdditionSchema,
   targetViewSchema,
   trialSchema,
@@ -77,6 +79,51 @@ export const restorationCollection = defineCollection({
   name: "restoration",
   backup: { omitted: "transient" },
   schema: restorationSchema,
+});
+
+/** The backup that a restore reads. The authority signs this, because an admin signs the rules and jobs in that backup unseen. */
+export const signedSourceSchema = z.object({
+  sha256: sha256Schema,
+  stolen: z.boolean(),
+  signature: z.string().max(200),
+});
+const restoreProgressSchema = restoreStatusSchema.omit({ remaining: true, state: true }).extend({
+  source: signedSourceSchema,
+  /** The node that is working on the steps. */
+  coordinator: nodeIdSchema.nullable(),
+});
+export type RestoreProgress = z.infer<typeof restoreProgressSchema>;
+/** What is left of a restore, until an admin dismisses it: key `mesh` of the mesh document. */
+export const restoreProgressCollection = defineCollection({
+  name: "restore-progress",
+  backup: { part: "unrestored" },
+  schema: restoreProgressSchema,
+});
+
+/** The steps that are not done yet, by the hash of their id. One record could not hold those of a large mesh. */
+export const restoreStepsCollection = defineCollection({
+  name: "restore-steps",
+  backup: { part: "unrestored" },
+  schema: restoreStatusSchema.shape.remaining.element,
+});
+
+/** @returns undefined unless a restore has steps left */
+export function unfinishedRestore(
+  mesh: ReadonlyDocument,
+): (RestoreProgress & Pick<RestoreStatus, "remaining">) | undefined {
+  const progress = mesh.collection(restoreProgressCollection).get(MESH);
+  const remaining = mesh
+    .collection(restoreStepsCollection)
+    .all()
+    .toSorted((one, other) => (one.id < other.id ? -1 : 1));
+  return progress === undefined || remaining.length === 0 ? undefined : { ...progress, remaining };
+}
+
+/** The machine that an admin has chosen for a lost node, by the lost node's name. */
+export const successorsCollection = defineCollection({
+  name: "lost-node-successors",
+  backup: { omitted: "transient" },
+  schema: z.object({ node: nodeIdSchema }),
 });
 
 /** The original mesh's nodes and their reservations, until machines replace them. */

@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import { firstIntents } from "@pi-controller/access";
 import { fieldError, MeshError, type RestoreRequest } from "@pi-controller/schema";
 import {
@@ -17,9 +18,12 @@ import { type NodeSigner, type OpenedBackup, openBackup, requireSigned } from ".
 import type { MeshContent } from "./format/mesh-content.ts";
 import { confirmedKit, endingHashOf } from "./kit/changes.ts";
 import { signed } from "./kit/records.ts";
+import { restoreNotes } from "./kit/restore-notes.ts";
 import { openRoot, sealRoot } from "./kit/sealed-root.ts";
 import { type PendingRestore, pendingRestoreFormat } from "./pending-restore.ts";
 import { MAX_FORMER_NODES } from "./records.ts";
+import { layersOf, restoreContentFormat } from "./restoring/content.ts";
+import { restoreToken } from "./restoring/token.ts";
 import { rootLabel } from "./root-label.ts";
 import type { BackupsState } from "./state.ts";
 
@@ -88,6 +92,14 @@ export async function restoreMesh(
     try {
       const pins = preparePins(content, firstIntents({ ...mesh, nodeKey, nowMs }));
       if (pins === undefined) throw badBackup("is damaged");
+      const { envelope, token } = restoreToken(mesh.admin, nodeKey.node, nowMs);
+      const source = { sha256: hash("sha256", request.backup), stolen: request.stolen === true };
+      await state.open("restoreContent", restoreContentFormat).set(mesh.meshId, {
+        source: signed("restore source", source, mesh.authority),
+        layers: await layersOf(opened, key),
+        remarks: restoreNotes({ view: saved.view, isRootKept: kept !== undefined, request, nowMs }),
+        token,
+      });
       await state.open("restored", pendingRestoreFormat).set({
         mesh: mesh.meshId,
         from: {
@@ -99,7 +111,6 @@ export async function restoreMesh(
         nodes: content.nodes,
         ...pins,
         clusters: content.clusters,
-        parts: content.parts ?? {},
         schedule: content.backups.schedule,
         ...(await restoredKit(content.backups, { key, nowMs }, mesh.authority)),
         sealedRoot: await sealRoot(roots, [key.recipient], mesh.authority),
@@ -112,7 +123,7 @@ export async function restoreMesh(
         },
       });
       const certificate = await signFirst(mesh, replaced && inheritedNames(saved.view, replaced));
-      await store(mesh.meshId, [...mesh.envelopes, ...certificate]);
+      await store(mesh.meshId, [...mesh.envelopes, envelope, ...certificate]);
       return mesh.meshId;
     } finally {
       mesh.authority.wipe();

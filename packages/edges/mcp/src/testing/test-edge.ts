@@ -80,7 +80,7 @@ export async function startEdge() {
     return handler(parseInput(definition.input, input, "input") as never) as never;
   };
   const security = {
-    gate: { check() {} },
+    gate: { check() {}, noteCode() {} },
     onCredentialsChanged() {},
     authenticator: { authenticate: async () => undefined, stillValid: () => login.isValid },
     authorize,

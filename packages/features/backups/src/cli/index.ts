@@ -18,7 +18,6 @@ import {
   listBackups,
   listOldCards,
   type PartRestoreResult,
-  replaceLostNode,
   restoreBackupPart,
   restoreOldCard,
   scheduleBackups,
@@ -29,6 +28,7 @@ import { catalogs } from "./catalogs.ts";
 import { confirmPrintedKit, createPendingKit, KIT_TIMEOUT_MS } from "./confirm-kit.ts";
 import { rekeyingCommands } from "./rekeying.ts";
 import { removalCommands } from "./removals.ts";
+import { restoreCommands } from "./restore.ts";
 
 export { confirmPrintedKit, createPendingKit } from "./confirm-kit.ts";
 export {
@@ -38,6 +38,7 @@ export {
   rekeyResultText,
   rekeyStatusText,
 } from "./rekeying.ts";
+export { CONTINUE_TIMEOUT_MS, followRestore, restoreText } from "./restore.ts";
 
 /** To make or read the largest backup on a slow card. */
 const BACKUP_TIMEOUT_MS = 120_000;
@@ -76,7 +77,7 @@ export const cli: FeatureCli = {
     command(downloadBackup, { example: `${SAMPLE_ULID} > home.age` }),
     command(downloadClusterBackup, { example: `${SAMPLE_ULID} > lab.age` }),
     command(uploadClusterBackup, { example: "lab lab.age", problems: trialProblems }),
-    command(replaceLostNode, { problems: ({ problems }) => problems }),
+    ...restoreCommands,
     command(restoreBackupPart, {
       timeoutMs: BACKUP_TIMEOUT_MS,
       example: `${SAMPLE_ULID} settings --dry-run`,

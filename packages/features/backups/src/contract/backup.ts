@@ -92,6 +92,27 @@ export const lostNodeSchema = z.object({
 });
 export type LostNode = z.infer<typeof lostNodeSchema>;
 
+export const restoreStatusSchema = z.object({
+  state: z
+    .enum(["running", "waiting", "incomplete", "done"])
+    .describe(
+      "`waiting`: a lost node has no replacement yet. `incomplete`: some steps have failed or were interrupted",
+    ),
+  remaining: z.array(
+    z.object({
+      /** Such as `rules/dusk`. */
+      id: z.string(),
+      title: z.string(),
+      state: z.enum(["waiting", "running", "done", "failed"]),
+      problem: z.string().nullable().describe("Why the step has failed, and what to do"),
+      operation: ulidSchema.nullable().describe("The operation that carries out a long step"),
+    }),
+  ),
+  remarks: z.array(z.string()).describe("What did not come back as it was, and what people have to do"),
+  wasInterrupted: z.boolean().describe("A restart has made the node forget the password and the kit's key"),
+});
+export type RestoreStatus = z.infer<typeof restoreStatusSchema>;
+
 export const backupListSchema = z.object({
   /** Newest first. */
   items: z.array(backupViewSchema),

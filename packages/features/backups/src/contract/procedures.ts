@@ -17,6 +17,7 @@ import {
   rekeyStatusSchema,
   replacementResultSchema,
   replacementSchema,
+  restoreStatusSchema,
 } from "./backup.ts";
 import { clusterBackupViewSchema, MAX_CLUSTER_FILE_BYTES, savedClusterIdSchema } from "./cluster-backup.ts";
 import { partRestoreResultSchema, partRestoreSchema } from "./part.ts";
@@ -114,14 +115,13 @@ export const scheduleBackups = procedure({
 
 export const replaceLostNode = procedure({
   name: "backups.replace-node",
-  summary: "Give a node the name, labels and reservations of a lost node",
+  summary: "Give a node the name, devices, rules and settings of a lost node",
   description:
-    "For a mesh that was restored from a backup. The list of backups names the candidates in `lostNodes`.",
+    "For a mesh that was restored from a backup. The list of backups names the candidates in `lostNodes`. Rules, jobs and settings follow in the background: see `backups.restore-status`.",
   input: replacementSchema,
   output: replacementResultSchema,
   right: { verb: "update", resource: "backups" },
   changes: "configuration",
-  at: ({ node }) => node,
   effect: "write",
   http: { method: "POST", path: "/api/v1/lost-nodes/{lostNode}/replace" },
 });
@@ -230,6 +230,47 @@ export const restoreBackupPart = procedure({
   effect: "destructive",
   isUntimed: true,
   http: { method: "POST", path: `${backups}/{id}/restore-part` },
+});
+
+const restore = "/api/v1/restore";
+
+export const getRestore = procedure({
+  name: "backups.restore-status",
+  summary: "Show what is left to do after the mesh was restored",
+  input: z.strictObject({}),
+  output: restoreStatusSchema,
+  right: { verb: "list", resource: "backups" },
+  effect: "read",
+  errors: ["NOT_FOUND"],
+  http: { method: "GET", path: restore },
+});
+
+export const continueRestore = procedure({
+  name: "backups.continue-restore",
+  summary: "Try the remaining steps of the mesh's restore again, in your name",
+  description: "No finished step is repeated. Poll the restore while it is `running`.",
+  input: passwordInputSchema.extend({ kitKey: partRestoreSchema.shape.kitKey }),
+  output: restoreStatusSchema,
+  right: { verb: "update", resource: "backups" },
+  changes: "credentials",
+  announcement: "continued to restore the mesh",
+  effect: "write",
+  idempotency: "none",
+  isUntimed: true,
+  errors: ["NOT_FOUND", "ABORTED"],
+  http: { method: "POST", path: `${restore}/continue`, status: 202 },
+});
+
+export const dismissRestore = procedure({
+  name: "backups.dismiss-restore",
+  summary: "Discard the list of what is left to do after the mesh was restored",
+  description: "Objects that are not restored yet then exist only in earlier backups, which expire as usual.",
+  input: z.strictObject({}),
+  output: z.null(),
+  right: { verb: "delete", resource: "backups" },
+  changes: "configuration",
+  errors: ["NOT_FOUND", "ABORTED"],
+  http: { method: "DELETE", path: restore },
 });
 
 const rekeying = "/api/v1/key-replacement";

@@ -8,7 +8,7 @@ import { kitAdvice } from "../contract/kit-advice.ts";
 import { failedClusters, failedTrialText, untestedText } from "../maintenance-rules.ts";
 import type { BackupModules } from "../modules.ts";
 import type { BackupNodes } from "../ports.ts";
-import { MESH, restorationCollection } from "../records.ts";
+import { MESH, restorationCollection, unfinishedRestore } from "../records.ts";
 import { ABOUT_BACKUPS, TARGETS_MANUAL } from "./about-backups.ts";
 
 export interface ProblemComponents {
@@ -28,6 +28,7 @@ export interface ProblemComponents {
 /** A problem without its defaults. */
 type Wording = Partial<Problem> & Pick<Problem, "key" | "remedy" | "title">;
 
+const NAMED_STEPS = 3;
 const TRIAL_MANUAL = "guides/backups#how-a-backup-is-tested";
 const KIT_TITLES: Readonly<Record<KitTask, string>> = {
   create: "No backups",
@@ -44,6 +45,7 @@ export function backupFailures(components: ProblemComponents): Problem[] {
     failedClusterBackups,
     failingTargets,
     stuckRestore,
+    remainingSteps,
     tasksAfterRestore,
   ];
   return checks
@@ -131,6 +133,20 @@ function* stuckRestore({ finisher, nodes }: ProblemComponents): Iterable<Wording
     remedy: "Fix the cause. The node keeps trying.",
     causes: ["storage"],
     isMeshWide: false,
+  };
+}
+
+function* remainingSteps({ documents }: ProblemComponents): Iterable<Wording> {
+  const titles = unfinishedRestore(documents.mesh)?.remaining.map(({ title }) => title);
+  if (titles === undefined) return;
+  const more = titles.length > NAMED_STEPS ? `; and ${titles.length - NAMED_STEPS} more` : "";
+  yield {
+    key: "backup restore steps",
+    title: "The restore is not finished",
+    text: `Still to do: ${titles.slice(0, NAMED_STEPS).join("; ")}${more}.`,
+    remedy:
+      "See what is left on the Backups page, or with pictl backups restore-status. Then continue or dismiss the restore.",
+    manual: "guides/backups#restore-a-mesh",
   };
 }
 

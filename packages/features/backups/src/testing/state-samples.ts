@@ -4,6 +4,7 @@ import { clusterKeysFormat } from "../clusters/cluster-restores.ts";
 import type { manifest } from "../manifest.ts";
 import { moveFormat, type PendingRestore, pendingRestoreFormat } from "../pending-restore.ts";
 import { type Progress, progressFormat } from "../rekeying/progress.ts";
+import { restoreContentFormat } from "../restoring/content.ts";
 import { scheduleFormat } from "../schedule.ts";
 import type { TargetSettings } from "../targets/copy-target.ts";
 import { removalsFormat } from "../targets/removals.ts";
@@ -22,6 +23,11 @@ const bucket: TargetSettings = {
   targetPassword: "key",
 };
 const sharedRecord = { id: "01JAAAAAAAAAAAAAAAAAAAA001", home: node, site: "", secretDigest: "a".repeat(64) };
+const content = {
+  source: { sha256: "a".repeat(64), stolen: false, signature: "signature" },
+  layers: [],
+  remarks: [],
+};
 const restore: PendingRestore = {
   mesh: "new mesh",
   from: { meshName: "home", madeAt: at },
@@ -36,6 +42,7 @@ const restore: PendingRestore = {
 
 export const stateSamples: StateSamples<typeof manifest> = {
   restored: stateSample(pendingRestoreFormat, [restore, { ...restore, replaces: "shed" }]),
+  restoreContent: stateSample(restoreContentFormat, [content, { ...content, token: "pic_token" }]),
   move: stateSample(moveFormat, [move, { ...move, stop: { by: "ada", reason: "smoke" } }]),
   rekeying: stateSample(progressFormat, [
     progress,

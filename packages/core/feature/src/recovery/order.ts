@@ -1,0 +1,34 @@
+/** Stands for every source that is not named. */
+const OTHERS = "*";
+
+/** Failed steps are tried again, so this order only saves passes, except where a comment says otherwise. */
+const ORDER: readonly string[] = [
+  "revocation",
+  "lost-nodes",
+  "name",
+  "locks",
+  "interfaces",
+  // Rules and schedules take over the time zone and location that the mesh has when they are saved.
+  OTHERS,
+  "jobs",
+  "devices",
+  "boot-levels",
+  "rules",
+  "views",
+  "tablets",
+  "history",
+  "cluster",
+  "deployments",
+  "apps",
+  // A restore restarts its own node late, because the password and the kit's key do not survive that.
+  "buses",
+  // These two would prevent that restart, or undo its changes.
+  "read-only-system",
+  "power",
+];
+
+/** Sorts backup parts and handovers by name. Those of equal rank keep their order. */
+export function inRecoveryOrder<T extends { readonly name: string }>(all: readonly T[]): T[] {
+  const rankOf = ({ name }: T): number => ORDER.indexOf(ORDER.includes(name) ? name : OTHERS);
+  return all.toSorted((one, other) => rankOf(one) - rankOf(other));
+}

@@ -1,0 +1,75 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { command, plainText, type Terminal, tolerateOutages } from "@pi-controller/cli-kit";
+import { MeshError } from "@pi-controller/schema";
+import { continueRestore, getRestore, type RestoreStatus, replaceLostNode } from "../contract/index.ts";
+
+const POLL_MS = 300;
+/** To check a password and read the largest backup on a slow card. */
+export const CONTINUE_TIMEOUT_MS = 120_000;
+
+const HEADINGS: Readonly<Record<RestoreStatus["state"], string>> = {
+  running: "The restore is running. Still to do:",
+  waiting: "The restore waits for the Pis that replace the lost nodes. Still to do:",
+  incomplete: "The restore is not finished. Still to do:",
+  done: "The mesh is restored.",
+};
+
+export const restoreCommands = [
+  command(getRestore, { text: async (status) => restoreText(status) }),
+  command(continueRestore, {
+    timeoutMs: CONTINUE_TIMEOUT_MS,
+    waitFor: {
+      what: "the restore",
+      async poll(client) {
+        const output = await client.call(getRestore, {});
+        return output.state === "running" ? undefined : { output };
+      },
+    },
+    text: async (status) => restoreText(status),
+    problems: ({ state }) => (state === "incomplete" ? ["Some steps of the restore have failed"] : []),
+  }),
+  command(replaceLostNode, {
+    problems: ({ problems }) => problems,
+    async followUp(client, _, { terminal }) {
+      const poll = tolerateOutages(() => client.call(getRestore, {}));
+      try {
+        terminal.note(restoreText(await followRestore(poll, terminal)));
+      } catch (error) {
+        // There are no steps after new keys, or at a node of 0.3.0. The node is replaced in any case.
+        if (!(error instanceof MeshError)) throw error;
+      }
+    },
+  }),
+];
+
+/** Prints the step that is under way, until the restore no longer runs. @throws MeshError if the node stays out of reach */
+export async function followRestore(
+  poll: () => Promise<RestoreStatus>,
+  terminal: Terminal,
+): Promise<RestoreStatus> {
+  const printed = new Set<string>();
+  let status = await poll();
+  while (status.state === "running") {
+    const step = status.remaining.find(({ id, state }) => state === "running" && !printed.has(id));
+    if (step !== undefined) {
+      printed.add(step.id);
+      terminal.note(`… ${plainText(step.title)}\n`);
+    }
+    await sleep(POLL_MS);
+    status = await poll();
+  }
+  return status;
+}
+
+export function restoreText({ remaining, remarks, state }: RestoreStatus): string {
+  const steps = remaining.flatMap(({ problem, title }) => [
+    `- ${plainText(title)}`,
+    ...(problem === null ? [] : [`    ${plainText(problem)}`]),
+  ]);
+  const advice =
+    state === "incomplete"
+      ? ["To try again: pictl backups continue-restore", "To give up the rest: pictl backups dismiss-restore"]
+      : [];
+  const notes = remarks.map((remark) => `\n${plainText(remark)}`);
+  return `${[HEADINGS[state], ...steps, ...advice, ...notes].join("\n")}\n`;
+}

@@ -1,0 +1,49 @@
+// The decrypted data that a restore works from.
+import { openedSecretsSchema } from "@pi-controller/feature/escrow";
+import { type StateFormat, type StateMap, stateMap } from "@pi-controller/feature/state";
+import { nodeIdSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import { openWithKit } from "../escrow/opening.ts";
+import type { AgeKey } from "../format/age.ts";
+import { type OpenedBackup, openBackup } from "../format/backup-file.ts";
+import { partsOf, savedPartsSchema } from "../format/mesh-content.ts";
+import { signedSourceSchema } from "../records.ts";
+import { UNRESTORED, unrestoredSchema } from "./unrestored.ts";
+
+const layerSchema = z.object({
+  origin: z.object({ meshId: z.string(), node: nodeIdSchema }),
+  nodeNames: z.record(z.string(), z.string()),
+  parts: savedPartsSchema,
+  secrets: openedSecretsSchema,
+});
+/** The content of one backup. A backup of a half-restored mesh holds the backup before it, which is a further layer. */
+export type Layer = z.infer<typeof layerSchema>;
+
+const restoreContentSchema = z.object({
+  source: signedSourceSchema,
+  /** Newest first. */
+  layers: z.array(layerSchema),
+  remarks: z.array(z.string()),
+  /** An API token of the restoring admin, with which the node continues after a restart. It is erased after the first run. */
+  token: z.string().optional(),
+});
+export type RestoreContent = z.infer<typeof restoreContentSchema>;
+
+/** By the id of the new mesh. */
+export const restoreContentFormat: StateFormat<RestoreContent, StateMap<RestoreContent>> = stateMap(
+  restoreContentSchema,
+);
+
+/** Leaves out an inner backup that only an earlier kit opens. The restore then lists its steps as impossible. */
+export async function layersOf({ about, content }: OpenedBackup, key: AgeKey): Promise<Layer[]> {
+  const parts = partsOf(content);
+  const { file, ...unrestored } = unrestoredSchema.safeParse(parts[UNRESTORED]).data ?? {};
+  const layer: Layer = {
+    origin: { meshId: about.mesh.id, node: about.node },
+    nodeNames: Object.fromEntries(content.nodes.map(({ id, name }) => [id, name])),
+    parts: file === undefined ? parts : { ...parts, [UNRESTORED]: unrestored },
+    secrets: await openWithKit(content, key),
+  };
+  const inner = file === undefined ? undefined : await openBackup(file, key).catch(() => undefined);
+  return [layer, ...(inner === undefined ? [] : await layersOf(inner, key))];
+}

@@ -1,0 +1,258 @@
+// Loaded only in a mesh that was restored.
+import { hash } from "node:crypto";
+import { readFile } from "node:fs/promises";
+import type { WritableDocument } from "@pi-controller/document";
+import type { FeatureContext } from "@pi-controller/feature";
+import type { PartRestoreRequest } from "@pi-controller/feature/backup";
+import { isOpen, outlastingRequest, RecoveryRun, type Step } from "@pi-controller/feature/recovery";
+import type { StateMap } from "@pi-controller/feature/state";
+import type { CallContext } from "@pi-controller/procedures";
+import { SerialQueue, type Service, Subscriptions } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import type { RestoreStatus } from "../contract/index.ts";
+import type { Directory } from "../directory.ts";
+import { readAgeKey } from "../format/age.ts";
+import { openBackup } from "../format/backup-file.ts";
+import type { SavedParts } from "../format/mesh-content.ts";
+import type { manifest } from "../manifest.ts";
+import type { RestoreSecrets, UnattendedRestore } from "../ports.ts";
+import {
+  lostNodesCollection,
+  MESH,
+  type RestoreProgress,
+  restoreProgressCollection,
+  unfinishedRestore,
+} from "../records.ts";
+import { type Layer, layersOf, type RestoreContent, restoreContentFormat } from "./content.ts";
+import { storeProgress } from "./progress.ts";
+import { chosenSuccessor, firstSteps, restoreSources, type SourceComponents } from "./sources.ts";
+
+const RETRY_DELAYS_MS = [250, 500, 1_000, 2_000];
+const FETCH_TIMEOUT_MS = 60_000;
+const MANUAL = { manual: "guides/backups#restore-a-mesh" } as const;
+
+export interface MeshRestoreComponents
+  extends Pick<
+      FeatureContext<typeof manifest>,
+      "clock" | "confirm" | "logger" | "nodes" | "operations" | "state"
+    >,
+    Pick<SourceComponents, "parts"> {
+  readonly mesh: WritableDocument;
+  readonly meshId: string;
+  readonly auditedCalls: PartRestoreRequest["calls"];
+  readonly directory: Pick<Directory, "all" | "pathOf">;
+  readonly isGenuine: (source: RestoreProgress["source"]) => boolean;
+  readonly unattended: UnattendedRestore;
+}
+
+interface Attempt extends Partial<RestoreSecrets> {
+  readonly content: Pick<RestoreContent, "layers" | "source">;
+  readonly calls: PartRestoreRequest["calls"];
+  readonly context: CallContext;
+}
+
+/** Brings back everything of a restored mesh that needs an admin's signature. Its methods throw the errors of their procedures. */
+export class MeshRestore implements Service {
+  readonly name = "restore";
+  readonly #components: MeshRestoreComponents;
+  readonly #file: StateMap<RestoreContent>;
+  readonly #queue = new SerialQueue();
+  readonly #stopping = new AbortController();
+  readonly #subscriptions = new Subscriptions();
+  #queued = 0;
+  #run: RecoveryRun | undefined;
+
+  constructor(components: MeshRestoreComponents) {
+    this.#components = components;
+    this.#file = components.state.open("restoreContent", restoreContentFormat);
+  }
+
+  async start(): Promise<void> {
+    const { mesh, meshId } = this.#components;
+    await this.#file.load();
+    // After an interrupted founding, the node may have joined another mesh.
+    for (const [id] of this.#file.all()) if (id !== meshId) await this.#file.set(id, undefined);
+    this.#subscriptions.add(
+      mesh.collection(restoreProgressCollection).observe(() => void this.#eraseIfOver()),
+    );
+  }
+
+  async stop(): Promise<void> {
+    this.#subscriptions.end();
+    this.#stopping.abort();
+  }
+
+  /** The decrypted parts of the backup, on the node that was restored from it. */
+  savedParts(): SavedParts | undefined {
+    return this.#content()?.layers[0]?.parts;
+  }
+
+  /** Lists the steps of a restore that this node has founded, unless they are listed already. */
+  async plan(): Promise<void> {
+    const { mesh, nodes, unattended } = this.#components;
+    const content = this.#content();
+    if (content === undefined || this.#progress() !== undefined) return;
+    const { layers, remarks, source } = content;
+    const remaining = unattended.skipsSignedParts ? [] : firstSteps(this.#components, layers);
+    await storeProgress(mesh, { source, remarks, coordinator: nodes.self, wasInterrupted: false }, remaining);
+  }
+
+  /** Does the steps in the name of the admin who founded the mesh. Call it at each start of the peer. */
+  resume(): void {
+    const { meshId, unattended } = this.#components;
+    const secrets = unattended.takeSecrets();
+    this.#enqueue(async () => {
+      const stored = this.#content();
+      if (stored?.token === undefined) return;
+      const { token, ...content } = stored;
+      try {
+        await this.#update({ wasInterrupted: secrets === undefined });
+        await this.#attempt({ ...secrets, ...(await unattended.logIn(token)), content });
+      } finally {
+        if (!this.#stopping.signal.aborted) await this.#file.update(meshId, (current) => current && content);
+      }
+    });
+  }
+
+  status(): RestoreStatus {
+    const { remarks, wasInterrupted } = this.#requireProgress();
+    const remaining = this.#run?.steps.filter(isOpen) ?? this.#remaining();
+    return { state: this.#stateOf(remaining), remaining, remarks, wasInterrupted };
+  }
+
+  /** Works at any node, because the kit opens the backup again. */
+  async continue(secrets: RestoreSecrets, call: CallContext): Promise<RestoreStatus> {
+    const { auditedCalls: calls, confirm } = this.#components;
+    await confirm(secrets.password, call);
+    const { source } = this.#requireProgress();
+    if (this.#remaining().length === 0) return this.status();
+    const content = { source, layers: await this.#openSource(source, secrets.kitKey) };
+    if (this.#isRunningElsewhere()) throw stillRunning();
+    await this.#update({ wasInterrupted: false });
+    this.#enqueue(() => this.#attempt({ ...secrets, calls, content, context: call }));
+    return this.status();
+  }
+
+  /** Does the steps that need neither the password nor the kit, if this node has the decrypted backup. */
+  continueWithoutSecrets(call: CallContext): void {
+    const content = this.#content();
+    if (content === undefined || this.#isRunningElsewhere()) return;
+    this.#enqueue(() => this.#attempt({ calls: this.#components.auditedCalls, content, context: call }));
+  }
+
+  async dismiss(): Promise<void> {
+    if (this.status().state === "running") throw stillRunning();
+    await storeProgress(this.#components.mesh, undefined, []);
+    await this.#eraseIfOver();
+  }
+
+  #enqueue(work: () => Promise<void>): void {
+    const { logger, nodes } = this.#components;
+    const { signal } = this.#stopping;
+    const warn = (error: unknown): void => {
+      if (!signal.aborted) logger.warn({ error }, "The restore was interrupted");
+    };
+    this.#queued++;
+    void this.#queue.run(async () => {
+      await work().catch(warn);
+      if (signal.aborted) return;
+      if (this.#progress()?.coordinator === nodes.self) await this.#update({ coordinator: null }).catch(warn);
+      await this.#eraseIfOver();
+      this.#run = undefined;
+      this.#queued--;
+    });
+  }
+
+  async #attempt({ content: { layers, source }, ...given }: Attempt): Promise<void> {
+    const remaining = this.#remaining();
+    const remarks = new Set(this.#requireProgress().remarks);
+    const request = {
+      ...given,
+      context: outlastingRequest(given.context),
+      occasion: "restore",
+      stolen: source.stolen,
+      mustBeWhole: true,
+    } as const;
+    const work = { layers, request, remark: (text: string) => void remarks.add(text) };
+    await this.#update({ coordinator: this.#components.nodes.self });
+    this.#run = new RecoveryRun(this.#components, {
+      sources: restoreSources(this.#components, work, remaining),
+      steps: remaining,
+      retryDelaysMs: RETRY_DELAYS_MS,
+      signal: this.#stopping.signal,
+      store: (steps) => this.#update({ remarks: [...remarks] }, steps),
+    });
+    await this.#run.run();
+  }
+
+  async #openSource(source: RestoreProgress["source"], kitKey: string): Promise<Layer[]> {
+    const { directory, isGenuine } = this.#components;
+    const key = await readAgeKey(kitKey, "kitKey");
+    const listed = isGenuine(source)
+      ? directory.all().find(({ sha256 }) => sha256 === source.sha256)
+      : undefined;
+    const file =
+      listed &&
+      (await readFile(await directory.pathOf(listed.id, AbortSignal.timeout(FETCH_TIMEOUT_MS)), "utf8"));
+    if (file === undefined || hash("sha256", file) !== source.sha256)
+      throw new MeshError("NOT_FOUND", "The mesh no longer has the backup that it was restored from", MANUAL);
+    return layersOf(await openBackup(file, key, "kitKey"), key);
+  }
+
+  #stateOf(remaining: readonly Step[]): RestoreStatus["state"] {
+    if (this.#queued > 0 || this.#content()?.token !== undefined || this.#isRunningElsewhere())
+      return "running";
+    if (remaining.length === 0) return "done";
+    const lost = this.#components.mesh.collection(lostNodesCollection).all();
+    return lost.some(({ name }) => chosenSuccessor(this.#components, name) === undefined)
+      ? "waiting"
+      : "incomplete";
+  }
+
+  #isRunningElsewhere(): boolean {
+    const { nodes } = this.#components;
+    const coordinator = this.#progress()?.coordinator;
+    return nodes.all().some((node) => node === coordinator && node !== nodes.self && nodes.isAlive(node));
+  }
+
+  /** Erases the decrypted backup once no step needs it. Never rejects. */
+  async #eraseIfOver(): Promise<void> {
+    const { logger, mesh, meshId } = this.#components;
+    const content = this.#content();
+    if (content === undefined || content.token !== undefined || unfinishedRestore(mesh) !== undefined) return;
+    await this.#file
+      .set(meshId, undefined)
+      .catch((error: unknown) => logger.warn({ error }, "Could not erase the data of the finished restore"));
+  }
+
+  #content(): RestoreContent | undefined {
+    return this.#file.get(this.#components.meshId);
+  }
+
+  #progress(): RestoreProgress | undefined {
+    return this.#components.mesh.collection(restoreProgressCollection).get(MESH);
+  }
+
+  #requireProgress(): RestoreProgress {
+    const progress = this.#progress();
+    if (progress !== undefined) return progress;
+    if (this.#content()?.token !== undefined)
+      throw new MeshError(
+        "UNAVAILABLE",
+        "This node is still setting up the restored mesh. Try again in a moment",
+      );
+    throw new MeshError("NOT_FOUND", "No restore of the mesh is in progress", MANUAL);
+  }
+
+  #remaining(): Step[] {
+    return unfinishedRestore(this.#components.mesh)?.remaining ?? [];
+  }
+
+  async #update(change: Partial<RestoreProgress>, steps: readonly Step[] = this.#remaining()): Promise<void> {
+    await storeProgress(this.#components.mesh, { ...this.#requireProgress(), ...change }, steps);
+  }
+}
+
+function stillRunning(): MeshError {
+  return new MeshError("ABORTED", "The restore is still running: wait until it has ended");
+}

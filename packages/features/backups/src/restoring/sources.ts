@@ -1,0 +1,139 @@
+// The steps of a restore: the lost nodes, and the parts of each layer.
+import type { ReadonlyDocument } from "@pi-controller/document";
+import type { KnownNodes } from "@pi-controller/feature";
+import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
+import {
+  inRecoveryOrder,
+  limitedTo,
+  partTasks,
+  type Step,
+  stepId,
+  type TaskSource,
+  UNLISTED,
+  waitingStep,
+} from "@pi-controller/feature/recovery";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import { requestTakeover } from "../lost-nodes.ts";
+import { lostNodesCollection, successorsCollection } from "../records.ts";
+import { restorableParts } from "../restore-part.ts";
+import type { Layer } from "./content.ts";
+import { UNRESTORED, unrestoredSchema } from "./unrestored.ts";
+
+export interface SourceComponents {
+  readonly mesh: ReadonlyDocument;
+  readonly nodes: Pick<KnownNodes, "all">;
+  readonly parts: () => readonly BackupPart[];
+}
+
+export interface RestoreWork {
+  readonly layers: readonly Layer[];
+  readonly request: Omit<PartRestoreRequest, "origin" | "successorOf">;
+  /** Receives each sentence for the result, possibly more than once. */
+  readonly remark: (text: string) => void;
+}
+
+const LOST_NODES = "lost-nodes";
+/** These come back with the founding of the mesh, or with the choice of a lost node's machine. */
+const FOUNDING_PARTS: readonly string[] = ["users", "nodes", "reservations"];
+/** Begins a step's id once for each layer above its own. */
+const EARLIER = "earlier-";
+const MISSING_LAYER =
+  "It was still waiting for an earlier restore, and only the backup of that restore has it. Set it up again, and dismiss this restore";
+
+/** One step for each part, and the steps that the saved mesh still had left of its own restore. */
+export function firstSteps({ parts }: SourceComponents, layers: readonly Layer[]): Step[] {
+  const saved = layers[0]?.parts ?? {};
+  const own = signedParts(parts()).filter(({ name }) => saved[name] !== undefined);
+  const inherited = (unrestoredSchema.safeParse(saved[UNRESTORED]).data?.steps ?? [])
+    .filter(({ id }) => !id.startsWith(`${LOST_NODES}/`))
+    .map(({ id, title }): Step => {
+      const step = waitingStep(EARLIER + id, title);
+      return step.id.startsWith(EARLIER.repeat(layers.length))
+        ? { ...step, state: "failed", problem: MISSING_LAYER }
+        : step;
+    });
+  return [...own.map((part) => waitingStep(stepId(part, UNLISTED), part.description)), ...inherited];
+}
+
+/** @param remaining no other object is touched */
+export function restoreSources(
+  components: SourceComponents,
+  work: RestoreWork,
+  remaining: readonly Step[],
+): TaskSource[] {
+  const ids = remaining.map(({ id }) => id);
+  const ofParts = signedParts(components.parts()).flatMap((part) =>
+    work.layers.map((layer, depth) =>
+      limitedTo(ids, {
+        name: EARLIER.repeat(depth) + part.name,
+        tasks: partLister(components, work, { layer, part }),
+      }),
+    ),
+  );
+  return [lostNodesSource(components, work), ...ofParts];
+}
+
+/** The member that an admin has chosen for a lost node. A matching name is not enough: it says nothing about the wiring. */
+export function chosenSuccessor(
+  { mesh, nodes }: SourceComponents,
+  name: string | undefined,
+): NodeId | undefined {
+  const chosen = name === undefined ? undefined : mesh.collection(successorsCollection).get(name)?.node;
+  return nodes.all().find((node) => node === chosen);
+}
+
+function signedParts(parts: readonly BackupPart[]): BackupPart[] {
+  return inRecoveryOrder(restorableParts(parts)).filter(({ name }) => !FOUNDING_PARTS.includes(name));
+}
+
+function partLister(
+  components: SourceComponents,
+  { remark, request: shared }: RestoreWork,
+  { layer, part }: { readonly layer: Layer; readonly part: BackupPart },
+): TaskSource["tasks"] {
+  const { nodeNames, origin, secrets } = layer;
+  const request: PartRestoreRequest = {
+    ...shared,
+    origin,
+    secrets,
+    successorOf: (node, savedName) =>
+      components.nodes.all().includes(node)
+        ? node
+        : chosenSuccessor(components, nodeNames[node] ?? savedName),
+  };
+  return () => {
+    const saved = part.schema.safeParse(layer.parts[part.name]);
+    if (!saved.success)
+      throw new MeshError("FAILED_PRECONDITION", "This release cannot read that part: upgrade, and continue");
+    for (const text of part.remarks?.(saved.data, request) ?? []) remark(text);
+    return partTasks(part, saved.data, request, remark);
+  };
+}
+
+/** A node stays lost until its machine has all its reservations and devices, some of which may need a restart. */
+function lostNodesSource(
+  components: SourceComponents,
+  { request: { calls, context } }: RestoreWork,
+): TaskSource {
+  return {
+    name: LOST_NODES,
+    tasks: () =>
+      components.mesh
+        .collection(lostNodesCollection)
+        .all()
+        .map(({ name }) => {
+          const node = chosenSuccessor(components, name);
+          const advice = `Add a Pi that is wired like it. Then choose Replace on the Backups page, or run: pictl backups replace-node ${name} NODE`;
+          return {
+            key: name,
+            title: `Replace the node ${name}`,
+            problem: node === undefined ? advice : undefined,
+            async run() {
+              if (node === undefined) return;
+              const { problems } = await requestTakeover(calls, { lostNode: name, node }, context);
+              if (problems.length > 0) throw new MeshError("FAILED_PRECONDITION", problems.join("; "));
+            },
+          };
+        }),
+  };
+}

@@ -104,15 +104,18 @@ export const undoApp: RouteOf<typeof contracts.apps.undoApp> = {"name":"apps.und
 export const updateApp: RouteOf<typeof contracts.apps.updateApp> = {"name":"apps.update","http":{"method":"POST","path":"/api/v1/apps/{name}/update"}};
 export const addBackupTarget: RouteOf<typeof contracts.backups.addBackupTarget> = {"name":"backups.add-target","http":{"method":"POST","path":"/api/v1/nodes/{node}/backup-targets"}};
 export const confirmKit: RouteOf<typeof contracts.backups.confirmKit> = {"name":"backups.confirm-kit","http":{"method":"POST","path":"/api/v1/backup-kit/confirm"}};
+export const continueRestore: RouteOf<typeof contracts.backups.continueRestore> = {"name":"backups.continue-restore","http":{"method":"POST","path":"/api/v1/restore/continue"}};
 export const createBackup: RouteOf<typeof contracts.backups.createBackup> = {"name":"backups.create","http":{"method":"POST","path":"/api/v1/backups"}};
 export const createKit: RouteOf<typeof contracts.backups.createKit> = {"name":"backups.create-kit","http":{"method":"POST","path":"/api/v1/backup-kit","mediaType":"text/plain; charset=utf-8"}};
 export const deleteBackup: RouteOf<typeof contracts.backups.deleteBackup> = {"name":"backups.delete","http":{"method":"DELETE","path":"/api/v1/backups/{id}"}};
 export const dismissOldCard: RouteOf<typeof contracts.backups.dismissOldCard> = {"name":"old-cards.dismiss","http":{"method":"DELETE","path":"/api/v1/old-cards/{node}"}};
 export const dismissRekeying: RouteOf<typeof contracts.backups.dismissRekeying> = {"name":"keys.dismiss","http":{"method":"DELETE","path":"/api/v1/key-replacement"}};
+export const dismissRestore: RouteOf<typeof contracts.backups.dismissRestore> = {"name":"backups.dismiss-restore","http":{"method":"DELETE","path":"/api/v1/restore"}};
 export const downloadBackup: RouteOf<typeof contracts.backups.downloadBackup> = {"name":"backups.download","http":{"method":"GET","path":"/api/v1/backups/{id}/file","mediaType":"text/plain; charset=utf-8"}};
 export const finishRekeying: RouteOf<typeof contracts.backups.finishRekeying> = {"name":"keys.finish","http":{"method":"POST","path":"/api/v1/key-replacement/finish"}};
 export const forgetLostNode: RouteOf<typeof contracts.backups.forgetLostNode> = {"name":"backups.forget-node","http":{"method":"DELETE","path":"/api/v1/lost-nodes/{lostNode}"}};
 export const getRekeying: RouteOf<typeof contracts.backups.getRekeying> = {"name":"keys.status","http":{"method":"GET","path":"/api/v1/key-replacement"}};
+export const getRestore: RouteOf<typeof contracts.backups.getRestore> = {"name":"backups.restore-status","http":{"method":"GET","path":"/api/v1/restore"}};
 export const keepBackupTarget: RouteOf<typeof contracts.backups.keepBackupTarget> = {"name":"backups.keep-target","http":{"method":"POST","path":"/api/v1/nodes/{node}/backup-targets/{id}/keep"}};
 export const listBackups: RouteOf<typeof contracts.backups.listBackups> = {"name":"backups.list","http":{"method":"GET","path":"/api/v1/backups"}};
 export const listOldCards: RouteOf<typeof contracts.backups.listOldCards> = {"name":"old-cards.list","http":{"method":"GET","path":"/api/v1/old-cards"}};

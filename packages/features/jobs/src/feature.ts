@@ -1,12 +1,13 @@
 import { join } from "node:path";
 import type { Feature, FeatureContext } from "@pi-controller/feature";
+import type { BackupPart } from "@pi-controller/feature/backup";
 import type { ClusterAccess } from "@pi-controller/kube";
 import type { CallContext, JobRuns } from "@pi-controller/procedures";
 import { labelMatcher } from "@pi-controller/roster";
 import { backgroundService, Subscriptions } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { type JobAttachments, jobAttachments } from "./attachments.ts";
-import { type AttachmentsInBackups, jobsBackupPart } from "./backup-part.ts";
+import { jobsBackupPart } from "./backup-part.ts";
 import { withClusterJobs } from "./cluster/index.ts";
 import { directoriesFeature } from "./directories/feature.ts";
 import { inputCopies } from "./files/input-copies.ts";
@@ -130,13 +131,7 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
     async followTimeZone(timeZone, call) {
       if (loader.isInUse) await (await loader.load()).api.submissions.followTimeZone(timeZone, call);
     },
-    backupParts: [
-      jobsBackupPart(
-        () => loader.loaded?.standingJobs() ?? [],
-        context.nodes,
-        attachmentsInBackups(context, loader, attachments),
-      ),
-    ],
+    backupParts: [backupPart(context, loader, attachments)],
     signedRecords: [
       {
         kind: "job",
@@ -149,17 +144,17 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
   };
 }
 
-function attachmentsInBackups(
-  { documents, files }: Pick<FeatureContext, "documents" | "files">,
+function backupPart(
+  { documents, files, nodes }: Pick<FeatureContext, "documents" | "files" | "nodes">,
   loader: SchedulerLoader,
   { deposits, inputs }: JobAttachments,
-): AttachmentsInBackups {
+): BackupPart {
   const records = () => documents.mesh.collection(standingJobsCollection);
   const load = async () => {
     const { SavedAttachments } = await import("./saved-attachments.ts");
     return new SavedAttachments({ deposits, files, inputs, published: () => records().all() });
   };
-  return {
+  return jobsBackupPart(() => loader.loaded?.standingJobs() ?? [], nodes, {
     load,
     async held() {
       const scheduler = loader.isInUse ? await loader.load() : undefined;
@@ -171,5 +166,5 @@ function attachmentsInBackups(
       subscriptions.add(deposits.observe(listener), records().observe(listener));
       return () => subscriptions.end();
     },
-  };
+  });
 }

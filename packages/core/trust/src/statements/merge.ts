@@ -1,8 +1,9 @@
 // Merges the concurrent statements of a user or role, part by part. The design is in the README.
 import { isDeepStrictEqual } from "node:util";
 import type { Rule } from "@pi-controller/schema";
+import type { Lineage } from "./lineage-schema.ts";
 import { type Edit, editOf, hasSeen } from "./precedence.ts";
-import type { Lineage, StatementOf } from "./statements.ts";
+import type { StatementOf } from "./statements.ts";
 
 type User = StatementOf<"user">;
 type Role = StatementOf<"role">;

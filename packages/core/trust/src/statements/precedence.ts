@@ -1,6 +1,7 @@
+import type { Lineage } from "./lineage-schema.ts";
 import type { SignedStatement } from "./signed-statement.ts";
 import { keyOf } from "./signed-statement.ts";
-import { type Envelope, type Lineage, type Statement } from "./statements.ts";
+import type { Envelope, Statement } from "./statements.ts";
 
 /** About 1 kB. The edits of earlier writers are covered by the floor. */
 const MAX_WRITERS = 32;

@@ -12,6 +12,7 @@ import {
 } from "@pi-controller/schema";
 import * as z from "zod";
 import { MESH_ID, TOKEN_ID } from "../crypto/tokens.ts";
+import { lineageSchema } from "./lineage-schema.ts";
 
 /** Bytes as base64url without padding (RFC 4648 section 5). */
 const bytes = (length: number) =>
@@ -42,30 +43,6 @@ const statement = <const Kind extends string, Shape extends z.ZodRawShape>(kind:
     issuedAt: timestampSchema,
     ...shape,
   });
-
-const editShape = { writer: z.string().max(16), version: z.int() };
-
-const partEditSchema = z.object({
-  ...editShape,
-  value: z.looseObject({}).exactOptional(),
-  /** See `PartEdit.grants`. */
-  grants: z.array(z.tuple([z.string(), z.string()])).exactOptional(),
-});
-
-/** The edits that the author of a statement had seen. See "Concurrent edits" in the README. */
-const lineageSchema = z.object({
-  /** Random, for one run of the peer that signed the statement. */
-  writer: editShape.writer,
-  /** A version vector: the last version of each writer that the statement builds on. */
-  seen: z.record(editShape.writer, z.int()),
-  /** Statements with this version or a lower one count as replaced, not as concurrent. */
-  floor: z.int(),
-  /** For a user or role, the last edit of each part. Concurrent edits are all listed, each with its fields as `value`. */
-  parts: z.record(z.string(), z.array(partEditSchema).min(1)).optional(),
-  /** For a user, the highest version of a second factor that the resets of their password have seen, or 0. */
-  resetFactor: z.int().optional(),
-});
-export type Lineage = z.infer<typeof lineageSchema>;
 
 /** Releases up to 0.3.0 ignore it, and leave it out when they sign the next version. */
 const lineage = lineageSchema.optional();

@@ -9,6 +9,7 @@ import {
 } from "@pi-controller/runtime";
 import { type AccessModel, MeshError } from "@pi-controller/schema";
 import { newTokenId } from "../crypto/index.ts";
+import type { Lineage } from "./lineage-schema.ts";
 import { MajorityClock, type MajorityClockOptions } from "./majority-clock.ts";
 import { nextParts, nextResetFactor } from "./merge.ts";
 import { type Edit, hasSeen, nextLineage } from "./precedence.ts";
@@ -30,7 +31,6 @@ import {
 } from "./statement-set.ts";
 import {
   type Envelope,
-  type Lineage,
   type SigningKey,
   type Statement,
   type StatementDraft,

@@ -93,7 +93,7 @@ export class Follower {
       before = open.length;
       while (open.length > 0 && !this.#passes.isStopped) {
         await Promise.all(open.splice(0, this.#groupSize(open)).map((change) => this.#try(change)));
-        // The rules are on the card, and `verdictOn` copes if a crash loses these notes. So nobody waits for a slow card again.
+        // Not awaited: the rules are on the card, and `verdictOn` recovers if a crash loses this write.
         void this.#components.applied.flush();
       }
     }
@@ -126,7 +126,9 @@ export class Follower {
       this.#failures.delete(change.name);
       return false;
     });
-    return open.sort((one, other) => Number(hasBlock(other)) - Number(hasBlock(one)));
+    // A change that has a block can end another one, which a new rule may be taking over.
+    const urgencyOf = (change: Change) => Number(hasBlock(change)) + Number(this.#onlyAddsBlock(change));
+    return open.sort((one, other) => urgencyOf(other) - urgencyOf(one));
   }
 
   async #try(change: Change): Promise<void> {

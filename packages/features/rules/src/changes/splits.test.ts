@@ -2,7 +2,7 @@ import { describeResourceContract, type Variant } from "@pi-controller/feature/t
 import { describe, expect, it, vi } from "vitest";
 import { createRule, deleteRule, disableRule, enableRule, listRules, updateRule } from "../contract/index.ts";
 import { type Body, block, is, set, when } from "../testing/sample-rules.ts";
-import { HOUSE, MINUTE, SHED, TestHome } from "../testing/test-home.ts";
+import { HOUSE, infoOf, MINUTE, SHED, TestHome } from "../testing/test-home.ts";
 
 const name = "rule";
 const closed = is("door", "closed");
@@ -184,6 +184,21 @@ describe("a block", () => {
       ([rule, value]) => `${rule} ${value === undefined ? "ends" : "blocks"}`,
     );
     expect([...new Set(events)].slice(-2)).toEqual(["new blocks", "rule ends"]);
+  });
+
+  it("passes to another output only after a new rule blocks the first", async () => {
+    const home = await TestHome.start();
+    home.infos.push(infoOf("valve", "switch", SHED));
+    await home.create(guarding);
+    await home.stop(SHED);
+    await home.call(updateRule, { name, ...block(closed, "valve"), allowPending: true });
+    await home.call(createRule, { name: "successor", ...guarding, allowPending: true });
+    const setBlock = vi.spyOn(home.devices.blocks, "set");
+    await home.start(SHED);
+    await home.clock.advance(MINUTE);
+    const firstCallWith = (text: string) =>
+      setBlock.mock.calls.findIndex((call) => JSON.stringify(call).includes(text));
+    expect(firstCallWith("valve")).toBeGreaterThan(firstCallWith("successor"));
   });
 
   it("cannot be deleted on a node that is up while the one that replaces it has failed", async () => {

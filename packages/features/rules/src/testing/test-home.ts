@@ -41,7 +41,7 @@ function rethrow(error: unknown): never {
   throw error;
 }
 
-function infoOf(name: string, kind: DeviceKind, node: string): DeviceInfo {
+export function infoOf(name: string, kind: DeviceKind, node: string): DeviceInfo {
   const isSensor = kind === "sensor";
   const channel = { name: CHANNELS[kind] ?? "", unit: isSensor ? "°C" : "", decimals: isSensor ? 1 : 0 };
   return {

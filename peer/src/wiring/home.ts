@@ -79,7 +79,7 @@ export function createHomeFeatures(
     },
     ruleUses: () => rules.uses(),
     rules: {
-      blocks: () => rules.blocks(),
+      blocks: (removedNode) => rules.blocks(removedNode),
       references: () => rules.references(),
       follow: (...change) => rules.follow(...change),
       catchUp: () => rules.catchUp(),

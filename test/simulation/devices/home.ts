@@ -396,7 +396,7 @@ export class Home {
         machine.bootLevelsFile.write(JSON.stringify(edit(JSON.parse(machine.bootLevelsFile.text ?? "[]")))),
       lastRanAtMs: this.lastRanAtMs,
       rules: {
-        blocks: () => rules.blocks(),
+        blocks: (removedNode) => rules.blocks(removedNode),
         references: () => rules.references(),
         follow: (...change) => rules.follow(...change),
         catchUp: () => rules.catchUp(),

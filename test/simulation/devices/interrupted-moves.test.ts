@@ -10,7 +10,7 @@ import { contextOf, nodeIdOf } from "@pi-controller/pins/testing";
 import type { CallContext } from "@pi-controller/procedures";
 import { expect, it } from "vitest";
 import { Home } from "./home.ts";
-import { GONE_MS, homeWithBlockedPump, watchExposure } from "./moves.ts";
+import { expectToRunOnceUnblocked, GONE_MS, homeWithBlockedPump, watchExposure } from "./moves.ts";
 
 type Command = (home: Home, context: CallContext) => Promise<Device>;
 
@@ -139,6 +139,23 @@ it.each([
     expect(step).toBeGreaterThan(6);
   },
 );
+
+it("brings the rules of a stranded device along, at whichever step its move was interrupted", async () => {
+  const moveBack: Command = (home, context) =>
+    home.mesh.peer(0).procedures.call(updateDevice, { name: "pump", node: nodeIdOf(1) }, context);
+  let step = 1;
+  for (; ; step++) {
+    const home = await homeWithBlockedPump(1);
+    home.kill(2);
+    await home.run(GONE_MS);
+    await home.finish(move(home, contextOf()));
+    home.removeNode(2);
+    if (!(await killAtStep(home, moveBack, step))) break;
+    await home.finish(moveBack(home, contextOf()));
+    await expectToRunOnceUnblocked(home, "pump");
+  }
+  expect(step).toBeGreaterThan(3);
+});
 
 it("cancels a pending move that was interrupted before the device had left", async () => {
   const home = await homeWithBlockedPump(1);

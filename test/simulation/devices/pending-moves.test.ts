@@ -351,6 +351,20 @@ describe("a device whose new node is removed before it arrives", () => {
     await expectNothingPending(home);
   });
 
+  it("is never left without a block that was added while it was waiting", async () => {
+    const home = await homeWithPump();
+    await home.add("dry", { kind: "switch", virtual: true });
+    await switchOff(home, 2);
+    await moveLater(home);
+    const blocking = { while: { device: "dry", is: "off" }, block: ["pump"] };
+    await home.call(createRule, { name: "dry-run", ...blocking, ...PENDING });
+    home.removeNode(2);
+    const lapses = watchExposure(home, 1);
+    await home.call(cancelDeviceChange, { name: "pump" });
+    await home.run(2_000);
+    expect(lapses).toEqual([]);
+  });
+
   it("can be deleted with its grants", async () => {
     const home = await strand(await homeWithPump());
     await home.call(deleteDevice, { name: "pump" });
@@ -358,7 +372,7 @@ describe("a device whose new node is removed before it arrives", () => {
     expect([...home.endedGrants]).toEqual(["devices/pump"]);
   });
 
-  it("gives way to a new device of its name", async () => {
+  it("is no longer listed once another device takes its name", async () => {
     const home = await strand(await homeWithPump());
     await home.add("pump", { kind: "switch", gpio: 17 });
     await expectNothingPending(home);
@@ -366,6 +380,18 @@ describe("a device whose new node is removed before it arrives", () => {
 });
 
 describe("a pending move", () => {
+  it("does not bring back a device that was deleted before its node was removed", async () => {
+    const home = await Home.start(3);
+    await home.add("pump", { kind: "switch", gpio: 17 }, 1);
+    const bringBack = await switchOff(home, 2);
+    await moveLater(home);
+    await bringBack();
+    await home.call(deleteDevice, { name: "pump" });
+    home.removeNode(2);
+    await home.run(2_000);
+    await expectNothingPending(home);
+  });
+
   it("has to be allowed by the caller", async () => {
     const home = await homeWithBlockedPump(1);
     await switchOff(home, 2);

@@ -142,8 +142,8 @@ export interface RuleReferences {
 export interface DeviceRules {
   /** One entry for each rule and each node that has it, with the pending changes. */
   references(): readonly RuleReferences[];
-  /** The enabled blocks of all nodes, with their pending changes. */
-  blocks(): readonly BlockingRule[];
+  /** The enabled blocks of all nodes, with their pending changes. @param removedNode adds those that were waiting for it */
+  blocks(removedNode?: NodeId): readonly BlockingRule[];
   /** Saves again, as the caller, the rules that now need other nodes or the new name. @returns a warning for each failure */
   follow(
     change: {

@@ -27,8 +27,14 @@ export interface RulesFeature extends Feature {
   readonly alarms: MeshAlarms;
   /** How the enabled rules of all nodes depend on devices. */
   uses(): DeviceUse[];
-  /** The enabled blocks with their pending changes. One `needs` the devices without which it stops blocking. */
-  blocks(): { readonly name: string; readonly targets: string[]; readonly needs: string[] }[];
+  /**
+   * The enabled blocks with their pending changes. One `needs` the devices without which it stops blocking.
+   *
+   * @param removedNode adds the blocks that were waiting for this node
+   */
+  blocks(
+    removedNode?: NodeId,
+  ): { readonly name: string; readonly targets: string[]; readonly needs: string[] }[];
   /** For each copy of a rule, with its pending change: the devices that it names, and the outputs that it needs on its node. */
   references(): { readonly node: NodeId; readonly devices: string[]; readonly outputs: readonly string[] }[];
   /** See `followDevices`. */
@@ -101,7 +107,7 @@ export function rulesFeature(context: Context, ports: RulesPorts): RulesFeature 
     ...partsOfChanges(changes, ports),
     started: () =>
       started.promise.then(({ wereOutputsKept }) => (wereOutputsKept ? undefined : changes.caughtUp())),
-    blocks: () => blocksAmong(changes.intended()),
+    blocks: (removedNode) => blocksAmong([...changes.intended(), ...changes.strandedOn(removedNode)]),
     async follow(change, call) {
       if (changes.intended().length === 0 && change.removedNode === undefined) return [];
       const { followDevices } = await import("./follow-devices.ts");
@@ -213,6 +219,12 @@ class ChangesLoader extends RecordLoader<RuleChanges> {
   /** See `RuleState.intended`. */
   intended(): PlacedRule[] {
     return this.loaded?.states().flatMap(({ intended }) => intended) ?? publishedRules(this.#components);
+  }
+
+  /** See `RuleChanges.strandedOn`. */
+  strandedOn(removed: NodeId | undefined): PlacedRule[] {
+    const states = removed === undefined ? undefined : this.loaded?.strandedOn(removed);
+    return states?.flatMap(({ intended }) => intended) ?? [];
   }
 
   /** See `RuleChanges.afterStop`. */

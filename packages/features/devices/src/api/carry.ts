@@ -166,7 +166,8 @@ function protectionOf(
   const own = state.protection ?? (state.status === "unknown" ? catalog.protectionOf(device) : undefined);
   const blocksIt = (target: string) =>
     protectedOutputsOf(target, catalog.find(target)?.record.settings).includes(name);
-  const saved = (rules?.blocks() ?? [])
+  const removedNode = membership.all().includes(device.node) ? undefined : device.node;
+  const saved = (rules?.blocks(removedNode) ?? [])
     .filter(({ targets }) => targets.some(blocksIt))
     .map((rule) => rule.name);
   const isOlder = lacksCapability(membership, device.node, "device-changes");

@@ -61,19 +61,21 @@ export async function finishMove(
   secrets: Secrets,
   call: CallContext,
 ): Promise<Device> {
-  const { catalog, lookup } = components;
+  const { catalog, changes, lookup } = components;
   const { node } = device;
-  const { name } = device.record;
+  const { id, name } = device.record;
+  const removedNode = changes.loaded?.removedNodeOf(id);
   const isPlugOff =
     isPlug(device.record.settings) && catalog.protectionOf(device)?.trip?.awaits !== undefined;
   await removeTwins(components, device, call);
+  if (removedNode !== undefined) await changes.loaded?.cancel({ name, node: removedNode }, call);
   // Whether the plug was running before the move is no longer known.
   const warnings = isPlugOff ? [leftOff(name)] : [];
   // The command and the rules could belong to another device of this name.
   if (catalog.all().get(name)?.length === 1)
     warnings.push(
       ...(await warningIfFails(COMMAND_LEFT, () => bringCommand(components, device, secrets, call))),
-      ...(await bringDependents(components, { name, node }, call)),
+      ...(await bringDependents(components, { name, node, removedNode }, call)),
     );
   return viewWith(components, lookup.resolve(name, node), warnings);
 }

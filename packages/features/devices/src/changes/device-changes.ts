@@ -168,6 +168,12 @@ export class DeviceChanges implements Service {
       .flatMap((open) => moveAmong(open)?.device ?? []);
   }
 
+  /** The removed node on which the device with this id is or was stranded. */
+  removedNodeOf(id: string): NodeId | undefined {
+    const members = this.#components.membership.all();
+    return this.#file.values().find((change) => change.id === id && !members.includes(change.node))?.node;
+  }
+
   openAt({ name, node }: Place): OpenChanges | undefined {
     // A device can take the name of one that was renamed and then deleted.
     const named = this.open(node).filter((each) => each.name === name);

@@ -4,7 +4,7 @@ import { putRole } from "@pi-controller/access/contract";
 import type { Renaming } from "@pi-controller/device-model";
 import type { MeshContext } from "@pi-controller/feature";
 import type { CallContext } from "@pi-controller/procedures";
-import { fieldError, MeshError, type Resource, type Rule } from "@pi-controller/schema";
+import { fieldError, MAX_NAMES_PER_RULE, MeshError, type Resource, type Rule } from "@pi-controller/schema";
 import type { Trust } from "@pi-controller/trust";
 import {
   coveredBy,
@@ -13,8 +13,6 @@ import {
   type RenamedGrantDraft,
 } from "@pi-controller/trust/renamed-tokens";
 import type { MemberSecurity } from "./security.ts";
-
-const MAX_NAMES_PER_RULE = 64;
 
 export interface GrantsComponents extends Pick<MeshContext, "calls" | "logger"> {
   readonly trust: Pick<Trust, "now" | "publish" | "sign" | "view">;

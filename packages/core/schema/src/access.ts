@@ -34,6 +34,8 @@ export const userNameSchema = z
     "must be 1 to 32 lower-case letters, digits, dots, underscores and hyphens, starting with a letter",
   );
 
+export const MAX_NAMES_PER_RULE = 64;
+
 /** The schema of a rule whose resources must match `resource`. */
 export function ruleSchemaWith(resource: z.ZodType<Resource, Resource>) {
   return z.strictObject({
@@ -45,7 +47,7 @@ export function ruleSchemaWith(resource: z.ZodType<Resource, Resource>) {
      * Limits the rule to the objects with these ids. It then applies only to lists that filter out other objects, such as
      * the device list.
      */
-    names: z.array(z.string().min(1).max(256)).min(1).max(64).optional(),
+    names: z.array(z.string().min(1).max(256)).min(1).max(MAX_NAMES_PER_RULE).optional(),
   });
 }
 

@@ -7,7 +7,7 @@ export const MAX_HOT_KEYS = 1024;
 
 /**
  * Gives each key that one run keeps rewriting a client id of its own, because Yjs merges tombstones only if they have the same key
- * and client, and consecutive clocks. These ids directly follow the run's id, so the same side wins each conflict as without them.
+ * and client, and consecutive clocks. Yjs breaks ties by client id, so ids that directly follow the run's id keep the winner.
  */
 export class HotKeys {
   readonly #runClient: number;

@@ -329,7 +329,7 @@ export const endedGrantsSchema = statement("ended-grants", {
   grants: z.record(z.string().max(128), z.array(z.string().max(320))),
 });
 
-/** Extends an API token's scope to the new name of an object. Releases up to 0.3.0 ignore it, and so allow less. */
+/** Extends an API token's scope to the new name of an object. Releases up to 0.3.0 neither honour nor end it. */
 export const renamedGrantSchema = statement("renamed-grant", {
   /** Random, so that a name whose grant has ended can be granted again. */
   id: tokenIdSchema,

@@ -1,10 +1,9 @@
 // How the rights that have followed renamed objects extend the signed scope of an API token.
 import { isDeepStrictEqual } from "node:util";
-import type { Rule } from "@pi-controller/schema";
+import { MAX_NAMES_PER_RULE, type Rule } from "@pi-controller/schema";
 import type { StatementOf } from "./statements.ts";
 
 export const MAX_RULES_OF_SCOPE = 64;
-const MAX_NAMES_PER_RULE = 64;
 
 type RenamedGrant = StatementOf<"renamed-grant">;
 

@@ -203,7 +203,7 @@ export function grantKeyOf(grant: StatementOf<"api-token" | "role">): string {
     : `api-token/${grant.id}`;
 }
 
-/** Also covers a role's lost edits, so that restoring one does not grant a later object of a deleted one's name. */
+/** Also covers a role's lost edits, so that restoring one does not grant a new object that reuses a deleted name. */
 function withoutEndedNames(merged: Merged, ended: readonly StatementOf<"ended-grants">[]): Merged {
   if (merged.statement.kind !== "role") return merged;
   const { edits, lost, sources, statement } = merged as Merged<Role>;

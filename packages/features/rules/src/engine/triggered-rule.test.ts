@@ -178,7 +178,7 @@ describe("a time trigger", () => {
   it.each([
     ["fired", 1],
     ["was skipped", 0],
-  ])("fires once in all if it %s, the clock goes back, and its `if` is removed", async (_what, door) => {
+  ])("fires exactly once when it %s, the clock goes back, and its `if` is removed", async (_what, door) => {
     const home = await TestHome.start();
     const rule = { when: at("01:05"), actions: [alert] };
     await home.feed("door", door);

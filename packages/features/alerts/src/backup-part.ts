@@ -63,7 +63,7 @@ export function alertsBackupPart(
       return {
         names: channels.map(({ name }) => name),
         differences: channels.flatMap((saved) => {
-          const destination = saved.destination ?? savedDestination(saved, request.secrets);
+          const destination = savedDestination(saved, request.secrets) ?? saved.destination;
           return differenceOf({ ...saved, destination }, existing.get(saved.name), request) ?? [];
         }),
       };

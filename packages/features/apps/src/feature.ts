@@ -87,7 +87,7 @@ export function appsFeature(context: AppsContext, ports: AppsPorts, options: App
       ),
     ],
     actions: steps.actions,
-    backupParts: [appsBackupPart(registry, context.nodes)],
+    backupParts: [appsBackupPart(components)],
     signedRecords: [registry.records],
     conflicts: () => registry.records.conflicts(),
     problems,

@@ -60,6 +60,8 @@ export function jobsBackupPart(
   return {
     name: "jobs",
     description: "Scheduled jobs and services, with their secrets and input files",
+    stepTitle: "Restore job",
+    signedKind: "job",
     schema: z.array(savedJobSchema),
     secrets: {
       held: () => attachments.held(),

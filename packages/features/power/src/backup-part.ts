@@ -15,6 +15,7 @@ export function protectionsBackupPart(
   return {
     name: "power",
     description: "Nodes that are protected from restarts and shutdowns",
+    stepTitle: "Restore the protection from restarts of",
     schema: savedSchema,
 
     async save() {

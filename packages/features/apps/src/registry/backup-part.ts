@@ -1,55 +1,52 @@
-import type { KnownNodes } from "@pi-controller/feature";
 import type { BackupPart } from "@pi-controller/feature/backup";
+import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import type { AppRegistry } from "./app-registry.ts";
+import type { AppsComponents } from "../components.ts";
+import type { AppRecord } from "../records.ts";
 
-const savedSchema = z.array(
-  z.object({
-    name: z.string(),
-    nodes: z.array(z.string()),
-    /** Where its own backups are; null if it has none. */
-    backup: z.object({ keeper: z.string(), target: z.string().nullable() }).nullable(),
-  }),
-);
-type Saved = z.infer<typeof savedSchema>;
+const savedAppSchema = z.object({
+  name: z.string(),
+  /** The names of the nodes that ran it. */
+  nodes: z.array(z.string()),
+  /** Their ids, in the same order. Releases up to 0.3.0 saved neither these nor `isStopped`. */
+  nodeIds: z.array(nodeIdSchema).optional(),
+  isStopped: z.boolean().optional(),
+  /** Where its own backups are; null if it has none. */
+  backup: z.object({ keeper: z.string(), target: z.string().nullable() }).nullable(),
+});
+export type SavedApp = z.infer<typeof savedAppSchema>;
 
 /** Saves which apps there are, and where their backups are. Their files and data are only in those backups. */
-export function appsBackupPart(
-  registry: Pick<AppRegistry, "all">,
-  nodes: Pick<KnownNodes, "nameOf">,
-): BackupPart<Saved> {
+export function appsBackupPart(components: AppsComponents): BackupPart<SavedApp[]> {
+  const { nodes, registry } = components;
   const deployed = () => registry.all().filter(({ state }) => state !== "deleted");
+  const nodesOf = ({ instances }: AppRecord): NodeId[] => instances.map(({ node }) => node);
+  const toSaved = (record: AppRecord, nodeIds: NodeId[]): SavedApp => ({
+    name: record.name,
+    nodes: nodeIds.map((node) => nodes.nameOf(node)),
+    nodeIds,
+    isStopped: record.state === "stopped",
+    backup: record.backup && { keeper: nodes.nameOf(record.backup.keeper), target: record.backup.target },
+  });
   return {
     name: "apps",
     description: "The list of Compose apps, and where their own backups are",
-    schema: savedSchema,
+    stepTitle: "Restore and start app",
+    signedKind: "app",
+    schema: z.array(savedAppSchema),
 
     save() {
-      const saved = deployed().map(({ backup, instances, name }) => ({
-        name,
-        nodes: instances.map(({ node }) => nodes.nameOf(node)),
-        backup: backup && { keeper: nodes.nameOf(backup.keeper), target: backup.target },
-      }));
+      const saved = deployed().map((record) => toSaved(record, nodesOf(record)));
       return saved.length === 0 ? undefined : saved;
     },
 
-    compare(saved) {
-      const missing = saved.filter(({ name }) => !deployed().some((record) => record.name === name));
-      return {
-        names: saved.map(({ name }) => name),
-        differences: missing.map((app) => ({
-          name: app.name,
-          change: `Run it on ${app.nodes.join(", ")}`,
-          problem: adviceFor(app),
-        })),
-      };
-    },
-  };
-}
+    // An app's record outlasts the revocation of its node.
+    ofNode: ({ id, name }) =>
+      deployed()
+        .filter((record) => nodesOf(record).includes(id))
+        .map((record) => ({ ...toSaved(record, [id]), nodes: [name] })),
 
-function adviceFor({ backup, name }: Saved[number]): string {
-  if (backup === null) return "It had no backups. Deploy its Compose file again";
-  const place = backup.target === null ? `on ${backup.keeper}` : `in the target ${backup.target}`;
-  // A restore would replace newer data that the machine still has, as after the mesh's keys were replaced.
-  return `If its machine still has the data, deploy its Compose file there again. Otherwise use its own backups, ${place}: pictl apps restore ${name} NODE`;
+    compare: async (saved, request) =>
+      (await import("./recovery.ts")).compareApps(components, saved, request),
+  };
 }

@@ -1,7 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { inspect } from "node:util";
-import type { PartRestoreRequest } from "@pi-controller/feature/backup";
 import { TEST_PASSWORD } from "@pi-controller/feature/testing";
 import type { StepAction } from "@pi-controller/operations";
 import { MeshError, MINUTE_MS } from "@pi-controller/schema";
@@ -167,15 +166,4 @@ it("puts no secret into a document, event, log, audit record or plain file", asy
   ];
   expect(text).toContain("invalid value ***");
   expect(secrets.filter((secret) => text.includes(secret))).toEqual([]);
-});
-
-it("saves in the mesh's backup where an app's own backups are, and says how to restore it", async () => {
-  const mesh = await AppMesh.withWiki();
-  const [part] = mesh.peer("b").features.apps.backupParts ?? [];
-  const saved = part?.schema.parse(await part.save());
-  expect(saved).toEqual([{ name: "wiki", nodes: ["a"], backup: { keeper: "c", target: null } }]);
-  await mesh.succeed(api.deleteApp, WIKI);
-  expect(await part?.compare?.(saved, {} as PartRestoreRequest)).toMatchObject({
-    differences: [{ name: "wiki", problem: expect.stringContaining("pictl apps restore wiki") }],
-  });
 });

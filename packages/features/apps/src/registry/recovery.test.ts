@@ -1,0 +1,116 @@
+import "./recovery.ts";
+import type { BackupPart, Difference, PartRestoreRequest } from "@pi-controller/feature/backup";
+import { applyAll, restoreRequest, savedBy } from "@pi-controller/feature/testing";
+import type { OperationView } from "@pi-controller/operations";
+import { describe, expect, it } from "vitest";
+import { deleteApp, stopApp } from "../contract/index.ts";
+import { AppMesh, idOf, WIKI, wikiFiles } from "../testing/app-mesh.ts";
+import { KIT_KEY } from "../testing/app-ports.ts";
+
+const partAt = (mesh: AppMesh, at: string) =>
+  mesh.peer(at).features.apps.backupParts?.[0] as Required<BackupPart>;
+
+/** Compares at the node `at`, which takes the place of a. */
+async function compare(mesh: AppMesh, at: string, saved: unknown, request: Partial<PartRestoreRequest>) {
+  const caller = { calls: mesh.peer(at).dispatcher, context: mesh.caller({ at }) };
+  return (await partAt(mesh, at).compare(saved, restoreRequest(caller, { a: idOf(at) }, request)))
+    .differences;
+}
+
+async function carryOut(mesh: AppMesh, differences: readonly Difference[]): Promise<void> {
+  const [started] = await mesh.run(applyAll(differences));
+  expect(await mesh.finish(started as OperationView)).toMatchObject({ state: "done" });
+}
+
+describe("a restore of the mesh", () => {
+  /** The only node has died. The new one has its target again, and has never heard of the app. */
+  async function afterDeadCard() {
+    const mesh = await AppMesh.of(["a"]);
+    mesh.ports.targets.set("nas", idOf("a"));
+    await mesh.up({ files: wikiFiles(), node: idOf("a"), backup: { target: "nas" } });
+    const data = await mesh.backUp();
+    const saved = await savedBy(partAt(mesh, "a"));
+    await mesh.remove("a");
+    await mesh.add("new");
+    await mesh.clock.advance(6_000);
+    mesh.ports.targets.set("nas", idOf("new"));
+    return { mesh, data, saved };
+  }
+  const savedByRelease = [{ name: "wiki", nodes: ["a"], backup: { keeper: "a", target: "nas" } }];
+
+  it.each(["this release", "release 0.3.0"])(
+    "brings an app back with its data, as saved by %s",
+    async (by) => {
+      const { data, mesh, ...rest } = await afterDeadCard();
+      const saved = by === "this release" ? rest.saved : savedByRelease;
+      await carryOut(mesh, await compare(mesh, "new", saved, { kitKey: KIT_KEY }));
+      expect(mesh.serving()).toEqual(["new"]);
+      expect(mesh.data("new").slice(0, data.length)).toEqual(data);
+      expect(await compare(mesh, "new", saved, { kitKey: KIT_KEY })).toEqual([]);
+    },
+  );
+
+  it.each<[string, object, Partial<PartRestoreRequest>]>([
+    ["give the kit", {}, { kitKey: undefined }],
+    ["If its machine still has the data", {}, { occasion: "new-keys" }],
+    ["a is no longer in the mesh", {}, { successorOf: () => undefined }],
+    ["only on the card of c", { backup: { keeper: "c", target: null } }, {}],
+    ["It had no backups", { backup: null }, {}],
+    ["Each of its instances", { nodes: ["a", "b"] }, {}],
+  ])("starts no app, and says: %s", async (advice, app, request) => {
+    const mesh = await AppMesh.of(["new"]);
+    const saved = [{ ...savedByRelease[0], ...app }];
+    expect(await compare(mesh, "new", saved, { kitKey: KIT_KEY, ...request })).toMatchObject([
+      { name: "wiki", problem: expect.stringContaining(advice) },
+    ]);
+  });
+});
+
+describe("the replacement of a node", () => {
+  async function replaceA(mesh: AppMesh, request: Partial<PartRestoreRequest> = {}) {
+    const saved = await partAt(mesh, "b").ofNode({ id: idOf("a"), name: "a" });
+    return compare(mesh, "b", saved, { occasion: "replacement", ...request });
+  }
+
+  it("restores its app on the new node, without the kit", async () => {
+    const mesh = await AppMesh.withWiki();
+    const data = await mesh.backUp();
+    await mesh.remove("a");
+    await carryOut(mesh, await replaceA(mesh));
+    expect(mesh.serving()).toEqual(["b"]);
+    expect(mesh.data("b").slice(0, data.length)).toEqual(data);
+    expect(await replaceA(mesh)).toEqual([]);
+  });
+
+  it("does not start an app that a thief may have deployed", async () => {
+    const mesh = await AppMesh.withWiki();
+    await mesh.backUp();
+    expect(await replaceA(mesh, { suspects: ["wiki"] })).toMatchObject([
+      { problem: expect.stringContaining("no longer trusted") },
+    ]);
+  });
+
+  it("does not start an app empty if its backups have died with their keeper", async () => {
+    const mesh = await AppMesh.withWiki();
+    await mesh.backUp();
+    await mesh.remove("c");
+    expect(await replaceA(mesh)).toMatchObject([
+      { problem: expect.stringContaining("No node has a backup") },
+    ]);
+  });
+
+  it("says that a stopped app will start", async () => {
+    const mesh = await AppMesh.withWiki();
+    await mesh.backUp();
+    await mesh.call(stopApp, WIKI);
+    await mesh.clock.advance(10_000);
+    expect(await replaceA(mesh)).toMatchObject([{ caveat: ", although it was stopped" }]);
+  });
+
+  it("leaves a deleted app deleted", async () => {
+    const mesh = await AppMesh.withWiki();
+    await mesh.backUp();
+    await mesh.succeed(deleteApp, WIKI);
+    expect(await replaceA(mesh)).toEqual([]);
+  });
+});

@@ -1518,6 +1518,9 @@ importers:
       '@pi-controller/cli-kit':
         specifier: workspace:*
         version: link:../../core/cli-kit
+      '@pi-controller/document':
+        specifier: workspace:*
+        version: link:../../core/document
       '@pi-controller/feature':
         specifier: workspace:*
         version: link:../../core/feature

@@ -17,6 +17,7 @@ import {
 import type { MeshAddressFeature } from "@pi-controller/mesh-address";
 import { type PinsFeature, pinsFeature } from "@pi-controller/pins";
 import { type PowerFeature, powerFeature } from "@pi-controller/power";
+import { POWER_SUBJECT, restartNodes } from "@pi-controller/power/contract";
 import { debianUpdatesFeature, updatesFeature, upgradesFeature } from "@pi-controller/upgrades";
 import type { ServiceOffers } from "@pi-controller/workloads";
 import { peerSetup } from "../doctor/peer-setup.ts";
@@ -75,7 +76,14 @@ export function createMachineFeatures(
     }),
     machine: machineFeature(context(manifests.machine), { restart: power.restartNow }),
     machineProblems: machineProblemsFeature(context(manifests.machine), member),
-    interfaces: interfacesFeature(context(manifests.machine), pins.local),
+    interfaces: interfacesFeature(context(manifests.machine), {
+      reservedPins: pins.local.reservedPins,
+      restart: {
+        operationSubject: POWER_SUBJECT,
+        start: (node, password, request) =>
+          request.calls.call(restartNodes, { nodes: [node], password }, request.context),
+      },
+    }),
     doctor: createDoctor(member, context, apps, clusters),
     debianUpdates: createDebianUpdates(member, context, clusters, power),
     firewall: createFirewall(member, context, needs),

@@ -11,6 +11,8 @@ export const FIRST_PROGRAM = "/usr/lib/pi-controller-read-only-root/init";
 export const PROTECTION_PROBLEM = "/run/pi-controller-read-only-root";
 /** The mount point of the system partition while it is read-only. */
 export const PROTECTED_SYSTEM = "/.pi-controller/system";
+/** Exists on a card that has, or will get, partitions for a second system. */
+export const TWO_SYSTEMS = "/usr/lib/pi-controller-read-only-root/two-systems";
 /** A marker on the data partition that keeps the system partition writable. */
 export const CHOSEN_WRITABLE = "/.pi-controller/data/writable";
 

@@ -14,11 +14,15 @@ import {
 } from "./contract/index.ts";
 import { NO_CONFIG } from "./root/config-file.ts";
 import { machineActions } from "./root/index.ts";
+import {
+  bootLevelsCollection,
+  bootLevelsPart,
+  type SettingsContext,
+  settingPublisher,
+} from "./settings/saved-settings.ts";
 
-export type BootLevelsContext = Pick<
-  FeatureContext,
-  "calls" | "confirm" | "hasRoot" | "isSimulated" | "rootClient"
->;
+export type BootLevelsContext = SettingsContext &
+  Pick<FeatureContext, "calls" | "confirm" | "hasRoot" | "isSimulated" | "rootClient">;
 
 export interface BootLevelsPorts {
   /** False if the node's GPIO numbers refer to another chip or machine. */
@@ -37,10 +41,14 @@ export interface BootLevelsFeature extends Feature {
 const OUTDATED = "config.txt does not match the devices yet. If this lasts, see the node's log";
 
 export function bootLevelsFeature(
-  { calls, confirm, hasRoot, isSimulated, rootClient }: BootLevelsContext,
+  components: BootLevelsContext,
   { drivesOwnHeader, update, wanted }: BootLevelsPorts,
 ): BootLevelsFeature {
+  const { calls, confirm, hasRoot, isSimulated, rootClient } = components;
   const root = rootClient(machineActions);
+  const setting = settingPublisher(components, bootLevelsCollection, async () => ({
+    isOn: (await root.bootLevels()).enabled,
+  }));
 
   function obstacleOf(hasConfig: boolean): string | undefined {
     if (!hasConfig) return NO_CONFIG;
@@ -69,6 +77,8 @@ export function bootLevelsFeature(
       const next = drivesOwnHeader ? change(levels).toSorted((one, other) => one.gpio - other.gpio) : [];
       if (!isDeepStrictEqual(next, levels)) await root.writeBootLevels(next);
     },
+    services: [setting],
+    backupParts: [bootLevelsPart(components)],
     procedures: [
       implement(showBootLevels, show),
       implement(setBootLevels, async ({ password, ...change }, context) => {
@@ -79,6 +89,7 @@ export function bootLevelsFeature(
         const { obstacle } = await show();
         if (enabled && obstacle !== undefined) throw new MeshError("FAILED_PRECONDITION", obstacle);
         await root.enableBootLevels(enabled);
+        await setting.publish();
         await update();
         return show();
       }),

@@ -2,7 +2,7 @@ import type { RootClientFactory } from "@pi-controller/hosts";
 import type { CallContext } from "@pi-controller/procedures";
 import { expect, it } from "vitest";
 import { showProtection } from "./contract/index.ts";
-import { machineFeature } from "./index.ts";
+import { type MachineContext, machineFeature } from "./index.ts";
 
 it.each([true, false])(
   "reports in advance whether the machine can be changed (root helper: %s)",
@@ -18,7 +18,7 @@ it.each([true, false])(
       hasRoot: () => has,
       calls: { call: refuse },
       confirm: refuse,
-    });
+    } as unknown as MachineContext);
     const show = procedures.find(({ definition }) => definition === showProtection);
     const shown = await show?.run({ id: "pi-a" }, {} as CallContext);
     const obstacle = expect.stringContaining("needs the root helper") as string;

@@ -5,13 +5,21 @@ import { NO_HELPER } from "@pi-controller/hosts/helper";
 import { implement } from "@pi-controller/procedures";
 import { changeMachine, protectNode, restartNode, showProtection } from "./contract/index.ts";
 import { machineActions } from "./root/index.ts";
+import {
+  readOnlyCollection,
+  readOnlyPart,
+  type SettingsContext,
+  settingPublisher,
+} from "./settings/saved-settings.ts";
 
 export { type BootLevelsFeature, bootLevelsFeature } from "./boot-levels.ts";
 export { type DoctorPorts, doctorFeature } from "./doctor/feature.ts";
 export { type InterfacesPorts, interfacesFeature } from "./interfaces.ts";
 export { type MachineProblemsPorts, machineProblemsFeature } from "./problems/feature.ts";
 
-export interface MachineContext extends Pick<FeatureContext, "calls" | "confirm" | "hasRoot" | "rootClient"> {
+export interface MachineContext
+  extends SettingsContext,
+    Pick<FeatureContext, "calls" | "confirm" | "hasRoot" | "rootClient"> {
   readonly host: Pick<Host, "reboot">;
 }
 
@@ -21,10 +29,15 @@ export interface MachinePorts {
 }
 
 export function machineFeature(
-  { calls, confirm, hasRoot, host, rootClient }: MachineContext,
-  { restart = () => host.reboot() }: MachinePorts = {},
+  components: MachineContext,
+  { restart = () => components.host.reboot() }: MachinePorts = {},
 ): Feature {
+  const { calls, confirm, hasRoot, rootClient } = components;
   const root = rootClient(machineActions);
+  const setting = settingPublisher(components, readOnlyCollection, async () => ({
+    isOn: (await root.systemProtection()).afterRestart,
+    hasSecondSystem: await root.hasSecondSystem(),
+  }));
   const procedures = [
     implement(showProtection, async () => ({
       ...(await root.systemProtection()),
@@ -43,9 +56,9 @@ export function machineFeature(
     }),
     implement(changeMachine, async ({ change }) => {
       if (change === "restart") await restart();
-      else await root.protectSystem(change === "protect");
+      else await root.protectSystem(change === "protect").finally(() => setting.publish());
       return null;
     }),
   ];
-  return { procedures };
+  return { procedures, services: [setting], backupParts: [readOnlyPart(components)] };
 }

@@ -7,22 +7,36 @@ import { MeshError } from "@pi-controller/schema";
 import { changeInterface, type NodeInterfaces, setInterface, showInterfaces } from "./contract/index.ts";
 import { awaitsRestart, headerInterfaces, type InterfaceName } from "./contract/interface-types.ts";
 import { machineActions } from "./root/index.ts";
+import {
+  busesCollection,
+  busesPart,
+  type RestartPort,
+  type SettingsContext,
+  settingPublisher,
+} from "./settings/saved-settings.ts";
 
-export type InterfacesContext = Pick<
-  FeatureContext,
-  "calls" | "confirm" | "hasRoot" | "isSimulated" | "rootClient"
->;
+export type InterfacesContext = SettingsContext &
+  Pick<FeatureContext, "calls" | "confirm" | "hasRoot" | "isSimulated" | "rootClient">;
 
 export interface InterfacesPorts {
   /** BCM numbers of this node's pins that are reserved as pins, not as part of a bus. */
   readonly reservedPins: (context: CallContext) => Promise<readonly number[]>;
+  readonly restart: RestartPort;
 }
 
 export function interfacesFeature(
-  { calls, confirm, hasRoot, isSimulated, rootClient }: InterfacesContext,
-  { reservedPins }: InterfacesPorts,
+  components: InterfacesContext,
+  { reservedPins, restart }: InterfacesPorts,
 ): Feature {
+  const { calls, confirm, hasRoot, isSimulated, rootClient } = components;
   const root = rootClient(machineActions);
+  const setting = settingPublisher(components, busesCollection, async () => {
+    const items = await root.interfaces();
+    return {
+      enabled: items.filter(({ afterRestart }) => afterRestart).map(({ name }) => name),
+      active: items.filter(({ active }) => active).map(({ name }) => name),
+    };
+  });
 
   async function show(): Promise<NodeInterfaces> {
     const items = await root.interfaces();
@@ -57,8 +71,9 @@ export function interfacesFeature(
     implement(changeInterface, async ({ name, enabled }, context) => {
       if (enabled) await requireFreePins(name, context);
       await root.setInterface({ name, enabled });
+      await setting.publish();
       return show();
     }),
   ];
-  return { procedures };
+  return { procedures, services: [setting], backupParts: [busesPart(components, restart)] };
 }

@@ -20,10 +20,11 @@ const ORDER: readonly string[] = [
   "cluster",
   "deployments",
   "apps",
+  // It takes effect with the restart that may follow.
+  "read-only-system",
   // A restore restarts its own node late, because the password and the kit's key do not survive that.
   "buses",
-  // These two would prevent that restart, or undo its changes.
-  "read-only-system",
+  // It would prevent that restart.
   "power",
 ];
 

@@ -1,5 +1,11 @@
 import { bootLevelSchema } from "@pi-controller/hardware/schemas";
-import { defineRootActions, type RootClient, rootAction, unprivilegedAction } from "@pi-controller/hosts";
+import {
+  defineRootActions,
+  type RootClient,
+  rootAction,
+  TWO_SYSTEMS,
+  unprivilegedAction,
+} from "@pi-controller/hosts";
 import * as z from "zod";
 import { interfaceChangeSchema } from "../contract/interface-types.ts";
 import { enableBootLevels, readBootLevels, writeBootLevels } from "./boot-levels.ts";
@@ -14,6 +20,8 @@ export const machineActions = defineRootActions(
   {
     /** Whether the system partition is read-only. */
     systemProtection: unprivilegedAction(systemProtection),
+    /** Whether the card has partitions for a second system. */
+    hasSecondSystem: unprivilegedAction((access) => access.exists(TWO_SYSTEMS)),
     /**
      * Makes the system partition read-only, or writable again, from the next boot on.
      *

@@ -1,5 +1,5 @@
 import type { RootAccess, UnprivilegedAccess } from "@pi-controller/hosts";
-import { PROTECTED_SYSTEM, runChecked } from "@pi-controller/hosts";
+import { PROTECTED_SYSTEM, runChecked, TWO_SYSTEMS } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
 import type { InstalledSystem, SystemUpgrade } from "../contract/machine-state.ts";
 import {
@@ -79,7 +79,6 @@ give_back() {
 });
 
 const PROGRAM = "/usr/lib/pi-controller/second-system.sh";
-const TWO_SYSTEMS = "/usr/lib/pi-controller-read-only-root/two-systems";
 
 export const SYSTEM_UPGRADE: UpgradeKind = {
   what: "The system",

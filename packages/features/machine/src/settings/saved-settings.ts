@@ -1,0 +1,135 @@
+// What users set on a node's machine. Each node publishes it in its own document, so that backups have it while the node is off.
+import { type CollectionDefinition, defineCollection } from "@pi-controller/document";
+import type { FeatureContext } from "@pi-controller/feature";
+import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
+import { nodeSettingPart } from "@pi-controller/feature/node-settings";
+import type { Service } from "@pi-controller/runtime";
+import { boardSchema, type NodeId } from "@pi-controller/schema";
+import * as z from "zod";
+import { headerInterfaces, interfaceNameSchema } from "../contract/interface-types.ts";
+
+export type SettingsContext = Pick<FeatureContext, "boardOf" | "documents" | "logger" | "nodes">;
+
+/** Restarts a node in an operation, with its outputs safe. */
+export interface RestartPort {
+  readonly operationSubject: string;
+  start(node: NodeId, password: string, request: PartRestoreRequest): Promise<{ readonly id: string }>;
+}
+
+const interfacesSchema = z.array(interfaceNameSchema).max(16);
+
+export const busesCollection = defineCollection({
+  name: "buses",
+  backup: { part: "buses" },
+  schema: z.object({
+    /** Those that are on after the next boot. */
+    enabled: interfacesSchema,
+    /** Those that the running kernel has. */
+    active: interfacesSchema,
+  }),
+});
+
+export const bootLevelsCollection = defineCollection({
+  name: "boot-levels",
+  backup: { part: "boot-levels" },
+  schema: z.object({ isOn: z.boolean() }),
+});
+
+export const readOnlyCollection = defineCollection({
+  name: "read-only-system",
+  backup: { part: "read-only-system" },
+  schema: z.object({ isOn: z.boolean(), hasSecondSystem: z.boolean() }),
+});
+
+const savedBusesSchema = z.object({
+  enabled: interfacesSchema,
+  /** Set for a node of release 0.3.0 or earlier, whose hardware PWM shows only in the number of its PWM chips. */
+  board: boardSchema.pick({ family: true }).extend({ pwmChips: z.int() }).optional(),
+});
+export type SavedBuses = z.infer<typeof savedBusesSchema>;
+
+export function recordOf<Value extends object>(
+  { documents }: Pick<SettingsContext, "documents">,
+  collection: CollectionDefinition<Value>,
+  node: NodeId,
+): Value | undefined {
+  return documents.node(node).collection(collection).get(node);
+}
+
+/** Publishes a setting at each start, which also covers edits of the card's files. Call `publish` after a change; it never rejects. */
+export function settingPublisher<Value extends object>(
+  { documents, logger, nodes }: SettingsContext,
+  collection: CollectionDefinition<Value>,
+  read: () => Promise<Value>,
+): Service & { publish(): Promise<void> } {
+  async function publish(): Promise<void> {
+    try {
+      await documents.own.collection(collection).put(nodes.self, await read());
+    } catch (error) {
+      logger.warn({ error, setting: collection.name }, "Could not publish a machine setting for backups");
+    }
+  }
+  return { name: `${collection.name} setting`, start: publish, stop: async () => undefined, publish };
+}
+
+/** A node of release 0.3.0 or earlier publishes no setting, but its board lists the devices that its kernel has. */
+export function busesOf(context: SettingsContext, node: NodeId): SavedBuses | undefined {
+  const record = recordOf(context, busesCollection, node);
+  if (record !== undefined) return { enabled: record.enabled };
+  const board = context.boardOf(node);
+  if (board === undefined) return undefined;
+  const { family, i2cBuses, pwmChips, spiDevices, uarts = [] } = board;
+  const isOn = { i2c: i2cBuses.includes(1), spi: spiDevices.includes("0.0"), uart: uarts.length > 0 };
+  return {
+    enabled: (["i2c", "spi", "uart"] as const).filter((name) => isOn[name]),
+    ...(pwmChips.length > 0 && { board: { family, pwmChips: pwmChips.length } }),
+  };
+}
+
+const restoring = () => import("./restoring.ts");
+
+export function busesPart(context: SettingsContext, restart: RestartPort): BackupPart {
+  return nodeSettingPart(context.nodes, {
+    name: "buses",
+    description: "Each node's I2C, SPI, hardware PWM, 1-Wire and UART",
+    stepTitle: "Turn on the interfaces of",
+    needsPassword: true,
+    schema: savedBusesSchema,
+    valueOf(node) {
+      const buses = busesOf(context, node);
+      return buses?.enabled.length === 0 && buses.board === undefined ? undefined : buses;
+    },
+    describe: ({ enabled }) =>
+      `Turn on ${enabled.map((name) => headerInterfaces[name].label).join(", ") || "its interfaces"}`,
+    restorationOf: async (...given) => (await restoring()).restoreBuses({ ...context, restart }, ...given),
+  });
+}
+
+export function bootLevelsPart(context: SettingsContext): BackupPart {
+  return nodeSettingPart(context.nodes, {
+    name: "boot-levels",
+    description: "Which nodes switch their outputs off at boot",
+    stepTitle: "Turn on the boot levels of",
+    needsPassword: true,
+    schema: z.literal(true),
+    valueOf: (node) => recordOf(context, bootLevelsCollection, node)?.isOn || undefined,
+    describe: () => "Have the firmware switch its outputs off at boot",
+    restorationOf: async (_, node, request) => (await restoring()).restoreBootLevels(context, node, request),
+  });
+}
+
+export function readOnlyPart(context: SettingsContext): BackupPart {
+  return nodeSettingPart(context.nodes, {
+    name: "read-only-system",
+    description: "Which nodes have a read-only system",
+    stepTitle: "Turn on the read-only system of",
+    needsPassword: true,
+    schema: readOnlyCollection.schema,
+    valueOf(node) {
+      const record = recordOf(context, readOnlyCollection, node);
+      return record?.isOn === true ? record : undefined;
+    },
+    describe: () => "Make its system read-only",
+    restorationOf: async (...given) => (await restoring()).restoreReadOnly(context, ...given),
+  });
+}

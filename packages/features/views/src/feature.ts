@@ -1,11 +1,11 @@
 import type { Feature } from "@pi-controller/feature";
-import type { BackupPart } from "@pi-controller/feature/backup";
+import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import { type FindTablet, implement } from "@pi-controller/procedures";
 import { Emitter, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import * as z from "zod";
 import * as contract from "./contract/index.ts";
-import { findCode } from "./find-code.ts";
+import { findCode, type Pairing, pairingSchema, restorePairing } from "./pairing.ts";
 import type { ViewsComponents, ViewsContext, ViewsPorts } from "./ports.ts";
 import { deletedDevicesCollection, ownCopyFormat, viewsCollection } from "./records.ts";
 import type { ViewsService } from "./service.ts";
@@ -45,6 +45,7 @@ export function viewsFeature(context: ViewsContext, ports: ViewsPorts): ViewsFea
       implement(contract.deleteTablet, async ({ name }, call) =>
         (await tablets()).store.write(name, null, call),
       ),
+      implement(restorePairing, async (pairing, call) => (await tablets()).add(pairing, call)),
       implement(findCode, ({ code }) => ({ keyHash: ports.keyOfCode(code) })),
     ],
     signedRecords: [
@@ -59,7 +60,7 @@ export function viewsFeature(context: ViewsContext, ports: ViewsPorts): ViewsFea
         ...(await service.tablets.store.records.conflicts()),
       ];
     },
-    backupParts: [backupPart(loader, ports)],
+    backupParts: [viewsPart(loader, ports), tabletsPart(loader)],
     async findTablet(keyHash) {
       const service = await loader.ifUsed();
       return () => service?.tablets.identify(keyHash);
@@ -109,7 +110,7 @@ class Loader extends LazyService<ViewsService> {
   }
 }
 
-function backupPart(loader: Loader, { deviceOf }: ViewsPorts): BackupPart<contract.ViewSpec[]> {
+function viewsPart(loader: Loader, { deviceOf }: ViewsPorts): BackupPart<contract.ViewSpec[]> {
   return {
     name: "views",
     description: "Views",
@@ -121,6 +122,33 @@ function backupPart(loader: Loader, { deviceOf }: ViewsPorts): BackupPart<contra
     async compare(saved, request) {
       const { compareViews } = await import("./restoring.ts");
       return compareViews({ deviceOf, views: (await loader.load()).views }, saved, request);
+    },
+  };
+}
+
+function tabletsPart(loader: Loader): BackupPart<Pairing[]> {
+  // The node that serves a tablet's page can use its key, and a thief can pair a tablet of their own.
+  const isUnsafe = ({ occasion, stolen }: PartRestoreRequest) => stolen === true || occasion === "new-keys";
+  return {
+    name: "tablets",
+    description: "Wall tablets",
+    stepTitle: "Restore tablet",
+    schema: z.array(pairingSchema),
+    async save() {
+      const saved = (await loader.ifUsed())?.tablets.working() ?? [];
+      return saved.length === 0 ? undefined : saved;
+    },
+    async compare(saved, request) {
+      if (isUnsafe(request)) return { names: [], differences: [] };
+      const { compareTablets } = await import("./restoring.ts");
+      const differences = compareTablets((await loader.load()).tablets, saved, request);
+      return { names: saved.map(({ name }) => name), differences };
+    },
+    remarks(saved, request) {
+      const names = saved.map(({ name }) => name).join(", ");
+      return isUnsafe(request)
+        ? [`Clear the browser's data on these tablets, and pair them again: ${names}.`]
+        : [];
     },
   };
 }

@@ -112,6 +112,10 @@ export class SignedStore<Value extends { readonly name: string }> {
     return record && value && { ...record, value };
   }
 
+  wasDeleted(name: string): boolean {
+    return this.#accepted.get(name)?.content === null;
+  }
+
   /** A newer value that this node cannot verify, and those that have lost a conflict. They may only take rights away. */
   rivalsOf(name: string): Value[] {
     const records = [this.records.unverifiedAt(name), ...this.records.lost.at(name)];

@@ -1,5 +1,6 @@
+import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
 import { DAY_MS, rulesAllow } from "@pi-controller/schema";
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { deleteTablet, deleteView, pairTablet, setView } from "./contract/index.ts";
 import { startHome } from "./mesh.fixture.ts";
 import { tabletsCollection } from "./records.ts";
@@ -132,4 +133,70 @@ it("lists a tablet that cannot log in until it is removed", async () => {
   expect(await problems()).toMatchObject([{ title: "The wall tablet kitchen cannot log in" }]);
   await mesh.call(deleteTablet, { name: "kitchen" });
   expect(await problems()).toEqual([]);
+});
+
+describe("the backup of tablets", () => {
+  type Mesh = Awaited<ReturnType<typeof startHome>>["mesh"];
+  const partOf = (mesh: Mesh) => mesh.peer("a").features.views.backupParts?.[1] as Required<BackupPart>;
+  const tabletAt = async (mesh: Mesh) => (await mesh.peer("a").features.views.findTablet("key"))();
+
+  async function restore(mesh: Mesh, saved: unknown, options: Partial<PartRestoreRequest> = {}) {
+    const request = {
+      calls: mesh.peer("a").dispatcher,
+      context: mesh.caller(),
+      origin: { meshId: "mesh", node: mesh.node("a").id },
+      successorOf: () => undefined,
+      ...options,
+    };
+    const { differences } = await partOf(mesh).compare(saved, request);
+    for (const difference of differences) if ("apply" in difference) await mesh.run(difference.apply());
+    return { differences, remarks: partOf(mesh).remarks(saved, request) };
+  }
+
+  async function newMeshWithView() {
+    const saved = await partOf((await paired()).mesh).save();
+    const { mesh } = await startHome(["a"]);
+    await mesh.call(setView, { name: "hall", items: ["lamp"] });
+    return { mesh, saved };
+  }
+
+  it("lets a tablet log in to a restored mesh with its old key", async () => {
+    const { mesh, saved } = await newMeshWithView();
+    await restore(mesh, saved, { occasion: "restore" });
+    expect(await tabletAt(mesh)).toMatchObject({ userName: "tablet:kitchen" });
+    expect(await restore(mesh, saved)).toEqual({ differences: [], remarks: [] });
+  });
+
+  it.each([{ occasion: "restore", stolen: true }, { occasion: "new-keys" }] as const)(
+    "names a tablet instead of restoring it, with %j",
+    async (options) => {
+      const { mesh, saved } = await newMeshWithView();
+      expect((await restore(mesh, saved, options)).remarks).toEqual([expect.stringContaining("kitchen")]);
+      expect(await tabletAt(mesh)).toBeUndefined();
+    },
+  );
+
+  it("does not let a removed tablet in again", async () => {
+    const { mesh } = await paired();
+    const saved = await partOf(mesh).save();
+    await mesh.call(deleteTablet, { name: "kitchen" });
+    expect((await restore(mesh, saved)).differences).toMatchObject([
+      { problem: expect.stringContaining("removed") },
+    ]);
+    expect(await tabletAt(mesh)).toBeUndefined();
+  });
+
+  it("leaves out a tablet whose user was removed", async () => {
+    const { mesh } = await paired();
+    mesh.removeUser("bob");
+    expect(await partOf(mesh).save()).toBeUndefined();
+  });
+
+  it("is not restored by a user who may operate only some devices", async () => {
+    const { mesh, saved } = await newMeshWithView();
+    mesh.users.setRights("ann", ({ name, resource }) => resource !== "device-controls" || name === "lamp");
+    await expect(restore(mesh, saved, { context: mesh.caller({ user: "ann" }) })).rejects.toMatchObject({
+      code: "PERMISSION_DENIED",
+    });
+  });
 });

@@ -1,18 +1,15 @@
 import type { Problem } from "@pi-controller/feature/problems";
 import { type CallContext, demand, type PairedTablet } from "@pi-controller/procedures";
 import { type Access, fieldError, MeshError, type Rule } from "@pi-controller/schema";
-import * as z from "zod";
+import type * as z from "zod";
 import { deleteTablet, MAX_TABLETS, type pairTablet, type Tablet } from "./contract/index.ts";
-import { findCode } from "./find-code.ts";
 import { operatedDevices, shownDevices } from "./items.ts";
+import { findCode, type Pairing, pairingSchema } from "./pairing.ts";
 import type { ViewsComponents } from "./ports.ts";
 import { tabletProblems } from "./problems.ts";
 import { tabletsCollection } from "./records.ts";
 import { type Entry, SignedStore } from "./signed-store.ts";
 import type { Views } from "./views.ts";
-
-const pairingSchema = z.object({ name: z.string(), view: z.string(), keyHash: z.string() });
-type Pairing = z.infer<typeof pairingSchema>;
 
 /** Others may add any device to the view later, and the user who pairs a tablet holds it in their hands. */
 const RIGHTS_TO_PAIR: readonly Access[] = [
@@ -52,6 +49,14 @@ export class Tablets {
     return this.store.all().map((entry) => this.#describe(entry));
   }
 
+  /** Leaves out those that cannot log in, because a restore signs them again. */
+  working(): Pairing[] {
+    return this.store
+      .all()
+      .filter((entry) => this.#describe(entry).problem === undefined)
+      .map(({ value }) => value);
+  }
+
   problems(): Problem[] {
     return this.list().flatMap(tabletProblems);
   }
@@ -68,6 +73,11 @@ export class Tablets {
         "no tablet shows this code: it is valid for five minutes, on the node that the tablet names";
       throw fieldError("Invalid tablet: code", "code", message);
     }
+    return this.add({ name, view, keyHash }, call);
+  }
+
+  /** Pairs a tablet whose key is known. @throws MeshError as `pair` */
+  async add({ keyHash, name, view }: Pairing, call: CallContext): Promise<Tablet> {
     await this.store.write(name, { name, view, keyHash }, call, () => {
       if (this.#views.find(view) === undefined)
         throw fieldError("Invalid tablet: view", "view", `there is no view named ${view}`);

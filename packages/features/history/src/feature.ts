@@ -19,7 +19,7 @@ import {
 import { LocalHistory } from "./local-history.ts";
 import type { manifest } from "./manifest.ts";
 import type { FormerPlaces } from "./moves/ports.ts";
-import { historyReplicas, movedHistory } from "./moves/service.ts";
+import { historyReplicas, movedHistory, refreshReplica } from "./moves/service.ts";
 import { savingProblems } from "./problems.ts";
 import { type Devices, recordDevices, recordMetrics } from "./recording/sources.ts";
 import { pageFile } from "./store/page-file.ts";
@@ -49,7 +49,7 @@ export function historyFeature(
     file: pageFile(paths.changes),
   });
   const components = { ...context, changes, devices, formerPlaces, wording, history };
-  const backups = historyBackups(components);
+  const backups = historyBackups(components, () => refreshReplica(components));
   return {
     procedures: [
       implement(getDeviceHistory, async (query, call) =>
@@ -63,9 +63,12 @@ export function historyFeature(
         items: await (await handlers()).listDevices(components, call),
       })),
       implement(deleteHistory, async ({ name }) => (await handlers()).eraseDevice(components, name)),
-      implement(correctDay, async (input, call) =>
-        (await import("./correct-day.ts")).correct({ ...components, correctMeter }, input, call),
-      ),
+      implement(correctDay, async (input, call) => {
+        const { correct } = await import("./correct-day.ts");
+        const result = await correct({ ...components, correctMeter }, input, call);
+        refreshReplica(components);
+        return result;
+      }),
       ...backups.procedures,
     ],
     downloads: [

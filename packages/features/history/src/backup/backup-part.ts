@@ -13,6 +13,7 @@ const lostDays = () => import("./lost-days.ts");
 /** History's part of a backup, and the peer requests that it needs. The code is loaded on first use. */
 export function historyBackups(
   components: MeshDaysComponents & { readonly clock: Clock },
+  onRestored: () => void,
 ): Required<Pick<Feature, "backupParts" | "procedures" | "services">> {
   const { clock, network } = components;
   // Each answer reads a whole file.
@@ -35,9 +36,10 @@ export function historyBackups(
   return {
     backupParts: [part],
     procedures: [
-      implement(restoreDays, async (series) =>
-        (await import("./changes.ts")).restoreSeries(components, series),
-      ),
+      implement(restoreDays, async (series) => {
+        await (await import("./changes.ts")).restoreSeries(components, series);
+        onRestored();
+      }),
     ],
     services: [
       backgroundService("history for backups", (subscriptions) =>

@@ -7,6 +7,7 @@ import type { Devices } from "../recording/sources.ts";
 
 export const SERIES_METHOD = "history.series";
 export const REPLICA_METHOD = "history.replica";
+export const DAYS_CHANGED_METHOD = "history.days-changed";
 export const ANSWER_WITHIN_MS = 60_000;
 
 /** Where a device was until a time in ms since 1970. */

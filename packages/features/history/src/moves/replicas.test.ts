@@ -4,13 +4,14 @@ import type { DeviceInfo } from "@pi-controller/device-model";
 import { TestMesh } from "@pi-controller/feature/testing";
 import { DAY_MS, HOUR_MS } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import { getDeviceHistory, mainValues } from "../contract/index.ts";
+import { correctDay, getDeviceHistory, mainValues } from "../contract/index.ts";
 import { historyFeature } from "../feature.ts";
 import { manifest } from "../manifest.ts";
 import { seedHours } from "../testing/seed.ts";
 import { COUNT, START_MS, WORDING } from "../testing/test-node.ts";
 import type { FormerPlace } from "./ports.ts";
 // The feature imports these on first use, which takes real time, during which the virtual clock would run away.
+import "../correct-day.ts";
 import "../handlers.ts";
 import "./transfer.ts";
 
@@ -136,6 +137,19 @@ describe("a replica", () => {
       await eventually(() => hoursAt("shed")).toHaveLength(48);
     }
     expect(written()).toEqual(before);
+  });
+
+  it("has a day that was corrected after it was made", async () => {
+    const { eventually, hoursAt, mesh, moveTo, replicaFiles } = await startHouse();
+    const content = () => replicaFiles().map((path) => readFileSync(path, "utf8"));
+    const before = content();
+    const day = new Date(MIDNIGHT_MS - DAY_MS).toISOString().slice(0, 10);
+    const correction = { name: "meter", node: mesh.node("shed").id, day, total: 100 };
+    await mesh.peer("shed").dispatcher.call(correctDay, correction, mesh.caller());
+    await eventually(content).not.toEqual(before);
+    await mesh.stop("shed");
+    moveTo("hall");
+    await eventually(() => hoursAt("hall")).toEqual([24, 100]);
   });
 
   it("is erased after its device has been deleted", async () => {

@@ -9,7 +9,13 @@ import * as z from "zod";
 import { fillDays, keptDays } from "../backup/days.ts";
 import { withinBudget } from "../backup/mesh-days.ts";
 import { daysMethod, type SavedSeries, savedSeriesSchema } from "../backup/saved.ts";
-import { ANSWER_WITHIN_MS, type FormerPlace, type MovesComponents, REPLICA_METHOD } from "./ports.ts";
+import {
+  ANSWER_WITHIN_MS,
+  DAYS_CHANGED_METHOD,
+  type FormerPlace,
+  type MovesComponents,
+  REPLICA_METHOD,
+} from "./ports.ts";
 
 /** For each node. It holds the full history of 240 channels. */
 const MAX_CHARACTERS = 2 * 1024 ** 2;
@@ -32,8 +38,16 @@ const replicaMethod = peerMethod({
   output: savedSeriesSchema.nullable(),
 });
 
-/** Updates the replicas that this node keeps, at most once a day. @throws the first failure, after trying all nodes */
-export async function updateReplicas(components: MovesComponents): Promise<void> {
+/**
+ * Updates the replicas that this node keeps, once a day.
+ *
+ * @param outdated the nodes whose past days have changed, and are fetched again at once
+ * @throws the first failure, after trying all nodes
+ */
+export async function updateReplicas(
+  components: MovesComponents,
+  outdated: readonly NodeId[],
+): Promise<void> {
   const { devices, history, membership, network, timeZone } = components;
   const nowMs = history.knownTime();
   if (nowMs === undefined) return;
@@ -46,11 +60,24 @@ export async function updateReplicas(components: MovesComponents): Promise<void>
       return file.update(node, (kept) =>
         kept && firstDay - kept.firstDay <= DAYS_AFTER_REMOVAL ? kept : undefined,
       );
-    if (membership.stateOf(node) !== "alive" || file.get(node)?.firstDay === firstDay) return;
+    const isCurrent = file.get(node)?.firstDay === firstDay && !outdated.includes(node);
+    if (membership.stateOf(node) !== "alive" || isCurrent) return;
     const isKeptHere = withDevices.has(node) && keepersOf(components, node)[0] === network.self;
     const replica = isKeptHere ? { firstDay, series: await fetchDays(components, node) } : undefined;
     await file.update(node, () => replica);
   });
+}
+
+/** Tells the keeper of this node's replica to fetch it again. Never rejects: the keeper does so the next day anyway. */
+export async function announceChangedDays(components: MovesComponents): Promise<void> {
+  const { logger, network } = components;
+  const keeper = keepersOf(components, network.self)[0];
+  if (keeper === undefined) return;
+  await network
+    .request(keeper, DAYS_CHANGED_METHOD, new Uint8Array(), { timeoutMs: ANSWER_WITHIN_MS })
+    .catch((error: unknown) =>
+      logger.debug({ error }, "Could not tell another node of changed daily values"),
+    );
 }
 
 export function answerReplica(components: MovesComponents, payload: Uint8Array): Promise<Uint8Array> {

@@ -1,9 +1,18 @@
 import { backgroundService, Reconciler, type Service, SingleTimer } from "@pi-controller/runtime";
-import { HOUR_MS } from "@pi-controller/schema";
-import { type MovesComponents, REPLICA_METHOD, SERIES_METHOD } from "./ports.ts";
+import { HOUR_MS, type NodeId } from "@pi-controller/schema";
+import { DAYS_CHANGED_METHOD, type MovesComponents, REPLICA_METHOD, SERIES_METHOD } from "./ports.ts";
 
 const replicas = () => import("./replicas.ts");
 const transfer = () => import("./transfer.ts");
+
+/** A restore changes the days of one device after another. */
+const GATHER_CHANGES_MS = 5_000;
+
+/** Call it after a change of past days, such as a correction. */
+export function refreshReplica(components: MovesComponents): void {
+  if (components.membership.all().length > 1)
+    void replicas().then((module) => module.announceChangedDays(components));
+}
 
 /** Fetches the history of devices that were moved here or renamed, as soon as their former node answers. */
 export function movedHistory(components: MovesComponents): Service {
@@ -34,8 +43,13 @@ export function movedHistory(components: MovesComponents): Service {
 export function historyReplicas(components: MovesComponents): Service {
   const { clock, devices, network, state } = components;
   return backgroundService("replicas of history", (subscriptions) => {
+    const outdated = new Set<NodeId>();
     const updating = new Reconciler(components, {
-      pass: async () => (await replicas()).updateReplicas(components),
+      async pass() {
+        const nodes = [...outdated];
+        outdated.clear();
+        await (await replicas()).updateReplicas(components, nodes);
+      },
       failureMessage: "Could not copy the daily values of another node's devices",
       logLevel: "info",
       retry: false,
@@ -53,6 +67,11 @@ export function historyReplicas(components: MovesComponents): Service {
       () => timer.cancel(),
       () => updating.stop(),
       devices.observe(schedule),
+      network.handle(DAYS_CHANGED_METHOD, async ({ from }) => {
+        if (outdated.size === 0) timer.set(GATHER_CHANGES_MS);
+        outdated.add(from);
+        return new Uint8Array();
+      }),
       network.handle(REPLICA_METHOD, async ({ payload }) =>
         (await replicas()).answerReplica(components, payload),
       ),

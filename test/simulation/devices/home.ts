@@ -146,8 +146,9 @@ export class Home {
     return feature;
   }
 
-  backupPart(name: "devices" | "rules"): Required<BackupPart> {
-    return this.#features.get(0)?.[name].backupParts?.[0] as Required<BackupPart>;
+  backupPart(name: "devices" | "outputs" | "rules", index = 0): Required<BackupPart> {
+    const feature = this.#features.get(index)?.[name === "rules" ? name : "devices"];
+    return feature?.backupParts?.find((part) => part.name === name) as Required<BackupPart>;
   }
 
   directory(index = 0): DeviceDirectory {
@@ -235,9 +236,7 @@ export class Home {
   /** Waits for work that takes virtual time, imports code, or both. */
   async finish<T>(work: Promise<T>): Promise<T> {
     const progress = { isDone: false };
-    const markDone = () => {
-      progress.isDone = true;
-    };
+    const markDone = () => Object.assign(progress, { isDone: true });
     work.then(markDone, markDone);
     await this.until(() => progress.isDone);
     return work;

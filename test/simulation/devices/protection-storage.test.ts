@@ -69,13 +69,42 @@ describe.each([
     await expect(home.set("awning", "open")).rejects.toThrow("without the rule flood");
   });
 
-  it("brings a block back with the rules", async () => {
+  it("ends that trip when the block is back", async () => {
     const [lost, home] = [await withBlocks(), await Home.start()];
     await restore(home, await backUp(lost));
     await restorePart(home, await backUp(lost, "rules"), "rules");
-    await home.call(resetDevice, { name: "pump" });
+    expect((await home.set("pump", "on")).values).toEqual({ on: 1 });
     await home.set("level", 60);
     await expect(home.set("pump", "on")).rejects.toThrow("blocked by rule flood");
+  });
+
+  it("advises no reset while a blocking rule is missing, even after a crash", async () => {
+    const home = await Home.start();
+    await restore(home, await backUp(await withBlocks()));
+    await home.run(1_000);
+    await home.crash();
+    const problem = (await home.problems()).find(({ key }) => key === "trip pump");
+    expect(problem?.text).toContain("flood");
+    expect(JSON.stringify(problem)).not.toContain("reset");
+    await expect(home.set("pump", "on")).rejects.toThrow("waits until its blocks are back");
+  });
+
+  it("lets a tripped pump wait for its block if it is reset too early", async () => {
+    const [lost, home] = [await withBlocks(), await Home.start()];
+    await runToLimit(lost);
+    await restore(home, await backUp(lost));
+    await home.call(resetDevice, { name: "pump" });
+    await expect(home.set("pump", "on")).rejects.toThrow("without the rule flood");
+    await restorePart(home, await backUp(lost, "rules"), "rules");
+    expect((await home.set("pump", "on")).values).toEqual({ on: 1 });
+  });
+
+  it("keeps a trip from before the backup when the block is back", async () => {
+    const [lost, home] = [await withBlocks(), await Home.start()];
+    await runToLimit(lost);
+    await restore(home, await backUp(lost));
+    await restorePart(home, await backUp(lost, "rules"), "rules");
+    await expect(home.set("pump", "on")).rejects.toThrow("time limit. Fix the cause, and then reset it");
   });
 
   it("keeps a trip", async () => {

@@ -25,12 +25,24 @@ export const deviceTripSchema = z.object({
   since: timestampSchema,
   /** The rule whose block has latched. */
   rule: dnsLabelSchema.optional(),
-  /** For a moved output: the trip ends by itself once these rules can block it on its new node. */
+  /** For a moved or restored output: the trip ends by itself once these rules can block it on its new node. */
   awaits: z.array(dnsLabelSchema).optional(),
+  /** Like `awaits`, for a trip that also needs a reset. That reset leaves it waiting for these rules. */
+  thenAwaits: z.array(dnsLabelSchema).optional(),
   /** As in a block. */
   position: z.number().optional(),
 });
 export type DeviceTrip = z.infer<typeof deviceTripSchema>;
+
+/** Whether a tripped device still lacks some of its blocks, so that nobody should be told to reset it. */
+export function awaitsBlocks({ awaits, thenAwaits }: DeviceTrip): boolean {
+  return (awaits ?? thenAwaits) !== undefined;
+}
+
+/** What to do about a trip, as a sentence without its full stop. */
+export function tripAdvice(trip: DeviceTrip): string {
+  return awaitsBlocks(trip) ? "It waits until its blocks are back" : "Fix the cause, and then reset it";
+}
 
 export const protectionSchema = z.object({
   /** The enabled rules that can block it, whether or not their conditions hold. */

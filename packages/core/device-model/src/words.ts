@@ -2,7 +2,7 @@
 import type { DeviceClass } from "./classes.ts";
 import type { Onset } from "./demand.ts";
 import type { Channel, DeviceInfo, DeviceKind, DeviceState } from "./device.ts";
-import type { DeviceBlock, Protection } from "./protection.ts";
+import { type DeviceBlock, type Protection, tripAdvice } from "./protection.ts";
 
 type StateWords = readonly [off: string, on: string];
 
@@ -145,9 +145,7 @@ export function expectedRefusal(
     commandsTowards(kind === "cover" ? position : 0).includes(value);
   const [first] = lockouts;
   if (first === undefined || lockouts.some(allows)) return undefined;
-  return first === trip
-    ? `${name} was ${first.text}. Fix the cause, and then reset it`
-    : `${name} is ${first.text}`;
+  return first === trip ? `${name} was ${first.text}. ${tripAdvice(trip)}` : `${name} is ${first.text}`;
 }
 
 /** The commands that lead to a position. Without a position, a cover has to stand still. */

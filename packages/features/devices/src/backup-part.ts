@@ -1,24 +1,44 @@
-import type { BackupPart } from "@pi-controller/feature/backup";
+import { deviceNameSchema } from "@pi-controller/device-model";
+import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
+import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { devicesCollection, valuesCollection } from "./records.ts";
-import { type BackupComponents, type SavedDevice, savedDeviceSchema } from "./saved-device.ts";
+import { type BackupComponents, isOnNewCard, type SavedDevice, savedDeviceSchema } from "./saved-device.ts";
+
+const restoring = () => import("./restoring.ts");
+const startingOutputs = () => import("./starting-outputs.ts");
+
+export const startingOutputSchema = z.object({
+  name: deviceNameSchema,
+  node: nodeIdSchema,
+  /** `unknown` if it returns to a state that only its own card had. */
+  start: z.enum(["on", "unknown"]),
+});
+export type StartingOutput = z.infer<typeof startingOutputSchema>;
 
 /**
- * Saves the definitions of all devices, including those of nodes that are down, with the run-time values of virtual devices
- * and thermostats, and their protections. Other states and counts are not saved.
+ * Saves the definitions of all devices, including those of nodes that are down, with their ids and protections, the totals of
+ * counters, and the run-time values of virtual devices and thermostats.
  */
 export function devicesBackupPart(components: BackupComponents): BackupPart<SavedDevice[]> {
-  const restoring = () => import("./restoring.ts");
   return {
     name: "devices",
     description: "Devices and their settings",
+    stepTitle: "Restore device",
     schema: z.array(savedDeviceSchema),
     save: async () => (await restoring()).devicesToSave(components),
     async ofNode({ id }, earlier = []) {
-      const current = (await restoring()).devicesToSave(components) ?? [];
-      const gone = earlier.filter(({ name }) => !current.some((each) => each.name === name));
-      return [...current.filter(({ node }) => node === id), ...gone];
+      const gone = earlier.filter(({ name }) => components.catalog.find(name) === undefined);
+      return [...(await (await restoring()).devicesOf(components, id)), ...gone];
     },
+    remarks: (saved) =>
+      saved
+        .filter(({ settings }) => settings.kind === "counter" && settings.meter !== undefined)
+        .map(({ name, total }) => {
+          const origin =
+            total === undefined ? "its start count" : `its last known total, ${total.count} ${total.unit}`;
+          return `The meter ${name} continues from ${origin}. If the real one shows more, set startCount to that reading.`;
+        }),
     restore: async (saved) => (await restoring()).keepAsLost(components, saved),
     replaceNode: async (lost) => (await restoring()).adoptLost(components, lost.id),
     forgetNode: async (lost) => (await restoring()).forgetLost(components, lost.id),
@@ -33,8 +53,46 @@ export function devicesBackupPart(components: BackupComponents): BackupPart<Save
       const stored = copy.all(devicesCollection).filter(({ definedByRule }) => definedByRule === undefined);
       return stored.map(({ id, name, protection, settings, tripsByDefault }) => {
         const values = copy.all(valuesCollection).find((each) => each.id === id)?.values;
-        return { name, node, nodeName, settings, protection, tripsByDefault, ...(values && { values }) };
+        return { id, name, node, nodeName, settings, protection, tripsByDefault, ...(values && { values }) };
       });
     },
   };
+}
+
+/** A restored output begins off. This part switches it on afterwards, when its rules and thermostats are back. */
+export function outputsBackupPart(components: BackupComponents): BackupPart<StartingOutput[]> {
+  return {
+    name: "outputs",
+    description: "Which outputs are switched on after a restore",
+    stepTitle: "Switch on",
+    schema: z.array(startingOutputSchema),
+    async save() {
+      const saved = (await startingOutputs()).outputsToStart(components);
+      return saved.length === 0 ? undefined : saved;
+    },
+    async ofNode({ id }, earlier = []) {
+      if (!components.membership.all().includes(id)) return earlier;
+      return (await startingOutputs()).outputsToStart(components).filter(({ node }) => node === id);
+    },
+    compare: async (saved, request) =>
+      (await startingOutputs()).compareOutputs(
+        components,
+        mayStart(request) ? saved.filter(startsOn) : [],
+        request,
+      ),
+    remarks(saved, request) {
+      const names = saved.filter((each) => !mayStart(request) || !startsOn(each)).map(({ name }) => name);
+      if (names.length === 0 || !isOnNewCard(request)) return [];
+      return [`These outputs begin off. Switch on those that should run: ${names.join(", ")}.`];
+    },
+  };
+}
+
+function startsOn({ start }: StartingOutput): boolean {
+  return start === "on";
+}
+
+/** The settings in a replacement come from the old node's own document, which a thief can change. */
+function mayStart(request: PartRestoreRequest): boolean {
+  return isOnNewCard(request) && !(request.stolen === true && request.occasion === "replacement");
 }

@@ -5,7 +5,7 @@ import type { NewerCopy } from "@pi-controller/feature/old-card";
 import { backgroundService, errorMessage, type Service } from "@pi-controller/runtime";
 import type { AcceptKeyedReport } from "@pi-controller/schema/payload";
 import type { DevicesApi } from "./api/devices-api.ts";
-import { devicesBackupPart } from "./backup-part.ts";
+import { devicesBackupPart, outputsBackupPart } from "./backup-part.ts";
 import { DeviceCatalog } from "./catalog.ts";
 import type { FollowerComponents } from "./changes/follower.ts";
 import { ChangesLoader } from "./changes/loader.ts";
@@ -49,6 +49,7 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
   });
   const { api, catalog, changes, deletions, directory, local, ownDevices, remote, snapshots } = parts;
   const urls = reportUrlPart({ ...context, catalog, local: ownDevices }, ports.reportUrls);
+  const ofBackups = { ...context, api, catalog, local };
   const discover = discoveryProcedure({ ...context, ...ports, catalog });
   const starter = deviceStarter(context, local, () => ownDevices()?.files ?? []);
 
@@ -89,7 +90,8 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
     conflicts: async () => (await changes.ifUsed())?.conflicts() ?? [],
     services: [deletions, urls.loader, snapshots, local, changes, remote, api, starter, urls.service],
     beforeStop: (stop) => snapshots.beforeStop(stop),
-    backupParts: [devicesBackupPart({ ...context, catalog, local })],
+    backupParts: [devicesBackupPart(ofBackups), urls.backupPart, outputsBackupPart(ofBackups)],
+    ownedBy: urls.ownedBy,
     oldCardPart: {
       name: "devices",
       collections: [devicesCollection, valuesCollection],

@@ -86,7 +86,7 @@ export const manifest = defineManifest({
     /** The hashes of the keys in the report URLs of this node's sensors. */
     reportKeys: {
       name: "report-keys.json",
-      backup: { part: "devices" },
+      backup: { part: "report-urls" },
       whenFull: "refuse",
       // A working copy would forget that a key was revoked.
       needsRealDisk: true,
@@ -95,7 +95,7 @@ export const manifest = defineManifest({
     /** The signed revocations of report URLs, for the sensors of all nodes. */
     revocations: {
       name: "report-url-revocations.json",
-      backup: { part: "devices" },
+      backup: { part: "report-urls" },
       whenFull: "spill",
       ifLost: "the revocations of report URLs are read from the mesh's shared data again",
     },

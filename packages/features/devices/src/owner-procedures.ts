@@ -5,6 +5,7 @@ import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import {
   createDevice,
+  createReportUrl,
   deleteDevice,
   liftBlocks,
   renameDevice,
@@ -13,7 +14,13 @@ import {
   setDevice,
   updateDevice,
 } from "./contract/index.ts";
-import { arrivalSchema, deviceRecordSchema, originalSchema, runtimeValuesSchema } from "./records.ts";
+import {
+  arrivalSchema,
+  deviceRecordSchema,
+  originalSchema,
+  runtimeValuesSchema,
+  savedKeySchema,
+} from "./records.ts";
 
 const node = nodeIdSchema;
 const at = (input: { readonly node: NodeId }): NodeId => input.node;
@@ -116,5 +123,20 @@ export const reportAtOwner = procedure({
   output: deviceStateSchema,
   right: reportValues.right,
   isPart: true,
+  at,
+});
+
+export const adoptKeyAtOwner = procedure({
+  name: "device-owner.adopt-url",
+  summary: "Make the caller the owner of a sensor's report URL",
+  input: z.strictObject({
+    name: savedKeySchema.shape.name,
+    node,
+    /** For a sensor that has lost its key. */
+    saved: savedKeySchema.pick({ sha256: true, createdAt: true }).optional(),
+  }),
+  output: z.null(),
+  right: createReportUrl.right,
+  needs: [{ capability: "device-changes", to: "take over a report URL" }],
   at,
 });

@@ -11,6 +11,7 @@ import {
   dnsLabelSchema,
   type NodeId,
   nodeIdSchema,
+  sha256Schema,
   timestampSchema,
   ulidSchema,
 } from "@pi-controller/schema";
@@ -233,6 +234,16 @@ export const deletionsCollection = defineCollection({
   schema: deletionSchema,
 });
 
+/** What a backup holds of a report URL. The key itself is stored nowhere. */
+export const savedKeySchema = z.object({
+  /** The sensor's id. */
+  device: ulidSchema,
+  name: deviceNameSchema,
+  sha256: sha256Schema,
+  createdAt: timestampSchema,
+});
+export type SavedKey = z.infer<typeof savedKeySchema>;
+
 /** A user's revocation of a sensor's report URLs, by device id, in the mesh document. */
 export const revocationSchema = z.object({
   device: z.string().max(64),
@@ -247,6 +258,6 @@ export const revocationSchema = z.object({
 export type Revocation = z.infer<typeof revocationSchema>;
 export const revocationsCollection = defineCollection({
   name: "report-url-revocations",
-  backup: { part: "devices" },
+  backup: { part: "report-urls" },
   schema: revocationSchema,
 });

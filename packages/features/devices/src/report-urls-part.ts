@@ -1,15 +1,20 @@
 // Loads the report URLs on first use, or at startup if this node has some or the mesh has a revocation.
+import type { Feature } from "@pi-controller/feature";
+import type { BackupPart } from "@pi-controller/feature/backup";
 import { RecordLoader } from "@pi-controller/feature/lazy-service";
 import { type Implementation, implement } from "@pi-controller/procedures";
 import { backgroundService, type Service } from "@pi-controller/runtime";
-import { MeshError } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { ReportUrlRequests } from "./api/report-url-requests.ts";
 import type { DeviceCatalog } from "./catalog.ts";
 import * as contract from "./contract/index.ts";
 import type { LocalDevices } from "./local/local-devices.ts";
+import { adoptKeyAtOwner } from "./owner-procedures.ts";
 import type { DevicesContext, ReportUrlPorts } from "./ports.ts";
-import { revocationsCollection } from "./records.ts";
+import { revocationsCollection, type SavedKey, savedKeySchema } from "./records.ts";
+import type { ReportUrlRecovery } from "./report-url-recovery.ts";
 import type { ReportUrls } from "./report-urls.ts";
+import { isOnNewCard } from "./saved-device.ts";
 import { deviceNotFound, KEYED_REPORT_METHOD } from "./states.ts";
 
 interface ReportUrlComponents extends DevicesContext {
@@ -24,6 +29,8 @@ export function reportUrlPart(
   readonly procedures: Implementation[];
   readonly loader: RecordLoader<ReportUrls>;
   readonly service: Service;
+  readonly backupPart: BackupPart<SavedKey[]>;
+  readonly ownedBy: NonNullable<Feature["ownedBy"]>;
 } {
   const { catalog, documents, logger, network, state } = components;
   const { createReportUrl, getReportUrl, revokeReportUrl } = contract;
@@ -43,7 +50,13 @@ export function reportUrlPart(
     const module = await import("./api/report-url-requests.ts");
     return new module.ReportUrlRequests({ ...components, urls: await load() }, sensor);
   }
+  const recovery = async (): Promise<ReportUrlRecovery> =>
+    new (await import("./report-url-recovery.ts")).ReportUrlRecovery({ ...components, urls: await load() });
+  const mayHaveKeys = () =>
+    ports !== undefined && catalog.entries().some(({ record }) => record.settings.source === "api");
   return {
+    backupPart: backupPartOf(recovery, mayHaveKeys),
+    ownedBy: async (userId) => (mayHaveKeys() ? (await recovery()).ownedBy(userId) : []),
     accept: async (key, readValues) => (await load()).accept(key, readValues),
     inherit: async (...sensor) => ports && (await load()).inherit(...sensor),
     revokeAll: async () => ports && (await load()).revokeAll(),
@@ -56,6 +69,7 @@ export function reportUrlPart(
       await loader.loaded?.publish();
     }),
     procedures: [
+      implement(adoptKeyAtOwner, async ({ name, saved }, call) => (await load()).adopt(name, saved, call)),
       implement(createReportUrl, async ({ name, node }, call) =>
         node === undefined ? (await requestsFor(name)).create(call) : (await load()).create(name, call),
       ),
@@ -67,5 +81,40 @@ export function reportUrlPart(
         else await (await load()).revoke(name, call);
       }),
     ],
+  };
+}
+
+/** After a theft no key comes back, because the thief can have made one on the card. */
+function backupPartOf(
+  recovery: () => Promise<ReportUrlRecovery>,
+  mayHaveKeys: () => boolean,
+): BackupPart<SavedKey[]> {
+  const current = async (node?: NodeId) => (mayHaveKeys() ? (await recovery()).toSave(node) : []);
+  return {
+    name: "report-urls",
+    description: "The URLs at which sensors report",
+    stepTitle: "Restore the report URL of",
+    schema: savedKeySchema.array(),
+    async save() {
+      const saved = await current();
+      return saved.length === 0 ? undefined : saved;
+    },
+    async ofNode({ id }, earlier = []) {
+      const keys = await current(id);
+      return [...keys, ...earlier.filter(({ device }) => keys.every((key) => key.device !== device))];
+    },
+    compare: async (saved, request) =>
+      saved.length === 0 || request.stolen === true
+        ? { names: [], differences: [] }
+        : (await recovery()).compare(saved, request),
+    remarks(saved, request) {
+      if (saved.length === 0 || !isOnNewCard(request)) return [];
+      const names = saved.map(({ name }) => name).join(", ");
+      return [
+        request.stolen === true
+          ? `The report URLs of these sensors have ended, so create new ones: ${names}.`
+          : `These sensors report to the old Pi's IP address, so make sure that the new Pi has it: ${names}.`,
+      ];
+    },
   };
 }

@@ -1,4 +1,5 @@
 import { hash } from "node:crypto";
+import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
 import { describe, expect, it } from "vitest";
 import { createReportUrl, getDevice, getReportUrl, renameDevice, revokeReportUrl } from "./contract/index.ts";
 import { revocationsCollection } from "./records.ts";
@@ -118,5 +119,119 @@ describe("revoking a report URL", () => {
     home.mesh.setTime(home.mesh.clock.now() - 60_000);
     await home.mesh.call(createReportUrl, { name });
     expect(await home.mesh.call(getReportUrl, { name })).toMatchObject({ exists: true });
+  });
+});
+
+describe("a recovery", () => {
+  const refused = { code: "UNAUTHENTICATED" };
+  const partsOf = (home: DeviceMesh) =>
+    (home.feature().backupParts ?? []).slice(0, 2) as Required<BackupPart>[];
+  const save = (home: DeviceMesh) =>
+    home.mesh.run(Promise.all(partsOf(home).map(async (part) => part.save())));
+
+  /** Restores the devices and their URLs onto one node. @returns the remarks */
+  async function recover(
+    home: DeviceMesh,
+    saved: unknown[],
+    to: string,
+    options: Partial<PartRestoreRequest> = {},
+  ) {
+    const request = {
+      calls: home.mesh.peer("a").dispatcher,
+      context: home.mesh.caller(),
+      origin: { meshId: "mesh", node: home.id() },
+      successorOf: () => home.id(to),
+      ...options,
+    };
+    const remarks: string[] = [];
+    for (const [index, part] of partsOf(home).entries()) {
+      const { differences } = await part.compare(saved[index], request);
+      for (const difference of differences)
+        if ("apply" in difference) await home.mesh.run(difference.apply());
+      remarks.push(...part.remarks(saved[index], request));
+    }
+    return remarks;
+  }
+
+  async function replaceB(home: DeviceMesh, stolen: boolean): Promise<string[]> {
+    const old = { id: home.id("b"), name: "b" };
+    await home.run(1_000);
+    home.mesh.crash("b");
+    const earlier = await home.mesh.run(Promise.all(partsOf(home).map(async (part) => part.ofNode(old))));
+    await home.mesh.remove("b");
+    const saved = partsOf(home).map(async (part, index) => part.ofNode(old, earlier[index]));
+    return recover(home, await home.mesh.run(Promise.all(saved)), "c", { occasion: "replacement", stolen });
+  }
+
+  it("keeps a report URL through a restore", async () => {
+    const old = await DeviceMesh.start({ pond: { kind: "sensor", source: "api" } });
+    const { url } = await old.mesh.call(createReportUrl, { name: "pond" });
+    const home = await DeviceMesh.start();
+    await recover(home, await save(old), "a", { occasion: "restore" });
+    await home.crash();
+    await home.mesh.run(
+      home.feature().acceptKeyedReport(url.split("/").at(-1) ?? "", async () => ({ value: 3 })),
+    );
+    expect(home.state("pond").values).toEqual({ value: 3 });
+  });
+
+  it("keeps a report URL through the replacement of its node", async () => {
+    const { home, read, report } = await start();
+    await replaceB(home, false);
+    await report("c", 2);
+    expect(await read()).toBe(2);
+  });
+
+  it("ends the report URL of a stolen node, and says so", async () => {
+    const { home, report } = await start();
+    expect(await replaceB(home, true)).toEqual([expect.stringContaining("create new ones: pond")]);
+    await expect(report("c", 2)).rejects.toMatchObject(refused);
+  });
+
+  it.each(["revoked", "replaced"])(
+    "does not bring back a report URL that was %s after the backup",
+    async (how) => {
+      const { home, report } = await start();
+      await home.run(1_000);
+      const saved = await save(home);
+      await (how === "revoked"
+        ? home.mesh.call(revokeReportUrl, { name: "pond" })
+        : home.mesh.call(createReportUrl, { name: "pond" }));
+      await recover(home, saved, "b");
+      await expect(report("b", 2)).rejects.toMatchObject(refused);
+    },
+  );
+});
+
+describe("the report URL of a user who is removed", () => {
+  async function startWithKim() {
+    const home = await DeviceMesh.start({}, { nodes: 2 });
+    await home.add("pond", { kind: "sensor", source: "api" }, "b");
+    const { url } = await home.mesh.call(createReportUrl, { name: "pond" }, { user: "kim" });
+    await home.run(1_000);
+    const kim = home.mesh.caller({ user: "kim" }).requester.userId ?? "";
+    const report = () =>
+      home.mesh.run(
+        home.feature("b").acceptKeyedReport(url.split("/").at(-1) ?? "", async () => ({ value: 1 })),
+      );
+    return { home, kim, report };
+  }
+
+  it("stops, and is left out of backups", async () => {
+    const { home, kim, report } = await startWithKim();
+    home.inactiveUsers.add(kim);
+    await expect(report()).rejects.toThrow("its creator is disabled or deleted");
+    expect(await home.feature().backupParts?.[1]?.save()).toBeUndefined();
+  });
+
+  it.each(["a", "b"])("goes on once it is taken over, with its sensor on %s", async (node) => {
+    const { home, kim, report } = await startWithKim();
+    await home.update("pond", { node: home.id(node) });
+    const owned = (await home.feature().ownedBy?.(kim)) ?? [];
+    expect(owned).toMatchObject([{ description: "Report URL of the sensor pond" }]);
+    for (const each of owned) await home.mesh.run(each.takeOver(home.mesh.caller()));
+    home.inactiveUsers.add(kim);
+    await report();
+    expect(await home.mesh.call(getReportUrl, { name: "pond" })).toMatchObject({ createdBy: "ada" });
   });
 });

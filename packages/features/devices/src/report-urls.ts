@@ -7,11 +7,11 @@ import { type CallContext, demand, hasCapability } from "@pi-controller/procedur
 import type { Service } from "@pi-controller/runtime";
 import { MeshError, type NodeId, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import type { DeviceCatalog } from "./catalog.ts";
+import type { CatalogEntry, DeviceCatalog } from "./catalog.ts";
 import { type getReportUrl, type ReportedValues, reportValues } from "./contract/index.ts";
 import type { LocalDevices } from "./local/local-devices.ts";
 import type { DevicesContext, ReportUrlPorts } from "./ports.ts";
-import type { DeviceRecord } from "./records.ts";
+import type { DeviceRecord, SavedKey } from "./records.ts";
 import { Revocations } from "./report-revocations.ts";
 import { deviceNotFound, deviceTakesNoReports, KEYED_REPORT_METHOD } from "./states.ts";
 
@@ -50,7 +50,7 @@ type Copy = z.infer<typeof copySchema>;
 /** In each node's document, by device id. It is a copy, from which a sensor's next node takes its key. */
 export const keysCollection = defineCollection({
   name: "report-keys",
-  backup: { part: "devices" },
+  backup: { part: "report-urls" },
   schema: copySchema,
 });
 
@@ -110,6 +110,38 @@ export class ReportUrls implements Service {
     const urls = apiUrls().map((url) => new URL(url));
     const best = urls.find(({ hostname }) => isIPv4(hostname)) ?? urls[0];
     return { url: `http://${best?.hostname ?? "localhost"}:${best?.port || 443}/report/${key}` };
+  }
+
+  /**
+   * Makes the caller the owner of a sensor's key, or gives a sensor without one its saved key.
+   *
+   * @throws MeshError NOT_FOUND if it has no key, and the saved one is missing or revoked
+   */
+  async adopt(
+    name: string,
+    saved: Pick<SavedKey, "createdAt" | "sha256"> | undefined,
+    { beginChange, requester }: CallContext,
+  ): Promise<void> {
+    demand(requester, { verb: "update", resource: "device-readings", name });
+    const { id } = this.#recordOf(name);
+    const owner = { device: id, createdBy: requester.userName, userId: requester.userId };
+    beginChange?.();
+    await this.#edit((keys) => {
+      const current = this.#unrevoked(keys).find(({ device }) => device === id) ?? saved;
+      const key = current && { ...current, ...owner };
+      if (key === undefined || this.revocations.covering(key))
+        throw new MeshError("NOT_FOUND", `${name} has no report URL`);
+      return [...keys.filter(({ device }) => device !== id), key];
+    });
+  }
+
+  /** The keys that the sensors' nodes have published, unless they are revoked. */
+  published(): { readonly key: Key; readonly sensor: CatalogEntry; readonly hasLapsed: boolean }[] {
+    return this.#components.catalog.entries().flatMap((sensor) => {
+      const key = this.copyOf(sensor.record.id, sensor.node);
+      if (key === undefined || this.revocations.covering(key)) return [];
+      return { key, sensor, hasLapsed: this.#hasLapsed(key) };
+    });
   }
 
   async status(name: string): Promise<z.infer<typeof getReportUrl.output>> {
@@ -198,9 +230,11 @@ export class ReportUrls implements Service {
   async #sensorOf(key: string): Promise<Placed> {
     const digest = hash("sha256", key);
     const found = (await this.#read()).find(({ sha256 }) => sha256 === digest);
-    if (found !== undefined && this.#hasLapsed(found)) throw new MeshError("UNAUTHENTICATED", LAPSED);
     const sensor = found && this.#find(found.device);
-    if (sensor === undefined) throw unknownKey();
+    if (found === undefined || sensor === undefined) throw unknownKey();
+    // A former node does not learn that the key has a new owner.
+    if (sensor.node === this.#components.network.self && this.#hasLapsed(found))
+      throw new MeshError("UNAUTHENTICATED", LAPSED);
     return sensor;
   }
 

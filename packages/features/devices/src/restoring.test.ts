@@ -1,6 +1,6 @@
 import type { BackupPart, PartComparison } from "@pi-controller/feature/backup";
 import { expect, it } from "vitest";
-import { getDevice, operating } from "./contract/index.ts";
+import { getDevice, operating, renameDevice } from "./contract/index.ts";
 import { devicesCollection } from "./records.ts";
 import type { SavedDevice } from "./saved-device.ts";
 import { DeviceMesh } from "./testing/device-mesh.ts";
@@ -55,14 +55,14 @@ it.each([
   expect(home.state("lamp").values).toEqual({ on });
 });
 
-it("restores a protected switch off and tripped, and says so", async () => {
+it("restores a protected switch off and waiting for its rule, and says so", async () => {
   const home = await DeviceMesh.start();
   expect(
     await restore(home, [{ ...lamp, values: { value: 1 }, protection: { rules: ["dry"] } }]),
-  ).toMatchObject([{ caveat: expect.stringContaining("tripped") }]);
+  ).toMatchObject([{ change: expect.stringContaining("stays off") }]);
   expect(home.state("lamp")).toMatchObject({
     values: { on: 0 },
-    protection: { trip: { cause: "lost-rule" } },
+    protection: { trip: { cause: "lost-rule", awaits: ["dry"] } },
   });
 });
 
@@ -133,5 +133,38 @@ it("saves a node's devices with its earlier ones, unless those are on another no
   expect(await partOf(home).ofNode(node, [lamp, { ...lamp, name: "moved" }])).toMatchObject([
     { name: "fan" },
     lamp,
+  ]);
+});
+
+it("restores a device under its id, and with its name in Home Assistant", async () => {
+  const [old, home] = [
+    await DeviceMesh.start({ fan: virtualSwitch }),
+    await DeviceMesh.start({ other: virtualSwitch }),
+  ];
+  await old.mesh.call(renameDevice, { name: "fan", newName: "vent" });
+  const saved = (await partOf(old).save()) ?? [];
+  await restore(
+    home,
+    saved.map((device) => ({ ...device, id: "1".repeat(26) })),
+  );
+  expect(await partOf(home).save()).toContainEqual(
+    expect.objectContaining({ id: "1".repeat(26), name: "vent", topicName: "fan" }),
+  );
+});
+
+it("gives a restored device a new id if a renamed one still has the saved id", async () => {
+  const home = await DeviceMesh.start({ fan: virtualSwitch });
+  const saved = (await partOf(home).save()) ?? [];
+  await home.mesh.call(renameDevice, { name: "fan", newName: "vent" });
+  await restore(home, saved);
+  expect(new Set((await partOf(home).save())?.map(({ id }) => id)).size).toBe(2);
+});
+
+it("fetches a device's history from the node that is replaced", async () => {
+  const home = await DeviceMesh.start();
+  const saved = [{ ...lamp, node: "node-id-dead" }];
+  await restore(home, saved, { occasion: "replacement", successorOf: () => home.id() });
+  expect(home.feature().formerPlaces.list()).toMatchObject([
+    { device: "lamp", place: { node: "node-id-dead", name: "lamp" } },
   ]);
 });

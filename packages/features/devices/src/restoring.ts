@@ -1,6 +1,8 @@
 // Backup and restore of devices.
 
 import { isDeepStrictEqual } from "node:util";
+import { type DeviceState, regulatedBy } from "@pi-controller/device-model";
+import { totalChannelOf } from "@pi-controller/device-model/totals";
 import { defineCollection } from "@pi-controller/document";
 import {
   type Difference,
@@ -9,12 +11,17 @@ import {
   type PartComparison,
   type PartRestoreRequest,
 } from "@pi-controller/feature/backup";
+import { lacksCapability } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { Belongings } from "./changes/pending-move.ts";
 import { fromSharedSettings, toSharedSettings } from "./compat/shared-settings.ts";
-import { createDevice, isOutput, updateDevice } from "./contract/index.ts";
+import { type DeviceSettings, isOutput, updateDevice } from "./contract/index.ts";
 import { inOrderOfCreation } from "./creation-order.ts";
+import { isSetByRule } from "./kinds/carried-wishes.ts";
 import { createAtOwner, updateAtOwner } from "./owner-procedures.ts";
+import type { Arrival, DeviceRecord } from "./records.ts";
 import { type BackupComponents, type SavedDevice, savedDeviceSchema } from "./saved-device.ts";
+import { UNKNOWN } from "./states.ts";
 
 /** In the mesh document of a restored mesh, by name: devices that wait for a machine to replace their node. */
 const lostDevicesCollection = defineCollection({
@@ -24,33 +31,63 @@ const lostDevicesCollection = defineCollection({
 });
 
 /** @returns undefined if there are none */
-export function devicesToSave({
-  catalog,
-  documents,
-  membership,
-}: BackupComponents): SavedDevice[] | undefined {
-  const present = [...catalog.all().values()].flatMap(([entry]): SavedDevice[] => {
-    const { definedByRule, name, settings, topicName, tripsByDefault } = entry.record;
-    if (definedByRule !== undefined) return [];
-    const values = catalog.valuesOf(entry);
-    const protection = catalog.protectionOf(entry);
-    return [
-      {
-        name,
-        node: entry.node,
-        nodeName: membership.nameOf(entry.node),
-        settings: toSharedSettings(settings, protection),
-        ...(protection && { protection }),
-        ...(tripsByDefault && { tripsByDefault }),
-        ...(topicName !== undefined && { topicName }),
-        ...(values && { values }),
-      },
-    ];
-  });
+export async function devicesToSave(components: BackupComponents): Promise<SavedDevice[] | undefined> {
+  const { documents, local, membership } = components;
+  // A replacement continues counters from there, and should be no further behind than a restore.
+  await local.loaded?.publishTotals();
+  const present = (await Promise.all(membership.all().map((node) => devicesOf(components, node))))
+    .flat()
+    .sort((one, other) => (one.name < other.name ? -1 : 1));
   // Otherwise the backups of a half-restored mesh would push out the last ones that have these devices.
   const lost = documents.mesh.collection(lostDevicesCollection).all();
   const saved = [...present, ...lost.filter(({ name }) => !present.some((each) => each.name === name))];
   return saved.length === 0 ? undefined : saved;
+}
+
+/** A node that does not answer contributes its last known totals. */
+export async function devicesOf(
+  { api, catalog, membership }: BackupComponents,
+  node: NodeId,
+): Promise<SavedDevice[]> {
+  const all = [...catalog.all().values()].map(([entry]) => entry);
+  const own = all.filter((entry) => entry.node === node && entry.record.definedByRule === undefined);
+  const needsStates = own.some(({ record: { settings } }) => settings.kind === "counter" || isPlug(settings));
+  const stateOf = needsStates ? await (await api.load()).lookup.statesOf(node) : undefined;
+  const regulated = new Set(all.flatMap(({ info }) => regulatedBy(info)));
+  return own.map((entry) => {
+    const { id, name, settings, topicName, tripsByDefault } = entry.record;
+    const state = stateOf?.(entry) ?? UNKNOWN;
+    const values = catalog.valuesOf(entry);
+    const protection = catalog.protectionOf(entry);
+    const total = totalOf(entry.record, state);
+    return {
+      id,
+      name,
+      node,
+      nodeName: membership.nameOf(node),
+      settings: toSharedSettings(settings, protection),
+      ...(protection && { protection }),
+      ...(tripsByDefault && { tripsByDefault }),
+      ...(topicName !== undefined && { topicName }),
+      ...(values && { values }),
+      ...(total && { total }),
+      ...(isPlug(settings) && (regulated.has(name) || isSetByRule(state)) && { isSetByRule: true }),
+    };
+  });
+}
+
+/**
+ * Only the reading is saved. `today` may be another day's by the time of a restore, and `consumed` has to restart at zero,
+ * because Home Assistant takes a fall to any other value as new consumption.
+ */
+function totalOf(record: DeviceRecord, { lastKnown, values }: DeviceState): SavedDevice["total"] {
+  const count = record.settings.kind === "counter" ? (lastKnown?.values ?? values)["count"] : undefined;
+  const unit = totalChannelOf(record)?.unit;
+  return count === undefined || unit === undefined ? undefined : { count, unit };
+}
+
+function isPlug({ kind, mqtt }: DeviceSettings): boolean {
+  return isOutput(kind) && mqtt !== undefined;
 }
 
 export async function keepAsLost(
@@ -68,23 +105,21 @@ export async function keepAsLost(
  * @returns why some of them could not be created; those stay lost, so that the admin can try again
  * @throws MeshError UNAVAILABLE while this node is starting
  */
-export async function adoptLost(
-  { catalog, documents, local }: BackupComponents,
-  node: NodeId,
-): Promise<string[]> {
+export async function adoptLost(components: BackupComponents, node: NodeId): Promise<string[]> {
+  const { catalog, documents, local } = components;
   const lost = documents.mesh.collection(lostDevicesCollection);
   const problems: string[] = [];
-  for (const { name, protection, settings, topicName, tripsByDefault, values } of inOrderOfCreation(
+  for (const saved of inOrderOfCreation(
     lost.all().filter((each) => each.node === node),
     (each) => ({ ...each.settings, name: each.name }),
   )) {
+    const { name, settings } = saved;
     try {
       const devices = await local.load();
       if (catalog.find(name) === undefined)
         await devices.editor.create(name, fromSharedSettings(settings), {
           by: "a restore",
-          original: { protection, topicName, tripsByDefault },
-          values,
+          ...belongingsOf(components, saved),
         });
       await lost.delete(name);
     } catch (error) {
@@ -115,10 +150,11 @@ export function compareDevices(
 }
 
 function differenceOf(
-  { catalog, membership }: BackupComponents,
+  components: BackupComponents,
   saved: SavedDevice,
   request: PartRestoreRequest,
 ): Difference | undefined {
+  const { catalog, membership } = components;
   const { calls, context, successorOf } = request;
   const { name, node: savedNode, nodeName } = saved;
   const settings = fromSharedSettings(saved.settings);
@@ -134,12 +170,11 @@ function differenceOf(
   const hasCommand = settings.command !== undefined;
   if (current === undefined || (current.record.isMissing === true && current.node === node)) {
     const change = `Create the device on ${membership.nameOf(node)}`;
-    const isProtected = saved.protection !== undefined && saved.protection.rules.length > 0;
+    const hasBlocks = (saved.protection?.rules.length ?? 0) > 0;
     return {
       name,
-      change,
-      ...(isProtected && { caveat: ", tripped: reset it once the rules that protect it are back" }),
-      apply: () => recreate({ ...saved, node, nodeName: membership.nameOf(node) }, request),
+      change: hasBlocks ? `${change}. It stays off until the rules that protect it are back` : change,
+      apply: () => recreate(components, saved, node, request),
     };
   }
   if (current.node === node && isDeepStrictEqual(current.record.settings, settings)) return undefined;
@@ -158,17 +193,36 @@ function differenceOf(
 
 /** @throws MeshError as `devices.create` */
 async function recreate(
-  { name, node, protection, settings, topicName, tripsByDefault, values }: SavedDevice,
-  { calls, context }: PartRestoreRequest,
-): Promise<unknown> {
-  const device = { ...fromSharedSettings(settings), name, node, ...(values && { values }) };
-  if ((protection ?? topicName) !== undefined || (isOutput(settings.kind) && tripsByDefault !== true))
-    return calls.call(
-      createAtOwner,
-      { ...device, original: { protection, topicName, tripsByDefault } },
-      context,
-    );
-  return values === undefined && settings.command === undefined
-    ? calls.call(createDevice, device, context)
-    : calls.call(createAtOwner, device, context);
+  components: BackupComponents,
+  saved: SavedDevice,
+  node: NodeId,
+  { calls, context, occasion }: PartRestoreRequest,
+): Promise<void> {
+  const { api, membership, now } = components;
+  const { name } = saved;
+  const { arrival, ...belongings } = belongingsOf(components, saved);
+  // The history feature fetches the device's days from there, as after a move off a dead node.
+  const former = occasion === "replacement" && { formerPlaces: [{ node: saved.node, name, untilMs: now() }] };
+  const takesArrival = !lacksCapability(membership, node, "device-changes");
+  const device = { ...fromSharedSettings(saved.settings), ...belongings, name, node };
+  const created = await calls.call(
+    createAtOwner,
+    takesArrival ? { ...device, arrival: { ...arrival, ...former } } : device,
+    context,
+  );
+  await (await api.load()).lookup.viewOnceVisible(node, created);
+}
+
+/** A restored device arrives like a moved one. It gets a new id only if it had none, or if a renamed device still has it. */
+function belongingsOf(
+  { catalog, newId }: BackupComponents,
+  saved: SavedDevice,
+): Belongings & { readonly arrival: Arrival } {
+  const { id, name, protection, topicName, total, tripsByDefault, values } = saved;
+  const isTaken = catalog.entries().some(({ record }) => record.id === id && record.name !== name);
+  return {
+    arrival: { id: id === undefined || isTaken ? newId() : id, isSetByRule: saved.isSetByRule, total },
+    original: { protection, topicName, tripsByDefault },
+    ...(values && { values }),
+  };
 }

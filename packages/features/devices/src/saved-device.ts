@@ -1,14 +1,20 @@
 import { deviceNameSchema } from "@pi-controller/device-model";
+import type { PartRestoreRequest } from "@pi-controller/feature/backup";
 import type { LazyService } from "@pi-controller/feature/lazy-service";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
+import type { DevicesApi } from "./api/devices-api.ts";
 import type { DeviceCatalog } from "./catalog.ts";
 import { sharedSettingsSchema } from "./compat/shared-settings.ts";
 import type { LocalDevices } from "./local/local-devices.ts";
 import type { DevicesContext } from "./ports.ts";
-import { originalSchema, runtimeValuesSchema } from "./records.ts";
+import { arrivalSchema, originalSchema, runtimeValuesSchema } from "./records.ts";
 
 export const savedDeviceSchema = z.object({
+  /** Backups up to 0.3.0 have none of these three. */
+  id: arrivalSchema.shape.id.optional(),
+  total: arrivalSchema.shape.total,
+  isSetByRule: arrivalSchema.shape.isSetByRule,
   name: deviceNameSchema,
   node: nodeIdSchema,
   nodeName: z.string(),
@@ -18,7 +24,14 @@ export const savedDeviceSchema = z.object({
 });
 export type SavedDevice = z.infer<typeof savedDeviceSchema>;
 
-export interface BackupComponents extends Pick<DevicesContext, "documents" | "membership" | "network"> {
-  readonly catalog: Pick<DeviceCatalog, "all" | "find" | "protectionOf" | "valuesOf">;
-  readonly local: Pick<LazyService<LocalDevices>, "load">;
+export interface BackupComponents
+  extends Pick<DevicesContext, "documents" | "membership" | "network" | "newId" | "now"> {
+  readonly api: Pick<LazyService<DevicesApi>, "load">;
+  readonly catalog: Pick<DeviceCatalog, "all" | "entries" | "find" | "protectionOf" | "valuesOf">;
+  readonly local: Pick<LazyService<LocalDevices>, "load" | "loaded">;
+}
+
+/** Whether an admin has chosen a machine that takes over from a lost card. */
+export function isOnNewCard({ occasion }: PartRestoreRequest): boolean {
+  return occasion === "restore" || occasion === "replacement";
 }

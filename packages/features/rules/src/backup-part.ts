@@ -51,6 +51,8 @@ export function rulesBackupPart(
   return {
     name: "rules",
     description: "Rules and thermostats",
+    stepTitle: "Restore rule",
+    signedKind: "rule",
     schema: savedSchema,
 
     async save() {

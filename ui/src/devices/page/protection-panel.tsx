@@ -1,4 +1,4 @@
-import type { DeviceBlock, DeviceTrip } from "@pi-controller/device-model";
+import { awaitsBlocks, type DeviceBlock, type DeviceTrip } from "@pi-controller/device-model";
 import { liftBlocks, resetDevice } from "@pi-controller/devices/contract";
 import type { ComponentChildren } from "preact";
 import { Button } from "../../components/button.tsx";
@@ -55,17 +55,25 @@ function TripItem({ children, device: { name, node }, trip }: TripProperties) {
         <p>
           <Named text={capitalized(trip.text)} /> · <Ago timestamp={trip.since} />
         </p>
-        <p class="muted">
-          {mayReset
-            ? "Fix the cause first: after the reset, a rule or thermostat can start it at once."
-            : "Ask an operator or admin to reset it."}
-        </p>
+        <p class="muted">{adviceOn(trip, mayReset)}</p>
         <SubmissionError of={submission} />
       </div>
       {children}
-      {mayReset && <Button text="Reset" look="primary" disabled={submission.busy} onClick={reset} />}
+      {mayReset &&
+        (trip.awaits !== undefined ? (
+          <Button text="Run it unprotected" disabled={submission.busy} onClick={reset} />
+        ) : (
+          <Button text="Reset" look="primary" disabled={submission.busy} onClick={reset} />
+        ))}
     </li>
   );
+}
+
+function adviceOn(trip: DeviceTrip, mayReset: boolean): string {
+  if (awaitsBlocks(trip)) return "It waits until the rules that protect it are back.";
+  return mayReset
+    ? "Fix the cause first: after the reset, a rule or thermostat can start it at once."
+    : "Ask an operator or admin to reset it.";
 }
 
 function BlockItem({ block, device }: Properties & { readonly block: DeviceBlock }) {

@@ -13,7 +13,10 @@ const ORDER: readonly string[] = [
   "jobs",
   "devices",
   "boot-levels",
+  "report-urls",
   "rules",
+  // No output is switched on before its rules have had their turn.
+  "outputs",
   "views",
   "tablets",
   "history",

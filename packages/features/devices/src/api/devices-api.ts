@@ -20,13 +20,13 @@ export class DevicesApi implements Service {
   readonly edits: DeviceEdits;
   readonly #components: DevicesApiComponents;
   readonly #feed: DeviceFeed;
-  readonly #lookup: Lookup;
+  readonly lookup: Lookup;
 
   constructor(components: DevicesApiComponents) {
     this.#components = components;
     this.#feed = new DeviceFeed(components);
-    this.#lookup = new Lookup(components);
-    this.edits = new DeviceEdits({ ...components, lookup: this.#lookup });
+    this.lookup = new Lookup(components);
+    this.edits = new DeviceEdits({ ...components, lookup: this.lookup });
   }
 
   async start(): Promise<void> {}
@@ -69,22 +69,22 @@ export class DevicesApi implements Service {
   }
 
   set(command: z.infer<typeof contract.setDevice.input>, call: CallContext): Promise<DeviceState> {
-    const { node } = this.#lookup.resolve(command.name, command.node);
+    const { node } = this.lookup.resolve(command.name, command.node);
     return this.#components.calls.call(setAtOwner, { ...command, node }, call);
   }
 
   reset(request: z.infer<typeof contract.resetDevice.input>, call: CallContext): Promise<DeviceState> {
-    const { node } = this.#lookup.resolve(request.name, request.node);
+    const { node } = this.lookup.resolve(request.name, request.node);
     return this.#components.calls.call(resetAtOwner, { ...request, node }, call);
   }
 
   lift(request: z.infer<typeof contract.liftBlocks.input>, call: CallContext): Promise<DeviceState> {
-    const { node } = this.#lookup.resolve(request.name, request.node);
+    const { node } = this.lookup.resolve(request.name, request.node);
     return this.#components.calls.call(liftAtOwner, { ...request, node }, call);
   }
 
   report(report: z.infer<typeof contract.reportValues.input>, call: CallContext): Promise<DeviceState> {
-    const { node, record } = this.#lookup.resolve(report.name, report.node);
+    const { node, record } = this.lookup.resolve(report.name, report.node);
     if (record.settings.source !== "api") throw deviceTakesNoReports(report.name);
     return this.#components.calls.call(reportAtOwner, { ...report, node }, call);
   }
@@ -93,7 +93,7 @@ export class DevicesApi implements Service {
   async #withStates(devices: readonly Namesakes[]): Promise<contract.Device[]> {
     const nodes = [...new Set(devices.map(([{ node }]) => node))];
     const readers = new Map(
-      await Promise.all(nodes.map(async (node) => [node, await this.#lookup.statesOf(node)] as const)),
+      await Promise.all(nodes.map(async (node) => [node, await this.lookup.statesOf(node)] as const)),
     );
     const alarms = this.#components.alarms.byDevice();
     return devices.map((each) =>

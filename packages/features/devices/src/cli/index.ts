@@ -1,5 +1,5 @@
 import { ageText, type Column, clockText, command, type FeatureCli, plainText } from "@pi-controller/cli-kit";
-import type { DeviceState } from "@pi-controller/device-model";
+import { awaitsBlocks, type DeviceState } from "@pi-controller/device-model";
 import { zonedTimeText } from "@pi-controller/runtime";
 import { savePending, uncheckedPending } from "@pi-controller/schema/save-pending";
 import {
@@ -246,8 +246,11 @@ function safetyNote({ bootWarning, nodeName, settings }: Device): string | null 
 }
 
 function problemOf({ duplicates, state }: Device): string | undefined {
+  const trip = state.protection?.trip;
+  const tripText =
+    trip && (awaitsBlocks(trip) ? "It waits until its blocks are back" : "Tripped: it needs a reset");
   return duplicates === undefined
-    ? (state.problem ?? (state.protection?.trip && "Tripped: it needs a reset") ?? state.warning)
+    ? (state.problem ?? tripText ?? state.warning)
     : `The name is also used on ${duplicates.join(", ")}`;
 }
 

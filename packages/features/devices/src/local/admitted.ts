@@ -9,7 +9,6 @@ export interface AdmittedDevice {
   readonly record: DeviceRecord;
   /** Inherited from a backup, or from the node that the device is moved from. */
   readonly protection?: StoredProtection | undefined;
-  readonly isMoved?: boolean;
 }
 
 export function recordsOf(devices: readonly AdmittedDevice[]): DeviceRecord[] {

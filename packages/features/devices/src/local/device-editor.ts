@@ -343,7 +343,7 @@ export class DeviceEditor {
       this.#components.deviceEvents.configured("created", record, by);
       return record;
     };
-    return { item: { record, protection: original?.protection, isMoved: movedFrom !== undefined }, start };
+    return { item: { record, protection: original?.protection }, start };
   }
 
   /** An inherited protection is in the same write, so that a crash cannot separate a device from it. */
@@ -358,8 +358,8 @@ export class DeviceEditor {
       await this.releaseUnused();
       throw error;
     }
-    for (const { isMoved = false, protection, record } of devices)
-      if (protection !== undefined) this.#components.protections.inherit(record, protection, { isMoved });
+    for (const { protection, record } of devices)
+      if (protection !== undefined) this.#components.protections.inherit(record, protection);
   }
 
   /** See `Surroundings.formerUnits`. Saving the formula again accepts the new ones. */

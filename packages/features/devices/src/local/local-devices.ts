@@ -224,6 +224,11 @@ export class LocalDevices implements Service {
     return deviceMetrics(this.#active().map((record) => this.#owned(record)));
   }
 
+  /** Publishes the readings at once if the node has a counter. Never rejects. */
+  async publishTotals(): Promise<void> {
+    if (this.records().some(({ settings }) => settings.kind === "counter")) await this.#readings.publish();
+  }
+
   answerStates(request: IncomingRequest): Promise<Uint8Array> {
     return this.#log.answer(request);
   }

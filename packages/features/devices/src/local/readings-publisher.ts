@@ -26,11 +26,14 @@ export class ReadingsPublisher {
 
   constructor(components: Components) {
     this.#components = components;
-    this.#timer = new SingleTimer(components.clock, () => {
-      this.#publish().catch((error: unknown) =>
-        components.logger.debug({ error }, "Could not publish the readings of this node's devices"),
-      );
-    });
+    this.#timer = new SingleTimer(components.clock, () => void this.publish());
+  }
+
+  /** Never rejects. */
+  publish(): Promise<void> {
+    return this.#publish().catch((error: unknown) =>
+      this.#components.logger.debug({ error }, "Could not publish the readings of this node's devices"),
+    );
   }
 
   onState(name: string, { status }: DeviceState): void {

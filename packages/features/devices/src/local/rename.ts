@@ -42,7 +42,7 @@ export async function renameOwnDevice(
     await device.carryOn(before);
     throw error;
   }
-  if (trip !== undefined) protections.inherit(record, { rules: [], trip }, { isMoved: false });
+  if (trip !== undefined) protections.inherit(record, { rules: [], trip });
   await (carriesOn ? carryOn : startAfresh)(components, device, name, record);
   return record;
 }

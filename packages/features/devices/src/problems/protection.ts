@@ -24,13 +24,25 @@ export function protectionFindings(subject: Subject, rules: BlockingRules): Find
 function tripOf(subject: Subject): Finding {
   const { displayName, kind, name } = subject.info;
   const key = `trip ${name}`;
-  const trip = subject.state.protection?.trip;
+  const { rules = [], trip } = subject.state.protection ?? {};
   if (trip === undefined) {
     const recovery = `${displayName} is no longer tripped`;
     return isKnown(subject.state) ? { key, recovery, isImmediate: true } : { undecided: key };
   }
   const ofOutput = mayStillBeOn(subject) ? `${MAY_BE_ON} It is told to switch off` : "It stays off";
   const effect = kind === "cover" ? "It is held in place" : ofOutput;
+  const awaited = (trip.awaits ?? trip.thenAwaits)?.filter((rule) => !rules.includes(rule));
+  if (awaited !== undefined)
+    return {
+      ...about(subject, "waits for its protection", "is not ready yet"),
+      key,
+      text: `${effect} until these rules can block it again: ${awaited.join(", ")}.`,
+      remedy:
+        "Finish the restore, replacement or move. If a rule is disabled or missing, enable it or add it again.",
+      manual: "guides/protections#trips",
+      sinceMs: Date.parse(trip.since),
+      alert: { topic: "stops", graceMs: UNCHECKED_GRACE_MS },
+    };
   return {
     ...about(subject, "has tripped", "needs a reset"),
     key,

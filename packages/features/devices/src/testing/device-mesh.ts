@@ -38,7 +38,9 @@ import "../problems/unfinished.ts";
 import "../remote/remote-states.ts";
 import "../report-urls.ts";
 import "../api/report-url-requests.ts";
+import "../report-url-recovery.ts";
 import "../restoring.ts";
+import "../starting-outputs.ts";
 import "../snapshots/inheritance.ts";
 
 interface Machine {
@@ -91,6 +93,8 @@ export class DeviceMesh {
   readonly alarms = new Map<string, DeviceAlarm[]>();
   readonly ruleUses: DeviceUse[] = [];
   readonly endedGrants = new Set<string>();
+  /** By id. */
+  readonly inactiveUsers = new Set<string>();
   /** The board that every node has published. */
   board: Board | undefined;
   /** How every chip answers. It measures a temperature from -55 to 125 °C. */
@@ -230,7 +234,7 @@ export class DeviceMesh {
       userMay: (user, access) => this.mesh.users.signer(user).requester.refusal(access) === undefined,
       reportUrls: {
         apiUrls: () => ["https://192.0.2.1:8443"],
-        isActiveUser: () => true,
+        isActiveUser: (id) => !this.inactiveUsers.has(id),
         signer: simulatedSigner(this.id(node)),
       },
       ruleUses: () => this.ruleUses,

@@ -87,9 +87,24 @@ export class DeviceProtection {
     this.#liftTimer.cancel();
   }
 
-  /** Does nothing if it has already tripped, because the first cause is the one to look into. @param options.isQuiet emits no event */
-  trip(trip: Omit<DeviceTrip, "since">, { isQuiet = false } = {}): void {
-    this.#latch(trip, { isQuiet });
+  /** Does nothing if it has already tripped, because the first cause is the one to look into. */
+  trip(trip: Omit<DeviceTrip, "since">): void {
+    this.#latch(trip);
+    this.#update();
+  }
+
+  /** Keeps it tripped until all these rules can block it. That emits no event, because the rules are on their way. */
+  awaitBlocks(rules: readonly string[]): void {
+    const missing = rules.find((rule) => !this.#hasBlock(rule));
+    if (missing === undefined) return;
+    const text = `tripped because it was restored or moved without the rule ${missing}, which protected it`;
+    const since = timestamp(this.#components.now());
+    const trip = this.#trip;
+    this.#saveTrip(
+      trip === undefined
+        ? { cause: "lost-rule", text, since, awaits: [...rules] }
+        : { ...trip, thenAwaits: [...rules] },
+    );
     this.#update();
   }
 
@@ -120,6 +135,7 @@ export class DeviceProtection {
     deviceEvents.emitSoon((events, node) =>
       events.emit("devices.device.reset", { node, data: { name, by } }),
     );
+    this.awaitBlocks(trip.thenAwaits ?? []);
     this.#update();
     await Promise.all([this.#enforced, saved.flush()]);
   }
@@ -156,16 +172,25 @@ export class DeviceProtection {
     return this.#components.saved.get(this.#setup.record.id).trip;
   }
 
-  #latch(trip: Omit<DeviceTrip, "since">, { isQuiet = false } = {}): void {
+  #latch(trip: Omit<DeviceTrip, "since">): void {
+    const { deviceEvents, now } = this.#components;
+    const thenAwaits = this.#trip?.awaits;
     // A trip that ends by itself must not hide one that needs a person.
-    if (this.isTripped && (this.#trip?.awaits === undefined || trip.awaits !== undefined)) return;
-    const { deviceEvents, now, saved } = this.#components;
-    const { id, name } = this.#setup.record;
-    saved.set(id, { ...saved.get(id), trip: { ...trip, since: timestamp(now()) } });
-    void saved.saveNow();
-    if (isQuiet) return;
-    const data = { name, cause: trip.cause, text: trip.text };
+    if (this.isTripped && thenAwaits === undefined) return;
+    this.#saveTrip({ ...trip, since: timestamp(now()), ...(thenAwaits && { thenAwaits }) });
+    const data = { name: this.#setup.record.name, cause: trip.cause, text: trip.text };
     deviceEvents.emitSoon((events, node) => events.emit("devices.device.tripped", { node, data }));
+  }
+
+  #saveTrip(trip: DeviceTrip): void {
+    const { saved } = this.#components;
+    const { id } = this.#setup.record;
+    saved.set(id, { ...saved.get(id), trip });
+    void saved.saveNow();
+  }
+
+  #hasBlock(name: string): boolean {
+    return this.#setup.blocks.some(({ rule }) => rule === name);
   }
 
   #unliftedBlocks(): Block[] {
@@ -195,13 +220,15 @@ export class DeviceProtection {
     if (!isDeepStrictEqual(formerTrip, this.#trip)) this.#onTripChanged();
   }
 
-  /** Ends the trip with which a moved output has arrived, once all its blocks have followed it. */
+  /** Ends the wait with which a moved or restored output has arrived, once all its blocks have followed it. */
   #endWaitForBlocks(): void {
     const { saved } = this.#components;
-    const { blocks, record } = this.#setup;
-    if (this.#trip?.awaits?.every((name) => blocks.some(({ rule }) => rule === name)) !== true) return;
-    const { trip: _trip, ...others } = saved.get(record.id);
-    saved.set(record.id, others);
+    const { id } = this.#setup.record;
+    const { trip, ...others } = saved.get(id);
+    if (trip === undefined) return;
+    const { thenAwaits, ...lasting } = trip;
+    if ((trip.awaits ?? thenAwaits)?.every((rule) => this.#hasBlock(rule)) !== true) return;
+    saved.set(id, trip.awaits === undefined ? { ...others, trip: lasting } : others);
   }
 
   #expireLifts(): void {

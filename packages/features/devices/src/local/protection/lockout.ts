@@ -1,5 +1,5 @@
 // Which of a device's blocks, or its trip, is in force. These are pure functions.
-import type { Actor, DeviceTrip, RuleBlock } from "@pi-controller/device-model";
+import { type Actor, type DeviceTrip, type RuleBlock, tripAdvice } from "@pi-controller/device-model";
 import { MeshError } from "@pi-controller/schema";
 
 const MAX_TEXT_LENGTH = 300;
@@ -22,6 +22,8 @@ export interface Lockout {
   readonly position: number | undefined;
   /** See `RuleBlock.onsetMs`. */
   readonly onsetMs?: number | undefined;
+  /** What to do about a trip. */
+  readonly advice?: string;
 }
 
 /**
@@ -48,10 +50,11 @@ function byBlocks(blocks: readonly Block[]): Lockout | undefined {
   return { source: "block", state, by, text: describeBlock("blocked", block), position, onsetMs };
 }
 
-function byTrip({ cause, position, rule, text }: DeviceTrip): Lockout {
+function byTrip(trip: DeviceTrip): Lockout {
+  const { cause, position, rule, text } = trip;
   const by: Actor =
     rule === undefined ? { type: cause === "time-limit" ? "timer" : "stop" } : { type: "rule", name: rule };
-  return { source: "trip", state: "holds", by, text, position };
+  return { source: "trip", state: "holds", by, text, position, advice: tripAdvice(trip) };
 }
 
 /** Such as "blocked by rule dry-run while tank is below 300 L". */
@@ -60,10 +63,10 @@ export function describeBlock(verb: "blocked" | "tripped", { text }: Block): str
 }
 
 /** The error for a command that a lockout forbids. */
-export function refusalOf(device: string, { source, text }: Lockout): MeshError {
+export function refusalOf(device: string, { advice, source, text }: Lockout): MeshError {
   return source === "block"
     ? new MeshError("FAILED_PRECONDITION", `${device} is ${text}`, { manual: "guides/protections#blocks" })
-    : new MeshError("FAILED_PRECONDITION", `${device} was ${text}. Fix the cause, and then reset it`, {
+    : new MeshError("FAILED_PRECONDITION", `${device} was ${text}. ${advice}`, {
         manual: "guides/protections#trips",
       });
 }

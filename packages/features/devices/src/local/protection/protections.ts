@@ -89,20 +89,11 @@ export class Protections {
     if (this.#needsSaving()) this.#saver.trigger();
   }
 
-  /** Trips a restored or moved device if the original had tripped, or if one of the rules that blocked it does not do so here. */
-  inherit(
-    { id }: DeviceRecord,
-    { rules, trip }: StoredProtection,
-    { isMoved }: { readonly isMoved: boolean },
-  ): void {
+  /** Gives a restored or moved device the trip of its original, and holds it until the rules that blocked that one do so here. */
+  inherit({ id }: DeviceRecord, { rules, trip }: StoredProtection): void {
     const protection = this.#byId.get(id);
-    const lost = rules.find((rule) => protection?.view?.rules.includes(rule) !== true);
-    if (trip !== undefined) protection?.trip(trip);
-    else if (lost !== undefined) {
-      const text = `tripped because it was restored or moved without the rule ${lost}, which protected it`;
-      // The rules of a moved device are on their way.
-      protection?.trip({ cause: "lost-rule", text, ...(isMoved && { awaits: rules }) }, { isQuiet: isMoved });
-    }
+    if (trip !== undefined && trip.awaits === undefined) protection?.trip(trip);
+    protection?.awaitBlocks([...new Set([...rules, ...(trip?.awaits ?? trip?.thenAwaits ?? [])])]);
   }
 
   /** Trips a device on an old card if it has tripped since the image was made, or has got a block that the card lacks. */

@@ -31,7 +31,10 @@ async function main(argv: readonly string[]): Promise<void> {
   const isStatus = command === "status";
   const isBoardPlugin = command === "board-plugin";
   // This process test-restores a backup; see backup-trial/temporary-peer.ts.
-  if (command === "trial") process.stdin.on("end", () => process.exit(0)).resume();
+  if (command === "trial") {
+    process.stdin.on("end", () => process.exit(0)).resume();
+    (await import("./backup-trial/seal.ts")).sealProcess();
+  }
   const config = await readConfig(isStatus || isBoardPlugin || command === "trial" ? argv.slice(1) : argv);
   if (config === undefined) return;
   if (isBoardPlugin) {

@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import type { TrialOutcome } from "@pi-controller/backups";
 import { type Clock, sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 
@@ -18,14 +19,9 @@ export function isTrial(): boolean {
   return process.argv[2] === TRIAL;
 }
 
-export interface Answer {
-  readonly body: unknown;
-  readonly cookie: string;
-}
-
 /**
  * A temporary second peer on this machine: the same program with its own data directory. It listens only on loopback, has
- * discovery turned off, and uses a simulated board. It exits when this process does.
+ * discovery turned off, uses a simulated board, and seals itself off (see `sealProcess`). It exits when this process does.
  */
 export class TemporaryPeer {
   readonly #clock: Clock;
@@ -34,6 +30,7 @@ export class TemporaryPeer {
   readonly #process: ChildProcess;
   #log = "";
   #url: string | undefined;
+  #outcome: TrialOutcome | undefined;
 
   private constructor(clock: Clock, directory: string, child: ChildProcess, signal: AbortSignal) {
     this.#clock = clock;
@@ -46,6 +43,7 @@ export class TemporaryPeer {
     };
     child.stdout?.on("data", collect);
     child.stderr?.on("data", collect);
+    child.once("message", (outcome) => (this.#outcome = outcome as TrialOutcome));
     // An unhandled spawn error would crash this peer. `until` reports it instead.
     child.on("error", () => {});
   }
@@ -84,10 +82,15 @@ export class TemporaryPeer {
     const flags = Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
     const [program = "", main = ""] = process.argv;
     const child = spawn(program, [...process.execArgv, main, TRIAL, ...flags, "--no-mdns"], {
-      stdio: ["pipe", "pipe", "pipe"],
+      stdio: ["pipe", "pipe", "pipe", "ipc"],
       env: Object.fromEntries(Object.entries(process.env).filter(([name]) => !NOT_INHERITED.test(name))),
     });
     return new TemporaryPeer(clock, directory, child, signal);
+  }
+
+  /** Undefined until it has restored the backup, and compared the result. */
+  get outcome(): TrialOutcome | undefined {
+    return this.#outcome;
   }
 
   /** The end of its log. */
@@ -103,16 +106,15 @@ export class TemporaryPeer {
   async ask(
     method: "GET" | "POST",
     path: string,
-    given: { readonly body?: object; readonly cookie?: string; readonly bearer?: string } = {},
+    given: { readonly body?: object; readonly bearer?: string } = {},
   ) {
     if (this.#url === undefined) throw new MeshError("UNAVAILABLE", "The temporary peer is not ready yet");
-    const { bearer, body, cookie } = given;
+    const { bearer, body } = given;
     const answer = await fetch(this.#url + path, {
       method,
       signal: this.#signal,
       headers: {
         "content-type": "application/json",
-        ...(cookie === undefined ? {} : { cookie }),
         ...(bearer === undefined ? {} : { authorization: `Bearer ${bearer}` }),
       },
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
@@ -127,10 +129,7 @@ export class TemporaryPeer {
         json?.detail ?? `${method} ${path} failed with ${answer.status}`,
       );
     }
-    return {
-      body: json as unknown,
-      cookie: answer.headers.get("set-cookie")?.split(";")[0] ?? "",
-    } satisfies Answer;
+    return { body: json as unknown };
   }
 
   /**

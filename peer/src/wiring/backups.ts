@@ -8,7 +8,6 @@ import {
 import { manifests } from "@pi-controller/catalog/manifests";
 import { k3sActions } from "@pi-controller/clusters/root";
 import { PeerTrial } from "../backup-trial/peer-trial.ts";
-import { isTrial } from "../backup-trial/temporary-peer.ts";
 import type { ContextFactory, Member } from "../member/feature-context.ts";
 import { productVersion } from "../version.ts";
 
@@ -48,7 +47,6 @@ function unattendedRestore({
   trust,
 }: Member): UnattendedRestore {
   return {
-    skipsSignedParts: isTrial(),
     takeSecrets() {
       const { current } = restoreSecrets;
       restoreSecrets.current = undefined;

@@ -4,10 +4,11 @@ import type { FileStore, StoredFile } from "@pi-controller/files";
 import type { CallOrigin } from "@pi-controller/procedures";
 import { type Logger, SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import type { BackupSummary, KitView, Trial } from "./contract/index.ts";
+import type { KitView, Trial } from "./contract/index.ts";
 import type { EmergencyKit } from "./emergency-kit.ts";
 import { newAgeKey } from "./format/age.ts";
 import { MAX_BACKUP_CHARACTERS, sealBackup } from "./format/backup-file.ts";
+import { type MeshContent, partsOf } from "./format/mesh-content.ts";
 import type { manifest } from "./manifest.ts";
 import type { MeshSource } from "./mesh-source.ts";
 import type { BackupNodes, RestoreTrial } from "./ports.ts";
@@ -129,6 +130,7 @@ export class BackupMaker {
       ...stored,
       recipient: kit.recipient,
       summary,
+      parts: partsWithNodes(content),
       trial,
     };
     await own.collection(backupsCollection).put(record.id, record);
@@ -141,12 +143,7 @@ export class BackupMaker {
     let outcome: Omit<Trial, "at"> = { state: "skipped", problem: refusal ?? null };
     if (refusal === undefined) {
       try {
-        const found = await trial.run(
-          { backup: file, key, userName: source.adminName() },
-          this.#stopped.signal,
-        );
-        const missing = difference(record.summary, found);
-        outcome = { state: missing === undefined ? "passed" : "failed", problem: missing ?? null };
+        outcome = await trial.run({ backup: file, key, userName: source.adminName() }, this.#stopped.signal);
       } catch (error) {
         if (this.#stopped.signal.aborted) outcome = { state: "skipped", problem: STOPPED };
         else {
@@ -163,6 +160,15 @@ export class BackupMaker {
     if (backups.get(record.id) !== undefined)
       await backups.put(record.id, { ...record, trial: { ...outcome, at } });
   }
+}
+
+/** See `BackupRecord.parts`. */
+export function partsWithNodes(content: MeshContent): NonNullable<BackupRecord["parts"]> {
+  const parts = Object.entries(partsOf(content)).map(([name, data]) => {
+    const text = JSON.stringify(data);
+    return [name, content.nodes.flatMap(({ id }, index) => (text.includes(id) ? index : []))] as const;
+  });
+  return Object.fromEntries(parts);
 }
 
 /** @throws MeshError as `FileStore.add` */
@@ -184,19 +190,6 @@ export function storeBackupFile(
 /** The state of a trial whose node has stopped. */
 export function ended(trial: Trial): Trial {
   return trial.state === "running" ? { ...trial, state: "skipped", problem: STOPPED } : trial;
-}
-
-/** Describes what was saved but is missing after the restore; undefined if nothing is. */
-export function difference(saved: BackupSummary, found: BackupSummary): string | undefined {
-  const lists = ["users", "quotas", "nodes", "clusters"] as const;
-  const missing = lists.flatMap((name) => {
-    const lost = saved[name].filter((each) => !found[name].includes(each));
-    return lost.length === 0 ? [] : [`${name} ${lost.slice(0, 5).join(", ")}`];
-  });
-  if (found.reservations < saved.reservations) {
-    missing.push(`${saved.reservations - found.reservations} of ${saved.reservations} reservations`);
-  }
-  return missing.length === 0 ? undefined : `Missing after the trial restore: ${missing.join("; ")}`;
 }
 
 function messageOf(error: unknown): string {

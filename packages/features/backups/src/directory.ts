@@ -64,7 +64,7 @@ export class Directory {
     throw new MeshError("NOT_FOUND", `Backup ${id} not found`);
   }
 
-  viewOf({ recipient, ...record }: Listed, kit: KitView | undefined): BackupView {
+  viewOf({ parts: _parts, recipient, ...record }: Listed, kit: KitView | undefined): BackupView {
     const { files, nodes } = this.#components;
     return {
       ...record,

@@ -5,5 +5,5 @@ export { type AgeKey, readAgeKey } from "./format/age.ts";
 export { MAX_BACKUP_CHARACTERS, type OpenedBackup, openBackup } from "./format/backup-file.ts";
 export type { BackupsOptions, BackupsPorts } from "./modules.ts";
 export { type Move, moveFormat } from "./pending-restore.ts";
-export type { RestoreSecrets, RestoreTrial, TrialRequest, UnattendedRestore } from "./ports.ts";
+export type { RestoreSecrets, RestoreTrial, TrialOutcome, TrialRequest, UnattendedRestore } from "./ports.ts";
 export type { NextMesh, Succession } from "./rekeying/succession.ts";

@@ -106,6 +106,40 @@ describe("a scheduled backup", () => {
     expect(kept([backup(0), ...all], { keep: 2 })).toHaveLength(2);
   });
 
+  describe("that has what newer ones lack", () => {
+    const limits = { keep: 1, recipient: "age1" };
+    const holding = (
+      base: Listed,
+      parts: NonNullable<Listed["parts"]>,
+      nodes = ["hall", "shed"],
+    ): Listed => ({
+      ...base,
+      parts,
+      summary: { ...base.summary, nodes },
+    });
+    const whole = { rules: [0], history: [0, 1] };
+
+    it.each([
+      ["a part", holding(backup(1), { history: [0, 1] })],
+      ["a node's share of a part", holding(backup(1), { rules: [0], history: [0] })],
+      ["a node", holding(backup(1), { rules: [0], history: [0] }, ["hall"])],
+    ])("is kept if it is the last one with %s", (_, newer) => {
+      const all = [newer, holding(backup(2), whole), holding(backup(3), whole)];
+      expect(kept(all, limits)).toEqual(all.slice(0, 2));
+    });
+
+    it("expires once a newer one has it again", () => {
+      const all = [holding(backup(1), whole), holding(backup(2), {}), holding(backup(3), whole)];
+      expect(kept(all, limits)).toEqual(all.slice(0, 1));
+    });
+
+    it("is kept untested if all newer ones have failed their trials", () => {
+      const all = [backup(1, "failed"), backup(2, "failed"), backup(3, "skipped"), backup(4, "skipped")];
+      const saved = all.map((each) => holding(each, whole));
+      expect(kept(saved, limits)).toEqual([saved[0], saved[2]]);
+    });
+  });
+
   it("is kept as its node's last good backup for the current kit, despite others' claims", () => {
     const claimed = [1, 2, 3].map((hoursAgo) => ({ ...backup(hoursAgo), node: "hostile" }));
     const all = [...claimed, backup(4), backup(5)];

@@ -12,6 +12,8 @@ const ROOMY_BYTES = 900 * 1024 ** 2;
 const COPIES = 2;
 /** The last good backup is kept for up to this many nodes, however many newer ones other nodes make. */
 const MAKERS = 8;
+/** The most backups that stay for a part or node that newer ones lack. Any member could make up such parts. */
+const LAST_COPIES = 32;
 
 export interface Maker {
   readonly id: NodeId;
@@ -91,7 +93,7 @@ export function isDue(
 /**
  * The backups to keep: the newest ones, and the last one that passed its trial, however old. Nobody can check a node's
  * claims about its backups, so each node's last backup that passed is kept too. That way a hostile node cannot push out all
- * others.
+ * others. So is the last backup of each node and part, which a newer one may lack although it has passed.
  *
  * @param all newest first
  * @param options.recipient the current kit's; backups for an earlier kit get no such extension
@@ -108,7 +110,29 @@ export function kept(
     makers.add(backup.node);
     return isLast;
   });
-  return [...newest, ...last.slice(0, MAKERS).filter((backup) => !newest.includes(backup))];
+  const lastCopies = lastOfEach(all.filter((backup) => backup.recipient === recipient));
+  return [...new Set([...newest, ...last.slice(0, MAKERS), ...lastCopies.slice(0, LAST_COPIES)])];
+}
+
+/** For each thing that was ever saved, the newest backup that has it and has passed its trial, or else the next best. */
+function lastOfEach(all: readonly Listed[]): Listed[] {
+  const seen = new Set<string>();
+  return (["passed", "skipped", "failed"] as const)
+    .flatMap((state) => all.filter(({ trial }) => trial.state === state))
+    .filter((backup) => {
+      const before = seen.size;
+      for (const thing of thingsIn(backup)) seen.add(thing);
+      return seen.size > before;
+    });
+}
+
+/** Nodes count by name, which a replacement takes over. */
+function thingsIn({ parts = {}, summary: { nodes } }: Listed): string[] {
+  const ofParts = Object.entries(parts).flatMap(([part, indexes]) => [
+    part,
+    ...indexes.map((index) => `${part}/${nodes[index]}`),
+  ]);
+  return [...nodes.map((name) => `nodes/${name}`), ...ofParts];
 }
 
 /**

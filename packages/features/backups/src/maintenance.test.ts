@@ -169,6 +169,19 @@ it("keeps backups and their copies when the node that made them is revoked", asy
   expect(readdirSync(usb)).toHaveLength(2);
 });
 
+it("copies backups that fail their trials to a target, which keeps the last good one too", async () => {
+  const [node] = nodes;
+  const usb = join(folder, "usb");
+  await node?.targets.add({ kind: "folder", place: usb });
+  const { trial } = await make(0, 1);
+  for (const number of [2, 3, 4, 5]) {
+    await node?.maintenance.check();
+    await make(0, number, { trial: { ...trial, state: "failed", problem: "A secret is missing" } });
+  }
+  await node?.maintenance.check();
+  expect(readdirSync(usb).toSorted()).toEqual([1, 4, 5].map((number) => `pi-controller-${idOf(number)}.age`));
+});
+
 it("lists a revoked node's backup again while a check is waiting for a slow target", async () => {
   const node = nodes[2] as Started;
   const { id, sha256 } = await make(0, 1);

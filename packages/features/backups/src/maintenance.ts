@@ -175,10 +175,10 @@ export class BackupMaintenance implements Service {
     for (const file of files) {
       if (holdersOf(file, alive, siteOf).includes(nodes.self)) await this.#have(file);
     }
-    // A backup that failed its trial is not worth copying, and one whose trial is running is copied afterwards.
-    const good = wanted.filter(({ trial }) => trial.state === "passed" || trial.state === "skipped");
+    // One missing secret fails a trial, and the rest of that backup is still worth a copy. `wanted` has the last good one too.
+    const tried = wanted.filter(({ trial }) => trial.state !== "running");
     const isDeleted = (id: string) => deleted?.has(id) === true;
-    const copied = { backups: good, clusters: wantedClusters, keep, isDeleted };
+    const copied = { backups: tried, clusters: wantedClusters, keep, isDeleted };
     await targets.copy(copied, this.#stopped.signal);
     await own.forgetBut(ids);
     await ownClusters.forgetBut(new Set(wantedClusters.map(({ id }) => id)));

@@ -20,7 +20,7 @@ import { LostNodes } from "./lost-nodes.ts";
 import { BackupMaintenance } from "./maintenance.ts";
 import type { manifest } from "./manifest.ts";
 import { MeshSource } from "./mesh-source.ts";
-import { RestoreFinisher } from "./pending-restore.ts";
+import { RestoreFinisher, type RestoreFinisherComponents } from "./pending-restore.ts";
 import type { ClusterSource, K3sSnapshots, PinRestores, RestoreTrial, UnattendedRestore } from "./ports.ts";
 import {
   MESH,
@@ -189,7 +189,7 @@ function restoreModules(
   ports: BackupsPorts,
   directory: Directory,
 ): Pick<BackupModules, "restore" | "unrestored"> & {
-  readonly signedRestore: () => Promise<MeshRestore | undefined>;
+  readonly signedRestore: RestoreFinisherComponents["signedRestore"];
 } {
   const {
     documents: { mesh },
@@ -210,7 +210,12 @@ function restoreModules(
   return {
     restore,
     unrestored: unrestoredPart(components),
-    signedRestore: async () => (hasShare() ? restore.load() : undefined),
+    async signedRestore() {
+      const { report } = ports.trial;
+      if (report === undefined) return hasShare() ? restore.load() : undefined;
+      const { trialRestore } = await import("./trial/trial-restore.ts");
+      return trialRestore({ ...ports, ...context }, report);
+    },
   };
 }
 

@@ -2,7 +2,6 @@ import type { KnownNodes } from "@pi-controller/feature";
 import type { PartRestoreRequest } from "@pi-controller/feature/backup";
 import type { NodeId } from "@pi-controller/schema";
 import type { ClusterData } from "./clusters/cluster-file.ts";
-import type { BackupSummary } from "./contract/index.ts";
 import type { SavedReservation } from "./format/mesh-content.ts";
 
 export interface BackupNodes extends KnownNodes {
@@ -36,8 +35,6 @@ export interface RestoreSecrets {
 
 /** Port: lets a restore act for the admin who began it, before anybody has logged in. */
 export interface UnattendedRestore {
-  /** Set in the peer of a trial restore. */
-  readonly skipsSignedParts: boolean;
   /** Hands over the secrets once, if this process has founded the mesh. */
   takeSecrets(): RestoreSecrets | undefined;
   /** Resolves once all features have started. @throws MeshError UNAUTHENTICATED if the token has expired */
@@ -53,15 +50,20 @@ export interface TrialRequest {
   readonly userName: string;
 }
 
+export interface TrialOutcome {
+  readonly state: "passed" | "failed";
+  /** What has not come back as it was saved. After a pass, the objects that could not be tried. */
+  readonly problem: string | null;
+}
+
 /** Port: restores a backup into a peer that is thrown away afterwards. */
 export interface RestoreTrial {
   /** Why this machine cannot run a trial now, such as too little memory; undefined if it can. */
   refusal(): string | undefined;
-  /**
-   * @returns what the restored peer contains, according to its API
-   * @throws MeshError that says what went wrong
-   */
-  run(request: TrialRequest, signal: AbortSignal): Promise<BackupSummary>;
+  /** @throws MeshError if the restore itself fails */
+  run(request: TrialRequest, signal: AbortSignal): Promise<TrialOutcome>;
+  /** Set only in the temporary peer. It passes the outcome to the peer that waits in `run`. */
+  readonly report?: ((outcome: TrialOutcome) => void) | undefined;
 }
 
 /** A cluster that this node is a server of. */

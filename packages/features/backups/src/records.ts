@@ -53,6 +53,8 @@ export const backupRecordSchema = z.object({
   sha256: sha256Schema,
   recipient: z.string().max(200),
   summary: backupSummarySchema,
+  /** By the name of each saved part, the nodes that it has data of, as indexes into `summary.nodes`. Releases up to 0.3.0 omit it. */
+  parts: z.record(z.string(), z.array(z.int().nonnegative())).exactOptional(),
   trial: trialSchema,
 });
 export type BackupRecord = z.infer<typeof backupRecordSchema>;

@@ -11,7 +11,7 @@ import { clusterBackupViewSchema } from "./cluster-backup.ts";
 import { targetViewSchema } from "./target.ts";
 import { trialSchema } from "./trial.ts";
 
-/** The names of the objects in a backup. Users read it, and a trial compares it with what it has restored. */
+/** The names of the objects in a backup. */
 export const backupSummarySchema = z.object({
   users: z.array(z.string()),
   /** The namespaces that have a quota. */

@@ -5,7 +5,7 @@ import * as z from "zod";
 export const trialSchema = z.object({
   state: z.enum(["running", "passed", "failed", "skipped"]),
   at: timestampSchema,
-  /** Why the trial failed or was skipped. */
+  /** Why the trial failed or was skipped. After a pass, the objects that it could not try. */
   problem: z.string().max(500).nullable(),
 });
 export type Trial = z.infer<typeof trialSchema>;

@@ -89,11 +89,11 @@ export class MeshRestore implements Service {
 
   /** Lists the steps of a restore that this node has founded, unless they are listed already. */
   async plan(): Promise<void> {
-    const { mesh, nodes, unattended } = this.#components;
+    const { mesh, nodes } = this.#components;
     const content = this.#content();
     if (content === undefined || this.#progress() !== undefined) return;
     const { layers, remarks, source } = content;
-    const remaining = unattended.skipsSignedParts ? [] : firstSteps(this.#components, layers);
+    const remaining = firstSteps(this.#components, layers);
     await storeProgress(mesh, { source, remarks, coordinator: nodes.self, wasInterrupted: false }, remaining);
   }
 

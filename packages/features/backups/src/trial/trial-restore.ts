@@ -1,0 +1,59 @@
+// Loaded only in the temporary peer of a trial restore.
+import type { FeatureContext } from "@pi-controller/feature";
+import { outlastingRequest } from "@pi-controller/feature/recovery";
+import { errorMessage } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import type { manifest } from "../manifest.ts";
+import type { RestoreFinisherComponents } from "../pending-restore.ts";
+import type { TrialOutcome, UnattendedRestore } from "../ports.ts";
+import { lostNodesCollection, lostReservationsCollection } from "../records.ts";
+import { type RestoreContent, restoreContentFormat } from "../restoring/content.ts";
+import { type TryPartsComponents, tryParts } from "./try-parts.ts";
+import { verdictOf } from "./verdict.ts";
+
+interface Components
+  extends Pick<FeatureContext<typeof manifest>, "documents" | "nodes" | "state" | "trust">,
+    Omit<TryPartsComponents, "waitingParts"> {
+  readonly unattended: UnattendedRestore;
+}
+
+/** Takes the place of `MeshRestore`, which would wait for an admin to choose a machine for each saved node. */
+export async function trialRestore(
+  components: Components,
+  report: (outcome: TrialOutcome) => void,
+): ReturnType<RestoreFinisherComponents["signedRestore"]> {
+  const file = components.state.open("restoreContent", restoreContentFormat);
+  await file.load();
+  const content = file.get(components.trust.view.meshId);
+  return {
+    savedParts: () => content?.layers[0]?.parts,
+    plan: async () => {},
+    resume: () =>
+      void outcomeOf(components, content).then(report, (error: unknown) =>
+        report(verdictOf([{ part: "restore", problem: errorMessage(error) }])),
+      ),
+  };
+}
+
+async function outcomeOf(components: Components, content: RestoreContent | undefined): Promise<TrialOutcome> {
+  const { documents, nodes, unattended } = components;
+  const layer = content?.layers[0];
+  if (layer === undefined || content?.token === undefined)
+    throw new MeshError("INTERNAL", "The founding of the mesh has left no data to restore");
+  const { calls, context } = await unattended.logIn(content.token);
+  const waitingParts = () => ({
+    nodes: documents.mesh.collection(lostNodesCollection).all(),
+    reservations: documents.mesh.collection(lostReservationsCollection).all(),
+  });
+  const findings = await tryParts({ ...components, waitingParts }, layer.parts, {
+    ...unattended.takeSecrets(),
+    calls,
+    context: outlastingRequest(context),
+    origin: layer.origin,
+    secrets: layer.secrets,
+    successorOf: () => nodes.self,
+    occasion: "restore",
+    mustBeWhole: true,
+  });
+  return verdictOf(findings);
+}

@@ -1,0 +1,114 @@
+import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
+import { systemClock } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
+import { expect, it } from "vitest";
+import * as z from "zod";
+import type { SavedParts } from "../format/mesh-content.ts";
+import { type TryPartsComponents, tryParts } from "./try-parts.ts";
+import { verdictOf } from "./verdict.ts";
+
+type Saved = Record<string, string>;
+
+/** A part whose objects are texts by name. `store` returns what the peer makes of a saved text. */
+function partNamed(name: string, store: (text: string) => string = (text) => text): BackupPart<Saved> {
+  const present: Saved = {};
+  return {
+    name,
+    description: name,
+    schema: z.record(z.string(), z.string()),
+    save: () => present,
+    compare: (saved) => ({
+      names: Object.keys(saved),
+      differences: Object.entries(saved)
+        .filter(([key, text]) => present[key] !== text)
+        .map(([key, text]) => ({ name: key, change: text, apply: async () => (present[key] = store(text)) })),
+    }),
+  };
+}
+
+function refusing(name: string, message: string, code: MeshError["code"] = "INVALID_ARGUMENT") {
+  return partNamed(name, () => {
+    throw new MeshError(code, message);
+  });
+}
+
+async function trial(parts: readonly BackupPart[], saved: SavedParts, digests: readonly string[] = []) {
+  const real = systemClock();
+  const clock = { setTimer: (callback: () => void) => real.setTimer(callback, 0) };
+  const components = { clock, parts: () => parts, waitingParts: () => ({ nodes: [{ name: "hall" }] }) };
+  const request = { secrets: digests.map((digest) => ({ digest, content: null })) };
+  return verdictOf(
+    await tryParts(
+      components as unknown as TryPartsComponents,
+      saved,
+      request as unknown as PartRestoreRequest,
+    ),
+  );
+}
+
+const failure = (text: string) => ({ state: "failed", problem: expect.stringContaining(text) });
+const PASSED = { state: "passed", problem: null };
+
+it("passes if every object comes back as it was saved", async () => {
+  expect(await trial([partNamed("rules")], { rules: { dusk: "on" } })).toEqual(PASSED);
+});
+
+it.each(["rules", "devices"])("fails if one of the %s comes back different", async (name) => {
+  const parts = [partNamed(name, () => "off")];
+  expect(await trial(parts, { [name]: { dusk: "on" } })).toEqual(failure(`${name}/dusk: It still differs`));
+});
+
+it("fails with the reason if an object is refused", async () => {
+  const parts = [refusing("rules", "Device pump not found")];
+  expect(await trial(parts, { rules: { dusk: "on" } })).toEqual(failure("rules/dusk: Device pump not found"));
+});
+
+it("fails if the founding of the mesh has lost a user, although the part could add them", async () => {
+  expect(await trial([partNamed("users")], { users: { bob: "admin" } })).toEqual(failure("users/bob"));
+});
+
+it("fails if a part without a comparison saves something else afterwards", async () => {
+  const { compare: _, ...part } = partNamed("clusters");
+  expect(await trial([part], { clusters: { lab: "k3s" } })).toEqual(
+    failure("clusters: It came back different"),
+  );
+});
+
+it("fails if a saved node is not listed as lost", async () => {
+  const parts = [{ ...partNamed("nodes"), schema: z.unknown() }];
+  expect(await trial(parts, { nodes: [{ name: "hall" }] })).toEqual(PASSED);
+  expect(await trial(parts, { nodes: [{ name: "hall" }, { name: "shed" }] })).toEqual(failure("nodes"));
+});
+
+it("fails for invalid data, even in a part that it does not restore", async () => {
+  expect(await trial([partNamed("apps")], { apps: { wiki: 1 } })).toEqual(failure("invalid at wiki"));
+});
+
+it("looks for the secrets of the targets, but does not restore them", async () => {
+  const secrets = { held: async () => [], observe: () => () => {}, neededBy: () => ["login"] };
+  const parts = [{ ...refusing("backup-targets", "It was restored"), secrets }];
+  const saved = { "backup-targets": { nas: "ssh" } };
+  expect(await trial(parts, saved, ["login"])).toEqual(PASSED);
+  expect(await trial(parts, saved, ["other"])).toEqual(failure("backup-targets: The backup lacks 1"));
+});
+
+it("passes without a device that the simulated board refuses, and names all that needs it", async () => {
+  const parts = [
+    refusing("devices", "GPIO17 is taken"),
+    refusing("rules", "Device pump not found"),
+    refusing("views", "Rule dusk not found"),
+  ];
+  expect(await trial(parts, { devices: { pump: "17" }, rules: { dusk: "on" }, views: { hall: "" } })).toEqual(
+    {
+      state: "passed",
+      problem: "Not tried, for lack of the real machines: devices/pump, rules/dusk, views/hall",
+    },
+  );
+});
+
+it("does not blame the simulated board for a rule that lacks another device", async () => {
+  const parts = [refusing("devices", "GPIO17 is taken"), refusing("rules", "Device pump-2 not found")];
+  expect(await trial(parts, { devices: { pump: "17" }, rules: { dusk: "on" } })).toEqual(
+    failure("rules/dusk"),
+  );
+});

@@ -1,0 +1,53 @@
+import type { TrialOutcome } from "../ports.ts";
+import { NEEDS_HARDWARE } from "./limits.ts";
+
+const MAX_PROBLEM_LENGTH = 500;
+
+/** Something that has not come back as it was saved. */
+export interface Finding {
+  readonly part: string;
+  /** Undefined if the finding is about the whole part. */
+  readonly name?: string | undefined;
+  readonly problem: string;
+  /** The error's code, if the temporary peer has refused the object. */
+  readonly code?: string | undefined;
+  /** Whether it would take an operation on a real machine, which a trial never starts. */
+  readonly isOperation?: boolean | undefined;
+}
+
+/** A trial passes if each finding is due to a limit of the temporary peer. Its outcome then names those objects. */
+export function verdictOf(findings: readonly Finding[]): TrialOutcome {
+  const untried = new Set(findings.filter(isBeyondTrial));
+  // Iterating a set also visits what is added meanwhile, so this follows chains: a sensor, its formula, the formula's rule.
+  for (const missing of untried) {
+    for (const finding of findings) if (needs(finding, missing)) untried.add(finding);
+  }
+  const faults = findings.filter((finding) => !untried.has(finding));
+  if (faults.length > 0)
+    return outcome("failed", faults.map((each) => `${labelOf(each)}: ${each.problem}`).join("; "));
+  if (untried.size === 0) return { state: "passed", problem: null };
+  return outcome(
+    "passed",
+    `Not tried, for lack of the real machines: ${[...untried].map(labelOf).join(", ")}`,
+  );
+}
+
+function isBeyondTrial({ code, isOperation, part }: Finding): boolean {
+  // One peer may have no room for the objects of several nodes.
+  if (isOperation === true || code === "RESOURCE_EXHAUSTED") return true;
+  return NEEDS_HARDWARE.includes(part) && code !== undefined && code !== "INTERNAL";
+}
+
+/** Whether a finding is about the missing object, such as its history, or names it as the reason. */
+function needs({ name, problem }: Finding, { name: missing }: Finding): boolean {
+  return missing !== undefined && (name === missing || problem.split(/[^\w-]+/).includes(missing));
+}
+
+function labelOf({ name, part }: Finding): string {
+  return name === undefined ? part : `${part}/${name}`;
+}
+
+function outcome(state: TrialOutcome["state"], text: string): TrialOutcome {
+  const isTooLong = text.length > MAX_PROBLEM_LENGTH;
+  return { state, problem: isTooLong ? `${text.slice(0, MAX_PROBLEM_LENGTH - 1)}…` : text };
+}

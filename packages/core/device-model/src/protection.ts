@@ -34,16 +34,6 @@ export const deviceTripSchema = z.object({
 });
 export type DeviceTrip = z.infer<typeof deviceTripSchema>;
 
-/** Whether a tripped device still lacks some of its blocks, so that nobody should be told to reset it. */
-export function awaitsBlocks({ awaits, thenAwaits }: DeviceTrip): boolean {
-  return (awaits ?? thenAwaits) !== undefined;
-}
-
-/** What to do about a trip, as a sentence without its full stop. */
-export function tripAdvice(trip: DeviceTrip): string {
-  return awaitsBlocks(trip) ? "It waits until its blocks are back" : "Fix the cause, and then reset it";
-}
-
 export const protectionSchema = z.object({
   /** The enabled rules that can block it, whether or not their conditions hold. */
   rules: z.array(dnsLabelSchema),

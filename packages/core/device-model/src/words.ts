@@ -2,7 +2,7 @@
 import type { DeviceClass } from "./classes.ts";
 import type { Onset } from "./demand.ts";
 import type { Channel, DeviceInfo, DeviceKind, DeviceState } from "./device.ts";
-import { type DeviceBlock, type Protection, tripAdvice } from "./protection.ts";
+import type { DeviceBlock, DeviceTrip, Protection } from "./protection.ts";
 
 type StateWords = readonly [off: string, on: string];
 
@@ -146,6 +146,16 @@ export function expectedRefusal(
   const [first] = lockouts;
   if (first === undefined || lockouts.some(allows)) return undefined;
   return first === trip ? `${name} was ${first.text}. ${tripAdvice(trip)}` : `${name} is ${first.text}`;
+}
+
+/** Whether a tripped device still lacks some of its blocks, so that nobody should be told to reset it. */
+export function awaitsBlocks({ awaits, thenAwaits }: DeviceTrip): boolean {
+  return (awaits ?? thenAwaits) !== undefined;
+}
+
+/** What to do about a trip, as a sentence without its full stop. */
+export function tripAdvice(trip: DeviceTrip): string {
+  return awaitsBlocks(trip) ? "It waits until its blocks are back" : "Fix the cause, and then reset it";
 }
 
 /** The commands that lead to a position. Without a position, a cover has to stand still. */

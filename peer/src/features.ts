@@ -63,7 +63,7 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
     ...clusterFeatures,
     ...machine,
     ...mesh,
-    ...createSecurityFeatures(member, context, { apps, clusters, features, pins }),
+    ...createSecurityFeatures(member, context, { apps, features, pins }),
     ...createHomeFeatures(member, context, {
       jobs,
       pins: pins.local,

@@ -104,7 +104,7 @@ it("holds back what was signed through a stolen node until the user has reviewed
   expect
     .soft(held.map(({ title }) => title).sort())
     .toEqual([
-      "Move job tidy",
+      "Restore job tidy",
       expect.stringMatching(/^Review .*holiday/),
       expect.stringMatching(/^Review .*tidy/),
     ]);
@@ -118,19 +118,20 @@ it("holds back what was signed through a stolen node until the user has reviewed
   expect(openSteps(await endOf(send, "pi-b"))).toEqual([]);
 });
 
-it("replaces the first of two nodes, which had the only vote on locks and issued the admin's token", async () => {
+it("replaces the first of two nodes, which had the only vote on locks and keeps the token that it issued", async () => {
   const [old, b] = await startMesh(cleanup, 2);
-  const [send, newNode] = await Promise.all([loggedInAt(b), nodeOf(b)]);
+  const newNode = await nodeOf(b);
   await waitFor("a lock is granted", () => clientOf(b).call(acquireLock, { name: "door" }));
   await furnishAndKill(old, b);
   const request = { oldNode: "pi-a", newNode, password: b.access.password };
-  expect(JSON.stringify((await b.send("POST", "/api/v1/replacements", request)).body)).toContain(
-    "log in at another node",
-  );
+  const asStolen = await b.send("POST", "/api/v1/replacements", { ...request, stolen: true });
+  expect(JSON.stringify(asStolen.body)).toContain("log in at another node");
 
-  await send("POST", "replacements", request);
+  expect(await b.send("POST", "/api/v1/replacements", request)).toMatchObject({ status: 202 });
+  const send = await loggedInAt(b);
   expect(openSteps(await endOf(send, "pi-a"))).toEqual([]);
   await expect.poll(() => send("GET", "lock-voters")).toMatchObject({ items: [{ id: newNode }] });
+  expect(await b.send("GET", "/api/v1/devices/pump")).toMatchObject({ status: 200, body: { node: newNode } });
 });
 
 it("is finished by the new node if its coordinator is killed after the revocation", async () => {

@@ -8,7 +8,7 @@ import {
 } from "@pi-controller/access";
 import type { AppsFeature } from "@pi-controller/apps";
 import { manifests } from "@pi-controller/catalog/manifests";
-import { type Clusters, clusterMembership } from "@pi-controller/clusters";
+import { clusterMembership } from "@pi-controller/clusters";
 import { defineCollection } from "@pi-controller/document/definitions";
 import type { Feature } from "@pi-controller/feature";
 import { identityFeature } from "@pi-controller/identity";
@@ -20,7 +20,7 @@ import { type SignaturesFeature, signaturesFeature } from "@pi-controller/signat
 import { trustIntroduction } from "@pi-controller/trust";
 import type { ContextFactory, Member } from "../member/feature-context.ts";
 import { signatureWatch } from "../member/signature-watch.ts";
-import { createReplacement, savingRevokedNodes } from "../replacement/feature.ts";
+import { createReplacement, savingRevokedNodes } from "./replacement.ts";
 
 const conflictNotes = defineCollection({
   name: "user-conflicts",
@@ -30,7 +30,6 @@ const conflictNotes = defineCollection({
 
 interface SecurityNeeds {
   readonly apps: AppsFeature;
-  readonly clusters: Clusters;
   readonly pins: PinsFeature;
   /** Called only after the member is assembled. */
   readonly features: () => readonly Feature[];
@@ -47,11 +46,9 @@ export interface SecurityFeatures {
 export function createSecurityFeatures(
   member: Member,
   context: ContextFactory,
-  { apps, clusters, features, pins }: SecurityNeeds,
+  { apps, features, pins }: SecurityNeeds,
 ): SecurityFeatures {
-  const { gateway } = member;
-  const calls = gateway.callsFor("replacement");
-  const replacement = createReplacement(context(manifests.roster), { calls, clusters, features, gateway });
+  const replacement = createReplacement(member, context, features);
   const signatures = createSignatures(member, context, features);
   return {
     replacement,

@@ -59,6 +59,12 @@ function LeaveDialog({ onClose }: { readonly onClose: () => void }) {
       )}
       <ul class="bullets">
         <li>Its keys and its copy of the mesh’s data are erased. This cannot be undone.</li>
+        {others.length > 0 && (
+          <li>
+            Its devices, rules and history are erased. To pass them on to another Pi, shut this one down and
+            choose <b>Replace</b> on its page instead.
+          </li>
+        )}
         <li>Your session here ends{others.length === 0 ? "." : ". You can continue on another node."}</li>
         <li>It restarts with a new set-up code, and can be added to any mesh.</li>
       </ul>

@@ -47,7 +47,8 @@ export interface BackupPart<Saved = unknown> {
   /** Lists how the running mesh differs from the backup, so that a user can restore some or all of it. Changes nothing. */
   compare?(saved: Saved, request: PartRestoreRequest): PartComparison | Promise<PartComparison>;
   /**
-   * Like `save`, but only the objects that have to move when this node is replaced. `compare` then moves them.
+   * Like `save`, but only the objects that have to move when this node is replaced. `compare` then moves them. It is also called
+   * just before each revocation, which it must not delay by waiting for a node that is down.
    *
    * @param earlier the result from before the node was revoked. It supplies only the objects that no longer exist, so that
    *   no later change is undone
@@ -80,7 +81,7 @@ export interface PartRestoreRequest {
   /** Set if each object is restored only once. One that refers to something missing must then fail, so that it is tried again. */
   readonly mustBeWhole?: boolean;
   /** Undefined for a partial restore. After `new-keys` and `old-card`, the machines still have their data. */
-  readonly occasion?: "restore" | "replacement" | "new-keys" | "old-card";
+  readonly occasion?: "restore" | "replacement" | "new-keys" | "old-card" | undefined;
   /** Whether somebody else may have the old cards. */
   readonly stolen?: boolean;
   /** The key of the emergency kit that opens the backup, if the user gave it. It must never be stored. */

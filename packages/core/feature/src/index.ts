@@ -38,6 +38,7 @@ import type { ConflictSource } from "./conflicts.ts";
 import type { MetricsCollector } from "./metrics.ts";
 import type { OldCardPart } from "./old-card.ts";
 import type { ProblemSource } from "./problems.ts";
+import type { Handover } from "./recovery/handover.ts";
 import type { OwnedObject, SignedRecordSource, UserSignatures } from "./signatures.ts";
 import type { State, Vault } from "./state/index.ts";
 
@@ -67,6 +68,8 @@ export interface Feature {
   readonly actions?: readonly StepAction[];
   /** The data that it saves in backups of the mesh, and how that is restored. */
   readonly backupParts?: readonly BackupPart[];
+  /** Imports what it passes from an old node to its replacement, besides its backup parts. */
+  readonly handovers?: () => Promise<readonly Handover[]>;
   /** Its handling of a start from an old copy of this node's card. */
   readonly oldCardPart?: OldCardPart;
   /** The records that users sign for it. */

@@ -20,6 +20,8 @@ export const ownCapabilities = [
   "device-changes",
   /** Carries out the signed removals of its backup targets. */
   "target-removals",
+  /** Keeps accepting the API tokens of a node that was retired. */
+  "retirements",
 ] as const;
 
 export type Capability = (typeof ownCapabilities)[number];

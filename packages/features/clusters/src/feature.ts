@@ -44,7 +44,14 @@ export interface Clusters
   extends Required<
     Pick<
       Feature,
-      "procedures" | "actions" | "services" | "signedRecords" | "conflicts" | "backupParts" | "problems"
+      | "procedures"
+      | "actions"
+      | "services"
+      | "signedRecords"
+      | "conflicts"
+      | "backupParts"
+      | "handovers"
+      | "problems"
     >
   > {
   /** This node's membership in its cluster. */
@@ -77,8 +84,6 @@ export interface Clusters
         readonly nodes: readonly Pick<KubeNodeRecord, "node" | "kubeName" | "role" | "dataDisk">[];
       })
     | undefined;
-  /** A node's own record; undefined if it is in no cluster. */
-  readonly recordOf: (node: NodeId) => KubeNodeRecord | undefined;
   /** Calls back when a cluster has been created, changed or deleted. */
   readonly observe: (listener: () => void) => Unsubscribe;
   /** Every node that claims to be a server of a cluster, unless a user has removed it. No other member can hide one. */
@@ -142,6 +147,7 @@ export function clustersFeature(
       ),
     ],
     backupParts: [clustersBackupPart(peer.documents.mesh), ...templates.backupParts],
+    handovers: async () => [(await import("./recovery/handover.ts")).clusterHandover(parts)],
     clusterToBackUp() {
       // A backup includes the token, which must be the one that opens it.
       if (own.get()?.isRotatingTokens === true) return undefined;
@@ -176,7 +182,6 @@ export function clustersFeature(
     },
     nodesOf,
     workingServers: (cluster) => directory.workingServersOf(cluster),
-    recordOf: (node) => directory.clusterOf(node) && directory.recordOf(node),
     find(id) {
       const record = directory.find(id);
       return record && { id, uid: record.uid, nodes: nodesOf(record) };

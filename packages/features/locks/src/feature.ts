@@ -37,6 +37,7 @@ export interface LocksFeature extends Feature {
 }
 
 const importEngine = async () => (await import("./engine.ts")).LockEngine;
+const handovers = async () => [(await import("./voters/replacement.ts")).onlyVoterHandover];
 
 /** Locks with fencing tokens, granted by a majority of voters. Its services must start before those that use `locks`. */
 export function locksFeature(
@@ -83,8 +84,7 @@ export function locksFeature(
 
   async function engine(): Promise<LockEngine> {
     if (startedAtMs === undefined) throw notRunning();
-    loading ??= createEngine();
-    return loading;
+    return (loading ??= createEngine());
   }
 
   /** A voter has to maintain its set even if it gets no requests. */
@@ -128,6 +128,7 @@ export function locksFeature(
     ],
     services: [service],
     problems: problemSource(context, () => loaded),
+    handovers,
     oldCardPart: {
       name: "locks",
       async applyChangedCard() {

@@ -10,7 +10,7 @@ export { type LocationFeature, locationFeature } from "./location.ts";
 export { nodeMetrics } from "./metrics.ts";
 export { type NodeProceduresComponents, nodeProcedures, type ServedNodes } from "./procedures.ts";
 export { type ReplacementFeature, replacementFeature } from "./replacement/feature.ts";
-export type { Handover, HandoverRequest, ReplacementContext, Task } from "./replacement/ports.ts";
+export type { ReplacementPorts } from "./replacement/ports.ts";
 export { type TimeZoneFeature, timeZoneFeature } from "./time-zone.ts";
 
 /** Lets users list, register, change and remove nodes, and read their metrics and events. */

@@ -123,10 +123,14 @@ export const revokeNode = procedure({
   http: { method: "POST", path: "/api/v1/nodes/{id}/revoke", body: revocationRequestSchema },
 });
 
+export const REPLACE_INSTEAD_OF_LEAVING =
+  "Its devices, rules and history are erased. To pass them on to another Pi, do not leave: shut this node down, and run pictl nodes replace.";
+
 export const leaveMesh = procedure({
   ...confirmedByPassword,
   name: "mesh.leave",
   summary: "Make this node leave the mesh and erase its keys",
+  description: REPLACE_INSTEAD_OF_LEAVING,
   announcement: null,
   input: confirmationSchema,
   output: z.null(),

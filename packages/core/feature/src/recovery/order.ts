@@ -7,7 +7,6 @@ const ORDER: readonly string[] = [
   "lost-nodes",
   "name",
   "locks",
-  "interfaces",
   // Rules and schedules take over the time zone and location that the mesh has when they are saved.
   OTHERS,
   "jobs",
@@ -20,6 +19,8 @@ const ORDER: readonly string[] = [
   "views",
   "tablets",
   "history",
+  // Other nodes ignore apps and K3s releases whose signatures have lapsed.
+  "signatures",
   "cluster",
   "deployments",
   "apps",
@@ -31,8 +32,23 @@ const ORDER: readonly string[] = [
   "power",
 ];
 
-/** Sorts backup parts and handovers by name. Those of equal rank keep their order. */
-export function inRecoveryOrder<T extends { readonly name: string }>(all: readonly T[]): T[] {
-  const rankOf = ({ name }: T): number => ORDER.indexOf(ORDER.includes(name) ? name : OTHERS);
+/** Sensors on a bus work only after the restart, and should not have to wait for the apps. */
+const WITH_EARLY_RESTART = ORDER.filter((name) => name !== "buses").toSpliced(
+  ORDER.indexOf(OTHERS),
+  0,
+  "buses",
+);
+
+/**
+ * Sorts backup parts and handovers by name. Those of equal rank keep their order.
+ *
+ * @param options.restartsEarly for a recovery that restarts only other nodes, and so keeps its password
+ */
+export function inRecoveryOrder<T extends { readonly name: string }>(
+  all: readonly T[],
+  { restartsEarly = false } = {},
+): T[] {
+  const order = restartsEarly ? WITH_EARLY_RESTART : ORDER;
+  const rankOf = ({ name }: T): number => order.indexOf(order.includes(name) ? name : OTHERS);
   return all.toSorted((one, other) => rankOf(one) - rankOf(other));
 }

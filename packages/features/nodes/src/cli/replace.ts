@@ -33,7 +33,7 @@ const POLL_MS = 500;
 const MAX_INTERRUPTION_MS = 5 * 60_000;
 
 const flags = {
-  stolen: { help: "Somebody else may have the old card. Implies --keep-name" },
+  stolen: { help: "Somebody else may have the old card, so its API tokens end. Implies --keep-name" },
   "keep-name": { help: "The new node keeps its own name" },
   "dry-run": { help: "Only show the plan" },
   yes: { short: "y", help: "Do not ask for confirmation" },
@@ -62,7 +62,7 @@ export const replacementCommands = [
 export const replaceCommand: CustomCommand = {
   summary: replaceNode.summary,
   description:
-    "NEW gets the name, labels, interfaces, devices, rules, jobs, apps and cluster role of OLD.\n" +
+    "NEW gets the name, labels, settings, devices, rules, jobs, backup targets, apps and cluster role of OLD.\n" +
     "OLD may be revoked already. Without NEW, it continues an unfinished replacement.",
   usage: "OLD [NEW]",
   flags,

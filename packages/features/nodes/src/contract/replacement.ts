@@ -38,7 +38,12 @@ const oldNodeSchema = z.strictObject({
 });
 const requestSchema = oldNodeSchema.extend({
   newNode: nodeIdSchema.optional().describe("The member that takes over. Omit it to continue a replacement"),
-  stolen: z.boolean().optional().describe("Somebody else may have the old card"),
+  stolen: z
+    .boolean()
+    .optional()
+    .describe(
+      "Somebody else may have the old card. Its API tokens end, and what was signed through it needs your review",
+    ),
   keepName: z
     .boolean()
     .optional()
@@ -65,7 +70,7 @@ export const replaceNode = procedure({
   name: "nodes.replace",
   summary: "Revoke a node, and have another one take over from it",
   description:
-    "The new node gets the old one's name, labels, interfaces, devices, rules, jobs, apps and place in its cluster. Poll the " +
+    "The new node gets the old one's name, labels, settings, devices, rules, jobs, backup targets, apps and place in its cluster. Poll the " +
     "replacement while it is `running`. The new node continues an `interrupted` one. If it cannot, or the result is `incomplete`, repeat the request at any node.",
   input: requestSchema.extend({ password: passwordSchema }),
   output: replacementSchema,

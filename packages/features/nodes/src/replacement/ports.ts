@@ -1,66 +1,57 @@
-import type { FeatureContext } from "@pi-controller/feature";
+import type { Feature, FeatureContext, SignedRecord, SignedRecordSource } from "@pi-controller/feature";
+import type { OpenedSecret } from "@pi-controller/feature/escrow";
 import type { Vault } from "@pi-controller/feature/state";
 import type { CallContext } from "@pi-controller/procedures";
-import type { NodeId } from "@pi-controller/schema";
-import type * as z from "zod";
+import type { NodeId, Rule } from "@pi-controller/schema";
+import type { FormerNodes } from "./records.ts";
 
-/** One kind of thing that passes from an old node to a new one, such as its devices. */
-export interface Handover<Saved = unknown> {
-  /** Identifies its data and its steps in stored replacements, so it must never change. */
-  readonly name: string;
-  /** Validates the result of `save`. */
-  readonly schema?: z.ZodType<Saved>;
-  /** Whether each task needs those before it. */
-  readonly isOrdered?: boolean;
-  /** Reads the JSON data that a revocation would delete. It must not wait for another node, which would delay the revocation. */
-  save?(node: NodeId): Saved | undefined | Promise<Saved | undefined>;
-  /** Lists what is still to do, and changes nothing. It is called for the plan, and before each attempt. */
-  tasks(request: HandoverRequest, saved: Saved | undefined): readonly Task[] | Promise<readonly Task[]>;
-  /** Says what cannot be brought back. */
-  remarks?(request: HandoverRequest, saved: Saved | undefined): readonly string[];
+/** A node's sealed copy of a secret. Only the escrow knows its other fields. */
+export type SealedCopy = Pick<OpenedSecret, "digest" | "piece">;
+
+export interface EscrowPort {
+  copiesAt(node: NodeId): readonly SealedCopy[];
+  /** Skips the copies that do not open. @throws MeshError PERMISSION_DENIED unless the caller is an admin */
+  open(copies: readonly SealedCopy[], password: string, call: CallContext): Promise<readonly OpenedSecret[]>;
 }
 
-export interface HandoverRequest {
-  readonly oldNode: NodeId;
-  readonly oldName: string;
-  readonly newNode: NodeId;
-  readonly stolen: boolean;
-  readonly keepName: boolean;
-  /** The user's call, with which all changes are made. */
-  readonly call: CallContext;
+/** The mesh's list of signed records, as `pictl security signatures` shows it. */
+export interface SignatureListPort {
+  idOf(source: SignedRecordSource, record: SignedRecord): Promise<string>;
+  /** The records that the caller may sign. */
+  list(call: CallContext): Promise<readonly ListedSignature[]>;
+  /** @returns why the record was not renewed; undefined after a success */
+  renew(id: string, call: CallContext): Promise<string | undefined>;
+  /** The node and the credential with which a signature was made; undefined if it is malformed. */
+  originOf(signature: string): { readonly node: NodeId; readonly cred: string } | undefined;
 }
 
-export interface Task {
-  /** Unique within its handover. */
-  readonly key: string;
-  readonly title: string;
-  /** Why it cannot be done now, and what to do about that. */
-  readonly problem?: string | undefined;
-  /** The subject of its operation. Any operation that is running on it has to end first. */
-  readonly subject?: string;
-  /**
-   * @param password returns the user's password, which is forgotten once an operation has to be waited for
-   * @returns the id of the operation that does the rest, if there is one
-   */
-  run(password: () => string): Promise<string | void>;
+export interface ListedSignature {
+  readonly id: string;
+  readonly description: string;
+  /** Whether this node has ever found it validly signed. */
+  readonly verified: boolean;
 }
 
 export interface ReplacementPorts {
-  /** In the order in which they run, after the old node was revoked. */
-  readonly handovers: () => Promise<readonly Handover[]>;
+  /** For their handovers, backup parts and signed records. Called only after the member is assembled. */
+  readonly features: () => readonly Pick<Feature, "backupParts" | "handovers" | "signedRecords">[];
+  /** Calls through the gateway, so that each change is authorized and audited. */
+  readonly auditedCalls: FeatureContext["calls"];
+  readonly escrow: EscrowPort;
+  readonly signatureList: SignatureListPort;
   readonly revoke: (
-    request: { id: NodeId; reason: string; password: string },
+    request: { id: NodeId; reason: string; retired: boolean; password: string },
     call: CallContext,
   ) => Promise<unknown>;
-  /** Creates a short-lived API token of the caller, with which the new node can continue. */
+  /** Certifies the nodes that are waiting for it. @throws MeshError PERMISSION_DENIED unless the caller is an admin */
+  readonly certify: (password: string, call: CallContext) => Promise<void>;
+  /** Creates an API token of the caller, with which the new node can continue. */
   readonly createToken: (
-    request: { name: string; password: string },
+    request: { name: string; expiresInDays: number; scope: Rule[]; password: string },
     call: CallContext,
   ) => Promise<{ readonly token: string }>;
   /** @throws MeshError UNAUTHENTICATED if the token has expired or was revoked */
   readonly callWith: (token: string, correlationId: string) => Promise<CallContext>;
-  /** Whether revoking a node would end the login behind a signature. */
-  readonly isSignedThrough: (signature: string, node: NodeId) => boolean;
 }
 
 export type ReplacementContext = Pick<
@@ -70,6 +61,7 @@ export type ReplacementContext = Pick<
   | "confirm"
   | "documents"
   | "logger"
+  | "membership"
   | "network"
   | "nodes"
   | "now"
@@ -79,3 +71,7 @@ export type ReplacementContext = Pick<
   | "signatures"
   | "trust"
 > & { readonly vault: Vault };
+
+export interface ReplacementComponents extends ReplacementContext, ReplacementPorts {
+  readonly records: FormerNodes;
+}

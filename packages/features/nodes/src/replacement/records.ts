@@ -21,7 +21,7 @@ const formerNodeSchema = z.object({
   name: z.string(),
   /** Unix time in ms, which orders former nodes of the same name. */
   savedAtMs: z.number(),
-  /** By handover. Emptied when the replacement is done. */
+  /** By handover; see `saved-data.ts`. Emptied when the replacement is done. */
   saved: z.record(z.string(), z.unknown()),
   progress: progressSchema.optional(),
 });
@@ -41,7 +41,7 @@ export const formerNodesCollection = defineCollection({
 export type FormerNodes = SignedCollection<z.infer<typeof recordSchema>, FormerNode>;
 
 export function createFormerNodes(
-  components: SignedCollectionComponents & Pick<FeatureContext, "nodes">,
+  components: SignedCollectionComponents & Pick<FeatureContext, "documents" | "nodes">,
 ): FormerNodes {
   const records: FormerNodes = new SignedCollection(components, {
     kind: "former-node",
@@ -53,7 +53,10 @@ export function createFormerNodes(
     keyOf: ({ node }) => node,
     rightsOf: () => [REPLACE_NODES],
     describe: ({ name }) => `Saved settings of the revoked node ${name}`,
-    removerOf: (former) => (call) => records.discard(former, call),
+    removerOf: (former) => async (call) => {
+      await records.discard(former, call);
+      await (await import("./saved-data.ts")).deletePieces(components.documents.mesh, former.node);
+    },
     isObsolete: (former) => isDone(former.progress) || isLeftOver(former, components.nodes.all()),
   });
   return records;

@@ -1,184 +1,18 @@
-import "./replacements.ts";
 import { hash } from "node:crypto";
-import { type Finding, isProblem } from "@pi-controller/feature/problems";
-import { TEST_PASSWORD, TestMesh } from "@pi-controller/feature/testing";
-import { manifest } from "@pi-controller/roster/manifest";
-import { sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import * as z from "zod";
-import {
-  deleteReplacement,
-  getReplacement,
-  planReplacement,
-  type Replacement,
-  type ReplacementRequest,
-  replaceNode,
-} from "../contract/index.ts";
-import { type ReplacementFeature, replacementFeature } from "./feature.ts";
-import type { Handover, ReplacementContext } from "./ports.ts";
+import { deleteReplacement, planReplacement } from "../contract/index.ts";
 import { formerNodesCollection, WITHDRAW } from "./records.ts";
+import { ALL_MOVED, FAILURE, NEW, OLD, OLD_TOKEN, Scene, STEP_MS } from "./scene.fixture.ts";
 
-const OLD = "node-id-old";
-const NEW = "node-id-new";
-const TOKEN = "pic_secret";
-const STEP_MS = 1_000;
-const FAILURE = { text: "Some steps have failed.", graceMs: 0 };
 const INTERRUPTION = { text: "It was interrupted, and cannot go on by itself.", graceMs: 5 * 60_000 };
-const ALL_MOVED = { lamp: NEW, pump: NEW, app: NEW };
-
-/** A mesh in which the node `old` has died with two devices and an app. Each step takes a second, and the app half a minute. */
-class Scene {
-  /** The node of each object. A revocation deletes the old node's. */
-  readonly places = new Map([
-    ["lamp", OLD],
-    ["pump", OLD],
-    ["app", OLD],
-  ]);
-  readonly broken = new Set<string>();
-  /** The objects whose steps need the password. */
-  readonly guarded = new Set<string>();
-  isLoggedInAtOldNode = false;
-  isTokenRevoked = false;
-  readonly mesh: TestMesh<typeof manifest, { replacement: ReplacementFeature }>;
-
-  constructor(options: { readonly syncsDocuments?: boolean }) {
-    this.mesh = new TestMesh({
-      ...options,
-      manifests: [manifest],
-      features: (context) => ({ replacement: this.#featureOf(context) }),
-    });
-  }
-
-  static async start({ names = ["a", "b", "new"], syncsDocuments = true } = {}): Promise<Scene> {
-    const scene = new Scene({ syncsDocuments });
-    await scene.mesh.add(...names, "old");
-    scene.mesh.powerOff("old");
-    return scene;
-  }
-
-  get placed(): Record<string, string> {
-    return Object.fromEntries(this.places);
-  }
-
-  get findings(): Finding[] {
-    return this.mesh.peers.flatMap(({ features }) => features.replacement.problems?.current?.() ?? []);
-  }
-
-  /** The problems that the running nodes report. */
-  get problems(): object[] {
-    return this.findings.filter(isProblem).map(({ alert, text }) => ({ text, graceMs: alert?.graceMs }));
-  }
-
-  /** Starts the replacement, and cuts its coordinator's power. */
-  async interrupt(at: string, afterMs = STEP_MS): Promise<void> {
-    await this.begin({}, at);
-    await this.mesh.clock.advance(afterMs);
-    this.mesh.powerOff(at);
-  }
-
-  async outcome(): Promise<object> {
-    await this.mesh.clock.advance(120_000);
-    return { state: (await this.get()).state, placed: this.placed, problems: this.problems };
-  }
-
-  begin(request: Partial<ReplacementRequest> = {}, at?: string): Promise<Replacement> {
-    return this.mesh.call(
-      replaceNode,
-      { oldNode: "old", newNode: NEW, password: TEST_PASSWORD, ...request },
-      { at },
-    );
-  }
-
-  async replace(request: Partial<ReplacementRequest> = {}): Promise<Replacement> {
-    await this.begin(request);
-    await this.mesh.clock.advance(60_000);
-    return this.get();
-  }
-
-  get(): Promise<Replacement> {
-    return this.mesh.call(getReplacement, { oldNode: "old" });
-  }
-
-  revokeByHand(around = (revoke: () => Promise<void>): Promise<void> => revoke()): Promise<void> {
-    const { mesh } = this;
-    return mesh.run(
-      mesh
-        .peer("a")
-        .features.replacement.aroundRevocation(OLD, mesh.caller(), () => around(() => this.#revoke())),
-    );
-  }
-
-  async #revoke(): Promise<void> {
-    this.places.clear();
-    await this.mesh.remove("old");
-  }
-
-  #featureOf(context: ReplacementContext): ReplacementFeature {
-    const { guarded } = this;
-    const place = async (name: string, node: string): Promise<void> => {
-      await sleep(context.clock, STEP_MS / 2);
-      if (this.broken.has(name)) throw new MeshError("FAILED_PRECONDITION", "Its pin is taken");
-      this.places.set(name, node);
-      await sleep(context.clock, STEP_MS / 2);
-    };
-    const step = { id: "app", action: "test.restore", input: {}, title: "Restore", after: [] };
-    const plan = { kind: "test.restore", title: "Restore", subject: { type: "app", id: "app" }, remarks: [] };
-    const handover: Handover<string[]> = {
-      name: "things",
-      schema: z.array(z.string()),
-      save: () => [...this.places.keys()],
-      tasks: ({ call, newNode: node }, saved = []) =>
-        saved
-          .filter((key) => this.places.get(key) !== node)
-          .map((key) => ({
-            key,
-            title: `Restore ${key}`,
-            subject: key,
-            async run(password) {
-              if (guarded.has(key)) password();
-              if (key !== "app") return place(key, node);
-              const access = { verb: "update", resource: "nodes" } as const;
-              return (
-                await context.operations.start(
-                  { ...plan, access, onFailure: "undo", steps: [{ ...step, node }] },
-                  call,
-                )
-              ).id;
-            },
-          })),
-    };
-    const feature = replacementFeature(context, {
-      handovers: async () => [handover],
-      createToken: async () => ({ token: TOKEN }),
-      callWith: async (token) => {
-        if (token !== TOKEN || this.isTokenRevoked) throw new MeshError("UNAUTHENTICATED", "Not valid");
-        return this.mesh.caller({ at: context.nodes.self });
-      },
-      isSignedThrough: () => this.isLoggedInAtOldNode,
-      revoke: () =>
-        sleep(context.clock, STEP_MS / 2)
-          .then(() => this.#revoke())
-          .then(() => sleep(context.clock, STEP_MS / 2)),
-    });
-    return {
-      ...feature,
-      actions: [
-        {
-          name: step.action,
-          input: z.object({}),
-          run: () => sleep(context.clock, 30_000).then(() => place("app", context.nodes.self)),
-        },
-      ],
-    };
-  }
-}
 
 it("changes nothing while it plans", async () => {
   const scene = await Scene.start();
   const { steps } = await scene.mesh.call(planReplacement, { oldNode: "old", newNode: NEW });
   expect(steps.map(({ title }) => title)).toEqual([
-    "Revoke old",
+    "Retire old",
+    "Give new the name old",
     "Restore lamp",
     "Restore pump",
     "Restore app",
@@ -287,8 +121,55 @@ it("replaces a running node only if it was stolen", async () => {
 
 it("refuses a login that the revocation would end", async () => {
   const scene = await Scene.start();
-  scene.isLoggedInAtOldNode = true;
+  scene.login = { node: OLD, cred: "session" };
   await expect(scene.replace()).rejects.toThrow("log in at another node");
+});
+
+it.each([
+  [false, { reason: "replaced", retired: true }],
+  [true, { reason: "stolen", retired: false }],
+])("with stolen: %s, revokes the old node with %o", async (stolen, revocation) => {
+  const scene = await Scene.start();
+  const { remarks } = await scene.replace({ stolen });
+  expect(scene.revocations).toMatchObject([revocation]);
+  expect(remarks.some((text) => text.includes("API tokens"))).toBe(stolen);
+});
+
+it("accepts a token from the old node as the login, unless the card was stolen", async () => {
+  const scene = await Scene.start();
+  scene.login = { node: "node-id-a", cred: OLD_TOKEN };
+  await expect(scene.replace({ stolen: true })).rejects.toThrow("log in at another node");
+  expect(await scene.replace()).toMatchObject({ state: "done" });
+});
+
+it("names a node of release 0.3.0, which would refuse the old node's tokens", async () => {
+  const scene = await Scene.start();
+  await scene.mesh.add({ name: "older", release: "0.3.0" });
+  const { remarks } = await scene.mesh.call(planReplacement, { oldNode: "old", newNode: NEW });
+  expect(remarks).toContainEqual(expect.stringMatching(/^Upgrade older: /));
+  scene.login = { node: "node-id-a", cred: OLD_TOKEN };
+  await expect(scene.replace()).rejects.toThrow("log in at another node");
+});
+
+it("revokes a retired node again once its card turns out to be stolen", async () => {
+  const scene = await Scene.start();
+  await scene.replace();
+  expect(await scene.replace({ stolen: true })).toMatchObject({ state: "done", stolen: true });
+  expect(scene.revocations).toMatchObject([{ retired: true }, { retired: false }]);
+});
+
+it("certifies the new node only after it has requested the old name", async () => {
+  const scene = await Scene.start();
+  await scene.replace();
+  expect(scene.certifiedNames).toEqual(["old.local"]);
+});
+
+it("replaces a dead node after all other nodes have restarted", async () => {
+  const scene = await Scene.start({ names: ["a", "new"] });
+  for (const name of ["a", "new"]) scene.mesh.powerOff(name);
+  for (const name of ["a", "new"]) await scene.mesh.start(name);
+  await scene.replace();
+  expect(scene.placed).toEqual(ALL_MOVED);
 });
 
 it.each([undefined, OLD, "node-id-stranger"])("refuses %s as the new node", async (newNode) => {

@@ -1,9 +1,12 @@
+import { outlastingRequest, RecoveryRun } from "@pi-controller/feature/recovery";
 import type { CallContext } from "@pi-controller/procedures";
 import type { Service } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { Replacement, ReplacementRequest, ReplacementStep } from "../contract/replacement.ts";
-import { findFormer, makePlan, type Plan, type ReplacementComponents, saveNode } from "./plan.ts";
+import { saveNode } from "./handovers.ts";
+import { findFormer, makePlan, type Plan, sourcesOf } from "./plan.ts";
+import type { ReplacementComponents } from "./ports.ts";
 import {
   type FormerNode,
   formerNodesCollection,
@@ -13,11 +16,12 @@ import {
   isLeftOver,
   standBy,
 } from "./records.ts";
-import { ReplacementRun } from "./replacement-run.ts";
-import { grantDigest, Standby } from "./standby.ts";
+import { deletePieces, storePieces } from "./saved-data.ts";
+import { grantDigest, Standby, tokenTerms } from "./standby.ts";
+import { StoredProgress } from "./stored-progress.ts";
 
-/** For each call that a step makes. */
-const STEP_TIMEOUT_MS = 30_000;
+/** A node refuses a step until it has heard of the ones before, such as the revocation that frees a device's name. */
+const RETRY_DELAYS_MS = [500, 1_000, 2_000, 4_000, 8_000];
 
 /** Starts, continues and shows replacements. Its methods throw the errors of their procedures. */
 export class Replacements implements Service {
@@ -26,7 +30,7 @@ export class Replacements implements Service {
   readonly #components: ReplacementComponents;
   readonly #stopping = new AbortController();
   /** Those that this node coordinates, by the old node. */
-  readonly #runs = new Map<NodeId, ReplacementRun>();
+  readonly #runs = new Map<NodeId, RecoveryRun>();
 
   constructor(components: ReplacementComponents) {
     this.#components = components;
@@ -57,7 +61,7 @@ export class Replacements implements Service {
     const plan = await makePlan(this.#components, input, outlastingRequest(call));
     const { former, progress } = plan;
     const current = await this.#view(former, call);
-    if (current.state === "done") return current;
+    if (isDone(progress)) return current;
     if (current.state === "running" || this.#runs.has(former.node)) {
       if (current.newNode === progress.newNode && current.stolen === progress.stolen) return current;
       throw stillRunning(former);
@@ -71,11 +75,21 @@ export class Replacements implements Service {
     const { logger } = this.#components;
     const { signal } = this.#stopping;
     const { former } = plan;
-    const run = new ReplacementRun(this.#components, { password, plan, signal });
+    const record = new StoredProgress(this.#components, plan);
+    const run = new RecoveryRun(this.#components, {
+      sources: sourcesOf(plan, password),
+      steps: plan.progress.steps,
+      retryDelaysMs: RETRY_DELAYS_MS,
+      store: (steps) => record.update(steps),
+      signal,
+    });
     this.#runs.set(former.node, run);
-    const stored = run.store().then(() => (password === undefined ? undefined : this.#grant(plan, password)));
+    const stored = record
+      .begin()
+      .then(() => (password === undefined ? undefined : this.#grant(plan, password)));
     void stored
       .then(() => run.run())
+      .then(() => record.end(run.steps))
       .catch((error: unknown) => {
         if (!signal.aborted)
           logger.warn({ node: former.node, error }, "A node's replacement was interrupted");
@@ -86,9 +100,9 @@ export class Replacements implements Service {
 
   /** A failure does not stop the replacement, which then needs the user after an interruption. */
   async #grant({ former, progress, request: { call } }: Plan, password: string): Promise<void> {
-    const { calls, createToken, logger } = this.#components;
+    const { calls, createToken, logger, trust } = this.#components;
     try {
-      const { token } = await createToken({ name: `Replacement of ${former.name}`, password }, call);
+      const { token } = await createToken({ ...tokenTerms(former, trust.view.accessModel), password }, call);
       const digest = grantDigest({ ...former, progress });
       const grant = { oldNode: former.node, token, digest, correlationId: call.correlationId };
       await calls.call(standBy, { node: progress.newNode, grant }, call);
@@ -124,6 +138,7 @@ export class Replacements implements Service {
     const replacement = await this.get(nameOrId, call);
     if (replacement.state === "running") throw stillRunning(replacement);
     await this.#components.records.delete(replacement.node);
+    await deletePieces(this.#components.documents.mesh, replacement.node);
   }
 
   async inspect(oldNode: NodeId): Promise<z.infer<typeof inspectReplacement.output>> {
@@ -141,10 +156,16 @@ export class Replacements implements Service {
    * @returns a function that stores them again afterwards, as the member may have overwritten them; undefined if there is no need
    */
   async prepareRevocation(node: NodeId, call: CallContext): Promise<(() => Promise<void>) | undefined> {
-    const { documents, nodes, records } = this.#components;
+    const { documents, logger, nodes, records } = this.#components;
     if (this.#runs.has(node) || node === nodes.self || !nodes.all().includes(node)) return undefined;
-    const record = await records.sign({ text: JSON.stringify(await saveNode(this.#components, node)) }, call);
-    const store = (): Promise<void> => documents.mesh.collection(formerNodesCollection).put(node, record);
+    const { former, pieces } = await saveNode(this.#components, node, (error) =>
+      logger.warn({ node, error }, "Could not save all settings of a node that is being revoked"),
+    );
+    const record = await records.sign({ text: JSON.stringify(former) }, call);
+    const store = async (): Promise<void> => {
+      await storePieces(documents.mesh, node, pieces);
+      await documents.mesh.collection(formerNodesCollection).put(node, record);
+    };
     // The revocation may still be refused, and must then leave a replacement alone.
     if ((await records.get(node))?.progress === undefined) await store();
     return store;
@@ -173,17 +194,6 @@ export class Replacements implements Service {
       return viewOf(former, nodes.all().includes(node) && nodes.isAlive(node) ? "running" : "interrupted");
     }
   }
-}
-
-/** The steps go on after the response, and a repeated step must not get the remembered answer of the first attempt. */
-function outlastingRequest(call: CallContext): CallContext {
-  return {
-    ...call,
-    idempotencyKey: undefined,
-    isAbandoned: undefined,
-    signal: undefined,
-    timeoutMs: STEP_TIMEOUT_MS,
-  };
 }
 
 function viewOf(

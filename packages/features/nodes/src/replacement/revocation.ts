@@ -1,35 +1,67 @@
-import { MeshError } from "@pi-controller/schema";
-import type { Handover, HandoverRequest, ReplacementContext, ReplacementPorts } from "./ports.ts";
+import {
+  type Handover,
+  type HandoverRequest,
+  requirePassword,
+  type Task,
+} from "@pi-controller/feature/recovery";
+import { lacksCapability } from "@pi-controller/procedures";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { ReplacementComponents } from "./ports.ts";
 import { inspectReplacement } from "./records.ts";
 
-type Components = Pick<ReplacementContext, "calls" | "nodes"> & Pick<ReplacementPorts, "revoke">;
+type Components = Pick<ReplacementComponents, "calls" | "membership" | "nodes" | "revoke" | "trust">;
 
 const ALWAYS = [
-  "Rules start at once, so the new node must be wired like the old one.",
-  "Lost with the old card: its charts, counter totals, job files, pin reservations, and backup targets that were folders on it. A partial restore of history brings back the daily values.",
-  "API tokens that were created on the old node end with it. Create new ones.",
+  "Outputs and rules start at once, so the new node must be wired like the old one.",
+  "Lost with the old card: its pin reservations, the files that its jobs have written, and your own changes to its system.",
 ];
 const STOLEN = [
+  "API tokens that were created on the stolen node end with it. Create new ones.",
   "The devices, labels, cluster role and app backups in this plan come from the stolen node, and the thief may have changed them. If it was a cluster's server and no step replaces the tokens, run pictl clusters rotate-tokens.",
   "Have an admin reset the password of everybody who logged in on the stolen node, and review their tokens. If the thief may know an admin's password, run pictl security keys replace.",
   "Change the secrets that the card held: Wi-Fi, VPN, its login, your own certificate, MQTT, alert channels, backup targets, cluster templates, and those of its jobs and apps.",
 ];
 
-/** The first step of each replacement. */
+/** The first step of each replacement. Unless the card was stolen, it retires the node, whose API tokens then stay valid. */
 export function revocationHandover(components: Components): Handover {
-  const { nodes, revoke } = components;
+  const { nodes, revoke, trust } = components;
   return {
     name: "revocation",
-    tasks(request) {
-      const { call, oldName, oldNode, stolen } = request;
-      const run = async (password: () => string): Promise<void> => {
-        await requireSecondCopy(components, request);
-        await revoke({ id: oldNode, reason: stolen ? "stolen" : "replaced", password: password() }, call);
+    isRequired: true,
+    tasks(request): Task[] {
+      const { call, oldName, oldNode: id, stolen } = request;
+      const run = async (): Promise<void> => {
+        const password = requirePassword(request);
+        if (nodes.all().includes(id)) await requireSecondCopy(components, request);
+        await revoke({ id, reason: stolen ? "stolen" : "replaced", retired: !stolen, password }, call);
       };
-      return nodes.all().includes(oldNode) ? [{ key: "node", title: `Revoke ${oldName}`, run }] : [];
+      if (nodes.all().includes(id))
+        return [{ key: "node", title: `${stolen ? "Revoke" : "Retire"} ${oldName}`, run }];
+      const wasRetired = trust.view.revocations.get(id)?.retired !== undefined;
+      return stolen && wasRetired ? [{ key: "theft", title: `Revoke ${oldName} as stolen`, run }] : [];
     },
-    remarks: ({ stolen }) => (stolen ? [...ALWAYS, ...STOLEN] : ALWAYS),
+    remarks: (request) => [...ALWAYS, ...(request.stolen ? STOLEN : tokenRemarks(components, request))],
   };
+}
+
+/** The other members that take a retirement for a theft, and so refuse the retired node's API tokens. */
+export function unawareOfRetirement(
+  { membership, nodes }: Pick<Components, "membership" | "nodes">,
+  oldNode: NodeId,
+): NodeId[] {
+  return nodes.all().filter((node) => node !== oldNode && lacksCapability(membership, node, "retirements"));
+}
+
+function tokenRemarks(components: Components, { oldName, oldNode }: HandoverRequest): string[] {
+  const { nodes, trust } = components;
+  const revocation = trust.view.revocations.get(oldNode);
+  if (revocation !== undefined && revocation.retired === undefined)
+    return [`API tokens that were created on ${oldName} ended when it was revoked. Create new ones.`];
+  const older = unawareOfRetirement(components, oldNode).map((node) => nodes.nameOf(node));
+  if (older.length === 0) return [];
+  return [
+    `Upgrade ${older.join(", ")}: older versions refuse the API tokens that were created on ${oldName}.`,
+  ];
 }
 
 /** All nodes delete their copies of a revoked node's data, so the saved one must survive the loss of this node. */

@@ -1,13 +1,35 @@
 import { hash } from "node:crypto";
 import { Reconciler, SingleTimer } from "@pi-controller/runtime";
-import { type NodeId, parseJson } from "@pi-controller/schema";
-import type { ReplacementComponents } from "./plan.ts";
+import { type NodeId, parseJson, type Rule } from "@pi-controller/schema";
+import type { ReplacementComponents } from "./ports.ts";
 import { DEPOSIT, type FormerNode, type Grant, grantSchema, isUnderway, WITHDRAW } from "./records.ts";
 
 const CHECK_MS = 5_000;
 const REQUEST_TIMEOUT_MS = 2_000;
 /** How long a new grant waits for its record, which travels separately. */
 const RECORD_WAIT_MS = 60_000;
+
+/** No step needs these. Renewing a signature, or moving a job with a role, can need almost any other right. */
+const UNNEEDED_RESOURCES: readonly string[] = [
+  "api-tokens",
+  "audit",
+  "client-certificates",
+  "join-tokens",
+  "kubeconfigs",
+  "pending-nodes",
+  "sessions",
+  "terminals",
+  "users",
+];
+
+/** Describes the API token in a grant. Its scope also keeps it from changing any credentials. */
+export function tokenTerms(
+  { name }: FormerNode,
+  accessModel: { readonly resources: readonly string[] },
+): { name: string; expiresInDays: number; scope: Rule[] } {
+  const resources = accessModel.resources.filter((each) => !UNNEEDED_RESOURCES.includes(each));
+  return { name: `Replacement of ${name}`, expiresInDays: 1, scope: [{ verbs: ["*"], resources }] };
+}
 
 /** See `Grant.digest`. */
 export function grantDigest({ name, node, progress, saved }: FormerNode): string {

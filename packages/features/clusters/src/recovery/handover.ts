@@ -1,13 +1,15 @@
+import type { KnownNodes } from "@pi-controller/feature";
+import type { Handover, HandoverRequest, Task } from "@pi-controller/feature/recovery";
+import { MeshError, type NodeId, nodeIdSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import type { ClusterDirectory } from "../cluster-directory.ts";
 import {
   addClusterNodes,
   clusterRoleSchema,
   KEYS_THAT_STAY,
   rotateClusterTokens,
-} from "@pi-controller/clusters/contract";
-import type { Handover, HandoverRequest, Task } from "@pi-controller/nodes";
-import { MeshError, nodeIdSchema } from "@pi-controller/schema";
-import * as z from "zod";
-import type { HandoverComponents } from "./components.ts";
+} from "../contract/index.ts";
+import type { KubeNodeRecord } from "../records.ts";
 
 const placeSchema = z.object({
   cluster: z.object({ id: z.string(), uid: z.string() }),
@@ -18,23 +20,27 @@ const placeSchema = z.object({
   servers: z.array(nodeIdSchema),
 });
 type Place = z.infer<typeof placeSchema>;
-type Components = Pick<HandoverComponents, "calls" | "clusters" | "nodes">;
+
+export interface Components {
+  readonly directory: Pick<ClusterDirectory, "clusterOf" | "find" | "nodesOf" | "recordOf">;
+  readonly nodes: Pick<KnownNodes, "all" | "isAlive" | "nameOf">;
+}
 
 /** Gives the new node the old one's role. The cluster's operations first take the revoked node out of etcd and Kubernetes. */
 export function clusterHandover(components: Components): Handover<Place> {
-  const { calls, clusters, nodes } = components;
+  const { directory, nodes } = components;
   return {
     name: "cluster",
     schema: placeSchema,
     // A server that joins after a failed rotation may get a token that no longer opens the data.
     isOrdered: true,
     save(node) {
-      const record = clusters.recordOf(node);
+      const record = directory.clusterOf(node) && directory.recordOf(node);
       return record && placeSchema.parse({ ...record, servers: serversOf(components, record.cluster.id) });
     },
     async tasks(request, place) {
-      if (place === undefined || clusters.find(place.cluster.id) === undefined) return [];
-      const { call, newNode, oldName, oldNode, stolen } = request;
+      if (place === undefined || directory.find(place.cluster.id) === undefined) return [];
+      const { call, calls, newNode, oldName, oldNode, stolen } = request;
       const { id } = place.cluster;
       const noServer = serversOf(components, id).some((node) => node !== oldNode)
         ? undefined
@@ -92,17 +98,26 @@ function restoreTask(id: string, problem: string): Task {
   return { key: "restore", title: `Restore cluster ${id}`, subject: id, problem, run };
 }
 
-function roleIn({ clusters }: Components, id: string, node: string): Place["role"] | undefined {
-  return clusters.find(id)?.nodes.find((member) => member.node === node)?.role;
+/** The nodes that have been ready at least once, including offline ones. */
+function membersOf({ directory }: Components, id: string): KubeNodeRecord[] {
+  const cluster = directory.find(id);
+  const nodes = cluster === undefined ? [] : directory.nodesOf(cluster);
+  return nodes.map(({ record }) => record).filter(({ state }) => state === "member");
 }
 
-function serversOf({ clusters }: Components, id: string): string[] {
-  return (clusters.find(id)?.nodes ?? []).filter(({ role }) => role === "server").map(({ node }) => node);
+function roleIn(components: Components, id: string, node: NodeId): Place["role"] | undefined {
+  return membersOf(components, id).find((member) => member.node === node)?.role;
+}
+
+function serversOf(components: Components, id: string): NodeId[] {
+  return membersOf(components, id)
+    .filter(({ role }) => role === "server")
+    .map(({ node }) => node);
 }
 
 async function obstacleToJoining(
-  { calls, nodes }: Components,
-  { call, keepName, newNode, oldName, oldNode, stolen }: HandoverRequest,
+  { nodes }: Components,
+  { call, calls, keepName, newNode, oldName, oldNode, stolen }: HandoverRequest,
   place: Place,
 ): Promise<string | undefined> {
   const isPlan = nodes.all().includes(oldNode);

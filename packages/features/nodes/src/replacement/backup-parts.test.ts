@@ -1,0 +1,194 @@
+import { hash } from "node:crypto";
+import type { SignedRecord } from "@pi-controller/feature";
+import type { BackupPart, Difference, PartRestoreRequest } from "@pi-controller/feature/backup";
+import { NEEDS_PASSWORD } from "@pi-controller/feature/recovery";
+import { MeshError } from "@pi-controller/schema";
+import { expect, it, vi } from "vitest";
+import * as z from "zod";
+import { deleteReplacement, planReplacement, type Replacement } from "../contract/index.ts";
+import { formerNodesCollection } from "./records.ts";
+import { piecesCollection } from "./saved-data.ts";
+import { ALL_MOVED, FAILURE, NEW, OLD, Scene } from "./scene.fixture.ts";
+
+const DIGEST = "d".repeat(64);
+const noteSchema = z.object({ name: z.string(), text: z.string(), secretDigest: z.string().optional() });
+type Note = z.infer<typeof noteSchema>;
+
+const NAS = { name: "nas", text: "", secretDigest: DIGEST };
+const PLAIN = { name: "plain", text: "hello" };
+/** Far more than a record holds, in characters that JSON escapes or splits. */
+const LARGE = { name: "large", text: '"\\🙂'.repeat(40_000) };
+
+/** Gives the old node a backup part, whose notes are lost with its revocation. */
+async function sceneWith(...notes: readonly Note[]) {
+  const scene = await Scene.start();
+  /** The text or secret of each restored note. */
+  const restored: Record<string, string | null> = {};
+  const requests: PartRestoreRequest[] = [];
+  const differenceOf = ({ name, secretDigest, text }: Note, { secrets }: PartRestoreRequest): Difference => {
+    const content =
+      secretDigest === undefined ? text : secrets?.find(({ digest }) => digest === secretDigest)?.content;
+    if (content === undefined) return { name, change: "Create it", problem: "Its secret was not saved" };
+    return { name, change: "Create it", apply: async () => Object.assign(restored, { [name]: content }) };
+  };
+  const part: BackupPart<Note[]> = {
+    name: "notes",
+    description: "Notes",
+    stepTitle: "Move note",
+    signedKind: "note",
+    schema: z.array(noteSchema),
+    secrets: {
+      held: async () => [],
+      observe: () => () => {},
+      neededBy: (saved) => saved.flatMap(({ secretDigest }) => secretDigest ?? []),
+    },
+    save: () => undefined,
+    ofNode: (_, earlier = []) => (scene.places.get("lamp") === OLD ? [...notes] : earlier),
+    remarks: (saved, { occasion }) => [`${saved.length} notes move in this ${occasion}.`],
+    compare(saved, request) {
+      requests.push(request);
+      const missing = saved.filter(({ name }) => !(name in restored));
+      return { names: [], differences: missing.map((note) => differenceOf(note, request)) };
+    },
+  };
+  scene.features.push({ backupParts: [part] });
+  scene.escrowed.push({ digest: DIGEST, sealed: "sealed hunter2" });
+  return { part, requests, restored, scene };
+}
+
+const openSteps = ({ steps }: Replacement) => steps.filter(({ state }) => state !== "done");
+const piecesIn = ({ mesh }: Scene) => mesh.node("b").documents.mesh.collection(piecesCollection);
+
+it("moves any backup part that has ofNode, and shows its remarks", async () => {
+  const { restored, scene } = await sceneWith(PLAIN);
+  const { remarks, state } = await scene.replace();
+  expect({ restored, state }).toEqual({ restored: { plain: "hello" }, state: "done" });
+  expect(remarks).toContain("1 notes move in this replacement.");
+});
+
+it.each([false, true])("tells a part that stolen is %s", async (stolen) => {
+  const { requests, scene } = await sceneWith(PLAIN);
+  await scene.replace({ stolen });
+  expect(requests.at(-1)).toMatchObject({ occasion: "replacement", mustBeWhole: true, stolen });
+});
+
+it("plans to move an object with a secret, although the plan has no password", async () => {
+  const { scene } = await sceneWith(NAS);
+  const { steps } = await scene.mesh.call(planReplacement, { oldNode: "old", newNode: NEW });
+  expect(steps.find(({ id }) => id === "notes/nas")).toMatchObject({ title: "Move note nas", problem: null });
+});
+
+it.each([false, true])(
+  "moves a secret that only the old node had (revoked earlier: %s)",
+  async (isRevoked) => {
+    const { restored, scene } = await sceneWith(NAS);
+    if (isRevoked) await scene.revokeByHand();
+    await scene.replace();
+    expect(restored).toEqual({ nas: "hunter2" });
+  },
+);
+
+it("keeps a secret sealed in the mesh document", async () => {
+  const { scene } = await sceneWith(NAS);
+  scene.broken.add("lamp");
+  await scene.replace();
+  const record = scene.mesh.node("b").documents.mesh.collection(formerNodesCollection).get(OLD);
+  expect(record?.text.match(/.{7}hunter2/g)).toEqual(["sealed hunter2"]);
+});
+
+it("leaves only the objects with secrets to the user after an interruption", async () => {
+  const { restored, scene } = await sceneWith(NAS, PLAIN);
+  await scene.interrupt("a");
+  expect(await scene.outcome()).toMatchObject({ state: "incomplete", problems: [FAILURE] });
+  expect(openSteps(await scene.get())).toMatchObject([{ id: "notes/nas", problem: NEEDS_PASSWORD }]);
+  expect(restored).toEqual({ plain: "hello" });
+  expect(await scene.replace()).toMatchObject({ state: "done" });
+  expect(restored).toEqual({ plain: "hello", nas: "hunter2" });
+});
+
+it("moves more data than a record holds, even after an interruption, and then deletes it", async () => {
+  const { restored, scene } = await sceneWith(LARGE);
+  await scene.interrupt("a");
+  expect(await scene.outcome()).toMatchObject({ state: "done" });
+  expect(restored["large"] === LARGE.text).toBe(true);
+  expect(piecesIn(scene).all()).toHaveLength(0);
+});
+
+it("deletes the large data of a node that is forgotten", async () => {
+  const { scene } = await sceneWith(LARGE);
+  await scene.revokeByHand();
+  expect(piecesIn(scene).all()).not.toHaveLength(0);
+  await scene.mesh.call(deleteReplacement, { oldNode: "old" });
+  await scene.mesh.clock.advance(1_000);
+  expect(piecesIn(scene).all()).toHaveLength(0);
+});
+
+it("refuses large data that was changed after it was signed, and moves the rest", async () => {
+  const { restored, scene } = await sceneWith(LARGE);
+  await scene.revokeByHand();
+  const { text } =
+    piecesIn(scene)
+      .all()
+      .find((piece) => piece.text.includes("large")) ?? expect.unreachable();
+  await piecesIn(scene).put(`${OLD}/${hash("sha256", text)}`, {
+    node: OLD,
+    text: text.replace("large", "other"),
+  });
+  expect(openSteps(await scene.replace())).toMatchObject([
+    { problem: expect.stringContaining("is missing") },
+  ]);
+  expect([restored, scene.placed]).toEqual([{}, ALL_MOVED]);
+});
+
+it("does not revoke a node while one of its parts cannot be read", async () => {
+  const { part, scene } = await sceneWith(PLAIN);
+  part.ofNode = () => Promise.reject(new MeshError("UNAVAILABLE", "Not loaded yet"));
+  await expect(scene.replace()).rejects.toThrow("Not loaded yet");
+  expect(scene.revocations).toEqual([]);
+});
+
+it("keeps the other settings if one part cannot be read at a revocation by hand", async () => {
+  const { part, scene } = await sceneWith(PLAIN);
+  part.ofNode = () => Promise.reject(new MeshError("UNAVAILABLE", "Not loaded yet"));
+  await scene.revokeByHand();
+  await scene.replace();
+  expect(scene.placed).toEqual(ALL_MOVED);
+});
+
+it("holds back an object that was suspended after its node was revoked", async () => {
+  const { requests, scene } = await sceneWith(PLAIN);
+  const record = { key: "plain", isInEffect: true };
+  scene.features.push({ signedRecords: [{ kind: "note", list: async () => [record as SignedRecord] }] });
+  await scene.revokeByHand();
+  record.isInEffect = false;
+  await scene.replace();
+  expect(requests.at(-1)).toMatchObject({ suspects: ["plain"] });
+});
+
+it.each([
+  ["before", "a", ["buses/plain", "notes/plain"]],
+  ["after", "new", ["notes/plain", "buses/plain"]],
+])("restarts the new node %s the other steps if %s coordinates", async (_, at, ids) => {
+  const { part, scene } = await sceneWith(PLAIN);
+  scene.features.push({ backupParts: [{ ...part, name: "buses" }] });
+  const { steps } = await scene.mesh.call(planReplacement, { oldNode: "old", newNode: NEW }, { at });
+  expect(steps.map(({ id }) => id).filter((id) => id.endsWith("/plain"))).toEqual(ids);
+});
+
+it("turns on the interfaces that a replacement of release 0.3.0 had left open", async () => {
+  const scene = await Scene.start();
+  await scene.revokeByHand();
+  const compare = vi.fn<NonNullable<BackupPart["compare"]>>(() => ({ names: [], differences: [] }));
+  const part = { name: "buses", description: "", schema: z.unknown(), save: () => undefined, compare };
+  scene.features.push({ backupParts: [{ ...part, ofNode: (_, earlier) => earlier }] });
+  const interfaces = { family: "pi-5", i2cBuses: [1, 13], spiDevices: ["10.0"], pwmChips: [] };
+  const steps = [
+    { id: "interfaces/i2c", title: "Turn on I2C", state: "failed", problem: "", operation: null },
+  ];
+  const progress = { newNode: NEW, stolen: false, keepName: true, coordinator: null, steps, remarks: [] };
+  const text = JSON.stringify({ node: OLD, name: "old", savedAtMs: 0, saved: { interfaces }, progress });
+  const signature = await scene.mesh.caller().signIntent(hash("sha256", `former node\n${text}`), 1_000);
+  await scene.mesh.node("a").documents.mesh.collection(formerNodesCollection).put(OLD, { signature, text });
+  expect(await scene.replace()).toMatchObject({ state: "done" });
+  expect(compare.mock.lastCall?.[0]).toMatchObject([{ node: OLD, name: "old", value: { enabled: ["i2c"] } }]);
+});

@@ -1,0 +1,109 @@
+import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
+import type { OpenedSecret } from "@pi-controller/feature/escrow";
+import { type Handover, type HandoverRequest, partTasks } from "@pi-controller/feature/recovery";
+import * as z from "zod";
+import type { ReplacementComponents } from "./ports.ts";
+import { copiesAt, openingOnce, sealedCopySchema, tasksAwaitingPassword, unopened } from "./secrets.ts";
+import { isSignedThrough } from "./signatures.ts";
+
+type Components = Pick<ReplacementComponents, "escrow" | "features" | "nodes" | "signatureList" | "trust">;
+
+/** An object that was suspended, or signed through the old node. */
+const doubtSchema = z.object({ name: z.string(), isInEffect: z.boolean() });
+type Doubt = z.infer<typeof doubtSchema>;
+
+function savedSchemaOf({ schema }: BackupPart) {
+  return z.object({
+    data: schema,
+    doubts: z.array(doubtSchema),
+    /** The old node's copies of the secrets. Release 0.3.0 saved none. */
+    copies: z.array(sealedCopySchema).optional(),
+  });
+}
+type Saved = z.infer<ReturnType<typeof savedSchemaOf>>;
+
+/** Moves a node's objects as a restore would, from the mesh's own copy instead of a backup. */
+export function backupPartHandover(components: Components, part: BackupPart): Handover<Saved> {
+  const { escrow, nodes } = components;
+  const open = openingOnce(escrow);
+  const digestsIn = (data: unknown): readonly string[] => part.secrets?.neededBy(data) ?? [];
+  const prepare = async (request: HandoverRequest, saved: Saved | undefined) => {
+    const objects = await part.ofNode?.({ id: request.oldNode, name: request.oldName }, saved?.data);
+    const suspects = await suspectsOf(components, request, { part, doubts: saved?.doubts ?? [] });
+    const copies = [...(saved?.copies ?? []), ...copiesAt(escrow, nodes.all(), digestsIn(objects))];
+    return { objects, copies, restore: { ...restoreRequestOf(components, request), suspects } };
+  };
+  return {
+    name: part.name,
+    schema: savedSchemaOf(part),
+    async save(id) {
+      const data = await part.ofNode?.({ id, name: nodes.nameOf(id) });
+      const doubts = (await signedObjects(components, id, part))
+        .filter(({ isInEffect, isSignedThere }) => isSignedThere || !isInEffect)
+        .map(({ isInEffect, name }) => ({ name, isInEffect }));
+      return { data, doubts, copies: copiesAt(escrow, [id], digestsIn(data)) };
+    },
+    async tasks(request, saved) {
+      const { copies, objects, restore } = await prepare(request, saved);
+      const tasksWith = (secrets: readonly OpenedSecret[]) =>
+        partTasks(part, objects, { ...restore, secrets });
+      if (copies.length === 0) return tasksWith([]);
+      const { call, password } = request;
+      if (password === undefined) return tasksAwaitingPassword(copies, tasksWith);
+      return tasksWith(await open(copies, password, call));
+    },
+    async remarks(request, saved) {
+      if (part.remarks === undefined) return [];
+      const { copies, objects, restore } = await prepare(request, saved);
+      return part.remarks(objects, { ...restore, secrets: unopened(copies) });
+    },
+  };
+}
+
+function restoreRequestOf(
+  { nodes, trust }: Components,
+  { call, calls, newNode, oldNode, password, stolen }: HandoverRequest,
+): PartRestoreRequest {
+  return {
+    calls,
+    context: call,
+    origin: { meshId: trust.view.meshId, node: nodes.self },
+    successorOf: (node) => (node === oldNode ? newNode : nodes.all().find((member) => member === node)),
+    occasion: "replacement",
+    mustBeWhole: true,
+    password,
+    stolen,
+  };
+}
+
+/** See `PartRestoreRequest.suspects`. */
+async function suspectsOf(
+  components: Components,
+  { oldNode, stolen }: HandoverRequest,
+  { doubts, part }: { readonly part: BackupPart; readonly doubts: readonly Doubt[] },
+): Promise<string[]> {
+  const signed = await signedObjects(components, oldNode, part);
+  const isRenewed = (name: string): boolean =>
+    signed.some((each) => each.name === name && each.isInEffect && !each.isSignedThere);
+  return [
+    ...doubts.filter(({ isInEffect, name }) => (stolen || !isInEffect) && !isRenewed(name)),
+    // Since the node was saved, a thief's record may have arrived, or a signer may have been removed.
+    ...signed.filter(({ isInEffect, isSignedThere }) => (isSignedThere ? stolen : !isInEffect)),
+  ].map(({ name }) => name);
+}
+
+async function signedObjects(
+  components: Components,
+  node: string,
+  { signedKind }: BackupPart,
+): Promise<(Doubt & { readonly isSignedThere: boolean })[]> {
+  const source = components
+    .features()
+    .flatMap(({ signedRecords = [] }) => signedRecords)
+    .find(({ kind }) => kind === signedKind);
+  return ((await source?.list()) ?? []).map(({ isInEffect, key, signature }) => ({
+    name: key.slice(key.lastIndexOf("/") + 1),
+    isInEffect,
+    isSignedThere: isSignedThrough(components, signature, { node, withTokens: true }),
+  }));
+}

@@ -1,0 +1,52 @@
+// The secrets of the objects that move. Their copies in the escrow open only with an admin's password.
+import type { OpenedSecret } from "@pi-controller/feature/escrow";
+import { requirePassword, type Task } from "@pi-controller/feature/recovery";
+import { type NodeId, sha256Schema } from "@pi-controller/schema";
+import * as z from "zod";
+import type { EscrowPort, SealedCopy } from "./ports.ts";
+
+export const sealedCopySchema: z.ZodType<SealedCopy> = z.looseObject({
+  digest: sha256Schema,
+  piece: z.int().nonnegative().optional(),
+});
+
+/** The copies of these secrets in the documents of the nodes. */
+export function copiesAt(
+  escrow: EscrowPort,
+  nodes: readonly NodeId[],
+  digests: readonly string[],
+): SealedCopy[] {
+  return nodes.flatMap((node) => escrow.copiesAt(node)).filter(({ digest }) => digests.includes(digest));
+}
+
+/** Checking a password takes a Pi seconds, so a further attempt with the same copies gets the earlier result. */
+export function openingOnce(escrow: EscrowPort): EscrowPort["open"] {
+  let last: { readonly text: string; readonly secrets: readonly OpenedSecret[] } | undefined;
+  return async (copies, password, call) => {
+    const text = JSON.stringify(copies);
+    if (last?.text !== text) last = { text, secrets: await escrow.open(copies, password, call) };
+    return last.secrets;
+  };
+}
+
+/** Tells a part which secrets exist, as in a trial restore. No task that was listed with these may run: it would store placeholders. */
+export function unopened(copies: readonly SealedCopy[]): OpenedSecret[] {
+  return copies.map(({ digest, piece }) => ({ digest, piece, content: null }));
+}
+
+/** Lists a part's tasks as they will be once the copies are open. Those that depend on a secret ask for the password. */
+export async function tasksAwaitingPassword(
+  copies: readonly SealedCopy[],
+  tasksWith: (secrets: readonly OpenedSecret[]) => Promise<Task[]>,
+): Promise<Task[]> {
+  const withoutSecrets = await tasksWith([]);
+  const isSame = (one: Task, other: Task): boolean =>
+    one.key === other.key && one.title === other.title && one.problem === other.problem;
+  return (await tasksWith(unopened(copies))).map(
+    (task) =>
+      withoutSecrets.find((each) => isSame(each, task)) ?? {
+        ...task,
+        run: async () => void requirePassword({}),
+      },
+  );
+}

@@ -84,9 +84,18 @@ export function uncorrected(found: readonly string[]): readonly string[] {
   return found.filter((line) => !corrected.some(({ at }) => at.test(line)));
 }
 
-/** Takes the built-in role that 0.3.0 added out of a list of roles, so that the others are compared exactly. */
-export function withoutAddedRole(ask: string, body: unknown): unknown {
+/** By request, the name of an item that its list has gained. */
+const ADDED_ITEMS: Readonly<Record<string, string>> = {
+  // A built-in role since 0.3.0.
+  "GET /api/v1/roles": "automation",
+  // It signs the rules and jobs that a restore brings back.
+  "GET /api/v1/api-tokens": "Restore from a backup",
+};
+
+/** Takes such an item out of a list, so that the others are compared exactly. */
+export function withoutAddedItem(ask: string, body: unknown): unknown {
   const { items } = (body ?? {}) as { readonly items?: readonly { readonly name: string }[] };
-  if (ask !== "GET /api/v1/roles" || items === undefined) return body;
-  return { ...(body as object), items: items.filter(({ name }) => name !== "automation") };
+  const added = ADDED_ITEMS[ask];
+  if (added === undefined || items === undefined) return body;
+  return { ...(body as object), items: items.filter(({ name }) => name !== added) };
 }

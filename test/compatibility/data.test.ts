@@ -1,6 +1,7 @@
 // Features: all
 import { execFileSync } from "node:child_process";
 import { getRootStatus, replaceRoot } from "@pi-controller/access/contract";
+import { getRestore } from "@pi-controller/backups/contract";
 import { createClient } from "@pi-controller/client";
 import { getClock } from "@pi-controller/nodes/contract";
 import { opensslVerify } from "@pi-controller/trust/certificates-testing";
@@ -15,7 +16,7 @@ import { startFor } from "./stored-data.ts";
 const CLAIMS = [
   ["the data directory opens two years later, with everything still valid", "found"],
   ["the data directory still has its history, runs and alerts an hour later", "recent"],
-  ["the backup restores two years later", "restored"],
+  ["the backup restores in one step two years later", "restored"],
 ] as const;
 /** As in the recordings. */
 const ADMIN_PASSWORD = "correct-horse-battery";
@@ -32,6 +33,22 @@ async function untilTimeIsKnown(player: Player) {
   await expect.poll(() => client.call(getClock, {})).toMatchObject({ source: expect.any(String) });
 }
 
+/** The steps that a restore of the recorded backups may leave, each with the reason that it must give. */
+const LEFT: Readonly<Record<string, RegExp>> = {
+  "lost-nodes/printer": /replace-node printer/,
+  "jobs/report": /secrets were not saved.*API_KEY/,
+  // Its cluster is restored by later requests.
+  "deployments/hello": /No node of lab/,
+};
+
+async function expectRestoreToEnd(player: Player) {
+  const status = () => clientOf(player).call(getRestore, {});
+  await expect.poll(status).not.toMatchObject({ state: "running" });
+  const { remaining, remarks } = await status();
+  expect(remarks).toContainEqual(expect.stringContaining("from version 0.3.0 or earlier"));
+  expect(remaining.filter(({ id, problem }) => !LEFT[id]?.test(problem ?? ""))).toEqual([]);
+}
+
 describe.skipIf(isSkipped).each(recordings("data.json"))("data stored by $commit", ({ commit, recorded }) => {
   const cleanup = new Cleanup();
   afterEach(() => cleanup.run());
@@ -40,6 +57,7 @@ describe.skipIf(isSkipped).each(recordings("data.json"))("data stored by $commit
     const player = await startFor(cleanup, { ...recorded, commit }, occasion);
     if (occasion === "recent") await untilTimeIsKnown(player);
     expect(uncorrected(await player.differences(recorded[occasion] ?? []))).toEqual([]);
+    if (occasion === "restored") await expectRestoreToEnd(player);
   });
 
   // Later releases create a constrained root, which needs no replacement.

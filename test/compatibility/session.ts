@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { WebSocket } from "ws";
 import type { Cleanup, PeerProcess } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
-import { withoutAddedRole } from "./corrected.ts";
+import { withoutAddedItem } from "./corrected.ts";
 import { differences, fill, type Names } from "./match.ts";
 
 /** Names for values of the answer or the messages, with the path of each. The path `text` is the whole body. */
@@ -156,7 +156,7 @@ export class Player {
       headers: Object.fromEntries(headers) as Record<string, string>,
       ...(text === ""
         ? {}
-        : { body: withoutAddedRole(step.ask, readBody(text, answer.headers.get("content-type") ?? "")) }),
+        : { body: withoutAddedItem(step.ask, readBody(text, answer.headers.get("content-type") ?? "")) }),
     };
   }
 

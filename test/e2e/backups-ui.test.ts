@@ -1,14 +1,14 @@
 // Features: backups
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { BackupList } from "@pi-controller/backups/contract";
+import type { BackupList, RestoreStatus } from "@pi-controller/backups/contract";
 import type { Browser } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { bearer, setupCodeIn } from "../../scripts/mesh-setup.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectAccessible } from "../support/accessibility.ts";
-import { nodeOf } from "../support/acts.ts";
-import { expectFits, launchBrowser, openAsAdmin, openPage } from "../support/browser.ts";
+import { logIn, nodeOf } from "../support/acts.ts";
+import { expectFits, launchBrowser, onPhone, openAsAdmin, openPage } from "../support/browser.ts";
 import { startMesh } from "../support/meshes.ts";
 import { Cleanup, PeerProcess } from "../support/peer-process.ts";
 
@@ -73,6 +73,34 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
     expect((restore?.x ?? 0) - (download?.x ?? 0) - (download?.width ?? 0)).toBeGreaterThan(4);
   });
 
+  it("offer to continue a restore that has steps left", async () => {
+    const [peer] = await startMesh(cleanup, 1);
+    const { page } = await openAsAdmin(cleanup, browser, peer, { viewport: onPhone });
+    const list = (await peer.request("/api/v1/backups")).body as BackupList;
+    const step = { id: "jobs/sync", title: "Restore job sync", operation: null };
+    const json: RestoreStatus = {
+      state: "incomplete",
+      remaining: [{ ...step, state: "failed", problem: "Its secrets were not saved" }],
+      remarks: [],
+      wasInterrupted: true,
+    };
+    await page.route("**/api/v1/backups", (route) =>
+      route.fulfill({ json: { ...list, hasRestoreStatus: true } }),
+    );
+    await page.route("**/api/v1/restore", (route) => route.fulfill({ json }));
+    await page.goto(`${peer.url}/backups`);
+    await page.getByText("Its secrets were not saved").waitFor();
+    await expectFits(page, "backups-unfinished-restore");
+    await page.getByRole("button", { name: "Continue" }).click();
+    const dialog = page.getByRole("dialog", { name: "Continue the restore" });
+    await dialog.getByLabel("Emergency kit key").fill("AGE-SECRET-KEY-1");
+    await dialog.getByLabel("Your password", { exact: true }).fill(peer.access.password);
+    await expectAccessible(page, "continuing a restore");
+    await dialog.getByRole("button", { name: "Continue" }).click();
+    // The real peer has accepted the password, and has no such restore.
+    await dialog.getByText("No restore of the mesh is in progress").waitFor();
+  });
+
   it("can be set up with an emergency kit, verified, and restored on a new node", async () => {
     const [first] = await startMesh(cleanup, 1);
     const { page, complaints } = await openAsAdmin(cleanup, browser, first, { path: "/backups" });
@@ -102,6 +130,7 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
 
     const { password } = first.access;
     await first.send("PUT", "/api/v1/debian-updates/window", { days: ["sun"], at: "03:00", password });
+    await first.send("PUT", "/api/v1/flags/holiday", { value: true });
     await page.getByRole("button", { name: "Back up now" }).click();
     await page.getByRole("cell", { name: /^passed/ }).waitFor();
     await expectFits(page, "backups");
@@ -161,28 +190,47 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
     expect(complaints).toEqual([]);
     await first.kill("SIGKILL");
 
-    const dataDirectory = join(cleanup.temporaryDirectory(), "fresh");
-    const fresh = cleanup.peer(
-      await PeerProcess.start({ name: "fresh", dataDirectory, flags: ["--no-mdns"] }),
-    );
-    const { page: setup } = await openPage(cleanup, browser, fresh.url);
-    await setup.getByText("Restore from a backup", { exact: true }).click();
-    const form = setup.getByRole("region", { name: "Or restore a mesh from a backup" });
-    await form.getByRole("textbox", { name: "Set-up code" }).fill(await setupCodeIn(dataDirectory));
-    await form.getByLabel("Backup", { exact: true }).setInputFiles(file);
-    await form.getByLabel("Emergency kit key").fill("AGE-SECRET-KEY-1TYPING");
-    await form.getByRole("textbox", { name: "Password", exact: true }).fill(first.access.password);
-    await form.getByRole("button", { name: "Restore mesh" }).click();
-    await form.getByText("must start with AGE-SECRET-KEY-1").waitFor();
-    await expectFits(setup, "setup-restore");
-    await expectAccessible(setup, "the form that restores");
-    await form.getByLabel("Emergency kit key").fill(/AGE-SECRET-KEY-1\w+/.exec(kit)?.[0] ?? "");
-    await form.getByRole("button", { name: "Restore mesh" }).click();
-    // Even a backup's only node is not replaced without confirmation.
-    await setup.getByRole("button", { name: "Replace", exact: true }).click();
-    const replacement = setup.getByRole("dialog", { name: "Replace pi-a" });
-    await replacement.getByLabel("Replacement machine").selectOption({ label: "fresh" });
-    await replacement.getByRole("button", { name: "Replace", exact: true }).click();
-    await setup.getByRole("link", { name: "pi-a" }).first().waitFor();
+    await restoreOnPhone(browser, { file, password, key: /AGE-SECRET-KEY-1\w+/.exec(kit)?.[0] ?? "" });
   });
 });
+
+/** Restores the backup with one form, and follows the restore to its result without reloading the page. */
+async function restoreOnPhone(
+  browser: Browser,
+  { file, key, password }: Readonly<Record<"file" | "key" | "password", string>>,
+): Promise<void> {
+  const dataDirectory = join(cleanup.temporaryDirectory(), "fresh");
+  const fresh = cleanup.peer(await PeerProcess.start({ name: "fresh", dataDirectory, flags: ["--no-mdns"] }));
+  const { page } = await openPage(cleanup, browser, fresh.url, onPhone);
+  await page.getByText("Restore from a backup", { exact: true }).click();
+  const form = page.getByRole("region", { name: "Or restore a mesh from a backup" });
+  await form.getByRole("textbox", { name: "Set-up code" }).fill(await setupCodeIn(dataDirectory));
+  await form.getByLabel("Backup", { exact: true }).setInputFiles(file);
+  await form.getByLabel("Emergency kit key").fill("AGE-SECRET-KEY-1TYPING");
+  await form.getByRole("textbox", { name: "Password", exact: true }).fill(password);
+  await form.getByRole("button", { name: "Open backup" }).click();
+  await form.getByText("must start with AGE-SECRET-KEY-1").waitFor();
+  await form.getByLabel("Emergency kit key").fill(key);
+  await form.getByRole("button", { name: "Open backup" }).click();
+  // Even a backup's only node is not replaced without confirmation.
+  expect(await form.getByRole("button", { name: "Restore mesh" }).isDisabled()).toBe(true);
+  await form.getByRole("radio", { name: /^pi-a/ }).check();
+  await form.getByRole("checkbox", { name: /card was stolen/ }).check();
+  await expectFits(page, "setup-restore");
+  await expectAccessible(page, "the form that restores");
+  await form.getByRole("button", { name: "Restore mesh" }).click();
+
+  const result = page.getByRole("region", { name: "Restore", exact: true });
+  await result.getByText("The mesh is restored.").waitFor();
+  await result.getByText("Remove the old root certificate").waitFor();
+  await expectFits(page, "backups-restored");
+  await expectAccessible(page, "the result of a restore");
+  await result.getByRole("button", { name: "Dismiss" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Dismiss" }).click();
+  await result.waitFor({ state: "hidden" });
+  const headers = await logIn(fresh, { userName: "admin", password });
+  expect((await fresh.request("/api/v1/nodes", { headers })).body).toMatchObject({
+    items: [{ name: "pi-a" }],
+  });
+  expect((await fresh.request("/api/v1/flags/holiday", { headers })).body).toMatchObject({ value: true });
+}

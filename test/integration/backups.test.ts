@@ -1,7 +1,7 @@
 // Features: backups, clusters, devices, pins
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { BackupList, BackupView, ReplacementResult } from "@pi-controller/backups";
+import type { BackupList, BackupView, ReplacementResult, RestoreStatus } from "@pi-controller/backups";
 import type { ClusterChange, ClusterView } from "@pi-controller/clusters";
 import { KubeClient, parseKubeconfig } from "@pi-controller/kube";
 import type { OperationView } from "@pi-controller/operations";
@@ -204,6 +204,7 @@ describe("a lost mesh with only a backup and the emergency kit left", () => {
     // The same API token and passwords as before.
     fresh.useAccess(access);
     await waitFor("all is taken over", async () => (await listOf(fresh)).restoredFrom !== null);
+    expect(await endOfRestore(fresh)).toMatchObject({ state: "waiting" });
     await logIn(fresh, bob);
     expect(await fresh.nodes()).toMatchObject([{ name: "pi-a" }]);
     const { items } = (await fresh.request("/api/v1/gpio")).body as GpioPage;
@@ -216,7 +217,7 @@ describe("a lost mesh with only a backup and the emergency kit left", () => {
     const clusters = (await fresh.request("/api/v1/clusters")).body as { items: ClusterView[] };
     expect(clusters.items).toMatchObject([{ id: "lab", nodes: [] }]);
     await restoreLab(fresh);
-    await restoreFlags(fresh);
+    expect((await fresh.request("/api/v1/flags/holiday")).body).toMatchObject({ value: true });
     expect((await listOf(fresh)).lostNodes).toMatchObject([
       { name: "pi-b", displayName: "Küche oben", reservations: 1 },
     ]);
@@ -245,6 +246,7 @@ describe("a lost mesh with only a backup and the emergency kit left", () => {
     expect(pins.items).toMatchObject([{ resource: "GPIO27", name: "pump-pi-b" }]);
     expect((await next.request("/api/v1/gpio-quotas")).body).toMatchObject({ items: [{ pins: 5 }] });
     expect((await next.request("/api/v1/devices")).body).toMatchObject({ items: [{ name: "soil", node }] });
+    expect(await endOfRestore(fresh)).toMatchObject({ state: "done", remaining: [] });
   });
 
   it("can be restored again, with a new password for an admin who forgot theirs", async () => {
@@ -382,13 +384,10 @@ async function startWithToken(name: string, token: string): Promise<PeerProcess>
   return startUnclaimed(name, ["--join-token-file", file]);
 }
 
-/** Flags need a user's signature, so they come back in a step of their own, from the backup that the mesh was restored from. */
-async function restoreFlags(fresh: PeerProcess): Promise<void> {
-  const source = (await listOf(fresh)).items.at(-1);
-  const restored = await fresh.send("POST", `/api/v1/backups/${source?.id}/restore-part`, {
-    part: "flags",
-    kitKey: kit,
+/** Waits until the restore no longer runs. */
+async function endOfRestore(peer: PeerProcess): Promise<RestoreStatus> {
+  return waitFor("the restore has ended", async () => {
+    const status = (await peer.request("/api/v1/restore")).body as RestoreStatus;
+    return status.state === "running" ? undefined : status;
   });
-  expect(restored).toMatchObject({ status: 200, body: { changes: [{ name: "holiday", state: "done" }] } });
-  expect((await fresh.request("/api/v1/flags/holiday")).body).toMatchObject({ value: true });
 }

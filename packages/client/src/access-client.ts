@@ -3,6 +3,8 @@ import {
   type ApiTokenRequest,
   type Approval,
   type AuditQuery,
+  type BackupPreviewRequest,
+  backupPreviewSchema,
   type ClientCertificateRequest,
   type Confirmation,
   type JoinTokenRequest,
@@ -115,6 +117,13 @@ export function sessionClient(http: HttpConnection, { callVoid, call }: Procedur
     /** Creates a mesh, on a node that is not set up yet. @throws MeshError INVALID_ARGUMENT with the field `code` */
     setup: (body: SetupRequest, options?: CallOptions) =>
       http.read({ method: "POST", path: "/api/v1/setup", body }, setupResultSchema, options),
+    /** Shows what `restore` would restore. @throws MeshError INVALID_ARGUMENT naming `code`, `backup` or `key` */
+    previewBackup: (body: BackupPreviewRequest, options?: CallOptions) =>
+      http.read(
+        { method: "POST", path: "/api/v1/setup/preview-backup", body, bearer: encodeURIComponent(body.code) },
+        backupPreviewSchema,
+        { timeoutMs: RESTORE_TIMEOUT_MS, ...options },
+      ),
     /** Restores a mesh from a backup, on a node that is not set up yet. @throws MeshError INVALID_ARGUMENT naming what is wrong */
     restore: (body: RestoreRequest, options?: CallOptions) =>
       http.read(

@@ -1,5 +1,6 @@
 import { loginActions } from "@pi-controller/hosts";
 import { helperClient } from "@pi-controller/hosts/helper";
+import type { UnclaimedUseCases } from "@pi-controller/http";
 import type { Network, PendingAnnouncer } from "@pi-controller/mesh";
 import type { loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
 import type { Board, NodeId, RestoreRequest } from "@pi-controller/schema";
@@ -13,7 +14,6 @@ import {
   type NodeCertificates,
   nodeKeyOf,
   PasswordHasher,
-  type SetupUseCases,
   selfReportSigner,
   TrustStore,
 } from "@pi-controller/trust";
@@ -59,7 +59,7 @@ export function plausibleNow(): number {
 export function createUnclaimedEnrolment(
   config: Config,
   { announcer, certificates, component, identity, network, restoreSecrets }: UnclaimedEnrolmentComponents,
-): { readonly node: UnclaimedNode; readonly setup: SetupUseCases } {
+): { readonly node: UnclaimedNode; readonly setup: UnclaimedUseCases } {
   const { joinOrigin, privateKey, secrets, self } = identity;
   const joinOrigins = [joinOrigin ?? [], joinOriginsOf(config.join, config.port)].flat();
   const nodeKey = nodeKeyOf(self, privateKey);
@@ -103,12 +103,14 @@ export function createUnclaimedEnrolment(
     restoreSecrets.current = { kitKey: request.key, password: request.newPassword ?? request.password ?? "" };
     return meshId;
   };
-  const setup: SetupUseCases = {
+  const setup: UnclaimedUseCases = {
     ...node.setup,
     async setUp(request, origin) {
       const timeZone = foundingTimeZone(request.timeZone, { variable: process.env["TZ"] });
       return await node.setup.setUp({ ...request, timeZone }, origin);
     },
+    previewBackup: async (request) =>
+      (await import("@pi-controller/backups/restore")).previewBackup(selfReportSigner(privateKey), request),
     restore: (request, origin) =>
       node.setup.found({ code: request.code, create: () => restore(request) }, origin),
   };

@@ -26,10 +26,11 @@ import { ClusterBackupsPanel } from "./cluster-backups-panel.tsx";
 import { KitPanel } from "./kit-panel.tsx";
 import { LostNodesPanel } from "./lost-nodes-panel.tsx";
 import { type BackupsProperties, DeleteBackupDialog, TrialState } from "./panel-parts.tsx";
+import { RestorePanel } from "./restore-panel.tsx";
 import { RestorePartDialog } from "./restore-part-dialog.tsx";
 import { TargetsPanel } from "./targets-panel.tsx";
 
-/** The mesh's backups and their settings, and any nodes left to replace after a restore. */
+/** The mesh's backups and their settings, and what is left to do after a restore. */
 export function BackupsPage() {
   const client = useClient();
   const { refreshes } = useSession();
@@ -59,6 +60,7 @@ export function BackupsPage() {
       <LoadedContent loaded={loaded}>
         {({ revision, value: list }) => (
           <>
+            {list.hasRestoreStatus && <RestorePanel onDismissed={loaded.reload} />}
             <Summary list={list} />
             <LostNodesPanel list={list} onChange={loaded.reload} />
             <KitPanel list={list} onChange={loaded.reload} />

@@ -29,7 +29,7 @@ export function LostNodesPanel({ list, onChange }: BackupsProperties) {
       <p>
         These nodes belonged to the mesh as of {formatMoment(restoredFrom.madeAt)}, before it was restored or
         its keys were replaced. Add your other Raspberry Pis as new nodes. Then choose the machine that
-        replaces each node, including this one: it gets the node’s name, labels and reservations.
+        replaces each node, including this one: it gets the node’s name, devices, rules and settings.
       </p>
       <ListTable
         label="Nodes to replace"

@@ -43,6 +43,8 @@ export class Identity {
   readonly status = signal<SessionStatus | null>(null);
   readonly problem = signal<MeshError | null>(null);
   readonly claiming = signal(false);
+  /** Whether the mesh that is being claimed comes from a backup. */
+  isRestoring = false;
   readonly departure = signal<Departure | null>(null);
   /** Why the user's session ended, for the login page. */
   readonly ended = signal<EndReason | null>(null);
@@ -139,6 +141,7 @@ export class Identity {
   /** Like `claim`, but restores the mesh from a backup. */
   async restore(request: RestoreRequest): Promise<void> {
     await this.#components.client.restore(request);
+    this.isRestoring = true;
     const { newPassword, password = "", userName } = request;
     await this.#enter({ userName, password: newPassword ?? password });
   }
@@ -157,6 +160,7 @@ export class Identity {
       if (!(error instanceof MeshError)) throw error;
     } finally {
       this.claiming.value = false;
+      this.isRestoring = false;
     }
   }
 

@@ -1,4 +1,4 @@
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { Fingerprint } from "../components/badges.tsx";
 import { Button } from "../components/button.tsx";
 import { HelpLink } from "../components/help-link.tsx";
@@ -7,10 +7,12 @@ import { StartPage } from "../components/pages.tsx";
 import { Facts } from "../components/panel.tsx";
 import { useIdentity } from "../context.ts";
 import { formatCountdown } from "../format/time.ts";
+import { navigate } from "../route/location.ts";
 import { browserClock, useSecond } from "../time/page-clock.ts";
 import { codeInUrl } from "./code-in-url.ts";
-import { CreateMeshForm, RestoreForm } from "./mesh-forms.tsx";
+import { CreateMeshForm } from "./create-mesh-form.tsx";
 import { PiLoginForm } from "./pi-login.tsx";
+import { RestoreForm } from "./restore-form.tsx";
 
 /**
  * The pages of a node without a mesh. They are loaded as one file, because the node cannot serve another one while it
@@ -112,11 +114,20 @@ function ClaimingPage() {
   const isReachable = identity.problem.value === null;
   const slowMs = !isReachable && window.location.protocol === "https:" ? SLOW_WHEN_UNREACHABLE_MS : SLOW_MS;
   const member = identity.status.value?.state === "member";
+  const { isRestoring } = identity;
+  useEffect(() => {
+    // That page shows the restore's progress. Setting it now lets it survive a reload.
+    if (isRestoring) navigate("backups");
+  }, []);
   return (
-    <StartPage title="Creating the mesh">
+    <StartPage title={isRestoring ? "Restoring the mesh" : "Creating the mesh"}>
       <section class="panel" aria-label="Progress">
         <ol class="rows progress">
-          <li class="done">Create keys, certificates and your user</li>
+          <li class="done">
+            {isRestoring
+              ? "Check the backup, and restore the users"
+              : "Create keys, certificates and your user"}
+          </li>
           <li class={member ? "done" : "doing"} aria-current={member ? undefined : "step"}>
             Restart the node as a member of the mesh{member ? "" : `… ${formatCountdown(waitedMs)}`}
           </li>

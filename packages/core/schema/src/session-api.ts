@@ -53,15 +53,30 @@ export type RecoveryRequest = z.infer<typeof recoveryRequestSchema>;
 export const recoveryResultSchema = z.object({ userName: z.string() });
 export type RecoveryResult = z.infer<typeof recoveryResultSchema>;
 
+/** Body of `POST /api/v1/setup/preview-backup`. */
+export const backupPreviewRequestSchema = z.strictObject({
+  code: setupCodeSchema,
+  backup: z.string("choose a backup").min(1, "choose a backup").describe("Contents of the backup file"),
+  key: z
+    .string("enter the key of the emergency kit")
+    .min(1, "enter the key of the emergency kit")
+    .max(10_000, "must be the key of an emergency kit"),
+});
+export type BackupPreviewRequest = z.infer<typeof backupPreviewRequestSchema>;
+
+export const backupPreviewSchema = z.object({
+  meshName: z.string(),
+  madeAt: timestampSchema,
+  nodes: z.array(
+    z.object({ name: z.string(), displayName: z.string().optional(), model: z.string().nullable() }),
+  ),
+});
+export type BackupPreview = z.infer<typeof backupPreviewSchema>;
+
 /** Body of `POST /api/v1/setup/restore`, which creates a mesh from a backup on an unclaimed node. */
 export const restoreRequestSchema = z
   .strictObject({
-    code: setupCodeSchema,
-    backup: z.string("choose a backup").min(1, "choose a backup").describe("Contents of the backup file"),
-    key: z
-      .string("enter the key of the emergency kit")
-      .min(1, "enter the key of the emergency kit")
-      .max(10_000, "must be the key of an emergency kit"),
+    ...backupPreviewRequestSchema.shape,
     /** An admin of the mesh that was backed up. */
     userName: userNameSchema,
     password: passwordSchema.optional().describe("The admin's password at the time of the backup"),

@@ -1,5 +1,4 @@
 import type { Health, MeshError } from "@pi-controller/schema";
-import type { SetupUseCases } from "@pi-controller/trust";
 import { strangersOnly } from "./access/access-middleware.ts";
 import type { Api } from "./create-api.ts";
 import { createEdge, type EdgeBasics } from "./http/edge.ts";
@@ -8,11 +7,11 @@ import { createRequestFilter } from "./http/request-filter.ts";
 import { type ApiOptions, settingsOf, setupLimits } from "./options.ts";
 import { RequestMetrics } from "./prometheus/peer-metrics.ts";
 import { healthRoutes } from "./routes/peer-routes.ts";
-import { setupRoutes } from "./routes/setup-routes.ts";
+import { setupRoutes, type UnclaimedUseCases } from "./routes/setup-routes.ts";
 import { SETUP_UI_NOT_BUILT, uiFiles } from "./ui/ui-files.ts";
 
 interface SetupApiComponents extends EdgeBasics {
-  readonly setup: SetupUseCases;
+  readonly setup: UnclaimedUseCases;
   /** Defaults to live and ready. */
   readonly health?: () => Health;
 }

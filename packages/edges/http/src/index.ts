@@ -11,4 +11,5 @@ export type {
 export { jsonSchemaOf } from "./openapi/schemas.ts";
 export type { ApiLimits, ApiOptions } from "./options.ts";
 export type { InstallationPort } from "./routes/enrolment-routes.ts";
+export type { UnclaimedUseCases } from "./routes/setup-routes.ts";
 export { type EventReader, type EventSources, eventStream } from "./stream/event-streams.ts";

@@ -86,6 +86,15 @@ describe("a node that is not set up", () => {
     expect(await client.restore(request)).toMatchObject({ meshId: expect.any(String) });
   });
 
+  it("shows what a backup contains only with the right set-up code", async () => {
+    const client = createClient({ baseUrl: await startSetupApi() });
+    const preview = (code: string) => client.previewBackup({ code, backup: "file", key: "key" });
+    expect(await preview(SETUP_CODE)).toMatchObject({ meshName: "home" });
+    await expect(preview("ABCDE-ABCDE-ABCDE-ABCDE")).rejects.toMatchObject({
+      details: { fields: [{ field: "code" }] },
+    });
+  });
+
   it("explains how to set it up even without the UI", async () => {
     const page = await (await fetch(`${await startSetupApi()}/`)).text();
     expect(page).toContain("/api/v1/setup");

@@ -48,7 +48,7 @@ export const manifest = defineManifest({
       whenFull: "refuse",
       ifLost: "the restore is incomplete, so have this node leave the mesh and restore the backup again",
     },
-    /** The decrypted backup that this node was restored from, while something of it is left to restore. */
+    /** The decrypted backup that this node was restored from, until the restore's first run has ended. */
     restoreContent: {
       ...sealed,
       name: "restore-content",

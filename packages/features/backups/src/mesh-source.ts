@@ -41,7 +41,7 @@ export class MeshSource {
       if (data !== undefined) saved[part.name] = data;
     }
     const escrow = await this.#components.escrow.collect(saved);
-    const content = { ...contentOf(saved, backups), ...(escrow.length > 0 && { escrow }) };
+    const content = { ...contentOf(saved, backups), escrow };
     return this.#components.complete?.(content) ?? content;
   }
 

@@ -10,6 +10,7 @@ import type { BackupModules, BackupsOptions, BackupsPorts } from "./modules.ts";
 import {
   MESH,
   restorationCollection,
+  restoreProgressCollection,
   restoreTarget,
   successorsCollection,
   unfinishedRestore,
@@ -178,12 +179,19 @@ async function listBackups(components: BackupProceduresComponents): Promise<cont
     targets,
     lostNodes: [...lostNodes.all()],
     restoredFrom: documents.mesh.collection(restorationCollection).get(MESH) ?? null,
+    ...(hasRestoreStatus(components) && { hasRestoreStatus: true }),
     parts: restorableParts(parts()).map(({ description, name, needsPassword }) => ({
       name,
       description,
       ...(needsPassword === true && { needsPassword }),
     })),
   };
+}
+
+function hasRestoreStatus({ documents, restore }: BackupProceduresComponents): boolean {
+  return (
+    restore.loaded?.isListed ?? documents.mesh.collection(restoreProgressCollection).get(MESH) !== undefined
+  );
 }
 
 /** Deletes a backup of the mesh together with its clusters' files, or the file of one cluster alone. */

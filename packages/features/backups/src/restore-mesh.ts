@@ -1,6 +1,12 @@
 import { hash } from "node:crypto";
 import { firstIntents } from "@pi-controller/access";
-import { fieldError, MeshError, type RestoreRequest } from "@pi-controller/schema";
+import {
+  type BackupPreview,
+  type BackupPreviewRequest,
+  fieldError,
+  MeshError,
+  type RestoreRequest,
+} from "@pi-controller/schema";
 import {
   type AuthorityKey,
   type CertificateNames,
@@ -13,6 +19,7 @@ import {
   refoundMesh,
   verifySaved,
 } from "@pi-controller/trust";
+import { neverSaved } from "./compat/never-saved.ts";
 import { type AgeKey, badBackup, readAgeKey } from "./format/age.ts";
 import { type NodeSigner, type OpenedBackup, openBackup, requireSigned } from "./format/backup-file.ts";
 import type { MeshContent } from "./format/mesh-content.ts";
@@ -97,7 +104,10 @@ export async function restoreMesh(
       await state.open("restoreContent", restoreContentFormat).set(mesh.meshId, {
         source: signed("restore source", source, mesh.authority),
         layers: await layersOf(opened, key),
-        remarks: restoreNotes({ view: saved.view, isRootKept: kept !== undefined, request, nowMs }),
+        remarks: [
+          ...restoreNotes({ view: saved.view, isRootKept: kept !== undefined, request, nowMs }),
+          ...neverSaved(content),
+        ],
         token,
       });
       await state.open("restored", pendingRestoreFormat).set({
@@ -131,6 +141,21 @@ export async function restoreMesh(
   } finally {
     root.privateKeyPkcs8.fill(0);
   }
+}
+
+/** Says which mesh and nodes a backup has, so that its owner can choose. @throws MeshError INVALID_ARGUMENT naming `backup` or `key` */
+export async function previewBackup(
+  signer: RestoreMeshComponents["signer"],
+  { backup, key }: Omit<BackupPreviewRequest, "code">,
+): Promise<BackupPreview> {
+  const opened = await openBackup(backup, await readAgeKey(key));
+  requireSigned(opened, signer);
+  const { about, content } = opened;
+  return {
+    meshName: about.mesh.displayName ?? about.mesh.name,
+    madeAt: about.madeAt,
+    nodes: content.nodes.map(({ displayName, model, name }) => ({ name, displayName, model })),
+  };
 }
 
 /** The kit that opened the backup becomes the new mesh's kit. Its owner has just shown that they have it. */

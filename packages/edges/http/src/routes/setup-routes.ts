@@ -1,4 +1,8 @@
 import {
+  type BackupPreview,
+  type BackupPreviewRequest,
+  backupPreviewRequestSchema,
+  backupPreviewSchema,
   piLoginSchema,
   restoreRequestSchema,
   revealedCodeSchema,
@@ -7,6 +11,7 @@ import {
   setupResultSchema,
 } from "@pi-controller/schema";
 import type { SetupUseCases } from "@pi-controller/trust";
+import type { Caller } from "../access/caller.ts";
 import { type Route, route } from "./route.ts";
 import { percentDecoded } from "./router.ts";
 import { SESSION_PATH } from "./session-routes.ts";
@@ -16,8 +21,13 @@ const MAX_RESTORE_BYTES = 2.2 * 1024 ** 2;
 /** The largest backup, as JSON. Only for a caller who sends the set-up code in a header. */
 const MAX_LARGE_RESTORE_BYTES = 25 * 1024 ** 2;
 
+export interface UnclaimedUseCases extends SetupUseCases {
+  /** Decrypts a backup, and changes nothing. @throws MeshError INVALID_ARGUMENT naming `backup` or `key` */
+  previewBackup(request: Omit<BackupPreviewRequest, "code">): Promise<BackupPreview>;
+}
+
 /** The routes of an unclaimed node. */
-export function setupRoutes({ setup }: { readonly setup: SetupUseCases }): readonly Route[] {
+export function setupRoutes({ setup }: { readonly setup: UnclaimedUseCases }): readonly Route[] {
   return [
     route({
       method: "GET",
@@ -58,26 +68,47 @@ export function setupRoutes({ setup }: { readonly setup: SetupUseCases }): reado
       errors: ["FAILED_PRECONDITION"],
       handle: async ({ body, caller }) => ({ status: 201, body: await setup.setUp(body, caller.origin) }),
     }),
+    ...restoreRoutes(setup),
+  ];
+}
+
+function restoreRoutes(setup: UnclaimedUseCases): readonly Route[] {
+  const withBackup = {
+    method: "POST",
+    tag: "enrolment",
+    description: "For a backup of more than 2 MB, also send the set-up code as `Authorization: Bearer CODE`.",
+    access: "public",
+    maxBodyBytes: MAX_RESTORE_BYTES,
+    maxLargeBodyBytes({ origin }: Caller, authorization: string | undefined) {
+      const code = setupCodeIn(authorization);
+      if (code === undefined) return MAX_RESTORE_BYTES;
+      setup.checkCode(code, origin);
+      return MAX_LARGE_RESTORE_BYTES;
+    },
+    errors: ["FAILED_PRECONDITION"],
+  } as const;
+  return [
     route({
-      method: "POST",
+      ...withBackup,
+      path: "/api/v1/setup/preview-backup",
+      operationId: "previewBackup",
+      summary: "Show which mesh and nodes a backup contains, before restoring it",
+      action: "preview backup",
+      body: backupPreviewRequestSchema,
+      answers: { 200: { description: "The backup's mesh and nodes", body: backupPreviewSchema } },
+      async handle({ body, caller }) {
+        setup.checkCode(body.code, caller.origin);
+        return { status: 200, body: await setup.previewBackup(body) };
+      },
+    }),
+    route({
+      ...withBackup,
       path: "/api/v1/setup/restore",
       operationId: "restoreMesh",
-      tag: "enrolment",
       summary: "Create a mesh from a backup, with this node as its first",
-      description:
-        "For a backup of more than 2 MB, also send the set-up code as `Authorization: Bearer CODE`.",
-      access: "public",
       action: "restore mesh",
       body: restoreRequestSchema,
-      maxBodyBytes: MAX_RESTORE_BYTES,
-      maxLargeBodyBytes({ origin }, authorization) {
-        const code = setupCodeIn(authorization);
-        if (code === undefined) return MAX_RESTORE_BYTES;
-        setup.checkCode(code, origin);
-        return MAX_LARGE_RESTORE_BYTES;
-      },
       answers: { 201: { description: "The mesh was created", body: setupResultSchema } },
-      errors: ["FAILED_PRECONDITION"],
       handle: async ({ body, caller }) => ({ status: 201, body: await setup.restore(body, caller.origin) }),
     }),
   ];

@@ -1,7 +1,7 @@
 import { hash } from "node:crypto";
 import type { SecurityUseCases } from "@pi-controller/access";
 import { isBuiltInRole, MeshError, type RoleView, type UserView } from "@pi-controller/schema";
-import type { SetupUseCases } from "@pi-controller/trust";
+import type { UnclaimedUseCases } from "../routes/setup-routes.ts";
 import { nodeId } from "./samples.ts";
 import {
   apiTokenView,
@@ -31,16 +31,16 @@ export function memoryActs(): Acts {
 }
 
 /** Fake setup that accepts `SETUP_CODE`. A wrong code locks the sender out. */
-export function memorySetup(): SetupUseCases {
+export function memorySetup(): UnclaimedUseCases {
   const lockedOut = new Set<string>();
-  const checkCode: SetupUseCases["checkCode"] = (code, { address }) => {
+  const checkCode: UnclaimedUseCases["checkCode"] = (code, { address }) => {
     if (code !== SETUP_CODE) {
       lockedOut.add(address);
       const fields = [{ field: "code", message: "this is not the set-up code of the node" }];
       throw new MeshError("INVALID_ARGUMENT", "The set-up code is wrong", { fields });
     }
   };
-  const setUp: SetupUseCases["setUp"] = async ({ code }, origin) => {
+  const setUp: UnclaimedUseCases["setUp"] = async ({ code }, origin) => {
     checkCode(code, origin);
     return { meshId: "0".repeat(32), node: nodeId(0) };
   };
@@ -55,6 +55,7 @@ export function memorySetup(): SetupUseCases {
       return { code: SETUP_CODE };
     },
     setUp,
+    previewBackup: async () => ({ meshName: "home", madeAt: "2026-11-21T10:00:00.000Z", nodes: [] }),
     restore: ({ code }, origin) => setUp({ code } as Parameters<typeof setUp>[0], origin),
   };
 }

@@ -41,5 +41,6 @@ export const publicSetupRoutes: readonly string[] = [
   "GET /api/v1/session",
   "POST /api/v1/setup",
   "POST /api/v1/setup/code",
+  "POST /api/v1/setup/preview-backup",
   "POST /api/v1/setup/restore",
 ];

@@ -26,7 +26,8 @@ export const restoreCommands = [
       },
     },
     text: async (status) => restoreText(status),
-    problems: ({ state }) => (state === "incomplete" ? ["Some steps of the restore have failed"] : []),
+    problems: ({ remaining, state }) =>
+      state === "incomplete" || remaining.length > 0 ? ["Some steps of the restore are left"] : [],
   }),
   command(replaceLostNode, {
     problems: ({ problems }) => problems,
@@ -61,14 +62,17 @@ export async function followRestore(
   return status;
 }
 
-export function restoreText({ remaining, remarks, state }: RestoreStatus): string {
+export function restoreText({ remaining, remarks, state, wasInterrupted }: RestoreStatus): string {
   const steps = remaining.flatMap(({ problem, title }) => [
     `- ${plainText(title)}`,
     ...(problem === null ? [] : [`    ${plainText(problem)}`]),
   ]);
   const advice =
-    state === "incomplete"
-      ? ["To try again: pictl backups continue-restore", "To give up the rest: pictl backups dismiss-restore"]
+    state === "incomplete" || (state === "waiting" && wasInterrupted)
+      ? [
+          "To continue, with the emergency kit: pictl backups continue-restore",
+          "To give up the rest: pictl backups dismiss-restore",
+        ]
       : [];
   const notes = remarks.map((remark) => `\n${plainText(remark)}`);
   return `${[HEADINGS[state], ...steps, ...advice, ...notes].join("\n")}\n`;

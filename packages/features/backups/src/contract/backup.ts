@@ -109,7 +109,9 @@ export const restoreStatusSchema = z.object({
     }),
   ),
   remarks: z.array(z.string()).describe("What did not come back as it was, and what people have to do"),
-  wasInterrupted: z.boolean().describe("A restart has made the node forget the password and the kit's key"),
+  wasInterrupted: z
+    .boolean()
+    .describe("Whether the remaining steps need the password and the kit's key again, as after a restart"),
 });
 export type RestoreStatus = z.infer<typeof restoreStatusSchema>;
 
@@ -146,6 +148,10 @@ export const backupListSchema = z.object({
     )
     .exactOptional()
     .describe("The parts that can be restored into the running mesh. Older peers leave this out"),
+  hasRestoreStatus: z
+    .literal(true)
+    .exactOptional()
+    .describe("Set from the start of a restore of the mesh until its result is dismissed"),
   kitStatus: kitStatusSchema.exactOptional().describe("Older peers leave this out"),
 });
 export type BackupList = z.infer<typeof backupListSchema>;

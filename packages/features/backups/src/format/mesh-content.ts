@@ -29,7 +29,7 @@ export const meshContentSchema = z.object({
   reservations: z.array(savedReservationSchema),
   clusters: z.array(z.record(z.string(), z.unknown())),
   parts: savedPartsSchema.exactOptional(),
-  /** The secrets that the parts refer to. Releases up to 0.3.0 ignore them. */
+  /** The secrets that the parts refer to. Releases up to 0.3.0 ignore them, and only their backups lack this field. */
   escrow: z.array(sealedSecretSchema).exactOptional(),
   backups: z.object({
     kit: kitViewSchema,
@@ -40,6 +40,11 @@ export const meshContentSchema = z.object({
     root: z.object({ recipients: z.array(z.string()), sealedKey: z.string() }).optional(),
     /** The public key of the trial restore, which opens the backup but not `escrow`. */
     trialRecipient: z.string().exactOptional(),
+    /**
+     * Only in the first backup after new keys, whose parts are those of the mesh that was stolen from: the objects that the admin
+     * did not vouch for, such as `jobs/miner`.
+     */
+    leftOut: z.array(z.string()).exactOptional(),
   }),
 });
 export type MeshContent = z.infer<typeof meshContentSchema>;
@@ -56,4 +61,10 @@ export function contentOf(saved: SavedParts, backups: MeshContent["backups"]): M
 export function partsOf(content: MeshContent): SavedParts {
   const { clusters, nodes, parts, policy, quotas, reservations, statements } = content;
   return { ...parts, users: statements, settings: { quotas, policy }, nodes, reservations, clusters };
+}
+
+/** The parts of which no object is left out. `BackupPart.restore` cannot skip one, so the others have to wait for `compare`. */
+export function wholeParts(parts: SavedParts, leftOut: readonly string[] = []): SavedParts {
+  const isWhole = (part: string): boolean => !leftOut.some((id) => id.startsWith(`${part}/`));
+  return Object.fromEntries(Object.entries(parts).filter(([name]) => isWhole(name)));
 }

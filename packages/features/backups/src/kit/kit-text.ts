@@ -44,12 +44,14 @@ To restore your mesh after losing all Pis
   1. Get a backup: a file that ends in .age, either one that you
      downloaded or one from a backup target.
   2. Install Pi-Controller on a Raspberry Pi, and open its page.
-  3. Choose "Restore from a backup", and enter the set-up code that the Pi
-     shows, the file and the key above.
-  4. Log in with your old password. If you forgot it, choose a new one there.
-  5. Add the other Pis as you did before. On the "Backups" page, choose
-     which lost node each one replaces.
-  6. If you had Kubernetes clusters: upload their backups (the files named
+  3. Choose "Restore from a backup". Enter the Pi's set-up code, the file,
+     the key above, and your password (or a new one, if you forgot it).
+  4. Confirm which of your old Pis this one is wired like. Its devices,
+     rules, jobs and settings come back, and its outputs start.
+  5. Read the result, which lists anything that is left for you to do.
+  6. If you had more Pis, add them as you did before. On the "Backups" page,
+     choose which lost node each one replaces.
+  7. If you had Kubernetes clusters: upload their backups (the files named
      after them) on the same page, and choose "Restore cluster".
 
 Without Pi-Controller

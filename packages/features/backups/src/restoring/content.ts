@@ -6,7 +6,7 @@ import * as z from "zod";
 import { openWithKit } from "../escrow/opening.ts";
 import type { AgeKey } from "../format/age.ts";
 import { type OpenedBackup, openBackup } from "../format/backup-file.ts";
-import { partsOf, savedPartsSchema } from "../format/mesh-content.ts";
+import { meshContentSchema, partsOf, savedPartsSchema } from "../format/mesh-content.ts";
 import { signedSourceSchema } from "../records.ts";
 import { UNRESTORED, unrestoredSchema } from "./unrestored.ts";
 
@@ -15,6 +15,7 @@ const layerSchema = z.object({
   nodeNames: z.record(z.string(), z.string()),
   parts: savedPartsSchema,
   secrets: openedSecretsSchema,
+  leftOut: meshContentSchema.shape.backups.shape.leftOut.unwrap().optional(),
 });
 /** The content of one backup. A backup of a half-restored mesh holds the backup before it, which is a further layer. */
 export type Layer = z.infer<typeof layerSchema>;
@@ -24,8 +25,8 @@ const restoreContentSchema = z.object({
   /** Newest first. */
   layers: z.array(layerSchema),
   remarks: z.array(z.string()),
-  /** An API token of the restoring admin, with which the node continues after a restart. It is erased after the first run. */
-  token: z.string().optional(),
+  /** An API token of the restoring admin, with which the node continues after a restart. */
+  token: z.string(),
 });
 export type RestoreContent = z.infer<typeof restoreContentSchema>;
 
@@ -43,6 +44,7 @@ export async function layersOf({ about, content }: OpenedBackup, key: AgeKey): P
     nodeNames: Object.fromEntries(content.nodes.map(({ id, name }) => [id, name])),
     parts: file === undefined ? parts : { ...parts, [UNRESTORED]: unrestored },
     secrets: await openWithKit(content, key),
+    leftOut: content.backups.leftOut,
   };
   const inner = file === undefined ? undefined : await openBackup(file, key).catch(() => undefined);
   return [layer, ...(inner === undefined ? [] : await layersOf(inner, key))];

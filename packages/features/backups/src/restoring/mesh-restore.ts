@@ -7,13 +7,13 @@ import type { PartRestoreRequest } from "@pi-controller/feature/backup";
 import { isOpen, outlastingRequest, RecoveryRun, type Step } from "@pi-controller/feature/recovery";
 import type { StateMap } from "@pi-controller/feature/state";
 import type { CallContext } from "@pi-controller/procedures";
-import { SerialQueue, type Service, Subscriptions } from "@pi-controller/runtime";
+import { SerialQueue, type Service } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { RestoreStatus } from "../contract/index.ts";
 import type { Directory } from "../directory.ts";
 import { readAgeKey } from "../format/age.ts";
 import { openBackup } from "../format/backup-file.ts";
-import type { SavedParts } from "../format/mesh-content.ts";
+import { type SavedParts, wholeParts } from "../format/mesh-content.ts";
 import type { manifest } from "../manifest.ts";
 import type { RestoreSecrets, UnattendedRestore } from "../ports.ts";
 import {
@@ -24,11 +24,18 @@ import {
   unfinishedRestore,
 } from "../records.ts";
 import { type Layer, layersOf, type RestoreContent, restoreContentFormat } from "./content.ts";
+import { RETRY_DELAYS_MS } from "./part-source.ts";
 import { storeProgress } from "./progress.ts";
-import { chosenSuccessor, firstSteps, restoreSources, type SourceComponents } from "./sources.ts";
+import {
+  chosenSuccessor,
+  exposedSecrets,
+  firstSteps,
+  restoreSources,
+  type SourceComponents,
+} from "./sources.ts";
 
-const RETRY_DELAYS_MS = [250, 500, 1_000, 2_000];
 const FETCH_TIMEOUT_MS = 60_000;
+const STARTING: RestoreStatus = { state: "running", remaining: [], remarks: [], wasInterrupted: false };
 const MANUAL = { manual: "guides/backups#restore-a-mesh" } as const;
 
 export interface MeshRestoreComponents
@@ -45,20 +52,27 @@ export interface MeshRestoreComponents
   readonly unattended: UnattendedRestore;
 }
 
+type Decrypted = Pick<RestoreContent, "layers" | "source">;
+
 interface Attempt extends Partial<RestoreSecrets> {
-  readonly content: Pick<RestoreContent, "layers" | "source">;
+  readonly content: Decrypted;
   readonly calls: PartRestoreRequest["calls"];
   readonly context: CallContext;
 }
 
-/** Brings back everything of a restored mesh that needs an admin's signature. Its methods throw the errors of their procedures. */
+/**
+ * Brings back everything of a restored mesh that needs an admin's signature. Its methods throw the errors of their procedures.
+ *
+ * The decrypted backup has the secrets of all nodes, so the card keeps it only until the first run has ended. Steps that wait
+ * for another Pi then work from memory, or need the kit again.
+ */
 export class MeshRestore implements Service {
   readonly name = "restore";
   readonly #components: MeshRestoreComponents;
   readonly #file: StateMap<RestoreContent>;
   readonly #queue = new SerialQueue();
   readonly #stopping = new AbortController();
-  readonly #subscriptions = new Subscriptions();
+  #decrypted: Decrypted | undefined;
   #queued = 0;
   #run: RecoveryRun | undefined;
 
@@ -68,53 +82,60 @@ export class MeshRestore implements Service {
   }
 
   async start(): Promise<void> {
-    const { mesh, meshId } = this.#components;
+    const { meshId } = this.#components;
     await this.#file.load();
     // After an interrupted founding, the node may have joined another mesh.
     for (const [id] of this.#file.all()) if (id !== meshId) await this.#file.set(id, undefined);
-    this.#subscriptions.add(
-      mesh.collection(restoreProgressCollection).observe(() => void this.#eraseIfOver()),
-    );
   }
 
   async stop(): Promise<void> {
-    this.#subscriptions.end();
     this.#stopping.abort();
   }
 
   /** The decrypted parts of the backup, on the node that was restored from it. */
   savedParts(): SavedParts | undefined {
-    return this.#content()?.layers[0]?.parts;
+    const [layer] = this.#stored()?.layers ?? [];
+    return layer && wholeParts(layer.parts, layer.leftOut);
+  }
+
+  /** Whether `status` has an answer. */
+  get isListed(): boolean {
+    return (this.#progress() ?? this.#stored()) !== undefined;
   }
 
   /** Lists the steps of a restore that this node has founded, unless they are listed already. */
   async plan(): Promise<void> {
     const { mesh, nodes } = this.#components;
-    const content = this.#content();
+    const content = this.#stored();
     if (content === undefined || this.#progress() !== undefined) return;
-    const { layers, remarks, source } = content;
+    const { layers, source } = content;
+    const remarks = [...content.remarks, ...(source.stolen ? exposedSecrets(this.#components, layers) : [])];
     const remaining = firstSteps(this.#components, layers);
     await storeProgress(mesh, { source, remarks, coordinator: nodes.self, wasInterrupted: false }, remaining);
   }
 
   /** Does the steps in the name of the admin who founded the mesh. Call it at each start of the peer. */
   resume(): void {
-    const { meshId, unattended } = this.#components;
+    const { meshId, nodes, unattended } = this.#components;
     const secrets = unattended.takeSecrets();
     this.#enqueue(async () => {
-      const stored = this.#content();
-      if (stored?.token === undefined) return;
+      const stored = this.#stored();
+      // The restart has cut off a later run.
+      if (stored === undefined && this.#progress()?.coordinator === nodes.self)
+        await this.#update({ wasInterrupted: true });
+      if (stored === undefined) return;
       const { token, ...content } = stored;
       try {
         await this.#update({ wasInterrupted: secrets === undefined });
         await this.#attempt({ ...secrets, ...(await unattended.logIn(token)), content });
       } finally {
-        if (!this.#stopping.signal.aborted) await this.#file.update(meshId, (current) => current && content);
+        if (!this.#stopping.signal.aborted) await this.#file.set(meshId, undefined);
       }
     });
   }
 
   status(): RestoreStatus {
+    if (this.#progress() === undefined && this.#stored() !== undefined) return STARTING;
     const { remarks, wasInterrupted } = this.#requireProgress();
     const remaining = this.#run?.steps.filter(isOpen) ?? this.#remaining();
     return { state: this.#stateOf(remaining), remaining, remarks, wasInterrupted };
@@ -133,17 +154,20 @@ export class MeshRestore implements Service {
     return this.status();
   }
 
-  /** Does the steps that need neither the password nor the kit, if this node has the decrypted backup. */
+  /** Does the steps that need neither the password nor the kit, if this node still has the decrypted backup. */
   continueWithoutSecrets(call: CallContext): void {
-    const content = this.#content();
-    if (content === undefined || this.#isRunningElsewhere()) return;
-    this.#enqueue(() => this.#attempt({ calls: this.#components.auditedCalls, content, context: call }));
+    if (this.#isRunningElsewhere()) return;
+    this.#enqueue(async () => {
+      const content = this.#decrypted;
+      if (content === undefined) await this.#update({ wasInterrupted: true });
+      else await this.#attempt({ calls: this.#components.auditedCalls, content, context: call });
+    });
   }
 
   async dismiss(): Promise<void> {
     if (this.status().state === "running") throw stillRunning();
     await storeProgress(this.#components.mesh, undefined, []);
-    await this.#eraseIfOver();
+    this.#decrypted = undefined;
   }
 
   #enqueue(work: () => Promise<void>): void {
@@ -157,13 +181,14 @@ export class MeshRestore implements Service {
       await work().catch(warn);
       if (signal.aborted) return;
       if (this.#progress()?.coordinator === nodes.self) await this.#update({ coordinator: null }).catch(warn);
-      await this.#eraseIfOver();
+      if (this.#remaining().length === 0) this.#decrypted = undefined;
       this.#run = undefined;
       this.#queued--;
     });
   }
 
   async #attempt({ content: { layers, source }, ...given }: Attempt): Promise<void> {
+    this.#decrypted = { layers, source };
     const remaining = this.#remaining();
     const remarks = new Set(this.#requireProgress().remarks);
     const request = {
@@ -200,8 +225,7 @@ export class MeshRestore implements Service {
   }
 
   #stateOf(remaining: readonly Step[]): RestoreStatus["state"] {
-    if (this.#queued > 0 || this.#content()?.token !== undefined || this.#isRunningElsewhere())
-      return "running";
+    if (this.#queued > 0 || this.#stored() !== undefined || this.#isRunningElsewhere()) return "running";
     if (remaining.length === 0) return "done";
     const lost = this.#components.mesh.collection(lostNodesCollection).all();
     return lost.some(({ name }) => chosenSuccessor(this.#components, name) === undefined)
@@ -215,17 +239,7 @@ export class MeshRestore implements Service {
     return nodes.all().some((node) => node === coordinator && node !== nodes.self && nodes.isAlive(node));
   }
 
-  /** Erases the decrypted backup once no step needs it. Never rejects. */
-  async #eraseIfOver(): Promise<void> {
-    const { logger, mesh, meshId } = this.#components;
-    const content = this.#content();
-    if (content === undefined || content.token !== undefined || unfinishedRestore(mesh) !== undefined) return;
-    await this.#file
-      .set(meshId, undefined)
-      .catch((error: unknown) => logger.warn({ error }, "Could not erase the data of the finished restore"));
-  }
-
-  #content(): RestoreContent | undefined {
+  #stored(): RestoreContent | undefined {
     return this.#file.get(this.#components.meshId);
   }
 
@@ -236,11 +250,7 @@ export class MeshRestore implements Service {
   #requireProgress(): RestoreProgress {
     const progress = this.#progress();
     if (progress !== undefined) return progress;
-    if (this.#content()?.token !== undefined)
-      throw new MeshError(
-        "UNAVAILABLE",
-        "This node is still setting up the restored mesh. Try again in a moment",
-      );
+    if (this.#stored() !== undefined) throw stillRunning();
     throw new MeshError("NOT_FOUND", "No restore of the mesh is in progress", MANUAL);
   }
 

@@ -5,7 +5,6 @@ import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/back
 import {
   inRecoveryOrder,
   limitedTo,
-  partTasks,
   type Step,
   stepId,
   type TaskSource,
@@ -17,6 +16,7 @@ import { requestTakeover } from "../lost-nodes.ts";
 import { lostNodesCollection, successorsCollection } from "../records.ts";
 import { restorableParts } from "../restore-part.ts";
 import type { Layer } from "./content.ts";
+import { partSource } from "./part-source.ts";
 import { UNRESTORED, unrestoredSchema } from "./unrestored.ts";
 
 export interface SourceComponents {
@@ -73,6 +73,19 @@ export function restoreSources(
   return [lostNodesSource(components, work), ...ofParts];
 }
 
+/** After a theft, secrets come back so that the house runs. @returns the remark that says to change them, if there are any */
+export function exposedSecrets({ parts }: SourceComponents, layers: readonly Layer[]): string[] {
+  const exposed = parts().filter(({ name, schema, secrets }) =>
+    layers.some((layer) => {
+      const { data, success } = schema.safeParse(layer.parts[name]);
+      return success && (secrets?.neededBy(data).length ?? 0) > 0;
+    }),
+  );
+  if (exposed.length === 0) return [];
+  const list = exposed.map(({ description }) => description).join("; ");
+  return [`The thief may know the passwords and keys of these, so change them: ${list}.`];
+}
+
 /** The member that an admin has chosen for a lost node. A matching name is not enough: it says nothing about the wiring. */
 export function chosenSuccessor(
   { mesh, nodes }: SourceComponents,
@@ -91,9 +104,10 @@ function partLister(
   { remark, request: shared }: RestoreWork,
   { layer, part }: { readonly layer: Layer; readonly part: BackupPart },
 ): TaskSource["tasks"] {
-  const { nodeNames, origin, secrets } = layer;
+  const { leftOut, nodeNames, origin, parts, secrets } = layer;
   const request: PartRestoreRequest = {
     ...shared,
+    ...(leftOut !== undefined && { stolen: true }),
     origin,
     secrets,
     successorOf: (node, savedName) =>
@@ -101,13 +115,8 @@ function partLister(
         ? node
         : chosenSuccessor(components, nodeNames[node] ?? savedName),
   };
-  return () => {
-    const saved = part.schema.safeParse(layer.parts[part.name]);
-    if (!saved.success)
-      throw new MeshError("FAILED_PRECONDITION", "This release cannot read that part: upgrade, and continue");
-    for (const text of part.remarks?.(saved.data, request) ?? []) remark(text);
-    return partTasks(part, saved.data, request, remark);
-  };
+  const source = partSource({ part, saved: parts[part.name] }, request, remark);
+  return async () => (await source.tasks()).filter(({ key }) => !leftOut?.includes(stepId(part, key)));
 }
 
 /** A node stays lost until its machine has all its reservations and devices, some of which may need a restart. */

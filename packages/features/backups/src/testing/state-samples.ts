@@ -27,6 +27,7 @@ const content = {
   source: { sha256: "a".repeat(64), stolen: false, signature: "signature" },
   layers: [],
   remarks: [],
+  token: "pic_first",
 };
 const restore: PendingRestore = {
   mesh: "new mesh",

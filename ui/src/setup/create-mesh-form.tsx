@@ -1,9 +1,6 @@
 import {
   displayNameSchema,
-  fieldError,
-  MAX_BACKUP_FILE_BYTES,
   parseInput,
-  restoreRequestSchema,
   type SessionStatus,
   setupRequestSchema,
   toNodeName,
@@ -11,13 +8,11 @@ import {
 } from "@pi-controller/schema";
 import { useEffect, useState } from "preact/hooks";
 import { useIdentity } from "../context.ts";
-import { Checkbox, Field, FileField, PasswordField, useDraft } from "../forms/fields.tsx";
+import { useDraft } from "../forms/fields.tsx";
 import { Form, Lockout, useLocked } from "../forms/form.tsx";
 import { NameField } from "../forms/name-field.tsx";
 import { NewPassword, newPasswordProblem } from "../forms/new-password.tsx";
 import { useSubmission } from "../forms/submission.tsx";
-import { readTextFile } from "../forms/text-file.ts";
-import { navigate } from "../route/location.ts";
 import { browserClock } from "../time/page-clock.ts";
 import { browserTimeZone } from "../time-zone/browser-time-zone.ts";
 import { TimeZoneField } from "../time-zone/time-zone-field.tsx";
@@ -28,10 +23,11 @@ import { readSetupCode } from "./setup-code.ts";
 interface Properties {
   /** The set-up code, if the node has given it for the Pi's login. Otherwise the form asks for it. */
   readonly knownCode: string | null;
+  readonly status: SessionStatus;
 }
 
 /** Creates a mesh and its first admin. The set-up code proves that the user owns the node. */
-export function CreateMeshForm({ knownCode, status }: Properties & { readonly status: SessionStatus }) {
+export function CreateMeshForm({ knownCode, status }: Properties) {
   const identity = useIdentity();
   const submission = useSubmission();
   const [code, setCode] = useState(codeInUrl.value);
@@ -120,67 +116,4 @@ function useLockFromStatus(status: SessionStatus): number | null {
   if (until === null || now === null) return null;
   const remainingMs = Date.parse(until) - now;
   return remainingMs > 0 ? browserClock.monotonic() + remainingMs : null;
-}
-
-/** Restores a mesh from a backup, using the key from the emergency kit. */
-export function RestoreForm({ knownCode }: Properties) {
-  const identity = useIdentity();
-  const [code, setCode] = useState(codeInUrl.value);
-  const [file, setFile] = useState<File | null>(null);
-  const [{ key, userName, password }, field] = useDraft({ key: "", userName: "admin", password: "" });
-  const [isForgotten, setForgotten] = useState(false);
-  const [entry, setEntry] = useState({ password: "", repeated: "" });
-  const entered = readSetupCode(knownCode ?? code);
-  const hasPassword = isForgotten ? newPasswordProblem(entry) === null : password !== "";
-  const restore = async () => {
-    if (file !== null && file.size > MAX_BACKUP_FILE_BYTES)
-      throw fieldError(
-        "Invalid restore",
-        "backup",
-        `must be a backup of at most ${MAX_BACKUP_FILE_BYTES / 1024 ** 2} MiB`,
-      );
-    const request = {
-      code: entered.state === "complete" ? entered.code : "",
-      backup: file === null ? "" : await readTextFile(file),
-      key,
-      userName: userNamesOf(userName).name,
-      ...(isForgotten ? { newPassword: entry.password } : { password }),
-    };
-    await identity.restore(parseInput(restoreRequestSchema, request, "restore"));
-    // That page asks which node this machine replaces.
-    navigate("backups");
-  };
-  return (
-    <Form
-      action="Restore mesh"
-      busyText="Restoring the mesh…"
-      disabled={entered.state !== "complete" || file === null || key.trim() === "" || !hasPassword}
-      onSubmit={restore}
-    >
-      {knownCode === null && (
-        <CodeField value={code} onInput={setCode} hint="The set-up code of this node." />
-      )}
-      <FileField
-        label="Backup"
-        hint="An .age file downloaded from the Backups page."
-        name="backup"
-        onChoose={setFile}
-      />
-      <Field label="Emergency kit key" {...field("key")} code placeholder="AGE-SECRET-KEY-1…" />
-      <NameField
-        label="Admin user name"
-        schema={displayNameSchema}
-        {...field("userName")}
-        autoComplete="username"
-      />
-      <Checkbox value={isForgotten} onChange={setForgotten}>
-        I forgot the password and want to set a new one
-      </Checkbox>
-      {isForgotten ? (
-        <NewPassword label="New password" entry={entry} onChange={setEntry} context={[userName]} />
-      ) : (
-        <PasswordField label="Password" {...field("password")} kind="current-password" />
-      )}
-    </Form>
-  );
 }

@@ -1,0 +1,269 @@
+import { hash } from "node:crypto";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
+import { MemoryDisk, memoryState, TEST_PASSWORD, TestMesh } from "@pi-controller/feature/testing";
+import { sampleNodeId } from "@pi-controller/runtime/testing";
+import { MeshError } from "@pi-controller/schema";
+import { expect, it, onTestFinished } from "vitest";
+import * as z from "zod";
+import { neverSaved } from "../compat/never-saved.ts";
+import type { Listed } from "../directory.ts";
+import { newAgeKey } from "../format/age.ts";
+import { openBackup, sealBackup } from "../format/backup-file.ts";
+import { contentOf, type MeshContent, type SavedParts } from "../format/mesh-content.ts";
+import { manifest } from "../manifest.ts";
+import { layersOf, restoreContentFormat } from "./content.ts";
+import { MeshRestore } from "./mesh-restore.ts";
+import { UNRESTORED } from "./unrestored.ts";
+
+const MESH_ID = "new mesh";
+const AT = new Date(0).toISOString();
+const kit = await newAgeKey();
+
+function backupOf(parts: SavedParts, more: Partial<MeshContent["backups"]> = {}): Promise<string> {
+  const summary = { users: [], quotas: [], nodes: [], reservations: 0, clusters: [] };
+  const about = {
+    version: "1",
+    madeAt: AT,
+    node: sampleNodeId(1),
+    mesh: { id: "old", name: "home" },
+    summary,
+  };
+  const backups = {
+    kit: { recipient: kit.recipient, createdAt: AT, createdBy: "ada" },
+    schedule: { everyHours: 24, keep: 14 },
+    ...more,
+  };
+  return sealBackup(about, contentOf(parts, backups), {
+    recipients: [kit.recipient],
+    sign: (bytes) => bytes,
+  });
+}
+
+/** Jobs and rules that are only names. A test decides which of them fail or hang. */
+class Objects {
+  readonly present = new Set<string>();
+  readonly applied: string[] = [];
+  readonly refused = new Set<string>();
+  readonly hanging = new Set<string>();
+  readonly requests: PartRestoreRequest[] = [];
+  /** Each key cannot be restored before its value. */
+  readonly needs = new Map<string, string>();
+  readonly parts = [this.#part("rules"), { ...this.#part("jobs"), secrets: this.#secrets() }];
+
+  #part(part: string): BackupPart<string[]> {
+    return {
+      name: part,
+      description: `All ${part}`,
+      schema: z.array(z.string()),
+      save: () => undefined,
+      compare: (names, request) => {
+        this.requests.push(request);
+        const missing = names.filter((name) => !this.present.has(name));
+        return {
+          names,
+          differences: missing.map((name) => ({ name, change: "", apply: () => this.#add(name) })),
+        };
+      },
+    };
+  }
+
+  #secrets(): NonNullable<BackupPart<string[]>["secrets"]> {
+    return { held: async () => [], observe: () => () => {}, neededBy: (names) => names };
+  }
+
+  async #add(name: string): Promise<void> {
+    if (this.hanging.delete(name)) await Promise.withResolvers().promise;
+    const needed = this.needs.get(name);
+    if (this.refused.has(name) || (needed !== undefined && !this.present.has(needed)))
+      throw new MeshError("FAILED_PRECONDITION", `${name} was refused`);
+    this.present.add(name);
+    this.applied.push(name);
+  }
+}
+
+/** A node that has just founded a mesh from the backup. `begin` does what the peer does at each start. */
+async function found(file: string, { stolen = false } = {}) {
+  const directory = await mkdtemp(join(tmpdir(), "restore-"));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const path = join(directory, "backup.age");
+  await writeFile(path, file);
+  const source = { sha256: hash("sha256", file), stolen, signature: "" };
+  const card = new MemoryDisk();
+  const stored = () => memoryState(manifest, card).open("restoreContent", restoreContentFormat);
+  const layers = await layersOf(await openBackup(file, kit), kit);
+  await stored().set(MESH_ID, { source, layers, remarks: [], token: "token" });
+  const objects = new Objects();
+  const typed = [{ kitKey: kit.identity, password: TEST_PASSWORD }];
+  const mesh: TestMesh<typeof manifest, { backups: { services: [MeshRestore] } }> = new TestMesh({
+    manifests: [manifest],
+    features(context) {
+      const { calls } = context;
+      const restore = new MeshRestore({
+        ...context,
+        state: memoryState(manifest, card),
+        mesh: context.documents.mesh,
+        meshId: MESH_ID,
+        parts: () => objects.parts,
+        auditedCalls: calls,
+        directory: { all: () => [{ sha256: source.sha256 } as Listed], pathOf: async () => path },
+        isGenuine: () => true,
+        unattended: {
+          takeSecrets: () => typed.pop(),
+          logIn: async () => ({ calls, context: mesh.caller() }),
+        },
+      });
+      return { backups: { services: [restore] } };
+    },
+  });
+  await mesh.add("pi");
+  const restore = () => mesh.peer("pi").features.backups.services[0];
+  const settle = () => mesh.clock.advance(60_000);
+  async function begin() {
+    await restore().plan();
+    restore().resume();
+    await settle();
+  }
+  return {
+    objects,
+    restore,
+    begin,
+    open: () =>
+      restore()
+        .status()
+        .remaining.map(({ id }) => id),
+    async isOnCard() {
+      const content = stored();
+      await content.load();
+      return content.get(MESH_ID) !== undefined;
+    },
+    async killAndStart() {
+      mesh.crash("pi");
+      await mesh.start("pi");
+      await begin();
+    },
+    async continueWith(kitKey: string) {
+      await restore().continue({ kitKey, password: TEST_PASSWORD }, mesh.caller());
+      await settle();
+    },
+    async continueWithoutKit() {
+      restore().continueWithoutSecrets(mesh.caller());
+      await settle();
+    },
+  };
+}
+
+const HOUSE = { jobs: ["sync", "report"], rules: ["dusk", "frost"] };
+
+it("brings back every part, even if an object needs one of a later part", async () => {
+  const { begin, objects, restore } = await found(await backupOf(HOUSE));
+  objects.needs.set("sync", "frost");
+  await begin();
+  expect(objects.applied).toEqual(["report", "dusk", "frost", "sync"]);
+  expect(restore().status()).toEqual({ state: "done", remaining: [], remarks: [], wasInterrupted: false });
+});
+
+it("reports that it is running before its steps are listed", async () => {
+  const { restore } = await found(await backupOf(HOUSE));
+  expect(restore().status().state).toBe("running");
+  await expect(restore().dismiss()).rejects.toMatchObject({ code: "ABORTED" });
+});
+
+it("continues by itself after a kill, and restores nothing twice", async () => {
+  const { begin, killAndStart, objects, restore } = await found(await backupOf(HOUSE));
+  objects.hanging.add("frost");
+  await begin();
+  expect(restore().status().state).toBe("running");
+  await killAndStart();
+  expect(objects.applied).toEqual(["sync", "report", "dusk", "frost"]);
+  expect(restore().status()).toMatchObject({ state: "done", wasInterrupted: true });
+  expect(objects.requests.at(-1)).not.toHaveProperty("kitKey");
+});
+
+it("lists a failed step with its reason, and does not report success", async () => {
+  const { begin, objects, restore } = await found(await backupOf(HOUSE));
+  objects.refused.add("sync");
+  await begin();
+  expect(restore().status()).toMatchObject({
+    state: "incomplete",
+    remaining: [{ id: "jobs/sync", problem: "sync was refused" }],
+  });
+});
+
+it("erases the decrypted backup from the card after the first run, although steps are left", async () => {
+  const { begin, isOnCard, objects } = await found(await backupOf(HOUSE));
+  objects.refused.add("sync");
+  expect(await isOnCard()).toBe(true);
+  await begin();
+  expect(await isOnCard()).toBe(false);
+});
+
+it("continues without the kit while the peer has not restarted", async () => {
+  const { begin, continueWithoutKit, objects, open } = await found(await backupOf(HOUSE));
+  objects.refused.add("sync");
+  await begin();
+  objects.refused.clear();
+  await continueWithoutKit();
+  expect(open()).toEqual([]);
+});
+
+it("needs the kit to continue after a restart", async () => {
+  const house = await found(await backupOf(HOUSE));
+  house.objects.refused.add("sync");
+  await house.begin();
+  house.objects.refused.clear();
+  await house.killAndStart();
+  await house.continueWithoutKit();
+  expect(house.restore().status()).toMatchObject({ state: "incomplete", wasInterrupted: true });
+  await expect(house.continueWith((await newAgeKey()).identity)).rejects.toMatchObject({
+    details: { fields: [{ field: "kitKey" }] },
+  });
+  await house.continueWith(kit.identity);
+  expect(house.restore().status()).toMatchObject({ state: "done", wasInterrupted: false });
+});
+
+it("does not bring back an object that was deleted after it had been restored", async () => {
+  const { begin, continueWith, objects } = await found(await backupOf(HOUSE));
+  objects.refused.add("sync");
+  await begin();
+  objects.refused.clear();
+  objects.present.delete("report");
+  await continueWith(kit.identity);
+  expect([...objects.present]).toEqual(["dusk", "frost", "sync"]);
+});
+
+it("forgets its remaining steps when it is dismissed", async () => {
+  const { begin, objects, restore } = await found(await backupOf(HOUSE));
+  objects.refused.add("sync");
+  await begin();
+  await restore().dismiss();
+  expect(restore().isListed).toBe(false);
+});
+
+it("finishes the restore that the backed-up mesh had not finished", async () => {
+  const unrestored = { steps: [{ id: "jobs/sync", title: "sync" }], file: await backupOf(HOUSE) };
+  const { begin, objects } = await found(await backupOf({ rules: ["dusk"], [UNRESTORED]: unrestored }));
+  await begin();
+  expect(objects.applied).toEqual(["sync", "dusk"]);
+});
+
+it("says which secrets to change after a theft", async () => {
+  const { begin, restore } = await found(await backupOf(HOUSE), { stolen: true });
+  await begin();
+  expect(restore().status().remarks).toEqual([expect.stringMatching(/change them: All jobs\.$/)]);
+});
+
+it("does not restore what an admin left out when replacing the keys", async () => {
+  const { begin, objects, restore } = await found(await backupOf(HOUSE, { leftOut: ["jobs/sync"] }));
+  expect(Object.keys(restore().savedParts() ?? {})).not.toContain("jobs");
+  await begin();
+  expect(objects.applied).toEqual(["report", "dusk", "frost"]);
+  expect(objects.requests.every(({ stolen }) => stolen)).toBe(true);
+});
+
+it("names what was never saved only for the backup of an earlier release", () => {
+  expect(neverSaved({})).toEqual([expect.stringContaining("backup targets")]);
+  expect(neverSaved({ escrow: [] })).toEqual([]);
+});

@@ -1,0 +1,135 @@
+import {
+  continueRestore,
+  dismissRestore,
+  getRestore,
+  type RestoreStatus,
+} from "@pi-controller/backups/contract";
+import { useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
+import { LoadedContent } from "../components/loaded-content.tsx";
+import { List, Panel } from "../components/panel.tsx";
+import { useClient, useMay } from "../context.ts";
+import { Field } from "../forms/fields.tsx";
+import { type DialogCallbacks, FormDialog, PasswordDialog } from "../forms/form.tsx";
+import { useLoaded, useSession } from "../session/session-context.ts";
+
+/** To check a password and read the largest backup on a slow card. */
+const CONTINUE_CALL = { timeoutMs: 120_000 };
+
+const HEADINGS: Readonly<Record<RestoreStatus["state"], string>> = {
+  running: "The restore is running. It goes on if you close this page.",
+  waiting: "The restore waits for the Pis that replace the lost nodes.",
+  incomplete: "The restore is not finished.",
+  done: "The mesh is restored.",
+};
+
+/** The progress and result of the mesh's restore, until an admin dismisses it. */
+export function RestorePanel({ onDismissed }: { readonly onDismissed: () => void }) {
+  const may = useMay();
+  const { refreshes } = useSession();
+  const loaded = useLoaded((peer, call) => peer.call(getRestore, {}, call), [refreshes.value]);
+  const [open, setOpen] = useState<"continue" | "dismiss" | null>(null);
+  const close = () => setOpen(null);
+  return (
+    <Panel title="Restore" manual="guides/backups#restore-a-mesh">
+      <LoadedContent loaded={loaded}>
+        {({ remaining, remarks, state, wasInterrupted }) => (
+          <div class="stack restore">
+            <p role="status">
+              <b>{HEADINGS[state]}</b>
+              {wasInterrupted &&
+                state !== "running" &&
+                state !== "done" &&
+                " Continue with your emergency kit."}
+            </p>
+            {remaining.length > 0 && <Steps steps={remaining} showsProblems={state !== "running"} />}
+            {remarks.length > 0 && (
+              <>
+                <h3>Please note</h3>
+                <List look="bullets" items={remarks} />
+              </>
+            )}
+            {state !== "running" && (
+              <div class="kit-buttons">
+                {state !== "done" && may("update", "backups") && (
+                  <Button text="Continue" look="primary" onClick={() => setOpen("continue")} />
+                )}
+                {may("delete", "backups") && <Button text="Dismiss" onClick={() => setOpen("dismiss")} />}
+              </div>
+            )}
+            {open === "continue" && <ContinueDialog onDone={loaded.reload} onClose={close} />}
+            {open === "dismiss" && (
+              <DismissDialog isDone={state === "done"} onDone={onDismissed} onClose={close} />
+            )}
+          </div>
+        )}
+      </LoadedContent>
+    </Panel>
+  );
+}
+
+interface StepsProperties {
+  readonly steps: RestoreStatus["remaining"];
+  /** False during a run, in which a step often fails once before what it needs is back. */
+  readonly showsProblems: boolean;
+}
+
+function Steps({ showsProblems, steps }: StepsProperties) {
+  const items = steps.map(({ id, problem, state, title }) => (
+    <span key={id}>
+      {state === "running" ? <b>{title}…</b> : title}
+      {showsProblems && problem !== null && <small>{problem}</small>}
+    </span>
+  ));
+  return (
+    <>
+      <h3>Still to do</h3>
+      <List look="bullets" items={items} />
+    </>
+  );
+}
+
+function ContinueDialog(dialog: DialogCallbacks) {
+  const client = useClient();
+  const [kitKey, setKitKey] = useState("");
+  return (
+    <PasswordDialog
+      title="Continue the restore"
+      action="Continue"
+      busyText="Opening the backup…"
+      disabled={kitKey.trim() === ""}
+      onSubmit={(password) => client.call(continueRestore, { kitKey, password }, CONTINUE_CALL)}
+      {...dialog}
+    >
+      <p>The remaining steps are tried again, in your name. Anything that is already back stays as it is.</p>
+      <Field
+        label="Emergency kit key"
+        value={kitKey}
+        onInput={setKitKey}
+        code
+        placeholder="AGE-SECRET-KEY-1…"
+        name="kitKey"
+      />
+    </PasswordDialog>
+  );
+}
+
+function DismissDialog({ isDone, ...dialog }: DialogCallbacks & { readonly isDone: boolean }) {
+  const client = useClient();
+  return (
+    <FormDialog
+      title={isDone ? "Dismiss the result?" : "Give up the rest of the restore?"}
+      action="Dismiss"
+      busyText="Dismissing…"
+      danger={!isDone}
+      onSubmit={() => client.call(dismissRestore, {})}
+      {...dialog}
+    >
+      <p>
+        {isDone
+          ? "It is not shown again."
+          : "Anything that is not restored yet then exists only in earlier backups, which expire as usual."}
+      </p>
+    </FormDialog>
+  );
+}

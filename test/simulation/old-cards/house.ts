@@ -17,6 +17,7 @@ import { onTestFinished, vi } from "vitest";
 import type * as z from "zod";
 import { oldCardProcedures } from "../../../packages/features/backups/src/old-cards.ts";
 // Members import these on first use, which would take real time; see `loadLazyModules`.
+import "../../../packages/features/backups/src/restoring/newer-copy.ts";
 import "../../../packages/features/devices/src/api/devices-api.ts";
 import "../../../packages/features/devices/src/local/local-devices.ts";
 import "../../../packages/features/devices/src/snapshots/inheritance.ts";

@@ -1,22 +1,13 @@
 // After a node starts from an old SD card, it keeps the newer copy of its data, which is restored like a backup part.
 import type { MeshContext } from "@pi-controller/feature";
-import { type Difference, successorsAmong } from "@pi-controller/feature/backup";
 import { type KeptCopy, OLD_CARD_NOTICE, oldCardNotices } from "@pi-controller/feature/old-card";
-import { type CallContext, type Implementation, implement, procedure } from "@pi-controller/procedures";
-import { MeshError, nodeIdSchema, parseInput } from "@pi-controller/schema";
+import { type Implementation, implement, procedure } from "@pi-controller/procedures";
+import { MeshError, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import {
-  dismissOldCard,
-  listOldCards,
-  type OldCardChange,
-  type OldCardRestore,
-  restoreOldCard,
-} from "./contract/index.ts";
-import { invalid, type RestorePartComponents, restorableParts, restoreDifference } from "./restore-part.ts";
+import { dismissOldCard, listOldCards, restoreOldCard } from "./contract/index.ts";
+import type { NewerCopyComponents } from "./restoring/newer-copy.ts";
 
-export interface OldCardsComponents
-  extends Pick<MeshContext, "calls" | "documents" | "nodes" | "trust">,
-    Pick<RestorePartComponents, "auditedCalls" | "parts"> {
+export interface OldCardsComponents extends Pick<MeshContext, "calls" | "documents">, NewerCopyComponents {
   readonly keptCopy: KeptCopy;
 }
 
@@ -32,7 +23,7 @@ const readNewerCopy = procedure({
 });
 
 export function oldCardProcedures(components: OldCardsComponents): readonly Implementation[] {
-  const { documents, keptCopy, nodes, parts } = components;
+  const { calls, documents, keptCopy, nodes, parts } = components;
   const noticeOf = (node: string) => documents.node(node).collection(oldCardNotices).get(OLD_CARD_NOTICE);
   const demandNotice = () => {
     if (keptCopy.copy === undefined && noticeOf(nodes.self) === undefined)
@@ -45,9 +36,11 @@ export function oldCardProcedures(components: OldCardsComponents): readonly Impl
         return notice === undefined ? [] : { ...notice, node, nodeName: nodes.nameOf(node) };
       }),
     })),
-    implement(restoreOldCard, async (request, call) => ({
-      changes: await restore(components, request, call),
-    })),
+    implement(restoreOldCard, async (request, call) => {
+      const saved = await calls.call(readNewerCopy, { node: request.node }, call);
+      const { restoreNewerCopy } = await import("./restoring/newer-copy.ts");
+      return { changes: await restoreNewerCopy(components, { ...request, saved }, call) };
+    }),
     implement(dismissOldCard, () => {
       demandNotice();
       return keptCopy.dismiss();
@@ -60,39 +53,4 @@ export function oldCardProcedures(components: OldCardsComponents): readonly Impl
       );
     }),
   ];
-}
-
-/** @throws MeshError INVALID_ARGUMENT naming `part` or `names`; NOT_FOUND; UNAVAILABLE if the node is down */
-async function restore(
-  { auditedCalls, calls, nodes, parts, trust }: OldCardsComponents,
-  { dryRun, names, node, part: wanted }: OldCardRestore,
-  context: CallContext,
-): Promise<OldCardChange[]> {
-  const saved = await calls.call(readNewerCopy, { node }, context);
-  const offered = restorableParts(parts()).filter(({ name }) => Object.hasOwn(saved, name));
-  const chosen = offered.filter(({ name }) => (wanted ?? name) === name);
-  if (chosen.length === 0)
-    throw invalid("part", `must be one of ${offered.map(({ name }) => name).join(", ")}`);
-  const request = {
-    calls: auditedCalls,
-    context,
-    origin: { meshId: trust.view.meshId, node },
-    successorOf: successorsAmong(nodes),
-  };
-  const known: string[] = [];
-  const differences: (readonly [part: string, Difference])[] = [];
-  for (const part of chosen) {
-    const comparison = await part.compare(parseInput(part.schema, saved[part.name], part.name), request);
-    known.push(...comparison.names);
-    differences.push(...comparison.differences.map((each) => [part.name, each] as const));
-  }
-  const unknown = names?.find((name) => !known.includes(name));
-  if (unknown !== undefined)
-    throw invalid("names", `must be in the newer copy, which does not contain ${unknown}`);
-  const changes: OldCardChange[] = [];
-  for (const [part, difference] of differences) {
-    if (names?.includes(difference.name) ?? true)
-      changes.push({ part, ...(await restoreDifference(difference, dryRun)) });
-  }
-  return changes;
 }

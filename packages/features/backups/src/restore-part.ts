@@ -60,9 +60,10 @@ export async function restorePart(
     successorOf: successorsAmong(nodes),
   };
   const chosen = choose(await part.compare(savedDataOf(part, backup), request), names);
-  if (!dryRun) for (const difference of chosen) if ("apply" in difference) difference.validate?.();
+  if (dryRun) return { madeAt, changes: chosen.map(plannedChange) };
+  for (const difference of chosen) if ("apply" in difference) difference.validate?.();
   const changes: Change[] = [];
-  for (const difference of chosen) changes.push(await restoreDifference(difference, dryRun));
+  for (const difference of chosen) changes.push(await restoreDifference(difference));
   return { madeAt, changes };
 }
 
@@ -91,11 +92,17 @@ function choose(
   throw invalid("names", `must be in the backup, which contains ${known} but not ${unknown}`);
 }
 
-/** A change that is refused does not stop the others. */
-export async function restoreDifference(difference: Difference, dryRun: boolean): Promise<Change> {
+export function plannedChange(difference: Difference): Change {
   const { change, name } = difference;
-  if ("problem" in difference) return { name, change, state: "impossible", problem: difference.problem };
-  if (dryRun) return { name, change, state: "planned", problem: null };
+  return "problem" in difference
+    ? { name, change, state: "impossible", problem: difference.problem }
+    : { name, change, state: "planned", problem: null };
+}
+
+/** A change that is refused does not stop the others. */
+async function restoreDifference(difference: Difference): Promise<Change> {
+  if ("problem" in difference) return plannedChange(difference);
+  const { change, name } = difference;
   try {
     await difference.apply();
     return { name, change, state: "done", problem: null };

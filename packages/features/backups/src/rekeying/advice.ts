@@ -51,11 +51,9 @@ export function effectsOf({ clusters, parts = {} }: MeshContent, isOverNetwork: 
   ]);
 }
 
-/** @param targets the addresses of the backup targets */
 export function tasksOf(
   { clusters, parts = {} }: MeshContent,
   view: Pick<TrustView, "oidcProviders" | "rootCertificate" | "secondFactorRequiredOf">,
-  targets: readonly string[],
 ): string[] {
   const { fingerprint256 } = new X509Certificate(view.rootCertificate);
   return applicable([
@@ -90,9 +88,6 @@ export function tasksOf(
       clusters.length > 0,
       "Delete each cluster and create it again, which gives it new K3s tokens and certificates. Restoring its backup would bring the old ones back. Deploy its apps again, and copy their data from the old volumes.",
     ],
-    ...targets.map(
-      (target) => [true, `Change the credentials of the backup target ${target}, and add it again.`] as const,
-    ),
     [true, "Turn the firewall, the virtual address and boot levels on again, if you used them."],
     [
       true,

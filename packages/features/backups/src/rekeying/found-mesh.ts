@@ -5,7 +5,7 @@ import { savedStatements } from "@pi-controller/trust";
 import { type RekeyedMesh, rekeyMesh } from "@pi-controller/trust/rekeying";
 import type { BackupSummary, RekeyRequest, RekeyResult } from "../contract/index.ts";
 import { type About, sealBackup } from "../format/backup-file.ts";
-import { type MeshContent, partsOf } from "../format/mesh-content.ts";
+import { type MeshContent, partsOf, wholeParts } from "../format/mesh-content.ts";
 import { newKitKey, pendingKit } from "../kit/changes.ts";
 import { kitText } from "../kit/kit-text.ts";
 import { signed } from "../kit/records.ts";
@@ -100,7 +100,9 @@ async function writeContent(next: NextMesh, choice: Choice, mesh: RekeyedMesh): 
     reservations: snapshot.content.reservations.filter(
       (each) => !leaveOut.includes(itemId("reservations", reservationName(snapshot.content, each))),
     ),
-    backups: { kit, schedule },
+    // These copies are sealed to the former kit.
+    escrow: [],
+    backups: { kit, schedule, leftOut: [...leaveOut] },
   };
   const summary: BackupSummary = {
     users: [admin.name, ...mesh.passwords.map(({ userName }) => userName)],
@@ -117,8 +119,7 @@ async function writeContent(next: NextMesh, choice: Choice, mesh: RekeyedMesh): 
   });
   const pins = next.preparePins(content, firstIntents({ ...mesh, nodeKey, nowMs }));
   if (pins === undefined) throw new MeshError("DATA_LOSS", "A reservation or quota of this mesh is invalid");
-  // A part can only restore itself as a whole. If something is left out, the rest waits for the admin's login.
-  const isWhole = (part: string) => !leaveOut.some((id) => id.startsWith(itemId(part, "")));
+  const { settings, ...parts } = wholeParts({ ...content.parts, settings: pins.settings }, leaveOut);
   await next.state.open("restored", pendingRestoreFormat).set({
     mesh: mesh.meshId,
     from: {
@@ -130,9 +131,9 @@ async function writeContent(next: NextMesh, choice: Choice, mesh: RekeyedMesh): 
     replaces: null,
     nodes: content.nodes,
     reservations: pins.reservations,
-    settings: isWhole("settings") ? pins.settings : [],
+    settings: settings === undefined ? [] : pins.settings,
     clusters: content.clusters,
-    parts: Object.fromEntries(Object.entries(content.parts ?? {}).filter(([name]) => isWhole(name))),
+    parts,
     schedule,
     // The former kit may be stolen, so backups use this one at once. It gets the authority when it is confirmed.
     kit: signed("backup kit", kit, mesh.authority),

@@ -1,3 +1,4 @@
+import { type Step, stepId, UNLISTED } from "@pi-controller/feature/recovery";
 import { type StateFormat, type StateMap, stateMap } from "@pi-controller/feature/state";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
@@ -15,3 +16,14 @@ export type Progress = z.infer<typeof progressSchema>;
 
 /** Stores the progress under the id of the new mesh. */
 export const progressFormat: StateFormat<Progress, StateMap<Progress>> = stateMap(progressSchema);
+
+/** Drops the items whose steps are done, and notes why the others have failed. An item's id is that of its step. */
+export function withSteps(progress: Progress, steps: readonly Step[]): Progress {
+  const byId = new Map(steps.map((step) => [step.id, step]));
+  const remaining = progress.remaining.flatMap((item) => {
+    const step = byId.get(item.id);
+    const ofWholePart = byId.get(stepId({ name: item.kind }, UNLISTED));
+    return step?.state === "done" ? [] : { ...item, problem: (ofWholePart ?? step)?.problem ?? null };
+  });
+  return { ...progress, remaining };
+}

@@ -1,8 +1,16 @@
 // Loaded on first use.
 import type { FeatureContext } from "@pi-controller/feature";
 import { type PartRestoreRequest, successorsAmong } from "@pi-controller/feature/backup";
+import {
+  inRecoveryOrder,
+  limitedTo,
+  outlastingRequest,
+  RecoveryRun,
+  type Step,
+  waitingStep,
+} from "@pi-controller/feature/recovery";
 import type { CallContext } from "@pi-controller/procedures";
-import { RecentMap, SerialQueue, sleep } from "@pi-controller/runtime";
+import { RecentMap, SerialQueue } from "@pi-controller/runtime";
 import { fieldError, MeshError } from "@pi-controller/schema";
 import { keepersOf } from "@pi-controller/trust";
 import type { RekeyPlan, RekeyRequest, RekeyResult, RekeyStatus } from "../contract/index.ts";
@@ -10,23 +18,22 @@ import type { manifest } from "../manifest.ts";
 import { MeshSource } from "../mesh-source.ts";
 import type { BackupModules, BackupsOptions, BackupsPorts } from "../modules.ts";
 import { MESH, restorationCollection } from "../records.ts";
-import { restorableParts, restoreDifference } from "../restore-part.ts";
+import { restorableParts } from "../restore-part.ts";
+import { partSource, RETRY_DELAYS_MS } from "../restoring/part-source.ts";
 import { effectsOf, tasksOf } from "./advice.ts";
 import { type Choice, checkChoice, foundMesh } from "./found-mesh.ts";
 import { accountItems, contentItems, endingCredentials, plannedNodes, type Snapshot } from "./plan.ts";
-import { type Progress, progressFormat } from "./progress.ts";
+import { type Progress, progressFormat, withSteps } from "./progress.ts";
 
 export type RekeyingComponents = Pick<
   FeatureContext<typeof manifest>,
-  "apiUrlsOf" | "clock" | "documents" | "newId" | "nodes" | "now" | "state" | "timeZone"
+  "apiUrlsOf" | "clock" | "documents" | "newId" | "nodes" | "now" | "operations" | "state" | "timeZone"
 > &
   Pick<BackupsPorts, "auditedCalls" | "parts" | "succession" | "trust"> &
-  Pick<BackupModules, "escrow" | "lostNodes" | "schedule" | "targets">;
+  Pick<BackupModules, "escrow" | "lostNodes" | "schedule">;
 
 const PLAN_LIFETIME_MS = 3_600_000;
 const MAX_PLANS = 4;
-/** Time for a restored object to reach the node of one that refers to it, such as the job of a rule. */
-const SPREAD_MS = 2_000;
 /** Stands in for the kit until the new one is made. */
 const NO_KIT = { recipient: "", createdAt: "", createdBy: "" };
 
@@ -67,7 +74,7 @@ export class Rekeying {
    * @throws MeshError INVALID_ARGUMENT naming a field; as `Succession.found`
    */
   start({ password, plan, ...decisions }: RekeyRequest, context: CallContext): Promise<RekeyResult> {
-    const { clock, nodes, now, succession, targets } = this.#components;
+    const { clock, nodes, now, succession } = this.#components;
     const admin = this.#adminOf(context);
     const snapshot = this.#plans.get(plan);
     const self = snapshot?.plan.nodes.find(({ id }) => id === nodes.self);
@@ -77,11 +84,10 @@ export class Rekeying {
     }
     if (decisions.newPassword.normalize("NFKC") === password.normalize("NFKC"))
       throw fieldError("Cannot replace the keys: newPassword", "newPassword", "must differ from the old one");
-    const addresses = targets.all().map(({ place }) => place);
     const choice: Choice = {
       ...{ ...decisions, snapshot, admin, self, nowMs: now(), version: this.#version },
       mesh: this.#source.describe(),
-      tasks: tasksOf(snapshot.content, snapshot.view, addresses),
+      tasks: tasksOf(snapshot.content, snapshot.view),
     };
     checkChoice(choice);
     return succession.found(password, context, async (next) => {
@@ -104,7 +110,7 @@ export class Rekeying {
    * @throws MeshError as `status`; UNAUTHENTICATED for a wrong password; UNAVAILABLE while this node is still restoring
    */
   finish(password: string, context: CallContext): Promise<RekeyStatus> {
-    const { clock, succession } = this.#components;
+    const { succession } = this.#components;
     return this.#queue.run(async () => {
       const { progress, save } = await this.#load();
       if (this.#restoration() === undefined)
@@ -113,18 +119,8 @@ export class Rekeying {
           "This node is still setting up the new mesh. Try again in a moment",
         );
       await succession.certify(password, context);
-      const request = { ...this.#request(context), password, mustBeWhole: true };
-      let current = progress;
-      for (;;) {
-        const before = current.remaining.length;
-        for (const kind of Object.keys(current.parts)) {
-          current = await this.#restorePart(current, kind, request);
-          await save(current);
-        }
-        if (current.remaining.length === 0 || current.remaining.length === before)
-          return this.#statusOf(current);
-        await sleep(clock, SPREAD_MS);
-      }
+      const request = { ...this.#request(outlastingRequest(context)), password, mustBeWhole: true };
+      return this.#statusOf(await this.#restoreRemaining(progress, request, save));
     });
   }
 
@@ -141,22 +137,29 @@ export class Rekeying {
     });
   }
 
-  async #restorePart(progress: Progress, kind: string, request: PartRestoreRequest): Promise<Progress> {
-    const part = restorableParts(this.#components.parts()).find(({ name }) => name === kind);
-    const wanted = progress.remaining.filter((item) => item.kind === kind).map(({ name }) => name);
-    if (part === undefined || wanted.length === 0) return progress;
-    const { differences } = await part.compare(part.schema.parse(progress.parts[kind]), request);
-    const problems = new Map<string, string>();
-    for (const difference of differences.filter(({ name }) => wanted.includes(name))) {
-      const { name, problem } = await restoreDifference(difference, false);
-      if (problem !== null) problems.set(name, problem);
-    }
-    const remaining = progress.remaining.flatMap((item) => {
-      if (item.kind !== kind) return [item];
-      const problem = problems.get(item.name);
-      return problem === undefined ? [] : [{ ...item, problem }];
+  async #restoreRemaining(
+    progress: Progress,
+    request: PartRestoreRequest,
+    save: (progress: Progress) => Promise<void>,
+  ): Promise<Progress> {
+    const ids = progress.remaining.map(({ id }) => id);
+    const tasks = new Set(progress.tasks);
+    const remark = (text: string): void => void tasks.add(text);
+    const sources = inRecoveryOrder(restorableParts(this.#components.parts())).map((part) =>
+      limitedTo(ids, partSource({ part, saved: progress.parts[part.name] }, request, remark)),
+    );
+    const after = (steps: readonly Step[]): Progress => ({
+      ...withSteps(progress, steps),
+      tasks: [...tasks],
     });
-    return { ...progress, remaining };
+    const run = new RecoveryRun(this.#components, {
+      sources,
+      steps: ids.map((id) => waitingStep(id, id)),
+      retryDelaysMs: RETRY_DELAYS_MS,
+      store: (steps) => save(after(steps)),
+    });
+    await run.run();
+    return after(run.steps);
   }
 
   #statusOf({ nodes: former, remaining, startedAt, tasks }: Progress): RekeyStatus {
@@ -200,10 +203,18 @@ export class Rekeying {
     return this.#components.documents.mesh.collection(restorationCollection).get(MESH);
   }
 
+  /** It has no `secrets`: the thief may know them all, so none comes back. */
   #request(context: CallContext): PartRestoreRequest {
     const { auditedCalls: calls, nodes, trust } = this.#components;
     const origin = { meshId: trust.view.meshId, node: nodes.self };
-    return { calls, context, origin, successorOf: successorsAmong(nodes) };
+    return {
+      calls,
+      context,
+      origin,
+      successorOf: successorsAmong(nodes),
+      occasion: "new-keys",
+      stolen: true,
+    };
   }
 
   /** The right to update backups is not enough: a plan lists all accounts, and carrying it out removes every node. */

@@ -14,6 +14,8 @@ export type Restoration = Difference extends infer Each
 export interface NodeSetting<Value>
   extends Pick<BackupPart, "description" | "name" | "needsPassword" | "stepTitle"> {
   readonly schema: z.ZodType<Value>;
+  /** Set if a machine keeps the setting when it leaves its mesh, so that new keys have nothing to bring back. */
+  readonly outlastsMesh?: boolean;
   /** Read from the node's document, so that it is known while the node is off. Undefined if a new card has the same. */
   readonly valueOf: (node: NodeId) => Value | undefined;
   /** What restoring it does, such as "Turn on I2C". */
@@ -31,7 +33,7 @@ export type SavedSettings<Value> = { node: NodeId; name: string; value: Value }[
 /** Its objects are named after their nodes. */
 export function nodeSettingPart<Value>(
   nodes: Pick<KnownNodes, "all" | "nameOf" | "self">,
-  { describe, restorationOf, schema, valueOf, ...part }: NodeSetting<Value>,
+  { describe, outlastsMesh = false, restorationOf, schema, valueOf, ...part }: NodeSetting<Value>,
 ): BackupPart<SavedSettings<Value>> {
   const savedOf = (node: NodeId, name: string): SavedSettings<Value> => {
     const value = valueOf(node);
@@ -55,6 +57,7 @@ export function nodeSettingPart<Value>(
     },
 
     async compare(saved, request) {
+      if (outlastsMesh && request.occasion === "new-keys") return { names: [], differences: [] };
       const differences: Difference[] = [];
       // This node comes last, because restarting it interrupts the recovery.
       const placed = saved

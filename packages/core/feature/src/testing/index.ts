@@ -1,5 +1,5 @@
 export { MemoryDisk, memoryState } from "./memory-state.ts";
-export { applyAll, restoreRequest, savedBy } from "./recovery.ts";
+export { applyAll, type RequestOverrides, restoreRequest, savedBy } from "./recovery.ts";
 export { refusal } from "./refusal.ts";
 export { type StateSample, type StateSamples, stateSample } from "./state-samples.ts";
 export { TEST_PASSWORD } from "./test-machine.ts";

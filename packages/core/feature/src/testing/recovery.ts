@@ -2,6 +2,11 @@ import type { CallContext, Procedures } from "@pi-controller/procedures";
 import type { BackupPart, Difference, PartRestoreRequest } from "../backup.ts";
 import { TEST_PASSWORD } from "./test-machine.ts";
 
+/** `occasion: undefined` makes it the restore of a single part. */
+export type RequestOverrides = {
+  readonly [Key in keyof PartRestoreRequest]?: PartRestoreRequest[Key] | undefined;
+};
+
 /** What a backup would hold of a part, after its way through JSON. */
 export async function savedBy<Saved>(part: BackupPart<Saved>): Promise<Saved> {
   return part.schema.parse(JSON.parse(JSON.stringify((await part.save()) ?? null)));
@@ -15,7 +20,7 @@ export async function savedBy<Saved>(part: BackupPart<Saved>): Promise<Saved> {
 export function restoreRequest(
   { calls, context }: { readonly calls: Pick<Procedures, "call">; readonly context: CallContext },
   successors: Readonly<Record<string, string>> = {},
-  overrides: Partial<PartRestoreRequest> = {},
+  overrides: RequestOverrides = {},
 ): PartRestoreRequest {
   return {
     calls,
@@ -25,7 +30,7 @@ export function restoreRequest(
     occasion: "restore",
     password: TEST_PASSWORD,
     ...overrides,
-  };
+  } as PartRestoreRequest;
 }
 
 /** Applies all differences in order. @returns their results. @throws Error with the problem of one that cannot be applied */

@@ -1,5 +1,12 @@
-import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
-import { applyAll, restoreRequest, savedBy, TEST_PASSWORD, TestMesh } from "@pi-controller/feature/testing";
+import type { BackupPart } from "@pi-controller/feature/backup";
+import {
+  applyAll,
+  type RequestOverrides,
+  restoreRequest,
+  savedBy,
+  TEST_PASSWORD,
+  TestMesh,
+} from "@pi-controller/feature/testing";
 import { TWO_SYSTEMS } from "@pi-controller/hosts";
 import { startSimulatedMachine, type TestMachine } from "@pi-controller/hosts/testing";
 import { expect, it, onTestFinished } from "vitest";
@@ -45,7 +52,7 @@ async function twoNodes() {
   for (const id of [OLD, NEW]) await mesh.begin(protectNode, { id, protected: false, password }, { at: id });
   type Name = "buses" | "levels" | "readOnly";
   const part = (name: Name) => mesh.peer(NEW).features[name].backupParts?.[0] as Required<BackupPart>;
-  async function compare(name: Name, saved: unknown, request: Partial<PartRestoreRequest> = {}) {
+  async function compare(name: Name, saved: unknown, request: RequestOverrides = {}) {
     const caller = { calls: mesh.peer(NEW).dispatcher, context: mesh.caller({ at: NEW }) };
     return (await part(name).compare(saved, restoreRequest(caller, { old: NEW, new: NEW }, request)))
       .differences;
@@ -89,6 +96,12 @@ it("leaves the restart to the owner when only one part is restored", async () =>
   const saved = await part("buses").ofNode({ id: OLD, name: "old" });
   await applyAll(await compare("buses", saved, { occasion: undefined }));
   expect([restarted, await compare("buses", saved, { occasion: undefined })]).toEqual([[], []]);
+});
+
+it("does not wait for the interfaces of a node that was left out of new keys", async () => {
+  const { compare, part } = await twoNodes();
+  const request = { occasion: "new-keys", successorOf: () => undefined } as const;
+  expect(await compare("buses", await savedBy(part("buses")), request)).toEqual([]);
 });
 
 it("tells the interfaces of a node of release 0.3.0 from its board", async () => {

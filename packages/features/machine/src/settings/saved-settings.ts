@@ -94,6 +94,7 @@ export function busesPart(context: SettingsContext, restart: RestartPort): Backu
     description: "Each node's I2C, SPI, hardware PWM, 1-Wire and UART",
     stepTitle: "Turn on the interfaces of",
     needsPassword: true,
+    outlastsMesh: true,
     schema: savedBusesSchema,
     valueOf(node) {
       const buses = busesOf(context, node);
@@ -124,6 +125,7 @@ export function readOnlyPart(context: SettingsContext): BackupPart {
     description: "Which nodes have a read-only system",
     stepTitle: "Turn on the read-only system of",
     needsPassword: true,
+    outlastsMesh: true,
     schema: readOnlyCollection.schema,
     valueOf(node) {
       const record = recordOf(context, readOnlyCollection, node);

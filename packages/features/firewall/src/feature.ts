@@ -1,4 +1,6 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
+import type { BackupPart } from "@pi-controller/feature/backup";
+import { nodeSettingPart } from "@pi-controller/feature/node-settings";
 import { type CallContext, implement, within } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import {
@@ -10,6 +12,7 @@ import {
   removeFirewall,
   tryFirewall,
 } from "./contract/index.ts";
+import { firewallSettingsSchema } from "./contract/rules.ts";
 import { firewallsCollection, LocalFirewall } from "./local-firewall.ts";
 import { requireNewConnection, TrialStillOpen } from "./new-connection.ts";
 import { keepHere, removeHere, tryHere } from "./parts.ts";
@@ -121,6 +124,7 @@ export function firewallFeature(components: FeatureContext, ports: FirewallPorts
     ],
     problems: { current: () => [firewallFinding(nodes, own.failure)] },
     services: [own],
+    backupParts: [backupPart(components, ports)],
   };
 
   function viewOf(id: NodeId): NodeFirewall {
@@ -135,6 +139,27 @@ export function firewallFeature(components: FeatureContext, ports: FirewallPorts
       ...(dockerPorts.length > 0 && { dockerPorts }),
     };
   }
+}
+
+function backupPart({ documents, nodes }: FeatureContext, ports: FirewallPorts): BackupPart {
+  const settingsOf = (node: NodeId) =>
+    documents.node(node).collection(firewallsCollection).get(node)?.settings ?? undefined;
+  return nodeSettingPart(nodes, {
+    name: "firewall",
+    description: "Each node's firewall",
+    stepTitle: "Turn on the firewall of",
+    schema: firewallSettingsSchema,
+    valueOf: settingsOf,
+    describe({ nodePorts, ports: added }) {
+      const extras = [...added, ...(nodePorts ? ["NodePorts"] : [])];
+      return `Turn its firewall on${extras.length === 0 ? "" : `, with ${extras.join(", ")} open`}`;
+    },
+    async restorationOf(saved, node, request) {
+      const { restoreFirewall } = await import("./restoring.ts");
+      const own = node === nodes.self ? { servesPage: ports.ownPorts().page !== null } : undefined;
+      return restoreFirewall({ node, saved, current: settingsOf(node), own }, request);
+    },
+  });
 }
 
 /** Opens a new connection to the page of another node. @throws MeshError UNAVAILABLE when it does not answer */

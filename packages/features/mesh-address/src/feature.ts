@@ -1,12 +1,14 @@
 import { networkInterfaces } from "node:os";
 import type { Feature, FeatureContext } from "@pi-controller/feature";
+import type { BackupPart } from "@pi-controller/feature/backup";
 import { requireSigner } from "@pi-controller/feature/signing";
 import { implement } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
+import * as z from "zod";
 import { getMeshAddress, type MeshAddress, removeMeshAddress, setMeshAddress } from "./contract/index.ts";
 import { invalidAddress, ownNetworks, requireNetwork, siteOfAddress } from "./networks.ts";
 import { keepalivedFindings, VacancyWatch } from "./problems.ts";
-import { addressNodesCollection, createSignedAddress, MESH } from "./records.ts";
+import { addressNodesCollection, createSignedAddress, MESH, type SignedAddress } from "./records.ts";
 import { addressActions } from "./root/index.ts";
 import { VirtualAddressReconciler } from "./virtual-address-reconciler.ts";
 
@@ -94,6 +96,7 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
     },
     services: [signedAddress, reconciler],
     signedRecords: [signedAddress],
+    backupParts: [addressBackupPart(signedAddress)],
     conflicts: () => signedAddress.conflicts(),
     sharedAddresses() {
       const address = reconciler.current();
@@ -114,4 +117,27 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
     if (holder === undefined) return;
     throw invalidAddress(`is in use by another machine (${holder}): choose an unused one`);
   }
+}
+
+/** The address is set as a user would set it, so it is refused if the network has changed or another machine has taken it. */
+function addressBackupPart(signedAddress: Pick<SignedAddress, "get">): BackupPart<{ address: string }> {
+  return {
+    name: "mesh-address",
+    description: "The virtual address",
+    stepTitle: "Restore the virtual address",
+    schema: z.object({ address: z.ipv4() }),
+    async save() {
+      const current = await signedAddress.get(MESH);
+      return current && { address: current.address };
+    },
+    async compare({ address }, { calls, context }) {
+      const difference = {
+        name: address,
+        change: "Make it the virtual address",
+        apply: () => calls.call(setMeshAddress, { address }, context),
+      };
+      const isSet = (await signedAddress.get(MESH))?.address === address;
+      return { names: [address], differences: isSet ? [] : [difference] };
+    },
+  };
 }

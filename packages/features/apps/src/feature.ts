@@ -87,7 +87,7 @@ export function appsFeature(context: AppsContext, ports: AppsPorts, options: App
       ),
     ],
     actions: steps.actions,
-    backupParts: [appsBackupPart(components)],
+    backupParts: [appsBackupPart(components, async () => (await keeper.load()).use().heldPasswords())],
     signedRecords: [registry.records],
     conflicts: () => registry.records.conflicts(),
     problems,
@@ -182,6 +182,9 @@ function nodeProcedures({ keeper, node }: Parts): Implementation[] {
     implement(here.reachState, async (input) => (await node.load()).states.poll(input)),
     implement(here.readNetworkUsers, async ({ name }) => (await queries()).networkUsers(name)),
     implement(here.adoptBackups, async (input) => (await keeper.load()).adopt(input)),
+    implement(here.adoptSavedBackups, async ({ name: app, password, repository: id, target }) =>
+      (await keeper.load()).use().adoptWithPassword({ app, id, target }, password),
+    ),
     implement(here.findBackupDisk, async ({ target }) => (await keeper.load()).diskOf(target)),
     implement(here.lendRepository, async (input) => ({
       loan: await (await keeper.load()).lendForBrowsing(input),

@@ -70,14 +70,14 @@ export const manifest = defineManifest({
     repositories: {
       ...sealed,
       name: "apps/repositories",
-      backup: { part: "apps" },
+      backup: { omitted: "separate-backup" },
       ifLost: "this node's apps start new backups, and their earlier ones can still be restored",
     },
     /** The passwords of the repositories that this node keeps. */
     passwords: {
       ...sealed,
       name: "apps/passwords",
-      backup: { omitted: "separate-backup" },
+      backup: { part: "apps" },
       ifLost: "the backups of apps that this node keeps may need the recovery kit",
     },
   },

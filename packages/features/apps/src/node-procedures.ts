@@ -198,6 +198,19 @@ export const findBackupDisk = procedure({
   at,
 });
 
+export const adoptSavedBackups = procedure({
+  name: "apps.adopt-saved-backups",
+  summary: "Take over an app's repository in a target, with its saved password",
+  input: onNode.extend({
+    target: repositoryReportSchema.shape.target.unwrap(),
+    repository: repositoryReportSchema.shape.id,
+    password: z.string().max(256),
+  }),
+  output: repositoryReportSchema,
+  right: deploy,
+  ...part,
+});
+
 export const adoptBackups = procedure({
   name: "apps.adopt-backups",
   summary: "Find an app's backups with the emergency kit's key",

@@ -112,6 +112,8 @@ export const repositoryReportSchema = z.object({
   writer: nodeIdSchema.optional(),
   /** The public key for which `password.age` is encrypted; null while the mesh has no emergency kit. */
   kitRecipient: z.string().max(128).nullable(),
+  /** Identifies the password in the mesh's escrow. Set for an app's repository in a target, which outlasts its keeper. */
+  passwordDigest: sha256Schema.optional(),
   /** Newest first. */
   backups: z.array(appBackupSchema.omit({ repository: true })).max(MAX_LISTED_BACKUPS),
 });

@@ -1,5 +1,7 @@
 import { hash, randomBytes } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import type { Collection } from "@pi-controller/document";
+import type { HeldSecret } from "@pi-controller/feature/escrow";
 import { type StateFormat, type StateMap, stateMap } from "@pi-controller/feature/state";
 import type { PeerInput, PeerOutput } from "@pi-controller/mesh";
 import { errorMessage, SerialQueue } from "@pi-controller/runtime";
@@ -14,6 +16,7 @@ import {
   type Loan,
   type openMethod,
   type openSharedMethod,
+  passwordDigestOf,
   standbyRepositoryId,
 } from "./methods.ts";
 import {
@@ -192,7 +195,10 @@ export class Keeper {
       for (const [id = "", name] of files.map(({ path }) => path.split("/"))) {
         if (name !== PASSWORD_FILE || !ulidSchema.safeParse(id).success) continue;
         try {
-          found.push(await this.#adopt({ app, id, target }, key));
+          const place = { app, id, target };
+          const sealed = await this.#using(place, (each) => each.read(PASSWORD_FILE));
+          const password = await backups.decrypt(Buffer.from(sealed).toString(), key);
+          found.push(await this.#adopt(place, Buffer.from(password).toString()));
         } catch (error) {
           // Others may belong to this kit.
           failure = error;
@@ -200,6 +206,22 @@ export class Keeper {
       }
       if (found.length === 0) throw failure;
       return found;
+    });
+  }
+
+  /** Keeps a former keeper's repository from now on. One that this node knows keeps its password. @throws the storage's errors */
+  adoptWithPassword(place: RepositoryPlace, password: string): Promise<RepositoryReport> {
+    return this.#queue.run(
+      async () => this.#components.reports.get(place.id) ?? this.#adopt(place, password),
+    );
+  }
+
+  /** The passwords for the mesh's escrow, with which a replacement of this node needs no emergency kit. */
+  heldPasswords(): HeldSecret[] {
+    return this.#components.reports.all().flatMap(({ id, passwordDigest: digest }) => {
+      const password = this.#passwords.get(id);
+      if (digest === undefined || password === undefined) return [];
+      return [{ digest, content: Buffer.from(JSON.stringify(password)) }];
     });
   }
 
@@ -345,26 +367,30 @@ export class Keeper {
         Buffer.from(await backups.encrypt(Buffer.from(password), recipient)),
       );
     const kitRecipient = recipient ?? report.kitRecipient;
-    if (reports.get(report.id) !== report || kitRecipient !== report.kitRecipient)
-      await reports.put(report.id, { ...report, kitRecipient });
+    const next = { ...report, kitRecipient, ...escrowFieldOf(report, password) };
+    if (!isDeepStrictEqual(reports.get(report.id), next)) await reports.put(report.id, next);
   }
 
-  #adopt(place: RepositoryPlace, key: string): Promise<RepositoryReport> {
+  #adopt(place: RepositoryPlace, password: string): Promise<RepositoryReport> {
     return this.#using(place, async (storage) => {
       const text = async (path: string) => Buffer.from(await storage.read(path)).toString();
-      const password = Buffer.from(
-        await this.#components.backups.decrypt(await text(PASSWORD_FILE), key),
-      ).toString();
       // Without the list, the newest backup can still be restored.
       const backups = await text(LIST_FILE)
         .then((json) => repositoryReportSchema.shape.backups.parse(JSON.parse(json)))
         .catch(() => []);
-      const report = { ...place, kitRecipient: null, backups };
+      const report = { ...place, kitRecipient: null, backups, ...escrowFieldOf(place, password) };
       await this.#passwords.update(place.id, () => tokenSchema.parse(password));
       await this.#components.reports.put(place.id, report);
       return report;
     });
   }
+}
+
+function escrowFieldOf(
+  { target, writer }: Pick<RepositoryReport, "target" | "writer">,
+  password: string,
+): Pick<RepositoryReport, "passwordDigest"> {
+  return target === null || writer !== undefined ? {} : { passwordDigest: passwordDigestOf(password) };
 }
 
 /** Compares hashes, so that the time taken reveals nothing about the secret. */

@@ -50,3 +50,8 @@ export type Loan = z.infer<typeof loanSchema>;
 export function standbyRepositoryId(password: string): string {
   return `0${hash("sha256", password).slice(0, 25).toUpperCase()}`;
 }
+
+/** A password is 32 random bytes, so it needs no salt. */
+export function passwordDigestOf(password: string): string {
+  return hash("sha256", `escrowed repository password ${password}`);
+}

@@ -1,8 +1,9 @@
 import type { BackupPart } from "@pi-controller/feature/backup";
-import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
+import type { HeldSecret } from "@pi-controller/feature/escrow";
+import { type NodeId, nodeIdSchema, sha256Schema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { AppsComponents } from "../components.ts";
-import type { AppRecord } from "../records.ts";
+import { type AppRecord, repositoriesCollection } from "../records.ts";
 
 const savedAppSchema = z.object({
   name: z.string(),
@@ -13,12 +14,29 @@ const savedAppSchema = z.object({
   isStopped: z.boolean().optional(),
   /** Where its own backups are; null if it has none. */
   backup: z.object({ keeper: z.string(), target: z.string().nullable() }).nullable(),
+  /** Its repositories in targets. */
+  repositories: z
+    .array(z.object({ id: ulidSchema, target: z.string(), passwordDigest: sha256Schema }))
+    .optional(),
 });
 export type SavedApp = z.infer<typeof savedAppSchema>;
 
 /** Saves which apps there are, and where their backups are. Their files and data are only in those backups. */
-export function appsBackupPart(components: AppsComponents): BackupPart<SavedApp[]> {
-  const { nodes, registry } = components;
+export function appsBackupPart(
+  components: AppsComponents,
+  heldPasswords: () => Promise<readonly HeldSecret[]>,
+): BackupPart<SavedApp[]> {
+  const { documents, nodes, registry } = components;
+  const ownRepositories = () => documents.own.collection(repositoriesCollection);
+  const repositoriesOf = (name: string) =>
+    nodes
+      .all()
+      .flatMap((keeper) => documents.node(keeper).collection(repositoriesCollection).all())
+      .flatMap(({ app, id, passwordDigest, target }) =>
+        app === name && target !== null && passwordDigest !== undefined
+          ? [{ id, target, passwordDigest }]
+          : [],
+      );
   const deployed = () => registry.all().filter(({ state }) => state !== "deleted");
   const nodesOf = ({ instances }: AppRecord): NodeId[] => instances.map(({ node }) => node);
   const toSaved = (record: AppRecord, nodeIds: NodeId[]): SavedApp => ({
@@ -27,24 +45,36 @@ export function appsBackupPart(components: AppsComponents): BackupPart<SavedApp[
     nodeIds,
     isStopped: record.state === "stopped",
     backup: record.backup && { keeper: nodes.nameOf(record.backup.keeper), target: record.backup.target },
+    repositories: repositoriesOf(record.name),
   });
   return {
     name: "apps",
-    description: "The list of Compose apps, and where their own backups are",
+    description: "Compose apps, whose files and data are in their own backups",
     stepTitle: "Restore and start app",
     signedKind: "app",
     schema: z.array(savedAppSchema),
+    secrets: {
+      held: async () => (ownRepositories().all().length === 0 ? [] : heldPasswords()),
+      observe: (listener) => ownRepositories().observe(listener),
+      neededBy: (saved) =>
+        saved.flatMap(({ repositories = [] }) => repositories.map(({ passwordDigest }) => passwordDigest)),
+    },
 
     save() {
       const saved = deployed().map((record) => toSaved(record, nodesOf(record)));
       return saved.length === 0 ? undefined : saved;
     },
 
-    // An app's record outlasts the revocation of its node.
-    ofNode: ({ id, name }) =>
+    // An app's record outlasts the revocation of its node, but the list of the repositories that the node kept does not.
+    ofNode: ({ id, name }, earlier = []) =>
       deployed()
         .filter((record) => nodesOf(record).includes(id))
-        .map((record) => ({ ...toSaved(record, [id]), nodes: [name] })),
+        .map((record) => ({
+          ...toSaved(record, [id]),
+          nodes: [name],
+          repositories:
+            earlier.find((app) => app.name === record.name)?.repositories ?? repositoriesOf(record.name),
+        })),
 
     compare: async (saved, request) =>
       (await import("./recovery.ts")).compareApps(components, saved, request),

@@ -82,6 +82,27 @@ describe("the replacement of a node", () => {
     expect(await replaceA(mesh)).toEqual([]);
   });
 
+  it("needs no kit although the old node alone kept the app's backups in a target", async () => {
+    const mesh = await AppMesh.of(["a", "b"]);
+    mesh.ports.targets.set("nas", idOf("a"));
+    await mesh.up({ files: wikiFiles(), node: idOf("a"), backup: { target: "nas" } });
+    const data = await mesh.backUp();
+    const old = { id: idOf("a"), name: "a" };
+    const earlier = await partAt(mesh, "b").ofNode(old);
+    const needed = partAt(mesh, "b").secrets.neededBy(earlier);
+    const secrets = (await partAt(mesh, "a").secrets.held())
+      .filter(({ digest }) => needed.includes(digest))
+      .map(({ content, digest }) => ({ digest, content: Buffer.from(content).toString("base64") }));
+    await mesh.remove("a");
+    mesh.ports.targets.set("nas", idOf("b"));
+    const saved = await partAt(mesh, "b").ofNode(old, earlier);
+    expect(await compare(mesh, "b", saved, { occasion: "replacement" })).toMatchObject([
+      { problem: expect.stringContaining("--target nas --kit FILE") },
+    ]);
+    await carryOut(mesh, await compare(mesh, "b", saved, { occasion: "replacement", secrets }));
+    expect(mesh.data("b").slice(0, data.length)).toEqual(data);
+  });
+
   it("does not start an app that a thief may have deployed", async () => {
     const mesh = await AppMesh.withWiki();
     await mesh.backUp();

@@ -1,17 +1,22 @@
 // Brings apps back from their own backups, when a mesh is restored or a node is replaced.
 import type { Difference, PartComparison, PartRestoreRequest } from "@pi-controller/feature/backup";
-import type { NodeId } from "@pi-controller/schema";
-import type * as z from "zod";
+import { findSecret } from "@pi-controller/feature/escrow";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import * as z from "zod";
 import { backupsIn, repositoriesOf } from "../backup/listed-backups.ts";
+import { passwordDigestOf } from "../backup/methods.ts";
 import type { AppsComponents } from "../components.ts";
 import { restoreApp } from "../contract/index.ts";
-import { type AppRecord, copyOn } from "../records.ts";
+import { adoptSavedBackups } from "../node-procedures.ts";
+import { type AppRecord, copyOn, type RepositoryReport } from "../records.ts";
 import type { SavedApp } from "./backup-part.ts";
 
-type Components = Pick<AppsComponents, "documents" | "nodes" | "registry">;
+type Components = Pick<AppsComponents, "documents" | "nodes" | "ports" | "registry">;
 
-/** The input of `restoreApp`, or else why the owner has to act. */
-type Plan = Omit<z.input<typeof restoreApp.input>, "name"> | string;
+type Source = Omit<z.input<typeof restoreApp.input>, "name">;
+/** What to restore from, or how to find that out; or else why the owner has to act. */
+type Plan = Source | (() => Promise<Source>) | string;
+type Orphan = Omit<z.input<typeof adoptSavedBackups.input>, "node">;
 
 const NO_BACKUPS = "It had no backups. Deploy its Compose file again";
 
@@ -31,7 +36,10 @@ export function compareApps(
     const change = `Run it on ${nodes.join(", ")}`;
     if (typeof plan === "string") return [{ name, change, problem: plan }];
     const caveat = isStopped === true ? ", although it was stopped" : undefined;
-    const apply = () => request.calls.call(restoreApp, { name, ...plan }, request.context);
+    const apply = async () => {
+      const source = typeof plan === "function" ? await plan() : plan;
+      return request.calls.call(restoreApp, { name, ...source }, request.context);
+    };
     return [{ name, change, caveat, operationSubject: name, apply }];
   });
   return { names: saved.map(({ name }) => name), differences };
@@ -71,19 +79,54 @@ function planForReplacedNode(
     return "The new node runs this app already, and a restore would replace its data";
   if (request.suspects?.includes(app.name) === true)
     return "Its signature is no longer trusted. Delete it, or renew its signature if it is yours";
-  return planFromBackups(components, record, { oldNode, node });
+  const replacement = { record, oldNode, node };
+  const listed = repositoriesOf(components, app.name);
+  const orphans = orphanedRepositories(app, listed, request);
+  if (orphans.length === 0) return planFromBackups(components, replacement, listed);
+  return async () => {
+    const adopted = await adoptAll(components, orphans, request);
+    const plan = planFromBackups(components, replacement, [...listed, ...adopted]);
+    if (typeof plan === "string") throw new MeshError("FAILED_PRECONDITION", plan);
+    return plan;
+  };
+}
+
+/** The saved repositories that no member keeps any more, and whose passwords the escrow has. */
+function orphanedRepositories(
+  { name, repositories = [] }: SavedApp,
+  listed: readonly RepositoryReport[],
+  { secrets }: PartRestoreRequest,
+): Orphan[] {
+  return repositories.flatMap(({ id, passwordDigest, target }) => {
+    const password = findSecret(secrets, passwordDigest, { schema: z.string(), digestOf: passwordDigestOf });
+    if (typeof password !== "string" || listed.some((each) => each.id === id)) return [];
+    return [{ name, target, repository: id, password }];
+  });
+}
+
+/** Leaves out the repositories in targets that the mesh no longer has. */
+async function adoptAll(
+  { ports }: Components,
+  orphans: readonly Orphan[],
+  { calls, context }: PartRestoreRequest,
+): Promise<RepositoryReport[]> {
+  const adopted: RepositoryReport[] = [];
+  for (const orphan of orphans) {
+    const node = ports.backups.nodeOfTarget(orphan.target);
+    if (node !== undefined) adopted.push(await calls.call(adoptSavedBackups, { ...orphan, node }, context));
+  }
+  return adopted;
 }
 
 function planFromBackups(
   components: Components,
-  { backup: policy, instances, name }: AppRecord,
-  { node, oldNode }: { readonly node: NodeId; readonly oldNode: NodeId },
-): Plan {
+  { node, oldNode, record }: { readonly node: NodeId; readonly oldNode: NodeId; readonly record: AppRecord },
+  repositories: readonly RepositoryReport[],
+): Source | string {
+  const { backup: policy, instances, name } = record;
   const command = `pictl apps restore ${name} ${components.nodes.nameOf(node)}`;
   // Each of several instances has data of its own.
-  const newest = backupsIn(repositoriesOf(components, name)).find(
-    (each) => instances.length === 1 || each.node === oldNode,
-  );
+  const newest = backupsIn(repositories).find((each) => instances.length === 1 || each.node === oldNode);
   if (newest?.lastGood !== undefined)
     return `Some data had vanished before its newest backup, ${newest.id}. Restore that one, or the last that has the data: ${command} --backup ${newest.lastGood}`;
   if (newest !== undefined) return { node, backup: newest.id };

@@ -31,7 +31,7 @@ export function reservationsIn(document: ReadonlyDocument, node: NodeId): readon
  */
 export const stopsCollection = defineCollection({
   name: "gpio-stops",
-  backup: { omitted: "transient" },
+  backup: { part: "emergency-stops" },
   schema: emergencyStopSchema,
 });
 

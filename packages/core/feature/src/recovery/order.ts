@@ -4,6 +4,8 @@ const OTHERS = "*";
 /** Failed steps are tried again, so this order only saves passes, except where a comment says otherwise. */
 const ORDER: readonly string[] = [
   "revocation",
+  // No output may start before it.
+  "emergency-stops",
   "lost-nodes",
   "name",
   "locks",

@@ -1,4 +1,4 @@
-import type { Documents } from "@pi-controller/document";
+import type { Documents, ReadonlyDocument } from "@pi-controller/document";
 import {
   type BackupPart,
   type Difference,
@@ -10,7 +10,7 @@ import { DEVICE_HOLDER, type EmergencyStop, type Holder, isDriven } from "@pi-co
 import type { CallContext } from "@pi-controller/procedures";
 import { MeshError, type NodeId, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
-import { reservationsCollection } from "../collections.ts";
+import { reservationsCollection, stopsIn } from "../collections.ts";
 import { getPinPolicy, listPinQuotas, setPinPolicy, setPinQuota } from "../contract/index.ts";
 import type { AgreedSettings } from "../settings/agreed-settings.ts";
 import { putFirstSettings } from "../settings/setting.ts";
@@ -18,8 +18,10 @@ import type { GpioUseCases } from "../use-cases.ts";
 import {
   type SavedReservation,
   type SavedSettings,
+  type SavedStops,
   savedReservationSchema,
   savedSettingsSchema,
+  savedStopsSchema,
 } from "./saved-pins.ts";
 
 const RESERVE_TIMEOUT_MS = 10_000;
@@ -30,7 +32,7 @@ export interface PinBackupsComponents {
   readonly useCases: Pick<GpioUseCases, "reserve" | "stop" | "stops">;
   readonly settings: Pick<AgreedSettings, "verified">;
   readonly documents: Pick<Documents, "mesh" | "node">;
-  readonly nodes: { all(): readonly NodeId[] };
+  readonly nodes: { all(): readonly NodeId[]; nameOf(node: NodeId): string };
   readonly network: { readonly self: NodeId };
 }
 
@@ -56,7 +58,7 @@ export interface PinBackups {
 export function pinBackups(components: PinBackupsComponents): PinBackups {
   const { documents, network, useCases } = components;
   return {
-    backupParts: [settingsPart(components), reservationsPart(components)],
+    backupParts: [settingsPart(components), reservationsPart(components), stopsPart(components)],
     restoreSettings: (signed) => putFirstSettings(documents.mesh, signed),
     async restoreReservation(saved, correlationId) {
       const { holder, ...terms } = parseInput(savedReservationSchema, saved, "reservation");
@@ -128,6 +130,30 @@ function reservationsPart({ documents, nodes }: PinBackupsComponents): BackupPar
           // An output that was turned into an input still has `keep`, which a new input may not ask for.
           .map((record) => ({ ...record, node, keep: record.keep && isDriven(record.mode) })),
       ),
+  };
+}
+
+/** A stop for under-voltage or heat is left out: it concerns one machine, which sets it again if the cause remains. */
+function stopsPart({ documents, nodes }: PinBackupsComponents): BackupPart<SavedStops> {
+  const savedIn = (document: ReadonlyDocument, node: SavedStops[number]["node"]): SavedStops => {
+    const stop = stopsIn(document).find(({ cause }) => cause === "user");
+    return stop === undefined ? [] : [{ node, reason: stop.reason }];
+  };
+  return {
+    name: "emergency-stops",
+    description: "Active emergency stops",
+    stepTitle: "Restore the emergency stop of",
+    schema: savedStopsSchema,
+    save() {
+      const ofNodes = nodes
+        .all()
+        .flatMap((id) => savedIn(documents.node(id), { id, name: nodes.nameOf(id) }));
+      const saved = [...savedIn(documents.mesh, null), ...ofNodes];
+      return saved.length === 0 ? undefined : saved;
+    },
+    ofNode: ({ id, name }, earlier = []) =>
+      nodes.all().includes(id) ? savedIn(documents.node(id), { id, name }) : earlier,
+    compare: async (saved, request) => (await import("./saved-stops.ts")).compareStops(saved, request),
   };
 }
 

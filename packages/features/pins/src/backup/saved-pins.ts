@@ -1,4 +1,5 @@
-import { holderSchema, reservationRequestSchema } from "@pi-controller/hardware/schemas";
+import { emergencyStopSchema, holderSchema, reservationRequestSchema } from "@pi-controller/hardware/schemas";
+import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { gpioPolicySchema, gpioQuotaSchema } from "../contract/schemas/safety.ts";
 import { firstSettings, type Setting } from "../settings/setting.ts";
@@ -12,6 +13,15 @@ export const savedReservationSchema = z.object({
   holder: holderSchema,
 });
 export type SavedReservation = z.infer<typeof savedReservationSchema>;
+
+export const savedStopsSchema = z.array(
+  z.object({
+    /** Null for a stop of the whole mesh. */
+    node: z.object({ id: nodeIdSchema, name: z.string() }).nullable(),
+    reason: emergencyStopSchema.shape.reason,
+  }),
+);
+export type SavedStops = z.infer<typeof savedStopsSchema>;
 
 const savedPinsSchema = savedSettingsSchema.extend({ reservations: z.array(savedReservationSchema) });
 

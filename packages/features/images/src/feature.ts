@@ -1,19 +1,35 @@
 import type { Feature } from "@pi-controller/feature";
+import type { BackupPart } from "@pi-controller/feature/backup";
 import type { SourceFile } from "@pi-controller/hosts";
 import type { UploadedImages } from "@pi-controller/kube/images";
 import { implement } from "@pi-controller/procedures";
 import { implementUpload } from "@pi-controller/procedures/upload";
 import { backgroundService, Emitter, type Service } from "@pi-controller/runtime";
-import { deleteImage, listImages, renewImages, uploadImages } from "./contract/index.ts";
+import * as z from "zod";
+import {
+  deleteImage,
+  listImages,
+  MAX_SAVED_IMAGE_BYTES,
+  renewImages,
+  uploadImages,
+} from "./contract/index.ts";
 import { keepsCopy } from "./keepers.ts";
 import type { ImageLibrary } from "./library.ts";
 import type { NodeImages } from "./node-images.ts";
 import type { ImagesComponents, ImagesOptions, ImagesPorts } from "./ports.ts";
-import { imagesCollection, statusCollection } from "./records.ts";
+import {
+  imagesCollection,
+  restoreImage,
+  type SavedImage,
+  savedImageSchema,
+  statusCollection,
+} from "./records.ts";
 import { createSignedImages } from "./signed-images.ts";
 
 export interface ImagesFeature
-  extends Required<Pick<Feature, "problems" | "procedures" | "services" | "signedRecords" | "uploads">> {
+  extends Required<
+    Pick<Feature, "backupParts" | "problems" | "procedures" | "services" | "signedRecords" | "uploads">
+  > {
   readonly images: UploadedImages;
   /** For Compose apps, whose nodes download only the images that they run. */
   readonly archives: {
@@ -45,6 +61,9 @@ export function imagesFeature(
       implement(listImages, async () => (await library()).list()),
       implement(renewImages, async (_input, call) => (await library()).renew(call)),
       implement(deleteImage, async ({ force, name }, call) => (await library()).delete(name, force, call)),
+      implement(restoreImage, async (input, call) =>
+        (await import("./backup.ts")).uploadSaved(await library(), input, call),
+      ),
     ],
     uploads: [
       implementUpload(uploadImages, async ({ name }, { content }, call) =>
@@ -54,6 +73,7 @@ export function imagesFeature(
     services: [signedImages, nodeImagesService(components, fetches)],
     problems: { onRequest: async () => (await import("./problems.ts")).imageProblems(context) },
     signedRecords: [signedImages],
+    backupParts: [imagesBackupPart(components)],
     images: { find: async (reference) => (await library()).find(reference) },
     archives: {
       async find(reference) {
@@ -67,6 +87,28 @@ export function imagesFeature(
         fetches.emit();
         return archive;
       },
+    },
+  };
+}
+
+function imagesBackupPart(components: ImagesComponents): BackupPart<SavedImage[]> {
+  const limit = `${MAX_SAVED_IMAGE_BYTES / 1024 ** 2} MiB`;
+  return {
+    name: "images",
+    description: `Uploaded container images, up to ${limit} in all`,
+    stepTitle: "Restore image",
+    schema: z.array(savedImageSchema),
+    async save() {
+      if (components.documents.mesh.collection(imagesCollection).all().length === 0) return undefined;
+      return (await import("./backup.ts")).saveImages(components);
+    },
+    compare: async (saved, request) =>
+      (await import("./backup.ts")).compareImages(components, saved, request),
+    remarks(saved) {
+      const held = new Set(saved.filter(({ archive }) => archive !== undefined).map(({ digest }) => digest));
+      const missing = saved.filter(({ digest }) => !held.has(digest)).map(({ name }) => name);
+      if (missing.length === 0) return [];
+      return [`A backup holds only ${limit} of container images. Upload these again: ${missing.join(", ")}.`];
     },
   };
 }

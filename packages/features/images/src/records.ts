@@ -1,5 +1,6 @@
 import { defineCollection } from "@pi-controller/document";
 import { imageArchitectures } from "@pi-controller/kube/images";
+import { procedure } from "@pi-controller/procedures/contract";
 import { nodeIdSchema, sha256Schema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { imageStates } from "./contract/index.ts";
@@ -58,4 +59,20 @@ export const statusCollection = defineCollection({
   name: "image-status",
   backup: { omitted: "derived" },
   schema: statusSchema,
+});
+
+export const savedImageSchema = recordSchema.pick({ name: true, digest: true }).extend({
+  /** In base64; left out if it did not fit, or no running node had it. An image with several tags is saved with the first. */
+  archive: z.string().optional(),
+});
+export type SavedImage = z.infer<typeof savedImageSchema>;
+
+export const restoreImage = procedure({
+  name: "images.restore",
+  summary: "Upload an image from a backup",
+  input: z.strictObject({ name: recordSchema.shape.name, archive: z.string() }),
+  output: z.null(),
+  right: { verb: "create", resource: "images" },
+  changes: "configuration",
+  isUntimed: true,
 });

@@ -131,7 +131,7 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
     async followTimeZone(timeZone, call) {
       if (loader.isInUse) await (await loader.load()).api.submissions.followTimeZone(timeZone, call);
     },
-    backupParts: [backupPart(context, loader, attachments)],
+    backupParts: [backupPart(context, loader, attachments), ...directories.backupParts],
     signedRecords: [
       {
         kind: "job",

@@ -62,6 +62,7 @@ export function registryBackupPart(
   return {
     name: "deployments",
     description: "Packages and deployments, without their images, objects and secrets",
+    stepTitle: "Restore package or deployment",
     schema: savedSchema,
     async save() {
       if (isEmpty()) return undefined;

@@ -6,6 +6,8 @@ import * as z from "zod";
 
 /** The size limit for an upload, and for each uncompressed image in it. The root helper accepts no larger file. */
 export const MAX_IMAGE_BYTES = 2 * 1024 ** 3;
+/** For all images in a backup of the mesh together. It names the others. */
+export const MAX_SAVED_IMAGE_BYTES = 2 * 1024 ** 2;
 
 /**
  * `ready`: imported into K3s. `stored`: a node outside clusters keeps a copy. `unsupported`: not built for the node's

@@ -1,13 +1,14 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import type { manifest } from "../manifest.ts";
 import type { DirectoriesPort } from "../ports.ts";
+import { directoriesBackupPart } from "./backup-part.ts";
 import type { JobDirectories } from "./job-directories.ts";
 import { directoryProcedures } from "./procedures.ts";
 
 /** The directories of jobs, which are loaded when a run or a user first needs them. */
 export function directoriesFeature(
   context: FeatureContext<typeof manifest>,
-): Required<Pick<Feature, "procedures" | "services">> & { readonly port: DirectoriesPort } {
+): Required<Pick<Feature, "backupParts" | "procedures" | "services">> & { readonly port: DirectoriesPort } {
   let loading: Promise<JobDirectories> | undefined;
   const load = (): Promise<JobDirectories> =>
     (loading ??= import("./create-directories.ts").then(({ createDirectories }) =>
@@ -15,6 +16,7 @@ export function directoriesFeature(
     ));
   return {
     procedures: directoryProcedures(context, load),
+    backupParts: [directoriesBackupPart(context)],
     services: [
       { name: "job directories", start: async () => undefined, stop: async () => (await loading)?.stop() },
     ],

@@ -1,11 +1,13 @@
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { PartRestoreRequest } from "@pi-controller/feature/backup";
 import { silentLogger } from "@pi-controller/runtime";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { deleteJob, pauseJob, submitJob, triggerJob } from "../contract/index.ts";
 import { manifest } from "../manifest.ts";
 import { JobMesh } from "../testing/job-mesh.ts";
+import { directoriesBackupPart } from "./backup-part.ts";
 import { JobDirectories } from "./job-directories.ts";
 import { type DirectoryStore, plainDirectories } from "./store.ts";
 
@@ -22,6 +24,7 @@ async function createMesh() {
     keys: async () => [...sizes.keys()],
     prepare: async (key) => void sizes.set(key, sizes.get(key) ?? 0),
     measure: async (key) => sizes.get(key) ?? 0,
+    isUsed: async (key) => (sizes.get(key) ?? 0) > 0,
     remove: async (key, { ifEmpty }) => void ((!ifEmpty || sizes.get(key) === 0) && sizes.delete(key)),
     space: async () => ({
       totalBytes: 1_000 * MIB,
@@ -31,10 +34,12 @@ async function createMesh() {
   for (const user of ["bob", "eve"])
     mesh.users.setRights(user, ({ resource }) => resource !== "job-directories");
   const reported: unknown[] = [];
+  const context = mesh.peer("pi-a").contextOf(manifest);
   const directories = new JobDirectories({
-    ...mesh.peer("pi-a").contextOf(manifest),
+    ...context,
     events: { emit: (_type: string, event: unknown) => void reported.push(event) } as never,
     clock: mesh.clock,
+    documents: { ...context.documents, own: mesh.node("pi-a").documents.own },
     logger: silentLogger,
     store,
   });
@@ -154,4 +159,30 @@ it("creates, measures and removes the directories of child processes", async () 
   expect(await store.measure("log.ada")).toBeGreaterThanOrEqual(65_536);
   await store.remove("log.ada", { ifEmpty: false });
   expect(existsSync(store.pathOf("log.ada"))).toBe(false);
+});
+
+describe("a backup", () => {
+  async function remarksAfterRestore(mesh: JobMesh): Promise<readonly string[] | undefined> {
+    const part = directoriesBackupPart(mesh.peer("pi-a").contextOf(manifest));
+    return part.remarks?.((await part.save()) ?? [], { occasion: "restore" } as PartRestoreRequest);
+  }
+
+  it("names a service whose directory has files, and no job whose directory is empty", async () => {
+    const { directoryAfter, mesh, sizes } = await createMesh();
+    await directoryAfter(mesh.submit({ name: "tidy", command: ["true"] }));
+    await directoryAfter(mesh.submit(SERVICE));
+    sizes.set("camera.ada", MIB);
+    await mesh.clock.advance(10 * 60_000);
+    expect(await remarksAfterRestore(mesh)).toEqual([expect.stringMatching(/theirs: camera on pi-a\.$/)]);
+  });
+
+  it("names a directory from the end of its run until it is deleted", async () => {
+    const { directories, directoryAfter, mesh, sizes, userOf } = await createMesh();
+    sizes.set("counter.ada", 1);
+    await directoryAfter(mesh.submit({ name: "counter", command: ["true"] }));
+    expect(await remarksAfterRestore(mesh)).toEqual([expect.stringContaining("counter on pi-a")]);
+    const [{ owner } = { owner: "" }] = await directories.list(userOf("ada"));
+    await directories.delete(userOf("ada"), "counter", owner);
+    expect(await remarksAfterRestore(mesh)).toEqual([]);
+  });
 });

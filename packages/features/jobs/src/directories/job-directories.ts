@@ -1,17 +1,24 @@
 import type { MeshContext } from "@pi-controller/feature";
 import type { Requester } from "@pi-controller/procedures";
-import { SerialQueue } from "@pi-controller/runtime";
+import { SerialQueue, SingleTimer } from "@pi-controller/runtime";
 import { formatDiskBytes, MeshError } from "@pi-controller/schema";
 import type { JobDirectory } from "../contract/directories.ts";
 import type { manifest } from "../manifest.ts";
 import type { DirectoriesPort, DirectoryUse } from "../ports.ts";
+import { usedDirectoriesCollection } from "./backup-part.ts";
 import { SpaceGuard } from "./space-guard.ts";
 import type { DirectoryStore } from "./store.ts";
 
 export interface JobDirectoriesComponents
-  extends Pick<MeshContext<typeof manifest>, "clock" | "events" | "logger" | "nodes" | "trust"> {
+  extends Pick<
+    MeshContext<typeof manifest>,
+    "clock" | "documents" | "events" | "logger" | "nodes" | "trust"
+  > {
   readonly store: DirectoryStore;
 }
+
+/** How often to look whether a long run, such as a service's, has begun to use its directory. */
+const CHECK_USE_MS = 10 * 60_000;
 
 type User = Pick<Requester, "refusal" | "userId">;
 
@@ -19,6 +26,7 @@ type User = Pick<Requester, "refusal" | "userId">;
 export class JobDirectories implements DirectoriesPort {
   readonly #components: JobDirectoriesComponents;
   readonly #guard: SpaceGuard;
+  readonly #useCheck: SingleTimer;
   /** Keeps a directory from being deleted or handed over while a run is about to use it. */
   readonly #changes = new SerialQueue();
   /** By the run's id. */
@@ -27,6 +35,7 @@ export class JobDirectories implements DirectoriesPort {
   constructor(components: JobDirectoriesComponents) {
     const { events, nodes } = components;
     this.#components = components;
+    this.#useCheck = new SingleTimer(components.clock, () => void this.#changes.run(() => this.#checkUses()));
     this.#guard = new SpaceGuard({
       ...components,
       keysInUse: () => [...new Set([...this.#uses.values()].map(({ key }) => key))],
@@ -49,6 +58,7 @@ export class JobDirectories implements DirectoriesPort {
       if (!use.hasStarted) await store.prepare(key, use.asRoot);
       this.#uses.set(run, { ...use, key });
       this.#guard.update(key);
+      this.#useCheck.ensure(CHECK_USE_MS);
       return { key, path: store.pathOf(key) };
     });
   }
@@ -62,6 +72,7 @@ export class JobDirectories implements DirectoriesPort {
       // Those of schedules and services stay, because creating one for each run would write to the card.
       if (use.isOneOff && this.#usesOf(use.key).length === 0)
         await this.#components.store.remove(use.key, { ifEmpty: true });
+      await this.#publishUse(use.key);
     });
   }
 
@@ -89,11 +100,30 @@ export class JobDirectories implements DirectoriesPort {
         throw new MeshError("FAILED_PRECONDITION", problem);
       }
       await store.remove(key, { ifEmpty: false });
+      await this.#publishUse(key);
     });
   }
 
   stop(): void {
     this.#guard.stop();
+    this.#useCheck.cancel();
+  }
+
+  async #checkUses(): Promise<void> {
+    if (this.#uses.size > 0) this.#useCheck.ensure(CHECK_USE_MS);
+    for (const { key } of this.#uses.values()) await this.#publishUse(key);
+  }
+
+  /** Tells the mesh whether a directory has files, for backups. Never rejects. */
+  async #publishUse(key: string): Promise<void> {
+    const { documents, logger, store } = this.#components;
+    const records = documents.own.collection(usedDirectoriesCollection);
+    try {
+      if (await store.isUsed(key)) await records.put(key, { job: partsOf(key).name });
+      else await records.delete(key);
+    } catch (error) {
+      logger.warn({ error }, "Could not publish whether a job's directory has files");
+    }
   }
 
   /** The signer's own directory for this name; or else one that they have the right to; or else a new one. */

@@ -24,6 +24,8 @@ export interface DirectoryStore {
   prepare(key: string, asRoot: boolean): Promise<void>;
   /** The disk space that it takes, in bytes. Slow if it has many files. */
   measure(key: string): Promise<number>;
+  /** Whether a run has created anything in it. Cheap to call; it may stay true after the files were deleted. */
+  isUsed(key: string): Promise<boolean>;
   remove(key: string, options: { readonly ifEmpty: boolean }): Promise<void>;
   /** The free and total space of the disk that holds the directories. Cheap to call. */
   space(): Promise<DiskSpace>;
@@ -39,6 +41,11 @@ export function sandboxedDirectories(root: RootClient<typeof jobActions>): Direc
       if (found === undefined || isJobUserId(found.uid) === asRoot)
         await root.prepareJobDirectory({ key, asRoot });
     },
+    async isUsed(key) {
+      // Only root can list it. A new entry changes its modification time, and chmod and chown do not.
+      const found = await ifThere(stat(parent.pathOf(key)));
+      return found !== undefined && found.mtimeMs > found.birthtimeMs;
+    },
     measure: (key) => root.measureJobDirectory(key),
     remove: (key, { ifEmpty }) => root.removeJobDirectory({ key, ifEmpty }),
   };
@@ -52,6 +59,7 @@ export function plainDirectories(directory: string): DirectoryStore {
     async prepare(key) {
       await mkdir(parent.pathOf(key), { recursive: true, mode: 0o700 });
     },
+    isUsed: async (key) => (await namesAfter(parent.pathOf(key), "")).length > 0,
     measure: (key) =>
       new Promise((done) => {
         // du still prints the total if it fails, as when a run deletes a file meanwhile.

@@ -4,6 +4,8 @@ export const UNTRIED_LIMITS: Readonly<Record<string, readonly string[]>> = {
     "Lines of a pod's log in one request",
   ],
   "Nothing is refused: the excess is dropped, cut or left for later": [
+    "All container images in a backup",
+    "All input files in a backup",
     "Signatures that are carried over for a user",
     "Keys of an OpenID provider that the mesh remembers",
     "A node's audit log",

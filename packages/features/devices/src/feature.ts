@@ -91,7 +91,10 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
     services: [deletions, urls.loader, snapshots, local, changes, remote, api, starter, urls.service],
     beforeStop: (stop) => snapshots.beforeStop(stop),
     backupParts: [devicesBackupPart(ofBackups), urls.backupPart, outputsBackupPart(ofBackups)],
-    ownedBy: urls.ownedBy,
+    ownedBy: async (user) => [
+      ...(await import("./owned-formulas.ts")).formulasOwnedBy({ ...context, catalog }, user),
+      ...(await urls.ownedBy(user)),
+    ],
     oldCardPart: {
       name: "devices",
       collections: [devicesCollection, valuesCollection],

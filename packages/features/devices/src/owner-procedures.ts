@@ -55,10 +55,18 @@ export const createAtOwner = procedure({
 export const updateAtOwner = procedure({
   name: "device-owner.update",
   summary: "Change a device of this node",
-  input: updateDevice.input.omit({ allowPending: true, secrets: true }).extend({ node }),
+  input: updateDevice.input.omit({ allowPending: true, secrets: true }).extend({
+    node,
+    /** Makes the caller the author of its formula. */
+    takesOver: z.literal(true).optional(),
+  }),
   output: ownedSchema,
   right: updateDevice.right,
-  needs: [{ capability: "features-0.3", to: "change this device" }, INVERTED_COVERS],
+  needs: [
+    { capability: "features-0.3", to: "change this device" },
+    { capability: "device-changes", to: "take over a formula", fields: ["takesOver"] },
+    INVERTED_COVERS,
+  ],
   at,
 });
 

@@ -86,8 +86,13 @@ export function ownerProcedures(
         return created;
       },
     ),
-    implement(updateAtOwner, async (update, { beginChange, requester }) =>
-      (await local.load()).editor.update(update, { by: requester.userName, beginChange, requester }),
+    implement(updateAtOwner, async ({ takesOver, ...update }, { beginChange, requester }) =>
+      (await local.load()).editor.update(update, {
+        by: requester.userName,
+        beginChange,
+        requester,
+        takesOver,
+      }),
     ),
     implement(renameAtOwner, async ({ name, newName }, { beginChange, requester }) => {
       demand(requester, { verb: "create", resource: "devices" });

@@ -407,6 +407,20 @@ describe.each<[string, Body]>([
   });
 });
 
+it("keeps blocking the heater of a deleted thermostat, also after a crash", async () => {
+  const home = await Home.start();
+  await home.add("heater", { kind: "switch", gpio: 17 });
+  await home.add("window", { kind: "switch", virtual: true });
+  await home.add("air", { kind: "sensor", chip: "bme280" });
+  await home.add("climate", { kind: "thermostat", sensor: "air", output: "heater", target: 25 });
+  await home.addRule("airing", { while: { device: "window", is: "on" }, block: ["climate"] });
+  await home.set("window", "on");
+  await home.call(deleteDevice, { name: "climate" });
+  await expect(home.set("heater", "on")).rejects.toThrow("blocked by rule airing");
+  await home.crash();
+  await expect(home.set("heater", "on")).rejects.toThrow("blocked by rule airing");
+});
+
 it("keeps a block until the pending deletion of its output has succeeded", async () => {
   const home = await Home.start(2);
   await home.add("pump", { kind: "switch", gpio: 17 }, 1);

@@ -300,11 +300,14 @@ describe("an output that is kept across a restart", () => {
   it.each<[string, (text: string) => string | undefined]>([
     ["missing", () => undefined],
     ["cut short", (text) => text.slice(0, -10)],
-  ])("goes off if a rule has switched it on, and the file of rules is %s", async (_fault, damage) => {
-    const home = await homeAfter([rule({ when: closes, actions: [on] }), float("closed")]);
-    const file = home.machine().rulesFile;
-    expect(await edgesWith(home, () => file.write(damage(file.text ?? "")))).toEqual(["18 off at 2 s"]);
-  });
+  ])(
+    "goes off if a rule has switched it on for a time, and the file of rules is %s",
+    async (_fault, damage) => {
+      const home = await homeAfter([rule({ when: closes, actions: [on, wait(600), off] }), float("closed")]);
+      const file = home.machine().rulesFile;
+      expect(await edgesWith(home, () => file.write(damage(file.text ?? "")))).toEqual(["18 off at 2 s"]);
+    },
+  );
 
   it("goes off on time if its sequence ends while no peer runs", async () => {
     const home = await homeAfter([rule({ when: closes, actions: [on, wait(5), off] }), float("closed")]);

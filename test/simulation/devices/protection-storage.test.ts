@@ -12,6 +12,7 @@ import { contextOf, nodeIdOf } from "@pi-controller/pins/testing";
 import { deleteRule } from "@pi-controller/rules/contract";
 import { describe, expect, it } from "vitest";
 import { Home } from "./home.ts";
+import { pulse, WATER } from "./moves.ts";
 
 const pump: DeviceSettings = { kind: "switch", class: "pump", gpio: 17, maxOnSeconds: 10 };
 const awning: DeviceSettings = { kind: "cover", openGpio: 20, closeGpio: 21, travelSeconds: 5 };
@@ -189,6 +190,23 @@ it.each<[string, DeviceSettings]>([
   await home.crash();
   expect(await home.names()).toEqual([]);
   expect(home.pins().level(17)).not.toBe("high");
+});
+
+it("repairs a damaged file of devices from the mesh's copy, with totals, blocks and trips", async () => {
+  const home = await withBlocks();
+  await home.add("water", WATER);
+  await pulse(home, 0, 3);
+  await runToLimit(home);
+  await home.end();
+  home.machine().definitionsFile.text = "\0".repeat(100);
+  await home.begin();
+  await home.restart();
+  expect(await home.names()).toEqual(["awning", "level", "pump", "water"]);
+  expect((await home.state("water")).values["count"]).toBe(6);
+  expect((await home.state("pump")).protection).toMatchObject({
+    rules: ["flood"],
+    trip: { cause: "time-limit" },
+  });
 });
 
 describe("an unreadable file", () => {

@@ -67,7 +67,8 @@ export const manifest = defineManifest({
       whenFull: "refuse",
       // A working copy would take a definition without its reservations.
       needsRealDisk: true,
-      ifLost: "this node's devices have to be restored from a backup, or added again",
+      ifLost:
+        "this node's devices are read from the mesh's copy again. Any that are still missing have to be restored from a backup",
     },
     /** The latest signed change of each device that was edited while its node was down. */
     changes: {

@@ -66,8 +66,9 @@ export function rulesFeature(context: Context, ports: RulesPorts): RulesFeature 
   };
   const changes: ChangesLoader = new ChangesLoader({ ...components, local: () => local.load() });
   const local: LazyService<LocalRules> = new LazyService("rules", async () => {
-    const { LocalRules, rulesFormat } = await import("./node/local-rules.ts");
+    const { LocalRules, repairRules, rulesFormat } = await import("./node/local-rules.ts");
     file = context.state.open("rules", rulesFormat);
+    await repairRules(components, file);
     return new LocalRules(
       {
         ...components,

@@ -35,7 +35,8 @@ export const manifest = defineManifest({
       name: "rules.json",
       backup: { part: "rules" },
       whenFull: "spill",
-      ifLost: "this node's rules do not run until they are saved again",
+      ifLost:
+        "this node's rules are read from the mesh's copy again. Any that still do not run have to be saved again",
     },
     /** The latest signed change of each rule in the mesh. */
     changes: {

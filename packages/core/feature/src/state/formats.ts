@@ -60,6 +60,11 @@ export class StateHandle<Value = unknown> {
     return this.content.condition.readFailure !== undefined;
   }
 
+  /** Whether this run of the peer has found the file damaged, and so may have loaded only some of its entries. */
+  get wasDamaged(): boolean {
+    return this.content.wasDamaged;
+  }
+
   /**
    * Reads the file, unless that has been done. A service uses `afterLoading`, so that an error does not stop the peer.
    *

@@ -62,6 +62,7 @@ export class ManagedContent<Value> {
   #content: Content<Value> | undefined;
   #readFailure: string | undefined;
   #needsRepair = false;
+  #wasDamaged = false;
   /** The suffix of a copy that has yet to be made. */
   #pendingCopy: string | undefined;
 
@@ -79,6 +80,10 @@ export class ManagedContent<Value> {
       unknownEntries: this.#content?.unknown.length ?? 0,
       needsRepair: this.#needsRepair,
     };
+  }
+
+  get wasDamaged(): boolean {
+    return this.#wasDamaged;
   }
 
   exists(): boolean {
@@ -185,6 +190,7 @@ export class ManagedContent<Value> {
 
   #decode(text: string): Content<Value> {
     const { content, isDamaged } = decode(this.#codec, this.#unseal(text) ?? "");
+    this.#wasDamaged = isDamaged;
     if (isDamaged) this.#noteDamage();
     if (content.unknown.length > 0) {
       this.#components.logger.warn(

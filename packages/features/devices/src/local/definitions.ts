@@ -1,6 +1,6 @@
 import type { StateList } from "@pi-controller/feature/state";
 import { currentDevices, type StoredDevice, toStored } from "../compat/stored-devices.ts";
-import type { DeviceRecord, StoredProtection } from "../records.ts";
+import { type DeviceRecord, fromPublished, type PublishedRecord, type StoredProtection } from "../records.ts";
 
 /** By device id. */
 export type StoredProtections = ReadonlyMap<string, StoredProtection>;
@@ -31,10 +31,19 @@ export class Definitions {
     return this.#protections;
   }
 
-  /** @throws MeshError UNAVAILABLE if the file is unreadable */
-  async load(): Promise<void> {
+  /**
+   * @param copies supplies the devices that a damaged file has lost
+   * @throws MeshError UNAVAILABLE if the file is unreadable
+   */
+  async load(copies: () => readonly PublishedRecord[] | undefined = () => undefined): Promise<void> {
     await this.#file.load();
-    const stored = currentDevices(this.#file.all());
+    const intact = this.#file.all();
+    const lost = (this.#file.wasDamaged ? (copies() ?? []) : [])
+      .filter(({ id, name }) => intact.every(({ record }) => record.id !== id && record.name !== name))
+      .map((copy) => toStored(fromPublished(copy), copy.protection));
+    // The devices run even if the disk refuses, and the next change saves them.
+    if (lost.length > 0) await this.#file.replace([...intact, ...lost]).catch(() => undefined);
+    const stored = currentDevices([...intact, ...lost]);
     const records = stored.map(({ record }) => record);
     this.#records = records.filter(({ isMissing }) => !isMissing);
     this.#missing = withoutNamesakes(

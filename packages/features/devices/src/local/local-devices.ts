@@ -43,6 +43,7 @@ import { isRuleDeviceId, RuleDevices } from "./rule-devices.ts";
 import { RunningDevice, type RunningDeviceComponents } from "./running-device.ts";
 import { hasOutdatedValues, hasRuntimeValues, runtimeValuesOf } from "./runtime-values.ts";
 import { SavedStates, statesFormat } from "./saved-states.ts";
+import { sealedCopies } from "./sealed-copy.ts";
 import { StateLog } from "./state-log.ts";
 import { ValuePublisher } from "./value-publisher.ts";
 
@@ -156,7 +157,7 @@ export class LocalDevices implements Service {
   /** Returns once the devices are known. They show as `unknown` until the pins are ready. */
   async start(): Promise<void> {
     void this.#components.snapshots.loaded();
-    await this.#definitions.load();
+    await this.#definitions.load(() => sealedCopies(this.#components));
     await Promise.all(this.records().map(({ settings }) => loadCodeFor(settings)));
     await this.#saved.load((id) => isRuleDeviceId(id) || this.records().some((record) => record.id === id));
     this.#components.catalog.refresh();

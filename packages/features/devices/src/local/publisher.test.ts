@@ -21,3 +21,17 @@ it("undoes a change of a published device that it has already found to be right"
   await home.run();
   expect(copies.all()).toEqual(genuine);
 });
+
+it.each([
+  ["takes its own copy", {}, ["away", "guests"]],
+  ["ignores a copy that another member has altered", { revision: 7 }, []],
+])("after damage to its file of devices, a node %s", async (_, change, names) => {
+  const home = await DeviceMesh.start({ away: VIRTUAL, guests: VIRTUAL });
+  home.mesh.crash("a");
+  const copies = home.mesh.node("a").documents.own.collection(devicesCollection);
+  for (const copy of copies.all().slice(0, 1)) await copies.put(copy.name, { ...copy, ...change });
+  home.machine().definitionsFile.text = "{";
+  await home.mesh.start("a");
+  await home.run();
+  expect(await home.names()).toEqual(names);
+});

@@ -11,9 +11,10 @@ import {
   type StoredProtection,
   toPublished,
 } from "../records.ts";
+import { SEAL_KEY, sealedCopies, sealOf, sealsCollection } from "./sealed-copy.ts";
 
 export interface PublisherComponents
-  extends Pick<DevicesContext, "clock" | "documents" | "logger" | "network" | "random"> {
+  extends Pick<DevicesContext, "clock" | "documents" | "logger" | "network" | "random" | "vault"> {
   readonly deletions: Pick<Deletions, "problemOf">;
   /** Until the rules have started, their devices are unknown, and must stay published. */
   readonly areRulesStarted: () => boolean;
@@ -76,7 +77,8 @@ export class Publisher {
     const { documents, records } = this.#components;
     const copies = documents.own.collection(devicesCollection);
     const isComplete = records().every((record) => this.#isCopy(copies.get(record.name), record));
-    if (isComplete && this.#surplus(copies.all()).length === 0) return;
+    const isRight = isComplete && this.#surplus(copies.all()).length === 0;
+    if (isRight && sealedCopies(this.#components) !== undefined) return;
     await documents.own.transact((transaction) => {
       for (const { name } of this.#surplus(transaction.all(devicesCollection)))
         transaction.delete(devicesCollection, name);
@@ -88,6 +90,9 @@ export class Publisher {
             toPublished(record, this.#components.protectionOf(record)),
           );
       }
+      const sealed = sealOf(this.#components, transaction.all(devicesCollection));
+      if (sealed !== undefined) transaction.put(sealsCollection, SEAL_KEY, { sealed });
+      else if (transaction.get(sealsCollection, SEAL_KEY)) transaction.delete(sealsCollection, SEAL_KEY);
     });
   }
 

@@ -34,6 +34,7 @@ import { publishRule, type RuleFile, readRules, type StoredRule } from "./rule-f
 import { nodeBudget } from "./snapshot-keeper.ts";
 import { verifySubmission } from "./verify-submission.ts";
 
+export { repairRules } from "./repair.ts";
 export { rulesFormat } from "./rule-file.ts";
 
 /** The outcomes of rules and the times at which they fired are saved rarely, to spare the SD card. */

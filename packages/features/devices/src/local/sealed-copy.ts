@@ -1,0 +1,52 @@
+// Any member can write to a node's document. The node seals its copy of its devices, so that it can repair its file from there.
+import { hash } from "node:crypto";
+import { canonicalJson, defineCollection } from "@pi-controller/document";
+import * as z from "zod";
+import type { DevicesContext } from "../ports.ts";
+import { devicesCollection, type PublishedRecord } from "../records.ts";
+
+export const SEAL_KEY = "latest";
+
+/** In each node's document, under `SEAL_KEY`: the digest of its devices, which only that node can encrypt and decrypt. */
+export const sealsCollection = defineCollection({
+  name: "device-seal",
+  backup: { omitted: "derived" },
+  schema: z.object({ sealed: z.string().max(1_024) }),
+});
+
+type Components = Pick<DevicesContext, "documents" | "vault">;
+
+/** Records are immutable, so a change of one device hashes only that one again. */
+const digests = new WeakMap<PublishedRecord, string>();
+
+/** @returns undefined if none of the records is from the node's file */
+export function sealOf({ vault }: Components, copies: readonly PublishedRecord[]): string | undefined {
+  const stored = fromFile(copies);
+  return stored.length === 0 ? undefined : vault.seal(digestOf(stored));
+}
+
+/** The devices in this node's document; undefined unless they are as the node itself has published them. */
+export function sealedCopies({ documents, vault }: Components): PublishedRecord[] | undefined {
+  const stored = fromFile(documents.own.collection(devicesCollection).all());
+  if (stored.length === 0) return stored;
+  const { sealed = "" } = documents.own.collection(sealsCollection).get(SEAL_KEY) ?? {};
+  try {
+    return vault.open(sealed) === digestOf(stored) ? stored : undefined;
+  } catch {
+    // An earlier release has published them, or another member has written the seal.
+    return undefined;
+  }
+}
+
+function fromFile(copies: readonly PublishedRecord[]): PublishedRecord[] {
+  return copies.filter(({ definedByRule }) => definedByRule === undefined);
+}
+
+function digestOf(copies: readonly PublishedRecord[]): string {
+  const parts = copies.map((copy) => {
+    const digest = digests.get(copy) ?? hash("sha256", canonicalJson(copy));
+    digests.set(copy, digest);
+    return digest;
+  });
+  return hash("sha256", `devices ${parts.sort().join()}`);
+}

@@ -211,6 +211,26 @@ describe("a login", () => {
     expect(notes).toEqual([expect.stringContaining("Cannot write /proc/nothing/config.json: ENOENT")]);
   });
 
+  it.each([
+    [401, "UNAUTHENTICATED", /^Logged out of \S+\n$/],
+    [404, "NOT_FOUND", /earlier release\nIt stays valid/],
+    [503, "UNAVAILABLE", /Could not end the API token: Not now\nIt stays valid/],
+  ])("is forgotten by logout even if the node answers %i", async (status, code, note) => {
+    const { url } = await node(status, {
+      type: "about:blank",
+      title: "x",
+      status,
+      code,
+      detail: "Not now",
+      correlationId: "1",
+    });
+    const file = loggedIn(url);
+    const { notes, terminal } = testTerminal();
+    expect(await run(["logout"], { terminal, env: { PICTL_CONFIG: file } })).toBe(0);
+    expect(notes.join("")).toMatch(note);
+    expect(readFileSync(file, "utf8")).not.toContain(url);
+  });
+
   it("is kept by logout --help", async () => {
     const file = loggedIn("http://127.0.0.1:1");
     const before = readFileSync(file, "utf8");

@@ -1,7 +1,10 @@
 // The exceptions from the checks of exit codes. Each is a pattern for `SITUATION: COMMAND [DETAIL]`, with its reason.
 const EXCEPTIONS: readonly (readonly [pattern: RegExp, reason: string])[] = [
   [/: (completion|discover)$/, "They ask no mesh"],
-  [/^(?!no login).*: (contexts|logout|mcp)$/, "They only edit a file, or pass each error on to the agent"],
+  [
+    /^(?!no login).*: (contexts|logout|mcp)$/,
+    "They edit a file whatever the mesh answers, or pass each error on to the agent",
+  ],
   [/^(no login|real node|good answers): (login|recover|restore|setup)$/, "They come before a login"],
   [/^no login: version$/, "It shows that pictl is installed"],
   [

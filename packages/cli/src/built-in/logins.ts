@@ -1,5 +1,7 @@
+import { logOutToken } from "@pi-controller/access/contract";
 import {
   type Column,
+  type CommandEnvironment,
   type CustomCommand,
   NotLoggedInError,
   plainText,
@@ -51,23 +53,39 @@ you choose one on your network. Scripts pass the password in the environment var
 
 export const logoutCommand: CustomCommand = {
   summary: "Log out of a mesh on this computer",
+  description: "Ends the login's API token. The jobs and rules that you have set up with it keep running.",
   usage: "[NAME]",
   flags: {},
   example: "home",
   complete: (values) => values.contexts(),
-  async run(args, { env, terminal }) {
+  async run(args, { env, terminal, withMesh }) {
     const file = settingsFile(env);
-    const { contexts, current } = await readSettings(file);
-    const name = readArguments(args, {}).words[0] ?? current;
-    if (name === null || contexts[name] === undefined)
+    const before = await readSettings(file);
+    const name = readArguments(args, {}).words[0] ?? before.current;
+    if (name === null || before.contexts[name] === undefined)
       throw new NotLoggedInError("You are not logged in to that mesh");
+    const warning = await endToken(withMesh, name);
+    // Read again, because another pictl may have logged in while this one waited for the mesh.
+    const { contexts, current } = await readSettings(file);
     const { [name]: _forgotten, ...others } = contexts;
     await writeSettings(file, { current: name === current ? null : current, contexts: others });
-    terminal.note(
-      `Logged out of ${name}. The API token stays valid until it expires: revoke it on the web page under Security, then renew the jobs and rules that it has signed.\n`,
-    );
+    terminal.note(`Logged out of ${name}\n${warning}`);
   },
 };
+
+/** A mesh that is gone, or too old, must not keep the token on this computer. @returns a warning, or an empty text */
+async function endToken(withMesh: CommandEnvironment["withMesh"], context: string): Promise<string> {
+  try {
+    await withMesh(context, (mesh) => mesh.call(logOutToken, {}));
+    return "";
+  } catch (error) {
+    if (!(error instanceof MeshError)) throw error;
+    if (error.code === "UNAUTHENTICATED") return "";
+    const reason =
+      error.code === "NOT_FOUND" ? "The node runs an earlier release" : error.message.split("\n")[0];
+    return `Could not end the API token: ${plainText(reason ?? "")}\nIt stays valid until it expires, or you revoke it on the web page under Security.\n`;
+  }
+}
 
 export const contextsCommand: CustomCommand = {
   summary: "List the meshes that you are logged in to, or switch to one",

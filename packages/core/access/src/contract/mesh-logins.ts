@@ -93,6 +93,22 @@ export const logOutEverywhere = procedure({
   http: { method: "POST", path: "/api/v1/logins/revoke-all" },
 });
 
+export const logOutToken = procedure({
+  name: "api-tokens.log-out",
+  summary: "Let the API token of this request expire now",
+  description: "Unlike a revocation, it needs no password, and what the token has signed keeps running.",
+  input: z.strictObject({}),
+  output: z.null(),
+  returns: "The token has expired",
+  right: "authenticated",
+  changes: "state",
+  effect: "destructive",
+  idempotency: "none",
+  isUntimed: true,
+  errors: ["FAILED_PRECONDITION"],
+  http: { method: "POST", path: "/api/v1/api-tokens/log-out" },
+});
+
 export const logOutUser = procedure({
   ...confirmedByPassword,
   name: "users.log-out",

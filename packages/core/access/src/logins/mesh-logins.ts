@@ -1,9 +1,18 @@
 import { MeshError, type SessionView, type UnansweredNode } from "@pi-controller/schema";
-import { type Keyring, openAuthority, type SigningKey, type StatementOf } from "@pi-controller/trust";
+import {
+  type Keyring,
+  openAuthority,
+  privateKeyOfSeed,
+  type SigningKey,
+  type StatementOf,
+  signWith,
+} from "@pi-controller/trust";
+import { findApiToken } from "../authentication/bearer.ts";
 import { credentialState } from "../authentication/principal.ts";
-import type { Acting } from "../caller.ts";
+import type { Acting, PresentedCredentials } from "../caller.ts";
 import type { LoginList, LoginView, LogoutRequest, LogoutResult } from "../contract/index.ts";
 import type { ValidSignatures } from "../tokens/carry-over.ts";
+import { earlyExpiry } from "../tokens/early-expiry.ts";
 import { readClaims } from "../tokens/intent-claims.ts";
 import { type MeshCaller, MeshSessions, type MeshSessionsComponents } from "./mesh-sessions.ts";
 import { askOthers } from "./other-nodes.ts";
@@ -64,6 +73,26 @@ export class MeshLogins {
     } finally {
       authority?.wipe();
     }
+  }
+
+  /**
+   * Lets the API token of a request expire now, on all nodes.
+   *
+   * @throws MeshError FAILED_PRECONDITION for another kind of login; as `Trust.publish`
+   */
+  async logOutToken({ principal }: Acting, { bearer }: PresentedCredentials): Promise<void> {
+    const { trust, validSignatures } = this.#components;
+    if (principal.via !== "api-token" || bearer === undefined)
+      throw new MeshError("FAILED_PRECONDITION", "This request was not made with an API token");
+    const signed = (await validSignatures()).flatMap((signature) => readClaims(signature) ?? []);
+    const { seed, token } = findApiToken(bearer, trust.view, trust.now());
+    const { expiresAt, id, user } = token;
+    const key: SigningKey = {
+      signer: { kind: "user", user },
+      sign: (bytes) => signWith(privateKeyOfSeed(seed), bytes),
+    };
+    const endedAt = earlyExpiry(token, signed, trust.now());
+    await trust.publish([trust.sign({ kind: "token-logout", token: id, user, expiresAt, endedAt }, [key])]);
   }
 
   async #logOutWith(

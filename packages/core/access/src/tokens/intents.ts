@@ -111,7 +111,7 @@ export class Intents {
    */
   async verify(text: string, digest: string): Promise<Principal> {
     const { trust } = this.#components;
-    return signerOf(text, digest, trust.view, trust.now());
+    return signerOf(text, digest, beforeLogout(readClaims(text), trust.view), trust.now());
   }
 
   /**
@@ -241,6 +241,15 @@ async function signerOf(text: string, digest: string, view: TrustView, nowMs: nu
     "The signature is not valid: its user or credential is no longer active",
     { manual: "concepts/signatures" },
   );
+}
+
+/** What an API token has signed before its logout lasts as long as it would have without one. */
+function beforeLogout(claims: IntentClaims | undefined, view: TrustView): TrustView {
+  if (claims === undefined) return view;
+  const [token, logout] = [view.apiTokens.get(claims.cred), view.tokenLogouts?.get(claims.cred)];
+  if (token === undefined || logout === undefined || claims.iat * 1_000 >= Date.parse(logout.endedAt))
+    return view;
+  return { ...view, apiTokens: new Map([[token.id, { ...token, expiresAt: logout.expiresAt }]]) };
 }
 
 function unrevoked<Value extends { readonly revoked: boolean }>(

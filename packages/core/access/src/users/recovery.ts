@@ -11,8 +11,8 @@ import {
   unpackAuthorityKeys,
   userByTypedName,
 } from "@pi-controller/trust";
-import { timestamp } from "../authentication/principal.ts";
 import { hashesToCarry } from "../tokens/carry-over.ts";
+import { earlyExpiry } from "../tokens/early-expiry.ts";
 import { readClaims } from "../tokens/intent-claims.ts";
 import { changedUser, signerFrom } from "./user-rules.ts";
 import type { UsersComponents } from "./users.ts";
@@ -81,7 +81,7 @@ function chooseAdmin(view: TrustView, userName = ""): StatementOf<"user"> {
   );
 }
 
-/** Lets the admin's API tokens and client certificates expire now. Unlike a revocation, that keeps what they signed, with its scope. */
+/** Lets the admin's API tokens and client certificates expire now. */
 async function expireCredentials(
   { trust, validSignatures }: Components,
   authority: AuthorityKey,
@@ -90,14 +90,7 @@ async function expireCredentials(
   // A token that is due to be forgotten cannot be published, and would block the whole reset.
   trust.tidy();
   const { apiTokens, clientCertificates } = trust.view;
-  const expiryOf = (id: string, before: string): string => {
-    // This node may just have started with a clock that is behind the last signature.
-    const endMs = claims.reduce(
-      (ms, { cred, iat }) => (cred === id ? Math.max(ms, iat * 1_000 + 1) : ms),
-      trust.now(),
-    );
-    return timestamp(Math.min(endMs, Date.parse(before)));
-  };
+  const expiryOf = (id: string, expiresAt: string) => earlyExpiry({ id, expiresAt }, claims, trust.now());
   return [...apiTokens.values(), ...clientCertificates.values()]
     .filter(({ revoked, user }) => user === authority.user.user.id && !revoked)
     .map(({ version: _version, issuedAt: _issuedAt, ...draft }) => {

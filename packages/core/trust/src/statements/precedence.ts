@@ -66,6 +66,7 @@ export function keptStatements(statements: readonly SignedStatement[]): SignedSt
  *   the other side has a higher version;
  * - a mesh secret of a later epoch wins, and then the authority's over a sponsor's;
  * - a revocation that covers more member versions wins;
+ * - the earliest logout of a token wins, so that its holder cannot undo one;
  * - a later root wins, and then a finished replacement.
  */
 export function compareStatements(one: SignedStatement, other: SignedStatement): number {
@@ -89,6 +90,7 @@ function rank({ statement, envelope }: SignedStatement): number[] {
   const { kind, version } = statement;
   if (kind === "mesh-secret") return [statement.epoch, Number(isByAuthority(envelope)), version];
   if (kind === "revocation") return [statement.memberVersion, version];
+  if (kind === "token-logout") return [-Date.parse(statement.endedAt)];
   if (kind === "root") return [statement.generation, Number(statement.isFinished), version];
   return [Number(hasEnded(statement)), version, Number(isDeletedRole(statement))];
 }

@@ -40,7 +40,7 @@ export function redater({ clock, logger, nodeKey, trust }: RedatingComponents): 
       const token = trust.view.apiTokens.get(id) ?? trust.view.joinTokens.get(id);
       const ageMs = monotonicMs - madeMs;
       if (token === undefined || ageMs > WATCHED_MS) made.delete(id);
-      if (token === undefined || token.revoked) continue;
+      if (token === undefined || token.revoked || trust.view.tokenLogouts?.has(id)) continue;
       const createdMs = Math.floor(nowMs - ageMs);
       if (Math.abs(createdMs - Date.parse(token.createdAt)) > TOLERANCE_MS) {
         drafts.push(datingOf(token, nodeKey.node, createdMs));

@@ -51,6 +51,7 @@ export function resolve(statements: Iterable<SignedStatement>, meshId: string): 
     users: new Map<string, StatementOf<"user">>(),
     revocations: new Map<string, Signed<"revocation">>(),
     members: new Map<string, Signed<"member">>(),
+    apiTokens: new Map<string, StatementOf<"api-token">>(),
     epoch: 0,
   };
   const verify = (signed: SignedStatement): boolean => {
@@ -94,7 +95,10 @@ export function resolve(statements: Iterable<SignedStatement>, meshId: string): 
     const byAuthority = signed.isSignedByKey({ kind: "authority" }, foundation.authority);
     if (byAuthority) foundation.epoch = signed.statement.epoch;
   }
-  for (const signed of rest) if (!isKind(signed, "dating")) settle(signed);
+  for (const signed of rest) if (!isKind(signed, "dating") && !isKind(signed, "token-logout")) settle(signed);
+  for (const signed of standing.values())
+    if (isKind(signed, "api-token")) foundation.apiTokens.set(signed.statement.id, signed.statement);
+  for (const signed of rest) if (isKind(signed, "token-logout")) settle(signed);
   for (const signed of rest.filter((each) => isKind(each, "dating"))) {
     const reason = whyDatesNothing(signed.statement, (key) => standing.get(key));
     if (reason === undefined) settle(signed);

@@ -144,8 +144,10 @@ function isNewlyRevoked(statement: Statement, nowMs: number): boolean {
 }
 
 /** Such a statement is kept as long as its token. */
-function amendsToken(statement: Statement): statement is StatementOf<"dating" | "renamed-grant"> {
-  return statement.kind === "dating" || statement.kind === "renamed-grant";
+function amendsToken(
+  statement: Statement,
+): statement is StatementOf<"dating" | "renamed-grant" | "token-logout"> {
+  return ["dating", "renamed-grant", "token-logout"].includes(statement.kind);
 }
 
 function isCredential(statement: Statement): statement is Credential {

@@ -196,6 +196,8 @@ export function keyOf(statement: Statement): string {
       return `${statement.kind}/${statement.name}`;
     case "renamed-grant":
       return `${statement.kind}/${statement.user}/${statement.token}/${statement.name}`;
+    case "token-logout":
+      return `${statement.kind}/${statement.token}`;
     case "dating":
       return `${statement.kind}/${statement.node}/${statement.token}`;
     case "client-certificate":

@@ -28,6 +28,8 @@ export interface Foundation {
   readonly revocations: ReadonlyMap<string, Signed<"revocation">>;
   /** Every validly signed member entry by node, including revoked ones. */
   readonly members: ReadonlyMap<string, Signed<"member">>;
+  /** Filled before the logouts of tokens are checked. */
+  readonly apiTokens: ReadonlyMap<string, StatementOf<"api-token">>;
   /** The highest mesh secret epoch that the authority has issued. */
   readonly epoch: number;
 }
@@ -83,6 +85,8 @@ export function whyNotSigned(signed: SignedStatement, foundation: Foundation): s
       // The authority may revoke a token, but cannot create one in a user's name.
       if (byAuthority && statement.revoked) return undefined;
       return whyNotOfUser(signed, statement.user, foundation);
+    case "token-logout":
+      return whyNotOfToken(signed as Signed<"token-logout">, foundation);
   }
 }
 
@@ -183,6 +187,16 @@ function whyNotOfUser(signed: SignedStatement, user: string, foundation: Foundat
   return signed.isSignedByKey({ kind: "user", user }, statement.signingKey)
     ? undefined
     : "it is not signed by the user";
+}
+
+/** The token signs in its user's name, because release 0.3.0 cannot read an envelope with a new kind of signer. */
+function whyNotOfToken(signed: Signed<"token-logout">, foundation: Foundation): string | undefined {
+  const { token: id, user } = signed.statement;
+  const token = foundation.apiTokens.get(id);
+  if (token?.user !== user) return "it refers to an unknown token";
+  return signed.isSignedByKey({ kind: "user", user }, token.publicKey)
+    ? undefined
+    : "it is not signed by the token";
 }
 
 /** Whether the authority has revoked an entry. A voluntary departure does not void the node's earlier signatures. */

@@ -342,6 +342,15 @@ export const renamedGrantSchema = statement("renamed-grant", {
   rules: z.array(ruleSchema.omit({ names: true })).max(64),
 });
 
+/** Lets an API token expire early. It is signed with the token's own key, because logging out asks for no password. */
+export const tokenLogoutSchema = statement("token-logout", {
+  token: tokenIdSchema,
+  /** The token's user and former expiry, until which the statement has to be kept. */
+  user: userIdSchema,
+  expiresAt: timestampSchema,
+  endedAt: timestampSchema,
+});
+
 /** Corrects the dates of a token that a node created while its clock was wrong. The lifetime stays the same. */
 export const datingSchema = statement("dating", {
   node: nodeIdSchema,
@@ -434,6 +443,7 @@ export const statementSchema = z.discriminatedUnion("kind", [
   apiTokenSchema,
   endedGrantsSchema,
   renamedGrantSchema,
+  tokenLogoutSchema,
   datingSchema,
   clientCertificateSchema,
   credentialUseSchema,

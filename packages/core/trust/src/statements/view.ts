@@ -79,6 +79,8 @@ export interface TrustView {
   /** The ids of join tokens that may have leaked: an admin has revoked them, or a node that they admitted. */
   readonly suspectJoinTokens: ReadonlySet<string>;
   readonly apiTokens: ReadonlyMap<string, StatementOf<"api-token">>;
+  /** By token id. The expiries in `apiTokens` already take them into account. */
+  readonly tokenLogouts?: ReadonlyMap<string, StatementOf<"token-logout">>;
   readonly clientCertificates: ReadonlyMap<string, StatementOf<"client-certificate">>;
   /** Includes revoked ones. */
   readonly oidcProviders: ReadonlyMap<string, StatementOf<"oidc-provider">>;
@@ -135,10 +137,11 @@ export function viewOf(
   const users = indexed(all("user"), "id", ({ deleted }) => !deleted);
   const [authorityBoxes] = all("authority").map((authority) => withoutStaleBoxes(authority, users));
   const renamedGrants = grantsInEffect(all("renamed-grant"), ended, find);
+  const tokenLogouts = indexed(all("token-logout"), "token");
   const apiTokens = all("api-token")
     .filter((token) => users.has(token.user) && !isOfStolenNode(token, resolution))
     .map((token) => ({ ...token, scope: scopeOf(token, ended, renamedGrants.get(token.id)) }))
-    .map((token) => dated(token, find));
+    .map((token) => untilLogout(dated(token, find), tokenLogouts.get(token.id)));
   const joinTokens = all("join-token").map((token) => dated(token, find));
   const rootReplacement = all("root").find(({ isCancelled }) => !isCancelled);
   const cancelledReplacement = all("root").find(({ isCancelled }) => isCancelled);
@@ -179,6 +182,7 @@ export function viewOf(
     joinTokens: indexed(joinTokens, "id"),
     suspectJoinTokens,
     apiTokens: indexed(apiTokens, "id"),
+    tokenLogouts,
     clientCertificates: indexed(all("client-certificate"), "fingerprint", ({ user }) => users.has(user)),
     oidcProviders: indexed(all("oidc-provider"), "id"),
     usesOf: (joinToken) => uses.get(joinToken) ?? 0,
@@ -259,6 +263,14 @@ function scopeOf(
   const scope = withoutEnded(token.scope, token, ended);
   // A revocation signs this scope again, so it has to fit into a statement.
   return renamed === undefined ? scope : extendedScope(scope, renamed).slice(0, MAX_RULES_OF_SCOPE);
+}
+
+function untilLogout(
+  token: StatementOf<"api-token">,
+  logout: StatementOf<"token-logout"> | undefined,
+): StatementOf<"api-token"> {
+  if (logout === undefined || Date.parse(token.expiresAt) <= Date.parse(logout.endedAt)) return token;
+  return { ...token, expiresAt: logout.endedAt };
 }
 
 /** A thief may have kept the tokens shown on the node. Tokens created after it enrolled again are valid. */

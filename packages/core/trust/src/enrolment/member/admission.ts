@@ -165,6 +165,7 @@ function isNeeded(node: NodeId, statement: Statement): boolean {
     case "code-use":
     case "api-token":
     case "renamed-grant":
+    case "token-logout":
     case "dating":
     case "ended-sessions":
     case "root-report":

@@ -22,6 +22,7 @@ const SAVED: readonly Statement["kind"][] = [
   "api-token",
   "ended-grants",
   "renamed-grant",
+  "token-logout",
   "join-token",
   "member",
   "revocation",
@@ -122,7 +123,7 @@ export async function refoundMesh(
     envelopes.push(signer.sign(certificate, [authority]));
   for (const token of [...view.apiTokens.values()].filter(isKept)) {
     const envelope = standing.get(`api-token/${token.id}`);
-    if (envelope === undefined) continue;
+    if (envelope === undefined || view.tokenLogouts?.has(token.id)) continue;
     // A new password comes with new keys, and signatures by the former ones are void.
     const isVoid = restorer.isNewPassword && token.user === before.id;
     envelopes.push(isVoid ? signer.sign(readEnvelope(envelope).statement, [admin]) : envelope);

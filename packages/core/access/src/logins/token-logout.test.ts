@@ -1,0 +1,124 @@
+import { hash } from "node:crypto";
+import { DAY_MS } from "@pi-controller/schema";
+import {
+  parseApiToken,
+  privateKeyOfSeed,
+  refoundMesh,
+  type SigningKey,
+  savedStatements,
+  signWith,
+  verifySaved,
+} from "@pi-controller/trust";
+import { TEST_PASSWORD as password, testMesh, testNode } from "@pi-controller/trust/testing";
+import { expect, it, onTestFinished } from "vitest";
+import { findApiToken } from "../authentication/bearer.ts";
+import { acting, origin, testLogins } from "../testing/logins.ts";
+import { Intents } from "../tokens/intents.ts";
+import { MeshLogins, type MeshLoginsComponents } from "./mesh-logins.ts";
+
+const DIGEST = hash("sha256", "water the garden");
+
+async function start() {
+  const mesh = await testMesh();
+  const { clock, trust } = mesh;
+  const here = await testLogins(trust, clock, mesh.node.key);
+  onTestFinished(async () => {
+    await here.dispose();
+    mesh.dispose();
+  });
+  const ada = acting((await here.sessions.login({ userName: "ada", password }, origin())).principal);
+  const newToken = () => here.apiTokens.create({ name: "pictl", expiresInDays: 90, password }, ada);
+  const { id, token: bearer } = await newToken();
+  const caller = acting(
+    (await here.authenticator.authenticate({ bearer }, origin())) ?? expect.unreachable(),
+  );
+  const intents = new Intents({ trust, store: here.store, nodeKey: mesh.node.key });
+  const signature = await intents.sign(caller, { bearer }, DIGEST, DAY_MS);
+  const logins = new MeshLogins({
+    trust,
+    validSignatures: async () => [signature],
+  } as unknown as MeshLoginsComponents);
+  async function logOut(): Promise<void> {
+    await logins.logOutToken(caller, { bearer });
+    await clock.advance(1);
+  }
+  const use =
+    (view = trust.view, text = bearer) =>
+    () =>
+      findApiToken(text, view, trust.now());
+  return { ada, bearer, id, intents, logins, logOut, mesh, newToken, signature, use };
+}
+
+it("ends the token on every node, and no other token", async () => {
+  const { logOut, mesh, newToken, use } = await start();
+  const other = await newToken();
+  await logOut();
+  expect(use(mesh.another().view)).toThrow("The API token has expired");
+  expect(use(mesh.trust.view, other.token)).not.toThrow();
+});
+
+it("keeps the records that the token has signed", async () => {
+  const { intents, logOut, mesh, signature } = await start();
+  await logOut();
+  await mesh.clock.advance(2 * DAY_MS);
+  expect(await intents.examine(signature, DIGEST)).toMatchObject({ problem: undefined });
+});
+
+it("keeps a pending request of the token until its own deadline", async () => {
+  const { intents, logOut, mesh, signature } = await start();
+  await logOut();
+  await mesh.clock.advance(DAY_MS / 2);
+  expect(await intents.verify(signature, DIGEST)).toMatchObject({ userName: "ada" });
+  await mesh.clock.advance(DAY_MS);
+  await expect(intents.verify(signature, DIGEST)).rejects.toThrow("it has expired");
+});
+
+it("keeps the token ended for all of its former lifetime", async () => {
+  const { logOut, mesh, use } = await start();
+  await logOut();
+  await mesh.clock.advance(89 * DAY_MS);
+  mesh.trust.tidy();
+  expect(use()).toThrow("The API token has expired");
+});
+
+it("accepts neither a logout by another key, nor a later one that would revive the token", async () => {
+  const { bearer, id, logOut, mesh, use } = await start();
+  const { trust } = mesh;
+  const { expiresAt, user } = findApiToken(bearer, trust.view, trust.now()).token;
+  const logout = { kind: "token-logout", token: id, user, expiresAt } as const;
+  const offer = (endedAt: string, key: SigningKey) =>
+    trust.merge([trust.sign({ ...logout, endedAt }, [key])]);
+  await offer(new Date(0).toISOString(), mesh.node.key);
+  await offer(new Date(0).toISOString(), { signer: { kind: "user", user }, sign: mesh.node.key.sign });
+  expect(use()).not.toThrow();
+  await logOut();
+  const own = privateKeyOfSeed(parseApiToken(bearer)?.seed ?? expect.unreachable());
+  const key: SigningKey = { signer: { kind: "user", user }, sign: (bytes) => signWith(own, bytes) };
+  await offer(expiresAt, key);
+  expect(use()).toThrow("The API token has expired");
+});
+
+it("does not bring the token back in a restore", async () => {
+  const { id, logOut, mesh, newToken } = await start();
+  const other = await newToken();
+  await logOut();
+  const { hasher, node, trust } = mesh;
+  const saved = verifySaved(savedStatements(trust), trust.view.meshId, node.node);
+  const restorer = { userName: "ada", password, isNewPassword: false };
+  const next = testNode("next");
+  const foundation = {
+    meshName: "home",
+    rootCertificate: "PEM",
+    rootKey: new Uint8Array(138),
+    node: next.key,
+    nowMs: trust.now(),
+  };
+  const restored = await refoundMesh({ hasher }, { ...foundation, restorer, saved });
+  const { apiTokens } = verifySaved(restored.envelopes, restored.meshId, next.node).view;
+  expect([id, other.id].map((each) => apiTokens.has(each))).toEqual([false, true]);
+});
+
+it("refuses a login that is no API token", async () => {
+  const { ada, logins } = await start();
+  await expect(logins.logOutToken(ada, {})).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
+});

@@ -1,16 +1,18 @@
 import { revokeNode } from "@pi-controller/access/contract";
 import { removeNode } from "@pi-controller/nodes/contract";
 import { type NodeView, parseInput, revocationRequestSchema } from "@pi-controller/schema";
+import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Dialog } from "../components/dialog.tsx";
 import { ManualLink } from "../components/help-link.tsx";
 import { departureOf, removeOwnNode } from "../connection/other-peers.ts";
 import { useClient, useIdentity } from "../context.ts";
-import { Field, useDraft } from "../forms/fields.tsx";
+import { Checkbox, Field, useDraft } from "../forms/fields.tsx";
 import { filledIn } from "../forms/filled-in.ts";
-import { CONFIRMED_AT_OTHER_NODE, PasswordDialog } from "../forms/form.tsx";
+import { PasswordDialog } from "../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { navigate } from "../route/location.ts";
+import { PlanLists, useRemovalPlan, WITH_TAKEOVER } from "../security/signatures/removal-plan.tsx";
 import { useSession } from "../session/session-context.ts";
 
 interface Properties {
@@ -61,13 +63,15 @@ export function RevokeDialog({ node, onClose, onRevoking }: RevokeProperties) {
   const session = useSession();
   const identity = useIdentity();
   const [{ typed, reason }, field] = useDraft({ typed: "", reason: "" });
+  const [retired, setRetired] = useState(false);
+  const plan = useRemovalPlan({ kind: "node", id: node.id, retired });
   const revoke = async (password: string) => {
-    const request = { ...filledIn({ reason: reason.trim() }), password };
+    const request = { ...filledIn({ reason: reason.trim() }), ...(retired && { retired }), password };
     const parsed = parseInput(revocationRequestSchema, request, "revocation");
     const send = async () => {
       onRevoking(true);
       try {
-        return await client.call(revokeNode, { ...parsed, id: node.id }, CONFIRMED_AT_OTHER_NODE);
+        return await client.call(revokeNode, { ...parsed, id: node.id }, WITH_TAKEOVER);
       } catch (error) {
         onRevoking(false);
         throw error;
@@ -99,38 +103,13 @@ export function RevokeDialog({ node, onClose, onRevoking }: RevokeProperties) {
           another node.
         </p>
       )}
+      <Checkbox value={retired} onChange={setRetired}>
+        <b>Its card is dead or erased, and was not stolen</b>{" "}
+        <span class="muted">Keep its API tokens, and take over what was set up through it.</span>
+      </Checkbox>
       <div class="stack">
-        <p>Revoke a node that was lost, stolen, sold or compromised. Within seconds:</p>
-        <ul class="bullets">
-          <li>all other nodes stop accepting anything from it;</li>
-          <li>sessions on it and API tokens created on it stop working;</li>
-          <li>jobs that were submitted through it are suspended;</li>
-          <li>the mesh secrets it knew are replaced on all other nodes.</li>
-        </ul>
-        <p>
-          If it is in a Kubernetes cluster, it leaves that too. A cluster stops without a majority of its
-          servers. <b>A server's disk holds the cluster's keys and Secrets</b>, and revoking does not replace
-          them.{" "}
-          <ManualLink manual="guides/clusters#lost-or-stolen-nodes">Lost or stolen cluster nodes</ManualLink>
-        </p>
-        <p>
-          <b>Its devices and rules are removed too,</b>{" "}
-          {node.self
-            ? "for good. To keep them for a new node, revoke it on another node's page."
-            : "until a new node replaces it."}{" "}
-          <ManualLink manual="recipes/replace-a-card">Replace a dead card</ManualLink>
-        </p>
-        <p>
-          First delete the devices that will not come back. Otherwise, whoever may use one gets access to the
-          next device of that name.
-        </p>
-        <p>
-          What was signed on it lapses, so review it under Security &gt; Signatures, and renew or delete it.
-        </p>
-        <p>
-          This cannot be undone: to use the node again, set it up from scratch. Nodes that are down learn of
-          it when they return.
-        </p>
+        <RevocationEffects node={node} retired={retired} />
+        <PlanLists plan={plan} takesOver={retired} />
       </div>
       <Field
         label={`Type ${node.name} to confirm`}
@@ -149,5 +128,35 @@ export function RevokeDialog({ node, onClose, onRevoking }: RevokeProperties) {
         hint="Shown to all admins."
       />
     </PasswordDialog>
+  );
+}
+
+function RevocationEffects({ node, retired }: Pick<Properties, "node"> & { readonly retired: boolean }) {
+  return (
+    <>
+      <p>Revoke a node that was lost, stolen, sold or compromised. Within seconds:</p>
+      <ul class="bullets">
+        <li>all other nodes stop accepting anything from it;</li>
+        <li>sessions on it {!retired && "and API tokens created on it "}stop working;</li>
+        <li>the mesh secrets it knew are replaced on all other nodes.</li>
+      </ul>
+      <p>
+        If it is in a Kubernetes cluster, it leaves that too. A cluster stops without a majority of its
+        servers. <b>A server's disk holds the cluster's keys and Secrets</b>, and revoking does not replace
+        them.{" "}
+        <ManualLink manual="guides/clusters#lost-or-stolen-nodes">Lost or stolen cluster nodes</ManualLink>
+      </p>
+      <p>
+        <b>Its devices and rules are removed too,</b>{" "}
+        {node.self
+          ? "for good. To keep them for a new node, revoke it on another node's page."
+          : "until a new node replaces it."}{" "}
+        <ManualLink manual="recipes/replace-a-card">Replace a dead card</ManualLink>
+      </p>
+      <p>
+        This cannot be undone: to use the node again, set it up from scratch. Nodes that are down learn of it
+        when they return.
+      </p>
+    </>
   );
 }

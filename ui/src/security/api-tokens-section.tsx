@@ -25,18 +25,13 @@ import { UserName } from "../components/user-name.tsx";
 import { useClient, useMay, useMayWithAuthority, usePrincipal } from "../context.ts";
 import { DownloadButton } from "../forms/download-button.tsx";
 import { ConfirmPassword, Field, SelectField, useDraft } from "../forms/fields.tsx";
-import {
-  CONFIRMED,
-  ConfirmDialog,
-  type DialogCallbacks,
-  FormDialog,
-  PasswordDialog,
-} from "../forms/form.tsx";
+import { CONFIRMED, type DialogCallbacks, FormDialog, PasswordDialog } from "../forms/form.tsx";
 import { NameField } from "../forms/name-field.tsx";
 import { ownUrl, query, replaceQuery } from "../route/location.ts";
 import { useLoaded, useNameOf } from "../session/session-context.ts";
 import { RuleEditor } from "./roles/rule-editor.tsx";
 import { addDraft, type RuleDraft, rulesOf, ruleText } from "./roles/rules.ts";
+import { RemovalDialog, WITH_TAKEOVER } from "./signatures/removal-plan.tsx";
 
 /** The user's API tokens, or those of all users. */
 export function ApiTokensSection() {
@@ -105,17 +100,17 @@ export function ApiTokensSection() {
       </div>
       {creating && <CreateApiTokenDialog onDone={loaded.reload} onClose={() => setCreating(false)} />}
       {revoking !== null && (
-        <ConfirmDialog
+        <RemovalDialog
+          removal={{ kind: "api-token", id: revoking.id }}
           title={`Revoke API token ${revoking.name}?`}
           action="Revoke token"
           busyText="Revoking…"
           onClose={() => setRevoking(null)}
-          onSubmit={(password) => client.call(revokeApiToken, { id: revoking.id, password }, CONFIRMED)}
+          onSubmit={(request) => client.call(revokeApiToken, { ...request, id: revoking.id }, WITH_TAKEOVER)}
           onDone={loaded.reload}
         >
           <p>Programs that use it lose access to all nodes within seconds.</p>
-          <p>Jobs, rules and settings that were signed with it lapse until you renew them.</p>
-        </ConfirmDialog>
+        </RemovalDialog>
       )}
     </Section>
   );

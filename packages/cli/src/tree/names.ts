@@ -105,6 +105,7 @@ export const clusterVariants: Readonly<Record<string, string>> = {
 
 /** Declared commands that only mirror a route for the page or for another command. They work, but nothing lists them. */
 export const hidden: readonly string[] = [
+  "api-tokens log-out",
   "deployments list",
   "devices save-batch",
   "installation get",
@@ -124,6 +125,7 @@ export const hidden: readonly string[] = [
   "session create-jwt",
   "session create-stop-pass",
   "sessions list",
+  "signatures plan-removal",
   "terminal-logins approve",
   "terminal-logins get",
   "terminals close",

@@ -8,7 +8,7 @@ import {
   type Procedures,
   type Requester,
 } from "@pi-controller/procedures";
-import { type Access, type Inventory, MeshError } from "@pi-controller/schema";
+import { type Access, fieldError, type Inventory, MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { Acting, Authorize, PresentedCredentials } from "./caller.ts";
 import * as contract from "./contract/index.ts";
@@ -38,7 +38,7 @@ export interface SecurityProceduresComponents {
   /** Has features renew the CAs that they keep. Never rejects. @returns a message for each failure */
   readonly recertify?: (password: string, call: CallContext) => Promise<readonly string[]>;
   /** Makes the caller the author of whatever depends on a user, token or node. @throws MeshError if the removal must not follow */
-  readonly takeOver?: (removal: contract.Removal, call: CallContext) => Promise<void>;
+  readonly takeOver?: (removal: contract.Removal & contract.Takeover, call: CallContext) => Promise<void>;
 }
 
 /** Implements the procedures for users, logins, certificates, enrolment and the audit log. */
@@ -57,7 +57,6 @@ export function securityProcedures(components: SecurityProceduresComponents): re
     ...removalProcedures(components),
     local(contract.listApiTokens, ({ all }, by) => ({ items: [...apiTokens.list(by, all === "true")] })),
     local(contract.createApiToken, (request, by) => apiTokens.create(request, by)),
-    local(contract.revokeApiToken, ({ id, ...confirmation }, by) => apiTokens.revoke(id, confirmation, by)),
     local(contract.findTerminalLogin, (code, by) => terminalLogins.find(code, by)),
     local(contract.approveTerminalLogin, (approval, by) => terminalLogins.approve(approval, by)),
     local(contract.listUsers, (_, by) => ({ items: [...users.list(by)] })),
@@ -78,12 +77,6 @@ export function securityProcedures(components: SecurityProceduresComponents): re
       tell?.({ revision: users.revisionOf(id) });
       return users.get(id, by);
     }),
-    local(contract.updateUser, async ({ id, ...change }, by, _, { ifMatch, tell }) => {
-      const user = await users.change(id, { ...change, ifMatch }, by);
-      tell?.({ revision: users.revisionOf(id) });
-      return user;
-    }),
-    local(contract.removeUser, ({ id, ...confirmation }, by) => users.remove(id, confirmation, by)),
     implement(contract.listRoles, () => ({ items: [...users.roles()] })),
     local(contract.putRole, ({ name, ...change }, by) => users.putRole(name, change, by)),
     local(contract.removeRole, ({ name, ...confirmation }, by) => users.removeRole(name, confirmation, by)),
@@ -134,15 +127,36 @@ export function securityProcedures(components: SecurityProceduresComponents): re
 }
 
 function removalProcedures(components: SecurityProceduresComponents): Implementation[] {
-  const { enrolment } = components.security;
-  const takingOver = (removal: contract.Removal, by: Acting, call: CallContext): Acting => ({
-    ...by,
-    beforeRemoval: async () => components.takeOver?.(removal, call),
-  });
+  const { apiTokens, enrolment, users } = components.security;
+  const acting = (removal: contract.Removal & contract.Takeover, by: Acting, call: CallContext): Acting =>
+    removal.takeOver ? { ...by, beforeRemoval: async () => components.takeOver?.(removal, call) } : by;
   return [
-    local(contract.revokeNode, ({ id, ...request }, by, _, call) =>
-      enrolment.revoke(id, request, request.retired ? takingOver({ kind: "node", id }, by, call) : by),
+    local(contract.updateUser, async ({ id, planId, takeOver, ...change }, by, _, call) => {
+      if (takeOver && change.disabled !== true)
+        throw fieldError(
+          "Invalid change: takeOver",
+          "takeOver",
+          "is only possible when you disable the user",
+        );
+      const admin = acting({ kind: "user", id, planId, takeOver }, by, call);
+      const user = await users.change(id, { ...change, ifMatch: call.ifMatch }, admin);
+      call.tell?.({ revision: users.revisionOf(id) });
+      return user;
+    }),
+    local(contract.removeUser, ({ password, ...removal }, by, _, call) =>
+      users.remove(removal.id, { password }, acting({ kind: "user", ...removal }, by, call)),
     ),
+    local(contract.revokeApiToken, ({ password, ...removal }, by, _, call) =>
+      apiTokens.revoke(removal.id, { password }, acting({ kind: "api-token", ...removal }, by, call)),
+    ),
+    local(contract.revokeNode, ({ id, ...request }, by, _, call) => {
+      const { retired } = request;
+      return enrolment.revoke(
+        id,
+        request,
+        acting({ kind: "node", id, retired, takeOver: retired }, by, call),
+      );
+    }),
   ];
 }
 
@@ -171,6 +185,9 @@ function meshLoginProcedures({ procedures, security }: SecurityProceduresCompone
     ),
     local(contract.logOutEverywhere, async (request, by, requester, call) =>
       (await meshLogins()).logOut(requester.userId, request, callerOf(by, requester, call)),
+    ),
+    local(contract.logOutToken, async (_, by, { credentials }) =>
+      (await meshLogins()).logOutToken(by, credentials),
     ),
     local(contract.logOutUser, async ({ id, ...request }, ...by) =>
       (await meshLogins()).logOut(id, request, callerOf(...by)),

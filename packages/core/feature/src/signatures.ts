@@ -26,6 +26,9 @@ export interface UserSignatures {
   wasAccepted(digest: string): Promise<boolean>;
 }
 
+/** What a signature depends on: its user, the API token that made it, and the node of any other login. */
+export type Author = "user" | "api-token" | "node";
+
 /** A record, as the mesh's list of signed records shows it. */
 export interface SignedRecord extends Signed {
   /** Unique within its source. */
@@ -43,6 +46,10 @@ export interface SignedRecord extends Signed {
    * of password like any other, but nobody is asked to renew it.
    */
   readonly isObsolete?: boolean;
+  /** The authors whose removal stops it. By default, it stays in effect on the nodes that have accepted it. */
+  readonly stopsWith?: readonly Author[];
+  /** True if it lapses with the node that it was signed on, even if an API token signed it. */
+  readonly isBoundToNode?: boolean;
   /** Set if only these nodes store the record, so that it ends with the last of them. */
   readonly holders?: readonly NodeId[];
   /**

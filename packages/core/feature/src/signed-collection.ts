@@ -224,7 +224,7 @@ export class SignedCollection<Stored extends { readonly signature: string }, Val
   }
 
   async list(): Promise<readonly SignedRecord[]> {
-    const { describe, isObsolete, removerOf, rightsOf } = this.#options;
+    const { describe, isObsolete, removerOf, rightsOf, whenLapsed } = this.#options;
     const all = await this.read();
     const listed: SignedRecord[] = [];
     for (const entry of this.#entries()) {
@@ -242,6 +242,7 @@ export class SignedCollection<Stored extends { readonly signature: string }, Val
         description: describe(value),
         problem,
         isInEffect,
+        stopsWith: whenLapsed === "ends" ? ["user", "api-token", "node"] : [],
         isObsolete: (await isObsolete?.(value, all)) ?? false,
         renew: (call) => this.renew(value, call),
         remove: isForged ? discard : (removerOf?.(value, all) ?? discard),

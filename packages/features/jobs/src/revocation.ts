@@ -1,4 +1,5 @@
 // A stolen node can sign for the users who have logged in on it, so no job outlives the node on which it was signed.
+import type { Author } from "@pi-controller/feature";
 import { SingleTimer } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { REVOKED, ROLE_LAPSED, signerRemoved } from "./contract/views.ts";
@@ -28,10 +29,15 @@ export function suspensionOf({ evidence }: Context, job: AcceptedJob): string | 
   const { credential, isNodeMember, signer } = evidence.recallIntent(job.signed.signature);
   if (!isNodeMember) return REVOKED;
   if (!isStanding(job)) return undefined;
-  const hasRole = job.spec.role !== undefined;
-  if (signer === undefined && (hasRole || resourcesOf(job.spec).length > 0 || usesSerialPorts(job.spec)))
-    return signerRemoved(job.submittedBy);
-  return hasRole && credential === "revoked" ? ROLE_LAPSED : undefined;
+  const authors = authorsNeededBy(job);
+  if (signer === undefined && authors.includes("user")) return signerRemoved(job.submittedBy);
+  return authors.includes("api-token") && credential === "revoked" ? ROLE_LAPSED : undefined;
+}
+
+/** Those whose removal suspends a schedule or service. */
+export function authorsNeededBy({ spec }: AcceptedJob): Author[] {
+  if (spec.role !== undefined) return ["node", "user", "api-token"];
+  return resourcesOf(spec).length > 0 || usesSerialPorts(spec) ? ["node", "user"] : ["node"];
 }
 
 /** Unless it is suspended too, such a job still runs: nobody has asked to stop it, and it may need its role only to report. */

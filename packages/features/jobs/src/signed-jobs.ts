@@ -9,7 +9,7 @@ import type { JobStore } from "./history/job-store.ts";
 import { haveSameOutcome, type LostJobs } from "./lost-jobs.ts";
 import { type AcceptedJob, digestOf, supersedes } from "./model/definition.ts";
 import type { SchedulerContext } from "./ports.ts";
-import { hasLostRole, isRevoked, suspensionOf } from "./revocation.ts";
+import { authorsNeededBy, hasLostRole, isRevoked, suspensionOf } from "./revocation.ts";
 import type { StandingJobs } from "./standing-jobs.ts";
 
 export interface SignedJobsComponents extends Pick<SchedulerContext, "calls" | "evidence"> {
@@ -99,6 +99,8 @@ export class SignedJobs {
       isInEffect:
         job.state !== "active" ||
         (suspensionOf(this.#components, job) === undefined && !hasLostRole(this.#components, job)),
+      stopsWith: job.state === "deleted" ? [] : authorsNeededBy(job),
+      isBoundToNode: job.state !== "deleted",
       wasVerified: true,
       renew: (call) => this.#renewStored(job, call),
       remove: job.state === "deleted" ? undefined : (call) => calls.call(deleteJob, { id: job.id }, call),

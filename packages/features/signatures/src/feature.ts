@@ -1,7 +1,7 @@
 import type { Feature, FeatureContext, OwnedObject, SignedRecordSource } from "@pi-controller/feature";
 import type { ProblemSource } from "@pi-controller/feature/problems";
 import { implement } from "@pi-controller/procedures";
-import { listSignatures, removeSignedRecord, renewSignatures } from "./contract/index.ts";
+import { listSignatures, planRemoval, removeSignedRecord, renewSignatures } from "./contract/index.ts";
 import type { Removals } from "./removals.ts";
 
 export interface SignaturesPorts {
@@ -28,6 +28,7 @@ export function signaturesFeature(
         items: await (await list()).views(filter, call),
         kinds: sources().map(({ kind }) => kind),
       })),
+      implement(planRemoval, async (removal, call) => (await removals()).plan(removal, call)),
       implement(renewSignatures, async ({ ids }, call) => (await list()).renew(ids, call)),
       implement(removeSignedRecord, async ({ id }, call) => {
         await (await list()).remove(id, call);

@@ -1,31 +1,24 @@
-import { readClaims } from "@pi-controller/access";
-import type { Removal } from "@pi-controller/access/contract";
-import type { FeatureContext, OwnedObject, SignedRecord, SignedRecordSource } from "@pi-controller/feature";
-import { refusalOf } from "@pi-controller/feature/signing";
+import { hash } from "node:crypto";
+import type { Removal, Takeover } from "@pi-controller/access/contract";
+import type { FeatureContext } from "@pi-controller/feature";
 import type { CallContext } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
+import type { RemovalPlan } from "./contract/index.ts";
+import {
+  type DependentsComponents,
+  endingTokens,
+  type Holding,
+  holdingsOf,
+  lostAuthors,
+} from "./dependents.ts";
 
-export interface RemovalsComponents extends Pick<FeatureContext, "logger" | "now" | "trust"> {
-  readonly sources: () => readonly SignedRecordSource[];
-  readonly ownedBy: (userId: string) => Promise<readonly OwnedObject[]>;
-}
-
-interface Dependent extends OwnedObject {
-  /** Why it is never taken over; null if it can be. */
-  readonly obstacle: string | null;
-}
+export interface RemovalsComponents extends DependentsComponents, Pick<FeatureContext, "logger"> {}
 
 /** The digest of no record, for a signature that is only inspected. */
 const NO_DIGEST = "0".repeat(64);
 const MAX_NAMED_FAILURES = 5;
 
-const OTHER_LOGIN: Readonly<Record<Removal["kind"], string>> = {
-  user: "You cannot take over from yourself: ask another admin",
-  "api-token": "A token cannot take over from itself: use another login, or pictl logout",
-  node: "A node cannot take over from itself: log in on another node to retire this one",
-};
-
-/** Finds what depends on a user, API token or node, and takes that over before the removal. */
+/** Shows what depends on a user, API token or node, and takes that over before the removal. */
 export class Removals {
   readonly #components: RemovalsComponents;
 
@@ -33,70 +26,78 @@ export class Removals {
     this.#components = components;
   }
 
+  /** @throws MeshError NOT_FOUND, because an empty plan would read as an all-clear */
+  async plan(removal: Removal, call: CallContext): Promise<RemovalPlan> {
+    this.#requireKnown(removal);
+    const { holdings, unlisted } = await holdingsOf(this.#components, removal, call);
+    const items = holdings.map(({ description, kind, obstacle, stops }) => ({
+      kind,
+      description,
+      stops,
+      obstacle,
+    }));
+    return {
+      id: planIdOf(holdings),
+      items: [...items, ...endingTokens(this.#components, removal, call)],
+      unlisted,
+    };
+  }
+
   /**
-   * Makes the caller the author of every dependent that is valid now. One that fails does not stop the others.
+   * Makes the caller the author of every dependent that has no obstacle. One that fails does not stop the others. For a node,
+   * failures are only logged: a dead card must be replaceable while another node is off, and the records are then listed as lapsed.
    *
-   * @throws MeshError PERMISSION_DENIED if the caller's login cannot sign; FAILED_PRECONDITION if that login ends with the removal,
-   *   or if a dependent of a user or token is left
+   * @throws MeshError FAILED_PRECONDITION if the removal of a user or token must not follow
    */
-  async takeOver(removal: Removal, call: CallContext): Promise<void> {
-    const dependents = await this.#dependents(removal, call, (signature) => isSignedBy(removal, signature));
-    const wanted = dependents.filter(({ obstacle }) => obstacle === null);
-    if (wanted.length === 0) return;
-    if (isSignedBy(removal, await call.signIntent(NO_DIGEST, 1_000)))
-      throw new MeshError("FAILED_PRECONDITION", OTHER_LOGIN[removal.kind]);
+  async takeOver(removal: Removal & Takeover, call: CallContext): Promise<void> {
+    const { holdings, unlisted } = await holdingsOf(this.#components, removal, call);
+    // The user who is being removed could otherwise slip in a job, and have it signed unseen.
+    if (removal.planId !== undefined && removal.planId !== planIdOf(holdings))
+      throw stillHasAccess("what depends on it has changed since you saw the plan", "Review the new plan");
+    const wanted = holdings.filter(({ obstacle }) => obstacle === null);
+    if (wanted.length > 0 && removal.kind !== "node") await this.#requireOtherLogin(removal, call);
     call.beginChange?.();
-    // The request's revision and idempotency key belong to the removal.
-    const failures = await takeOverEach(wanted, { ...call, idempotencyKey: undefined, ifMatch: undefined });
+    // The request's revision, idempotency key and audit record belong to the removal.
+    const inner = { ...call, idempotencyKey: undefined, ifMatch: undefined, tell: undefined };
+    const failures = [...unlisted, ...(await takeOverEach(wanted, inner))];
     if (failures.length === 0) return;
     if (removal.kind !== "node") throw notTakenOver(failures);
-    // Rules outlive the node that they were signed on, and a dead card must be replaceable while another node is off.
     this.#components.logger.warn({ node: removal.id, failures }, "Some records of a retired node will lapse");
   }
 
-  async #dependents(
-    { id, kind }: Removal,
-    { requester }: CallContext,
-    isAffected: (signature: string) => boolean,
-  ): Promise<Dependent[]> {
-    const { ownedBy, sources, trust } = this.#components;
-    const found: Dependent[] = [];
-    for (const source of sources()) {
-      for (const record of await source.list()) {
-        const { description, holders, isObsolete, rights, signature } = record;
-        if (isObsolete || holders?.every((node) => node === id) || !isAffected(signature)) continue;
-        const takeOver = (call: CallContext) => record.renew(call);
-        found.push({ kind: source.kind, description, rights, takeOver, obstacle: obstacleOf(record) });
-      }
-    }
-    if (kind === "user") {
-      const obstacle = trust.view.users.get(id)?.disabled === false ? null : "already lapsed";
-      found.push(...(await ownedBy(id)).map((owned) => ({ ...owned, obstacle })));
-    }
-    return found.filter(({ rights }) => refusalOf(requester, rights) === undefined);
+  #requireKnown({ id, kind }: Removal): void {
+    const { apiTokens, members, revocations, users } = this.#components.trust.view;
+    const known = { user: [users], "api-token": [apiTokens], node: [members, revocations] }[kind];
+    if (!known.some((each) => each.has(id)))
+      throw new MeshError("NOT_FOUND", `No ${kind === "api-token" ? "API token" : kind} has this id`);
+  }
+
+  async #requireOtherLogin(removal: Removal, call: CallContext): Promise<void> {
+    const signature = await call.signIntent(NO_DIGEST, 1_000).catch((error: unknown) => {
+      if (!(error instanceof MeshError)) throw error;
+      throw stillHasAccess(`your login cannot sign (${error.message})`, "Use another login");
+    });
+    if (lostAuthors(removal, { signature }, this.#components.trust.view).length === 0) return;
+    throw removal.kind === "user"
+      ? stillHasAccess("you cannot take over from yourself", "Ask another admin")
+      : stillHasAccess("a token cannot take over from itself", "Use another login, or pictl logout");
   }
 }
 
-function isSignedBy({ id, kind }: Removal, signature: string): boolean {
-  const claims = readClaims(signature);
-  return { user: claims?.sub, "api-token": claims?.cred, node: claims?.node }[kind] === id;
-}
-
-/** A record that has lapsed may be a thief's, and one that is unverified a forgery, so both need a review. */
-function obstacleOf({ problem, wasVerified }: SignedRecord): string | null {
-  if (problem !== undefined) return "already lapsed";
-  return wasVerified === false ? "unverified" : null;
+function planIdOf(holdings: readonly Holding[]): string {
+  const ids = holdings.filter(({ obstacle }) => obstacle === null).map(({ id }) => id);
+  return hash("sha256", JSON.stringify(ids.sort())).slice(0, 24);
 }
 
 /** @returns a message for each failure */
-async function takeOverEach(dependents: readonly Dependent[], call: CallContext): Promise<string[]> {
+async function takeOverEach(holdings: readonly Holding[], call: CallContext): Promise<string[]> {
   const failures: string[] = [];
-  for (const dependent of dependents) {
+  for (const holding of holdings) {
     try {
-      await dependent.takeOver(call);
+      await holding.takeOver(call);
     } catch (error) {
       if (!(error instanceof MeshError)) throw error;
-      failures.push(`${dependent.description} (${error.message})`);
+      failures.push(`${holding.description} (${error.message})`);
     }
   }
   return failures;
@@ -105,9 +106,16 @@ async function takeOverEach(dependents: readonly Dependent[], call: CallContext)
 function notTakenOver(failures: readonly string[]): MeshError {
   const more = failures.length - MAX_NAMED_FAILURES;
   const named = [...failures.slice(0, MAX_NAMED_FAILURES), ...(more > 0 ? [`and ${more} more`] : [])];
+  return stillHasAccess(
+    `these could not be taken over: ${named.join("; ")}`,
+    "Everything else is yours now. Try again later",
+  );
+}
+
+function stillHasAccess(reason: string, remedy: string): MeshError {
   return new MeshError(
     "FAILED_PRECONDITION",
-    `Access has not been withdrawn, because these could not be taken over: ${named.join("; ")}. Everything else is yours now. Try again later, or go ahead without taking over`,
+    `Access has not been withdrawn, because ${reason}. ${remedy}, or go ahead without taking over`,
     { manual: "concepts/signatures" },
   );
 }

@@ -50,7 +50,7 @@ export function viewsFeature(context: ViewsContext, ports: ViewsPorts): ViewsFea
     ],
     signedRecords: [
       { kind: "view", list: async () => (await loader.ifUsed())?.views.store.records.list() ?? [] },
-      { kind: "tablet", list: async () => (await loader.ifUsed())?.tablets.store.records.list() ?? [] },
+      { kind: "tablet", list: async () => (await loader.ifUsed())?.tablets.signedRecords() ?? [] },
     ],
     async conflicts() {
       const service = await loader.ifUsed();

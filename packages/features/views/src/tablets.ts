@@ -1,3 +1,4 @@
+import type { SignedRecord } from "@pi-controller/feature";
 import type { Problem } from "@pi-controller/feature/problems";
 import { type CallContext, demand, type PairedTablet } from "@pi-controller/procedures";
 import { type Access, fieldError, MeshError, type Rule } from "@pi-controller/schema";
@@ -55,6 +56,13 @@ export class Tablets {
       .all()
       .filter((entry) => this.#describe(entry).problem === undefined)
       .map(({ value }) => value);
+  }
+
+  async signedRecords(): Promise<SignedRecord[]> {
+    return (await this.store.records.list()).map((record) => ({
+      ...record,
+      stopsWith: ["user", "api-token"],
+    }));
   }
 
   problems(): Problem[] {

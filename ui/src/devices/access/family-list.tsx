@@ -1,11 +1,19 @@
-import { listRoles, listUsers, putRole, removeRole, removeUser } from "@pi-controller/access/contract";
+import {
+  listRoles,
+  listUsers,
+  putRole,
+  removeRole,
+  removeUser,
+  type Takeover,
+} from "@pi-controller/access/contract";
 import { joinRules } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
 import { LoadedTable } from "../../components/list-table.tsx";
 import { Section } from "../../components/panel.tsx";
 import { useClient, useMayWithAuthority } from "../../context.ts";
-import { CONFIRMED, ConfirmDialog, type DialogCallbacks, PasswordDialog } from "../../forms/form.tsx";
+import { CONFIRMED, type DialogCallbacks, PasswordDialog } from "../../forms/form.tsx";
+import { RemovalDialog, WITH_TAKEOVER } from "../../security/signatures/removal-plan.tsx";
 import { ReinviteDialog, UserState } from "../../security/users/invitation.tsx";
 import { useChanges, useLoaded } from "../../session/session-context.ts";
 import type { ListedDevice } from "../live/device-store.ts";
@@ -123,13 +131,17 @@ function ChangeDialog({ member, ...dialog }: DialogProperties) {
 
 function RemoveDialog({ member: { role, user }, ...dialog }: DialogProperties) {
   const client = useClient();
-  const remove = async (password: string): Promise<void> => {
-    await client.call(removeUser, { id: user.id, password }, CONFIRMED);
+  const remove = async ({
+    password,
+    ...takeover
+  }: Takeover & { readonly password: string }): Promise<void> => {
+    await client.call(removeUser, { ...takeover, id: user.id, password }, WITH_TAKEOVER);
     // The member is gone even if this fails. A role that is left over gives nobody access.
     await Promise.allSettled([client.call(removeRole, { name: role.name, password }, CONFIRMED)]);
   };
   return (
-    <ConfirmDialog
+    <RemovalDialog
+      removal={{ kind: "user", id: user.id }}
       title={`Remove ${nameOf(user)}?`}
       action="Remove member"
       busyText="Removing…"
@@ -140,6 +152,6 @@ function RemoveDialog({ member: { role, user }, ...dialog }: DialogProperties) {
         {nameOf(user)} is logged out everywhere, and can no longer log in or use their link. The devices stay
         as they are.
       </p>
-    </ConfirmDialog>
+    </RemovalDialog>
   );
 }

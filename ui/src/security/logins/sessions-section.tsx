@@ -19,6 +19,7 @@ import { browserName } from "../../format/names.ts";
 import { CONFIRMED, ConfirmDialog, type DialogCallbacks } from "../../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../../forms/submission.tsx";
 import { useLoaded, useSession } from "../../session/session-context.ts";
+import { useTakeover, WITH_TAKEOVER } from "../signatures/removal-plan.tsx";
 import { LogoutDialog } from "./logout-dialog.tsx";
 
 const kindNames: Readonly<Record<LoginView["kind"], string>> = {
@@ -120,9 +121,11 @@ function titleOf({ current, kind, name, via }: LoginView) {
 function RevokeDialog({ login, ...callbacks }: DialogCallbacks & { readonly login: LoginView }) {
   const client = useClient();
   const { id, kind, name } = login;
+  const isToken = kind === "api-token";
+  const { fields, submit } = useTakeover(isToken ? { kind, id } : null);
   const revoke = (password: string) =>
-    kind === "api-token"
-      ? client.call(revokeApiToken, { id, password }, CONFIRMED)
+    isToken
+      ? submit((takeover) => client.call(revokeApiToken, { ...takeover, id, password }, WITH_TAKEOVER))
       : client.call(revokeClientCertificate, { fingerprint: id, password }, CONFIRMED);
   return (
     <ConfirmDialog
@@ -132,7 +135,8 @@ function RevokeDialog({ login, ...callbacks }: DialogCallbacks & { readonly logi
       onSubmit={revoke}
       {...callbacks}
     >
-      <p>Programs that use it lose access to all nodes within seconds. {lapseWarning([login])}</p>
+      <p>Programs that use it lose access to all nodes within seconds. {!isToken && lapseWarning([login])}</p>
+      {fields}
     </ConfirmDialog>
   );
 }

@@ -19,6 +19,7 @@ import { NewPassword, newPasswordProblem } from "../../forms/new-password.tsx";
 import { useRevisedSave, WithLatest } from "../../forms/revision.tsx";
 import { useProblems } from "../../forms/submission.tsx";
 import { useLoaded } from "../../session/session-context.ts";
+import { useTakeover, WITH_TAKEOVER } from "../signatures/removal-plan.tsx";
 
 /** Creates a user with an initial password. */
 export function CreateUserDialog(dialog: DialogCallbacks) {
@@ -100,10 +101,13 @@ function ChangeUserForm({
   const [resetting, setResetting] = useState(false);
   const [entry, setEntry] = useState({ password: "", repeated: "" });
   const changes = changesOf(user, { ...draft, newPassword: resetting ? entry.password : "" });
+  const takeover = useTakeover(changes.disabled === true ? { kind: "user", id: user.id } : null, !user.self);
   const save = async (password: string) => {
     const change = parseInput(userChangeSchema, { ...changes, password }, "change");
-    await revised((options) =>
-      client.call(updateUser, { ...change, id: user.id }, { ...CONFIRMED, ...options }),
+    await takeover.submit((choice) =>
+      revised((options) =>
+        client.call(updateUser, { ...change, ...choice, id: user.id }, { ...WITH_TAKEOVER, ...options }),
+      ),
     );
   };
   return (
@@ -127,6 +131,7 @@ function ChangeUserForm({
         ]}
         name="disabled"
       />
+      {takeover.fields}
       {provider !== null && (
         <Field label={`Subject at ${provider.label} (optional)`} {...field("oidcSubject")} code />
       )}

@@ -1,4 +1,4 @@
-import { listUsers, removeUser } from "@pi-controller/access/contract";
+import { listUsers, removeUser, type Takeover } from "@pi-controller/access/contract";
 import type { UserView } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
@@ -8,10 +8,10 @@ import { Ago } from "../../components/time.tsx";
 import { forgetUserNames } from "../../components/user-name.tsx";
 import { useClient, useIdentity, useMayWithAuthority } from "../../context.ts";
 import { AddFamilyMemberButton } from "../../devices/access/add-family-member-button.tsx";
-import { CONFIRMED, ConfirmDialog } from "../../forms/form.tsx";
 import { useLoaded } from "../../session/session-context.ts";
 import { LogoutDialog } from "../logins/logout-dialog.tsx";
 import { RequirementSection, ResetSecondFactorDialog } from "../second-factor/admin.tsx";
+import { RemovalDialog, WITH_TAKEOVER } from "../signatures/removal-plan.tsx";
 import { ReinviteDialog, UserState } from "./invitation.tsx";
 import { ChangeUserDialog, CreateUserDialog } from "./user-dialogs.tsx";
 
@@ -62,8 +62,8 @@ function UserList() {
     // The user may have changed their own roles.
     void identity.refresh();
   };
-  const remove = (id: string, password: string) =>
-    client.call(removeUser, { id, password }, CONFIRMED).catch((error: unknown) => {
+  const remove = (id: string, request: Takeover & { readonly password: string }) =>
+    client.call(removeUser, { ...request, id }, WITH_TAKEOVER).catch((error: unknown) => {
       // An admin may have been demoted despite the error.
       loaded.reload();
       throw error;
@@ -121,16 +121,17 @@ function UserList() {
         <LogoutDialog user={loggingOut} onDone={loaded.reload} onClose={() => setLoggingOut(null)} />
       )}
       {removing !== null && (
-        <ConfirmDialog
+        <RemovalDialog
+          removal={{ kind: "user", id: removing.id }}
           title={`Remove ${removing.name}?`}
           action="Remove user"
           busyText="Removing…"
           onClose={() => setRemoving(null)}
-          onSubmit={(password) => remove(removing.id, password)}
+          onSubmit={(request) => remove(removing.id, request)}
           onDone={loaded.reload}
         >
           <RemovalEffects user={removing} />
-        </ConfirmDialog>
+        </RemovalDialog>
       )}
     </Section>
   );
@@ -142,10 +143,6 @@ function RemovalEffects({ user: { name, roles } }: { readonly user: UserView }) 
       <p>
         {name} can no longer log in, and their sessions, API tokens and client certificates stop working on
         all nodes. Their actions stay in the audit log.
-      </p>
-      <p>
-        Their rules stop and their jobs may stop too, so review what they signed under Security &gt;
-        Signatures, and renew or delete it.
       </p>
       {roles.includes("admin") && (
         <p>

@@ -17,7 +17,6 @@ import {
   REPLACE_INSTEAD_OF_LEAVING,
   removeRole,
   removeUser,
-  revokeNode,
   updateUser,
 } from "../contract/index.ts";
 import { catalogs } from "./catalogs.ts";
@@ -28,18 +27,6 @@ import { enableCommand, secondFactorCommands } from "./second-factor.ts";
 import { tables } from "./tables.ts";
 
 export { isAboutCode, setUpSecondFactor, verifyCode, withCode } from "./second-factor.ts";
-
-const REVOCATION_WARNING = `Revoking a node cannot be undone. All other nodes stop accepting it, and:
-  - jobs that were submitted through it are suspended, on whichever node they run;
-    restart schedules and services with pictl security signatures renew, or one with pictl jobs resume NAME
-  - logins made on it end, as do API tokens created on it; if that includes yours, log in on another node
-  - its devices and rules are removed, until you give them to a new node with pictl nodes replace;
-    they are not kept if you are connected to the node that you revoke
-  - roles and tokens keep their rights to the names of its devices; first delete those that will not come back
-  - it leaves its Kubernetes cluster, if any. A server's disk holds the cluster's keys and Secrets: if it was stolen,
-    run pictl clusters rotate-tokens. Without its only server, a cluster needs pictl clusters restore,
-    and without a majority of its servers, pictl clusters recover
-`;
 
 const APPROVED = "Approved. The node will join the mesh in a moment.";
 
@@ -84,7 +71,6 @@ export const cli: FeatureCli = {
     }),
     command(leaveMesh, { preview: async () => `${leaveMesh.summary}.\n${REPLACE_INSTEAD_OF_LEAVING}\n` }),
     command(approveNodeWithLogin, { example: "porch pi", note: () => APPROVED }),
-    command(revokeNode, { plan: async () => REVOCATION_WARNING }),
     command(putRole, { verb: "set", example: "gardener get,list,resources=gpio" }),
     command(removeRole, { verb: "delete" }),
     command(endSession, { verb: "revoke" }),

@@ -18,6 +18,7 @@ import {
 } from "@pi-controller/schema";
 import * as z from "zod";
 import { confirmedByPassword } from "./confirmation.ts";
+import { takeoverFields } from "./removal.ts";
 
 const session = "/api/v1/session";
 const secondFactor = `${session}/second-factor`;
@@ -260,18 +261,21 @@ export const createApiToken = procedure({
   http: { method: "POST", path: apiTokens, status: 201 },
 });
 
+const tokenRevocation = confirmationSchema.extend(takeoverFields);
+
 export const revokeApiToken = procedure({
   ...confirmedByPassword,
   name: "api-tokens.revoke",
   summary: "Revoke an API token: your own, or any user's as an admin",
   announcement: "revoked an API token",
-  input: confirmationSchema.extend(tokenFields),
+  input: tokenRevocation.extend(tokenFields),
   output: z.null(),
   returns: "The token is revoked",
   right: "authenticated",
   effect: "destructive",
-  errors: ["NOT_FOUND"],
-  http: { method: "POST", path: `${apiTokens}/{id}/revoke`, body: confirmationSchema },
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
+  meanings: { FAILED_PRECONDITION: "The takeover has failed, and the token is still valid" },
+  http: { method: "POST", path: `${apiTokens}/{id}/revoke`, body: tokenRevocation },
 });
 
 export const findTerminalLogin = procedure({

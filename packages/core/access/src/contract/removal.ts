@@ -7,5 +7,20 @@ export const removalSchema = z.strictObject({
     .string()
     .regex(/^[A-Za-z0-9-]{1,70}$/, "must be the id of a user, API token or node")
     .describe("The id of the user, API token or node"),
+  retired: z.boolean().optional().describe("For a node: its card was not stolen"),
 });
 export type Removal = z.infer<typeof removalSchema>;
+
+/** The fields of a request that withdraws the access of a user or an API token. */
+export const takeoverFields = {
+  takeOver: z
+    .boolean()
+    .optional()
+    .describe("First make the rules, jobs and settings that depend on it yours, so that they keep running"),
+  planId: z
+    .string()
+    .regex(/^[0-9a-f]{24}$/, "must be the id of a removal's plan")
+    .optional()
+    .describe("Take over only if this plan is still current. pictl sends the one that it has shown"),
+};
+export type Takeover = z.infer<z.ZodObject<typeof takeoverFields>>;

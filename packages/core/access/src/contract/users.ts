@@ -15,6 +15,7 @@ import {
 } from "@pi-controller/schema";
 import * as z from "zod";
 import { confirmedByPassword } from "./confirmation.ts";
+import { takeoverFields } from "./removal.ts";
 
 const users = "/api/v1/users";
 const secondFactorPolicy = "/api/v1/second-factor-policy";
@@ -22,6 +23,8 @@ const roles = "/api/v1/roles";
 /** Strict, because the audit log stores valid ids from the path, and must not store a token pasted by mistake. */
 export const userIdSchema = z.string().regex(/^user-[a-z0-9]{1,64}$/, "must be the id of a user");
 const user = { id: userIdSchema };
+const change = userChangeSchema.extend(takeoverFields);
+const removal = confirmationSchema.extend(takeoverFields);
 const role = { name: roleNameSchema.describe("Name of the role") };
 
 export function userStateOf({
@@ -90,13 +93,13 @@ export const updateUser = procedure({
   announcement: null,
   description:
     "Fields that are left out are not changed. A new password ends the user's sessions and API tokens, and removes their second factor.",
-  input: userChangeSchema.extend(user),
+  input: change.extend(user),
   output: userViewSchema,
   returns: "The changed user",
   right: { verb: "update", resource: "users", name: "id" },
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
   isRevised: true,
-  http: { method: "PUT", path: `${users}/{id}`, body: userChangeSchema },
+  http: { method: "PUT", path: `${users}/{id}`, body: change },
 });
 
 export const removeUser = procedure({
@@ -107,13 +110,16 @@ export const removeUser = procedure({
   description:
     "Removing an admin needs more than half of the nodes. Without them, the request fails after it has disabled the user and " +
     "removed their admin role; repeat it later.",
-  input: confirmationSchema.extend(user),
+  input: removal.extend(user),
   output: z.null(),
   returns: "The user is removed",
   right: { verb: "delete", resource: "users", name: "id" },
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
-  meanings: { FAILED_PRECONDITION: "The user is the last admin, or could only be demoted and disabled" },
-  http: { method: "POST", path: `${users}/{id}/remove`, body: confirmationSchema },
+  meanings: {
+    FAILED_PRECONDITION:
+      "The user is the last admin, or could only be demoted and disabled, or the takeover has failed",
+  },
+  http: { method: "POST", path: `${users}/{id}/remove`, body: removal },
 });
 
 export const resetSecondFactor = procedure({

@@ -51,6 +51,15 @@ async function failure(run: Promise<unknown>): Promise<MeshError> {
 const request = { name: "script", expiresInDays: 30, password: BOB_PASSWORD };
 
 describe("ApiTokens", () => {
+  it("runs a takeover between the password check and the revocation, which a failure prevents", async () => {
+    const { id } = await here.apiTokens.create(request, bob);
+    const by = { ...ada, beforeRemoval: () => Promise.reject(new Error("not taken over")) };
+    const revoke = (password: string) => here.apiTokens.revoke(id, { password }, by);
+    await expect(revoke("a wrong password")).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
+    await expect(revoke(TEST_PASSWORD)).rejects.toThrow("not taken over");
+    expect(here.apiTokens.list(bob, false)).toMatchObject([{ state: "valid" }]);
+  });
+
   it("returns the secret once, and never stores it in the mesh", async () => {
     const made = await here.apiTokens.create(request, bob);
     const [view] = here.apiTokens.list(bob, false);

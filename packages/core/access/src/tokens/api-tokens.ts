@@ -106,14 +106,17 @@ export class ApiTokens {
     if (token === undefined) throw new MeshError("NOT_FOUND", "API token not found");
     if (token.user === userId) {
       const key = await keyring.unlockUser({ id: userId }, password);
-      await this.#publishRevoked(token, key);
+      await this.#publishRevoked(token, key, acting);
       return;
     }
-    await withAuthority(keyring, acting, password, (authority) => this.#publishRevoked(token, authority));
+    await withAuthority(keyring, acting, password, (authority) =>
+      this.#publishRevoked(token, authority, acting),
+    );
   }
 
-  async #publishRevoked(token: ApiToken, key: SigningKey): Promise<void> {
+  async #publishRevoked(token: ApiToken, key: SigningKey, acting: Acting): Promise<void> {
     if (token.revoked) return;
+    await acting.beforeRemoval?.();
     const { trust } = this.#components;
     const { version: _, issuedAt: __, ...content } = token;
     await trust.publish([trust.sign({ ...content, revoked: true }, [key])]);

@@ -140,7 +140,8 @@ export class Users {
       this.#plan(id, change, acting);
       const hadFactor = factorOf(id, trust.view) !== undefined;
       const { user, what } = await withOwnAuthority(keyring, acting, change.password, async (authority) => {
-        // Plan again, or this would undo a change that has arrived during the password check.
+        await acting.beforeRemoval?.();
+        // Plan again, or this would undo a change that has arrived in the meantime.
         const { before, changed } = this.#plan(id, change, acting);
         const what = describeChange(before, changed, change.newPassword !== undefined);
         return {
@@ -164,8 +165,9 @@ export class Users {
     const { trust, keyring } = this.#components;
     return this.#inTurn(acting, async () => {
       requireAdmin(trust.view, removed(this.#require(id)));
-      const user = await withOwnAuthority(keyring, acting, password, (authority) => {
-        // Read again, because the user may have become an admin during the password check.
+      const user = await withOwnAuthority(keyring, acting, password, async (authority) => {
+        await acting.beforeRemoval?.();
+        // Read again, because the user may have become an admin in the meantime.
         const current = this.#require(id);
         return isKeeper(current) || current.unconfirmedDemotion
           ? this.#removeAdmin(id, authority, acting)

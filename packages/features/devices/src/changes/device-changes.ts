@@ -298,7 +298,13 @@ export class DeviceChanges implements Service {
       const isInEffect = record.isInEffect && record.problem === undefined;
       if (!needed.has(record.digest)) return { ...record, isInEffect, isObsolete: true, remove: undefined };
       const description = `${record.description}, pending until its node has applied it`;
-      return { ...record, description, isInEffect, isObsolete: false };
+      return {
+        ...record,
+        description,
+        isInEffect,
+        isObsolete: false,
+        stopsWith: ["user", "api-token", "node"],
+      };
     });
   }
 

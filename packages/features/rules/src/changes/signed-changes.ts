@@ -28,7 +28,8 @@ export async function signedChanges(
     const description = `${record.description}, pending until its nodes have applied it`;
     // Removing an accepted change would delete the whole rule. It can be cancelled instead.
     const remove = record.isInEffect ? undefined : record.remove;
-    const outer = { ...record, description, isInEffect, isObsolete: false, remove };
+    const stopsWith = ["user", "api-token", "node"] as const;
+    const outer = { ...record, description, isInEffect, isObsolete: false, remove, stopsWith };
     records.push(outer, ...(await innerRecords(components, change, outer)));
   }
   return records;

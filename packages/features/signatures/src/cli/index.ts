@@ -3,6 +3,7 @@ import { listSignatures, removeSignedRecord, type SignatureView } from "../contr
 import { countRecords } from "../contract/texts.ts";
 import { signatureColumns } from "./columns.ts";
 import { deletionText } from "./deletion-text.ts";
+import { removalCommands } from "./removals.ts";
 import { renewCommand } from "./renew.ts";
 
 export const cli: FeatureCli = {
@@ -15,6 +16,7 @@ export const cli: FeatureCli = {
       note: lapsedNote,
     }),
     command(removeSignedRecord, { example: "5f1c0a9be27d4436a80c91de", plan: deletionText }),
+    ...removalCommands(),
   ],
 };
 

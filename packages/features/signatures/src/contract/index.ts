@@ -1,2 +1,3 @@
+export * from "./removals.ts";
 export * from "./renew-in-batches.ts";
 export * from "./signatures.ts";

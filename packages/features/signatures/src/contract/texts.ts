@@ -1,5 +1,6 @@
 // Texts that the peer, pictl and the web UI share.
 import type { SignatureProblem } from "@pi-controller/schema";
+import type { Dependent, RemovalPlan } from "./removals.ts";
 import type { SignatureView } from "./signatures.ts";
 
 const PEER_ID = /^12D3KooW\w{44}$/;
@@ -42,4 +43,30 @@ export function nodeOf({ problem, signedOn }: SignatureView): string | null {
 
 export function countRecords(count: number): string {
   return `${count} ${count === 1 ? "record" : "records"}`;
+}
+
+export interface PlanSection {
+  readonly heading: string;
+  readonly lines: readonly string[];
+}
+
+/** Groups the dependents of a removal by what becomes of them. Empty groups are left out. */
+export function planSections({ items, unlisted }: RemovalPlan, takesOver: boolean): PlanSection[] {
+  const taken = items.filter(({ obstacle }) => takesOver && obstacle === null);
+  const left = items.filter((item) => !taken.includes(item));
+  const lineOf = ({ description, obstacle }: Dependent) =>
+    takesOver && obstacle !== null ? `${description} (not taken over: ${obstacle})` : description;
+  return [
+    { heading: "These stop", lines: left.filter(({ stops }) => stops).map(lineOf) },
+    {
+      heading: "These stay in effect, but new nodes ignore them until you renew their signatures",
+      lines: left.filter(({ stops }) => !stops).map(lineOf),
+    },
+    { heading: "These become yours, and keep running", lines: taken.map(lineOf) },
+    { heading: "The list may be incomplete", lines: unlisted },
+  ].filter(({ lines }) => lines.length > 0);
+}
+
+export function canTakeOver({ items }: RemovalPlan): boolean {
+  return items.some(({ obstacle }) => obstacle === null);
 }

@@ -28,7 +28,6 @@ export function revoker(components: EnrolmentComponents): Enrolment["revoke"] {
     }
     // Serialized, because each revocation starts the next epoch of the mesh secret.
     const revoke = async (authority: AuthorityKey) => {
-      await acting.beforeRemoval?.();
       const view = viewToRevoke(node, retired);
       if (view === undefined) return;
       // Read first, because only members have names.
@@ -46,7 +45,11 @@ export function revoker(components: EnrolmentComponents): Enrolment["revoke"] {
       await trust.publish(statements);
       events.emit("security.node.revoked", { node, data, correlationId: acting.correlationId });
     };
-    await withAuthority(keyring, acting, password, (authority) => turns.run(() => revoke(authority)));
+    await withAuthority(keyring, acting, password, async (authority) => {
+      // Outside the queue, so that a slow takeover does not delay the revocation of a stolen node.
+      if (trust.view.members.has(node)) await acting.beforeRemoval?.();
+      await turns.run(() => revoke(authority));
+    });
   };
 
   /**

@@ -20,7 +20,7 @@ export interface DependentsComponents extends Pick<FeatureContext, "now" | "trus
 }
 
 /** A signed record or an owned object. */
-export interface Holding extends Dependent, OwnedObject {
+export interface Holding extends Readonly<Dependent>, OwnedObject {
   /** Changes with its content. */
   readonly id: string;
 }

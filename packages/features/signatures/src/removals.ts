@@ -58,7 +58,7 @@ export class Removals {
     if (wanted.length > 0 && removal.kind !== "node") await this.#requireOtherLogin(removal, call);
     call.beginChange?.();
     // The request's revision, idempotency key and audit record belong to the removal.
-    const inner = { ...call, idempotencyKey: undefined, ifMatch: undefined, tell: undefined };
+    const inner = { ...call, idempotencyKey: undefined, ifMatch: undefined, tell: () => {} };
     const failures = [...unlisted, ...(await takeOverEach(wanted, inner))];
     if (failures.length === 0) return;
     if (removal.kind !== "node") throw notTakenOver(failures);

@@ -138,6 +138,7 @@ export class MemorySecurity implements SecurityUseCases {
     },
     list: async () => ({ items: [], unanswered: [] }),
     logOut: async () => ({ revoked: [], remaining: [], lapsedRecords: 0, unanswered: [] }),
+    logOutToken: async () => {},
   });
 
   /** In the format that the nodes of `@pi-controller/pins/testing` accept. */

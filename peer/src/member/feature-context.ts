@@ -105,7 +105,8 @@ export async function endGrants(
   { node, trust }: Member,
   { resources = {} }: Pick<Manifest, "resources">,
   name: string,
+  exceptUser?: string,
 ): Promise<void> {
   const grants = await import("@pi-controller/trust/ended-grants");
-  await grants.endGrants({ nodeKey: node.nodeKey, trust }, Object.keys(resources), name);
+  await grants.endGrants({ nodeKey: node.nodeKey, trust }, Object.keys(resources), name, exceptUser);
 }

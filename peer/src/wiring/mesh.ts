@@ -16,7 +16,7 @@ import type { PowerFeature } from "@pi-controller/power";
 import { type ProblemsFeature, problemsFeature } from "@pi-controller/problems";
 import { Subscriptions } from "@pi-controller/runtime";
 import { linksFeature, topologyFeature } from "@pi-controller/topology";
-import type { ContextFactory, Member } from "../member/feature-context.ts";
+import { type ContextFactory, endGrants, type Member } from "../member/feature-context.ts";
 import type { CorePorts } from "../member/feature-ports.ts";
 import { operationsFeature } from "../operations-feature.ts";
 import { coreProblems } from "../problems/core-problems.ts";
@@ -46,7 +46,9 @@ export function createMeshFeatures(
   context: ContextFactory,
   { features, locks, power }: MeshNeeds,
 ): MeshFeatures {
-  const flags = flagsFeature(context(manifests.flags));
+  const flags = flagsFeature(context(manifests.flags), {
+    endGrants: (...deleted) => endGrants(member, manifests.flags, ...deleted),
+  });
   return {
     flags,
     timeZone: createTimeZone(member, context, features),

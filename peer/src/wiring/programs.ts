@@ -79,7 +79,7 @@ export function createApps(
       ...ports,
       names: async () => (await import("../member/app-names.ts")).appNamesPort(member),
       images: images.archives,
-      endGrants: (name) => endGrants(member, manifests.apps, name),
+      endGrants: (...deleted) => endGrants(member, manifests.apps, ...deleted),
       clusters: {
         listApps: deployments.listApps,
         hosts: deployments.hosts,

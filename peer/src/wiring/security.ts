@@ -6,19 +6,24 @@ import {
   securityProcedures,
   usersBackupPart,
 } from "@pi-controller/access";
+import { leaveMesh, revokeNode } from "@pi-controller/access/contract";
 import type { AppsFeature } from "@pi-controller/apps";
 import { manifests } from "@pi-controller/catalog/manifests";
 import { clusterMembership } from "@pi-controller/clusters";
 import { defineCollection } from "@pi-controller/document/definitions";
 import type { Feature } from "@pi-controller/feature";
+import { RecordLoader } from "@pi-controller/feature/lazy-service";
 import { identityFeature } from "@pi-controller/identity";
 import type { ReplacementFeature } from "@pi-controller/nodes";
 import type { PinsFeature } from "@pi-controller/pins";
+import type { Implementation } from "@pi-controller/procedures";
 import { provisioningFeature } from "@pi-controller/provisioning";
 import { backgroundService } from "@pi-controller/runtime";
+import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import { type SignaturesFeature, signaturesFeature } from "@pi-controller/signatures";
 import { trustIntroduction } from "@pi-controller/trust";
-import type { ContextFactory, Member } from "../member/feature-context.ts";
+import * as z from "zod";
+import { type ContextFactory, endGrants, type Member } from "../member/feature-context.ts";
 import { signatureWatch } from "../member/signature-watch.ts";
 import { createReplacement, savingRevokedNodes } from "./replacement.ts";
 
@@ -26,6 +31,12 @@ const conflictNotes = defineCollection({
   name: "user-conflicts",
   backup: { omitted: "log" },
   schema: conflictNoteSchema,
+});
+
+const formerDevices = defineCollection({
+  name: "former-devices",
+  backup: { omitted: "transient" },
+  schema: z.object({ node: nodeIdSchema, devices: z.array(z.object({ id: z.string(), name: z.string() })) }),
 });
 
 interface SecurityNeeds {
@@ -52,7 +63,7 @@ export function createSecurityFeatures(
   const signatures = createSignatures(member, context, features);
   return {
     replacement,
-    security: createSecurity(member, { apps, signatures }, replacement),
+    security: withOrphanedGrants(member, context, createSecurity(member, { apps, signatures }, replacement)),
     identity: createIdentity(member, context, pins),
     provisioning: createProvisioning(member, context),
     signatures,
@@ -76,6 +87,46 @@ function createSecurity(
     backupParts: [usersBackupPart(member.trust)],
     ...createUserConflicts(member),
   };
+}
+
+/** Makes the procedures that remove a node note its devices first. */
+function withOrphanedGrants(member: Member, context: ContextFactory, security: Feature): Feature {
+  const own = context(manifests.roster);
+  const { documents, logger, nodes } = own;
+  const notes = () => documents.mesh.collection(formerDevices);
+  const loader = new RecordLoader(
+    "orphaned grants",
+    { logger, published: notes, isStored: () => false },
+    async () => {
+      const { OrphanedGrants } = await import("../member/orphaned-grants.ts");
+      return new OrphanedGrants({
+        ...own,
+        notes,
+        endGrants: (name) => endGrants(member, manifests.devices, name),
+      });
+    },
+  );
+  // Nothing may prevent a revocation.
+  const note = (node: NodeId) =>
+    loader
+      .load()
+      .then((grants) => grants.noteDevicesOf(node))
+      .catch((error: unknown) =>
+        logger.warn({ node, error }, "Could not note the devices of a node that is being removed"),
+      );
+  const noting = (each: Implementation): Implementation => {
+    const { name } = each.definition;
+    if (name !== revokeNode.name && name !== leaveMesh.name) return each;
+    return {
+      ...each,
+      async run(input, call) {
+        await note(name === leaveMesh.name ? nodes.self : revokeNode.input.parse(input).id);
+        return each.run(input, call);
+      },
+    };
+  };
+  const { procedures = [], services = [] } = security;
+  return { ...security, procedures: procedures.map(noting), services: [...services, loader] };
 }
 
 function createUserConflicts(member: Member): Pick<Feature, "conflicts" | "services"> {

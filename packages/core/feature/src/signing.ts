@@ -1,4 +1,5 @@
 import type { CallContext, Requester } from "@pi-controller/procedures";
+import type { Access } from "@pi-controller/schema";
 import type { RequiredRights } from "./signatures.ts";
 
 export type Signer = Pick<CallContext, "signIntent">;
@@ -26,4 +27,17 @@ export function refusalOf(user: Pick<Requester, "refusal">, rights: RequiredRigh
     return rights.map((right) => user.refusal(right)).find((each) => each !== undefined);
   const refusals = rights.anyOf.map((right) => user.refusal(right));
   return refusals.includes(undefined) ? undefined : (refusals[0] ?? "No right allows this");
+}
+
+/**
+ * Nodes keep verifying a signed deletion, so a signer who has the right for that name alone must not lose it.
+ *
+ * @returns the id of that signer; undefined if they may delete every object of this resource
+ */
+export function deleterByName(
+  { requester }: Pick<CallContext, "requester">,
+  resource: Access["resource"],
+): string | undefined {
+  const mayDeleteAll = requester.refusal({ verb: "delete", resource }) === undefined;
+  return mayDeleteAll ? undefined : (requester.userId ?? undefined);
 }

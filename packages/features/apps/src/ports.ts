@@ -13,8 +13,8 @@ export interface AppsPorts {
   readonly backups: BackupsPort;
   readonly clusters: ClustersPort;
   readonly terminals: TerminalsPort;
-  /** Takes a deleted app's name out of all roles and token scopes. */
-  readonly endGrants?: (name: string) => Promise<void>;
+  /** Takes a deleted app's name out of all roles and token scopes, except those of one user. */
+  readonly endGrants?: (name: string, exceptUser?: string) => Promise<void>;
 }
 
 export interface NamesPort {

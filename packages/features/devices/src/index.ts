@@ -1,2 +1,3 @@
 export { type DevicesFeature, devicesFeature } from "./feature.ts";
 export type { DevicesPorts } from "./ports.ts";
+export { devicesCollection } from "./records.ts";

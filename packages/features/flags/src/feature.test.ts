@@ -326,3 +326,17 @@ it("restores flags from a backup, and maps overrides to the new node ids", async
   expect(await valuesAt(a)).toEqual({ [name]: 2 });
   expect(await part?.compare?.(await part.save(), request)).toEqual({ names: [name], differences: [] });
 });
+
+describe("the rights that name a flag", () => {
+  it.each([
+    ["end when it is deleted", {}, undefined],
+    ["stay with a user who could delete it by its name alone", { names: [name] }, "ada"],
+  ])("%s", async (_title, limit, exceptUser) => {
+    const { a, mesh } = await twoPeers();
+    mesh.grant("ada", [{ verbs: ["*"], resources: ["flags"], ...limit }]);
+    await a.call(setFlag, { name, value: 5 });
+    expect(mesh.endedGrants).toEqual([]);
+    await a.call(deleteFlag, { name });
+    expect(mesh.endedGrants).toEqual([{ name, exceptUser }]);
+  });
+});

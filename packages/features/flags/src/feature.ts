@@ -27,7 +27,10 @@ export interface FlagsContext
 }
 
 /** Typed settings for users' programs, with overrides by node or label. */
-export function flagsFeature(context: FlagsContext): FlagsFeature {
+export function flagsFeature(
+  context: FlagsContext,
+  ports: Pick<FlagEditorComponents, "endGrants">,
+): FlagsFeature {
   const { clock, documents, events, nodes, roster } = context;
   const { self } = nodes;
   const revisions = createSignedRevisions(context);
@@ -41,7 +44,7 @@ export function flagsFeature(context: FlagsContext): FlagsFeature {
     clock,
     revisions,
     store,
-    editor: new FlagEditor({ ...context, self, store }),
+    editor: new FlagEditor({ ...context, ...ports, self, store }),
     nodeOf: (id: NodeId = self) => roster.get(id).value,
     observeLabels: (listener: () => void) => documents.mesh.collection(nodesCollection).observe(listener),
   };

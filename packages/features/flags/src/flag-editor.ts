@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { MeshContext } from "@pi-controller/feature";
+import { deleterByName } from "@pi-controller/feature/signing";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { SerialQueue } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
@@ -13,6 +14,8 @@ import { existingFlags, unverifiedNames } from "./views.ts";
 export interface FlagEditorComponents extends Pick<MeshContext<typeof manifest>, "now"> {
   readonly events: Pick<MeshContext<typeof manifest>["events"], "emit">;
   readonly self: NodeId;
+  /** Takes a deleted flag's name out of all roles and token scopes, except those of one user. */
+  readonly endGrants: (name: string, exceptUser: string | undefined) => Promise<void>;
   readonly store: Pick<FlagStore, "add" | "hasCurrentSignature" | "read">;
 }
 
@@ -55,7 +58,7 @@ export class FlagEditor {
   }
 
   async #change(state: FlagState, name: string, edit: Edit, call: CallContext): Promise<Revision> {
-    const { events, now, self, store } = this.#components;
+    const { endGrants, events, now, self, store } = this.#components;
     const history = state.histories.get(name);
     const current = history?.[0];
     const definition = edit(history);
@@ -87,6 +90,7 @@ export class FlagEditor {
       data: { name, revision: number, by: changedBy },
       correlationId: call.correlationId,
     });
+    if (definition === null) await endGrants(name, deleterByName(call, "flags"));
     return revision;
   }
 }

@@ -66,6 +66,12 @@ it("keeps earlier grants ended when another device is deleted", async () => {
   expect(rulesIn(mesh.trust.view).token).toEqual([on("rules", "lamp")]);
 });
 
+it("leaves a name to the excepted user only, and revives none of their earlier grants", async () => {
+  const components = { trust: mesh.trust, nodeKey: mesh.node.key };
+  await endGrants(components, ["devices"], "fan", mesh.authority.user.user.id);
+  expect(rulesIn(mesh.trust.view)).toEqual({ role: [on("rules", "lamp")], token: withoutLamp });
+});
+
 it("grants a name again when an admin saves the role with it", async () => {
   await saveRole();
   expect(rulesIn(mesh.trust.view)).toEqual({ role: granted, token: withoutLamp });

@@ -14,19 +14,24 @@ export interface EndedGrantsComponents {
  * It writes nothing if none of them has the name.
  *
  * @param resources those whose names refer to this kind of object
+ * @param exceptUser the id of a user whose roles and tokens keep the name
  * @throws as `Trust.sign` and `Trust.publish`
  */
 export async function endGrants(
   { nodeKey, trust }: EndedGrantsComponents,
   resources: readonly Resource[],
   name: string,
+  exceptUser?: string,
 ): Promise<void> {
-  const { apiTokens, contested = [], renamedGrants } = trust.view;
+  const { apiTokens, contested = [], renamedGrants, users } = trust.view;
+  const keptRoles = exceptUser === undefined ? [] : (users.get(exceptUser)?.roles ?? []);
+  const isKept = (grant: StatementOf<"api-token" | "role">): boolean =>
+    grant.kind === "role" ? keptRoles.includes(grant.name) : grant.user === exceptUser;
   const current = [
     ...rolesWithLostRules(trust.view),
     ...[...apiTokens.values()].filter(({ revoked }) => !revoked),
   ];
-  if (current.every((grant) => entriesOf(grant, resources, name).length === 0)) return;
+  if (current.every((grant) => isKept(grant) || entriesOf(grant, resources, name).length === 0)) return;
   const own = trust.statement(`ended-grants/${nodeKey.node}`)?.statement;
   const earlier = own?.kind === "ended-grants" ? own.grants : {};
   // Entries for superseded roles and revoked tokens are dropped, which bounds the statement.
@@ -34,11 +39,10 @@ export async function endGrants(
   const rivals = contested.flatMap(({ sources }) => sources.slice(1)).filter((each) => each.kind === "role");
   for (const grant of [...current, ...rivals]) {
     const renamed = grant.kind === "api-token" ? renamedGrants?.get(grant.id) : undefined;
-    const entries = [
-      ...(earlier[grantKeyOf(grant)] ?? []),
-      ...entriesOf(grant, resources, name),
-      ...endingsOf(renamed ?? [], resources, name),
-    ];
+    const ending = isKept(grant)
+      ? []
+      : [...entriesOf(grant, resources, name), ...endingsOf(renamed ?? [], resources, name)];
+    const entries = [...(earlier[grantKeyOf(grant)] ?? []), ...ending];
     if (entries.length > 0) grants[grantKeyOf(grant)] = [...new Set(entries)];
   }
   await trust.publish([trust.sign({ kind: "ended-grants", node: nodeKey.node, grants }, [nodeKey])]);

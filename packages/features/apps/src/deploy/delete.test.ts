@@ -55,10 +55,8 @@ it("refuses to delete data on a node that is down", async () => {
   await expect(mesh.call(deleteApp, { ...WIKI, deleteData: true })).rejects.toThrow("down");
 });
 
-it("ends the rights that name an app only when its data is deleted too", async () => {
+it("ends the rights that name an app even if its data is kept", async () => {
   const mesh = await AppMesh.withWiki();
   await mesh.succeed(deleteApp, WIKI);
-  expect(mesh.ports.endedGrants).toEqual([]);
-  await mesh.succeed(deleteApp, { ...WIKI, deleteData: true });
   expect(mesh.ports.endedGrants).toEqual(["wiki"]);
 });

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { deleterByName } from "@pi-controller/feature/signing";
 import type { OperationView } from "@pi-controller/operations";
 import type { CallContext } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
@@ -197,9 +198,7 @@ export class Deployer {
       { kind: "apps.delete", name, title, stages: [steps], remarks, access },
       call,
     );
-    // Nodes keep verifying the deletion's record, so the right that it was signed with must not end.
-    if (deleteData && call.requester.refusal({ verb: "delete", resource: "apps" }) === undefined)
-      await ports.endGrants?.(name);
+    await ports.endGrants?.(name, deleterByName(call, "apps"));
     return operation;
   }
 

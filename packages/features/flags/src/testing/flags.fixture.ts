@@ -20,8 +20,18 @@ export interface FlagsPeer extends Pick<TestNode, "documents" | "id"> {
 }
 
 export class FlagsMesh extends TestMesh<typeof manifest, { readonly flags: FlagsFeature }> {
+  /** The flags whose grants have ended, each with the user who keeps theirs. */
+  readonly endedGrants: readonly unknown[];
+
   constructor() {
-    super({ manifests: [manifest], features: (context) => ({ flags: flagsFeature(context) }) });
+    const ended: unknown[] = [];
+    const endGrants = async (name: string, exceptUser: string | undefined) =>
+      void ended.push({ name, exceptUser });
+    super({
+      manifests: [manifest],
+      features: (context) => ({ flags: flagsFeature(context, { endGrants }) }),
+    });
+    this.endedGrants = ended;
   }
 
   /** Sets a user's rights, which also decide whether their signatures are valid. */

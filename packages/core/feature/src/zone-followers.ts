@@ -11,7 +11,7 @@ type Follower = z.infer<typeof followerSchema>;
 /** In the mesh document, by `KIND/NAME`. A record counts only while its schedule is in that zone. */
 const followersCollection = defineCollection({
   name: "zone-followers",
-  backup: { part: "rules" },
+  backup: { part: "jobs" },
   schema: followerSchema,
 });
 
@@ -82,6 +82,11 @@ export class ZoneFollowers {
       if (timeZone === to || !this.#follows(name, timeZone)) continue;
       await this.#attempt(name, () => schedule.move().then(() => this.#mark(name, to)));
     }
+  }
+
+  /** Whether a schedule follows the mesh's zone, and is in it now. A restore then has to name no zone. */
+  isInStep(name: string, timeZone: string | undefined): boolean {
+    return timeZone === (this.#components.timeZone() ?? "UTC") && this.#follows(name, timeZone);
   }
 
   #follows(name: string, timeZone: string | undefined): boolean {

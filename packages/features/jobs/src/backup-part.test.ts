@@ -1,7 +1,10 @@
 import { type PartRestoreRequest, successorsAmong } from "@pi-controller/feature/backup";
+import { applyAll, restoreRequest, savedBy } from "@pi-controller/feature/testing";
+import { ZoneFollowers } from "@pi-controller/feature/zone-followers";
 import { expect, it, vi } from "vitest";
 import { jobsBackupPart } from "./backup-part.ts";
 import { pauseJob } from "./contract/index.ts";
+import { manifest } from "./manifest.ts";
 import { JobMesh } from "./testing/job-mesh.ts";
 
 function partOf(mesh: JobMesh) {
@@ -12,6 +15,7 @@ function partOf(mesh: JobMesh) {
     () => mesh.peers[0]?.features.jobs.scheduler.standingJobs() ?? [],
     nodes,
     attachments,
+    async () => new ZoneFollowers(mesh.peer(mesh.nodes[0]?.id ?? "").contextOf(manifest), "job"),
   );
 }
 
@@ -52,5 +56,19 @@ it("restores services into another mesh by node name, and keeps paused ones paus
   expect(await compare()).toMatchObject([
     { name: "orphan", problem: expect.stringContaining("no longer in the mesh") },
     { name: "secret", problem: expect.stringContaining("submit the job again with KEY") },
+  ]);
+});
+
+it("lets a restored schedule follow the mesh's time zone only if it did before", async () => {
+  const [before, after] = [await JobMesh.start(["pi-a"]), await JobMesh.start(["pi-a"])];
+  await before.submit({ name: "follows", command: ["true"], schedule: { cron: "@yearly" } });
+  await before.submit({ name: "fixed", command: ["true"], schedule: { cron: "@yearly", timeZone: "UTC" } });
+  const request = restoreRequest({ calls: after.peer("pi-a").dispatcher, context: after.caller() });
+  const comparison = await partOf(after).compare?.(await savedBy(partOf(before)), request);
+  await after.run(applyAll(comparison?.differences));
+  await after.run(after.scheduler("pi-a").api.submissions.followTimeZone("Asia/Tokyo", after.caller()));
+  expect([await after.job("follows"), await after.job("fixed")]).toMatchObject([
+    { schedule: { timeZone: "Asia/Tokyo" } },
+    { schedule: { timeZone: "UTC" } },
   ]);
 });

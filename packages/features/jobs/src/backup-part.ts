@@ -2,18 +2,21 @@ import { isDeepStrictEqual } from "node:util";
 import type { KnownNodes } from "@pi-controller/feature";
 import type { BackupPart, Difference, PartRestoreRequest } from "@pi-controller/feature/backup";
 import type { PartSecrets } from "@pi-controller/feature/escrow";
+import type { ZoneFollowers } from "@pi-controller/feature/zone-followers";
 import { demand } from "@pi-controller/procedures";
 import { sha256Schema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { SecretValues } from "./contract/attachments.ts";
 import { pauseJob, RUN_JOBS, resumeJob, submitJob } from "./contract/jobs.ts";
-import { jobNameSchema, jobSpecSchema } from "./contract/spec.ts";
+import { jobNameSchema, jobSpecSchema, jobWithoutTimeZone } from "./contract/spec.ts";
 import type { JobDefinition } from "./model/definition.ts";
 import type { SavedAttachments } from "./saved-attachments.ts";
 
 const savedJobSchema = z.object({
   spec: jobSpecSchema.extend({ name: jobNameSchema }),
   isPaused: z.boolean(),
+  /** Set if its schedule follows the mesh's time zone. */
+  followsZone: z.boolean().optional(),
   secretNames: z.array(z.string()),
   /** Identifies the values in the escrow. */
   secretDigest: sha256Schema.optional(),
@@ -44,6 +47,7 @@ export function jobsBackupPart(
   standingJobs: () => readonly StandingJob[],
   nodes: Pick<KnownNodes, "nameOf">,
   attachments: AttachmentsInBackups,
+  loadZones: () => Promise<Pick<ZoneFollowers, "isInStep">>,
 ): BackupPart<SavedJob[]> {
   const all = (): SavedJob[] =>
     standingJobs().map(({ secrets, spec, state }) => {
@@ -71,7 +75,12 @@ export function jobsBackupPart(
 
     async save() {
       const saved = all();
-      return saved.length === 0 ? undefined : withFiles(saved, await attachments.load());
+      if (saved.length === 0) return undefined;
+      const zones = await loadZones();
+      const marked = saved.map((job) =>
+        zones.isInStep(job.spec.name, job.spec.schedule?.timeZone) ? { ...job, followsZone: true } : job,
+      );
+      return withFiles(marked, await attachments.load());
     },
 
     ofNode: ({ id }) => all().filter(({ nodeNames }) => Object.hasOwn(nodeNames, id)),
@@ -164,7 +173,8 @@ function differenceOf(
       const content = files.get(file.sha256);
       if (content !== undefined) await inputs.addInput(file, content);
     }
-    return calls.call(submitJob, { ...spec, paused: isPaused, ...(secrets && { secrets }) }, context);
+    const request = saved.followsZone === true && current === undefined ? jobWithoutTimeZone(spec) : spec;
+    return calls.call(submitJob, { ...request, paused: isPaused, ...(secrets && { secrets }) }, context);
   }
   return { name, change, apply };
 }

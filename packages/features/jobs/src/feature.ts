@@ -7,7 +7,7 @@ import { labelMatcher } from "@pi-controller/roster";
 import { backgroundService, Subscriptions } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { type JobAttachments, jobAttachments } from "./attachments.ts";
-import { jobsBackupPart } from "./backup-part.ts";
+import { type AttachmentsInBackups, jobsBackupPart } from "./backup-part.ts";
 import { withClusterJobs } from "./cluster/index.ts";
 import { directoriesFeature } from "./directories/feature.ts";
 import { inputCopies } from "./files/input-copies.ts";
@@ -145,16 +145,17 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
 }
 
 function backupPart(
-  { documents, files, nodes }: Pick<FeatureContext, "documents" | "files" | "nodes">,
+  context: Pick<FeatureContext, "documents" | "files" | "logger" | "nodes" | "timeZone">,
   loader: SchedulerLoader,
   { deposits, inputs }: JobAttachments,
 ): BackupPart {
+  const { documents, files, nodes } = context;
   const records = () => documents.mesh.collection(standingJobsCollection);
   const load = async () => {
     const { SavedAttachments } = await import("./saved-attachments.ts");
     return new SavedAttachments({ deposits, files, inputs, published: () => records().all() });
   };
-  return jobsBackupPart(() => loader.loaded?.standingJobs() ?? [], nodes, {
+  const attachments: AttachmentsInBackups = {
     load,
     async held() {
       const scheduler = loader.isInUse ? await loader.load() : undefined;
@@ -166,5 +167,10 @@ function backupPart(
       subscriptions.add(deposits.observe(listener), records().observe(listener));
       return () => subscriptions.end();
     },
-  });
+  };
+  const loadZones = async () => {
+    const { ZoneFollowers } = await import("@pi-controller/feature/zone-followers");
+    return new ZoneFollowers(context, "job");
+  };
+  return jobsBackupPart(() => loader.loaded?.standingJobs() ?? [], nodes, attachments, loadZones);
 }

@@ -74,6 +74,7 @@ describe.each([
     const [lost, home] = [await withBlocks(), await Home.start()];
     await restore(home, await backUp(lost));
     await restorePart(home, await backUp(lost, "rules"), "rules");
+    expect((await home.state("pump")).reason?.text).toBe("nothing has set it");
     expect((await home.set("pump", "on")).values).toEqual({ on: 1 });
     await home.set("level", 60);
     await expect(home.set("pump", "on")).rejects.toThrow("blocked by rule flood");

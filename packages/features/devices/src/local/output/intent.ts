@@ -166,7 +166,9 @@ export class Intent {
     const { commands } = this;
     const { by, state } = lockout;
     const text = isTripped ? "it had tripped" : `it was blocked by ${describeActor(by)}`;
-    const rest = { value: 0, by, source: "default", text } as const;
+    // Waiting for its blocks is no fault, and so no reason to give afterwards.
+    const isWaiting = protection.view?.trip?.awaits !== undefined && commands.rest.value === 0;
+    const rest = isWaiting ? commands.rest : ({ value: 0, by, source: "default", text } as const);
     if (isTripped) commands.end(rest, isOn);
     if (state === "holds") this.#supersededAtMs = Infinity;
     const interrupts = state === "holds" && !this.#waitsOut(protection);

@@ -47,6 +47,7 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
   });
   const machine = createMachineFeatures(member, context, { address, apps, clusters, offers, pins });
   const mesh = createMeshFeatures(member, context, { features, locks, power: machine.power });
+  const security = createSecurityFeatures(member, context, { apps, features, pins });
   return {
     files: {
       earlyServices: [files],
@@ -63,12 +64,13 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
     ...clusterFeatures,
     ...machine,
     ...mesh,
-    ...createSecurityFeatures(member, context, { apps, features, pins }),
+    ...security,
     ...createHomeFeatures(member, context, {
       jobs,
       pins: pins.local,
       findings: mesh.problems.findings,
       downtimeOf: machine.power.downtimeOf,
+      isBeingReplaced: security.replacement.isBeingReplaced,
     }),
   };
 }

@@ -33,6 +33,7 @@ export interface HomePorts {
   readonly pins: PinsFeature["local"];
   readonly findings: AlertsPorts["findings"];
   readonly downtimeOf: AlertsPorts["downtimeOf"];
+  readonly isBeingReplaced: (node: string) => boolean;
 }
 
 export interface HomeFeatures {
@@ -50,7 +51,7 @@ export interface HomeFeatures {
 export function createHomeFeatures(
   member: Member,
   context: ContextFactory,
-  { downtimeOf, findings, pins, jobs }: HomePorts,
+  { downtimeOf, findings, isBeingReplaced, pins, jobs }: HomePorts,
 ): HomeFeatures {
   const sensors = sensorsFeature(context(manifests.sensors), { pins: pins.owner });
   const views: ViewsFeature = viewsFeature(context(manifests.views), {
@@ -126,6 +127,7 @@ export function createHomeFeatures(
   const mqtt: MqttFeature = mqttFeature({
     ...mqttContext,
     ...mqttPorts(member, { alarms: rules.alarms, devices: devices.directory }, mqttContext.newId),
+    isBeingReplaced,
   });
   return {
     sensors,

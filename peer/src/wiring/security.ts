@@ -49,7 +49,7 @@ interface SecurityNeeds {
 export interface SecurityFeatures {
   readonly identity: ReturnType<typeof identityFeature>;
   readonly provisioning: ReturnType<typeof provisioningFeature>;
-  readonly replacement: Feature;
+  readonly replacement: ReplacementFeature;
   readonly security: Feature;
   readonly signatures: Feature;
 }

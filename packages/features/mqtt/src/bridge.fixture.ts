@@ -86,7 +86,7 @@ export class MemoryBroker {
 export class BridgeFixture {
   readonly clock = new VirtualClock();
   readonly broker = new MemoryBroker();
-  readonly standings = new Map<string, "member" | "removed">([
+  readonly standings = new Map<string, "member" | "being-replaced" | "removed">([
     ["a", "member"],
     ["b", "member"],
   ]);

@@ -162,6 +162,21 @@ describe("removing entities", () => {
     expect([...home.topicsWith("lamp"), ...home.topicsWith("node-b"), ...home.topicsWith("/b/")]).toEqual([]);
   });
 
+  it("never clears the discovery message of a device whose node is replaced", async () => {
+    const home = await withStoppedNodeB();
+    await home.start();
+    const { devices } = home;
+    home.standings.set("b", "being-replaced");
+    home.devices = [];
+    await home.changed();
+    home.devices = devices.map((each) => ({ ...each, node: "a" }));
+    await home.changed();
+    home.standings.set("b", "removed");
+    await home.changed();
+    expect(home.broker.log).not.toContainEqual(["ha/device/pis/device-lamp/config", ""]);
+    expect([home.topicsWith("device-lamp").length, home.topicsWith("node-b")]).toEqual([1, []]);
+  });
+
   it("marks a node that is down as offline if the broker lost its last will", async () => {
     const home = await withStoppedNodeB();
     home.broker.retained.set("pis/nodes/b/status", "online");

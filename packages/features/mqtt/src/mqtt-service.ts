@@ -224,13 +224,14 @@ function isSamePlace(one: MqttSettings, other: MqttSettings): boolean {
   );
 }
 
-function meshFacts({ boardOf, nodes, roster, trust }: MqttComponents): MeshFacts {
+function meshFacts({ boardOf, isBeingReplaced, nodes, roster, trust }: MqttComponents): MeshFacts {
   return {
     self: nodes.self,
     ownNode: () => roster.all().find(({ self }) => self),
     standingOf(node) {
       if (trust.view.members.has(node)) return "member";
-      return trust.view.revocations.has(node) ? "removed" : undefined;
+      if (!trust.view.revocations.has(node)) return undefined;
+      return isBeingReplaced?.(node) === true ? "being-replaced" : "removed";
     },
     isAlive: (node) => nodes.isAlive(node),
     knowsDevicesOf: (node) => boardOf(node) !== undefined,

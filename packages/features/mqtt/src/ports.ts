@@ -14,6 +14,8 @@ export interface CommandCaller {
 export interface MqttPorts {
   readonly devices: Pick<DeviceDirectory, "get" | "list" | "observe" | "operate" | "stateOf" | "watchLocal">;
   readonly alarms: Pick<MeshAlarms, "byRule" | "observe">;
+  /** Whether another node is taking over from this one, and has not finished. */
+  readonly isBeingReplaced?: (node: string) => boolean;
   /** The right to see a rule. */
   readonly seeingRule: (rule: string) => Access;
   /** The right to see a device. */

@@ -26,7 +26,7 @@ export interface MeshFacts {
   readonly self: string;
   ownNode(): NodeFacts | undefined;
   /** `removed` has left or was revoked. Undefined for a node that was never in this mesh. */
-  standingOf(node: string): "member" | "removed" | undefined;
+  standingOf(node: string): "member" | "being-replaced" | "removed" | undefined;
   isAlive(node: string): boolean;
   /** Whether this node has received another's document, and so knows its devices. */
   knowsDevicesOf(node: string): boolean;
@@ -198,6 +198,8 @@ export class Publisher {
     if (owner === mesh.self) return !this.#isWanted(subject);
     // A connected node looks after its own messages, and may know of devices that we have not heard of yet.
     if (this.#isOnline(owner)) return false;
+    // Home Assistant deletes the entities of a message that is cleared, and can lose what the user has customised.
+    if (mesh.standingOf(owner) === "being-replaced") return false;
     const isKnown = mesh.standingOf(owner) === "removed" || mesh.knowsDevicesOf(owner);
     return isKnown && !this.#isWanted(subject);
   }

@@ -10,6 +10,7 @@ import {
   DEPOSIT,
   formerNodesCollection,
   inspectReplacement,
+  isDone,
   isUnderway,
   standBy,
   WITHDRAW,
@@ -20,6 +21,8 @@ const MAX_DEPOSIT_BYTES = 8_192;
 export interface ReplacementFeature extends Feature {
   /** Runs a revocation, and keeps what it deletes for a later replacement. A failure to do that never stops the revocation. */
   readonly aroundRevocation: <T>(node: NodeId, call: CallContext, revoke: () => Promise<T>) => Promise<T>;
+  /** Whether a node's replacement has begun, and is neither done nor dismissed. */
+  readonly isBeingReplaced: (node: NodeId) => boolean;
 }
 
 /** Lets a new node take over from a dead or stolen one. Everything but the signed records is imported on first use. */
@@ -35,7 +38,9 @@ export function replacementFeature(context: ReplacementContext, ports: Replaceme
     hasRecords: () => context.documents.mesh.collection(formerNodesCollection).all().length > 0,
     isCoordinating: (oldNode) => service.loaded?.isCoordinating(oldNode) === true,
   });
+  let unfinished: readonly NodeId[] = [];
   records.observe(({ ignored, inEffect }) => {
+    unfinished = inEffect.filter(({ progress }) => progress && !isDone(progress)).map(({ node }) => node);
     // A lapsed signature stops a replacement too, and must not end its alert.
     problems.update([...inEffect, ...ignored]);
     if (!inEffect.some((each) => isUnderway(each) && each.progress?.newNode === context.nodes.self)) return;
@@ -60,6 +65,7 @@ export function replacementFeature(context: ReplacementContext, ports: Replaceme
     ],
     services: [service, records],
     signedRecords: [records],
+    isBeingReplaced: (node) => unfinished.includes(node),
     async aroundRevocation(node, call, revoke) {
       const warn = (error: unknown): undefined => {
         context.logger.warn({ node, error }, "Could not save the settings of a node that is being revoked");

@@ -2,7 +2,7 @@ import type { Problem } from "@pi-controller/feature/problems";
 import { asSentence } from "@pi-controller/feature/sentence";
 import { lacksCapability, type MeshNodes } from "@pi-controller/procedures";
 import { FULL_SUPPORT, type NodeId } from "@pi-controller/schema";
-import type { DebianUpdateList, UpdateStatus } from "./contract/index.ts";
+import type { DebianUpdateList, NodeUpdatesView, UpdateStatus } from "./contract/index.ts";
 import { type UpdateReminder, updateReminders } from "./contract/reminders.ts";
 import { DEBIAN_FAILURE_KEY } from "./debian/records.ts";
 import { namesOf } from "./plan-upgrade.ts";
@@ -91,12 +91,32 @@ const DEBIAN: Readonly<Record<UpdateReminder["kind"], Pick<Problem, "key" | "man
   },
 };
 
-/** Updates of Debian that have failed, need a restart, or fix security holes. */
-export function debianProblems(list: DebianUpdateList): Problem[] {
-  return updateReminders(list).map(({ kind, severity, text }) => ({
+/**
+ * Updates of Debian that have failed, need a restart, or fix security holes.
+ *
+ * @param skipped the nodes that the weekly window leaves out for their second system
+ */
+export function debianProblems(list: DebianUpdateList, skipped: readonly NodeUpdatesView[]): Problem[] {
+  const items = list.items.map((node) =>
+    // The usual advice for security updates is to install them in place.
+    skipped.some(({ id }) => id === node.id) ? { ...node, security: 0 } : node,
+  );
+  const problems: Problem[] = updateReminders({ ...list, items }).map(({ kind, severity, text }) => ({
     ...COMMON,
     ...DEBIAN[kind],
     severity,
     title: text,
   }));
+  if (skipped.length > 0) {
+    problems.push({
+      ...COMMON,
+      key: "debian-updates skipped",
+      severity: skipped.some(({ security }) => security > 0) ? "warning" : "info",
+      title: `The weekly window does not update ${namesOf(skipped)}`,
+      text: "A card with two systems is not updated in place, because that has no rollback.",
+      remedy: "Choose Upgrade systems on the Updates page.",
+      manual: "guides/updates#debian-and-the-kernel",
+    });
+  }
+  return problems;
 }

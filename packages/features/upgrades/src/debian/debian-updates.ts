@@ -19,6 +19,7 @@ import {
   type UpdateWindowView,
 } from "../contract/debian.ts";
 import { withDeviceRemarks } from "../device-remarks.ts";
+import { hasSecondSystem } from "../systems/node-systems.ts";
 import type { DebianComponents } from "./components.ts";
 import { windowView } from "./list-updates.ts";
 import { LocalUpdates } from "./local-updates.ts";
@@ -73,9 +74,11 @@ export class DebianUpdates implements Service {
     window: InstallInput["window"] = null,
     nowMs = this.#components.now(),
   ): Promise<OperationPlan> {
-    const { clusters, nodes, power } = this.#components;
+    const { clusters, documents, nodes, power } = this.#components;
+    const selected = nodeUpdates(this.#components, selection);
     return updatePlan({
-      nodes: nodeUpdates(this.#components, selection),
+      // Its owner has chosen a second system so that no update is without a rollback.
+      nodes: selected.filter(({ id }) => window === null || !hasSecondSystem(documents, id)),
       keepsOrder: (selection.nodes ?? []).length > 0,
       protectedNodes: new Set((await power.protectedNodes()).keys()),
       self: nodes.self,

@@ -83,7 +83,13 @@ export function debianUpdatesFeature(
     // After a restart, other nodes ask for the next step as soon as the network runs.
     storageServices: [scheduleCheck, updates],
     services: [starter(components, load), windows],
-    problems: { onRequest: async () => (await import("../problems.ts")).debianProblems(await list()) },
+    problems: {
+      async onRequest() {
+        const { debianProblems } = await import("../problems.ts");
+        const { skippedNodes } = await import("./list-updates.ts");
+        return debianProblems(await list(), await skippedNodes(components));
+      },
+    },
     async followTimeZone(timeZone, call) {
       if ((await windows.read()).inEffect.length > 0) await (await load()).followTimeZone(timeZone, call);
     },

@@ -1,4 +1,5 @@
-import type { DebianUpdateList, UpdateWindowView } from "../contract/debian.ts";
+import type { DebianUpdateList, NodeUpdatesView, UpdateWindowView } from "../contract/debian.ts";
+import { hasSecondSystem } from "../systems/node-systems.ts";
 import type { DebianComponents } from "./components.ts";
 import { nodeUpdates } from "./node-updates.ts";
 import type { SignedWindow } from "./records.ts";
@@ -11,12 +12,29 @@ import { nextOpeningMs } from "./window/window-times.ts";
 export async function listUpdates(components: DebianComponents): Promise<DebianUpdateList> {
   const { ignored, inEffect } = await components.windows.read();
   const [window] = [...inEffect, ...ignored];
-  const covered = inEffect.flatMap(({ labels }) => nodeUpdates(components, { labels }));
-  const scheduled = new Set(covered.filter(({ obstacle }) => obstacle === null).map(({ id }) => id));
+  const covered = coveredNodes(components, inEffect);
+  const scheduled = new Set(
+    covered.map(({ id }) => id).filter((id) => !hasSecondSystem(components.documents, id)),
+  );
   return {
     items: nodeUpdates(components).map((node) => ({ ...node, isScheduled: scheduled.has(node.id) })),
     window: window === undefined ? null : windowView(window, inEffect.length > 0, components.now()),
   };
+}
+
+/** The nodes that the window leaves out for their second system, unless their last check has found no updates. */
+export async function skippedNodes(components: DebianComponents): Promise<NodeUpdatesView[]> {
+  const { inEffect } = await components.windows.read();
+  return coveredNodes(components, inEffect).filter(
+    ({ checkedAt, id, pending }) =>
+      hasSecondSystem(components.documents, id) && (checkedAt === null || pending > 0),
+  );
+}
+
+function coveredNodes(components: DebianComponents, windows: readonly SignedWindow[]): NodeUpdatesView[] {
+  return windows
+    .flatMap(({ labels }) => nodeUpdates(components, { labels }))
+    .filter(({ obstacle }) => obstacle === null);
 }
 
 /** The weekly window as the API returns it. @param isInEffect whether the window's signature is valid */

@@ -3,6 +3,7 @@ import { sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { UpdateTaskKind } from "../contract/debian.ts";
 import { explained } from "../machine-upgrade.ts";
+import { hasSecondSystem } from "../systems/node-systems.ts";
 import type { DebianComponents } from "./components.ts";
 import type { LocalUpdates } from "./local-updates.ts";
 import { hasLabels } from "./node-updates.ts";
@@ -33,9 +34,11 @@ export class UpdateSteps {
   }
 
   async install({ restart, window }: InstallInput, step: StepContext): Promise<void> {
-    const { events, nodes, now, power, root } = this.#components;
+    const { documents, events, nodes, now, power, root } = this.#components;
     const task = taskOf(step, "install");
     if (window !== null && (await root.updateTask())?.id !== task.id) {
+      // A node of 0.3.0 still plans this step. Failing it would stop the nodes after this one.
+      if (hasSecondSystem(documents, nodes.self)) return step.report("Skipped: this card has two systems");
       if (now() >= Date.parse(window.closesAt)) {
         throw new StepFailure(`The window closed before it was ${this.#name}'s turn`, {
           advice:

@@ -1,6 +1,6 @@
 import { type Documents, defineCollection } from "@pi-controller/document";
 import type { FeatureContext, KnownNodes } from "@pi-controller/feature";
-import { nodeIdSchema } from "@pi-controller/schema";
+import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import { type NodeSystemView, nodeSystemViewSchema } from "../contract/index.ts";
 import type { UpgradeClient } from "../root/index.ts";
 
@@ -17,6 +17,11 @@ const NO_SECOND = "Its SD card has no usable second system: install Debian's upd
 const NO_HELPER =
   "Its root helper is turned off: upgrade it with apt on the node, or start pi-controller-helper.socket";
 const UNKNOWN = "Its version of Pi-Controller does not support system upgrades: upgrade Pi-Controller first";
+
+/** Whether a node has published that it can upgrade into a second system. */
+export function hasSecondSystem(documents: Pick<Documents, "node">, node: NodeId): boolean {
+  return documents.node(node).collection(nodeSystemsCollection).get(node)?.obstacle === null;
+}
 
 export interface NodeSystemsComponents extends Pick<FeatureContext, "boardOf"> {
   readonly documents: Pick<Documents, "own" | "node">;

@@ -4,6 +4,8 @@ import { MINUTE_MS } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import type * as z from "zod";
 import { MAY_UPDATE, scheduleDebianUpdates, unscheduleDebianUpdates } from "../../contract/debian.ts";
+import { manifest } from "../../manifest.ts";
+import { NodeSystems } from "../../systems/node-systems.ts";
 import { saveBackupPart } from "../../testing/backup-part.ts";
 import { UPDATE_SUBJECT } from "../plan-updates.ts";
 import { UPDATE_ACTIONS, UPDATE_KIND, WINDOW_KEY, windowCollection } from "../records.ts";
@@ -23,6 +25,52 @@ async function withWindow(names: readonly string[], wanted: Wanted = {}, options
     started: () => world.operations().list({ limit: 10 }).items,
   };
 }
+
+describe("a card with two systems", () => {
+  async function withTwoSystemsOnB() {
+    const world = await withWindow(["a", "b"], {}, { inCluster: true });
+    const system = {
+      hasSecond: true,
+      heldPackages: [],
+      kernel: "6",
+      operatingSystem: "Debian",
+      upgrade: null,
+    };
+    const context = world.mesh.peer("b").contextOf(manifest);
+    const host = { installedSystem: async () => system };
+    const publish = () => new NodeSystems({ ...context, hasRoot: () => true, host }).publish();
+    return {
+      ...world,
+      publish,
+      problems: async () => world.mesh.peer("a").features.updates?.problems?.onRequest?.(),
+    };
+  }
+
+  it("is left out of the window, and is a problem until it has its updates", async () => {
+    const { changes, endOf, list, pass, problems, publish, start } = await withTwoSystemsOnB();
+    await publish();
+    await pass(140);
+    expect(changes()).toEqual(["drain a", "install a", "undrain a"]);
+    expect((await list()).items.map(({ isScheduled }) => isScheduled)).toEqual([true, false]);
+    const skipped = expect.objectContaining({
+      severity: "warning",
+      title: "The weekly window does not update b",
+    });
+    expect(await problems()).toContainEqual(skipped);
+    await endOf(await start());
+    expect(changes()).toContain("install b");
+    expect(await problems()).not.toContainEqual(skipped);
+  });
+
+  it("skips its installation if the window's plan includes it, without stopping the rest", async () => {
+    const { changes, pass, publish, started, until } = await withTwoSystemsOnB();
+    await until(() => started().length > 0);
+    await publish();
+    await pass(30);
+    expect(changes().filter((line) => line.startsWith("install"))).toEqual(["install a"]);
+    expect(started()).toMatchObject([{ state: "done" }]);
+  });
+});
 
 describe("a weekly window", () => {
   it("installs the updates found by its preceding check in one operation", async () => {

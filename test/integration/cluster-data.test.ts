@@ -187,6 +187,20 @@ describe.skipIf(skipWithout(capabilities.restic))(
       expect([pod.isFrozen, listed()]).toEqual([false, []]);
     });
 
+    it("keeps the last backup of objects that have vanished, until it is released", async () => {
+      const { backups, listed } = await start();
+      const newestOnly = { ...dataSet, policy: { ...dataSet.policy, keep: 1 } };
+      const backUp = (lines: string[], releaseLastGood?: boolean) =>
+        backups.backUp(newestOnly, { objects: Readable.from(lines) }, { releaseLastGood, signal });
+      await backUp(["only object"]);
+      const good = listed()[0]?.id;
+      await expect(backUp([])).rejects.toThrow("has vanished");
+      await expect(backUp([])).rejects.toThrow("has vanished");
+      expect(listed()).toMatchObject([{ lastGood: good }, { id: good }]);
+      await backUp([], true);
+      expect(listed()).toHaveLength(1);
+    });
+
     it("restores objects, and ignores an export that broke off", async () => {
       const { backups, listed, restore } = await start();
       const lines = ["first", "é\u2028".repeat(300_000), "last"];

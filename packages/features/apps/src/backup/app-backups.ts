@@ -246,7 +246,7 @@ export class AppBackups {
 }
 
 /** The list for the keeper's report. A backup that is kept for vanished data is listed however old it is. */
-function listOf({ backups, losses = [] }: BackupResult, trials: OwnRepository["trials"]): unknown[] {
+export function listOf({ backups, losses = [] }: BackupResult, trials: OwnRepository["trials"]): unknown[] {
   const good = backups.filter(({ id }) => losses.some(({ lastGood }) => lastGood === id));
   return backups
     .filter((each, index) => index < MAX_LISTED_BACKUPS - good.length || good.includes(each))

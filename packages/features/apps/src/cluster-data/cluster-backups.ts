@@ -4,12 +4,12 @@ import type { PeerOutput } from "@pi-controller/mesh";
 import { errorMessage, rendezvousOrder } from "@pi-controller/runtime";
 import { MeshError, type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
+import { listOf } from "../backup/app-backups.ts";
 import { isTrialDue } from "../backup/due.ts";
 import type { Keeper } from "../backup/keeper.ts";
 import { loanSchema, type openSharedMethod } from "../backup/methods.ts";
 import { BackupSchedule } from "../backup/schedule.ts";
 import { type OpenRepository, type RepositoryUser, usingRepository } from "../backup/using-repository.ts";
-import { MAX_LISTED_BACKUPS } from "../records.ts";
 import type { AppTask } from "../root/inputs.ts";
 import type { TaskOf } from "../root/task-context.ts";
 import type { TaskResult } from "../root/task-runner.ts";
@@ -119,7 +119,7 @@ export class ClusterBackups implements DataBackups {
   async #backUp(
     dataSet: DataSet,
     source: TaskOf<"cluster-backup">["source"],
-    { signal, test }: BackupOptions,
+    { releaseLastGood, signal, test }: BackupOptions,
   ): Promise<void> {
     const { backupsOf, nodes, now, runTask, usedKeepers } = this.#components;
     const { name: app, policy, revision } = dataSet;
@@ -134,7 +134,9 @@ export class ClusterBackups implements DataBackups {
     const problems: string[] = [];
     await usingRepository(this.#components, opened, signal, async (repository, report) => {
       const details = { app, repository, source, isNew, revision, keep: policy.keep, node: nodes.self };
-      const { backups, failure, problem } = await runTask({ kind: "cluster-backup", ...details }, signal);
+      const result = await runTask({ kind: "cluster-backup", ...details, releaseLastGood }, signal);
+      const { backups, failure, losses: [loss] = [], problem } = result;
+      if (loss !== undefined) problems.push(vanishedText(loss.lastGood));
       if (problem !== null) problems.push(`older ones were not removed: ${problem}`);
       const snapshot = failure === undefined ? backups[0]?.id : undefined;
       if (needsTrial && snapshot !== undefined)
@@ -143,8 +145,7 @@ export class ClusterBackups implements DataBackups {
           // The backup still counts. Retrying it every few hours would push out older ones, which may be good.
           (error: unknown) => problems.push(`its trial restore failed: ${errorMessage(error)}`),
         );
-      const listed = backups.slice(0, MAX_LISTED_BACKUPS);
-      report(listed.map((each) => ({ ...each, testedAt: trials.get(each.id) ?? null })));
+      report(listOf(result, Object.fromEntries(trials)));
       if (failure !== undefined) throw new MeshError("UNAVAILABLE", failure);
     });
     this.#madeMs.set(placeOf(dataSet), now());
@@ -209,6 +210,11 @@ export class ClusterBackups implements DataBackups {
       .map(({ at }) => Date.parse(at))
       .find((atMs) => atMs <= now());
   }
+}
+
+function vanishedText(lastGood: string): string {
+  const advice = "restore that, or back up with --release-last-good if you deleted the data";
+  return `most of the data has vanished since backup ${lastGood.slice(0, 8)}, which is kept (${advice})`;
 }
 
 function placeOf({ name, policy }: DataSet): string {

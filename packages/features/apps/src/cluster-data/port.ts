@@ -35,6 +35,8 @@ export interface StoredBackup {
   readonly revision: number;
   readonly testedAt: string | null;
   readonly repository: string;
+  /** Set on the newest backup if data has vanished: the last backup that has it. */
+  readonly lastGood?: string | undefined;
   readonly keeper: NodeId;
   readonly target: string | null;
   /** The node that may add to its repository, if any. */
@@ -55,7 +57,12 @@ export interface DataBackups {
   backUp(
     dataSet: DataSet,
     source: DataSource,
-    options: { readonly signal: AbortSignal; readonly test?: boolean },
+    options: {
+      readonly signal: AbortSignal;
+      readonly test?: boolean;
+      /** Lets the last backup of data that has vanished expire. */
+      readonly releaseLastGood?: boolean | undefined;
+    },
   ): Promise<void>;
   /** Starts calling `backUp` for each data set whose backup is due. It must report its own failures. */
   schedule<Each extends DataSet>(

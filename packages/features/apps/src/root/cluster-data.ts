@@ -41,11 +41,11 @@ export const clusterTasks = {
   "cluster-backup": (context: TaskContext, task: TaskOf<"cluster-backup">, places = PLACES) =>
     working(context, task, places, async (idle, restic) => {
       const { app, revision, source } = task;
-      if ("objects" in source) await receiveObjects(idle, source.objects, context.signal);
+      const objects =
+        "objects" in source ? await receiveObjects(idle, source.objects, context.signal) : undefined;
       const data = "objects" in source ? idle : await withVolumes(context, idle, source, places);
       const saved = { record: { name: app, revision }, bundle: null };
-      // Deployments have no command with which to release a backup that is kept for vanished data.
-      return backUp({ clock: context.clock, data, restic }, { ...task, ...saved, releaseLastGood: true });
+      return backUp({ clock: context.clock, data, restic }, { ...task, ...saved, objects });
     }),
 
   "cluster-trial": (context: TaskContext, task: TaskOf<"cluster-trial">, places = PLACES) =>
@@ -146,15 +146,19 @@ async function createVolumes(
   await flush(access, places.volumes);
 }
 
-async function receiveObjects({ folder }: AppData, endpoint: Endpoint, signal: AbortSignal): Promise<void> {
+/** @returns their number; each is one line */
+async function receiveObjects({ folder }: AppData, endpoint: Endpoint, signal: AbortSignal): Promise<number> {
+  let lines = 0;
   async function* whileThereIsRoom(chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
     for await (const chunk of chunks) {
       await requireRoom(folder, chunk.length);
+      for (let at = chunk.indexOf("\n"); at >= 0; at = chunk.indexOf("\n", at + 1)) lines++;
       yield chunk;
     }
   }
   const response = await responseTo(requestTo(endpoint, { method: "GET", signal }).end());
   await pipeline(response, whileThereIsRoom, createWriteStream(`${folder}/${OBJECTS_FILE}`));
+  return lines;
 }
 
 async function sendObjects(restored: string, endpoint: Endpoint, signal: AbortSignal): Promise<void> {

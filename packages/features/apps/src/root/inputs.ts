@@ -246,6 +246,7 @@ const taskSchema = z.discriminatedUnion("kind", [
   // The data of apps in clusters. These need K3s instead of the permission for apps, and install restic if it is missing.
   withRepository.extend({
     ...kind("cluster-backup"),
+    releaseLastGood: z.boolean().optional(),
     isNew: z.boolean(),
     keep: z.int().min(1).max(365),
     node: nodeIdSchema,

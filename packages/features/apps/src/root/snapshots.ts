@@ -30,6 +30,8 @@ export interface BackupRequest extends SavedApp, Pick<ListedBackup, "node" | "re
   readonly keep: number;
   /** Takes the current data for whole, however little is left. */
   readonly releaseLastGood?: boolean | undefined;
+  /** The number of a store's objects. They share one file, so they count as files when vanished data is looked for. */
+  readonly objects?: number | undefined;
 }
 
 export interface BackupResult {
@@ -111,7 +113,7 @@ function idsExcept(all: readonly { readonly id: string }[], kept: readonly Backu
 
 async function saveParts(
   components: BackupComponents,
-  { app, bundle, record }: BackupRequest,
+  { app, bundle, objects, record }: BackupRequest,
   last: Backup | undefined,
 ): Promise<{ saved: string; sizes: FolderSize[] }> {
   const { data } = components;
@@ -125,7 +127,8 @@ async function saveParts(
     const saved = await takeSnapshot(components, command, paths);
     // Both come afterwards, so that they notice data that vanishes during the backup.
     await data.requirePresent?.();
-    return { saved, sizes: await measureParts(parts, last?.sizes) };
+    const sizes = await measureParts(parts, last?.sizes);
+    return { saved, sizes: sizes.map((size) => ({ ...size, files: objects ?? size.files })) };
   });
 }
 

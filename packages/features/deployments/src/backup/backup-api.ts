@@ -57,12 +57,15 @@ export class BackupApi {
     };
   }
 
-  backUp({ id, test }: z.output<typeof backUpData.input>, call: CallContext): Promise<OperationView> {
+  backUp(
+    { id, releaseLastGood, test }: z.output<typeof backUpData.input>,
+    call: CallContext,
+  ): Promise<OperationView> {
     const planned = this.#withData(id).map(({ name, node, policy, title }) => {
       if (!policy.enabled) throw new MeshError("FAILED_PRECONDITION", `Backups of ${id} are turned off`);
       if (node === undefined || !this.#components.nodes.isAlive(node))
         throw new MeshError("FAILED_PRECONDITION", `No node that is up has the ${title}`);
-      const input = { name, test };
+      const input = { name, test, ...(releaseLastGood === true && { releaseLastGood }) };
       return {
         id: `backup.${name}`,
         node,

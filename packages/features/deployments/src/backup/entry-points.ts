@@ -51,7 +51,9 @@ export function backupEntryPoints(
       implement(findDataBackups, async (input) => (await load()).api.find(input)),
     ],
     actions: [
-      action(steps.backUp, (work, { name, test }, { signal }) => work.backUp(name, { signal, test })),
+      action(steps.backUp, (work, { name, ...options }, { signal }) =>
+        work.backUp(name, { ...options, signal }),
+      ),
       action(steps.restoreObjects, (work, input, context) => work.restoreObjects(input, context)),
       action(steps.restoreVolumes, (work, input, context) => work.restoreVolumes(input, context)),
       action(steps.mountVolumes, (work, input, { signal }) => work.mountVolumes(input, signal)),

@@ -20,6 +20,8 @@ export interface VolumeSource {
 
 export interface StoredBackup extends Omit<DataBackup, "data"> {
   readonly repository: string;
+  /** Set on the newest backup if data has vanished: the last backup that has it. */
+  readonly lastGood?: string | undefined;
 }
 
 /** Works on this node. Methods throw MeshError. */
@@ -27,7 +29,12 @@ export interface Repositories {
   backUp(
     subject: BackupSubject,
     source: VolumeSource | { readonly objects: AsyncIterable<string> },
-    options: { readonly signal: AbortSignal; readonly test?: boolean },
+    options: {
+      readonly signal: AbortSignal;
+      readonly test?: boolean;
+      /** Lets the last backup of data that has vanished expire. */
+      readonly releaseLastGood?: boolean | undefined;
+    },
   ): Promise<void>;
   /** Starts calling `backUp` for each subject whose backup is due. */
   schedule<Each extends BackupSubject>(

@@ -29,6 +29,7 @@ const BACKUPS: Record<string, StoredBackup[]> = {
   objects: [backup("333333333333", "c")],
   reapplied: [{ ...backup("666666666666"), revision: 3 }, backup("555555555555")],
   shrunk: [backup("999999999990"), backup("888888888888"), { ...backup("777777777777"), bytes: 5 }],
+  emptied: [{ ...backup("bbbbbbbbbbbb"), lastGood: "aaaaaaaaaaaa" }, backup("aaaaaaaaaaaa")],
   found: [backup("444444444444", "c"), backup("444444444444", "b")],
 };
 
@@ -60,6 +61,7 @@ describe("a restore's plan", () => {
   it.each([
     ["follows a deletion of the data", { name: "reapplied", erasedIn: 2 }, "were deleted. Use --backup 5555"],
     ["has lost most of the data", { name: "shrunk" }, "an earlier one. Use --backup 7777"],
+    ["lacks one volume's data", { name: "emptied" }, "an earlier one. Use --backup aaaa"],
   ])("asks for a choice if the newest backup %s", (_, changes, message) => {
     expect(() => plan([{ ...volumes, ...changes }])).toThrow(message);
   });

@@ -60,13 +60,15 @@ function requireClearDefault(
   const predatesErasure = ({ revision }: StoredBackup): boolean =>
     revision < erasedIn && erasedIn < newest.revision;
   // Former repositories never expire, and must not raise this question for ever.
-  const earlier = backups
-    .slice(1, policy.keep + 1)
-    .find((each) => predatesErasure(each) || newest.bytes < each.bytes * REMAINING_SHARE);
+  const earlier =
+    backups.find(({ id }) => id === newest.lastGood) ??
+    backups
+      .slice(1, policy.keep + 1)
+      .find((each) => predatesErasure(each) || newest.bytes < each.bytes * REMAINING_SHARE);
   if (earlier === undefined) return;
   const doubt = predatesErasure(earlier)
     ? "was made after they were deleted"
-    : "is much smaller than an earlier one";
+    : "lacks much of the data of an earlier one";
   throw refusal(
     `The newest backup of the ${title} ${doubt}. Use --backup ${earlier.id} for the data from ${earlier.at}, or --backup ${newest.id} for the newest`,
   );

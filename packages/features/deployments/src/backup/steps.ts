@@ -8,7 +8,10 @@ const backup = dataSet.extend({ keeper: nodeIdSchema, repository: ulidSchema, sn
 const restoreId = ulidSchema;
 
 export const steps = {
-  backUp: { name: "deployments.back-up", input: dataSet.extend({ test: z.boolean() }) },
+  backUp: {
+    name: "deployments.back-up",
+    input: dataSet.extend({ test: z.boolean(), releaseLastGood: z.boolean().optional() }),
+  },
   restoreObjects: { name: "deployments.restore-objects", input: backup.extend({ replace: z.boolean() }) },
   restoreVolumes: { name: "deployments.restore-volumes", input: backup.extend({ restoreId }) },
   mountVolumes: {

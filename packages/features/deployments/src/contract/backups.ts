@@ -69,7 +69,14 @@ export const backUpData = procedure({
   name: "deployments.backup",
   summary: "Back up a cluster app's volumes and objects now",
   description: "A function with volumes is paused briefly, so that its files are consistent.",
-  input: z.strictObject({ id, test: z.boolean().default(false).describe("Also run a trial restore") }),
+  input: z.strictObject({
+    id,
+    test: z.boolean().default(false).describe("Also run a trial restore"),
+    releaseLastGood: z
+      .boolean()
+      .optional()
+      .describe("The data that has vanished was deleted on purpose: let its last backup expire"),
+  }),
   output: operationViewSchema,
   right: DATA_RIGHT,
   changes: "state",

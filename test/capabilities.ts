@@ -218,6 +218,7 @@ export const capabilities = {
   },
   browserTrust: { name: "certutil", missing: programMissing("certutil", "libnss3-tools") },
   namespaces: { name: "namespaces", missing: namespacesMissing() },
+  nftables: { name: "nftables", missing: namespacesMissing() ?? programMissing("nft", "nftables") },
   machines: { name: "machines", missing: machinesMissing() },
   virtualMachines: { name: "virtual machines", missing: virtualMachinesMissing() },
   otherProcessor: { name: "the other processor", missing: emulatorMissing() },

@@ -55,7 +55,7 @@ export function firewallFeature(components: FeatureContext, ports: FirewallPorts
     ...ports.ownPorts(),
     cluster: clusterPlace(components, ports),
     addressPeers: ports.addressPeers(),
-    apps: ports.apps?.ownPorts(),
+    apps: ports.apps && { ...ports.apps.ownPorts(), published: ports.apps.publishedPorts(nodes.self) },
   });
   const root = components.rootClient(firewallActions);
   const own = new LocalFirewall({ ...components, network, root }, nodes.self);

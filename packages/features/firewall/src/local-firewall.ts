@@ -7,7 +7,7 @@ import type { FirewallPreview, FirewallResult } from "./contract/index.ts";
 import { type FirewallSettings, firewallSettingsSchema } from "./contract/rules.ts";
 import type { FirewallClient } from "./root/index.ts";
 import { firewallText } from "./root/nft-rules.ts";
-import { closedBy, isPublishedByDocker, rulesFor, type UsedNetwork } from "./rules.ts";
+import { closedBy, rulesFor, type UsedNetwork } from "./rules.ts";
 import { RulesUpdater } from "./rules-updater.ts";
 
 /** Each node's firewall state, kept in its own document so that it is known while the node is offline. */
@@ -72,13 +72,9 @@ export class LocalFirewall implements Service {
   async preview(settings: FirewallSettings): Promise<FirewallPreview> {
     const listeners = await this.#updater.listeners();
     const rules = this.#rules(settings);
-    const dockerPorts = listeners
-      .filter(isPublishedByDocker)
-      .map(({ port, protocol }) => `${port}/${protocol}`);
     return {
       openings: rules.openings,
       closes: [...closedBy(rules, listeners)],
-      ...(dockerPorts.length > 0 && { dockerPorts }),
       rules: firewallText(rules),
     };
   }

@@ -46,10 +46,22 @@ describe("a node's firewall rules", () => {
     expect(added).toEqual(["udp 30053-30053 100.64.0.1 100.64.0.2"]);
   });
 
-  it("are not said to block the ports that Docker publishes", () => {
-    const api = { protocol: "tcp", port: 2_375, program: "dockerd" } as const;
-    const listeners = [api, { ...api, port: 1_880 }, { ...api, port: 3_001, program: "docker-proxy" }];
-    expect(closedBy(rulesFor(none, alone, []), listeners)).toEqual([api]);
+  it("open the ports that apps publish, with consecutive ones as a range", () => {
+    const published = ["6001/udp", "8080/tcp", "6000/udp", "6003/udp", "9/sctp"];
+    const added = opened({ ...alone, apps: { proxy: [], published, transfer: null } }).slice(
+      opened(alone).length,
+    );
+    expect(added).toEqual(["tcp 8080-8080 all", "udp 6000-6001 all", "udp 6003-6003 all"]);
+  });
+
+  it("block the ports of containers that belong to no app", () => {
+    const other = { protocol: "tcp", port: 3_001, program: "docker-proxy" } as const;
+    const rules = rulesFor(
+      none,
+      { ...alone, apps: { proxy: [], published: ["1880/tcp"], transfer: null } },
+      [],
+    );
+    expect(closedBy(rules, [{ ...other, port: 1_880 }, other])).toEqual([other]);
   });
 
   it("allow the web UI, mesh, discovery and SSH on their actual ports", () => {

@@ -14,9 +14,11 @@ export interface UsedNetwork {
   readonly apps?: AppPorts | undefined;
 }
 
-/** The TCP ports of Compose apps that Docker does not forward. */
+/** The ports of Compose apps. */
 export interface AppPorts {
-  /** Those of the reverse proxy that serves their names. */
+  /** Those that their files publish to other machines, such as `8080/tcp`. */
+  readonly published?: readonly string[];
+  /** The TCP ports of the reverse proxy that serves their names. */
   readonly proxy: readonly number[];
   /** For backups and moves; null in a mesh without apps. */
   readonly transfer: number | null;
@@ -37,8 +39,6 @@ export interface ClusterPlace {
 }
 
 const SSH = 22;
-/** The API and swarm ports of Docker's daemon, which the rules do cover. */
-const DOCKER_OWN_PORTS: readonly number[] = [2_375, 2_376, 2_377, 7_946];
 
 /** Derives a node's rules from its settings and its network use. @param sshPorts the ports on which sshd listens */
 export function rulesFor(
@@ -75,11 +75,26 @@ export function rulesFor(
   };
 }
 
-function appOpenings({ proxy, transfer }: AppPorts): readonly Opening[] {
+function appOpenings({ proxy, published = [], transfer }: AppPorts): readonly Opening[] {
   return [
     ...proxy.map((port) => open("Apps by name", "tcp", port)),
     ...(transfer === null ? [] : [open("Backups and moves of apps", "tcp", transfer)]),
+    ...(["tcp", "udp"] as const).flatMap((protocol) => {
+      const ports = published.filter((port) => port.endsWith(protocol)).map((port) => portsOf(port)[0]);
+      return rangesOf(ports).map((range) => open("Published by an app", protocol, range));
+    }),
   ];
+}
+
+/** Joins consecutive ports, because Docker lists each port of a range. */
+function rangesOf(ports: readonly number[]): [number, number][] {
+  const ranges: [number, number][] = [];
+  for (const port of ports.toSorted((one, other) => one - other)) {
+    const last = ranges.at(-1);
+    if (last !== undefined && port <= last[1] + 1) last[1] = port;
+    else ranges.push([port, port]);
+  }
+  return ranges;
 }
 
 /** From K3s' documentation, "Inbound Rules for K3s Nodes". */
@@ -133,24 +148,14 @@ function sorted(addresses: readonly string[]): string[] {
   return [...new Set(addresses)].sort();
 }
 
-/**
- * Whether a listener holds a port that Docker publishes. Docker forwards such traffic to the container, so it never reaches our
- * rules. Without its userland proxy, the daemon holds the port itself.
- */
-export function isPublishedByDocker({ port, program }: Listener): boolean {
-  return program === "docker-proxy" || (program === "dockerd" && !DOCKER_OWN_PORTS.includes(port));
-}
-
 /** The listeners that the rules would block. DHCP is always allowed. */
 export function closedBy({ openings }: FirewallRules, listeners: readonly Listener[]): readonly Listener[] {
-  return listeners
-    .filter((listener) => !isPublishedByDocker(listener))
-    .filter(
-      ({ port, protocol }) =>
-        !(protocol === "udp" && (port === 68 || port === 546)) &&
-        !openings.some(
-          ({ ports, protocol: opened }) =>
-            opened === protocol && ports !== null && ports[0] <= port && port <= ports[1],
-        ),
-    );
+  return listeners.filter(
+    ({ port, protocol }) =>
+      !(protocol === "udp" && (port === 68 || port === 546)) &&
+      !openings.some(
+        ({ ports, protocol: opened }) =>
+          opened === protocol && ports !== null && ports[0] <= port && port <= ports[1],
+      ),
+  );
 }

@@ -19,7 +19,7 @@ const nodes = z
 /** Whether the node's machine is simulated: its firewall filters nothing. */
 const simulated = z.boolean().default(false);
 
-/** Ports such as `8080/tcp` that Docker publishes, and that the firewall cannot close. Omitted if there are none. */
+/** Ports such as `8080/tcp` that Docker publishes, and that the firewall leaves open. Omitted if there are none. */
 const dockerPorts = z.array(z.string()).optional();
 
 /** The state of a node's firewall. */
@@ -31,7 +31,7 @@ export const nodeFirewallSchema = z.object({
   settings: firewallSettingsSchema.nullable(),
   /** Why it cannot be changed now; null when it can. */
   obstacle: z.string().nullable(),
-  /** Those of apps. A preview also has those of other containers. */
+  /** Those of apps. */
   dockerPorts,
   simulated,
 });
@@ -39,8 +39,8 @@ export type NodeFirewall = z.infer<typeof nodeFirewallSchema>;
 
 /** What to tell users beside the state of a node's firewall; null if nothing. */
 export function firewallNote({ dockerPorts, obstacle }: NodeFirewall): string | null {
-  const bypass = dockerPorts && `Docker publishes ${dockerPorts.join(", ")}, which the firewall cannot close`;
-  return [obstacle, bypass].filter(Boolean).join(". ") || null;
+  const published = dockerPorts && `Open for its apps: ${dockerPorts.join(", ")}`;
+  return [obstacle, published].filter(Boolean).join(". ") || null;
 }
 
 /** The outcome of a request on one node. */
@@ -63,6 +63,7 @@ export const firewallPreviewSchema = z.object({
   closes: z.array(
     z.object({ protocol: z.enum(["tcp", "udp"]), port: z.int(), program: z.string().nullable() }),
   ),
+  /** Only from nodes up to 0.3.0, whose rules do not filter Docker's ports. */
   dockerPorts,
   /** The rules in the syntax of nft(8). */
   rules: z.string(),

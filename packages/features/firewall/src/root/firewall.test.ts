@@ -1,7 +1,8 @@
 import type { RootAccess } from "@pi-controller/hosts";
 import { expect, it } from "vitest";
 import type { FirewallRules } from "../contract/rules.ts";
-import { firewallState, keepFirewall, tryFirewall } from "./firewall.ts";
+import { changeFirewall, firewallState, keepFirewall, tryFirewall } from "./firewall.ts";
+import { firewallText } from "./nft-rules.ts";
 
 const RULES: FirewallRules = {
   settings: { ports: ["443/tcp"], nodePorts: false },
@@ -49,6 +50,21 @@ it("completes an interrupted confirmation, and allows a new trial meanwhile", as
   broken.delete(kept);
   await keepFirewall(access, "2");
   expect(await firewallState(access)).toEqual({ kept: RULES, trying: null });
+});
+
+it("filters Docker's ports with an earlier release's rules only after a new trial", async () => {
+  const { access } = machine();
+  const kept = "/var/lib/pi-controller-firewall/rules";
+  const changed = { ...RULES, pods: ["10.42.0.0/16"] };
+  await access.write(`${kept}.json`, JSON.stringify(RULES), 0o644);
+  await access.write(`${kept}.nft`, firewallText(RULES, { filtersDocker: false }), 0o644);
+  await changeFirewall(access, changed);
+  expect(await access.read(`${kept}.nft`)).not.toContain("hook forward");
+  await tryFirewall(access, { id: "1", rules: RULES, withinMs: 60_000 });
+  expect(await access.read("/run/pi-controller-firewall/before.nft")).not.toContain("hook forward");
+  await keepFirewall(access, "1");
+  await changeFirewall(access, changed);
+  expect(await access.read(`${kept}.nft`)).toContain("hook forward");
 });
 
 it("does not start a trial if the rollback timer cannot be started", async () => {

@@ -14,7 +14,7 @@ import {
   type FirewallTrial,
   firewallRulesSchema,
 } from "../contract/rules.ts";
-import { firewallText, TABLE, WITHOUT_TABLE } from "./nft-rules.ts";
+import { firewallText, isFilteringDocker, TABLE, WITHOUT_TABLE } from "./nft-rules.ts";
 
 /** The confirmed rules, which are applied at boot. Readable by everybody. */
 const KEPT_FOLDER = "/var/lib/pi-controller-firewall";
@@ -62,7 +62,8 @@ export async function tryFirewall(access: RootAccess, { id, rules, withinMs }: F
   await access.write(RULES, `${JSON.stringify(rules)}\n`, 0o644);
   await access.write(`${TRIAL_FOLDER}/rules.nft`, text, 0o644);
   await checkRules(access, `${TRIAL_FOLDER}/rules.nft`);
-  await access.write(`${TRIAL_FOLDER}/before.nft`, kept === null ? WITHOUT_TABLE : firewallText(kept), 0o644);
+  const before = kept === null ? WITHOUT_TABLE : await confirmedText(access, kept);
+  await access.write(`${TRIAL_FOLDER}/before.nft`, before, 0o644);
   await access.write(`${TRIAL_FOLDER}/seconds`, `${Math.ceil(withinMs / 1_000)}\n`, 0o644);
   await access.write(`${TRIAL_FOLDER}/return.sh`, ROLLBACK_SCRIPT, 0o755);
   await access.write(`${UNIT_FOLDER}/${TRIAL_UNIT}`, TRIAL_UNIT_TEXT, 0o644);
@@ -89,7 +90,8 @@ export async function keepFirewall(access: RootAccess, id: string): Promise<void
   }
   const rules = await access.read(RULES);
   if (rules === undefined) return;
-  await keep(access, parseInput(firewallRulesSchema, JSON.parse(rules), RULES));
+  const tried = parseInput(firewallRulesSchema, JSON.parse(rules), RULES);
+  await keep(access, tried, firewallText(tried));
   await removeUnit(access, TRIAL_UNIT);
 }
 
@@ -102,7 +104,7 @@ export async function changeFirewall(access: RootAccess, rules: FirewallRules): 
   // Something else may have flushed all tables, as a restart of nftables.service does.
   const isLoaded = (await access.run("nft", ["list", "table", ...TABLE.split(" ")])).exitCode === 0;
   if (isSame && isLoaded) return;
-  await keep(access, rules);
+  await keep(access, rules, await confirmedText(access, rules));
   await runChecked(access, "nft", ["--file", KEPT_TEXT]);
 }
 
@@ -118,9 +120,14 @@ export async function removeFirewall(access: RootAccess): Promise<void> {
   await access.remove(TRIAL_FOLDER);
 }
 
+/** Docker's ports close only in a trial, never by an upgrade: the owner may reach this machine through a container, such as a VPN. */
+async function confirmedText(access: RootAccess, rules: FirewallRules): Promise<string> {
+  return firewallText(rules, { filtersDocker: isFilteringDocker((await access.read(KEPT_TEXT)) ?? "") });
+}
+
 /** Stores the rules, to be applied at every boot before the network is up. */
-async function keep(access: RootAccess, rules: FirewallRules): Promise<void> {
-  await access.write(KEPT_TEXT, firewallText(rules), 0o644);
+async function keep(access: RootAccess, rules: FirewallRules, text: string): Promise<void> {
+  await access.write(KEPT_TEXT, text, 0o644);
   await access.write(`${KEPT_FOLDER}/start.sh`, `exec nft --file ${KEPT_TEXT}\n`, 0o755);
   await access.write(KEPT, `${JSON.stringify(rules)}\n`, 0o644);
   if ((await access.read(`${UNIT_FOLDER}/${UNIT}`)) === UNIT_TEXT) return;

@@ -6,21 +6,21 @@ export const TABLE = "inet pi_controller";
 export const WITHOUT_TABLE = `table ${TABLE}\ndelete table ${TABLE}\n`;
 /** Kubernetes' default range. */
 const NODE_PORTS = "30000-32767";
+/** The names of the default bridge, and of those of other networks, unless a network has chosen its own. */
+const DOCKER_BRIDGES = ["docker*", "br-*"];
+const DOCKER_CHAIN = "chain docker_ports";
 
 /**
  * Renders the rules as one nft(8) transaction. A packet must pass all tables, so what other tables block stays blocked.
  *
  * NodePort traffic is forwarded to pods and never reaches `input`, so it is filtered before Kubernetes sees it.
  */
-export function firewallText({ openings, pods, settings }: FirewallRules): string {
-  const allowed = [
-    ...pods.map((network) => `ip saddr ${network} accept comment "pods"`),
-    ...openings.flatMap(rulesOf),
-  ];
+export function firewallText(rules: FirewallRules, { filtersDocker = true } = {}): string {
+  const { pods, settings } = rules;
   return `${WITHOUT_TABLE}
 table ${TABLE} {
   chain allowed {
-${allowed.map((rule) => `    ${rule}\n`).join("")}  }
+${lines(allowedBy(rules, "dport"))}  }
 
   chain input {
     type filter hook input priority filter; policy drop;
@@ -35,8 +35,46 @@ ${allowed.map((rule) => `    ${rule}\n`).join("")}  }
     ip6 saddr fe80::/10 udp dport 546 accept comment "DHCPv6"
     jump allowed
   }
-${settings.nodePorts || pods.length === 0 ? "" : NODE_PORT_CHAIN}}
+${settings.nodePorts || pods.length === 0 ? "" : NODE_PORT_CHAIN}${filtersDocker ? dockerChains(rules) : ""}}
 `;
+}
+
+/** Whether rules that `firewallText` has rendered filter Docker's ports. Those of releases up to 0.3.0 do not. */
+export function isFilteringDocker(text: string): boolean {
+  return text.includes(DOCKER_CHAIN);
+}
+
+/**
+ * Docker rewrites the destination of a published port and forwards the packet, so only the connection's original port can be
+ * matched. A drop here is final with both of Docker's backends, and unlike `DOCKER-USER` this chain exists before Docker starts.
+ * See https://docs.docker.com/engine/network/firewall-nftables/.
+ */
+function dockerChains(rules: FirewallRules): string {
+  return `
+  ${DOCKER_CHAIN} {
+    type filter hook forward priority filter; policy accept;
+    ct state established,related accept
+${lines(DOCKER_BRIDGES.map((name) => `iifname "${name}" accept`))}\
+${lines(DOCKER_BRIDGES.map((name) => `ct status dnat oifname "${name}" jump published`))}  }
+
+  chain published {
+${lines(allowedBy(rules, "original"))}    drop
+  }
+`;
+}
+
+function lines(rules: readonly string[]): string {
+  return rules.map((rule) => `    ${rule}\n`).join("");
+}
+
+/** Which port to match: the packet's, or the one that its connection was opened to. */
+type PortMatch = "dport" | "original";
+
+function allowedBy({ openings, pods }: FirewallRules, port: PortMatch): string[] {
+  return [
+    ...pods.map((network) => `ip saddr ${network} accept comment "pods"`),
+    ...openings.flatMap((opening) => rulesOf(opening, port)),
+  ];
 }
 
 const NODE_PORT_CHAIN = `
@@ -54,9 +92,10 @@ const NODE_PORT_CHAIN = `
 `;
 
 /** One rule for each address family in the opening. */
-function rulesOf({ from, ports, protocol, what }: Opening): readonly string[] {
+function rulesOf({ from, ports, protocol, what }: Opening, port: PortMatch): readonly string[] {
   const range = ports?.[0] === ports?.[1] ? `${ports?.[0]}` : ports?.join("-");
-  const match = protocol === "vrrp" ? "meta l4proto 112" : `${protocol} dport ${range}`;
+  const selector = port === "dport" ? `${protocol} dport` : `meta l4proto ${protocol} ct original proto-dst`;
+  const match = protocol === "vrrp" ? "meta l4proto 112" : `${selector} ${range}`;
   const end = `${match} accept comment "${what}"`;
   if (from === null) return [end];
   const families = [

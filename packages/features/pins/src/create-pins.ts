@@ -18,7 +18,7 @@ import { type PinBackups, pinBackups } from "./backup/pin-backups.ts";
 import { reservationsCollection, reservationsIn, stopsCollection } from "./collections.ts";
 import { channelProcedure } from "./mesh/channel-requests.ts";
 import { gpioUseCases } from "./mesh/gpio-use-cases.ts";
-import { ownerProcedures, pinStatesProcedure } from "./mesh/owner-procedures.ts";
+import { clearedStopsProcedure, ownerProcedures, pinStatesProcedure } from "./mesh/owner-procedures.ts";
 import type { GpioUseCaseComponents } from "./mesh/ports.ts";
 import { type StopCheck, stopCheck } from "./mesh/stop-check.ts";
 import { pinMetrics } from "./metrics.ts";
@@ -130,8 +130,8 @@ export function createPins(components: PinsComponents, options: { readonly bootE
       return { hardware, service };
     },
   });
-  const unpublishedStops = () => service?.unpublishedStops() ?? [];
-  const useCases = gpioUseCases({ ...components, feed: pins.changes, settings, unpublishedStops });
+  const shared = { ...components, settings, ...stopsOf(() => service) };
+  const useCases = gpioUseCases({ ...shared, feed: pins.changes });
   return {
     ...pinBackups({ ...components, settings, useCases }),
     useCases,
@@ -139,8 +139,7 @@ export function createPins(components: PinsComponents, options: { readonly bootE
     waitReason: () => check.waitReason(),
     metrics: pinMetrics,
     problems: {
-      onRequest: async () =>
-        (await import("./problems.ts")).pinProblems({ ...components, pins, settings, unpublishedStops }),
+      onRequest: async () => (await import("./problems.ts")).pinProblems({ ...shared, pins }),
     },
     signedRecords: [settings.records],
     conflicts: () => settings.records.conflicts(),
@@ -154,6 +153,7 @@ export function createPins(components: PinsComponents, options: { readonly bootE
       applyChangedCard: () => pins.settleOldCard(),
     },
     procedures: [
+      clearedStopsProcedure(settings),
       ...ownerProcedures(
         () => pins.owner(),
         () => pins.ownerToStop(),
@@ -196,4 +196,12 @@ const alarms: Readonly<Record<HardwareEventType, { readonly kind: AlarmKind; rea
 
 async function measureAlarms(machine: PinsComponents["machine"]): Promise<AlarmKind[]> {
   return nextAlarms(noAlarms, await machine.measure(), 0).events.map(({ type }) => alarms[type].kind);
+}
+
+/** What the owner of this node's pins knows of its stops, which a full disk keeps out of the documents. */
+function stopsOf(service: () => OwnerService | undefined) {
+  return {
+    unpublishedStops: () => service()?.unpublishedStops() ?? [],
+    ownStops: () => service()?.ownStops(),
+  };
 }

@@ -1,5 +1,6 @@
 import { reservationRequestSchema } from "@pi-controller/hardware/schemas";
 import { afterEach, describe, expect, it } from "vitest";
+import { stopKey } from "../settings/setting.ts";
 import { refusalOf } from "../testing/exchange.fixture.ts";
 import { type GpioMesh, nodeIdOf, startGpioMesh } from "../testing/gpio-mesh.ts";
 import { contextOf } from "../testing/test-users.ts";
@@ -26,7 +27,7 @@ const level = () => mesh.peer(0).simulation.pins.level(18);
 const write = (to: "high" | "low") =>
   mesh.finish(refusalOf(gpio().write(pump.id, { token: pump.token, value: { level: to } }, contextOf())));
 const stop = (node: string | null, via = 0) => mesh.finish(gpio(via).stop(node, { reason: "" }, contextOf()));
-const clear = (node: string | null) => mesh.finish(gpio().clear(node, contextOf()));
+const clear = (node: string | null, via = 0) => mesh.finish(gpio(via).clear(node, contextOf()));
 
 function countStops(via = 0): number {
   const list = gpio(via).stops(contextOf());
@@ -39,6 +40,14 @@ async function restartWithSpace(): Promise<void> {
   mesh.diskOf(0).isFull = false;
   await mesh.begin(0);
   await mesh.run(1_000);
+}
+
+async function stopAndThenFill(scope: string | null, nodes = 1): Promise<void> {
+  await startAndFill(nodes);
+  mesh.diskOf(0).isFull = false;
+  await stop(scope);
+  await mesh.run(1_000);
+  mesh.diskOf(0).isFull = true;
 }
 
 describe.each([
@@ -66,6 +75,21 @@ describe.each([
     expect([level(), countStops()]).toEqual(["low", 0]);
   });
 
+  it.each([
+    ["its only node", 1, 0],
+    ["that node", 2, 0],
+    ["another node", 2, 1],
+  ])("from before a disk was full is cleared through %s, and stays cleared", async (_via, nodes, via) => {
+    await stopAndThenFill(scope, nodes);
+    await clear(scope, via);
+    await write("high");
+    expect([countStops(), level()]).toEqual([0, "high"]);
+    mesh.diskOf(0).isFull = false;
+    await mesh.run(60_000);
+    await restartWithSpace();
+    expect([countStops(), countStops(via)]).toEqual([0, 0]);
+  });
+
   it("reports the outputs before it reports a read-only disk", async () => {
     await startAndFill();
     mesh.diskOf(0).isBroken = true;
@@ -87,6 +111,37 @@ describe.each([
     expect(answers).toMatchObject([{ unconfirmed: [] }]);
     await mesh.run(10_000);
   });
+});
+
+it("keeps a node's earlier stop cleared through a power cut while its disk is full", async () => {
+  await stopAndThenFill(OWNER);
+  await clear(OWNER);
+  await restartWithSpace();
+  expect(countStops()).toBe(0);
+});
+
+it.each([
+  ["before", () => stopAndThenFill(null, 2)],
+  ["while", () => startAndFill(2).then(() => stop(null))],
+])("clears a mesh-wide stop from %s its disk was full on the other nodes too", async (_when, arrange) => {
+  await arrange();
+  expect(countStops(1)).toBe(1);
+  await clear(null);
+  expect([countStops(0), countStops(1)]).toEqual([0, 0]);
+});
+
+it("ignores a clearing that nobody has signed", async () => {
+  await stopAndThenFill(null, 2);
+  const { settings } = mesh.peer(0);
+  const forged = settings.stops().map((each) => ({
+    id: stopKey(each.id),
+    version: Number.MAX_SAFE_INTEGER,
+    value: { ...each, clearedBy: "admin" },
+    signature: null,
+    witness: null,
+  }));
+  await mesh.finish(settings.takeCleared({ settings: forged, isPublished: true }));
+  expect(countStops()).toBe(1);
 });
 
 it("lists a stop that it forwarded to a node with a full disk until it is cleared there", async () => {

@@ -8,7 +8,7 @@ import type { GpioUseCaseComponents } from "./ports.ts";
 
 export type KnownStopsComponents = Pick<
   GpioUseCaseComponents,
-  "documents" | "logger" | "network" | "procedures" | "settings" | "unpublishedStops"
+  "documents" | "logger" | "network" | "ownStops" | "procedures" | "settings" | "unpublishedStops"
 >;
 
 /** The active stops that this node knows of, including those that a slow or full disk keeps out of the documents. */
@@ -26,9 +26,11 @@ export class KnownStops {
   }
 
   ofNode(node: NodeId): EmergencyStop[] {
-    const { documents, network } = this.#components;
-    const unpublished = node === network.self ? this.unpublished("node") : this.#reported.get(node);
-    return union(stopsIn(documents.node(node)), unpublished ?? []);
+    const { documents, network, ownStops } = this.#components;
+    const own = node === network.self ? ownStops?.() : undefined;
+    return own === undefined
+      ? union(stopsIn(documents.node(node)), this.#reported.get(node) ?? [])
+      : [...own];
   }
 
   /** This node's active stops that are in no document yet. */

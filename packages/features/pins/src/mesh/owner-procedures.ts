@@ -35,6 +35,8 @@ import {
   writeResultSchema,
 } from "../owner/pin-owner.ts";
 import { isIdOf } from "../reservation-id.ts";
+import type { AgreedSettings } from "../settings/agreed-settings.ts";
+import { settingSchema } from "../settings/setting.ts";
 
 const id = reservationIdSchema;
 /** An upper bound on an owner's granted and queued reservations. */
@@ -102,6 +104,21 @@ export const pinOwner = {
     stops,
   ),
 } as const;
+
+/** Carries the clearing of mesh-wide stops past the mesh document, which a full disk keeps from being written or received. */
+export const takeClearedStops = ofOwner(
+  "take-cleared-stops",
+  { settings: z.array(settingSchema).max(1_024).readonly(), isPublished: z.boolean() },
+  z.null(),
+);
+
+/** It checks no right, because each setting has the signature of the user who has cleared the stop. */
+export function clearedStopsProcedure(agreed: Pick<AgreedSettings, "takeCleared">): Implementation {
+  return implement(takeClearedStops, async (cleared) => {
+    await agreed.takeCleared(cleared);
+    return null;
+  });
+}
 
 /**
  * @param owner resolves once this node's owner accepts requests

@@ -1,4 +1,5 @@
 import type { Documents } from "@pi-controller/document";
+import type { EmergencyStop } from "@pi-controller/hardware/schemas";
 import type { Network } from "@pi-controller/mesh";
 import type { MeshNodes, Procedures } from "@pi-controller/procedures";
 import type { Clock, Logger } from "@pi-controller/runtime";
@@ -20,6 +21,8 @@ export interface GpioUseCaseComponents {
   readonly settings: AgreedSettings;
   /** This node's active stops that are in no document yet. */
   readonly unpublishedStops?: () => readonly StandingStop[];
+  /** This node's own active stops; undefined until the owner of its pins exists. */
+  readonly ownStops?: () => readonly EmergencyStop[] | undefined;
   readonly nodes: MeshNodes;
   readonly events: GpioEvents;
   /** The mesh's wall clock, in ms since 1970. @param node returns that node's time instead, for values that it will check */

@@ -1,14 +1,14 @@
 import { hash, randomUUID } from "node:crypto";
 import { DEVICE_HOLDER, type EmergencyStop, type ReservationRecord } from "@pi-controller/hardware/schemas";
 import { type CallContext, demand } from "@pi-controller/procedures";
-import { unlessLate } from "@pi-controller/runtime";
+import { errorCode, unlessLate } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { reservationsIn } from "../collections.ts";
 import type { StopList, StopRequest, UnprotectedDevice } from "../contract/schemas/safety.ts";
 import type { GpioUseCases } from "../use-cases.ts";
 import { withTimeout } from "./call-context.ts";
 import { KnownStops, type KnownStopsComponents } from "./known-stops.ts";
-import { pinOwner } from "./owner-procedures.ts";
+import { pinOwner, takeClearedStops } from "./owner-procedures.ts";
 import type { GpioUseCaseComponents } from "./ports.ts";
 import { type StopResponse, withOutcome } from "./stop-outcome.ts";
 
@@ -136,28 +136,37 @@ async function tell(
 
 /**
  * @param unpublished the mesh-wide stops that are active on this node, but not in its mesh document
- * @returns how many published stops were cleared
+ * @returns how many stops were cleared
  * @throws as `AgreedSettings.clearStops`
  */
 async function clearMeshStops(
-  { network, nodes, procedures, settings }: Components,
+  { logger, network, nodes, procedures, settings }: Components,
   unpublished: readonly EmergencyStop[],
   context: CallContext,
 ): Promise<number> {
-  if (unpublished.length === 0) return settings.clearStops(context);
+  const others = nodes.all().filter((node) => node !== network.self);
+  let refused: readonly EmergencyStop[] = [];
   try {
     for (const stop of unpublished) await settings.putStop(stop);
   } catch (error) {
-    // Other nodes may have these stops too, and only the document can tell them of the clearing.
-    if (nodes.all().length > 1) throw error;
+    // Other nodes may have these stops too, and have to hear of the clearing.
+    if (others.length > 0 && errorCode(error) !== "RESOURCE_EXHAUSTED") throw error;
+    if (others.length > 0)
+      refused = unpublished.filter(({ id }) => !settings.stops().some((each) => each.id === id));
   }
-  const cleared = await settings.clearStops(context);
-  await procedures.call(
-    pinOwner.clear,
-    { node: network.self, ids: unpublished.map(({ id }) => id) },
-    context,
-  );
-  return cleared;
+  const cleared = await settings.clearStops(context, refused);
+  const ids = unpublished.map(({ id }) => id);
+  if (ids.length > 0) await procedures.call(pinOwner.clear, { node: network.self, ids }, context);
+  const brief = withTimeout(context, Math.min(CONFIRMED_WITHIN_MS, context.timeoutMs * CONFIRMED_FRACTION));
+  const tellCleared = (node: NodeId) =>
+    procedures
+      .call(takeClearedStops, { node, ...cleared }, brief)
+      .catch((error: unknown) =>
+        logger.debug({ error, node }, "A node will learn of the clearing from the document"),
+      );
+  if (cleared.settings.length > 0)
+    await Promise.all(others.filter((node) => nodes.stateOf(node) === "alive").map(tellCleared));
+  return cleared.settings.length;
 }
 
 /** The mesh's own devices on a bus are sensors, which have no outputs. */

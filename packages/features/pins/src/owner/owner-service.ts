@@ -1,6 +1,7 @@
 import { CATCH_UP_AFTER_BOOT, type CatchUpLimits } from "@pi-controller/document";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
 import type { LineFault, SupervisedOutputs } from "@pi-controller/hardware";
+import type { EmergencyStop } from "@pi-controller/hardware/schemas";
 import { within } from "@pi-controller/procedures";
 import { type Service, Subscriptions } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
@@ -213,6 +214,11 @@ export class OwnerService implements Service {
   /** Reports that a hardware alarm began or ended. The policy decides what happens to outputs. */
   onAlarm(kind: AlarmKind, on: boolean): void {
     this.#emergency.onAlarm(kind, on);
+  }
+
+  /** This node's own active stops. On a full disk, its document may still have cleared ones. */
+  ownStops(): readonly EmergencyStop[] {
+    return this.#parts.stops.of("node");
   }
 
   /** See `ActiveStops.unpublished`. */

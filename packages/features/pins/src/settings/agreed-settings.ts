@@ -9,6 +9,7 @@ import type { CallContext, Requester } from "@pi-controller/procedures";
 import {
   type Clock,
   Emitter,
+  errorCode,
   type Logger,
   type Random,
   Reconciler,
@@ -28,6 +29,9 @@ import { EnforcedSettings } from "./enforced-settings.ts";
 import { lowerLimit, stricterPolicy, stricterQuota } from "./restrictions.ts";
 import {
   accessTo,
+  type Change,
+  type ClearedStops,
+  isCleared,
   POLICY,
   plainStop,
   plainValue,
@@ -35,17 +39,15 @@ import {
   type ReadSetting,
   readSetting,
   type Setting,
-  type StopSetting,
   settingDigest,
   settingsCollection,
   stopKey,
+  versionOfStop,
   winsTie,
 } from "./setting.ts";
 import { type SignedSettingsComponents, signedSettings } from "./signed-settings.ts";
 import { type StopRetirement, stopRetirement } from "./stop-retirement.ts";
-
-/** Domain separation prefix. Like all others, it starts with `pi-controller`. */
-const WITNESS_DOMAIN = "pi-controller gpio stop v1\0";
+import { isWitnessed, witnessOf } from "./witness.ts";
 
 export interface AgreedSettingsComponents
   extends Pick<SignedSettingsComponents, "calls" | "signatures" | "trust"> {
@@ -84,6 +86,8 @@ export class AgreedSettings implements Service {
   /** Separate from `#reconciler`, so that a stop never waits for its writes. */
   readonly #conflictCheck: Reconciler;
   readonly #defaultPolicy: GpioPolicy = Object.freeze(gpioPolicySchema.parse({}));
+  /** Clearings that are in effect, but may not be in the documents yet. */
+  readonly #early = new Set<Setting>();
   #lastReportedStopMs: number | undefined;
   /** This run's id in lineages. */
   #writer: string | undefined;
@@ -232,7 +236,7 @@ export class AgreedSettings implements Service {
     this.records.requireRevision(id, `The quota of ${namespace}`, author);
     const before = this.quotaOf(namespace);
     const isCautious = quota !== null && !isDeepStrictEqual(stricterQuota(before, quota), before);
-    await this.#set([this.#edit(id, quota, { isCautious })], author);
+    await this.#publish(await this.#signAll([this.#edit(id, quota, { isCautious })], author));
   }
 
   /** @throws as `setQuota` */
@@ -240,23 +244,53 @@ export class AgreedSettings implements Service {
     this.records.requireRevision(POLICY, "The safety policy", author);
     const before = this.policy();
     const isCautious = !isDeepStrictEqual(stricterPolicy(before, policy), before);
-    await this.#set([this.#edit(POLICY, policy, { isCautious })], author);
+    await this.#publish(await this.#signAll([this.#edit(POLICY, policy, { isCautious })], author));
   }
 
   /**
-   * Clears all mesh-wide stops that are active here.
+   * Clears all mesh-wide stops that are active here. On a full disk that takes effect at once, and is published later.
    *
-   * @returns how many were cleared
+   * @param unpublished further stops, which a full disk has kept out of the documents
    * @throws as `setQuota`
    */
-  async clearStops(author: Author): Promise<number> {
-    const stops = this.stops();
+  async clearStops(author: Author, unpublished: readonly EmergencyStop[] = []): Promise<ClearedStops> {
     const clearedBy = author.requester.userName;
-    await this.#set(
-      stops.map((stop) => ({ id: stopKey(stop.id), value: { ...stop, clearedBy } })),
-      author,
-    );
-    return stops.length;
+    const stops = [...this.stops(), ...unpublished];
+    const changes = stops.map((stop) => ({ id: stopKey(stop.id), value: { ...stop, clearedBy } }));
+    const signed = await this.#signAll(changes, author);
+    const settings = signed.slice(0, changes.length);
+    try {
+      await this.#publish(signed);
+      return { settings, isPublished: true };
+    } catch (error) {
+      if (errorCode(error) !== "RESOURCE_EXHAUSTED") throw error;
+      this.#takeEarly({ settings, isPublished: false });
+      return { settings, isPublished: false };
+    }
+  }
+
+  /** Applies what `clearStops` has returned on another node, as far as it is properly signed. */
+  async takeCleared({ isPublished, settings }: ClearedStops): Promise<void> {
+    const good: Setting[] = [];
+    for (const setting of settings)
+      if (isCleared(setting.value) && (await this.#isGood(setting))) good.push(setting);
+    this.#takeEarly({ settings: good, isPublished });
+  }
+
+  #takeEarly({ isPublished, settings }: ClearedStops): void {
+    for (const setting of settings) if (this.#take(setting)) this.#early.add(setting);
+    this.#changes.emit();
+    // Otherwise the document's arrival triggers the check.
+    if (!isPublished) this.#reconciler.trigger();
+  }
+
+  async #storeEarly(): Promise<void> {
+    const stored = this.#components.mesh.collection(settingsCollection);
+    for (const setting of this.#early) {
+      if ((stored.get(setting.id)?.version ?? 0) < setting.version) await this.#publish([setting]);
+      await this.#enforced.save();
+      this.#early.delete(setting);
+    }
   }
 
   /**
@@ -280,7 +314,7 @@ export class AgreedSettings implements Service {
     const setting = { id, version, value: plainValue(stop) };
     const digest = settingDigest(setting);
     const signature = author && (await signRecord(author, digest).catch(() => null));
-    const witness = { node: this.#self, signature: this.#witness(digest) };
+    const witness = witnessOf(this.#components.signer, this.#self, digest);
     await this.#publish([{ ...setting, signature: signature ?? null, witness }]);
   }
 
@@ -295,7 +329,8 @@ export class AgreedSettings implements Service {
     };
   }
 
-  async #set(changes: readonly Change[], author: Author): Promise<void> {
+  /** @returns a setting for each change, and then any others that the author signs on this occasion */
+  async #signAll(changes: readonly Change[], author: Author): Promise<Setting[]> {
     const settings: Setting[] = [];
     for (const change of changes)
       settings.push(await this.#signed(change, this.records.nextVersion(change.id), author));
@@ -309,7 +344,7 @@ export class AgreedSettings implements Service {
         .filter((setting) => this.#refusal(setting, author.requester) === undefined);
       for (const setting of unsigned) settings.push(await this.#signed(setting, setting.version + 1, author));
     }
-    await this.#publish(settings);
+    return settings;
   }
 
   async #signed({ edit, id, value }: Change, nextVersion: number, author: Author): Promise<Setting> {
@@ -352,6 +387,7 @@ export class AgreedSettings implements Service {
       // A disk that refuses the mark must not hold up an emergency stop.
       await this.#takeVerified();
     }
+    await this.#storeEarly();
     await this.#restore();
     await this.records.reconcileSignatures();
     if (this.records.lost.open().length > 0) this.#conflictCheck.trigger();
@@ -428,7 +464,11 @@ export class AgreedSettings implements Service {
     const read = readSetting(setting);
     if (read === undefined || setting.version === 0) return false;
     const digest = settingDigest(setting);
-    if (read.kind === "stop" && read.stop.clearedBy === undefined && this.#isWitnessed(setting, digest))
+    if (
+      read.kind === "stop" &&
+      read.stop.clearedBy === undefined &&
+      isWitnessed(this.#components, setting, digest)
+    )
       return true;
     return (await this.records.problemOf(setting)) === undefined;
   }
@@ -436,18 +476,6 @@ export class AgreedSettings implements Service {
   #refusal(setting: Setting, requester: Requester): string | undefined {
     const read = readSetting(setting);
     return read === undefined ? "it is malformed" : requester.refusal(accessTo(read));
-  }
-
-  #witness(digest: string): string {
-    const bytes = Buffer.from(WITNESS_DOMAIN + digest);
-    return Buffer.from(this.#components.signer.sign(bytes)).toString("base64url");
-  }
-
-  #isWitnessed({ witness }: Setting, digest: string): boolean {
-    const { isMember, signer } = this.#components;
-    if (witness === null || !isMember(witness.node)) return false;
-    const bytes = Buffer.from(WITNESS_DOMAIN + digest);
-    return signer.verify(witness.node, bytes, Buffer.from(witness.signature, "base64url"));
   }
 
   #read(id: string): ReadSetting | undefined {
@@ -469,20 +497,4 @@ export class AgreedSettings implements Service {
   #all(): readonly ReadSetting[] {
     return this.#enforced.all().flatMap((setting) => readSetting(setting) ?? []);
   }
-}
-
-interface Change {
-  readonly id: string;
-  readonly value: object | null;
-  /** Set for a user's edit of a quota or the policy. */
-  readonly edit?: Pick<Setting, "lineage" | "version">;
-}
-
-function isCleared(value: object | null): value is StopSetting {
-  return value !== null && "clearedBy" in value;
-}
-
-/** A later stop with the same id gets a higher version, so it wins wherever the earlier one is still known. */
-function versionOfStop({ since }: Pick<EmergencyStop, "since">): number {
-  return Date.parse(since);
 }

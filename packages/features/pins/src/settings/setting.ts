@@ -22,7 +22,7 @@ export type StopSetting = z.infer<typeof stopSettingSchema>;
  * A mesh-wide emergency stop, quota or policy, stored as `gpio-settings/<id>` in the mesh document. Any member can
  * write there, so a setting is trusted only through its signatures.
  */
-const settingSchema = z.object({
+export const settingSchema = z.object({
   /** `stop/<id>`, `quota/<namespace>` or `policy`. */
   id: z.string().max(128),
   /** The higher version wins. 0 marks a setting from before settings were signed. */
@@ -125,4 +125,27 @@ export async function putFirstSettings(mesh: WritableDocument, settings: readonl
       transaction.put(settingsCollection, setting.id, setting);
     }
   });
+}
+
+export interface ClearedStops {
+  readonly settings: readonly Setting[];
+  /** False if a full disk has kept them out of the mesh document. */
+  readonly isPublished: boolean;
+}
+
+export function isCleared(value: object | null): value is StopSetting {
+  return value !== null && "clearedBy" in value;
+}
+
+/** A later stop with the same id gets a higher version, so it wins wherever the earlier one is still known. */
+export function versionOfStop({ since }: Pick<EmergencyStop, "since">): number {
+  return Date.parse(since);
+}
+
+/** A setting before it is signed. */
+export interface Change {
+  readonly id: string;
+  readonly value: object | null;
+  /** Set for a user's edit of a quota or the policy. */
+  readonly edit?: Pick<Setting, "lineage" | "version">;
 }

@@ -25,7 +25,7 @@ import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { earlierPinMethods } from "../compat/earlier-methods.ts";
 import { gpioUseCases } from "../mesh/gpio-use-cases.ts";
-import { ownerProcedures, pinStatesProcedure } from "../mesh/owner-procedures.ts";
+import { clearedStopsProcedure, ownerProcedures, pinStatesProcedure } from "../mesh/owner-procedures.ts";
 import type { GpioEvents, PinOwnerComponents } from "../owner/components.ts";
 import { createPinOwner } from "../owner/create-pin-owner.ts";
 import type { OwnerService } from "../owner/owner-service.ts";
@@ -292,6 +292,7 @@ export class GpioMesh {
       earlier: earlierPinMethods,
     });
     const components = {
+      ownStops: () => service.ownStops(),
       unpublishedStops: () => service.unpublishedStops(),
       ...common,
       procedures,
@@ -305,6 +306,7 @@ export class GpioMesh {
     };
     const gpio = gpioUseCases(components);
     procedures.add([
+      clearedStopsProcedure(settings),
       ...ownerProcedures(async () => owner),
       pinStatesProcedure({ clock, feed, owner: async () => owner }),
       ...pinProcedures(gpio),

@@ -58,6 +58,7 @@ export function ownerRepairs(parts: OwnerParts): Repairs {
   async function storeRefused(): Promise<void> {
     try {
       await stops.storeLatched();
+      if (stops.isDocumentChanged) await stops.repair();
       await parts.records.catchUp(registry.all());
     } catch {
       // The failure was reported when it first occurred, and the lease file stands in meanwhile.

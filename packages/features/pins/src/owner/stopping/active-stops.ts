@@ -4,6 +4,7 @@ import {
   type ReservationRecord,
   type StoppedProgram,
 } from "@pi-controller/hardware/schemas";
+import { errorCode } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { PinOwnerComponents } from "../components.ts";
 import type { SealedCollection } from "../records/sealing.ts";
@@ -136,7 +137,10 @@ export class ActiveStops {
     return [...this.#latched.values()];
   }
 
-  /** MACs of stops that were cleared after the disk had refused them. A refused write can still turn up at the next start. */
+  /**
+   * MACs of cleared stops that the document may still have at the next start: the disk has refused their deletion, or the
+   * stops themselves, and a refused write can still turn up.
+   */
   withdrawn(): string[] {
     return this.#withdrawn.filter((mac) => this.#cleared.has(mac));
   }
@@ -239,12 +243,13 @@ export class ActiveStops {
   }
 
   /**
-   * Clears this node's stops.
+   * Clears this node's stops. On a full disk they stay in its document until `repair`, and count as `withdrawn`.
    *
    * @throws as `WritableDocument.transact`; they then remain active
    */
   async remove(ids: readonly string[]): Promise<void> {
     const { own, sealed } = this.#components;
+    let isDiskFull = false;
     this.#removing++;
     const macs = this.of("node").flatMap((stop) => (ids.includes(stop.id) ? [sealed.close(stop).mac] : []));
     for (const mac of macs) this.#cleared.add(mac);
@@ -255,12 +260,15 @@ export class ActiveStops {
         for (const id of ids) transaction.delete(sealed.collection, id);
       });
     } catch (error) {
-      for (const mac of macs) this.#cleared.delete(mac);
-      throw error;
+      isDiskFull = errorCode(error) === "RESOURCE_EXHAUSTED";
+      if (!isDiskFull) {
+        for (const mac of macs) this.#cleared.delete(mac);
+        throw error;
+      }
     } finally {
       this.#removing--;
     }
-    if (ids.some((id) => this.#latched.has(id)))
+    if (isDiskFull || ids.some((id) => this.#latched.has(id)))
       this.#withdrawn = [...this.#withdrawn, ...macs].slice(-MAX_NOTED);
     for (const id of ids) {
       this.#latched.delete(id);

@@ -69,6 +69,7 @@ export class EmergencyStops {
     this.#onDocuments();
     this.#completeEarlierStops().catch((error: unknown) => onError(error, FORGETTING_FAILED));
     if (stops.current !== undefined) stops.storeLatched().catch(onUnfinished);
+    if (stops.withdrawn().length > 0 && stops.isDocumentChanged) onUnfinished();
   }
 
   /** Completes a stop that this node missed, or was killed in the middle of. */
@@ -192,10 +193,11 @@ export class EmergencyStops {
   }
 
   async #clear(ids: readonly string[], by: string, correlationId: string | undefined): Promise<void> {
-    const { stops, events, enqueue, onFreed } = this.#parts;
+    const { stops, events, enqueue, onFreed, onUnfinished } = this.#parts;
     if (ids.length === 0) return;
     await this.#halting;
     await stops.remove(ids);
+    if (stops.isDocumentChanged) onUnfinished();
     stops.lastClearMs = this.#parts.trustedNow();
     events.emit("gpio.stop.cleared", { scope: "node", by }, correlationId);
     this.#log(by);

@@ -7,7 +7,9 @@ import {
   devicesOf,
   mapTriggers,
   type RuleSpec,
+  ruleInTimeZone,
   ruleSpecSchema,
+  timeZoneOfRule,
   triggersOf,
   updateRule,
 } from "./contract/index.ts";
@@ -31,6 +33,8 @@ const savedSchema = z.object({
   nodeNames: z.record(nodeIdSchema, z.string()),
   /** The names of the enabled rules that any member could have made up. A restore signs rules, so it disables these. */
   unverified: z.array(z.string()).optional(),
+  /** The names of the rules that follow the mesh's time zone, instead of naming one. */
+  following: z.array(z.string()).optional(),
 });
 type Saved = z.infer<typeof savedSchema>;
 
@@ -63,12 +67,13 @@ export function rulesBackupPart(
     async ofNode({ id }, earlier) {
       const all = current();
       const own = all.filter((copies) => copies.some((copy) => involves(copy, id)));
-      const { nodeNames, rules, unverified = [] } = await savedOf(context, own);
+      const { following = [], nodeNames, rules, unverified = [] } = await savedOf(context, own);
       const isGone = (name: string): boolean => !all.some(([{ spec }]) => spec.name === name);
       return {
         nodeNames,
         rules: [...rules, ...(earlier?.rules ?? []).filter(({ name }) => isGone(name))],
         unverified: [...unverified, ...(earlier?.unverified ?? []).filter(isGone)],
+        following: [...following, ...(earlier?.following ?? []).filter(isGone)],
       };
     },
 
@@ -77,7 +82,8 @@ export function rulesBackupPart(
       nodeNames: {},
     }),
 
-    compare({ nodeNames, rules, unverified = [] }, { calls, context: call, successorOf, suspects = [] }) {
+    compare({ following = [], nodeNames, rules, unverified = [] }, request) {
+      const { calls, context: call, successorOf, suspects = [] } = request;
       const staying = intended().filter(({ node }) => !isBeingReplaced(node, { successorOf }));
       const existing = new Map(groupCopies(staying).map((copies) => [copies[0].spec.name, copies]));
       const differences = inRestoringOrder(rules).flatMap((saved): Difference[] => {
@@ -88,12 +94,17 @@ export function rulesBackupPart(
         const present = now !== undefined && isComplete(now) ? specToSave(context, now[0]) : undefined;
         if (isDeepStrictEqual(present, spec) || isDeepStrictEqual(present, restored)) return [];
         const change = now === undefined ? "Create the rule" : "Replace the rule with the saved one";
+        const followsZone = following.includes(spec.name) && timeZoneOfRule(spec) === context.timeZone();
+        const created = followsZone ? ruleInTimeZone(restored, undefined) : restored;
         return [
           {
             name: spec.name,
             change: isUnverified ? change + UNVERIFIED : change,
             ...(isUnverified && { caveat: UNVERIFIED }),
-            apply: () => calls.call(now === undefined ? createRule : updateRule, restored, call),
+            apply: () =>
+              now === undefined
+                ? calls.call(createRule, created, call)
+                : calls.call(updateRule, restored, call),
           },
         ];
       });
@@ -131,7 +142,8 @@ async function savedOf(context: Components, all: readonly Copies[]): Promise<Sav
   const nodeNames = Object.fromEntries(
     ids.filter((id) => id !== undefined).map((id) => [id, context.nodes.nameOf(id)]),
   );
-  return { rules, nodeNames, unverified };
+  const following = all.filter(([latest]) => latest.followsZone === true).map(([{ spec }]) => spec.name);
+  return { rules, nodeNames, unverified, following };
 }
 
 function watchedNodesOf(spec: RuleSpec): NodeId[] {

@@ -1,5 +1,13 @@
 import { expect, it } from "vitest";
-import { disableRule, explainRule, specOf, timeZoneOfRule, updateRule } from "./contract/index.ts";
+import { rulesBackupPart } from "./backup-part.ts";
+import {
+  deleteRule,
+  disableRule,
+  explainRule,
+  specOf,
+  timeZoneOfRule,
+  updateRule,
+} from "./contract/index.ts";
 import { set, wait } from "./testing/sample-rules.ts";
 import { HOUSE, MINUTE, TestHome } from "./testing/test-home.ts";
 
@@ -91,4 +99,22 @@ it("does not revive the rule of a deleted user", async () => {
   await home.clock.advance(1_000);
   await changeZone(home);
   expect((await home.rule()).status).toBe("suspended");
+});
+
+it.each([
+  [undefined, TO],
+  [FROM, FROM],
+])("restores a rule with the zone %s so that it is in %s after a change of zone", async (named, expected) => {
+  const home = await homeWithRule(named);
+  const part = rulesBackupPart(home.componentsOf(HOUSE));
+  const saved = part.schema.parse(await part.save());
+  await home.call(deleteRule, { name: "rule" });
+  const comparison = await part.compare?.(saved, {
+    calls: home.callsAt(HOUSE),
+    context: home.as("ada"),
+    origin: { meshId: "", node: HOUSE },
+    successorOf: (node) => node,
+  });
+  for (const each of comparison?.differences ?? []) if ("apply" in each) await home.run(each.apply());
+  expect(await changeZone(home)).toBe(expected);
 });

@@ -153,14 +153,20 @@ it("restores validly signed records from a backup into a new mesh", async () => 
   for (const id of ["lab", "annex"]) await send("DELETE", `clusters/${id}`);
   await expect.poll(() => send("GET", "clusters")).toMatchObject({ items: [] });
   const source = (await backups()).items.at(-1)?.id;
-  const saved = kinds.filter(([, { backupPart }]) => backupPart !== undefined);
-  for (const part of new Set(["devices", ...saved.map(([, { backupPart }]) => backupPart)]))
+  const saved = kinds.flatMap(([kind, { backup: choice, unsignedAfterRestore }]) =>
+    "part" in choice && unsignedAfterRestore === undefined ? [{ kind, part: choice.part }] : [],
+  );
+  const parts = new Set(["devices", ...saved.map(({ part }) => part)]);
+  for (const part of parts)
     await expect
-      .soft(send("POST", `backups/${source}/restore-part`, { part, kitKey: kit }), part)
+      .soft(
+        send("POST", `backups/${source}/restore-part`, { part, kitKey: kit, password: access.password }),
+        part,
+      )
       .resolves.toBeDefined();
   await expectValid(
     fresh,
-    saved.map(([kind]) => kind),
+    saved.map(({ kind }) => kind),
     "admin",
   );
 });

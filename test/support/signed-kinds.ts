@@ -1,4 +1,5 @@
 // How to make a record of each kind that `signatures.list` declares, and what becomes of it when its signature lapses.
+
 import { cpSync, readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { join } from "node:path";
@@ -6,6 +7,7 @@ import type { BackupList, BackupView } from "@pi-controller/backups";
 import type { ClusterChange } from "@pi-controller/clusters";
 import { writePeerPackage } from "@pi-controller/hosts/testing";
 import type { OperationView } from "@pi-controller/operations";
+import type { BackupChoice } from "@pi-controller/schema";
 import { expect } from "vitest";
 import { dockerFiles, tarOf } from "../../packages/features/images/src/testing/archives.ts";
 import { SAMPLE_RELEASE_KEY } from "../../packages/features/upgrades/src/updates/testing/samples.ts";
@@ -70,9 +72,13 @@ export interface SignedKind {
   readonly whenNodeRevoked?: Effect;
   /** The descriptions to which the effects apply; by default all. */
   readonly about?: RegExp;
-  /** The part of a backup that brings it back. */
-  readonly backupPart?: string;
+  /** The part of a backup that brings it back, or why none does. */
+  readonly backup: BackupChoice;
+  /** Why the restored mesh of signed-records.test.ts has no such record, although a part saves it. */
+  readonly unsignedAfterRestore?: string;
 }
+
+const CLUSTER = "It needs its cluster, which has a backup of its own";
 
 const PACKAGE = `name: shop
 version: "1.0"
@@ -93,31 +99,33 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
   flag: {
     make: ({ send }) => send("PUT", "flags/holiday", { value: true }),
     whenLapsed: persists,
-    backupPart: "flags",
+    backup: { part: "flags" },
   },
   "time-zone": {
     make: ({ send }) => send("PUT", "mesh/time-zone", { timeZone: "Europe/Berlin" }),
     whenLapsed: persists,
+    backup: { part: "time-zone" },
+    unsignedAfterRestore: "The new mesh is founded with that zone",
   },
   "clock-policy": {
     make: ({ send }) => send("PUT", "mesh/clock", { afterBoot: "wait" }),
     whenLapsed: persists,
-    backupPart: "clock-policy",
+    backup: { part: "clock-policy" },
   },
   location: {
     make: ({ send }) => send("PUT", "mesh/location", { location: "52.52, 13.41" }),
     whenLapsed: persists,
-    backupPart: "location",
+    backup: { part: "location" },
   },
   "power-protection": {
     make: ({ homeId, send }) => send("PUT", `power/protections/${homeId}`, {}),
     whenLapsed: staysEverywhere,
-    backupPart: "power",
+    backup: { part: "power" },
   },
   view: {
     make: ({ send }) => send("PUT", "views/hall", { items: [{ heading: "Hall" }] }),
     whenLapsed: persists,
-    backupPart: "views",
+    backup: { part: "views" },
   },
   tablet: {
     async make({ send }) {
@@ -126,6 +134,8 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
       await send("POST", "tablets", { name: "kitchen", view: "hall", code });
     },
     whenLapsed: persists,
+    backup: { part: "tablets" },
+    unsignedAfterRestore: "Its login has ended with its user",
   },
   job: {
     async make({ send }) {
@@ -141,7 +151,7 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
     whenLapsed: persists,
     whenNodeRevoked: ends,
     about: /^Scheduled job/,
-    backupPart: "jobs",
+    backup: { part: "jobs" },
   },
   rule: {
     async make({ send }) {
@@ -158,9 +168,9 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
     },
     whenLapsed: ends,
     whenNodeRevoked: staysEverywhere,
-    backupPart: "rules",
+    backup: { part: "rules" },
   },
-  "rule-job": { whenLapsed: ends, backupPart: "rules" },
+  "rule-job": { whenLapsed: ends, backup: { part: "rules" } },
   "alert-channel": {
     make: ({ send, sinkPort }) =>
       send("POST", "alert-channels", {
@@ -170,47 +180,52 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
         paused: true,
       }),
     whenLapsed: staysEverywhere,
-    backupPart: "alerts",
+    backup: { part: "alerts" },
   },
   "mqtt-connection": {
     make: ({ send, sinkPort }) =>
       send("PUT", "mqtt", { url: `mqtt://127.0.0.1:${sinkPort}`, skipTest: true }),
     whenLapsed: persists,
-    backupPart: "mqtt",
+    backup: { part: "mqtt" },
   },
   "log-forwarding": {
     make: ({ send, sinkPort }) =>
       send("PUT", "log-forwarding", { host: "127.0.0.1", port: sinkPort, transport: "tcp" }),
     whenLapsed: persists,
-    backupPart: "log-forwarding",
+    backup: { part: "log-forwarding" },
   },
   "pin-setting": {
     make: ({ send }) => send("PUT", "gpio-quotas/garden", { pins: 3 }),
     whenLapsed: staysEverywhere,
-    backupPart: "settings",
+    backup: { part: "settings" },
   },
   "backup-schedule": {
     make: ({ send }) => send("PUT", "backup-schedule", { everyHours: null, keep: 5 }),
     whenLapsed: persists,
+    backup: { part: "backups" },
+    unsignedAfterRestore: "It comes back before any user can sign",
   },
   "update-setting": {
     // The address serves no release, and the checks that fail there do not matter.
     make: ({ author: { password }, home, send }) =>
       send("PUT", "updates", { address: home.url, releaseKey: SAMPLE_RELEASE_KEY, password }),
     whenLapsed: persists,
+    backup: { part: "updates" },
   },
   "mesh-address": {
     make: ({ send }) => send("PUT", "mesh/address", { address: otherAddress() }),
     whenLapsed: persists,
+    backup: { part: "mesh-address" },
   },
   "k3s-release": {
     make: ({ send }) => send("PUT", "k3s-releases/v1.36.1+k3s1/k3s-arm64", k3sProgram()),
     whenLapsed: ends,
+    backup: { omitted: "program" },
   },
   "cluster-template": {
     make: ({ send }) => send("POST", "cluster-templates", { source: "name: quiet\nall: { v: 0 }\n" }),
     whenLapsed: persists,
-    backupPart: "cluster-templates",
+    backup: { part: "cluster-templates" },
   },
   "upgrade-package": {
     make({ cleanup, send }) {
@@ -221,11 +236,14 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
       return send("PUT", "upgrades/packages/pi-controller_9.0.0_arm64.deb", readFileSync(path));
     },
     whenLapsed: ends,
+    backup: { omitted: "program" },
   },
   "debian-update-window": {
     make: ({ author: { password }, send }) =>
       send("PUT", "debian-updates/window", { days: [dayAfterTomorrow()], at: "03:00", password }),
     whenLapsed: ends,
+    backup: { part: "debian-updates" },
+    unsignedAfterRestore: "It has ended with the revoked node, before the backup",
   },
   image: {
     async make({ send }) {
@@ -233,24 +251,28 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
       return send("PUT", "images", await tarOf(dockerFiles({ names: ["hello:1.0"], architecture })));
     },
     whenLapsed: persists,
+    backup: { part: "images" },
   },
   package: {
     make: ({ send }) => send("POST", "packages", { source: PACKAGE }),
     whenLapsed: persists,
-    backupPart: "deployments",
+    backup: { part: "deployments" },
   },
-  // Restoring one needs its cluster, which has a backup of its own.
   deployment: {
     async make(scene) {
       await createCluster(scene);
       await deploy(scene, "hello");
     },
     whenLapsed: persists,
+    backup: { part: "deployments" },
+    unsignedAfterRestore: CLUSTER,
     about: /hello/,
   },
   "deployment-backup-policy": {
     make: ({ send }) => send("PUT", "deployments/hello/backup-policy", { keep: 3 }),
     whenLapsed: persists,
+    backup: { part: "deployments" },
+    unsignedAfterRestore: CLUSTER,
   },
   "deployment-deletion": {
     async make(scene) {
@@ -258,6 +280,7 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
       await scene.send("DELETE", "deployments/gone");
     },
     whenLapsed: persists,
+    backup: { omitted: "log" },
   },
   "backup-deletion": {
     async make({ send }) {
@@ -265,9 +288,10 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
       await send("DELETE", `backups/${id}`);
     },
     whenLapsed: "history",
+    backup: { omitted: "log" },
   },
-  "former-node": { make: revokeSpareNode, whenLapsed: ends },
-  "machine-decision": { make: decideBetweenCopies, whenLapsed: ends },
+  "former-node": { make: revokeSpareNode, whenLapsed: ends, backup: { omitted: "transient" } },
+  "machine-decision": { make: decideBetweenCopies, whenLapsed: ends, backup: { omitted: "identity" } },
   "report-url-revocation": {
     async make({ homeId, send }) {
       await send("POST", "devices", { name: "pond", node: homeId, kind: "sensor", source: "api" });
@@ -276,14 +300,17 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
       await send("DELETE", "devices/pond");
     },
     whenLapsed: "history",
+    backup: { omitted: "log" },
   },
-  "backup-target-removal": { make: removeAndKeepTarget, whenLapsed: "history" },
+  "backup-target-removal": { make: removeAndKeepTarget, whenLapsed: "history", backup: { omitted: "log" } },
   "rule-change": {
     async make(scene) {
       await takeShedDown(scene);
       await scene.send("DELETE", "rules/all-off");
     },
     whenLapsed: ends,
+    backup: { part: "rules" },
+    unsignedAfterRestore: "No change is pending in a restored mesh",
   },
   "device-change": {
     async make(scene) {
@@ -291,6 +318,8 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
       await scene.send("DELETE", "devices/pump?force=true");
     },
     whenLapsed: ends,
+    backup: { part: "devices" },
+    unsignedAfterRestore: "No change is pending in a restored mesh",
   },
   "service-offer": {
     async make({ home, office, send }) {
@@ -301,6 +330,8 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
       await send("PUT", "clusters/lab/namespaces/default/services/db/offers/annex", {});
     },
     whenLapsed: persists,
+    backup: { part: "service-offers" },
+    unsignedAfterRestore: CLUSTER,
   },
   "cluster-removal": {
     async make(scene) {
@@ -308,6 +339,7 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
       await finish(scene.send, await scene.send("DELETE", `clusters/lab/nodes/${scene.shedId}`));
     },
     whenLapsed: persists,
+    backup: { omitted: "transient" },
   },
 };
 

@@ -110,6 +110,17 @@ describe("NodeCertificates of a member", () => {
     expect(certificates.served().leaf.names.ipAddresses).toContain("192.168.1.21");
   });
 
+  it("requests a new certificate within seconds of being renamed", async () => {
+    const mesh = await certificateMesh();
+    const { certificates, names, node } = await startCertified(mesh, "door", []);
+    mesh.roster.set(node.node, "gate");
+    names.rename("gate", []);
+    await pass(mesh, certificates, 3_000);
+    await mesh.signCertificates(mesh.authorityKey);
+    await certificates.settled();
+    expect(certificates.served().leaf.names.dnsNames).toContain("gate.local");
+  });
+
   it("requests the shared host name if an earlier release certified it without that name", async () => {
     const mesh = await certificateMesh();
     const { certificates, node } = await startCertified(mesh, "door", []);

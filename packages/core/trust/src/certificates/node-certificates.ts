@@ -331,7 +331,10 @@ export class NodeCertificates implements Service {
     const names = certifiable(value);
     const request = trust.view.certificateRequests.get(node);
     const requested = this.#isAnsweredWrongly(membership) ? undefined : requestedNames(request, this.#key());
-    const isSettled = clock.monotonic() - sinceMs >= SETTLE_MS;
+    // A new node name is never transient, and the admin who replaces a node is waiting to certify it.
+    const ownName = `${this.#components.names.nodeName()}.local`;
+    const isRenamed = names.dnsNames.includes(ownName) && requested?.dnsNames.includes(ownName) === false;
+    const isSettled = isRenamed || clock.monotonic() - sinceMs >= SETTLE_MS;
     const isDue = requested === undefined || (!isSameNames(names, certifiable(requested)) && isSettled);
     if (isEmpty(names) || !isDue) return;
     const version = trust.nextVersion(`certificate-request/${node}`);

@@ -14,7 +14,7 @@ const namesSchema = savedNodeSchema
 type Names = z.infer<typeof namesSchema>;
 
 /** Time for a renamed node to request a certificate for its new name. */
-const REQUEST_DELAYS_MS = [100, 200, 400, 800, 1_600, 3_200];
+const REQUEST_DELAYS_MS = [250, 500, 1_000, 1_000, 2_000, 5_000];
 
 /** Gives the new node the old one's name and labels. */
 export function nameHandover(components: Components): Handover<Names> {

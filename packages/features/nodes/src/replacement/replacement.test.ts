@@ -1,9 +1,10 @@
 import { hash } from "node:crypto";
+import type { SignedRecord } from "@pi-controller/feature";
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { deleteReplacement, planReplacement } from "../contract/index.ts";
 import { formerNodesCollection, WITHDRAW } from "./records.ts";
-import { ALL_MOVED, FAILURE, NEW, OLD, OLD_TOKEN, Scene, STEP_MS } from "./scene.fixture.ts";
+import { ALL_MOVED, BY_OLD_NODE, FAILURE, NEW, OLD, OLD_TOKEN, Scene, STEP_MS } from "./scene.fixture.ts";
 
 const INTERRUPTION = { text: "It was interrupted, and cannot go on by itself.", graceMs: 5 * 60_000 };
 
@@ -11,7 +12,7 @@ it("changes nothing while it plans", async () => {
   const scene = await Scene.start();
   const { steps } = await scene.mesh.call(planReplacement, { oldNode: "old", newNode: NEW });
   expect(steps.map(({ title }) => title)).toEqual([
-    "Retire old",
+    "Retire old, and take over what was set up through it",
     "Give new the name old",
     "Restore lamp",
     "Restore pump",
@@ -156,6 +157,16 @@ it("revokes a retired node again once its card turns out to be stolen", async ()
   await scene.replace();
   expect(await scene.replace({ stolen: true })).toMatchObject({ state: "done", stolen: true });
   expect(scene.revocations).toMatchObject([{ retired: true }, { retired: false }]);
+});
+
+it("renews a signature that the retirement has left, without listing it in the plan", async () => {
+  const scene = await Scene.start();
+  const record = { key: "holiday", signature: BY_OLD_NODE } as SignedRecord;
+  scene.features.push({ signedRecords: [{ kind: "flag", list: async () => [record] }] });
+  const { steps } = await scene.mesh.call(planReplacement, { oldNode: "old", newNode: NEW });
+  expect(steps.map(({ id }) => id)).not.toContain("signatures/holiday");
+  await scene.replace();
+  expect(scene.renewed).toEqual(["holiday"]);
 });
 
 it("certifies the new node only after it has requested the old name", async () => {

@@ -35,8 +35,10 @@ export function revocationHandover(components: Components): Handover {
         if (nodes.all().includes(id)) await requireSecondCopy(components, request);
         await revoke({ id, reason: stolen ? "stolen" : "replaced", retired: !stolen, password }, call);
       };
-      if (nodes.all().includes(id))
-        return [{ key: "node", title: `${stolen ? "Revoke" : "Retire"} ${oldName}`, run }];
+      const title = stolen
+        ? `Revoke ${oldName}`
+        : `Retire ${oldName}, and take over what was set up through it`;
+      if (nodes.all().includes(id)) return [{ key: "node", title, run }];
       const wasRetired = trust.view.revocations.get(id)?.retired !== undefined;
       return stolen && wasRetired ? [{ key: "theft", title: `Revoke ${oldName} as stolen`, run }] : [];
     },

@@ -15,6 +15,8 @@ export const OLD = "node-id-old";
 export const NEW = "node-id-new";
 /** The id of an API token that was created on the old node. */
 export const OLD_TOKEN = "old-token";
+/** A signature that was made through the old node. */
+export const BY_OLD_NODE = "signed at old";
 const TOKEN = "pic_secret";
 export const STEP_MS = 1_000;
 export const FAILURE = { text: "Some steps have failed.", graceMs: 0 };
@@ -38,8 +40,9 @@ export class Scene {
   /** The old node's copies in the escrow, which its revocation deletes. */
   readonly escrowed: (SealedCopy & { readonly sealed: string })[] = [];
   readonly revocations: Parameters<ReplacementPorts["revoke"]>[0][] = [];
+  readonly renewed: string[] = [];
   certifiedNames: readonly string[] = [];
-  /** The origin of all signatures. */
+  /** The origin of all other signatures. */
   login = { node: "node-id-a", cred: "session" };
   #requestedNames = ["new.local"];
   isTokenRevoked = false;
@@ -206,10 +209,10 @@ export class Scene {
             .map(({ digest, sealed }) => ({ digest, content: sealed.replace("sealed ", "") })),
       },
       signatureList: {
-        originOf: () => this.login,
+        originOf: (signature) => (signature === BY_OLD_NODE ? { node: OLD, cred: "session" } : this.login),
         idOf: async (_, { key }) => key,
-        list: async () => [],
-        renew: async () => undefined,
+        list: async () => [{ id: "holiday", description: "Flag holiday", verified: true }],
+        renew: async (id) => void this.renewed.push(id),
       },
       createToken: async () => ({ token: TOKEN }),
       callWith: async (token) => {

@@ -27,8 +27,10 @@ export function isSignedThrough(
  * Renews what was signed through the old node, as far as its retirement has not done that. A record that may be a thief's or a
  * forgery is left for the user to review.
  */
-export function signaturesHandover(components: Components): Handover<string[]> {
-  const { signatureList } = components;
+export function signaturesHandover(
+  components: Components & Pick<ReplacementComponents, "nodes">,
+): Handover<string[]> {
+  const { nodes, signatureList } = components;
   return {
     name: "signatures",
     // The ids of those that had lapsed before the revocation, for example with their user, and so must stay lapsed.
@@ -39,8 +41,10 @@ export function signaturesHandover(components: Components): Handover<string[]> {
     },
     async tasks({ call, oldNode, stolen }, lapsedBefore = []) {
       const affected = await signedThrough(components, { node: oldNode, withTokens: stolen });
+      const awaitsRetirement = !stolen && nodes.all().includes(oldNode);
       return (await signatureList.list(call))
         .filter(({ id }) => affected.has(id) && !lapsedBefore.includes(id))
+        .filter(({ verified }) => !(awaitsRetirement && verified))
         .map(
           (listed): Task => ({
             key: listed.id,
@@ -61,7 +65,12 @@ async function signedThrough(components: Components, ending: Ending): Promise<Ma
   const found = new Map<string, SignedRecord>();
   for (const source of components.features().flatMap(({ signedRecords = [] }) => signedRecords)) {
     for (const record of await source.list()) {
-      if (record.isObsolete !== true && isSignedThrough(components, record.signature, ending))
+      const endsWithNode = record.holders?.every((holder) => holder === ending.node) === true;
+      if (
+        record.isObsolete !== true &&
+        !endsWithNode &&
+        isSignedThrough(components, record.signature, ending)
+      )
         found.set(await components.signatureList.idOf(source, record), record);
     }
   }

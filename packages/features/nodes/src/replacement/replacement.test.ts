@@ -159,14 +159,18 @@ it("revokes a retired node again once its card turns out to be stolen", async ()
   expect(scene.revocations).toMatchObject([{ retired: true }, { retired: false }]);
 });
 
-it("renews a signature that the retirement has left, without listing it in the plan", async () => {
+it.each([
+  ["renews a signature that has lapsed with", true, ["holiday"]],
+  ["leaves the author of a signature that outlasts", false, []],
+])("%s the old node", async (_, lapses, renewed) => {
   const scene = await Scene.start();
-  const record = { key: "holiday", signature: BY_OLD_NODE } as SignedRecord;
-  scene.features.push({ signedRecords: [{ kind: "flag", list: async () => [record] }] });
-  const { steps } = await scene.mesh.call(planReplacement, { oldNode: "old", newNode: NEW });
-  expect(steps.map(({ id }) => id)).not.toContain("signatures/holiday");
+  const list = async () => {
+    const problem = lapses && scene.revocations.length > 0 ? "invalid" : undefined;
+    return [{ key: "holiday", signature: BY_OLD_NODE, problem } as SignedRecord];
+  };
+  scene.features.push({ signedRecords: [{ kind: "flag", list }] });
   await scene.replace();
-  expect(scene.renewed).toEqual(["holiday"]);
+  expect(scene.renewed).toEqual(renewed);
 });
 
 it("certifies the new node only after it has requested the old name", async () => {

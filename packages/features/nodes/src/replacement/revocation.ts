@@ -46,8 +46,16 @@ export function revocationHandover(components: Components): Handover {
   };
 }
 
+/** Whether any member will refuse the API tokens that were created on the old node. */
+export function endsTokens(
+  components: Pick<Components, "membership" | "nodes">,
+  { oldNode, stolen }: Pick<HandoverRequest, "oldNode" | "stolen">,
+): boolean {
+  return stolen || unawareOfRetirement(components, oldNode).length > 0;
+}
+
 /** The other members that take a retirement for a theft, and so refuse the retired node's API tokens. */
-export function unawareOfRetirement(
+function unawareOfRetirement(
   { membership, nodes }: Pick<Components, "membership" | "nodes">,
   oldNode: NodeId,
 ): NodeId[] {

@@ -3,6 +3,7 @@ import type { Handover, Task } from "@pi-controller/feature/recovery";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import type { ListedSignature, ReplacementComponents } from "./ports.ts";
+import { endsTokens } from "./revocation.ts";
 
 type Components = Pick<ReplacementComponents, "features" | "signatureList" | "trust">;
 
@@ -24,13 +25,13 @@ export function isSignedThrough(
 }
 
 /**
- * Renews what was signed through the old node, as far as its retirement has not done that. A record that may be a thief's or a
+ * Renews the signatures that have lapsed with the old node. A record that may be a thief's or a
  * forgery is left for the user to review.
  */
 export function signaturesHandover(
-  components: Components & Pick<ReplacementComponents, "nodes">,
+  components: Components & Pick<ReplacementComponents, "membership" | "nodes">,
 ): Handover<string[]> {
-  const { nodes, signatureList } = components;
+  const { signatureList } = components;
   return {
     name: "signatures",
     // The ids of those that had lapsed before the revocation, for example with their user, and so must stay lapsed.
@@ -39,23 +40,27 @@ export function signaturesHandover(
       const affected = await signedThrough(components, { node, withTokens: true });
       return [...affected].filter(([, { problem }]) => problem !== undefined).map(([id]) => id);
     },
-    async tasks({ call, oldNode, stolen }, lapsedBefore = []) {
-      const affected = await signedThrough(components, { node: oldNode, withTokens: stolen });
-      const awaitsRetirement = !stolen && nodes.all().includes(oldNode);
-      return (await signatureList.list(call))
-        .filter(({ id }) => affected.has(id) && !lapsedBefore.includes(id))
-        .filter(({ verified }) => !(awaitsRetirement && verified))
-        .map(
-          (listed): Task => ({
-            key: listed.id,
-            title: `${stolen ? "Review" : "Renew"} the signature of: ${listed.description}`,
-            problem: doubtAbout(listed, stolen),
-            async run() {
-              const failure = await signatureList.renew(listed.id, call);
-              if (failure !== undefined) throw new MeshError("FAILED_PRECONDITION", failure);
-            },
-          }),
-        );
+    async tasks(request, lapsedBefore = []) {
+      const { call, oldNode, stolen } = request;
+      const withTokens = endsTokens(components, request);
+      const affected = await signedThrough(components, { node: oldNode, withTokens });
+      return (
+        (await signatureList.list(call))
+          .filter(({ id }) => affected.has(id) && !lapsedBefore.includes(id))
+          // What stays valid after a retirement keeps its author.
+          .filter(({ id }) => withTokens || affected.get(id)?.problem !== undefined)
+          .map(
+            (listed): Task => ({
+              key: listed.id,
+              title: `${stolen ? "Review" : "Renew"} the signature of: ${listed.description}`,
+              problem: doubtAbout(listed, stolen),
+              async run() {
+                const failure = await signatureList.renew(listed.id, call);
+                if (failure !== undefined) throw new MeshError("FAILED_PRECONDITION", failure);
+              },
+            }),
+          )
+      );
     },
   };
 }

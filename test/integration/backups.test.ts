@@ -205,6 +205,11 @@ describe("a lost mesh with only a backup and the emergency kit left", () => {
     fresh.useAccess(access);
     await waitFor("all is taken over", async () => (await listOf(fresh)).restoredFrom !== null);
     expect(await endOfRestore(fresh)).toMatchObject({ state: "waiting" });
+    expect((await fresh.request("/api/v1/api-tokens?all=true")).body).not.toMatchObject({
+      items: expect.arrayContaining([
+        expect.objectContaining({ name: "Restore from a backup", state: "valid" }),
+      ]),
+    });
     await logIn(fresh, bob);
     expect(await fresh.nodes()).toMatchObject([{ name: "pi-a" }]);
     const { items } = (await fresh.request("/api/v1/gpio")).body as GpioPage;

@@ -121,6 +121,7 @@ beforeAll(async () => {
       { type: "job", job: "note" },
     ],
   });
+  await client.call(submitJob, { ...job, name: "upload", command: ["true"], secrets: { API_KEY: "stolen" } });
   // Restoring this takes the admin's password.
   const window = { days: ["sun"], at: "03:00", password: house.access.password };
   expect((await house.send("PUT", "/api/v1/debian-updates/window", window)).status).toBe(200);
@@ -212,10 +213,13 @@ describe("a replacement while a node is off", () => {
     expect(nodes.filter(({ id }) => loot.nodes.includes(id))).toEqual([]);
   });
 
-  it("runs the rule and its job again, but not the job that was left out", async () => {
+  it("runs the rule and its job again, but neither the job that was left out nor one with a secret", async () => {
     const finish = async () =>
       (await clientOf(house).call(finishRekeying, { password: NEW_PASSWORD }, PATIENTLY)).remaining;
-    await expect.poll(finish).toEqual([]);
+    // The thief knows the secret of that job, so it must not come back.
+    await expect
+      .poll(finish)
+      .toMatchObject([{ id: "jobs/upload", problem: expect.stringContaining("API_KEY") }]);
     await expectRuleToWork();
     expect((await clientOf(house).call(listJobs, { name: "miner" })).items).toEqual([]);
   });

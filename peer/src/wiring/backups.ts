@@ -1,4 +1,5 @@
 // Backups of the mesh and of its clusters.
+import { logOutToken } from "@pi-controller/access/contract";
 import {
   type BackupsFeature,
   type BackupsPorts,
@@ -58,8 +59,10 @@ function unattendedRestore({
       const purpose = { userAgent: "restore", correlationId: "restore" };
       const caller = await callerOfToken({ ...component("backups"), gateway, trust }, token, purpose);
       const calls = gateway.callsFor("restore");
+      const context = gateway.contextOf(caller);
       return {
-        context: gateway.contextOf(caller),
+        context,
+        logOut: () => calls.call(logOutToken, {}, context),
         calls: {
           call(definition, input, call) {
             // The emergency kit counts as the second factor, which it could also reset.

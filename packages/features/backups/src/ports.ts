@@ -38,7 +38,12 @@ export interface UnattendedRestore {
   /** Hands over the secrets once, if this process has founded the mesh. */
   takeSecrets(): RestoreSecrets | undefined;
   /** Resolves once all features have started. @throws MeshError UNAUTHENTICATED if the token has expired */
-  logIn(token: string): Promise<Pick<PartRestoreRequest, "calls" | "context">>;
+  logIn(token: string): Promise<TokenLogin>;
+}
+
+export interface TokenLogin extends Pick<PartRestoreRequest, "calls" | "context"> {
+  /** Lets the token expire now. What it has signed stays in force. */
+  readonly logOut: () => Promise<unknown>;
 }
 
 export interface TrialRequest {

@@ -17,7 +17,7 @@ export function effectsOf({ clusters, parts = {} }: MeshContent, isOverNetwork: 
     ],
     [
       true,
-      "Each node switches its outputs to their safe state as it moves, and then starts them with their initial values. Leases end, and counters start at zero.",
+      "Each node switches its outputs to their safe state as it moves, and then starts them with their initial values. Leases end.",
     ],
     [
       true,
@@ -29,7 +29,7 @@ export function effectsOf({ clusters, parts = {} }: MeshContent, isOverNetwork: 
     ],
     [
       true,
-      "The firewall, the virtual address and boot levels are turned off. Second factors are removed, and no longer required.",
+      "The firewall, the virtual address and boot levels are off until you have finished. Second factors are removed, and no longer required.",
     ],
     [
       true,
@@ -75,8 +75,6 @@ export function tasksOf(
       view.oidcProviders.size > 0,
       "Change the OpenID client secret, check each user's OpenID subject, and trust the provider again.",
     ],
-    ["devices" in parts, "If sensors had report URLs, create new ones and enter them in the devices."],
-    ["views" in parts, "If you have wall tablets, clear their browsers' data, and pair them again."],
     ["mqtt" in parts, "Change the MQTT password at the broker, and enter it here."],
     ["alerts" in parts, "Give each alert channel a new topic, token or password, and check where it sends."],
     ["jobs" in parts, "Change the secrets that jobs use, and submit those jobs again."],
@@ -88,7 +86,6 @@ export function tasksOf(
       clusters.length > 0,
       "Delete each cluster and create it again, which gives it new K3s tokens and certificates. Restoring its backup would bring the old ones back. Deploy its apps again, and copy their data from the old volumes.",
     ],
-    [true, "Turn the firewall, the virtual address and boot levels on again, if you used them."],
     [
       true,
       "Confirm the new emergency kit on the Backups page. Keep the old emergency kit as long as you need earlier backups, including those of apps and clusters.",

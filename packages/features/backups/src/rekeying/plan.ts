@@ -83,6 +83,18 @@ export async function contentItems(
   return items;
 }
 
+/** What the parts ask the admin to do, such as pairing tablets again. */
+export function partRemarks(
+  parts: readonly BackupPart[],
+  content: MeshContent,
+  request: PartRestoreRequest,
+): string[] {
+  const saved = partsOf(content);
+  return parts
+    .filter(({ name }) => saved[name] !== undefined)
+    .flatMap((part) => part.remarks?.(part.schema.parse(saved[part.name]), request) ?? []);
+}
+
 /** The credentials that are valid now, none of which carries over. */
 export function endingCredentials(view: TrustView, nowMs: number): RekeyPlan["ending"] {
   const valid = <T extends { revoked: boolean; expiresAt: string }>(all: ReadonlyMap<string, T>) =>

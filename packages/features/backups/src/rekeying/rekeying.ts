@@ -22,7 +22,14 @@ import { restorableParts } from "../restore-part.ts";
 import { partSource, RETRY_DELAYS_MS } from "../restoring/part-source.ts";
 import { effectsOf, tasksOf } from "./advice.ts";
 import { type Choice, checkChoice, foundMesh } from "./found-mesh.ts";
-import { accountItems, contentItems, endingCredentials, plannedNodes, type Snapshot } from "./plan.ts";
+import {
+  accountItems,
+  contentItems,
+  endingCredentials,
+  partRemarks,
+  plannedNodes,
+  type Snapshot,
+} from "./plan.ts";
 import { type Progress, progressFormat, withSteps } from "./progress.ts";
 
 export type RekeyingComponents = Pick<
@@ -74,7 +81,7 @@ export class Rekeying {
    * @throws MeshError INVALID_ARGUMENT naming a field; as `Succession.found`
    */
   start({ password, plan, ...decisions }: RekeyRequest, context: CallContext): Promise<RekeyResult> {
-    const { clock, nodes, now, succession } = this.#components;
+    const { clock, nodes, now, parts, succession } = this.#components;
     const admin = this.#adminOf(context);
     const snapshot = this.#plans.get(plan);
     const self = snapshot?.plan.nodes.find(({ id }) => id === nodes.self);
@@ -87,7 +94,10 @@ export class Rekeying {
     const choice: Choice = {
       ...{ ...decisions, snapshot, admin, self, nowMs: now(), version: this.#version },
       mesh: this.#source.describe(),
-      tasks: tasksOf(snapshot.content, snapshot.view),
+      tasks: [
+        ...tasksOf(snapshot.content, snapshot.view),
+        ...partRemarks(parts(), snapshot.content, this.#request(context)),
+      ],
     };
     checkChoice(choice);
     return succession.found(password, context, async (next) => {
@@ -145,9 +155,11 @@ export class Rekeying {
     const ids = progress.remaining.map(({ id }) => id);
     const tasks = new Set(progress.tasks);
     const remark = (text: string): void => void tasks.add(text);
-    const sources = inRecoveryOrder(restorableParts(this.#components.parts())).map((part) =>
-      limitedTo(ids, partSource({ part, saved: progress.parts[part.name] }, request, remark)),
-    );
+    const sources = inRecoveryOrder(restorableParts(this.#components.parts())).map((part) => {
+      const saved = { part, saved: progress.parts[part.name] };
+      // A part would only say that its secrets are missing. The tasks already say to change them.
+      return limitedTo(ids, partSource(saved, request, part.secrets === undefined ? remark : undefined));
+    });
     const after = (steps: readonly Step[]): Progress => ({
       ...withSteps(progress, steps),
       tasks: [...tasks],

@@ -6,7 +6,7 @@ import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/back
 import { MemoryDisk, memoryState, TEST_PASSWORD, TestMesh } from "@pi-controller/feature/testing";
 import { sampleNodeId } from "@pi-controller/runtime/testing";
 import { MeshError } from "@pi-controller/schema";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import * as z from "zod";
 import { neverSaved } from "../compat/never-saved.ts";
 import type { Listed } from "../directory.ts";
@@ -96,6 +96,7 @@ async function found(file: string, { stolen = false } = {}) {
   const layers = await layersOf(await openBackup(file, kit), kit);
   await stored().set(MESH_ID, { source, layers, remarks: [], token: "token" });
   const objects = new Objects();
+  const logOut = vi.fn(async () => {});
   const typed = [{ kitKey: kit.identity, password: TEST_PASSWORD }];
   const mesh: TestMesh<typeof manifest, { backups: { services: [MeshRestore] } }> = new TestMesh({
     manifests: [manifest],
@@ -112,7 +113,7 @@ async function found(file: string, { stolen = false } = {}) {
         isGenuine: () => true,
         unattended: {
           takeSecrets: () => typed.pop(),
-          logIn: async () => ({ calls, context: mesh.caller() }),
+          logIn: async () => ({ calls, context: mesh.caller(), logOut }),
         },
       });
       return { backups: { services: [restore] } };
@@ -128,6 +129,7 @@ async function found(file: string, { stolen = false } = {}) {
   }
   return {
     objects,
+    logOut,
     restore,
     begin,
     open: () =>
@@ -198,6 +200,15 @@ it("erases the decrypted backup from the card after the first run, although step
   expect(await isOnCard()).toBe(true);
   await begin();
   expect(await isOnCard()).toBe(false);
+});
+
+it("ends its token when its first run has ended, and not before", async () => {
+  const { begin, killAndStart, logOut, objects } = await found(await backupOf(HOUSE));
+  objects.hanging.add("frost");
+  await begin();
+  expect(logOut).not.toHaveBeenCalled();
+  await killAndStart();
+  expect(logOut).toHaveBeenCalledOnce();
 });
 
 it("continues without the kit while the peer has not restarted", async () => {

@@ -15,7 +15,7 @@ import { readAgeKey } from "../format/age.ts";
 import { openBackup } from "../format/backup-file.ts";
 import { type SavedParts, wholeParts } from "../format/mesh-content.ts";
 import type { manifest } from "../manifest.ts";
-import type { RestoreSecrets, UnattendedRestore } from "../ports.ts";
+import type { RestoreSecrets, TokenLogin, UnattendedRestore } from "../ports.ts";
 import {
   lostNodesCollection,
   MESH,
@@ -116,22 +116,33 @@ export class MeshRestore implements Service {
 
   /** Does the steps in the name of the admin who founded the mesh. Call it at each start of the peer. */
   resume(): void {
-    const { meshId, nodes, unattended } = this.#components;
+    const { nodes, unattended } = this.#components;
     const secrets = unattended.takeSecrets();
     this.#enqueue(async () => {
       const stored = this.#stored();
+      if (stored !== undefined) return this.#runWithToken(stored, secrets);
       // The restart has cut off a later run.
-      if (stored === undefined && this.#progress()?.coordinator === nodes.self)
-        await this.#update({ wasInterrupted: true });
-      if (stored === undefined) return;
-      const { token, ...content } = stored;
-      try {
-        await this.#update({ wasInterrupted: secrets === undefined });
-        await this.#attempt({ ...secrets, ...(await unattended.logIn(token)), content });
-      } finally {
-        if (!this.#stopping.signal.aborted) await this.#file.set(meshId, undefined);
-      }
+      if (this.#progress()?.coordinator === nodes.self) await this.#update({ wasInterrupted: true });
     });
+  }
+
+  /** Unless the peer stops meanwhile, the token and the decrypted backup then leave the card, whatever the outcome. */
+  async #runWithToken(
+    { token, ...content }: RestoreContent,
+    secrets: RestoreSecrets | undefined,
+  ): Promise<void> {
+    const { meshId, unattended } = this.#components;
+    let login: TokenLogin | undefined;
+    try {
+      await this.#update({ wasInterrupted: secrets === undefined });
+      login = await unattended.logIn(token);
+      await this.#attempt({ ...secrets, calls: login.calls, context: login.context, content });
+    } finally {
+      if (!this.#stopping.signal.aborted) {
+        await this.#file.set(meshId, undefined);
+        await login?.logOut();
+      }
+    }
   }
 
   status(): RestoreStatus {

@@ -5,7 +5,7 @@ import type { BackupList, BackupView, ReplacementResult, RestoreStatus } from "@
 import type { ClusterChange, ClusterView } from "@pi-controller/clusters";
 import { KubeClient, parseKubeconfig } from "@pi-controller/kube";
 import type { OperationView } from "@pi-controller/operations";
-import type { GpioPage, GpioView } from "@pi-controller/pins/contract";
+import { clearStopOfAll, type GpioPage, type GpioView, stopAllPins } from "@pi-controller/pins/contract";
 import type { UserView } from "@pi-controller/schema";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import {
@@ -21,6 +21,7 @@ import { addUser, json, logIn, makeJoinToken, nodeOf, type Person } from "../sup
 import { startMesh } from "../support/meshes.ts";
 import { endOf } from "../support/operation-end.ts";
 import { Cleanup, joinByToken, PeerProcess } from "../support/peer-process.ts";
+import { clientOf } from "../support/pins.ts";
 import { encodingsOf } from "../support/secrets.ts";
 import { PATIENCE_MS, waitFor } from "../support/wait.ts";
 
@@ -283,6 +284,40 @@ describe("a lost mesh with only a backup and the emergency kit left", () => {
       ((await again.request("/api/v1/users", { headers })).body as { items: unknown[] }).items,
     ).toHaveLength(2);
   });
+});
+
+it("restores a stopped mesh without starting an output, and continues once the stop is cleared", async () => {
+  const [old] = await startMesh(cleanup, 1);
+  const { password } = old.access;
+  const pin = { node: await nodeOf(old), resource: "GPIO17", mode: { kind: "output" }, ttlMs: null };
+  expect(await old.send("POST", "/api/v1/gpio", pin)).toMatchObject({ status: 201 });
+  await clientOf(old).call(stopAllPins, { reason: "smoke" });
+  const kitKey = await textOf(old, "/api/v1/backup-kit", json("POST", { password }));
+  const { id } = (await old.send("POST", "/api/v1/backups", {})).body as BackupView;
+  const backup = await textOf(old, `/api/v1/backups/${id}/file`);
+  await old.kill("SIGKILL");
+
+  const fresh = await startUnclaimed("new-a");
+  const code = await setupCodeIn(fresh.dataDirectory);
+  const request = { code, backup, key: kitKey, userName: "admin", password, replaces: "pi-a" };
+  expect(await fresh.send("POST", "/api/v1/setup/restore", request)).toMatchObject({ status: 201 });
+  await becomesMember((path, init) => fresh.request(path, init));
+  fresh.useAccess(old.access);
+  expect(await endOfRestore(fresh)).toMatchObject({
+    state: "incomplete",
+    remaining: [{ id: "lost-nodes/pi-a" }],
+  });
+  expect((await fresh.request("/api/v1/gpio")).body).toMatchObject({ items: [] });
+  // The decrypted backup has kilobytes. An emptied file keeps only its seal.
+  for (const name of ["restore-content", "restore-content.spare"])
+    expect(readFileSync(join(fresh.dataDirectory, name)).length).toBeLessThan(300);
+
+  await clientOf(fresh).call(clearStopOfAll, {});
+  expect(await fresh.send("POST", "/api/v1/restore/continue", { kitKey, password })).toMatchObject({
+    status: 202,
+  });
+  expect(await endOfRestore(fresh)).toMatchObject({ state: "done" });
+  expect((await fresh.request("/api/v1/gpio")).body).toMatchObject({ items: [{ resource: "GPIO17" }] });
 });
 
 it("keeps the emergency kit valid when the user who made it changes their password", async () => {

@@ -79,7 +79,7 @@ export class LostNodes {
     const { displayName, labels, name } = node;
     const update = { name, labels, ...(displayName === undefined ? {} : { displayName }) };
     await roster.update(nodes.self, update, undefined, { correlationId });
-    await mesh.collection(successorsCollection).put(name, { node: nodes.self });
+    await this.chooseSelf(name);
     const reservations = mesh.collection(lostReservationsCollection);
     const problems: string[] = [];
     let made = 0;
@@ -103,6 +103,12 @@ export class LostNodes {
         "Could not recreate some reservations of a lost node",
       );
     return { reservations: made, problems };
+  }
+
+  /** Records that this machine replaces a lost node, without taking anything over yet. */
+  async chooseSelf(name: string): Promise<void> {
+    const { mesh, nodes } = this.#components;
+    await mesh.collection(successorsCollection).put(name, { node: nodes.self });
   }
 
   /** Discards a lost node and its reservations. @throws MeshError NOT_FOUND */

@@ -30,6 +30,10 @@ async function finish(pending: Partial<PendingRestore>, parts: readonly BackupPa
   const putRestoration = vi.fn(async (_id: string, _record: object) => {});
   const restoreSettings = vi.fn(async () => {});
   const onKeysReplaced = vi.fn();
+  const lostNodes = {
+    chooseSelf: vi.fn(async () => {}),
+    replaceWithSelf: vi.fn(async () => ({ reservations: 0, problems: [] })),
+  };
   const mesh = { transact: async () => {}, collection: () => ({ put: putRestoration }) };
   const finisher = new RestoreFinisher({
     mesh: mesh as unknown as WritableDocument,
@@ -37,7 +41,7 @@ async function finish(pending: Partial<PendingRestore>, parts: readonly BackupPa
     parts: () => [part("clusters", z.array(z.unknown())), ...parts],
     pins: { restoreSettings, activeStop: () => undefined, restoreStop: async () => {} },
     onKeysReplaced,
-    lostNodes: { replaceWithSelf: () => Promise.reject(new Error("No node is replaced")) },
+    lostNodes,
     schedule: { restore: async () => {} },
     signedRestore: async () => undefined,
     adopt: async () => {},
@@ -50,6 +54,7 @@ async function finish(pending: Partial<PendingRestore>, parts: readonly BackupPa
   return {
     isPending: state.exists("restored"),
     restoration: putRestoration.mock.lastCall?.[1],
+    lostNodes,
     restoreSettings,
     onKeysReplaced,
   };
@@ -63,6 +68,14 @@ it("discards an interrupted restore once the node has joined another mesh", asyn
   const { isPending, restoreSettings } = await finish({ mesh: "a mesh that was never founded" }, []);
   expect(restoreSettings).not.toHaveBeenCalled();
   expect(isPending).toBe(false);
+});
+
+it("takes a node's outputs over at once, unless the backup has an emergency stop", async () => {
+  const running = await finish({ replaces: "shed" }, []);
+  expect(running.lostNodes.replaceWithSelf).toHaveBeenCalledOnce();
+  const stopped = await finish({ replaces: "shed", parts: { "emergency-stops": [{}] } }, []);
+  expect(stopped.lostNodes.replaceWithSelf).not.toHaveBeenCalled();
+  expect(stopped.lostNodes.chooseSelf).toHaveBeenCalledWith("shed");
 });
 
 it("passes each backup part to its feature", async () => {
@@ -109,7 +122,7 @@ it("restores a moved node's devices only after its emergency stop is cleared", a
     source: { describe: () => ({ id: MESH_ID, name: "home" }) },
     parts: () => [],
     pins: { restoreSettings: async () => {}, activeStop, restoreStop },
-    lostNodes: { replaceWithSelf },
+    lostNodes: { replaceWithSelf, chooseSelf: async () => {} },
     schedule: { restore: async () => {} },
     signedRestore: async () => undefined,
     adopt: async () => {},

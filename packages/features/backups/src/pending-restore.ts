@@ -36,6 +36,7 @@ import type { MeshRestore } from "./restoring/mesh-restore.ts";
 import type { Schedule } from "./schedule.ts";
 import type { BackupsState } from "./state.ts";
 
+const STOPS_PART = "emergency-stops";
 const RETRY_MS = 1_000;
 /** The first attempts fail while the pins start, and while the documents arrive. */
 const EXPECTED_FAILURES = 30;
@@ -86,7 +87,7 @@ export interface RestoreFinisherComponents {
   readonly source: Pick<MeshSource, "describe">;
   readonly parts: () => readonly BackupPart[];
   readonly pins: Pick<PinRestores, "activeStop" | "restoreSettings" | "restoreStop">;
-  readonly lostNodes: Pick<LostNodes, "replaceWithSelf">;
+  readonly lostNodes: Pick<LostNodes, "chooseSelf" | "replaceWithSelf">;
   readonly schedule: Pick<Schedule, "restore">;
   /** Undefined unless this node has a share in a restore that is not over. */
   readonly signedRestore: () => Promise<Pick<MeshRestore, "plan" | "resume" | "savedParts"> | undefined>;
@@ -199,10 +200,10 @@ export class RestoreFinisher implements Service {
 
   /** @returns the names of the parts that were skipped */
   async #finish(pending: PendingRestore): Promise<readonly string[]> {
-    const { adopt, lostNodes, mesh, pins, schedule } = this.#components;
+    const { adopt, mesh, pins, schedule } = this.#components;
     await pins.restoreSettings(pending.settings);
     const signedRestore = await this.#components.signedRestore();
-    const saved = signedRestore?.savedParts() ?? pending.parts;
+    const saved = signedRestore?.savedParts() ?? pending.parts ?? {};
     const skippedParts = await this.#restoreParts({ ...saved, clusters: pending.clusters });
     await mesh.transact((transaction) => {
       for (const node of pending.nodes) transaction.put(lostNodesCollection, node.id, node);
@@ -216,13 +217,20 @@ export class RestoreFinisher implements Service {
       if (pending.sealedRoot !== undefined) transaction.put(sealedRootCollection, MESH, pending.sealedRoot);
     });
     await schedule.restore(pending.schedule);
-    if (pending.replaces !== null) await lostNodes.replaceWithSelf(pending.replaces, "restore");
+    if (pending.replaces !== null) await this.#takeOver(pending.replaces, saved);
     if (pending.source !== undefined) await adopt(pending.source, this.#stopped.signal);
     await signedRestore?.plan();
     const restoration = { ...pending.from, ...(skippedParts.length === 0 ? {} : { skippedParts }) };
     await mesh.collection(restorationCollection).put(MESH, restoration);
     await this.#pending.set(undefined);
     return skippedParts;
+  }
+
+  /** A takeover starts outputs, so after an emergency stop it is left to `MeshRestore`, which first signs the stop again. */
+  async #takeOver(name: string, saved: SavedParts): Promise<void> {
+    const { lostNodes } = this.#components;
+    if (saved[STOPS_PART] === undefined) await lostNodes.replaceWithSelf(name, "restore");
+    else await lostNodes.chooseSelf(name);
   }
 
   /** @returns the names of the parts that no feature of this peer can read */

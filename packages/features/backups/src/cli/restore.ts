@@ -20,8 +20,8 @@ export const restoreCommands = [
     timeoutMs: CONTINUE_TIMEOUT_MS,
     waitFor: {
       what: "the restore",
-      async poll(client) {
-        const output = await client.call(getRestore, {});
+      async poll(client, started) {
+        const output = started.state === "running" ? await client.call(getRestore, {}) : started;
         return output.state === "running" ? undefined : { output };
       },
     },

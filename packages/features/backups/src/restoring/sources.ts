@@ -62,15 +62,17 @@ export function restoreSources(
   remaining: readonly Step[],
 ): TaskSource[] {
   const ids = remaining.map(({ id }) => id);
-  const ofParts = signedParts(components.parts()).flatMap((part) =>
-    work.layers.map((layer, depth) =>
+  const ofParts = signedParts(components.parts()).map((part) => ({
+    name: part.name,
+    sources: work.layers.map((layer, depth) =>
       limitedTo(ids, {
         name: EARLIER.repeat(depth) + part.name,
         tasks: partLister(components, work, { layer, part }),
       }),
     ),
-  );
-  return [lostNodesSource(components, work), ...ofParts];
+  }));
+  const ofLostNodes = { name: LOST_NODES, sources: [lostNodesSource(components, work)] };
+  return inRecoveryOrder([ofLostNodes, ...ofParts]).flatMap(({ sources }) => sources);
 }
 
 /** After a theft, secrets come back so that the house runs. @returns the remark that says to change them, if there are any */
@@ -96,7 +98,7 @@ export function chosenSuccessor(
 }
 
 function signedParts(parts: readonly BackupPart[]): BackupPart[] {
-  return inRecoveryOrder(restorableParts(parts)).filter(({ name }) => !FOUNDING_PARTS.includes(name));
+  return restorableParts(parts).filter(({ name }) => !FOUNDING_PARTS.includes(name));
 }
 
 function partLister(

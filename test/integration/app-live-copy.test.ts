@@ -3,6 +3,7 @@
 import { execFileSync } from "node:child_process";
 import { readdirSync, statSync } from "node:fs";
 import { describe, expect, it } from "vitest";
+import { discard } from "../../packages/features/apps/src/root/kept.ts";
 import { DiskSite, keptLabel } from "../../packages/features/apps/src/testing/disk-site.ts";
 import { copyLive } from "../../packages/features/apps/src/testing/live-copy.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
@@ -25,18 +26,19 @@ function twoNodes(setUp: string) {
   const arrived = `${to.data.kept}/${keptLabel(1).id}/project`;
   run(`mkdir -p a/b still; fill a/b/photo 2M; fill still/photo 2M; echo one > a/note; ${setUp}`);
   /** @returns the bytes that were sent while the app was down */
-  async function move(change: string): Promise<number> {
-    const bytes = await copyLive(from.data, to.data, () => {
+  async function move(change: string, firstPass = {}): Promise<number> {
+    const between = (): void => {
       expect(from.stops).toBe(0);
       run(change);
-    });
+    };
+    const bytes = await copyLive(from.data, to.data, between, firstPass);
     expect(shell(arrived, DESCRIBE)).toBe(shell(from.pathOf("."), DESCRIBE));
     return bytes;
   }
   const afterListing = (script: string): void => {
     from.onRun = (program) => (program === "sync" ? run(script) : undefined);
   };
-  return { from, to, afterListing, arrived, move };
+  return { from, to, afterListing, arrived, move, run };
 }
 
 describe.skipIf(skipWithout(capabilities.mounts))("a move", { timeout: 60_000 }, () => {
@@ -117,5 +119,47 @@ describe.skipIf(skipWithout(capabilities.mounts))("a move", { timeout: 60_000 },
     const { move, to } = twoNodes("fill db 17M");
     to.addDisk(".", 8);
     await expect(move("false")).rejects.toThrow("The transfer of the app's data failed");
+  });
+});
+
+describe.skipIf(skipWithout(capabilities.mounts))("an interrupted move", { timeout: 120_000 }, () => {
+  const PHOTOS = "for n in $(seq 60); do fill a/$n 1M; done; chown 999 a/*; mark a/*; ln a/1 twin";
+
+  it.each([
+    ["many files", PHOTOS],
+    ["a large file", "fill db 60M; mark db"],
+  ])("sends only the rest of %s, also after a second break", async (_name, setUp) => {
+    const { move, to } = twoNodes(setUp);
+    for (const breaksAfter of [25e6, 25e6])
+      await expect(move("", { breaksAfter })).rejects.toThrow("transfer");
+    let sent = Number.NaN;
+    expect(await move("", { onEnd: (bytes: number) => (sent = bytes) })).toBeLessThan(1e6);
+    // It has 67 MB in all, so one attempt's progress alone would leave 42.
+    expect(sent).toBeLessThan(38e6);
+    expect(readdirSync(to.folder)).not.toContain("leftovers");
+  });
+
+  it.each([
+    [
+      "since the break",
+      PHOTOS,
+      "for n in $(seq 60); do cp -p a/$n t; poke a/$n 5; touch -r t a/$n; done",
+      "",
+    ],
+    ["since the break, in a large file", "fill db 40M", "poke db 5", ""],
+    ["after it has resumed", "fill db 40M", "", "poke db 5"],
+  ])("sends what has changed %s", async (_name, setUp, before, between) => {
+    const { move, run } = twoNodes(setUp);
+    await expect(move("", { breaksAfter: 25e6 })).rejects.toThrow("transfer");
+    run(before);
+    await move(between);
+  });
+
+  it("leaves nothing behind once it is rolled back", async () => {
+    const { move, to } = twoNodes("fill db 40M");
+    await expect(move("", { breaksAfter: 25e6 })).rejects.toThrow("transfer");
+    expect(readdirSync(to.folder)).toContain("leftovers");
+    await discard(to.data, keptLabel(1).id);
+    expect(readdirSync(to.folder)).toEqual(["project"]);
   });
 });

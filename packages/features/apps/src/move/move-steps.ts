@@ -1,8 +1,8 @@
 // A move on its two nodes. Each stops its own copy before it publishes the record that lets the other one start.
 import type { AskingNode, StepContext } from "@pi-controller/operations";
-import { abortable, errorMessage, sleepUntilWoken, unlessLate } from "@pi-controller/runtime";
+import { abortable, errorCode, errorMessage, sleepUntilWoken, unlessLate } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import type * as z from "zod";
+import * as z from "zod";
 import type { Changes } from "../node/changes.ts";
 import type { NodeComponents } from "../node/components.ts";
 import { pinsOf } from "../node/local-apps.ts";
@@ -17,6 +17,9 @@ const EXPORT_WAIT_MS = 20_000;
 const CAUSE_WAIT_MS = 5_000;
 const RECORD_WAIT_MS = 120_000;
 
+/** The question `apps.export`. Releases up to 0.3.0 neither send nor read `resumes`. */
+const exportSchema = offerSchema.extend({ resumes: z.boolean().optional() });
+
 export interface MoveComponents extends NodeComponents {
   readonly changes: Changes;
   readonly preparation: Preparation;
@@ -28,7 +31,7 @@ interface Export {
   readonly done: Promise<unknown>;
 }
 
-/** It outlives the step that starts it. After a restart or a failure, `copy` starts from the beginning. */
+/** It outlives the step that starts it. After a restart or a failure, `copy` starts another, which takes over what has arrived. */
 interface Import extends Pick<TwoPassRelay, "copied" | "held"> {
   readonly offer: Offer;
   readonly abort: AbortController;
@@ -116,7 +119,10 @@ export class MoveSteps {
   ): Promise<void> {
     const ended = new AbortController();
     const exported = async (): Promise<unknown> => {
-      while (!ended.signal.aborted && (await step.ask(from, "apps.export", running.offer)) !== true);
+      while (
+        !ended.signal.aborted &&
+        (await step.ask(from, "apps.export", { ...running.offer, resumes: true })) !== true
+      );
       return running.done;
     };
     try {
@@ -129,7 +135,10 @@ export class MoveSteps {
         ? undefined
         : await unlessLate(step.clock, CAUSE_WAIT_MS, failure, async () => undefined);
       this.endTransfers(name);
-      throw own instanceof MeshError && own.code !== "UNAVAILABLE" ? own : error;
+      if (own instanceof MeshError && own.code !== "UNAVAILABLE") throw own;
+      // The source reports every failure as ABORTED, also a broken connection. UNAVAILABLE has the step tried again.
+      const mayResume = !step.signal.aborted && errorCode(error) === "ABORTED";
+      throw mayResume ? new MeshError("UNAVAILABLE", errorMessage(error)) : error;
     } finally {
       ended.abort();
     }
@@ -202,7 +211,7 @@ export class MoveSteps {
   async export(payload: unknown, from: AskingNode): Promise<boolean> {
     const { apps, clock, nodes } = this.#components;
     const name = askingStep(from, "apps.receive")?.name;
-    const offer = offerSchema.safeParse(payload).data;
+    const offer = exportSchema.safeParse(payload).data;
     const copy = askingStep(from, "apps.copy");
     if (name !== undefined && copy === undefined) throw singlePassRefusal();
     if (offer === undefined || copy?.from !== nodes.self || name !== copy.name)
@@ -224,7 +233,7 @@ export class MoveSteps {
     }
   }
 
-  #exportTo(app: string, offer: Offer): Promise<unknown> {
+  #exportTo(app: string, { resumes, ...offer }: z.infer<typeof exportSchema>): Promise<unknown> {
     const { tasks, transfers } = this.#components;
     const running = this.#exports.get(app);
     if (running?.token === offer.token) return running.done;
@@ -234,7 +243,7 @@ export class MoveSteps {
     const done = tasks
       .cancelBackups(app)
       .then(() => transfers.reach(offer, signal))
-      .then((endpoint) => tasks.run({ kind: "export", app, endpoint }, { signal }));
+      .then((endpoint) => tasks.run({ kind: "export", app, endpoint, resumes }, { signal }));
     this.#exports.set(app, { token: offer.token, abort, done });
     return done;
   }

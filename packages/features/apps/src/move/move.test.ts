@@ -158,6 +158,17 @@ it("finishes a move although the app is restarted during the first pass", async 
   expect(await mesh.finish(move)).toMatchObject({ state: "done" });
 });
 
+it("tries the copy again if the source loses its connection", async () => {
+  const mesh = await AppMesh.withWiki();
+  mesh.machine("a").failures.set("export", new MeshError("UNAVAILABLE", "The connection was reset"));
+  const move = await mesh.call(moveApp, TO_B);
+  await mesh.reach(move, "copy");
+  await mesh.clock.advance(12_000);
+  mesh.machine("a").failures.clear();
+  expect(await mesh.finish(move)).toMatchObject({ state: "done" });
+  expect([mesh.serving(), mesh.data("b")]).toEqual([["b"], mesh.world.writes]);
+});
+
 it("gives the app back rather than copy everything again while it is down", async () => {
   const mesh = await AppMesh.withWiki();
   const move = await mesh.call(moveApp, TO_B, { at: "c" });

@@ -47,6 +47,9 @@ export interface KeptData extends KeptSummary {
 /** Version 0.2.0 stored only the summary. */
 type StoredKept = KeptSummary & Partial<KeptData>;
 
+/** The folder of a store in which an interrupted move keeps what it has received. Any other task deletes it. */
+export const LEFTOVERS = "leftovers";
+
 export const summaryOf = ({ at, bytes, id, reason }: KeptSummary): KeptSummary => ({ id, reason, at, bytes });
 
 export async function readKept({ access, kept }: AppData, id: string): Promise<KeptData | undefined> {
@@ -90,17 +93,28 @@ export async function listAllKept(access: RootAccess): Promise<AppNode["keptData
  * Lends an empty folder on the disk of the app's folder; `scratchFor` adds some on other disks. An app runs one task at a time, so
  * whatever is there at the start is left over.
  */
-export async function withScratch<T>(data: AppData, use: (scratch: string) => Promise<T>): Promise<T> {
-  await cleanStores(data);
+export async function withScratch<T>(
+  data: AppData,
+  use: (scratch: string) => Promise<T>,
+  options: { readonly keepsLeftovers?: boolean } = {},
+): Promise<T> {
+  await cleanStores(data, options);
   try {
     return await use(await createInStore(data, data.folder, "scratch"));
   } finally {
-    await cleanStores(data);
+    await cleanStores(data, options);
   }
 }
 
+export async function removeLeftovers(data: AppData): Promise<void> {
+  for (const store of await listStores(data))
+    if ((await entryKind(store, LEFTOVERS)) !== "none")
+      await removeFolder(data.access, `${store}/${LEFTOVERS}`);
+}
+
 /** Removes scratch space, and the parts of kept data that is unfinished or was discarded. */
-async function cleanStores(data: AppData): Promise<void> {
+async function cleanStores(data: AppData, { keepsLeftovers = false } = {}): Promise<void> {
+  if (!keepsLeftovers) await removeLeftovers(data);
   const { access, folder } = data;
   const journal = await readJson<{ readonly setAside: KeptLabel }>(access, activationFile(folder));
   for (const store of await listStores(data)) {

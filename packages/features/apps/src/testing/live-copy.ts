@@ -3,9 +3,16 @@ import type { AppData } from "../root/app-data.ts";
 import { receiveData } from "../root/live-copy/receiver.ts";
 import { sendData } from "../root/live-copy/sender.ts";
 import { TransferListener } from "../transfer/listener.ts";
-import { twoPassRelay } from "../transfer/relay.ts";
+import { PASSES, twoPassRelay } from "../transfer/relay.ts";
 import { keptLabel } from "./disk-site.ts";
 import { temporaryFolder } from "./folder-data.ts";
+
+interface FirstPass {
+  /** Cuts the connection once the relay has read this many bytes. */
+  readonly breaksAfter?: number;
+  /** Receives the bytes that were sent. */
+  readonly onEnd?: (bytes: number) => void;
+}
 
 /**
  * Copies data over loopback, into the kept data `keptLabel(1)`.
@@ -17,6 +24,7 @@ export async function copyLive(
   from: AppData,
   to: AppData,
   change: () => Promise<void> | void,
+  { breaksAfter = Number.POSITIVE_INFINITY, onEnd }: FirstPass = {},
 ): Promise<number> {
   const [clock, { signal }, relay] = [systemClock(), new AbortController(), twoPassRelay()];
   const listener = new TransferListener(
@@ -26,12 +34,22 @@ export async function copyLive(
   let bytes = 0;
   const { offer, socket } = await listener.open(async (request, response) => {
     const connection = request.socket;
+    const isSent = (path: string): boolean => request.method === "PUT" && request.url === path;
+    if (isSent(PASSES.first)) {
+      const push = request.push.bind(request);
+      request.push = (chunk) => {
+        if (connection.bytesRead < breaksAfter) return push(chunk);
+        connection.destroy();
+        return false;
+      };
+    }
     await relay(request, response);
-    if (request.method === "PUT") bytes = connection.bytesRead;
+    if (isSent(PASSES.first)) onEnd?.(connection.bytesRead);
+    if (isSent(PASSES.last)) bytes = connection.bytesRead;
   });
   const endpoint = await listener.reach(offer, signal);
   const tasks = [
-    sendData({ clock, data: from, requireHeld: async () => {} }, endpoint, signal),
+    sendData({ clock, data: from, requireHeld: async () => {}, resumes: true }, endpoint, signal),
     receiveData(to, { ...endpoint, socket }, keptLabel(1, "move"), signal),
   ];
   try {

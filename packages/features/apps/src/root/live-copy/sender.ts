@@ -1,27 +1,33 @@
 // Sends an app's data while it runs, and the difference once it has stopped. It writes nothing, since the disk may be full.
 import { dirname } from "node:path";
+import { text } from "node:stream/consumers";
 import { type Clock, sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { BatchWriter } from "../../transfer/bulk-streams.ts";
 import { requestTo } from "../../transfer/client.ts";
-import { PASSES } from "../../transfer/relay.ts";
+import { INVENTORY, PASSES } from "../../transfer/relay.ts";
 import type { Endpoint } from "../../transfer/transfers.ts";
 import { type AppData, flush, type Part } from "../app-data.ts";
 import { EXACT_COPY, responseTo, transferError } from "../transfer.ts";
 import { encodeHead, type Send } from "./frames.ts";
 import { LargeFiles } from "./large-files.ts";
-import { changedPaths, ctimeOf, type Listing, list, pathIn } from "./listing.ts";
+import { type Inventory, keyOf, parseInventory } from "./leftovers.ts";
+import { changedPaths, ctimeOf, type Listing, list, pathIn, sizeOf } from "./listing.ts";
 import { withProgram } from "./programs.ts";
 import { filterArchive, type Member } from "./tar-filter.ts";
 
 /** Longer than a step of the file system's clock. */
 const TICK_MS = { fine: 30, coarse: 2_100 };
+/** Smaller files are sent again after a break, which keeps the inventory small. */
+const RESUMED_BYTES = 32 * 1_024;
 
 export interface SenderComponents {
   readonly clock: Clock;
   readonly data: AppData;
   /** Called between the passes. @throws MeshError if the app could start again */
   readonly requireHeld: () => Promise<void>;
+  /** Whether the receiver offers an inventory of what it has. Releases up to 0.3.0 do not. */
+  readonly resumes?: boolean | undefined;
 }
 
 interface SentPart {
@@ -38,8 +44,10 @@ export async function sendData(
 ): Promise<void> {
   const { data, requireHeld } = components;
   const sent = new Map<string, SentPart>();
+  const inventory =
+    components.resumes === true ? await fetchInventory(endpoint, signal) : new Map<string, number>();
   await sendPass(data, { endpoint, signal, path: PASSES.first }, async (send, part) => {
-    sent.set(part.name, await sendAll(components, send, part));
+    sent.set(part.name, await sendAll({ ...components, inventory }, send, part));
   });
   await requireHeld();
   signal.throwIfAborted();
@@ -47,6 +55,18 @@ export async function sendData(
   await sendPass(data, { endpoint, signal, path: PASSES.last }, (send, part) =>
     sendDifference(send, part, sent.get(part.name) ?? { entries: new Map(), large: new LargeFiles() }),
   );
+}
+
+async function fetchInventory(endpoint: Endpoint, signal: AbortSignal): Promise<Inventory> {
+  const request = requestTo(endpoint, { method: "GET", path: INVENTORY, signal }).on(
+    "error",
+    () => undefined,
+  );
+  try {
+    return parseInventory(await text(await responseTo(request.end())));
+  } catch (error) {
+    throw transferError(error);
+  }
 }
 
 async function sendPass(
@@ -95,14 +115,32 @@ async function requireNoWriters(data: AppData, parts: readonly Part[]): Promise<
   );
 }
 
-async function sendAll({ clock, data }: SenderComponents, send: Send, part: Part): Promise<SentPart> {
+async function sendAll(
+  { clock, data, inventory }: SenderComponents & { readonly inventory: Inventory },
+  send: Send,
+  part: Part,
+): Promise<SentPart> {
   const { entries, isCoarse } = await list(part, true);
   // From here on, every write changes a stamp. One through a memory map does so only if its page was clean.
   await sleep(clock, isCoarse ? TICK_MS.coarse : TICK_MS.fine);
   await flush(data.access, part.path);
   const sent = { entries, large: new LargeFiles() };
-  await sendLarge(send, part, sent);
-  const unsent = new Set([...entries.keys()].filter((path) => entries.get(path)?.kind !== "large"));
+  const unsent = new Set<string>();
+  const resumed: { key: string; to: string }[] = [];
+  const keys = new Map<string, string>();
+  for (const [path, entry] of entries) {
+    const isWorthKeeping = entry.kind === "other" && !entry.isLinked && sizeOf(entry) >= RESUMED_BYTES;
+    const key = isWorthKeeping || entry.kind === "large" ? keyOf(part.name, entry) : undefined;
+    const keptBytes = inventory.get(key ?? "") ?? 0;
+    if (key === undefined) unsent.add(path);
+    else if (entry.kind === "large")
+      await sent.large.send(send, pathIn(part.path, path), entry, { key, keptBytes });
+    else if (keptBytes === sizeOf(entry)) resumed.push({ key, to: path });
+    else {
+      unsent.add(path);
+      keys.set(path, key);
+    }
+  }
   // The app may rename a folder, or replace it with a link. Then tar misses files whose stamps stay the same, or reads others.
   const isAsListed = ({ ctime, isFolder, path, target }: Member): boolean => {
     const entry = entries.get(path);
@@ -110,7 +148,8 @@ async function sendAll({ clock, data }: SenderComponents, send: Send, part: Part
       return false;
     return (target === undefined || !unsent.has(target)) && unsent.delete(path);
   };
-  await sendArchive(send, { folder: part.path, isLive: true, isWanted: isAsListed }, [...unsent]);
+  await sendArchive(send, { folder: part.path, isLive: true, isWanted: isAsListed, keys }, [...unsent]);
+  for (const each of resumed) await send({ kind: "resume", ...each });
   for (const [path, entry] of entries) if (unsent.has(path)) entries.set(path, { ...entry, stamp: "" });
   await send({ kind: "end" });
   return sent;
@@ -119,7 +158,8 @@ async function sendAll({ clock, data }: SenderComponents, send: Send, part: Part
 /** The receiver builds a new tree from the changed entries, and moves the others into it. So deletions need no message. */
 async function sendDifference(send: Send, part: Part, { entries: before, large }: SentPart): Promise<void> {
   const { digest, entries } = await list(part);
-  await sendLarge(send, part, { entries, large });
+  for (const [path, entry] of entries)
+    if (entry.kind === "large") await large.send(send, pathIn(part.path, path), entry);
   const changed = changedPaths(before, entries);
   // Files keep their stamps when a folder around them is renamed.
   const byStamp = new Map<string, string>();
@@ -139,17 +179,17 @@ async function sendDifference(send: Send, part: Part, { entries: before, large }
   await send({ kind: "end", digest });
 }
 
-async function sendLarge(send: Send, part: Part, { entries, large }: SentPart): Promise<void> {
-  for (const [path, entry] of entries)
-    if (entry.kind === "large") await large.send(send, pathIn(part.path, path), entry);
+interface Archive {
+  readonly folder: string;
+  readonly isLive: boolean;
+  readonly isWanted: (member: Member) => boolean;
+  /** By path, for the files that the receiver should keep after a break. */
+  readonly keys?: ReadonlyMap<string, string>;
 }
 
 async function sendArchive(
   send: Send,
-  {
-    isWanted,
-    ...source
-  }: { readonly folder: string; readonly isLive: boolean; readonly isWanted: (member: Member) => boolean },
+  { isWanted, keys, ...source }: Archive,
   paths: readonly string[],
 ): Promise<void> {
   const flags = [
@@ -163,7 +203,17 @@ async function sendArchive(
   ];
   await withProgram({ ...source, command: ["tar", ...EXACT_COPY, ...flags] }, async ({ stdin, stdout }) => {
     stdin.end(paths.map((path) => (path === "." ? ".\0" : `./${path}\0`)).join(""), "latin1");
-    for await (const chunk of filterArchive(stdout, isWanted)) await send({ kind: "tar" }, chunk);
+    let file: { key: string; path: string } | undefined;
+    const filter = (member: Member): boolean => {
+      if (!isWanted(member)) return false;
+      const key = keys?.get(member.path);
+      file = key === undefined ? undefined : { key, path: member.path };
+      return true;
+    };
+    for await (const chunk of filterArchive(stdout, filter)) {
+      await send({ kind: "tar", file }, chunk);
+      file = undefined;
+    }
   });
   await send({ kind: "tar" });
 }

@@ -2,7 +2,7 @@ import type { KnownNodes } from "@pi-controller/feature";
 import type { BackupPart, Difference } from "@pi-controller/feature/backup";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { protectNode } from "./contract/index.ts";
+import { protectNode, unprotectNode } from "./contract/index.ts";
 import { type Protections, protectedNodes } from "./protections.ts";
 
 const savedSchema = z.array(z.object({ node: nodeIdSchema, name: z.string(), reason: z.string() }));
@@ -30,14 +30,18 @@ export function protectionsBackupPart(
         .filter(({ node }) => node === id)
         .map(({ node, reason }) => ({ node, name, reason })),
 
-    async compare(saved, { calls, context, successorOf }) {
+    async compare(saved, { calls, context, occasion, successorOf }) {
       const current = await protectedNodes(protections);
       const differences = saved.flatMap(({ name, node: id, reason }): Difference[] => {
         const node = successorOf(id, name);
         const change = "Protect it from restarts and shutdowns";
         if (node === undefined) return [{ name, change, problem: "It is no longer in the mesh" }];
         if (current.has(node)) return [];
-        return [{ name, change, apply: () => calls.call(protectNode, { node, reason }, context) }];
+        const apply = async (): Promise<void> => {
+          await calls.call(protectNode, { node, reason }, context);
+          if (occasion === "replacement") await calls.call(unprotectNode, { node: id }, context);
+        };
+        return [{ name, change, apply }];
       });
       return { names: saved.map(({ name }) => name), differences };
     },

@@ -136,6 +136,24 @@ describe("the backup part", () => {
     const records = mesh.node("a").documents.mesh.collection(protectionsCollection);
     expect(records.get("node-id-new-b")?.signature).toMatch(/^bob\//);
   });
+
+  it("leaves no protection of a replaced node behind", async () => {
+    const mesh = await startMesh("a", "b");
+    const [successor, old] = [mesh.node("a").id, mesh.node("b").id];
+    await mesh.call(protectNode, { node: old, reason: "important" });
+    await mesh.remove("b");
+    const part = backupPartOf(mesh);
+    const comparison = await part.compare?.(await part.ofNode?.({ id: old, name: "b" }), {
+      calls: mesh.peer("a").dispatcher,
+      context: mesh.caller(),
+      origin: { meshId: "home", node: successor },
+      successorOf: () => successor,
+      occasion: "replacement",
+    });
+    for (const each of comparison?.differences ?? []) if ("apply" in each) await mesh.run(each.apply());
+    const records = mesh.node("a").documents.mesh.collection(protectionsCollection);
+    expect(records.all()).toMatchObject([{ node: successor, reason: "important" }]);
+  });
 });
 
 it("does not shut a node down for a plan that was signed with a lesser right", async () => {

@@ -26,7 +26,8 @@ function setUp() {
     for (const watch of watches) watch.check(mesh.targets, mesh.newestBackup);
   }
   after(0);
-  return { after, problems: () => watches.map(({ problem }) => problem), reports, target };
+  const problems = (targets = mesh.targets) => watches.map((watch) => watch.problem(targets));
+  return { after, problems, reports, target };
 }
 
 describe("a target whose node is down", () => {
@@ -76,6 +77,12 @@ describe("a target whose node was removed", () => {
     after(0, removal);
     after(1, { targets: [{ ...target, id: "again", node: "b" }] });
     expect(problems()).toEqual([null, null]);
+  });
+
+  it("stops being a problem without waiting for the next check", () => {
+    const { after, problems, target } = setUp();
+    after(0, removal);
+    expect(problems([{ ...target, node: "b" }])).toEqual([null, null]);
   });
 
   it("is not reported if the user deleted it first", () => {

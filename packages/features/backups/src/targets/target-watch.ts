@@ -39,9 +39,9 @@ export class TargetWatch {
     this.#components = components;
   }
 
-  /** Names a target that was lost with its node, and has not been added again. */
-  get problem(): string | null {
-    const [first] = this.#removed;
+  /** Names a target that was lost with its node, and is not among these again. The next check may be a while off. */
+  problem(targets: readonly WatchedTarget[]): string | null {
+    const first = this.#removed.find(({ place }) => !targets.some((target) => target.place === place));
     return first === undefined ? null : removalText(first);
   }
 

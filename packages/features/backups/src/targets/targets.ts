@@ -172,7 +172,7 @@ export class Targets implements Service {
 
   /** See `TargetWatch.problem`. */
   removalProblem(): string | null {
-    return this.#watch?.problem ?? null;
+    return this.#watch?.problem(this.#records()) ?? null;
   }
 
   /** One for each target. A node that is down still has its record after another has taken over, or removed the target. */

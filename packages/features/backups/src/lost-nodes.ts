@@ -3,10 +3,20 @@ import type { FeatureContext } from "@pi-controller/feature";
 import type { BackupPart, SavedNode } from "@pi-controller/feature/backup";
 import { type CallContext, procedure } from "@pi-controller/procedures";
 import type { Logger } from "@pi-controller/runtime";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { MeshError, type NodeId, nodeNameSchema } from "@pi-controller/schema";
 import { type LostNode, type ReplacementResult, replaceLostNode } from "./contract/index.ts";
 import type { PinRestores } from "./ports.ts";
-import { lostNodesCollection, lostReservationsCollection, successorsCollection } from "./records.ts";
+import {
+  lostNodesCollection,
+  lostReservationsCollection,
+  successorsCollection,
+  unfinishedRestore,
+} from "./records.ts";
+
+/** The id of a restore's step for an emergency stop, in any layer. Its key is a node's name if the stop is of one node. */
+const STOP_STEP = /^(?:earlier-)*emergency-stops\/(?<key>.+)$/;
+const AWAITS_STOP =
+  "An emergency stop held its outputs, so the restore sets that stop first. Clear it when that is safe, and continue the restore";
 
 /** The part of `backups.replace-node` that runs on the chosen machine. Only the user's own node can sign the rest. */
 export const takeOverLostNode = procedure({
@@ -68,7 +78,8 @@ export class LostNodes {
 
   /**
    * Gives this machine a lost node's name, labels, reservations and devices. A reservation that fails, for example because its bus is
-   * disabled, stays listed so that the user can try again.
+   * disabled, stays listed so that the user can try again. If the restore has yet to bring back an emergency stop that held the
+   * node, the machine gets only the name and labels, and the restore does the rest after the stop.
    *
    * @param nameOrId the id is safer, because a hostile member may have taken the same name
    * @throws MeshError NOT_FOUND; ALREADY_EXISTS if another node has taken the name
@@ -80,6 +91,7 @@ export class LostNodes {
     const update = { name, labels, ...(displayName === undefined ? {} : { displayName }) };
     await roster.update(nodes.self, update, undefined, { correlationId });
     await this.chooseSelf(name);
+    if (this.#awaitsStop(name)) return { reservations: 0, problems: [AWAITS_STOP] };
     const reservations = mesh.collection(lostReservationsCollection);
     const problems: string[] = [];
     let made = 0;
@@ -120,6 +132,13 @@ export class LostNodes {
       for (const id of ids) transaction.delete(lostReservationsCollection, id);
       transaction.delete(lostNodesCollection, node.id);
     });
+  }
+
+  #awaitsStop(name: string): boolean {
+    const steps = unfinishedRestore(this.#components.mesh)?.remaining ?? [];
+    return steps
+      .flatMap(({ id }) => STOP_STEP.exec(id)?.groups?.["key"] ?? [])
+      .some((key) => key === name || !nodeNameSchema.safeParse(key).success);
   }
 
   #get(nameOrId: string): SavedNode {

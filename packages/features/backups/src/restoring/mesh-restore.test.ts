@@ -16,6 +16,7 @@ import { contentOf, type MeshContent, type SavedParts } from "../format/mesh-con
 import { manifest } from "../manifest.ts";
 import { layersOf, restoreContentFormat } from "./content.ts";
 import { MeshRestore } from "./mesh-restore.ts";
+import { type RestoreWork, restoreSources, type SourceComponents } from "./sources.ts";
 import { UNRESTORED } from "./unrestored.ts";
 
 const MESH_ID = "new mesh";
@@ -272,6 +273,29 @@ it("does not restore what an admin left out when replacing the keys", async () =
   await begin();
   expect(objects.applied).toEqual(["report", "dusk", "frost"]);
   expect(objects.requests.every(({ stolen }) => stolen)).toBe(true);
+});
+
+it("sets emergency stops before it takes over lost nodes, and everything else afterwards", () => {
+  const parts = ["rules", "emergency-stops"].map((name) => ({
+    name,
+    description: name,
+    schema: z.unknown(),
+    save: () => undefined,
+    compare: () => ({ names: [], differences: [] }),
+  }));
+  const layer = { origin: { meshId: "old", node: sampleNodeId(1) }, nodeNames: {}, parts: {}, secrets: [] };
+  const sources = restoreSources(
+    { parts: () => parts } as unknown as SourceComponents,
+    { layers: [layer, layer], request: {} as RestoreWork["request"], remark() {} },
+    [],
+  );
+  expect(sources.map(({ name }) => name)).toEqual([
+    "emergency-stops",
+    "earlier-emergency-stops",
+    "lost-nodes",
+    "rules",
+    "earlier-rules",
+  ]);
 });
 
 it("names what was never saved only for the backup of an earlier release", () => {

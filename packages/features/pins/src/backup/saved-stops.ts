@@ -17,7 +17,7 @@ export async function compareStops(
     const about = {
       name: node?.name ?? MESH,
       change: "Stop its outputs",
-      caveat: ", so its outputs stay off until you clear the stop",
+      caveat: ", so its outputs come back only when you clear the stop and continue",
     };
     if (node === null)
       return current.mesh.length > 0

@@ -387,10 +387,12 @@ export class Keeper {
 }
 
 function escrowFieldOf(
-  { target, writer }: Pick<RepositoryReport, "target" | "writer">,
+  { id, target, writer }: Pick<RepositoryReport, "id" | "target" | "writer">,
   password: string,
 ): Pick<RepositoryReport, "passwordDigest"> {
-  return target === null || writer !== undefined ? {} : { passwordDigest: passwordDigestOf(password) };
+  return target === null || writer !== undefined
+    ? {}
+    : { passwordDigest: passwordDigestOf({ id, target }, password) };
 }
 
 /** Compares hashes, so that the time taken reveals nothing about the secret. */

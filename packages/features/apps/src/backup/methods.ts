@@ -51,7 +51,13 @@ export function standbyRepositoryId(password: string): string {
   return `0${hash("sha256", password).slice(0, 25).toUpperCase()}`;
 }
 
-/** A password is 32 random bytes, so it needs no salt. */
-export function passwordDigestOf(password: string): string {
-  return hash("sha256", `escrowed repository password ${password}`);
+/**
+ * A password is 32 random bytes, so it needs no salt. The digest covers the repository's place, or a member could list the
+ * digest under a target of its own, and be sent the password in a replacement.
+ */
+export function passwordDigestOf(
+  { id, target }: { readonly id: string; readonly target: string },
+  password: string,
+): string {
+  return hash("sha256", JSON.stringify(["escrowed repository password", id, target, password]));
 }

@@ -103,6 +103,24 @@ describe("the replacement of a node", () => {
     expect(mesh.data("b").slice(0, data.length)).toEqual(data);
   });
 
+  it("sends a saved password to no other target than that of its repository", async () => {
+    const mesh = await AppMesh.of(["a", "b"]);
+    mesh.ports.targets.set("nas", idOf("a"));
+    await mesh.up({ files: wikiFiles(), node: idOf("a"), backup: { target: "nas" } });
+    await mesh.backUp();
+    const genuine = await partAt(mesh, "b").ofNode({ id: idOf("a"), name: "a" });
+    const secrets = (await partAt(mesh, "a").secrets.held()).map(({ content, digest }) => ({
+      digest,
+      content: Buffer.from(content).toString("base64"),
+    }));
+    await mesh.remove("a");
+    mesh.ports.targets.set("other", idOf("b"));
+    const forged: typeof genuine = JSON.parse(JSON.stringify(genuine).replaceAll('"nas"', '"other"'));
+    expect(await compare(mesh, "b", forged, { occasion: "replacement", secrets })).toMatchObject([
+      { problem: expect.stringContaining("need the emergency kit") },
+    ]);
+  });
+
   it("does not start an app that a thief may have deployed", async () => {
     const mesh = await AppMesh.withWiki();
     await mesh.backUp();

@@ -98,7 +98,8 @@ function orphanedRepositories(
   { secrets }: PartRestoreRequest,
 ): Orphan[] {
   return repositories.flatMap(({ id, passwordDigest, target }) => {
-    const password = findSecret(secrets, passwordDigest, { schema: z.string(), digestOf: passwordDigestOf });
+    const digestOf = (candidate: string) => passwordDigestOf({ id, target }, candidate);
+    const password = findSecret(secrets, passwordDigest, { schema: z.string(), digestOf });
     if (typeof password !== "string" || listed.some((each) => each.id === id)) return [];
     return [{ name, target, repository: id, password }];
   });

@@ -95,9 +95,11 @@ export class Escrow implements Service {
   }
 
   #copiesAt(nodes: readonly NodeId[], digests: ReadonlySet<string>): SealedSecret[] {
-    return nodes
-      .flatMap((node) => this.#components.documents.node(node).collection(escrowCollection).all())
-      .filter(({ digest }) => digests.has(digest));
+    return nodes.flatMap((node) => {
+      const copies = this.#components.documents.node(node).collection(escrowCollection);
+      // A restore tries every combination of a job's pieces, so a member gets only one copy of each.
+      return copies.all().filter((copy) => digests.has(copy.digest) && copies.get(keyOf(copy)) === copy);
+    });
   }
 
   async #kits(): Promise<readonly string[]> {

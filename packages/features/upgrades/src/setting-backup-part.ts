@@ -7,6 +7,8 @@ export interface SignedSetting<Saved>
   /** The name under which users choose the setting when they restore the part. */
   readonly objectName: string;
   readonly describe: (saved: Saved) => string;
+  /** The fields in which a difference counts. Default: all. */
+  readonly comparable?: (saved: Saved) => unknown;
   /** Sets it through the gateway, as the user who restores it. */
   readonly apply: (saved: Saved & { password: string }, request: PartRestoreRequest) => Promise<unknown>;
 }
@@ -14,6 +16,7 @@ export interface SignedSetting<Saved>
 /** A backup part for one signed setting. It has no `restore`, because signing needs a user who is logged in. */
 export function settingBackupPart<Saved extends object>({
   apply,
+  comparable = (saved) => saved,
   describe,
   objectName: name,
   ...part
@@ -23,7 +26,9 @@ export function settingBackupPart<Saved extends object>({
     needsPassword: true,
     summarize: describe,
     async compare(saved, request) {
-      if (isDeepStrictEqual(saved, await part.save())) return { names: [name], differences: [] };
+      const current = await part.save();
+      if (current !== undefined && isDeepStrictEqual(comparable(saved), comparable(current)))
+        return { names: [name], differences: [] };
       const withPassword = () => {
         const { password } = request;
         if (password === undefined)

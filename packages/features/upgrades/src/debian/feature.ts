@@ -3,7 +3,7 @@ import type { BackupPart } from "@pi-controller/feature/backup";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import { oneOf, type StepAction, stepAction } from "@pi-controller/operations";
 import { implement } from "@pi-controller/procedures";
-import { backgroundService, type Service } from "@pi-controller/runtime";
+import { backgroundService, type Service, timeZoneOrUtc } from "@pi-controller/runtime";
 import * as z from "zod";
 import {
   beginDebianCheck,
@@ -15,7 +15,6 @@ import {
   planDebianUpdates,
   scheduleDebianUpdates,
   startDebianUpdates,
-  type UpdateWindow,
   unscheduleDebianUpdates,
   updateWindowSchema,
 } from "../contract/debian.ts";
@@ -31,7 +30,6 @@ import {
   UPDATE_ACTIONS,
   UPDATE_KIND,
   WINDOW_KEY,
-  type Windows,
 } from "./records.ts";
 
 /** Installs Debian's updates in place, now or in a weekly window. Its code is loaded on first use. */
@@ -95,20 +93,38 @@ export function debianUpdatesFeature(
     },
     signedRecords: [windows],
     conflicts: () => windows.conflicts(),
-    backupParts: [backupPart(windows)],
+    backupParts: [backupPart(components)],
   };
 }
 
-function backupPart(windows: Windows): BackupPart<UpdateWindow> {
-  return settingBackupPart({
+const savedWindowSchema = updateWindowSchema.extend({
+  /** Set if it follows the mesh's time zone. */
+  followsZone: z.boolean().optional(),
+});
+type SavedWindow = z.infer<typeof savedWindowSchema>;
+
+function backupPart(components: DebianComponents): BackupPart<SavedWindow> {
+  return settingBackupPart<SavedWindow>({
     name: "debian-updates",
     description: "The weekly window for Debian's updates",
     objectName: "window",
-    schema: updateWindowSchema,
-    // Parsing drops the signature.
-    save: async () => updateWindowSchema.optional().parse(await windows.get(WINDOW_KEY)),
+    schema: savedWindowSchema,
+    async save() {
+      // Parsing drops the signature.
+      const window = updateWindowSchema.optional().parse(await components.windows.get(WINDOW_KEY));
+      if (window === undefined) return undefined;
+      const { ZoneFollowers } = await import("@pi-controller/feature/zone-followers");
+      const zones = new ZoneFollowers(components, "update-window");
+      return zones.isInStep(WINDOW_KEY, window.timeZone) ? { ...window, followsZone: true } : window;
+    },
+    // Without `followsZone`, which older backups lack.
+    comparable: (window) => updateWindowSchema.parse(window),
     describe: describeWindow,
-    apply: (window, { calls, context }) => calls.call(scheduleDebianUpdates, window, context),
+    apply({ followsZone, timeZone, ...window }, { calls, context }) {
+      // Naming a zone would fix the window to it.
+      const follows = followsZone === true && timeZone === timeZoneOrUtc(components.timeZone());
+      return calls.call(scheduleDebianUpdates, follows ? window : { ...window, timeZone }, context);
+    },
   });
 }
 

@@ -6,7 +6,10 @@ import type { ReleaseKey } from "./openpgp.ts";
 
 type Components = Pick<UpdatesComponents, "documents" | "nodes">;
 
-/** In a node's own document. The records outlive the setting, so that no mirror can bring back a replaced key. A restored mesh learns them again from its package and its first check. */
+/**
+ * In a node's own document. The records outlive the setting, so that no mirror can bring back a replaced key. A restored mesh
+ * learns them again from its package and its first check.
+ */
 export const keyListsCollection = defineCollection({
   name: "update-keys",
   backup: { omitted: "derived" },

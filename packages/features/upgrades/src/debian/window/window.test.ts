@@ -188,6 +188,18 @@ describe("a weekly window", () => {
   });
 
   it.each([
+    [{}, "Asia/Tokyo"],
+    [{ timeZone: "UTC" }, "UTC"],
+  ])("with %o is in %s after a restore and a move of the mesh to Tokyo", async (wanted, expected) => {
+    const { list, mesh } = await withWindow(["a"], wanted);
+    const restore = await saveBackupPart(mesh);
+    await mesh.call(unscheduleDebianUpdates, {});
+    await restore(TEST_PASSWORD);
+    await mesh.peer("a").features["updates"]?.followTimeZone?.("Asia/Tokyo", mesh.caller({ user: "bob" }));
+    expect((await list()).window).toMatchObject({ timeZone: expected });
+  });
+
+  it.each([
     [{ timeZone: "Berlin" }, "timeZone"],
     [{ at: "25:00" }, "must be a time of day"],
     [{ labels: "===" }, "labels: must be key=value"],

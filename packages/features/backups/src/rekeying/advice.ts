@@ -45,7 +45,7 @@ export function effectsOf({ clusters, parts = {} }: MeshContent, isOverNetwork: 
     ],
     [
       true,
-      "The nodes erase their events, job output, job secrets, history other than daily values, uploaded images and packages, and copies of backups. Save what you need first. Audit logs stay.",
+      "The nodes erase their events, job output, job secrets, history other than daily values, uploaded packages, all but the smallest images, and copies of backups. Save what you need first. Audit logs stay.",
     ],
     [true, "Changes that are made after this plan do not carry over."],
   ]);

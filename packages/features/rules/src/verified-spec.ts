@@ -8,19 +8,13 @@ import { digestOf } from "./signature.ts";
 export type VerifierComponents = Pick<RuleSignaturesContext, "nodes" | "signatures"> &
   Pick<RulesPorts, "rights">;
 
-/** Like `signedSpec`, but it trusts this node's own rules, which were verified when they were saved. */
-export async function verifiedSpec(
-  components: VerifierComponents,
-  rule: PlacedRule,
-): Promise<PlacedSpec | undefined> {
-  return rule.node === components.nodes.self ? rule.spec : signedSpec(components, rule);
-}
-
 /** A published rule as its author has signed it; undefined if this node has never found that signature valid. */
-export async function signedSpec(
-  { rights, signatures }: VerifierComponents,
+export async function verifiedSpec(
+  { nodes, rights, signatures }: VerifierComponents,
   { node, signed, spec: published }: PlacedRule,
 ): Promise<PlacedSpec | undefined> {
+  // A node verifies its own rules when they are saved.
+  if (node === nodes.self) return published;
   const spec = signed && placedSpecSchema.safeParse(parseJson(signed.text)).data;
   if (signed === undefined || spec?.name !== published.name) return undefined;
   const digest = digestOf(leadOf(spec, node), signed.text);

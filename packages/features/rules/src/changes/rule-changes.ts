@@ -34,10 +34,9 @@ import { Follower, type OwnRules } from "./follower.ts";
 import { Memory } from "./memory.ts";
 import { type RuleState, stateOf, statusAt } from "./progress.ts";
 import { signedChanges } from "./signed-changes.ts";
-import { type Applied, appliedSchema } from "./verdict.ts";
+import { type Applied, appliedFormat } from "./verdict.ts";
 
 export const changesFormat = stateMap(changeSchema);
-export const appliedFormat = stateMap(appliedSchema);
 
 export interface RuleChangesComponents extends RuleSignaturesContext, RulesPorts {
   readonly state: Pick<State<"appliedChanges" | "changes">, "open">;

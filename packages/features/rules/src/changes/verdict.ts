@@ -1,5 +1,6 @@
 // Whether a node may apply a change to the rule that it has.
 import { hasSeen, lineageField } from "@pi-controller/feature/lineage";
+import { stateMap } from "@pi-controller/feature/state";
 import type { NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import type { Change, PlacedSpec } from "../published.ts";
@@ -7,7 +8,7 @@ import { shareOf } from "../shares.ts";
 import { blockedOutputsOf, fingerprintOf, targetsOf, wantedAt, wasSavedBeforehand } from "./change.ts";
 
 /** What a node remembers of the last change that it has applied to a rule. */
-export const appliedSchema = z.object({
+const appliedSchema = z.object({
   version: z.int(),
   ...lineageField,
   /** Concurrent changes can have the same version. */
@@ -16,6 +17,7 @@ export const appliedSchema = z.object({
   result: z.string().nullable(),
 });
 export type Applied = z.infer<typeof appliedSchema>;
+export const appliedFormat = stateMap(appliedSchema);
 
 export interface Situation {
   readonly self: NodeId;

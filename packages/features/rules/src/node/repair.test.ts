@@ -1,5 +1,7 @@
 import { expect, it } from "vitest";
+import { deleteRule } from "../contract/index.ts";
 import { type PublishedRule, rulesCollection } from "../published.ts";
+import { digestOf } from "../signature.ts";
 import { is, set, wait, when } from "../testing/sample-rules.ts";
 import { HOUSE, TestHome } from "../testing/test-home.ts";
 
@@ -37,4 +39,42 @@ it("does not run a copy whose signed text was altered", async () => {
 it("does not run a copy of a rule that waits, because its progress is lost", async () => {
   const home = await afterDamage([set("lamp", "on"), wait(600), set("lamp", "off")]);
   expect(await home.rule()).toMatchObject({ status: "suspended", needsSaving: true });
+});
+
+it("does not run a copy with another signature, although it has once accepted the text", async () => {
+  const home = await TestHome.start();
+  await home.create(when(is("door", "closed"), set("lamp", "on")));
+  const { documents, signatures } = home.node(HOUSE);
+  const copies = documents.own.collection(rulesCollection);
+  const { signature: genuine = "", text = "" } = copies.get("rule")?.signed ?? {};
+  const digest = digestOf(HOUSE, text);
+  await signatures.problemOf({ digest, signature: genuine, rights: [] });
+  expect(await signatures.wasAccepted(digest)).toBe(true);
+  await home.stop(HOUSE);
+  home.disks.set(HOUSE, "{");
+  const signature = await home.as("ada").signIntent("0".repeat(64), 1_000);
+  for (const { signed, ...copy } of copies.all())
+    await copies.put(copy.spec.name, { ...copy, signed: signed && { ...signed, signature } });
+  await home.start(HOUSE);
+  await home.clock.advance(1_000);
+  expect(await home.rule()).toMatchObject({ status: "suspended", needsSaving: true });
+});
+
+it("does not run a deleted rule whose copy was put back", async () => {
+  const home = await TestHome.start();
+  await home.create(when(is("door", "closed"), set("lamp", "on")));
+  const copies = home.node(HOUSE).documents.own.collection(rulesCollection);
+  const before = copies.all();
+  await home.call(deleteRule, { name: "rule" }, { at: HOUSE });
+  await home.clock.advance(1_000);
+  await home.stop(HOUSE);
+  home.disks.set(HOUSE, "{");
+  for (const copy of before) await copies.put(copy.spec.name, copy);
+  await home.start(HOUSE);
+  await home.clock.advance(1_000);
+  home.report("door", 1);
+  home.report("door", 0);
+  await home.clock.advance(1_000);
+  expect(home.isOn("lamp")).toBe(false);
+  expect(home.disks.get(HOUSE) ?? "").not.toContain("lamp");
 });

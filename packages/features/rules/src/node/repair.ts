@@ -1,33 +1,62 @@
 // Takes the rules that a damaged file has lost from the node's document.
+import type { State } from "@pi-controller/feature/state";
+import { parseJson } from "@pi-controller/schema";
+import { fingerprintOf } from "../changes/change.ts";
+import { appliedFormat } from "../changes/verdict.ts";
+import { rightsToRun } from "../contract/index.ts";
 import { stagesOf } from "../engine/sequence-stages.ts";
 import type { RulesComponents } from "../ports.ts";
-import { rulesCollection } from "../published.ts";
-import { signedSpec, type VerifierComponents } from "../verified-spec.ts";
+import { type PublishedRule, placedSpecSchema, rulesCollection } from "../published.ts";
+import { leadOf } from "../shares.ts";
+import { digestOf } from "../signature.ts";
+import type { VerifierComponents } from "../verified-spec.ts";
 import type { RuleFile, StoredRule } from "./rule-file.ts";
 
-type Components = Pick<RulesComponents, "documents" | "logger"> & VerifierComponents;
+type Components = Pick<RulesComponents, "documents" | "logger"> &
+  VerifierComponents & { readonly state: Pick<State<"appliedChanges">, "open"> };
 
 /**
- * Any member can write to that document, so only a rule with a valid signature is taken. A rule that waits between its actions
- * is not taken either: its progress is lost, so it would never switch off what it has switched on. Those stay `LostRules`.
+ * Any member can write to that document, so a rule is taken only with a valid signature, and only in the version that this node
+ * has applied last. A rule that waits between its actions is not taken: its progress is lost, so it would never switch off what
+ * it has switched on. The rules that are not taken stay `LostRules`.
  * Never rejects: the rules' own start reports an unreadable file.
  */
 export async function repairRules(components: Components, file: RuleFile): Promise<void> {
-  const { documents, logger, nodes } = components;
+  const { documents, logger, state } = components;
   await file.load().catch(() => undefined);
   if (!file.wasDamaged) return;
   try {
+    const applied = state.open("appliedChanges", appliedFormat);
+    await applied.load();
     const lost: StoredRule[] = [];
     for (const copy of documents.own.collection(rulesCollection).all()) {
-      const { author, followsZone, revision, signed, spec: published, updatedAt } = copy;
-      if (signed === undefined || !published.enabled) continue;
-      if (file.all().some(({ spec }) => spec.name === published.name)) continue;
-      const spec = await signedSpec(components, { ...copy, node: nodes.self });
-      if (spec !== undefined && stagesOf(spec.actions ?? []).length === 1)
-        lost.push({ ...signed, author, followsZone, revision, spec, updatedAt });
+      const { name } = copy.spec;
+      if ([...file.all(), ...lost].some(({ spec }) => spec.name === name)) continue;
+      const rule = await verified(components, copy);
+      if (rule === undefined || stagesOf(rule.spec.actions ?? []).length > 1) continue;
+      // A rule that was last saved by release 0.3.0 may have no such entry.
+      const last = applied.get(name);
+      if (last === undefined || last.result === fingerprintOf(rule.spec)) lost.push(rule);
     }
     if (lost.length > 0) await file.update((intact) => [...intact, ...lost]);
   } catch (error) {
     logger.warn({ error }, "Could not take the damaged rules from the mesh's copy");
   }
+}
+
+/** It is not enough that the text was once accepted: the rule runs with the rights of whoever the stored signature names. */
+async function verified(
+  { nodes, rights, signatures }: Components,
+  { author, followsZone, revision, signed, spec: published, updatedAt }: PublishedRule,
+): Promise<StoredRule | undefined> {
+  if (signed === undefined || !published.enabled) return undefined;
+  const spec = placedSpecSchema.safeParse(parseJson(signed.text)).data;
+  if (spec === undefined || spec.name !== published.name) return undefined;
+  if (spec.placement?.shares.some(({ node }) => node === nodes.self) === false) return undefined;
+  const problem = await signatures.problemOf({
+    digest: digestOf(leadOf(spec, nodes.self), signed.text),
+    signature: signed.signature,
+    rights: rightsToRun(spec, rights),
+  });
+  return problem === undefined ? { ...signed, author, followsZone, revision, spec, updatedAt } : undefined;
 }

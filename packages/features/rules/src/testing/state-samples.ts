@@ -1,5 +1,6 @@
 import { type StateSamples, stateSample } from "@pi-controller/feature/testing";
-import { appliedFormat, changesFormat } from "../changes/rule-changes.ts";
+import { changesFormat } from "../changes/rule-changes.ts";
+import { appliedFormat } from "../changes/verdict.ts";
 import type { manifest } from "../manifest.ts";
 import { rulesFormat, type StoredRule } from "../node/rule-file.ts";
 import type { Change } from "../published.ts";

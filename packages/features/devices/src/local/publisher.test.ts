@@ -35,3 +35,16 @@ it.each([
   await home.run();
   expect(await home.names()).toEqual(names);
 });
+
+it("does not take a device that was published under another key into its damaged file", async () => {
+  const home = await DeviceMesh.start({ away: VIRTUAL });
+  const copies = home.mesh.node("a").documents.own.collection(devicesCollection);
+  for (const copy of copies.all())
+    await copies.put("other", { ...copy, id: "1".repeat(26), name: "planted" });
+  await home.run();
+  home.mesh.crash("a");
+  home.machine().definitionsFile.text = "{";
+  await home.mesh.start("a");
+  await home.run();
+  expect(await home.names()).toEqual(["away"]);
+});

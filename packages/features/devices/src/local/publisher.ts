@@ -90,7 +90,10 @@ export class Publisher {
             toPublished(record, this.#components.protectionOf(record)),
           );
       }
-      const sealed = sealOf(this.#components, transaction.all(devicesCollection));
+      const sealed = sealOf(this.#components, {
+        all: () => transaction.all(devicesCollection),
+        get: (name) => transaction.get(devicesCollection, name),
+      });
       if (sealed !== undefined) transaction.put(sealsCollection, SEAL_KEY, { sealed });
       else if (transaction.get(sealsCollection, SEAL_KEY)) transaction.delete(sealsCollection, SEAL_KEY);
     });

@@ -1,6 +1,6 @@
 // Any member can write to a node's document. The node seals its copy of its devices, so that it can repair its file from there.
 import { hash } from "node:crypto";
-import { canonicalJson, defineCollection } from "@pi-controller/document";
+import { canonicalJson, defineCollection, type ReadonlyCollection } from "@pi-controller/document";
 import * as z from "zod";
 import type { DevicesContext } from "../ports.ts";
 import { devicesCollection, type PublishedRecord } from "../records.ts";
@@ -15,19 +15,20 @@ export const sealsCollection = defineCollection({
 });
 
 type Components = Pick<DevicesContext, "documents" | "vault">;
+type Copies = Pick<ReadonlyCollection<PublishedRecord>, "all" | "get">;
 
 /** Records are immutable, so a change of one device hashes only that one again. */
 const digests = new WeakMap<PublishedRecord, string>();
 
 /** @returns undefined if none of the records is from the node's file */
-export function sealOf({ vault }: Components, copies: readonly PublishedRecord[]): string | undefined {
+export function sealOf({ vault }: Components, copies: Copies): string | undefined {
   const stored = fromFile(copies);
   return stored.length === 0 ? undefined : vault.seal(digestOf(stored));
 }
 
 /** The devices in this node's document; undefined unless they are as the node itself has published them. */
 export function sealedCopies({ documents, vault }: Components): PublishedRecord[] | undefined {
-  const stored = fromFile(documents.own.collection(devicesCollection).all());
+  const stored = fromFile(documents.own.collection(devicesCollection));
   if (stored.length === 0) return stored;
   const { sealed = "" } = documents.own.collection(sealsCollection).get(SEAL_KEY) ?? {};
   try {
@@ -38,8 +39,12 @@ export function sealedCopies({ documents, vault }: Components): PublishedRecord[
   }
 }
 
-function fromFile(copies: readonly PublishedRecord[]): PublishedRecord[] {
-  return copies.filter(({ definedByRule }) => definedByRule === undefined);
+/** Leaves out a record whose key is not its name. Another member has written it, and the `Publisher` cannot delete it. */
+function fromFile(copies: Copies): PublishedRecord[] {
+  return [...new Set(copies.all().map(({ name }) => name))].flatMap((name) => {
+    const copy = copies.get(name);
+    return copy?.name === name && copy.definedByRule === undefined ? [copy] : [];
+  });
 }
 
 function digestOf(copies: readonly PublishedRecord[]): string {

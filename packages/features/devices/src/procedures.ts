@@ -81,7 +81,8 @@ export function ownerProcedures(
           values: mayOperate ? values : undefined,
         };
         const created = await (await local.load()).editor.create(name, settings, creation);
-        if (movedFrom !== undefined && settings.source === "api")
+        // A restored sensor has its former id, for which this node may still have a key that has ended since.
+        if ((movedFrom ?? arrival) !== undefined && settings.source === "api")
           await urls.inherit(created.record.id, arrival?.lastRanOn ?? movedFrom);
         return created;
       },

@@ -188,6 +188,14 @@ describe("a recovery", () => {
     await expect(report("c", 2)).rejects.toMatchObject(refused);
   });
 
+  it("ends the report URL of a stolen node whose successor has had the sensor before", async () => {
+    const { home, report } = await start();
+    await home.update("pond", { node: home.id("c") });
+    await home.update("pond", { node: home.id("b") });
+    await replaceB(home, true);
+    await expect(report("c", 2)).rejects.toMatchObject(refused);
+  });
+
   it.each(["revoked", "replaced"])(
     "does not bring back a report URL that was %s after the backup",
     async (how) => {

@@ -184,9 +184,9 @@ export class ReportUrls implements Service {
     });
   }
 
-  /** Gives a sensor that has just arrived the key that it had on its former node, or none. */
-  async inherit(id: string, from: NodeId): Promise<void> {
-    const key = this.copyOf(id, from);
+  /** Gives a sensor that has just arrived the key that it had on its former node, or none. @param from undefined if it is restored */
+  async inherit(id: string, from: NodeId | undefined): Promise<void> {
+    const key = from === undefined ? undefined : this.copyOf(id, from);
     if (key === undefined && (await this.#read()).every(({ device }) => device !== id)) return;
     await this.#edit((keys) => [
       ...keys.filter(({ device }) => device !== id),

@@ -18,6 +18,8 @@ import {
 import type { BatchPorts, DevicesContext } from "./ports.ts";
 import type { ReportUrls } from "./report-urls.ts";
 
+const MAX_WARNING_LENGTH = 500;
+
 export function discoveryProcedure(components: SurveyComponents): Implementation {
   return implement(contract.discoverDevices, async (_, { requester }) => {
     for (const right of contract.USING_BROKER) demand(requester, right);
@@ -122,9 +124,12 @@ export function ownerProcedures(
       const devices = await local.load();
       for (const output of devices.outputsOf(name)) demand(requester, contract.resetting(output));
       beginChange?.();
-      return devices.changeProtection(name, (protections) =>
-        Promise.all(protections.map((each) => each.reset(requester.userName))),
-      );
+      let lacking: string[] = [];
+      const state = await devices.changeProtection(name, (protections) => {
+        lacking = [...new Set(protections.flatMap((each) => each.awaitedRules))];
+        return Promise.all(protections.map((each) => each.reset(requester.userName)));
+      });
+      return lacking.length === 0 ? state : { ...state, warning: unprotectedWarning(lacking) };
     }),
     implement(liftAtOwner, async ({ name, ...lift }, { beginChange, requester }) => {
       const devices = await local.load();
@@ -142,4 +147,9 @@ export function ownerProcedures(
       return devices.operate(name, command, { type: "user", name: requester.userName });
     }),
   ];
+}
+
+function unprotectedWarning(rules: readonly string[]): string {
+  const text = `It can now run unprotected. Enable these rules, or add them again: ${rules.join(", ")}`;
+  return text.slice(0, MAX_WARNING_LENGTH);
 }

@@ -1,6 +1,6 @@
 import type { BackupPart, PartComparison } from "@pi-controller/feature/backup";
 import { expect, it } from "vitest";
-import { getDevice, operating, renameDevice } from "./contract/index.ts";
+import { getDevice, operating, renameDevice, resetDevice } from "./contract/index.ts";
 import { devicesCollection } from "./records.ts";
 import type { SavedDevice } from "./saved-device.ts";
 import { DeviceMesh } from "./testing/device-mesh.ts";
@@ -64,6 +64,21 @@ it("restores a protected switch off and waiting for its rule, and says so", asyn
     values: { on: 0 },
     protection: { trip: { cause: "lost-rule", awaits: ["dry"] } },
   });
+});
+
+it("warns whoever resets a switch that is waiting for its rule", async () => {
+  const home = await DeviceMesh.start();
+  await restore(home, [{ ...lamp, protection: { rules: ["dry"] } }]);
+  const { warning } = await home.mesh.call(resetDevice, { name: "lamp" });
+  expect(warning).toBe("It can now run unprotected. Enable these rules, or add them again: dry");
+});
+
+it("keeps a switch waiting for its rule after the reset of an earlier trip", async () => {
+  const home = await DeviceMesh.start();
+  const trip = { cause: "time-limit", text: "tripped", since: new Date(0).toISOString() } as const;
+  await restore(home, [{ ...lamp, protection: { rules: ["dry"], trip } }]);
+  const { protection, warning } = await home.mesh.call(resetDevice, { name: "lamp" });
+  expect([protection?.trip?.awaits, warning]).toEqual([["dry"], undefined]);
 });
 
 it.each([true, undefined] as const)(

@@ -151,8 +151,8 @@ export const cli: FeatureCli = {
     command([setDevice, resetDevice, liftBlocks], {
       text: async (state) => `${stateText(state)}\n`,
       hasTimes,
-      note: (state, timeZone) => reasonNote(state.thermostat?.activity ?? valueText(state), state, timeZone),
     }),
+    command([setDevice, liftBlocks], { note: stateNote }),
     command([setDevice, resetDevice, liftBlocks], {
       problems: ({ problem, status }) => (status === "failed" ? [`The device has failed: ${problem}`] : []),
     }),
@@ -161,7 +161,13 @@ export const cli: FeatureCli = {
         state.status === "failed" ? [`${name} is saved, but does not work: ${state.problem}`] : [],
     }),
     command(setDevice, { example: "pump on --for 5m" }),
-    command(resetDevice, { example: "heater" }),
+    command(resetDevice, {
+      example: "heater",
+      note: (state, timeZone) =>
+        [stateNote(state, timeZone), state.warning && `Warning: ${state.warning}`]
+          .filter(Boolean)
+          .join("\n") || null,
+    }),
     command(liftBlocks, { example: "pump --for 5m" }),
     command(reportValues, {
       example: "solar power=350 energy=1204.5",
@@ -275,6 +281,10 @@ function valueText(state: DeviceState): string {
 }
 
 /** Such as `Off: set by ann until 14:30:00; thermostat frost-guard wants it on`. */
+function stateNote(state: DeviceState, timeZone?: string): string | null {
+  return reasonNote(state.thermostat?.activity ?? valueText(state), state, timeZone);
+}
+
 function reasonNote(value: string, state: DeviceState, timeZone: string | undefined): string | null {
   const reasons = reasonsOf(state, timeZone);
   return reasons === undefined ? null : `${value.charAt(0).toUpperCase()}${value.slice(1)}: ${reasons}`;

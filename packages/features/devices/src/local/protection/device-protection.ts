@@ -73,6 +73,11 @@ export class DeviceProtection {
     return this.#trip !== undefined;
   }
 
+  /** The rules whose blocks it is waiting for. A reset ends that wait. */
+  get awaitedRules(): string[] {
+    return this.#trip?.awaits?.filter((rule) => !this.#hasBlock(rule)) ?? [];
+  }
+
   configure(setup: ProtectionSetup): void {
     this.#setup = setup;
     this.#update();

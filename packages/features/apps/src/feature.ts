@@ -80,7 +80,7 @@ export function appsFeature(context: AppsContext, ports: AppsPorts, options: App
       nodeOfTarget: (target) => ports.backups.nodeOfTarget(target),
       load: async () => (await clusterData.load()).backups,
     },
-    procedures: [...userProcedures(components, parts), ...nodeProcedures(parts)],
+    procedures: [...userProcedures(components, parts), ...nodeProcedures(components, parts)],
     downloads: [
       implementDownload(api.downloadAppFile, async (input, call) =>
         (await requests.load()).backupFiles.download(input, call),
@@ -165,7 +165,7 @@ function userProcedures({ ports, registry }: AppsComponents, { node, requests }:
   ];
 }
 
-function nodeProcedures({ keeper, node }: Parts): Implementation[] {
+function nodeProcedures({ documents }: AppsComponents, { keeper, node }: Parts): Implementation[] {
   const queries = async () => (await node.load()).queries;
   return [
     implement(here.planHere, async (input) => (await node.load()).planner.offer(input)),
@@ -174,7 +174,10 @@ function nodeProcedures({ keeper, node }: Parts): Implementation[] {
     implement(here.readPreviousBundle, async ({ name }) => (await queries()).previousBundle(name)),
     implement(here.readFilesHere, async ({ name }) => (await queries()).files(name)),
     implement(here.readInstance, async ({ name }) => (await queries()).instance(name)),
-    implement(here.readMountsHere, async ({ name }) => (await node.load()).mounts.list(name)),
+    implement(here.readMountsHere, async ({ name }) => ({
+      ...(await (await node.load()).mounts.list(name)),
+      isDiskFull: documents.status().isFull,
+    })),
     implement(here.acceptLossHere, async ({ name }) => (await node.load()).mounts.acceptLoss(name)),
     implement(here.readLogsHere, async (input) => (await queries()).logs(input)),
     implement(here.checkImagesHere, async ({ name }) => (await node.load()).imageWatch.check(name)),

@@ -98,7 +98,11 @@ export const readMountsHere = procedure({
   name: "apps.read-mounts",
   summary: "Measure an app's mounts on this node",
   input: onNode,
-  output: z.object({ items: z.array(appMountSchema) }),
+  output: z.object({
+    items: z.array(appMountSchema),
+    /** Whether the peer's own disk refuses writes for lack of space. Releases up to 0.3.0 omit it. */
+    isDiskFull: z.boolean().optional(),
+  }),
   needs: [{ capability: "features-0.3", to: "list the data of an app" }],
   right: { verb: "get", resource: "app-contents", name: "name" },
   ...slowRead,

@@ -54,6 +54,7 @@ async function survey(
     from: nameOf(from),
     to: nameOf(to),
     mounts: source.items,
+    isSourceFull: source.isDiskFull,
     plan,
     withoutHostData,
   });

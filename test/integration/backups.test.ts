@@ -308,9 +308,8 @@ it("restores a stopped mesh without starting an output, and continues once the s
     remaining: [{ id: "lost-nodes/pi-a" }],
   });
   expect((await fresh.request("/api/v1/gpio")).body).toMatchObject({ items: [] });
-  // The decrypted backup has kilobytes. An emptied file keeps only its seal.
   for (const name of ["restore-content", "restore-content.spare"])
-    expect(readFileSync(join(fresh.dataDirectory, name)).length).toBeLessThan(300);
+    expect(existsSync(join(fresh.dataDirectory, name))).toBe(false);
 
   await clientOf(fresh).call(clearStopOfAll, {});
   expect(await fresh.send("POST", "/api/v1/restore/continue", { kitKey, password })).toMatchObject({

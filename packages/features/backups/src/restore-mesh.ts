@@ -101,7 +101,8 @@ export async function restoreMesh(
       if (pins === undefined) throw badBackup("is damaged");
       const { envelope, token } = restoreToken(mesh.admin, nodeKey.node, nowMs);
       const source = { sha256: hash("sha256", request.backup), stolen: request.stolen === true };
-      await state.open("restoreContent", restoreContentFormat).set(mesh.meshId, {
+      await state.open("restoreContent", restoreContentFormat).set({
+        mesh: mesh.meshId,
         source: signed("restore source", source, mesh.authority),
         layers: await layersOf(opened, key),
         remarks: [

@@ -1,6 +1,6 @@
 // The decrypted data that a restore works from.
 import { openedSecretsSchema } from "@pi-controller/feature/escrow";
-import { type StateFormat, type StateMap, stateMap } from "@pi-controller/feature/state";
+import { type StateFormat, type StateValue, stateValue } from "@pi-controller/feature/state";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { openWithKit } from "../escrow/opening.ts";
@@ -21,6 +21,8 @@ const layerSchema = z.object({
 export type Layer = z.infer<typeof layerSchema>;
 
 const restoreContentSchema = z.object({
+  /** The id of the mesh that was founded from the backup. */
+  mesh: z.string(),
   source: signedSourceSchema,
   /** Newest first. */
   layers: z.array(layerSchema),
@@ -30,8 +32,7 @@ const restoreContentSchema = z.object({
 });
 export type RestoreContent = z.infer<typeof restoreContentSchema>;
 
-/** By the id of the new mesh. */
-export const restoreContentFormat: StateFormat<RestoreContent, StateMap<RestoreContent>> = stateMap(
+export const restoreContentFormat: StateFormat<RestoreContent, StateValue<RestoreContent>> = stateValue(
   restoreContentSchema,
 );
 

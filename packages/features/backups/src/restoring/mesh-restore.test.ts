@@ -95,7 +95,7 @@ async function found(file: string, { stolen = false } = {}) {
   const card = new MemoryDisk();
   const stored = () => memoryState(manifest, card).open("restoreContent", restoreContentFormat);
   const layers = await layersOf(await openBackup(file, kit), kit);
-  await stored().set(MESH_ID, { source, layers, remarks: [], token: "token" });
+  await stored().set({ mesh: MESH_ID, source, layers, remarks: [], token: "token" });
   const objects = new Objects();
   const logOut = vi.fn(async () => {});
   const typed = [{ kitKey: kit.identity, password: TEST_PASSWORD }];
@@ -137,11 +137,7 @@ async function found(file: string, { stolen = false } = {}) {
       restore()
         .status()
         .remaining.map(({ id }) => id),
-    async isOnCard() {
-      const content = stored();
-      await content.load();
-      return content.get(MESH_ID) !== undefined;
-    },
+    isOnCard: () => stored().exists(),
     async killAndStart() {
       mesh.crash("pi");
       await mesh.start("pi");
@@ -198,9 +194,9 @@ it("lists a failed step with its reason, and does not report success", async () 
 it("erases the decrypted backup from the card after the first run, although steps are left", async () => {
   const { begin, isOnCard, objects } = await found(await backupOf(HOUSE));
   objects.refused.add("sync");
-  expect(await isOnCard()).toBe(true);
+  expect(isOnCard()).toBe(true);
   await begin();
-  expect(await isOnCard()).toBe(false);
+  expect(isOnCard()).toBe(false);
 });
 
 it("ends its token when its first run has ended, and not before", async () => {

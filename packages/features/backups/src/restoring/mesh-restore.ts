@@ -5,7 +5,7 @@ import type { WritableDocument } from "@pi-controller/document";
 import type { FeatureContext } from "@pi-controller/feature";
 import type { PartRestoreRequest } from "@pi-controller/feature/backup";
 import { isOpen, outlastingRequest, RecoveryRun, type Step } from "@pi-controller/feature/recovery";
-import type { StateMap } from "@pi-controller/feature/state";
+import type { StateValue } from "@pi-controller/feature/state";
 import type { CallContext } from "@pi-controller/procedures";
 import { SerialQueue, type Service } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
@@ -69,7 +69,7 @@ interface Attempt extends Partial<RestoreSecrets> {
 export class MeshRestore implements Service {
   readonly name = "restore";
   readonly #components: MeshRestoreComponents;
-  readonly #file: StateMap<RestoreContent>;
+  readonly #file: StateValue<RestoreContent>;
   readonly #queue = new SerialQueue();
   readonly #stopping = new AbortController();
   #decrypted: Decrypted | undefined;
@@ -82,10 +82,9 @@ export class MeshRestore implements Service {
   }
 
   async start(): Promise<void> {
-    const { meshId } = this.#components;
-    await this.#file.load();
+    const content = await this.#file.read();
     // After an interrupted founding, the node may have joined another mesh.
-    for (const [id] of this.#file.all()) if (id !== meshId) await this.#file.set(id, undefined);
+    if (content !== undefined && content.mesh !== this.#components.meshId) await this.#file.set(undefined);
   }
 
   async stop(): Promise<void> {
@@ -131,7 +130,7 @@ export class MeshRestore implements Service {
     { token, ...content }: RestoreContent,
     secrets: RestoreSecrets | undefined,
   ): Promise<void> {
-    const { meshId, unattended } = this.#components;
+    const { unattended } = this.#components;
     let login: TokenLogin | undefined;
     try {
       await this.#update({ wasInterrupted: secrets === undefined });
@@ -139,7 +138,7 @@ export class MeshRestore implements Service {
       await this.#attempt({ ...secrets, calls: login.calls, context: login.context, content });
     } finally {
       if (!this.#stopping.signal.aborted) {
-        await this.#file.set(meshId, undefined);
+        await this.#file.set(undefined);
         await login?.logOut();
       }
     }
@@ -251,7 +250,7 @@ export class MeshRestore implements Service {
   }
 
   #stored(): RestoreContent | undefined {
-    return this.#file.get(this.#components.meshId);
+    return this.#file.get();
   }
 
   #progress(): RestoreProgress | undefined {

@@ -24,6 +24,7 @@ const bucket: TargetSettings = {
 };
 const sharedRecord = { id: "01JAAAAAAAAAAAAAAAAAAAA001", home: node, site: "", secretDigest: "a".repeat(64) };
 const content = {
+  mesh: "new mesh",
   source: { sha256: "a".repeat(64), stolen: false, signature: "signature" },
   layers: [],
   remarks: [],

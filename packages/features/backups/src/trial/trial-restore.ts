@@ -12,7 +12,7 @@ import { type TryPartsComponents, tryParts } from "./try-parts.ts";
 import { verdictOf } from "./verdict.ts";
 
 interface Components
-  extends Pick<FeatureContext<typeof manifest>, "documents" | "nodes" | "state" | "trust">,
+  extends Pick<FeatureContext<typeof manifest>, "documents" | "nodes" | "state">,
     Omit<TryPartsComponents, "waitingParts"> {
   readonly unattended: UnattendedRestore;
 }
@@ -22,9 +22,7 @@ export async function trialRestore(
   components: Components,
   report: (outcome: TrialOutcome) => void,
 ): ReturnType<RestoreFinisherComponents["signedRestore"]> {
-  const file = components.state.open("restoreContent", restoreContentFormat);
-  await file.load();
-  const content = file.get(components.trust.view.meshId);
+  const content = await components.state.open("restoreContent", restoreContentFormat).read();
   return {
     savedParts: () => content?.layers[0]?.parts,
     plan: async () => {},

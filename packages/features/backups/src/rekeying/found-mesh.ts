@@ -12,7 +12,7 @@ import { signed } from "../kit/records.ts";
 import { moveFormat, pendingRestoreFormat } from "../pending-restore.ts";
 import { MAX_FORMER_NODES } from "../records.ts";
 import { rootLabel } from "../root-label.ts";
-import { itemId, reservationName, type Snapshot } from "./plan.ts";
+import { itemId, reservationName, type Snapshot, staysBehind } from "./plan.ts";
 import { progressFormat } from "./progress.ts";
 import type { NextMesh } from "./succession.ts";
 
@@ -145,17 +145,20 @@ async function writeContent(next: NextMesh, choice: Choice, mesh: RekeyedMesh): 
 
 async function writeProgress(next: NextMesh, choice: Choice, meshId: string): Promise<void> {
   const { leaveOut, nodes, nowMs, self, snapshot, tasks } = choice;
+  const former = snapshot.plan.nodes.map(({ id, name }) => ({
+    id,
+    name,
+    isChosen: id === self.id || nodes.includes(id),
+  }));
+  const moving = former.filter(({ isChosen }) => isChosen).map(({ name }) => name);
   const remaining = snapshot.plan.items
     .filter(({ id, kind }) => !leaveOut.includes(id) && !FOUNDING_KINDS.includes(kind))
+    .filter((item) => !staysBehind(item, moving))
     .map((item) => ({ ...item, problem: null }));
   const parts = Object.entries(partsOf(snapshot.content));
   await next.state.open("rekeying", progressFormat).set(meshId, {
     startedAt: new Date(nowMs).toISOString(),
-    nodes: snapshot.plan.nodes.map(({ id, name }) => ({
-      id,
-      name,
-      isChosen: id === self.id || nodes.includes(id),
-    })),
+    nodes: former,
     remaining,
     parts: Object.fromEntries(parts.filter(([name]) => remaining.some(({ kind }) => kind === name))),
     tasks: [...tasks],

@@ -17,6 +17,14 @@ export interface Snapshot {
 /** Users and nodes have lists of their own, and past readings give no power. */
 const UNLISTED_PARTS = ["users", "nodes", "history"];
 
+/** The parts whose objects mean nothing without their node. They are named `NODE` or `NODE:PLACE`. */
+const NODE_SETTINGS = ["backup-targets", "boot-levels", "firewall", "power"];
+
+/** Whether an item is a setting of a node that does not move, and so could never be restored. @param moving the nodes' names */
+export function staysBehind({ kind, name }: RekeyItem, moving: readonly string[]): boolean {
+  return NODE_SETTINGS.includes(kind) && !moving.some((node) => name === node || name.startsWith(`${node}:`));
+}
+
 export function itemId(kind: string, name: string): string {
   return `${kind}/${name}`;
 }

@@ -1,4 +1,4 @@
-import type { BackupPart } from "@pi-controller/feature/backup";
+import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
 import * as z from "zod";
 import {
   isRetired,
@@ -50,7 +50,22 @@ export function targetsBackupPart(components: TargetsPartComponents): BackupPart
       return saved.filter((target) => !isRetired(documents.mesh, target));
     },
 
-    compare: async (saved, request) =>
-      (await import("./restoring.ts")).compareTargets(components, saved, request),
+    async compare(saved, request) {
+      const wanted = saved.filter((target) => !needsNewLogin(target, request));
+      return (await import("./restoring.ts")).compareTargets(components, wanted, request);
+    },
+
+    remarks: (saved, request) =>
+      saved
+        .filter((target) => needsNewLogin(target, request))
+        .map(
+          ({ nodeName, place }) =>
+            `Change the password or key of the backup target ${place}, which the thief may know. Then add the target again (it was on ${nodeName}).`,
+        ),
   };
+}
+
+/** No secret carries over to a mesh with new keys. */
+function needsNewLogin({ kind }: SavedTarget, { occasion }: PartRestoreRequest): boolean {
+  return occasion === "new-keys" && kind !== "folder";
 }

@@ -46,11 +46,6 @@ function differenceOf(
   if (node === undefined) return { ...about, problem: `${nodeName} is no longer in the mesh` };
   if (isSuspect)
     return { ...about, problem: "Only the stolen node vouches for this target. Add it again if it is yours" };
-  if (lacksLogin && occasion === "new-keys")
-    return {
-      ...about,
-      problem: "The thief may know its password or key. Change that, and add the target again",
-    };
   if (lacksLogin)
     return { ...about, problem: "The target's password or key was not saved. Add the target again" };
   if (components.isRemoved(id)) return { ...about, problem: "The target was removed for good. Add it again" };

@@ -7,6 +7,7 @@ import {
   type NodeId,
   nodeIdSchema,
   nodeNameSchema,
+  nodeRecordSchema,
   typedLabelsSchema,
 } from "@pi-controller/schema";
 import * as z from "zod";
@@ -138,13 +139,15 @@ export type Difference = {
   | { readonly problem: string }
 );
 
-/** A node as a backup records it. After a restore it is listed as lost, until a machine replaces it. */
+/** A node as a backup records it. After a restore, one without an `address` is listed as lost, until a machine replaces it. */
 export const savedNodeSchema = z.object({
   id: nodeIdSchema,
   name: nodeNameSchema,
   displayName: displayNameSchema.optional(),
   labels: typedLabelsSchema,
   model: z.string().max(200).nullable(),
+  /** Only a machine that was added by its address has these. Releases up to 0.3.0 did not save them. */
+  ...nodeRecordSchema.pick({ address: true, macAddress: true }).shape,
 });
 export type SavedNode = z.infer<typeof savedNodeSchema>;
 

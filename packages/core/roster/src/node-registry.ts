@@ -58,6 +58,13 @@ export interface AdmissionWish {
   readonly addresses: readonly string[];
 }
 
+/** A machine that runs no peer, as a backup has it. */
+export interface SavedMachine extends Pick<NodeRecord, "address" | "id" | "macAddress" | "name"> {
+  readonly displayName?: string | undefined;
+  /** As the user typed them. */
+  readonly labels: Labels;
+}
+
 /** Reads and changes the roster on behalf of users. */
 export class NodeRegistry {
   readonly #components: NodeRegistryComponents;
@@ -105,6 +112,27 @@ export class NodeRegistry {
       });
     }
     return outcome;
+  }
+
+  /** Puts a saved machine back under its id, unless the roster has it. Unlike `register`, it contacts nothing. */
+  async restoreMachine({ address, displayName, id, macAddress, ...saved }: SavedMachine): Promise<void> {
+    const { labels, texts } = splitLabels(saved.labels);
+    const time = this.#now();
+    await this.#components.documents.mesh.transact((transaction) => {
+      if (transaction.get(nodesCollection, id) !== undefined) return;
+      const taken = new Set(transaction.all(nodesCollection).map(({ name }) => name));
+      transaction.put(nodesCollection, id, {
+        id,
+        kind: "manual",
+        name: uniqueNodeName(saved.name, id, taken),
+        labels,
+        createdAt: time,
+        updatedAt: time,
+        address,
+        ...(macAddress === undefined ? {} : { macAddress }),
+      });
+      putDisplayNames(transaction, id, { text: displayName, labels: texts });
+    });
   }
 
   /** @throws MeshError NOT_FOUND, FAILED_PRECONDITION (revision), ALREADY_EXISTS (name) */

@@ -49,7 +49,7 @@ export interface Revised<T> {
 
 /** Reads and changes the list of nodes. All rules are here, and none in the edges. */
 export interface NodeUseCases
-  extends Pick<NodeRegistry, "remove" | "admit" | "merge" | "forget">,
+  extends Pick<NodeRegistry, "remove" | "admit" | "merge" | "forget" | "restoreMachine">,
     Pick<NodeViews, "apiOf"> {
   /** Like `get` and `metrics`, it makes the other nodes send live metrics for a while. Periodic work should use `all`. */
   list(query: NodeQuery): NodePage;
@@ -100,6 +100,7 @@ export function createNodes(components: NodesComponents, options: NodesOptions):
     admit: (id, wish) => registry.admit(id, wish),
     merge: (machine, member, context) => registry.merge(machine, member, context),
     forget: (id, context) => registry.forget(id, context),
+    restoreMachine: (saved) => registry.restoreMachine(saved),
     apiOf: (id) => views.apiOf(id),
     list(query) {
       components.metrics.watch();

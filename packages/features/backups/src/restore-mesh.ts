@@ -119,7 +119,7 @@ export async function restoreMesh(
           nodes: content.nodes.slice(0, MAX_FORMER_NODES).map(({ id }) => id),
         },
         replaces,
-        nodes: content.nodes,
+        nodes: peersOf(content),
         ...pins,
         clusters: content.clusters,
         schedule: content.backups.schedule,
@@ -155,8 +155,13 @@ export async function previewBackup(
   return {
     meshName: about.mesh.displayName ?? about.mesh.name,
     madeAt: about.madeAt,
-    nodes: content.nodes.map(({ displayName, model, name }) => ({ name, displayName, model })),
+    nodes: peersOf(content).map(({ displayName, model, name }) => ({ name, displayName, model })),
   };
+}
+
+/** The nodes that a Pi has to replace. Machines that were added by their address, such as a printer, come back as they were. */
+function peersOf({ nodes }: MeshContent): MeshContent["nodes"] {
+  return nodes.filter(({ address }) => address === undefined);
 }
 
 /** The kit that opened the backup becomes the new mesh's kit. Its owner has just shown that they have it. */
@@ -197,11 +202,8 @@ function verifyStatements(
  *
  * @throws MeshError INVALID_ARGUMENT naming `replaces`
  */
-function replacedNode(
-  { content: { nodes } }: OpenedBackup,
-  wanted: string | null | undefined,
-): string | null {
-  const names = nodes.map(({ name }) => name);
+function replacedNode({ content }: OpenedBackup, wanted: string | null | undefined): string | null {
+  const names = peersOf(content).map(({ name }) => name);
   if (wanted === null || wanted === undefined) return null;
   if (names.includes(wanted)) return wanted;
   const message = `must be one of the nodes in the backup: ${names.slice(0, 20).join(", ")}`;

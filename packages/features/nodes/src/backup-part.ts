@@ -12,16 +12,21 @@ import * as z from "zod";
 import { updateNode } from "./contract/index.ts";
 
 /**
- * The names and labels of all nodes. The part has no `restore`: in a restored mesh they belong to lost nodes, until a user
- * says which machine replaces each.
+ * The names and labels of all nodes. In a restored mesh, those of peers belong to lost nodes until a user says which machine
+ * replaces each. Machines that were added by their address come back at once.
  */
-export function nodesBackupPart(roster: Pick<NodeUseCases, "all">): BackupPart<readonly SavedNode[]> {
+export function nodesBackupPart(
+  roster: Pick<NodeUseCases, "all" | "restoreMachine">,
+): BackupPart<readonly SavedNode[]> {
   const save = () => roster.all().map(toSavedNode);
   return {
     name: "nodes",
     description: "Node names and labels",
     schema: z.array(savedNodeSchema),
     save,
+    async restore(saved) {
+      for (const node of saved) if (node.address !== undefined) await roster.restoreMachine(node);
+    },
     compare(saved, request) {
       const current = new Map(save().map((node) => [node.id, node]));
       return {
@@ -32,13 +37,15 @@ export function nodesBackupPart(roster: Pick<NodeUseCases, "all">): BackupPart<r
   };
 }
 
-function toSavedNode({ board, displayName, id, labelTexts, labels, name }: NodeView): SavedNode {
+function toSavedNode(node: NodeView): SavedNode {
+  const { address, board, displayName, id, kind, labelTexts, labels, macAddress, name } = node;
   return {
     id,
     name,
     ...(displayName === undefined ? {} : { displayName }),
     labels: { ...labels, ...labelTexts },
     model: board?.model ?? null,
+    ...(kind === "manual" && { address, ...(macAddress === undefined ? {} : { macAddress }) }),
   };
 }
 

@@ -15,7 +15,7 @@ export { type TimeZoneFeature, timeZoneFeature } from "./time-zone.ts";
 
 /** Lets users list, register, change and remove nodes, and read their metrics and events. */
 export function nodesFeature(
-  components: NodeProceduresComponents & { readonly roster: Pick<NodeUseCases, "all"> },
+  components: NodeProceduresComponents & { readonly roster: Pick<NodeUseCases, "all" | "restoreMachine"> },
 ): Feature {
   return {
     procedures: nodeProcedures(components),

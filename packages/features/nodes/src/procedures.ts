@@ -6,7 +6,10 @@ import { type EventLog, eventFilter } from "@pi-controller/telemetry";
 import * as contract from "./contract/index.ts";
 
 /** Admission and revocation reach the roster through the enrolment use cases instead. */
-export type ServedNodes = Omit<NodeUseCases, "admit" | "all" | "apiOf" | "forget" | "merge">;
+export type ServedNodes = Omit<
+  NodeUseCases,
+  "admit" | "all" | "apiOf" | "forget" | "merge" | "restoreMachine"
+>;
 
 export interface NodeProceduresComponents {
   readonly nodes: ServedNodes;

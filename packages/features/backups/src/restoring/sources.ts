@@ -134,7 +134,7 @@ function lostNodesSource(
         .all()
         .map(({ name }) => {
           const node = chosenSuccessor(components, name);
-          const advice = `Add a Pi that is wired like it. Then choose Replace on the Backups page, or run: pictl backups replace-node ${name} NODE`;
+          const advice = `Add a Pi that is wired like it. Then choose Replace on the Backups page, or run: pictl backups replace-node ${name} NODE. To do without it, choose Forget, or run: pictl backups forget-node ${name}`;
           return {
             key: name,
             title: `Replace the node ${name}`,

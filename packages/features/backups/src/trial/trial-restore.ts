@@ -1,5 +1,6 @@
 // Loaded only in the temporary peer of a trial restore.
 import type { FeatureContext } from "@pi-controller/feature";
+import { savedNodeSchema } from "@pi-controller/feature/backup";
 import { outlastingRequest } from "@pi-controller/feature/recovery";
 import { errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
@@ -12,7 +13,7 @@ import { type TryPartsComponents, tryParts } from "./try-parts.ts";
 import { verdictOf } from "./verdict.ts";
 
 interface Components
-  extends Pick<FeatureContext<typeof manifest>, "documents" | "nodes" | "state">,
+  extends Pick<FeatureContext<typeof manifest>, "documents" | "nodes" | "roster" | "state">,
     Omit<TryPartsComponents, "waitingParts"> {
   readonly unattended: UnattendedRestore;
 }
@@ -34,13 +35,17 @@ export async function trialRestore(
 }
 
 async function outcomeOf(components: Components, content: RestoreContent | undefined): Promise<TrialOutcome> {
-  const { documents, nodes, unattended } = components;
+  const { documents, nodes, roster, unattended } = components;
   const layer = content?.layers[0];
   if (layer === undefined || content?.token === undefined)
     throw new MeshError("INTERNAL", "The founding of the mesh has left no data to restore");
   const { calls, context } = await unattended.logIn(content.token);
+  // Machines that were added by their address are back in the roster, and not lost.
+  const machines = (savedNodeSchema.array().safeParse(layer.parts["nodes"]).data ?? []).filter(({ id }) =>
+    roster.all().some((node) => node.id === id),
+  );
   const waitingParts = () => ({
-    nodes: documents.mesh.collection(lostNodesCollection).all(),
+    nodes: [...documents.mesh.collection(lostNodesCollection).all(), ...machines],
     reservations: documents.mesh.collection(lostReservationsCollection).all(),
   });
   const findings = await tryParts({ ...components, waitingParts }, layer.parts, {

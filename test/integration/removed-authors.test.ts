@@ -1,7 +1,8 @@
 // Features: all
-// One record of every signed kind passes from a user to a token, to a login on another node, and to the admin. Each test builds on the one before it.
-import type { Removal } from "@pi-controller/access/contract";
-import type { NewApiToken } from "@pi-controller/schema";
+// One record of every signed kind passes from a user to a token, to a login on another node, and to the admin.
+// Each test builds on the one before it.
+import { listRoles, type Removal } from "@pi-controller/access/contract";
+import { joinRules, type NewApiToken } from "@pi-controller/schema";
 import { listSignatures, planRemoval, type RemovalPlan } from "@pi-controller/signatures/contract";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { addUser, bearerOf, logIn, nodeOf } from "../support/acts.ts";
@@ -25,10 +26,10 @@ let token: NewApiToken;
 beforeAll(async () => {
   ({ scene } = await startScene(cleanup));
   for (const { make } of Object.values(signedKinds)) await make?.(scene);
-  await expectInEffect("bob");
 }, 10 * PATIENCE_MS);
 
 it("names a user's record of every kind, and keeps it in effect after a takeover", async () => {
+  await expectInEffect("bob");
   const { author, home } = scene;
   const { password } = home.access;
   token = await newToken(home);
@@ -68,6 +69,7 @@ it("names a node's record of every kind, and keeps it and the node's tokens afte
   const id = await nodeOf(office);
   const kept = sendWith(home, bearerOf((await newToken(office)).token));
   await waitFor("the token has arrived", () => kept("GET", "users").catch(() => undefined));
+  await addBell(id);
   await office.kill("SIGKILL");
   await expectPlan(home, { kind: "node", id, retired: true }, (kind) =>
     ends(kind.whenNodeRevoked ?? kind.whenLapsed),
@@ -78,6 +80,36 @@ it("names a node's record of every kind, and keeps it and the node's tokens afte
   await expectInEffect("admin", [home]);
   await expect(kept("GET", "users")).resolves.toBeDefined();
 });
+
+it("does not give a new device the rights to the retired node's device of that name", async () => {
+  const { home, homeId } = scene;
+  const send = sendWith(home, bearerOf(home.access.apiToken));
+  const rules = [{ verbs: ["get"], resources: ["devices"], names: ["bell", "lamp"] }];
+  await send("PUT", "roles/guest", { description: "", rules, password: home.access.password });
+  await waitFor("the name is free", () => addBell(homeId).catch(() => undefined));
+  const guest = async () =>
+    (await clientOf(home).call(listRoles, {})).items.map(joinRules).find(({ name }) => name === "guest");
+  await expect.poll(guest).toMatchObject({ rules: [{ names: ["lamp"] }] });
+});
+
+it("ends a token at its logout, and keeps what it has signed", async () => {
+  const { home } = scene;
+  const send = sendWith(home, bearerOf((await newToken(home)).token));
+  await send("PUT", "flags/holiday", { value: false });
+  await send("POST", "api-tokens/log-out");
+  await expect(send("GET", "users")).rejects.toThrow("The API token has expired");
+  await expectInEffect("admin", [home]);
+});
+
+function addBell(node: string): Promise<unknown> {
+  const { home } = scene;
+  return sendWith(home, bearerOf(home.access.apiToken))("POST", "devices", {
+    name: "bell",
+    node,
+    kind: "switch",
+    gpio: 27,
+  });
+}
 
 async function newToken(peer: PeerProcess): Promise<NewApiToken> {
   const request = { name: "script", expiresInDays: 30, password: peer.access.password };

@@ -6,8 +6,8 @@ import {
   readTextFile,
   UsageError,
 } from "@pi-controller/cli-kit";
-import { type Client, createClient } from "@pi-controller/client";
-import { MAX_BACKUP_FILE_BYTES, MeshError, type RestoreRequest } from "@pi-controller/schema";
+import { createClient } from "@pi-controller/client";
+import { MAX_BACKUP_FILE_BYTES } from "@pi-controller/schema";
 import { OWN_PEER, urlOf } from "../connection/login.ts";
 import { awaitRestore } from "./await-restore.ts";
 
@@ -66,30 +66,18 @@ async function restore(args: readonly string[], { env, terminal }: Environment):
   const userName = values.user ?? (await terminal.ask("Admin user name: "));
   const question = isForgotten ? "New password: " : "Password: ";
   const password = env[PASSWORD_VARIABLE] ?? (await terminal.askSecret(question));
-  await found(client, {
-    stolen: values.stolen === true,
+  await client.restore({
     code: code.trim(),
     backup,
     key,
     userName,
     ...(isForgotten ? { newPassword: password } : { password }),
     ...(replaces === undefined ? {} : { replaces }),
+    ...(values.stolen === true && { stolen: true }),
   });
   terminal.note("The backup is verified. Restoring the mesh…\n");
   const exitCode = await awaitRestore(baseUrl, { userName, password, kitKey: key }, terminal);
   if (replaces === undefined) terminal.note(NOTHING_REPLACED);
   terminal.note("Log in with: pictl login\n");
   return exitCode;
-}
-
-/** A node of 0.3.0 refuses the field `stolen`. */
-async function found(client: Client, { stolen, ...request }: RestoreRequest): Promise<void> {
-  try {
-    await client.restore({ ...request, stolen });
-  } catch (error) {
-    const isUnknown =
-      error instanceof MeshError && error.details.fields?.some(({ field }) => field === "stolen") === true;
-    if (!isUnknown || stolen === true) throw error;
-    await client.restore(request);
-  }
 }

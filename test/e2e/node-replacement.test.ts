@@ -131,7 +131,7 @@ it("replaces the first of two nodes, which had the only vote on locks and keeps 
   const send = await loggedInAt(b);
   expect(openSteps(await endOf(send, "pi-a"))).toEqual([]);
   await expect.poll(() => send("GET", "lock-voters")).toMatchObject({ items: [{ id: newNode }] });
-  expect(await b.send("GET", "/api/v1/devices/pump")).toMatchObject({ status: 200, body: { node: newNode } });
+  expect(await b.request("/api/v1/devices/pump")).toMatchObject({ status: 200, body: { node: newNode } });
 });
 
 it("is finished by the new node if its coordinator is killed after the revocation", async () => {

@@ -41,6 +41,7 @@ export async function wholeMember(directory: string, clock: Clock): Promise<Memb
     connectGuard: () => processGuard(component(), { address, dataDirectory: directory }),
     keys: plainKeys,
     memory: memoryProfile(),
+    restoreSecrets: {},
     memoryDirectory: await MemoryDirectory.open(directory),
   });
 }

@@ -153,6 +153,7 @@ export const slowTests: readonly string[] = [
   "test/integration/cluster-recovery.test.ts",
   "test/integration/clusters.test.ts",
   "test/integration/damaged-files.test.ts",
+  "test/integration/dead-card.test.ts",
   "test/integration/duplicate.test.ts",
   "test/integration/enrolment.test.ts",
   "test/integration/failover.test.ts",

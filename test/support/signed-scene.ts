@@ -34,7 +34,7 @@ export async function startScene(cleanup: Cleanup): Promise<{ readonly scene: Sc
 }
 
 /** @returns the port of a server that accepts connections and never answers */
-async function startSink(cleanup: Cleanup): Promise<number> {
+export async function startSink(cleanup: Cleanup): Promise<number> {
   const sockets: Socket[] = [];
   const server = createServer((socket) => sockets.push(socket.on("error", () => undefined).resume()));
   await once(server.listen(0, "127.0.0.1"), "listening");

@@ -1,0 +1,176 @@
+// Features: all
+// Builds one of everything, destroys cards, recovers, and compares the answers of every read route.
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { BackupList, BackupView } from "@pi-controller/backups";
+import { afterEach, expect, it } from "vitest";
+import { readAgeKey } from "../../packages/features/backups/src/format/age.ts";
+import { openBackup } from "../../packages/features/backups/src/format/backup-file.ts";
+import { partsOf } from "../../packages/features/backups/src/format/mesh-content.ts";
+import { becomesMember, setupCodeIn } from "../../scripts/mesh-setup.ts";
+import { bearerOf, makeJoinToken, nodeOf } from "../support/acts.ts";
+import { isAllowed, isRead } from "../support/dead-card/allowed.ts";
+import { type Answers, differences, readAnswers } from "../support/dead-card/answers.ts";
+import {
+  buildHouse,
+  consumptionAt,
+  EMPTY_PARTS,
+  type House,
+  PAST_CONSUMPTION,
+  SECRETS,
+} from "../support/dead-card/house.ts";
+import { startMesh } from "../support/meshes.ts";
+import { allSee, Cleanup, joinByToken, PeerProcess } from "../support/peer-process.ts";
+import { encodingsOf } from "../support/secrets.ts";
+import { type Send, sendWith } from "../support/signed-kinds.ts";
+import { PATIENCE_MS, waitFor } from "../support/wait.ts";
+
+const SLOW = { timeout: 5 * PATIENCE_MS };
+
+const cleanup = new Cleanup();
+afterEach(() => cleanup.run());
+
+/** All that the owner has after the cards have died, and what the house answered before. */
+interface Remains extends House {
+  readonly backup: string;
+  readonly before: Answers;
+}
+
+it("restores the house of one Pi from the kit and a backup", SLOW, async () => {
+  const peers = await startMesh(cleanup, 1);
+  const remains = await buildAndBackUp(peers);
+  await expectEveryPart(peers[0], remains);
+  await peers[0].kill("SIGKILL");
+
+  const restored = await restore(peers[0], remains);
+
+  await expectDone(restored, "restore");
+  await expectSameHouse(restored, remains);
+  expectNoSecret(restored);
+});
+
+it("brings the house back when the first of two Pis is replaced", SLOW, async () => {
+  const peers = await startMesh(cleanup, 2);
+  const [dead, survivor] = peers;
+  const remains = await buildAndBackUp(peers);
+  await dead.kill("SIGKILL");
+  await allSee([survivor], [dead.name], "dead");
+
+  const successor = await joinNew(survivor, "new-a");
+  const request = { oldNode: dead.name, newNode: await nodeOf(successor), password: dead.access.password };
+  await asAdmin(survivor)("POST", "replacements", request);
+
+  await expectDone(survivor, `replacements/${dead.name}`);
+  await expectSameHouse(successor, remains);
+  for (const peer of [survivor, successor]) expectNoSecret(peer);
+});
+
+it("restores the house when all of three Pis have died", SLOW, async () => {
+  const peers = await startMesh(cleanup, 3);
+  const [first, ...others] = peers;
+  const remains = await buildAndBackUp(peers);
+  await Promise.all(peers.map((peer) => peer.kill("SIGKILL")));
+
+  const restored = await restore(first, remains);
+  for (const { name } of others) {
+    const node = await nodeOf(await joinNew(restored, `new-${name}`));
+    await asAdmin(restored)("POST", `lost-nodes/${name}/replace`, { node });
+  }
+
+  await expectDone(restored, "restore");
+  await expectSameHouse(restored, remains);
+});
+
+/** Uses the token of the mesh before its recovery, as the owner's scripts do. */
+function asAdmin(peer: PeerProcess): Send {
+  return sendWith(peer, bearerOf(peer.access.apiToken));
+}
+
+async function buildAndBackUp(peers: readonly [PeerProcess, ...PeerProcess[]]): Promise<Remains> {
+  const house = await buildHouse(cleanup, peers);
+  const send = asAdmin(peers[0]);
+  const { id } = (await send("POST", "backups", {})) as BackupView;
+  const trial = async () =>
+    ((await send("GET", "backups")) as BackupList).items.find((each) => each.id === id)?.trial;
+  await waitFor("the trial has ended", async () => (await trial())?.state !== "running", {
+    withinMs: 2 * PATIENCE_MS,
+  });
+  expect.soft(await trial()).toMatchObject({ state: "passed", problem: null });
+  const backup = (await send("GET", `backups/${id}/file`)) as string;
+  return { ...house, backup, before: await readAnswers(peers[0], isRead) };
+}
+
+/** A new backup part fails here until the house has something for it. */
+async function expectEveryPart(peer: PeerProcess, { backup, kit }: Remains): Promise<void> {
+  const saved = partsOf((await openBackup(backup, await readAgeKey(kit))).content);
+  const { parts = [] } = (await asAdmin(peer)("GET", "backups")) as BackupList;
+  const isEmpty = (name: string) => ["", "[]", "{}"].includes(JSON.stringify(saved[name]) ?? "");
+  const empty = parts.map(({ name }) => name).filter(isEmpty);
+  expect.soft(empty.sort()).toEqual(Object.keys(EMPTY_PARTS).sort());
+}
+
+function expectNoSecret({ dataDirectory, log, name }: PeerProcess): void {
+  const files = readdirSync(dataDirectory, { recursive: true, withFileTypes: true }).filter((each) =>
+    each.isFile(),
+  );
+  const traces = Buffer.concat([
+    Buffer.from(log),
+    ...files.map((each) => readFileSync(join(each.parentPath, each.name))),
+  ]);
+  const readable = Object.values(SECRETS).filter((secret) =>
+    encodingsOf(secret).some((form) => traces.includes(form)),
+  );
+  expect(readable, `on the card or in the log of ${name}`).toEqual([]);
+}
+
+async function startNew(name: string, flags: readonly string[] = []): Promise<PeerProcess> {
+  const dataDirectory = cleanup.temporaryDirectory();
+  return cleanup.peer(await PeerProcess.start({ name, dataDirectory, flags: ["--no-mdns", ...flags] }));
+}
+
+async function joinNew(member: PeerProcess, name: string): Promise<PeerProcess> {
+  const file = join(cleanup.temporaryDirectory(), "join-token");
+  writeFileSync(file, (await makeJoinToken(member)).token, { mode: 0o600 });
+  const peer = await startNew(name, ["--join-token-file", file]);
+  await joinByToken(member, peer);
+  peer.useAccess(member.access);
+  await allSee([member], [name], "alive");
+  return peer;
+}
+
+async function restore({ access, name }: PeerProcess, { backup, kit }: Remains): Promise<PeerProcess> {
+  const peer = await startNew("raspberrypi");
+  const code = await setupCodeIn(peer.dataDirectory);
+  const { password, userName } = access;
+  await sendWith(peer, {})("POST", "setup/restore", {
+    code,
+    backup,
+    key: kit,
+    userName,
+    password,
+    replaces: name,
+  });
+  await becomesMember((path, init) => peer.request(path, init));
+  peer.useAccess(access);
+  await waitFor("the first run has ended", async () => {
+    const { state } = (await asAdmin(peer)("GET", "restore")) as { state: string };
+    return state !== "running";
+  });
+  return peer;
+}
+
+async function expectDone(peer: PeerProcess, path: string): Promise<void> {
+  const status = await waitFor("the recovery has ended", async () => {
+    const current = (await asAdmin(peer)("GET", path)) as { state: string };
+    return current.state !== "running" && current;
+  });
+  expect.soft(status).toMatchObject({ state: "done" });
+}
+
+async function expectSameHouse(peer: PeerProcess, { before, reportPath }: Remains): Promise<void> {
+  expect.soft((await fetch(peer.url + reportPath)).status, "the sensor's report").toBeLessThan(300);
+  await expect.poll(() => consumptionAt(peer), { message: "the meter's past days" }).toBe(PAST_CONSUMPTION);
+  const found = async () =>
+    differences(before, await readAnswers(peer, isRead)).filter((each) => !isAllowed(each));
+  await expect.poll(found, { interval: 2_000 }).toEqual([]);
+}

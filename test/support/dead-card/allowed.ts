@@ -1,0 +1,51 @@
+// What may differ after a recovery, and why. A new route or field is compared unless it is listed here.
+
+/** By reason. They match a route of the inventory. */
+const UNREAD: Readonly<Record<string, RegExp>> = {
+  "It waits for a change": /^\/(flag-values|journal|gpio|topology)\/changes$|\/follow$/,
+  "It is a log, which no backup holds":
+    /^\/(audit|events|operations|alerts)\b|\/(journal|logs|runs|job-runs)\b|\/changes(\/csv)?$/,
+  "It measures the machine or the network":
+    /\/(metrics|time|wear|doctor)$|^\/(topology|ring)\b|^\/nodes\/.+\/history/,
+  "A backup holds only daily history, which the test reads itself": /^\/devices\/.+\/history/,
+  "It describes the release": /^\/(inventory|openapi\.json|protos|sensors\/chips)/,
+  "It is a step of a login or an enrolment": /^\/(oidc|enrolment|terminal-logins)\//,
+  "It is about the recovery itself": /^\/(restore|replacements|old-cards|key-replacement)\b|\/file$/,
+};
+
+/** By reason. They match a line of `differences`. */
+const ALLOWED: Readonly<Record<string, RegExp>> = {
+  "Time has passed": /(?<!expiresAt): "\d{4}-[\d-]+T[^"]+", now "\d{4}-/,
+  "The recovery saves each object again": /\.(revision|revisionId|correlationId): /,
+  "A value that was restored is not a command of its user":
+    /^\/devices.*holiday.*\.state\.(changedBy|reason)\./,
+  "The recovery acts with an API token of its own":
+    /^\/(api-tokens|logins) \.items\[(Restore from a backup|Replacement of pi-a)\]/,
+  "An API token names the node that made it, which has a successor now": /^\/api-tokens .*\.node: /,
+  "Sessions end with their node": /^\/sessions |^\/logins \.items\[node\]/,
+  "A join token admits nodes to the old mesh, or through the old node": /^\/join-tokens /,
+  "A recovered mesh makes new backups": /^\/backups \.(items|restoredFrom|targets.*\.(copiedAt|copies): )/,
+  "A new node has its own keys": /^\/certificates .*\.fingerprint: |^\/session .*\.(fingerprint|issuerKey): /,
+  "The new machine has another host name, address and serial number":
+    /^\/certificates .*\.(names|subject): |\.(addresses|apiUrls|board\.hostname|board\.serial): /,
+  "Pins are reserved anew": /^\/gpio\b.*\.(id|token): |\.header\[\d+\]\.reservation: /,
+  "It is measured":
+    /^\/nodes\b.*\.(metrics|membership)\.|^\/mesh \.(bootEpoch|document|localHealth|connections)|\.room\.\w+Bytes: |^\/log-forwarding\/status .*\.sent: /,
+  "It is random for each request": /^\/upgrades\/systems\/plan \.id: /,
+  "The recovery signs each record again, on its own node":
+    /^\/signatures .*\.(id|signedOn): |\.dependentRecords: /,
+  "A rule's nodes are named in the order of their ids": /^\/signatures \.items\[Rule all-off on /,
+  "A change that all its nodes have applied needs no renewal": /^\/signatures \.items\[Rule dry-run\]/,
+  "A replacement keeps its own record": /^\/signatures \.items\[Saved settings of the revoked node /,
+  "Nothing is left to delete": /^\/signatures \.items\[(Deletion|Revocation) of /,
+  "The founding of a restored mesh sets these, and their own routes show them":
+    /^\/signatures \.items\[(Backup schedule|Time zone|Pin safety policy)/,
+};
+
+export function isRead(route: string): boolean {
+  return !Object.values(UNREAD).some((pattern) => pattern.test(route));
+}
+
+export function isAllowed(difference: string): boolean {
+  return Object.values(ALLOWED).some((pattern) => pattern.test(difference));
+}

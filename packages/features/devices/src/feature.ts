@@ -49,7 +49,7 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
   });
   const { api, catalog, changes, deletions, directory, local, ownDevices, remote, snapshots } = parts;
   const urls = reportUrlPart({ ...context, catalog, local: ownDevices }, ports.reportUrls);
-  const ofBackups = { ...context, api, catalog, local };
+  const ofBackups = { ...context, ...ports, api, catalog, local };
   const discover = discoveryProcedure({ ...context, ...ports, catalog });
   const starter = deviceStarter(context, local, () => ownDevices()?.files ?? []);
 

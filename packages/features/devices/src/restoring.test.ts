@@ -1,6 +1,7 @@
 import type { BackupPart, PartComparison } from "@pi-controller/feature/backup";
 import { expect, it } from "vitest";
 import { getDevice, operating, renameDevice, resetDevice } from "./contract/index.ts";
+import type { BlockingRule } from "./ports.ts";
 import { devicesCollection } from "./records.ts";
 import type { SavedDevice } from "./saved-device.ts";
 import { DeviceMesh } from "./testing/device-mesh.ts";
@@ -64,6 +65,26 @@ it("restores a protected switch off and waiting for its rule, and says so", asyn
     values: { on: 0 },
     protection: { trip: { cause: "lost-rule", awaits: ["dry"] } },
   });
+});
+
+it("keeps a replaced node's switch waiting for a block that the node never applied", async () => {
+  const blocks: BlockingRule[] = [];
+  const rules = {
+    blocks: () => blocks,
+    references: () => [],
+    follow: async () => [],
+    catchUp: async () => {},
+  };
+  const [old, home] = [await DeviceMesh.start({}, { nodes: 2, rules }), await DeviceMesh.start()];
+  await old.add("pump", virtualSwitch, "b");
+  await old.add("lamp", virtualSwitch, "b");
+  await old.run(1_000);
+  old.mesh.crash("b");
+  blocks.push({ name: "dry", targets: ["pump"], needs: [] });
+  const saved = await partOf(old).ofNode({ id: old.id("b"), name: "b" });
+  await restore(home, saved, { occasion: "replacement", successorOf: () => home.id() });
+  expect(home.state("pump").protection?.trip?.awaits).toEqual(["dry"]);
+  expect(home.state("lamp").protection).toBeUndefined();
 });
 
 it("warns whoever resets a switch that is waiting for its rule", async () => {

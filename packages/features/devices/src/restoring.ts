@@ -13,13 +13,15 @@ import {
 } from "@pi-controller/feature/backup";
 import { lacksCapability } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { CatalogEntry } from "./catalog.ts";
 import type { Belongings } from "./changes/pending-move.ts";
 import { fromSharedSettings, toSharedSettings } from "./compat/shared-settings.ts";
 import { type DeviceSettings, isOutput, updateDevice } from "./contract/index.ts";
 import { inOrderOfCreation } from "./creation-order.ts";
 import { isSetByRule } from "./kinds/carried-wishes.ts";
 import { createAtOwner, updateAtOwner } from "./owner-procedures.ts";
-import type { Arrival, DeviceRecord } from "./records.ts";
+import type { Arrival, DeviceRecord, StoredProtection } from "./records.ts";
+import { savedBlocksOn } from "./saved-blocks.ts";
 import { type BackupComponents, type SavedDevice, savedDeviceSchema } from "./saved-device.ts";
 import { UNKNOWN } from "./states.ts";
 
@@ -45,10 +47,8 @@ export async function devicesToSave(components: BackupComponents): Promise<Saved
 }
 
 /** A node that does not answer contributes its last known totals. */
-export async function devicesOf(
-  { api, catalog, membership }: BackupComponents,
-  node: NodeId,
-): Promise<SavedDevice[]> {
+export async function devicesOf(components: BackupComponents, node: NodeId): Promise<SavedDevice[]> {
+  const { api, catalog, membership } = components;
   const all = [...catalog.all().values()].map(([entry]) => entry);
   const own = all.filter((entry) => entry.node === node && entry.record.definedByRule === undefined);
   const needsStates = own.some(({ record: { settings } }) => settings.kind === "counter" || isPlug(settings));
@@ -58,7 +58,7 @@ export async function devicesOf(
     const { id, name, settings, topicName, tripsByDefault } = entry.record;
     const state = stateOf?.(entry) ?? UNKNOWN;
     const values = catalog.valuesOf(entry);
-    const protection = catalog.protectionOf(entry);
+    const protection = protectionOf(components, entry);
     const total = totalOf(entry.record, state);
     return {
       id,
@@ -74,6 +74,13 @@ export async function devicesOf(
       ...(isPlug(settings) && (regulated.has(name) || isSetByRule(state)) && { isSetByRule: true }),
     };
   });
+}
+
+/** A device also waits for the blocks that were saved while its node was down. */
+function protectionOf(components: BackupComponents, entry: CatalogEntry): StoredProtection | undefined {
+  const published = components.catalog.protectionOf(entry);
+  const rules = [...new Set([...(published?.rules ?? []), ...savedBlocksOn(components, entry)])];
+  return rules.length === 0 ? published : { ...published, rules };
 }
 
 /**

@@ -7,7 +7,7 @@ import type { DevicesApi } from "./api/devices-api.ts";
 import type { DeviceCatalog } from "./catalog.ts";
 import { sharedSettingsSchema } from "./compat/shared-settings.ts";
 import type { LocalDevices } from "./local/local-devices.ts";
-import type { DevicesContext } from "./ports.ts";
+import type { DevicesContext, DevicesPorts } from "./ports.ts";
 import { arrivalSchema, originalSchema, runtimeValuesSchema } from "./records.ts";
 
 export const savedDeviceSchema = z.object({
@@ -25,7 +25,8 @@ export const savedDeviceSchema = z.object({
 export type SavedDevice = z.infer<typeof savedDeviceSchema>;
 
 export interface BackupComponents
-  extends Pick<DevicesContext, "documents" | "membership" | "network" | "newId" | "now"> {
+  extends Pick<DevicesContext, "documents" | "membership" | "network" | "newId" | "now">,
+    Pick<DevicesPorts, "rules"> {
   readonly api: Pick<LazyService<DevicesApi>, "load">;
   readonly catalog: Pick<DeviceCatalog, "all" | "entries" | "find" | "protectionOf" | "valuesOf">;
   readonly local: Pick<LazyService<LocalDevices>, "load" | "loaded">;

@@ -10,26 +10,26 @@ import type { StartingOutput } from "./backup-part.ts";
 import type { CatalogEntry } from "./catalog.ts";
 import { isOutput, setDevice } from "./contract/index.ts";
 import { isSetByRule } from "./kinds/carried-wishes.ts";
+import { savedBlocksOn } from "./saved-blocks.ts";
 import type { BackupComponents } from "./saved-device.ts";
 
 /** Leaves out the outputs of thermostats, which ask again by themselves. */
-export function outputsToStart({ catalog }: BackupComponents): StartingOutput[] {
-  const devices = [...catalog.all().values()].map(([entry]) => entry);
+export function outputsToStart(components: BackupComponents): StartingOutput[] {
+  const devices = [...components.catalog.all().values()].map(([entry]) => entry);
   const regulated = new Set(devices.flatMap(({ info }) => regulatedBy(info)));
   return devices.flatMap((entry) => {
     const { name, settings } = entry.record;
-    const start = isOutput(settings.kind) && !regulated.has(name) ? startOf(catalog, entry) : undefined;
+    const start = isOutput(settings.kind) && !regulated.has(name) ? startOf(components, entry) : undefined;
     return start === undefined ? [] : { name, node: entry.node, start };
   });
 }
 
-function startOf(
-  catalog: BackupComponents["catalog"],
-  entry: CatalogEntry,
-): StartingOutput["start"] | undefined {
+function startOf(components: BackupComponents, entry: CatalogEntry): StartingOutput["start"] | undefined {
+  const { catalog } = components;
   const { afterRestart, mqtt, virtual } = entry.record.settings;
   // Waiting for its blocks switches off even an output that would otherwise keep its state.
-  const hasBlocks = (catalog.protectionOf(entry)?.rules.length ?? 0) > 0;
+  const hasBlocks =
+    (catalog.protectionOf(entry)?.rules.length ?? 0) > 0 || savedBlocksOn(components, entry).length > 0;
   if (virtual === true) {
     const { until, value } = catalog.valuesOf(entry) ?? {};
     return hasBlocks && value === 1 && until === undefined ? "on" : undefined;

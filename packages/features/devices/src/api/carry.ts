@@ -5,11 +5,12 @@ import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { CatalogEntry } from "../catalog.ts";
 import { moveAmong, type OpenChanges, renameAmong } from "../changes/open-changes.ts";
 import { type Belongings, type PendingMove, withoutTotal } from "../changes/pending-move.ts";
-import { type DeviceSettings, protectedOutputsOf } from "../contract/index.ts";
+import type { DeviceSettings } from "../contract/index.ts";
 import { isSetByRule, tripForHeldOutput, withKeptOff } from "../kinds/carried-wishes.ts";
 import { tripsAtLimit } from "../kinds/trips.ts";
 import { createAtOwner } from "../owner-procedures.ts";
 import { type Arrival, type DeviceRecord, type StoredProtection, withFormerPlace } from "../records.ts";
+import { savedBlocksOn } from "../saved-blocks.ts";
 import { UNIT_PROBLEM_PREFIX, UNKNOWN } from "../states.ts";
 import type { EditComponents } from "./components.ts";
 import { saveAsPending } from "./pending.ts";
@@ -158,18 +159,13 @@ function withoutToday(move: PendingMove): PendingMove {
 
 /** Includes the blocks that the device's node has yet to apply. */
 function protectionOf(
-  { catalog, membership, now, rules }: EditComponents,
+  components: EditComponents,
   device: CatalogEntry,
   state: DeviceState,
 ): StoredProtection | undefined {
-  const { name } = device.record;
+  const { catalog, membership, now } = components;
   const own = state.protection ?? (state.status === "unknown" ? catalog.protectionOf(device) : undefined);
-  const blocksIt = (target: string) =>
-    protectedOutputsOf(target, catalog.find(target)?.record.settings).includes(name);
-  const removedNode = membership.all().includes(device.node) ? undefined : device.node;
-  const saved = (rules?.blocks(removedNode) ?? [])
-    .filter(({ targets }) => targets.some(blocksIt))
-    .map((rule) => rule.name);
+  const saved = savedBlocksOn(components, device);
   const isOlder = lacksCapability(membership, device.node, "device-changes");
   // A trip that only waits for blocks is made anew on the next node.
   const awaited = own?.trip?.awaits;

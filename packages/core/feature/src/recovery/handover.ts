@@ -4,8 +4,8 @@ import type * as z from "zod";
 import type { Task, TaskSource } from "./steps.ts";
 
 /**
- * Something that passes from an old node to its replacement, and that no backup part brings back, such as its role in a cluster.
- * For anything that is in backups, give the part an `ofNode` instead.
+ * Something that passes from an old node to its replacement, and that no backup part can move, such as its role in a cluster.
+ * If a part has `compare`, give it an `ofNode` instead.
  */
 export interface Handover<Saved = unknown> extends Omit<TaskSource, "tasks"> {
   /** Validates the result of `save`. It has to accept whatever earlier releases saved. */

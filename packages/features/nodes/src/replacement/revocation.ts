@@ -13,7 +13,7 @@ type Components = Pick<ReplacementComponents, "calls" | "membership" | "nodes" |
 
 const ALWAYS = [
   "Outputs and rules start at once, so the new node must be wired like the old one.",
-  "Lost with the old card: its pin reservations, the files that its jobs have written, and your own changes to its system.",
+  "Lost with the old card: its leases on pins, the files that its jobs have written, and your own changes to its system.",
 ];
 const STOLEN = [
   "API tokens that were created on the stolen node end with it. Create new ones.",

@@ -6,16 +6,19 @@ import {
   type PartComparison,
   type PartRestoreRequest,
 } from "@pi-controller/feature/backup";
-import { DEVICE_HOLDER, type EmergencyStop, type Holder, isDriven } from "@pi-controller/hardware/schemas";
+import type { Handover } from "@pi-controller/feature/recovery";
+import type { EmergencyStop, Holder } from "@pi-controller/hardware/schemas";
 import type { CallContext } from "@pi-controller/procedures";
 import { MeshError, type NodeId, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
-import { reservationsCollection, stopsIn } from "../collections.ts";
+import { stopsIn } from "../collections.ts";
 import { getPinPolicy, listPinQuotas, setPinPolicy, setPinQuota } from "../contract/index.ts";
+import type { PinOwnerComponents } from "../owner/components.ts";
 import type { AgreedSettings } from "../settings/agreed-settings.ts";
 import { putFirstSettings } from "../settings/setting.ts";
 import type { GpioUseCases } from "../use-cases.ts";
 import {
+  lastingReservations,
   type SavedReservation,
   type SavedSettings,
   type SavedStops,
@@ -28,7 +31,7 @@ const RESERVE_TIMEOUT_MS = 10_000;
 /** Lists the policy among the namespaces of quotas. It is not a valid namespace, so it cannot clash with one. */
 const POLICY = "(policy)";
 
-export interface PinBackupsComponents {
+export interface PinBackupsComponents extends Pick<PinOwnerComponents, "knowsUser"> {
   readonly useCases: Pick<GpioUseCases, "reserve" | "stop" | "stops">;
   readonly settings: Pick<AgreedSettings, "verified">;
   readonly documents: Pick<Documents, "mesh" | "node">;
@@ -41,6 +44,7 @@ type SavedStop = Pick<EmergencyStop, "by" | "reason">;
 /** Backup and restore of pins. */
 export interface PinBackups {
   readonly backupParts: readonly BackupPart[];
+  readonly handovers: () => Promise<readonly Handover[]>;
   /** Publishes the settings that `preparePinRestore` signed. One that a user has set since then is kept. */
   restoreSettings(signed: readonly unknown[]): Promise<void>;
   /**
@@ -59,6 +63,7 @@ export function pinBackups(components: PinBackupsComponents): PinBackups {
   const { documents, network, useCases } = components;
   return {
     backupParts: [settingsPart(components), reservationsPart(components), stopsPart(components)],
+    handovers: async () => [(await import("./reservations-handover.ts")).reservationsHandover(components)],
     restoreSettings: (signed) => putFirstSettings(documents.mesh, signed),
     async restoreReservation(saved, correlationId) {
       const { holder, ...terms } = parseInput(savedReservationSchema, saved, "reservation");
@@ -109,27 +114,12 @@ async function compareSettings(
   return { names: [...quotas.map(({ namespace }) => namespace), POLICY], differences };
 }
 
-/** Reservations with a lease are left out: they will have expired by the time of a restore. */
 function reservationsPart({ documents, nodes }: PinBackupsComponents): BackupPart<SavedReservation[]> {
   return {
     name: "reservations",
     description: "Reservations of pins and devices",
     schema: z.array(savedReservationSchema),
-    save: () =>
-      nodes.all().flatMap((node) =>
-        documents
-          .node(node)
-          .collection(reservationsCollection)
-          .all()
-          .filter(
-            ({ onlyInBoot, state, ttlMs }) =>
-              state === "granted" && ttlMs === null && onlyInBoot === undefined,
-          )
-          // Devices are saved by themselves, and reserve their pins again.
-          .filter(({ holder }) => holder.userName !== DEVICE_HOLDER)
-          // An output that was turned into an input still has `keep`, which a new input may not ask for.
-          .map((record) => ({ ...record, node, keep: record.keep && isDriven(record.mode) })),
-      ),
+    save: () => nodes.all().flatMap((node) => lastingReservations(documents.node(node), node)),
   };
 }
 

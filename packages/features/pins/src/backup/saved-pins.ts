@@ -1,6 +1,14 @@
-import { emergencyStopSchema, holderSchema, reservationRequestSchema } from "@pi-controller/hardware/schemas";
-import { nodeIdSchema } from "@pi-controller/schema";
+import type { ReadonlyDocument } from "@pi-controller/document";
+import {
+  DEVICE_HOLDER,
+  emergencyStopSchema,
+  holderSchema,
+  isDriven,
+  reservationRequestSchema,
+} from "@pi-controller/hardware/schemas";
+import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
+import { reservationsCollection } from "../collections.ts";
 import { gpioPolicySchema, gpioQuotaSchema } from "../contract/schemas/safety.ts";
 import { firstSettings, type Setting } from "../settings/setting.ts";
 
@@ -13,6 +21,22 @@ export const savedReservationSchema = z.object({
   holder: holderSchema,
 });
 export type SavedReservation = z.infer<typeof savedReservationSchema>;
+
+/** Reservations with a lease are left out: they will have expired by the time of a recovery. */
+export function lastingReservations(document: ReadonlyDocument, node: NodeId): SavedReservation[] {
+  return (
+    document
+      .collection(reservationsCollection)
+      .all()
+      .filter(
+        ({ onlyInBoot, state, ttlMs }) => state === "granted" && ttlMs === null && onlyInBoot === undefined,
+      )
+      // Devices are saved by themselves, and reserve their pins again.
+      .filter(({ holder }) => holder.userName !== DEVICE_HOLDER)
+      // An output that was turned into an input still has `keep`, which a new input may not ask for.
+      .map((record) => ({ ...record, node, keep: record.keep && isDriven(record.mode) }))
+  );
+}
 
 export const savedStopsSchema = z.array(
   z.object({

@@ -11,7 +11,14 @@ async function oneNode() {
   const mesh = new GpioMesh({});
   const { documents, gpio, id, parts, procedures: calls, settings } = await mesh.begin(0);
   const nodes = { all: () => [id], nameOf: () => "pi-a" };
-  const { backupParts } = pinBackups({ documents, network: parts.network, nodes, settings, useCases: gpio });
+  const { backupParts } = pinBackups({
+    documents,
+    knowsUser: () => undefined,
+    network: parts.network,
+    nodes,
+    settings,
+    useCases: gpio,
+  });
   const part = backupParts.find(({ name }) => name === "emergency-stops") as Required<BackupPart>;
   return { calls, context: contextOf("ada"), id, mesh, part };
 }

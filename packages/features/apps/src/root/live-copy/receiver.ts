@@ -137,6 +137,8 @@ async function receiveLarge(
   let header: Buffer | undefined;
   try {
     noteArrived(keptBytes);
+    // A leftover may end in part of a block. The sender takes that for zeros, and skips it if it has become zeros.
+    if (keptBytes > 0) await file.truncate(keptBytes);
     await file.truncate(size);
     while (header === undefined) {
       const frame = await frames.read("block", "header");

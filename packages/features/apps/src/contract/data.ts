@@ -199,6 +199,9 @@ export const restoreApp = procedure({
       .max(64)
       .optional()
       .describe("The backup target to look in, if the mesh no longer knows the backup"),
+    keeper: nodeIdSchema
+      .optional()
+      .describe("The node that gets the key and looks in the target; by default one that lists the target"),
     key: z
       .string()
       .max(4_096)

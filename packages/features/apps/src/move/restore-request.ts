@@ -149,6 +149,8 @@ async function findSource(
   const { backup: id, key, name, node, target } = request;
   if (key === undefined && target !== undefined)
     throw fieldError("Invalid restore", "key", "the emergency kit's key is needed to look in a target");
+  if (target === undefined && request.keeper !== undefined)
+    throw fieldError("Invalid restore", "keeper", "give a target too");
   const repositories =
     key === undefined ? repositoriesOf(components, name) : await adopt(components, { ...request, key }, call);
   const all = backupsIn(repositories).filter((each) => each.id.startsWith(id ?? ""));
@@ -177,10 +179,10 @@ async function findSource(
 /** Looks in the target, or else on the destination's own disk. No other node gets the key. */
 async function adopt(
   { calls, ports }: AppsComponents,
-  { key, name, node, target }: RestoreRequest & { readonly key: string },
+  { keeper: chosen, key, name, node, target }: RestoreRequest & { readonly key: string },
   call: CallContext,
 ): Promise<readonly Source["repository"][]> {
-  const keeper = target === undefined ? node : ports.backups.nodeOfTarget(target);
+  const keeper = target === undefined ? node : (chosen ?? ports.backups.nodeOfTarget(target));
   if (keeper === undefined)
     throw fieldError("Invalid restore", "target", `there is no backup target ${target}`);
   const { repositories } = await calls.call(

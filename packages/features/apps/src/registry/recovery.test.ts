@@ -17,6 +17,8 @@ async function compare(mesh: AppMesh, at: string, saved: unknown, request: Parti
     .differences;
 }
 
+const passwordsAt = (mesh: AppMesh, at: string) => partAt(mesh, at).secrets.held();
+
 async function carryOut(mesh: AppMesh, differences: readonly Difference[]): Promise<void> {
   const [started] = await mesh.run(applyAll(differences));
   expect(await mesh.finish(started as OperationView)).toMatchObject({ state: "done" });
@@ -50,11 +52,22 @@ describe("a restore of the mesh", () => {
     },
   );
 
+  it("gives the kit's key to the keeper's successor, and not to a member that claims the target", async () => {
+    const { mesh, saved } = await afterDeadCard();
+    await mesh.add("other");
+    await mesh.clock.advance(6_000);
+    mesh.ports.targets.set("nas", idOf("other"));
+    await carryOut(mesh, await compare(mesh, "new", saved, { kitKey: KIT_KEY }));
+    expect(await passwordsAt(mesh, "new")).toHaveLength(1);
+    expect(await passwordsAt(mesh, "other")).toEqual([]);
+  });
+
   it.each<[string, object, Partial<PartRestoreRequest>]>([
     ["give the kit", {}, { kitKey: undefined }],
     ["If its machine still has the data", {}, { occasion: "new-keys" }],
     ["a is no longer in the mesh", {}, { successorOf: () => undefined }],
     ["only on the card of c", { backup: { keeper: "c", target: null } }, {}],
+    ["c, which kept its backups, is no longer", { backup: { keeper: "c", target: "nas" } }, {}],
     ["It had no backups", { backup: null }, {}],
     ["Each of its instances", { nodes: ["a", "b"] }, {}],
   ])("starts no app, and says: %s", async (advice, app, request) => {
@@ -101,6 +114,23 @@ describe("the replacement of a node", () => {
     ]);
     await carryOut(mesh, await compare(mesh, "b", saved, { occasion: "replacement", secrets }));
     expect(mesh.data("b").slice(0, data.length)).toEqual(data);
+  });
+
+  it("gives a saved password to the new node, and not to a member that claims the target", async () => {
+    const mesh = await AppMesh.of(["a", "b", "c"]);
+    mesh.ports.targets.set("nas", idOf("a"));
+    await mesh.up({ files: wikiFiles(), node: idOf("a"), backup: { target: "nas" } });
+    await mesh.backUp();
+    const saved = await partAt(mesh, "b").ofNode({ id: idOf("a"), name: "a" });
+    const secrets = (await partAt(mesh, "a").secrets.held()).map(({ content, digest }) => ({
+      digest,
+      content: Buffer.from(content).toString("base64"),
+    }));
+    await mesh.remove("a");
+    mesh.ports.targets.set("nas", idOf("c"));
+    await carryOut(mesh, await compare(mesh, "b", saved, { occasion: "replacement", secrets }));
+    expect(await passwordsAt(mesh, "b")).toHaveLength(1);
+    expect(await passwordsAt(mesh, "c")).toEqual([]);
   });
 
   it("sends a saved password to no other target than that of its repository", async () => {

@@ -1,6 +1,7 @@
 // Brings apps back from their own backups, when a mesh is restored or a node is replaced.
 import type { Difference, PartComparison, PartRestoreRequest } from "@pi-controller/feature/backup";
 import { findSecret } from "@pi-controller/feature/escrow";
+import { errorCode } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import { backupsIn, repositoriesOf } from "../backup/listed-backups.ts";
@@ -11,7 +12,7 @@ import { adoptSavedBackups } from "../node-procedures.ts";
 import { type AppRecord, copyOn, type RepositoryReport } from "../records.ts";
 import type { SavedApp } from "./backup-part.ts";
 
-type Components = Pick<AppsComponents, "documents" | "nodes" | "ports" | "registry">;
+type Components = Pick<AppsComponents, "documents" | "nodes" | "registry">;
 
 type Source = Omit<z.input<typeof restoreApp.input>, "name">;
 /** What to restore from, or how to find that out; or else why the owner has to act. */
@@ -61,8 +62,12 @@ function planForMissingApp(app: SavedApp, { kitKey, occasion, successorOf }: Par
     return `Each of its instances had data of its own. Restore one, and then deploy it to the other nodes: ${command}`;
   const node = successorOf(nodeIds?.[0] ?? nodeName, nodeName);
   if (node === undefined) return `${nodeName} is no longer in the mesh. To use another node: ${command}`;
+  // Any member can claim to have the target, so the key goes only to the machine that the admin has chosen.
+  const newKeeper = successorOf(keeper, keeper);
+  if (newKeeper === undefined)
+    return `${keeper}, which kept its backups, is no longer in the mesh. If another node has the target: ${command}`;
   if (kitKey === undefined) return "Its backups need the emergency kit: continue, and give the kit";
-  return { node, target, key: kitKey };
+  return { node, target, keeper: newKeeper, key: kitKey };
 }
 
 /** @returns undefined unless the app still has an instance on a node that another one replaces */
@@ -84,7 +89,7 @@ function planForReplacedNode(
   const orphans = orphanedRepositories(app, listed, request);
   if (orphans.length === 0) return planFromBackups(components, replacement, listed);
   return async () => {
-    const adopted = await adoptAll(components, orphans, request);
+    const adopted = await adoptAll(node, orphans, request);
     const plan = planFromBackups(components, replacement, [...listed, ...adopted]);
     if (typeof plan === "string") throw new MeshError("FAILED_PRECONDITION", plan);
     return plan;
@@ -105,16 +110,22 @@ function orphanedRepositories(
   });
 }
 
-/** Leaves out the repositories in targets that the mesh no longer has. */
+/**
+ * Gives the passwords only to the new node, because any member can claim to have a target. Leaves out the repositories in
+ * targets that the new node has not taken over.
+ */
 async function adoptAll(
-  { ports }: Components,
+  node: NodeId,
   orphans: readonly Orphan[],
   { calls, context }: PartRestoreRequest,
 ): Promise<RepositoryReport[]> {
   const adopted: RepositoryReport[] = [];
   for (const orphan of orphans) {
-    const node = ports.backups.nodeOfTarget(orphan.target);
-    if (node !== undefined) adopted.push(await calls.call(adoptSavedBackups, { ...orphan, node }, context));
+    try {
+      adopted.push(await calls.call(adoptSavedBackups, { ...orphan, node }, context));
+    } catch (error) {
+      if (errorCode(error) !== "NOT_FOUND") throw error;
+    }
   }
   return adopted;
 }

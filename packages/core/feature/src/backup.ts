@@ -136,7 +136,11 @@ export type Difference = {
        */
       readonly operationSubject?: string;
     }
-  | { readonly problem: string }
+  | {
+      readonly problem: string;
+      /** Set if backups leave out what the object needs, because of its size. That fails no trial restore. */
+      readonly isTooLarge?: boolean;
+    }
 );
 
 /** A node as a backup records it. After a restore, one without an `address` is listed as lost, until a machine replaces it. */

@@ -3,6 +3,7 @@ import { applyAll, restoreRequest, savedBy } from "@pi-controller/feature/testin
 import { ZoneFollowers } from "@pi-controller/feature/zone-followers";
 import { expect, it, vi } from "vitest";
 import { jobsBackupPart } from "./backup-part.ts";
+import { MAX_SAVED_INPUT_BYTES } from "./contract/file-limits.ts";
 import { pauseJob } from "./contract/index.ts";
 import { manifest } from "./manifest.ts";
 import { JobMesh } from "./testing/job-mesh.ts";
@@ -56,6 +57,27 @@ it("restores services into another mesh by node name, and keeps paused ones paus
   expect(await compare()).toMatchObject([
     { name: "orphan", problem: expect.stringContaining("no longer in the mesh") },
     { name: "secret", problem: expect.stringContaining("submit the job again with KEY") },
+  ]);
+});
+
+it("tells an input file that was too large to save from one that could not be read", async () => {
+  const [before, after] = [await JobMesh.start(["pi-a"]), await JobMesh.start(["pi-a"])];
+  await before.submit({ name: "report", command: ["true"], schedule: { cron: "@yearly" } });
+  const saved = await savedBy(partOf(before));
+  const withInput = (name: string, bytes: number) =>
+    saved.map((job) => ({
+      ...job,
+      spec: { ...job.spec, name, inputs: [{ name: "data", bytes, sha256: "0".repeat(64) }] },
+      files: { ["1".repeat(64)]: Buffer.alloc(10).toString("base64") },
+    }));
+  const jobs = [
+    ...withInput("large", MAX_SAVED_INPUT_BYTES - 9),
+    ...withInput("unread", MAX_SAVED_INPUT_BYTES - 10),
+  ];
+  const request = restoreRequest({ calls: after.peer("pi-a").dispatcher, context: after.caller() });
+  expect((await partOf(after).compare?.(jobs, request))?.differences).toMatchObject([
+    { name: "large", isTooLarge: true },
+    { name: "unread", isTooLarge: false },
   ]);
 });
 

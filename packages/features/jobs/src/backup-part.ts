@@ -7,6 +7,7 @@ import { demand } from "@pi-controller/procedures";
 import { sha256Schema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { SecretValues } from "./contract/attachments.ts";
+import { MAX_SAVED_INPUT_BYTES } from "./contract/file-limits.ts";
 import { pauseJob, RUN_JOBS, resumeJob, submitJob } from "./contract/jobs.ts";
 import { jobNameSchema, jobSpecSchema, jobWithoutTimeZone } from "./contract/spec.ts";
 import type { JobDefinition } from "./model/definition.ts";
@@ -125,12 +126,20 @@ async function withFiles(jobs: readonly SavedJob[], inputs: Inputs): Promise<Sav
 }
 
 /** Says what the job cannot be submitted without. */
-function lackOf({ secretNames, spec }: SavedJob, { files, inputs, secrets }: Supplies): string | undefined {
+function lackOf(
+  { secretNames, spec }: SavedJob,
+  { files, inputs, secrets }: Supplies,
+): { readonly problem: string; readonly isTooLarge?: boolean } | undefined {
   if (secretNames.length > 0 && secrets === undefined)
-    return `Its secrets were not saved: submit the job again with ${secretNames.join(", ")}`;
+    return { problem: `Its secrets were not saved: submit the job again with ${secretNames.join(", ")}` };
   const missing = spec.inputs.filter((file) => !files.has(file.sha256) && !inputs.isInMesh(file));
   if (missing.length === 0) return undefined;
-  return `These input files were not saved: ${missing.map(({ name }) => name).join(", ")}. Submit the job again with them`;
+  const savedBytes = [...files.values()].reduce((sum, file) => sum + Buffer.byteLength(file, "base64"), 0);
+  return {
+    problem: `These input files were not saved: ${missing.map(({ name }) => name).join(", ")}. Submit the job again with them`,
+    // A file that would have fitted could not be read.
+    isTooLarge: missing.every(({ bytes }) => savedBytes + bytes > MAX_SAVED_INPUT_BYTES),
+  };
 }
 
 /** The values of a running job's secrets cannot be read, so only their names are compared. */
@@ -164,8 +173,8 @@ function differenceOf(
       change,
       problem: "Its signature is no longer trusted. Review the job, and renew its signature or delete it",
     };
-  const problem = lackOf(saved, supplies);
-  if (problem !== undefined) return { name, change, problem };
+  const lack = lackOf(saved, supplies);
+  if (lack !== undefined) return { name, change, ...lack };
   const { files, inputs, secrets } = supplies;
   async function apply(): Promise<unknown> {
     demand(context.requester, RUN_JOBS);

@@ -106,6 +106,22 @@ it("passes without a device that the simulated board refuses, and names all that
   );
 });
 
+it("passes without a job's files only if they are too large to save", async () => {
+  const lacking = (isTooLarge: boolean): BackupPart<Saved> => ({
+    ...partNamed("jobs"),
+    compare: () => ({
+      names: ["report"],
+      differences: [{ name: "report", change: "Create it", problem: "Not saved", isTooLarge }],
+    }),
+  });
+  const saved = { jobs: { report: "daily" } };
+  expect(await trial([lacking(true)], saved)).toEqual({
+    state: "passed",
+    problem: "Saved without files that are too large: jobs/report",
+  });
+  expect(await trial([lacking(false)], saved)).toEqual(failure("jobs/report: Not saved"));
+});
+
 it("does not blame the simulated board for a rule that lacks another device", async () => {
   const parts = [refusing("devices", "GPIO17 is taken"), refusing("rules", "Device pump-2 not found")];
   expect(await trial(parts, { devices: { pump: "17" }, rules: { dusk: "on" } })).toEqual(

@@ -52,11 +52,15 @@ export async function tryParts(
   };
   let differences = await compareAll();
   for (const delayMs of SETTLE_DELAYS_MS) {
-    if (differences.every(({ code, isOperation }) => code !== undefined || isOperation === true)) break;
+    if (differences.every(isFinal)) break;
     await sleep(components.clock, delayMs);
     differences = await compareAll();
   }
   return [...findings, ...differences];
+}
+
+function isFinal({ code, isOperation, isTooLarge }: Finding): boolean {
+  return code !== undefined || isOperation === true || isTooLarge === true;
 }
 
 function readParts(parts: readonly BackupPart[], all: SavedParts, { secrets = [] }: PartRestoreRequest) {
@@ -129,7 +133,7 @@ async function differencesOf(
       part: part.name,
       name: difference.name,
       ...("problem" in difference
-        ? { problem: difference.problem }
+        ? { problem: difference.problem, isTooLarge: difference.isTooLarge }
         : {
             problem: `It still differs (${difference.change})`,
             isOperation: difference.operationSubject !== undefined,

@@ -13,9 +13,11 @@ export interface Finding {
   readonly code?: string | undefined;
   /** Whether it would take an operation on a real machine, which a trial never starts. */
   readonly isOperation?: boolean | undefined;
+  /** Whether backups leave out what it needs, because of its size. */
+  readonly isTooLarge?: boolean | undefined;
 }
 
-/** A trial passes if each finding is due to a limit of the temporary peer. Its outcome then names those objects. */
+/** A trial passes if each finding is due to a limit of backups or of the temporary peer. Its outcome then names those objects. */
 export function verdictOf(findings: readonly Finding[]): TrialOutcome {
   const untried = new Set(findings.filter(isBeyondTrial));
   // Iterating a set also visits what is added meanwhile, so this follows chains: a sensor, its formula, the formula's rule.
@@ -26,13 +28,17 @@ export function verdictOf(findings: readonly Finding[]): TrialOutcome {
   if (faults.length > 0)
     return outcome("failed", faults.map((each) => `${labelOf(each)}: ${each.problem}`).join("; "));
   if (untried.size === 0) return { state: "passed", problem: null };
-  return outcome(
-    "passed",
-    `Not tried, for lack of the real machines: ${[...untried].map(labelOf).join(", ")}`,
+  const byReason = Map.groupBy(untried, ({ isTooLarge }) =>
+    isTooLarge === true
+      ? "Saved without files that are too large"
+      : "Not tried, for lack of the real machines",
   );
+  const lists = [...byReason].map(([reason, objects]) => `${reason}: ${objects.map(labelOf).join(", ")}`);
+  return outcome("passed", lists.join(". "));
 }
 
-function isBeyondTrial({ code, isOperation, part }: Finding): boolean {
+function isBeyondTrial({ code, isOperation, isTooLarge, part }: Finding): boolean {
+  if (isTooLarge === true) return true;
   // One peer may have no room for the objects of several nodes.
   if (isOperation === true || code === "RESOURCE_EXHAUSTED") return true;
   return NEEDS_HARDWARE.includes(part) && code !== undefined && code !== "INTERNAL";

@@ -26,6 +26,8 @@ export interface BackupPart<Saved = unknown> {
   readonly stepTitle?: string;
   /** The kind of its objects' signed records, whose keys end with the object's name. A replacement finds `suspects` by it. */
   readonly signedKind?: string;
+  /** Likewise for their pending changes, if `ofNode` gives the objects as those will leave them. */
+  readonly signedChangeKind?: string;
   /** Validates the data of a backup. It has to accept whatever earlier releases saved. */
   readonly schema: z.ZodType<Saved>;
   /** Set if the data refers to secrets, which are saved through the escrow. */

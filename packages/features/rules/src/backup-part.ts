@@ -57,6 +57,7 @@ export function rulesBackupPart(
     description: "Rules and thermostats",
     stepTitle: "Restore rule",
     signedKind: "rule",
+    signedChangeKind: "rule-change",
     schema: savedSchema,
 
     async save() {

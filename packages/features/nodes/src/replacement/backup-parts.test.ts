@@ -8,7 +8,7 @@ import * as z from "zod";
 import { deleteReplacement, planReplacement, type Replacement } from "../contract/index.ts";
 import { formerNodesCollection } from "./records.ts";
 import { piecesCollection } from "./saved-data.ts";
-import { ALL_MOVED, FAILURE, NEW, OLD, Scene } from "./scene.fixture.ts";
+import { ALL_MOVED, BY_OLD_NODE, FAILURE, NEW, OLD, Scene } from "./scene.fixture.ts";
 
 const DIGEST = "d".repeat(64);
 const noteSchema = z.object({ name: z.string(), text: z.string(), secretDigest: z.string().optional() });
@@ -36,6 +36,7 @@ async function sceneWith(...notes: readonly Note[]) {
     description: "Notes",
     stepTitle: "Move note",
     signedKind: "note",
+    signedChangeKind: "note-change",
     schema: z.array(noteSchema),
     secrets: {
       held: async () => [],
@@ -162,6 +163,17 @@ it("holds back an object that was suspended after its node was revoked", async (
   await scene.revokeByHand();
   record.isInEffect = false;
   await scene.replace();
+  expect(requests.at(-1)).toMatchObject({ suspects: ["plain"] });
+});
+
+it("holds back an object whose pending change was signed through a stolen node", async () => {
+  const { requests, scene } = await sceneWith(PLAIN);
+  const change = { key: "plain", isInEffect: true, signature: BY_OLD_NODE };
+  const changes = [change, { ...change, key: "applied", isObsolete: true }] as SignedRecord[];
+  scene.features.push({ signedRecords: [{ kind: "note-change", list: async () => changes }] });
+  await scene.revokeByHand();
+  changes.length = 0;
+  await scene.replace({ stolen: true });
   expect(requests.at(-1)).toMatchObject({ suspects: ["plain"] });
 });
 

@@ -95,13 +95,13 @@ async function suspectsOf(
 async function signedObjects(
   components: Components,
   node: string,
-  { signedKind }: BackupPart,
+  { signedChangeKind, signedKind }: BackupPart,
 ): Promise<(Doubt & { readonly isSignedThere: boolean })[]> {
-  const source = components
-    .features()
-    .flatMap(({ signedRecords = [] }) => signedRecords)
-    .find(({ kind }) => kind === signedKind);
-  return ((await source?.list()) ?? []).map(({ isInEffect, key, signature }) => ({
+  const sources = components.features().flatMap(({ signedRecords = [] }) => signedRecords);
+  const list = async (wanted: string | undefined) =>
+    (await sources.find(({ kind }) => kind === wanted)?.list()) ?? [];
+  const pending = (await list(signedChangeKind)).filter(({ isObsolete }) => isObsolete !== true);
+  return [...(await list(signedKind)), ...pending].map(({ isInEffect, key, signature }) => ({
     name: key.slice(key.lastIndexOf("/") + 1),
     isInEffect,
     isSignedThere: isSignedThrough(components, signature, { node, withTokens: true }),

@@ -177,6 +177,16 @@ it("holds back an object whose pending change was signed through a stolen node",
   expect(requests.at(-1)).toMatchObject({ suspects: ["plain"] });
 });
 
+it("moves nothing until the old node's emergency stop is back", async () => {
+  const { part, scene } = await sceneWith();
+  const differences = [{ name: "old", change: "Stop its outputs", problem: "No answer" }];
+  const compare = () => ({ names: [], differences });
+  scene.features.push({ backupParts: [{ ...part, name: "emergency-stops", compare }] });
+  expect([(await scene.replace()).state, scene.placed]).toEqual(["incomplete", {}]);
+  differences.length = 0;
+  expect([(await scene.replace()).state, scene.placed]).toEqual(["done", ALL_MOVED]);
+});
+
 it.each([
   ["before", "a", ["buses/plain", "notes/plain"]],
   ["after", "new", ["notes/plain", "buses/plain"]],

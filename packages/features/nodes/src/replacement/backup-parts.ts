@@ -36,6 +36,8 @@ export function backupPartHandover(components: Components, part: BackupPart): Ha
   return {
     name: part.name,
     schema: savedSchemaOf(part),
+    // Later steps would start outputs that somebody has stopped.
+    isRequired: part.name === "emergency-stops",
     async save(id) {
       const data = await part.ofNode?.({ id, name: nodes.nameOf(id) });
       const doubts = (await signedObjects(components, id, part))

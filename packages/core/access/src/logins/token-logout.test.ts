@@ -98,6 +98,20 @@ it("accepts neither a logout by another key, nor a later one that would revive t
   expect(use()).toThrow("The API token has expired");
 });
 
+it("does not let its holder prolong the token", async () => {
+  const { bearer, id, mesh } = await start();
+  const { trust } = mesh;
+  const { seed, token } = findApiToken(bearer, trust.view, trust.now());
+  const { expiresAt, user } = token;
+  const own = privateKeyOfSeed(seed);
+  const key: SigningKey = { signer: { kind: "user", user }, sign: (bytes) => signWith(own, bytes) };
+  const later = new Date(trust.now() + 365 * DAY_MS).toISOString();
+  const logout = { kind: "token-logout", token: id, user, expiresAt: later, endedAt: later } as const;
+  await trust.merge([trust.sign(logout, [key])]);
+  expect(trust.view.apiTokens.get(id)).toMatchObject({ expiresAt });
+  expect(trust.view.tokenLogouts?.get(id)).toMatchObject({ expiresAt });
+});
+
 it("does not bring the token back in a restore", async () => {
   const { id, logOut, mesh, newToken } = await start();
   const other = await newToken();

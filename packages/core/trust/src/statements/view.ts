@@ -137,11 +137,10 @@ export function viewOf(
   const users = indexed(all("user"), "id", ({ deleted }) => !deleted);
   const [authorityBoxes] = all("authority").map((authority) => withoutStaleBoxes(authority, users));
   const renamedGrants = grantsInEffect(all("renamed-grant"), ended, find);
-  const tokenLogouts = indexed(all("token-logout"), "token");
   const apiTokens = all("api-token")
     .filter((token) => users.has(token.user) && !isOfStolenNode(token, resolution))
     .map((token) => ({ ...token, scope: scopeOf(token, ended, renamedGrants.get(token.id)) }))
-    .map((token) => untilLogout(dated(token, find), tokenLogouts.get(token.id)));
+    .map((token) => dated(token, find));
   const joinTokens = all("join-token").map((token) => dated(token, find));
   const rootReplacement = all("root").find(({ isCancelled }) => !isCancelled);
   const cancelledReplacement = all("root").find(({ isCancelled }) => isCancelled);
@@ -181,8 +180,7 @@ export function viewOf(
     roles: indexed(all("role"), "name", ({ deleted }) => !deleted),
     joinTokens: indexed(joinTokens, "id"),
     suspectJoinTokens,
-    apiTokens: indexed(apiTokens, "id"),
-    tokenLogouts,
+    ...withLogouts(apiTokens, all("token-logout")),
     clientCertificates: indexed(all("client-certificate"), "fingerprint", ({ user }) => users.has(user)),
     oidcProviders: indexed(all("oidc-provider"), "id"),
     usesOf: (joinToken) => uses.get(joinToken) ?? 0,
@@ -265,12 +263,21 @@ function scopeOf(
   return renamed === undefined ? scope : extendedScope(scope, renamed).slice(0, MAX_RULES_OF_SCOPE);
 }
 
-function untilLogout(
-  token: StatementOf<"api-token">,
-  logout: StatementOf<"token-logout"> | undefined,
-): StatementOf<"api-token"> {
-  if (logout === undefined || Date.parse(token.expiresAt) <= Date.parse(logout.endedAt)) return token;
-  return { ...token, expiresAt: logout.endedAt };
+function withLogouts(
+  tokens: readonly StatementOf<"api-token">[],
+  logouts: readonly StatementOf<"token-logout">[],
+): Pick<TrustView, "apiTokens" | "tokenLogouts"> {
+  const apiTokens = new Map(tokens.map((token) => [token.id, token]));
+  const tokenLogouts = new Map<string, StatementOf<"token-logout">>();
+  for (const logout of logouts) {
+    const token = apiTokens.get(logout.token);
+    if (token === undefined) continue;
+    // The holder signs the logout, and could name a later expiry than the token had.
+    tokenLogouts.set(token.id, { ...logout, expiresAt: token.expiresAt });
+    if (Date.parse(logout.endedAt) < Date.parse(token.expiresAt))
+      apiTokens.set(token.id, { ...token, expiresAt: logout.endedAt });
+  }
+  return { apiTokens, tokenLogouts };
 }
 
 /** A thief may have kept the tokens shown on the node. Tokens created after it enrolled again are valid. */

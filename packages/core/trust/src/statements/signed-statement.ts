@@ -120,8 +120,18 @@ export function sameEnvelope(one: Envelope, other: Envelope): boolean {
  * @throws MeshError INVALID_ARGUMENT when the statement is invalid
  */
 export function signStatement(statement: Statement, keys: readonly SigningKey[]): Envelope {
-  const text = JSON.stringify(parseInput(statementSchema, separateExtraRules(statement), "statement"));
+  const text = textOf(parseInput(statementSchema, separateExtraRules(statement), "statement"));
   return signed({ statement: text, signatures: [] }, keys);
+}
+
+/**
+ * A theft must win against a concurrent retirement, also on nodes of 0.3.0, which know no retirements. All releases give a tie to the
+ * greater text, so a retirement begins with `by`, which sorts before the `kind` that begins any other revocation.
+ */
+function textOf(statement: Statement): string {
+  if (statement.kind !== "revocation" || statement.retired === undefined) return JSON.stringify(statement);
+  const { by, ...rest } = statement;
+  return JSON.stringify({ by, ...rest });
 }
 
 /** Adds a signature to an envelope, as a sponsor does for a member that joins with a token. */

@@ -133,6 +133,23 @@ describe("a retirement", () => {
     expect(mesh.trust.view.apiTokens.has(ID)).toBe(false);
   });
 
+  it.each([0, 1])(
+    "loses to an earlier theft by release 0.3.0, whichever arrives first: %i",
+    async (index) => {
+      const { authority, clock, trust } = mesh;
+      const { node } = second;
+      const memberVersion = trust.view.members.get(node)?.version ?? expect.unreachable();
+      const by = authority.user.user.id;
+      const theft = trust.sign({ kind: "revocation", version: 1, node, memberVersion, reason: "", by }, [
+        authority,
+      ]);
+      await clock.advance(1_000);
+      const arrivals = [await statementsFor("retired")].toSpliced(index, 0, [theft]);
+      for (const statements of arrivals) await trust.merge(statements);
+      expect(trust.view.apiTokens.has(ID)).toBe(false);
+    },
+  );
+
   it("does not revive the tokens that an earlier theft of the node has ended", async () => {
     const { authority, trust } = mesh;
     await trust.publish(await statementsFor("stolen"));

@@ -5,9 +5,6 @@ import { type Envelope, MAX_KEPT_TOKENS, type StatementSigner } from "../stateme
 import type { TrustView } from "../view.ts";
 import { meshSecretStatements, nextMeshSecret } from "./mesh-secrets.ts";
 
-/** A theft outranks a retirement of the same membership, even a concurrent one, in the order that all releases apply. */
-const VERSIONS = { retired: 1, stolen: 2 } as const;
-
 /**
  * Builds the statements that revoke a member, which must be published together: the revocation, re-signed entries for
  * the nodes that it sponsored, and a new mesh secret for all other members.
@@ -21,18 +18,19 @@ export async function revocationStatements(
   node: NodeId,
   reason: string,
   authority: AuthorityKey,
-  meaning: keyof typeof VERSIONS = "stolen",
+  meaning: "retired" | "stolen" = "stolen",
 ): Promise<Envelope[]> {
   const departure = view.revocations.get(node);
   const left = departure?.by === node ? departure.memberVersion : undefined;
   const memberVersion = view.members.get(node)?.version ?? left;
   if (memberVersion === undefined) throw new MeshError("NOT_FOUND", `${node} is not a member of this mesh`);
   const by = authority.user.user.id;
-  const retirement = meaning === "retired" ? { retired: { keptTokens: tokensMadeOn(node, view) } } : {};
-  const revocation = signer.sign(
-    { kind: "revocation", version: VERSIONS[meaning], node, memberVersion, reason, by, ...retirement },
-    [authority],
-  );
+  // With the lowest version, a retirement never outranks a theft. `signStatement` makes it lose a tie too.
+  const retirement =
+    meaning === "retired" ? { version: 1, retired: { keptTokens: tokensMadeOn(node, view) } } : {};
+  const revocation = signer.sign({ kind: "revocation", node, memberVersion, reason, by, ...retirement }, [
+    authority,
+  ]);
   const others = [...view.members.values()].filter((member) => member.node !== node);
   return [
     revocation,

@@ -38,6 +38,13 @@ export function machineFeature(
     isOn: (await root.systemProtection()).afterRestart,
     hasSecondSystem: await root.hasSecondSystem(),
   }));
+  async function protect(isWanted: boolean): Promise<void> {
+    try {
+      await root.protectSystem(isWanted);
+    } finally {
+      await setting.publish();
+    }
+  }
   const procedures = [
     implement(showProtection, async () => ({
       ...(await root.systemProtection()),
@@ -56,7 +63,7 @@ export function machineFeature(
     }),
     implement(changeMachine, async ({ change }) => {
       if (change === "restart") await restart();
-      else await root.protectSystem(change === "protect").finally(() => setting.publish());
+      else await protect(change === "protect");
       return null;
     }),
   ];

@@ -49,7 +49,7 @@ interface TakeoverChoice {
   /** The plan, and the offer to take over. */
   readonly fields: ComponentChildren;
   /** Sends the removal with the user's choice. */
-  submit(send: (takeover: Takeover) => Promise<unknown>): Promise<unknown>;
+  readonly submit: (send: (takeover: Takeover) => Promise<unknown>) => Promise<unknown>;
 }
 
 /** For a dialog that withdraws the access of a user or token. It never keeps the dialog from being submitted. */

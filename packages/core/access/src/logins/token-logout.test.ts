@@ -89,7 +89,10 @@ it("accepts neither a logout by another key, nor a later one that would revive t
   const offer = (endedAt: string, key: SigningKey) =>
     trust.merge([trust.sign({ ...logout, endedAt }, [key])]);
   await offer(new Date(0).toISOString(), mesh.node.key);
-  await offer(new Date(0).toISOString(), { signer: { kind: "user", user }, sign: mesh.node.key.sign });
+  await offer(new Date(0).toISOString(), {
+    signer: { kind: "user", user },
+    sign: (bytes) => mesh.node.key.sign(bytes),
+  });
   expect(use()).not.toThrow();
   await logOut();
   const own = privateKeyOfSeed(parseApiToken(bearer)?.seed ?? expect.unreachable());

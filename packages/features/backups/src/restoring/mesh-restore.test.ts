@@ -138,16 +138,16 @@ async function found(file: string, { stolen = false } = {}) {
         .status()
         .remaining.map(({ id }) => id),
     isOnCard: () => stored().exists(),
-    async killAndStart() {
+    killAndStart: async () => {
       mesh.crash("pi");
       await mesh.start("pi");
       await begin();
     },
-    async continueWith(kitKey: string) {
+    continueWith: async (kitKey: string) => {
       await restore().continue({ kitKey, password: TEST_PASSWORD }, mesh.caller());
       await settle();
     },
-    async continueWithoutKit() {
+    continueWithoutKit: async () => {
       restore().continueWithoutSecrets(mesh.caller());
       await settle();
     },

@@ -68,7 +68,8 @@ it("fails if the founding of the mesh has lost a user, although the part could a
 });
 
 it("fails if a part without a comparison saves something else afterwards", async () => {
-  const { compare: _, ...part } = partNamed("clusters");
+  const part = partNamed("clusters");
+  delete part.compare;
   expect(await trial([part], { clusters: { lab: "k3s" } })).toEqual(
     failure("clusters: It came back different"),
   );

@@ -5,7 +5,7 @@ import {
   describeChanges,
   type PartRestoreRequest,
 } from "@pi-controller/feature/backup";
-import { fieldError, type RoleView, type UserView } from "@pi-controller/schema";
+import { fieldError, joinRules, type RoleView, splitRules, type UserView } from "@pi-controller/schema";
 import { type StatementOf, savedStatements, type Trust, verifySaved } from "@pi-controller/trust";
 import * as z from "zod";
 import { createUser, listRoles, listUsers, putRole, updateUser } from "../contract/index.ts";
@@ -46,7 +46,9 @@ function compareRole(
   request: PartRestoreRequest,
 ): Difference | undefined {
   const current = roles.find((role) => role.name === name);
-  if (deleted || (current !== undefined && isDeepStrictEqual(current.rules, rules))) return undefined;
+  // A listed role has its rules in three fields, by the release that introduced their resources.
+  const isSame = current && isDeepStrictEqual(joinRules(current).rules, joinRules(splitRules(rules)).rules);
+  if (deleted || isSame) return undefined;
   const role = { name, description, rules };
   return {
     name,

@@ -78,6 +78,8 @@ it("restores the house when all of three Pis have died", SLOW, async () => {
   }
 
   await expectDone(restored, "restore");
+  // As in any mesh, nodes that have joined with a token get their certificates with an admin's password.
+  await asAdmin(restored)("POST", "certificates/certify", { password: first.access.password });
   await expectSameHouse(restored, remains);
 });
 

@@ -25,6 +25,7 @@ const ALLOWED: Readonly<Record<string, RegExp>> = {
   "Sessions end with their node": /^\/sessions |^\/logins \.items\[node\]/,
   "A join token admits nodes to the old mesh, or through the old node": /^\/join-tokens /,
   "A recovered mesh makes new backups": /^\/backups \.(items|restoredFrom|targets.*\.(copiedAt|copies): )/,
+  "The page offers the result of a restore": /^\/backups \.hasRestoreStatus: /,
   "A new node has its own keys": /^\/certificates .*\.fingerprint: |^\/session .*\.(fingerprint|issuerKey): /,
   "The new machine has another host name, address and serial number":
     /^\/certificates .*\.(names|subject): |\.(addresses|apiUrls|board\.hostname|board\.serial): /,

@@ -64,7 +64,7 @@ function flatten(value: unknown, path = ""): (readonly [string, string])[] {
   if (!Array.isArray(value))
     return Object.entries(value).flatMap(([key, each]) => flatten(each, `${path}.${key}`));
   if (value.length > 0 && value.every((each) => typeof each !== "object" || each === null))
-    return [[path, JSON.stringify(value)]];
+    return [[path, JSON.stringify(path.endsWith(".nodes") ? value.map(String).sort() : value)]];
   // Many lists are in the order of node ids.
   return [...Map.groupBy(value, (each, index) => keyOf(each) ?? index)].flatMap(([key, namesakes]) =>
     namesakes.flatMap((each, index) => flatten(each, `${path}[${key}${"+".repeat(index)}]`)),

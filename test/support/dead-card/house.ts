@@ -29,6 +29,11 @@ const NOT_BUILT: Readonly<Record<string, readonly string[]>> = {
 /** The backup parts for which the house has nothing, and why. */
 export const EMPTY_PARTS: Readonly<Record<string, string>> = {
   apps: "It needs Docker",
+  "boot-levels": "It needs the root helper",
+  firewall: "It needs the root helper",
+  "emergency-stops": "A stop would keep the outputs off; see backups.test.ts",
+  "job-directories": "It saves only names, for a remark",
+  "service-offers": "It needs two clusters",
 };
 
 /** In litres. */

@@ -1,20 +1,17 @@
-import { deviceNameSchema } from "@pi-controller/device-model";
 import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
-import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { devicesCollection, valuesCollection } from "./records.ts";
-import { type BackupComponents, isOnNewCard, type SavedDevice, savedDeviceSchema } from "./saved-device.ts";
+import {
+  type BackupComponents,
+  isOnNewCard,
+  type SavedDevice,
+  type StartingOutput,
+  savedDeviceSchema,
+  startingOutputSchema,
+} from "./saved-device.ts";
 
 const restoring = () => import("./restoring.ts");
 const startingOutputs = () => import("./starting-outputs.ts");
-
-export const startingOutputSchema = z.object({
-  name: deviceNameSchema,
-  node: nodeIdSchema,
-  /** `unknown` if it returns to a state that only its own card had. */
-  start: z.enum(["on", "unknown"]),
-});
-export type StartingOutput = z.infer<typeof startingOutputSchema>;
 
 /**
  * Saves the definitions of all devices, including those of nodes that are down, with their ids and protections, the totals of

@@ -24,6 +24,14 @@ export const savedDeviceSchema = z.object({
 });
 export type SavedDevice = z.infer<typeof savedDeviceSchema>;
 
+export const startingOutputSchema = z.object({
+  name: deviceNameSchema,
+  node: nodeIdSchema,
+  /** `unknown` if it returns to a state that only its own card had. */
+  start: z.enum(["on", "unknown"]),
+});
+export type StartingOutput = z.infer<typeof startingOutputSchema>;
+
 export interface BackupComponents
   extends Pick<DevicesContext, "documents" | "membership" | "network" | "newId" | "now">,
     Pick<DevicesPorts, "rules"> {

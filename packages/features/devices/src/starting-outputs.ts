@@ -6,12 +6,11 @@ import {
   type PartComparison,
   type PartRestoreRequest,
 } from "@pi-controller/feature/backup";
-import type { StartingOutput } from "./backup-part.ts";
 import type { CatalogEntry } from "./catalog.ts";
 import { isOutput, setDevice } from "./contract/index.ts";
 import { isSetByRule } from "./kinds/carried-wishes.ts";
 import { savedBlocksOn } from "./saved-blocks.ts";
-import type { BackupComponents } from "./saved-device.ts";
+import type { BackupComponents, StartingOutput } from "./saved-device.ts";
 
 /** Leaves out the outputs of thermostats, which ask again by themselves. */
 export function outputsToStart(components: BackupComponents): StartingOutput[] {

@@ -14,12 +14,8 @@ import {
 } from "./contract/index.ts";
 import { NO_CONFIG } from "./root/config-file.ts";
 import { machineActions } from "./root/index.ts";
-import {
-  bootLevelsCollection,
-  bootLevelsPart,
-  type SettingsContext,
-  settingPublisher,
-} from "./settings/saved-settings.ts";
+import { bootLevelsPart } from "./settings/backup-parts.ts";
+import { bootLevelsCollection, type SettingsContext, settingPublisher } from "./settings/saved-settings.ts";
 
 export type BootLevelsContext = SettingsContext &
   Pick<FeatureContext, "calls" | "confirm" | "hasRoot" | "isSimulated" | "rootClient">;

@@ -5,12 +5,8 @@ import { NO_HELPER } from "@pi-controller/hosts/helper";
 import { implement } from "@pi-controller/procedures";
 import { changeMachine, protectNode, restartNode, showProtection } from "./contract/index.ts";
 import { machineActions } from "./root/index.ts";
-import {
-  readOnlyCollection,
-  readOnlyPart,
-  type SettingsContext,
-  settingPublisher,
-} from "./settings/saved-settings.ts";
+import { readOnlyPart } from "./settings/backup-parts.ts";
+import { readOnlyCollection, type SettingsContext, settingPublisher } from "./settings/saved-settings.ts";
 
 export { type BootLevelsFeature, bootLevelsFeature } from "./boot-levels.ts";
 export { type DoctorPorts, doctorFeature } from "./doctor/feature.ts";

@@ -7,9 +7,9 @@ import { MeshError } from "@pi-controller/schema";
 import { changeInterface, type NodeInterfaces, setInterface, showInterfaces } from "./contract/index.ts";
 import { awaitsRestart, headerInterfaces, type InterfaceName } from "./contract/interface-types.ts";
 import { machineActions } from "./root/index.ts";
+import { busesPart } from "./settings/backup-parts.ts";
 import {
   busesCollection,
-  busesPart,
   type RestartPort,
   type SettingsContext,
   settingPublisher,

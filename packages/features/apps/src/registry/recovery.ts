@@ -10,7 +10,7 @@ import type { AppsComponents } from "../components.ts";
 import { restoreApp } from "../contract/index.ts";
 import { adoptSavedBackups } from "../node-procedures.ts";
 import { type AppRecord, copyOn, type RepositoryReport } from "../records.ts";
-import type { SavedApp } from "./backup-part.ts";
+import type { SavedApp } from "./saved-app.ts";
 
 type Components = Pick<AppsComponents, "documents" | "nodes" | "registry">;
 

@@ -1,12 +1,11 @@
 // What users set on a node's machine. Each node publishes it in its own document, so that backups have it while the node is off.
 import { type CollectionDefinition, defineCollection } from "@pi-controller/document";
 import type { FeatureContext } from "@pi-controller/feature";
-import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
-import { nodeSettingPart } from "@pi-controller/feature/node-settings";
+import type { PartRestoreRequest } from "@pi-controller/feature/backup";
 import type { Service } from "@pi-controller/runtime";
 import { boardSchema, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
-import { headerInterfaces, interfaceNameSchema } from "../contract/interface-types.ts";
+import { interfaceNameSchema } from "../contract/interface-types.ts";
 
 export type SettingsContext = Pick<FeatureContext, "boardOf" | "documents" | "logger" | "nodes">;
 
@@ -41,7 +40,7 @@ export const readOnlyCollection = defineCollection({
   schema: z.object({ isOn: z.boolean(), hasSecondSystem: z.boolean() }),
 });
 
-const savedBusesSchema = z.object({
+export const savedBusesSchema = z.object({
   enabled: interfacesSchema,
   /** Set for a node of release 0.3.0 or earlier, whose hardware PWM shows only in the number of its PWM chips. */
   board: boardSchema.pick({ family: true }).extend({ pwmChips: z.int() }).optional(),
@@ -84,54 +83,4 @@ export function busesOf(context: SettingsContext, node: NodeId): SavedBuses | un
     enabled: (["i2c", "spi", "uart"] as const).filter((name) => isOn[name]),
     ...(pwmChips.length > 0 && { board: { family, pwmChips: pwmChips.length } }),
   };
-}
-
-const restoring = () => import("./restoring.ts");
-
-export function busesPart(context: SettingsContext, restart: RestartPort): BackupPart {
-  return nodeSettingPart(context.nodes, {
-    name: "buses",
-    description: "Each node's I2C, SPI, hardware PWM, 1-Wire and UART",
-    stepTitle: "Turn on the interfaces of",
-    needsPassword: true,
-    outlastsMesh: true,
-    schema: savedBusesSchema,
-    valueOf(node) {
-      const buses = busesOf(context, node);
-      return buses?.enabled.length === 0 && buses.board === undefined ? undefined : buses;
-    },
-    describe: ({ enabled }) =>
-      `Turn on ${enabled.map((name) => headerInterfaces[name].label).join(", ") || "its interfaces"}`,
-    restorationOf: async (...given) => (await restoring()).restoreBuses({ ...context, restart }, ...given),
-  });
-}
-
-export function bootLevelsPart(context: SettingsContext): BackupPart {
-  return nodeSettingPart(context.nodes, {
-    name: "boot-levels",
-    description: "Which nodes switch their outputs off at boot",
-    stepTitle: "Turn on the boot levels of",
-    needsPassword: true,
-    schema: z.literal(true),
-    valueOf: (node) => recordOf(context, bootLevelsCollection, node)?.isOn || undefined,
-    describe: () => "Have the firmware switch its outputs off at boot",
-    restorationOf: async (_, node, request) => (await restoring()).restoreBootLevels(context, node, request),
-  });
-}
-
-export function readOnlyPart(context: SettingsContext): BackupPart {
-  return nodeSettingPart(context.nodes, {
-    name: "read-only-system",
-    description: "Which nodes have a read-only system",
-    stepTitle: "Turn on the read-only system of",
-    needsPassword: true,
-    outlastsMesh: true,
-    schema: readOnlyCollection.schema,
-    valueOf(node) {
-      const record = recordOf(context, readOnlyCollection, node);
-      return record?.isOn === true ? record : undefined;
-    },
-    describe: () => "Make its system read-only",
-    restorationOf: async (...given) => (await restoring()).restoreReadOnly(context, ...given),
-  });
 }

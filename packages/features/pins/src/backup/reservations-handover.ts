@@ -1,14 +1,15 @@
 // Reservations in a node's replacement. Their backup part cannot serve: it comes back only on the machine that restores the mesh.
+import type { Documents } from "@pi-controller/document";
 import type { Handover, HandoverRequest, Task } from "@pi-controller/feature/recovery";
 import type { ReservationRecord } from "@pi-controller/hardware/schemas";
 import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import { reservationsIn } from "../collections.ts";
 import { reservePin, transferPin } from "../contract/index.ts";
-import type { PinBackupsComponents } from "./pin-backups.ts";
+import type { PinOwnerComponents } from "../owner/components.ts";
 import { lastingReservations, type SavedReservation, savedReservationSchema } from "./saved-pins.ts";
 
-type Components = Pick<PinBackupsComponents, "documents" | "knowsUser">;
+type Components = Pick<PinOwnerComponents, "knowsUser"> & { readonly documents: Pick<Documents, "node"> };
 
 const savedSchema = z.array(savedReservationSchema);
 

@@ -1,0 +1,38 @@
+// Features: all
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import type { BackupList } from "@pi-controller/backups";
+import { afterEach, expect, it } from "vitest";
+import { repositoryRoot } from "../../scripts/processes.ts";
+import { startMesh } from "../support/meshes.ts";
+import { Cleanup } from "../support/peer-process.ts";
+
+/** These come back only with the whole mesh, so the list of parts that can be restored singly lacks them. */
+const ONLY_WHOLE = ["backups", "clusters", "reservations", "unrestored"];
+
+const cleanup = new Cleanup();
+afterEach(() => cleanup.run());
+
+/** Many collections are declared in modules that an idle peer never loads, so this reads the sources. */
+function declaredChoices(): { readonly file: string; readonly part: string }[] {
+  return globSync(["packages/{core,features}/*/src/**/*.ts", "peer/src/**/*.ts"], { cwd: repositoryRoot })
+    .filter((file) => !/\.(test|fixture)\.ts$|\/testing\//.test(file))
+    .flatMap((file) =>
+      [...readFileSync(join(repositoryRoot, file), "utf8").matchAll(/backup: \{ part: "([^"]+)"/g)].map(
+        ([, part = ""]) => ({ file, part }),
+      ),
+    );
+}
+
+it("has exactly one backup part for each name that stored data refers to", async () => {
+  const [peer] = await startMesh(cleanup, 1);
+  const { parts = [] } = (await peer.request("/api/v1/backups")).body as BackupList;
+  const names = [...ONLY_WHOLE, ...parts.map(({ name }) => name)];
+  const choices = declaredChoices();
+  expect(choices).toContainEqual({
+    file: "packages/features/firewall/src/local-firewall.ts",
+    part: "firewall",
+  });
+  expect(choices.filter(({ part }) => !names.includes(part))).toEqual([]);
+  expect(names).toEqual([...new Set(names)]);
+});

@@ -169,6 +169,7 @@ export const slowTests: readonly string[] = [
   "test/integration/legacy-documents.test.ts",
   "test/integration/legacy-nodes.test.ts",
   "test/integration/manual.test.ts",
+  "test/integration/removed-authors.test.ts",
   "test/integration/replace-keys.test.ts",
   "test/integration/ten-years.test.ts",
   "test/integration/power.test.ts",

@@ -92,9 +92,11 @@ describe("every command", () => {
     );
     // A new cluster's id is its name, and apps' data and backups, overruled revisions, signatures and terminals have no names. A chat is Telegram's.
     // The peer itself looks up an old node's name, since it may no longer be a member, and a problem's key.
+    // A plan has no name, and the id in a plan's request can be that of a user, token or node.
     expect(plain.toSorted()).toEqual([
       "alerts.create-channel chat-id",
       "alerts.update-channel chat-id",
+      "api-tokens.revoke plan-id",
       "apps.browse backup",
       "apps.discard id",
       "apps.download backup",
@@ -114,9 +116,12 @@ describe("every command", () => {
       "replacements.get old-node",
       "replacements.plan old-node",
       "signatures.delete id",
+      "signatures.plan-removal id",
       "terminals.close id",
       "terminals.read id",
       "terminals.send id",
+      "users.remove plan-id",
+      "users.update plan-id",
     ]);
   });
 

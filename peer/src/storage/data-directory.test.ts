@@ -117,7 +117,7 @@ describe("a feature's file", () => {
     expect(readdirSync(directory)).toEqual(["rules.json.damaged-1970-01-01T00-00-00-000Z"]);
     expect(warn).toHaveBeenCalledExactlyOnceWith(
       { file: join(directory, "rules.json"), problem: "it is a directory" },
-      "A damaged file was set aside: this node's rules do not run until they are saved again",
+      "A damaged file was set aside: this node's rules are read from the mesh's copy again. Any that still do not run have to be saved again",
     );
   });
 

@@ -32,6 +32,8 @@ const ALLOWED: Readonly<Record<string, RegExp>> = {
   "Pins are reserved anew": /^\/gpio\b.*\.(id|token): |\.header\[\d+\]\.reservation: /,
   "It is measured":
     /^\/nodes\b.*\.(metrics|membership)\.|^\/mesh \.(bootEpoch|document|localHealth|connections)|\.room\.\w+Bytes: |^\/log-forwarding\/status .*\.sent: /,
+  "The house's broker never answers, so the connection keeps failing and starting again":
+    /^\/mqtt \.nodes.*\.(state|problem): |^\/problems \.items\[mqtt\]/,
   "It is random for each request": /^\/upgrades\/systems\/plan \.id: /,
   "The recovery signs each record again, on its own node":
     /^\/signatures .*\.(id|signedOn): |\.dependentRecords: /,

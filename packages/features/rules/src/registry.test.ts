@@ -11,6 +11,7 @@ import {
   specOf,
   updateRule,
 } from "./contract/index.ts";
+import { damageBeyondRepair } from "./testing/damage.ts";
 import { HOUSE, MINUTE, SHED, TestHome } from "./testing/test-home.ts";
 
 type Body = Omit<RuleInput, "name">;
@@ -248,7 +249,7 @@ it.each([
   const home = await TestHome.start();
   await home.create({ when, actions });
   await home.stop(SHED);
-  home.disks.set(SHED, '{"rules":[{"spec":');
+  await damageBeyondRepair(home, SHED);
   await home.start(SHED);
   expect((await home.call(listRules, {}, { at: HOUSE })).items).toMatchObject([{ needsSaving: true }]);
   await home.call(updateRule, { name, when, actions }, { at: HOUSE });

@@ -1,3 +1,4 @@
+import type { CommandOptions } from "@pi-controller/cli-kit";
 import type { DeviceState } from "@pi-controller/device-model";
 import { expect, it } from "vitest";
 import { cli } from "./index.ts";
@@ -6,8 +7,9 @@ const until = new Date(2020, 0, 2, 14, 30).toISOString();
 const overruled = { text: "thermostat frost wants it on", value: 1 };
 
 async function printedBySet(state: DeviceState): Promise<unknown[]> {
-  const options = cli.commands?.find(({ procedures }) => procedures.includes("devices.set"))?.options;
-  return [await options?.text?.(state, undefined), options?.note?.(state)];
+  const entries = cli.commands?.filter(({ procedures }) => procedures.includes("devices.set")) ?? [];
+  const options: CommandOptions = Object.assign({}, ...entries.map((entry) => entry.options));
+  return [await options.text?.(state, undefined), options.note?.(state)];
 }
 
 it("prints an output's value, with its reason as a note", async () => {

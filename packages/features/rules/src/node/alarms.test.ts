@@ -1,6 +1,7 @@
 import { sleep } from "@pi-controller/runtime";
 import { expect, it } from "vitest";
 import { type RuleInput, updateRule } from "../contract/index.ts";
+import { damageBeyondRepair } from "../testing/damage.ts";
 import { HOUSE, MINUTE, TestHome } from "../testing/test-home.ts";
 
 const alert = { title: "Look" };
@@ -72,7 +73,7 @@ it("names the blocked outputs when it says that an alarm cannot be checked", asy
 it("says that nothing is watching when a raised alarm's rule is lost from a damaged file", async () => {
   const { home } = await homeWith({ while: open });
   await home.stop(HOUSE);
-  home.disks.set(HOUSE, '{"rules":[{"spec":');
+  await damageBeyondRepair(home, HOUSE);
   await home.start(HOUSE);
   await home.clock.advance(1_000);
   expect(home.alarms.at(-1)).toMatch(/^Ended: The rule was lost.*nothing is watching/);

@@ -29,6 +29,8 @@ const ALLOWED: Readonly<Record<string, RegExp>> = {
   "A new node has its own keys": /^\/certificates .*\.fingerprint: |^\/session .*\.(fingerprint|issuerKey): /,
   "The new machine has another host name, address and serial number":
     /^\/certificates .*\.(names|subject): |\.(addresses|apiUrls|board\.hostname|board\.serial): /,
+  "A renamed node requests a certificate, which the next login signs. Its present one has the old names":
+    /^\/certificates \.waiting: /,
   "Pins are reserved anew": /^\/gpio\b.*\.(id|token): |\.header\[\d+\]\.reservation: /,
   "It is measured":
     /^\/nodes\b.*\.(metrics|membership)\.|^\/mesh \.(bootEpoch|document|localHealth|connections)|\.room\.\w+Bytes: |^\/log-forwarding\/status .*\.sent: /,

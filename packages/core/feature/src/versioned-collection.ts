@@ -104,6 +104,8 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
   readonly #options: VersionedCollectionOptions<Stored>;
   readonly #digests = new WeakMap<Stored, string>();
   readonly #checks = new WeakMap<Stored, Check>();
+  /** The keys whose own copy has a new signature that is not published yet. The document's must not replace it. */
+  readonly #renewing = new Set<string>();
   readonly #writes = new SerialQueue();
   readonly #subscriptions = new Subscriptions();
   readonly #reconciler: Reconciler;
@@ -308,7 +310,7 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
     for (const own of copy.all()) {
       const key = keyOf(own);
       const published = this.#published(key);
-      if (!this.#isResigned(published, own)) continue;
+      if (this.#renewing.has(key) || !this.#isResigned(published, own)) continue;
       if (await this.#hasBetterSignature(published, own)) await this.#resign(own, published);
       else if ((await this.problemOf(own)) === undefined && this.#published(key) === published)
         await this.publish(key);
@@ -386,9 +388,14 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
       );
     }
     const renewed = await this.#sign(record, signer);
-    if (isUnverified()) await this.keep(renewed);
-    await this.#resign(record, renewed);
-    if (copy.get(key)?.signature === renewed.signature) await this.publish(key);
+    this.#renewing.add(key);
+    try {
+      if (isUnverified()) await this.keep(renewed);
+      await this.#resign(record, renewed);
+      if (copy.get(key)?.signature === renewed.signature) await this.publish(key);
+    } finally {
+      this.#renewing.delete(key);
+    }
   }
 
   async #discard(record: Stored, { requester }: CallContext): Promise<void> {

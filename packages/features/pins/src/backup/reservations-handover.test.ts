@@ -32,7 +32,7 @@ async function replacing({ stolen = false, removedUser = "" } = {}) {
     tasks: async () => handover.tasks(request, saved),
     remarks: async () => handover.remarks?.(request, saved),
     reserveAtNewNode: (user: string) => reserve(fresh.id, user),
-    async replace() {
+    replace: async () => {
       for (const task of await handover.tasks(request, saved)) await mesh.finish(task.run());
       await mesh.run(3_000);
       return reservationsIn(fresh.documents.own, fresh.id);

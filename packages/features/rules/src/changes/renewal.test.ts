@@ -13,7 +13,7 @@ it("keeps the renewal of a valid signature if the document changes while the ren
   const changes = home.node(HOUSE).documents.mesh.collection(changesCollection);
   const [before] = changes.all();
   home.otherFilesOf(HOUSE).beforeWrite = async () => {
-    home.otherFilesOf(HOUSE).beforeWrite = undefined;
+    home.otherFilesOf(HOUSE).beforeWrite = () => {};
     if (before !== undefined) await changes.put("unrelated", before);
     await sleep(home.clock, 100);
   };

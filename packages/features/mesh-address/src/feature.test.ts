@@ -1,21 +1,27 @@
+import { syncBuiltinESMExports } from "node:module";
+import os from "node:os";
 import type { BackupPart } from "@pi-controller/feature/backup";
 import { applyAll, restoreRequest, savedBy, TestMesh } from "@pi-controller/feature/testing";
 import type { RootClientFactory } from "@pi-controller/hosts";
-import { expect, it, vi } from "vitest";
+import { afterEach, expect, it, vi } from "vitest";
 import { getMeshAddress, setMeshAddress } from "./contract/index.ts";
 import { meshAddressFeature } from "./feature.ts";
 import { manifest } from "./manifest.ts";
 
-const network = vi.hoisted(() => ({ own: "" }));
-vi.mock(import("node:os"), async (importOriginal) => {
-  const interfaces = () => ({
-    eth0: [{ family: "IPv4", internal: false, address: network.own, cidr: `${network.own}/24` }],
-  });
-  return { ...(await importOriginal()), networkInterfaces: interfaces as never };
+afterEach(() => {
+  vi.restoreAllMocks();
+  syncBuiltinESMExports();
 });
 
+/** Unlike `vi.mock`, this also reaches modules that another test file has loaded. */
+function useAddress(address: string): void {
+  const eth0 = [{ family: "IPv4", internal: false, address, cidr: `${address}/24` }];
+  vi.spyOn(os, "networkInterfaces").mockReturnValue({ eth0 } as never);
+  syncBuiltinESMExports();
+}
+
 async function meshAt(own: string) {
-  network.own = own;
+  useAddress(own);
   const rootClient = (() => new Proxy({}, { get: () => async () => null })) as RootClientFactory;
   const mesh = new TestMesh({
     manifests: [manifest],

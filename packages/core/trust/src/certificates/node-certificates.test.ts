@@ -5,6 +5,7 @@ import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { DAY_MS, HOUR_MS } from "@pi-controller/schema";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { revocationStatements } from "../statements/building/revocation.ts";
 import {
   type CertificateMesh,
   type Certified,
@@ -110,8 +111,11 @@ describe("NodeCertificates of a member", () => {
     expect(certificates.served().leaf.names.ipAddresses).toContain("192.168.1.21");
   });
 
-  it("requests a new certificate within seconds of being renamed", async () => {
+  it("requests a new certificate within seconds of replacing a retired node", async () => {
     const mesh = await certificateMesh();
+    const { authorityKey, trust } = mesh;
+    const { node: old } = await mesh.admit("gate");
+    await trust.publish(await revocationStatements(trust, trust.view, old, "", authorityKey, "retired"));
     const { certificates, names, node } = await startCertified(mesh, "door", []);
     mesh.roster.set(node.node, "gate");
     names.rename("gate", []);

@@ -93,6 +93,8 @@ const CHECK_INTERVAL_MS = 60_000;
  * transient addresses should not trigger one.
  */
 const SETTLE_MS = 60_000;
+/** How long after a retirement a replacement may still rename the new node. */
+const REPLACEMENT_MS = 10 * 60_000;
 /** Delay before issuing a leaf for new names, because addresses often change together. */
 const NAMES_DELAY_MS = 2_000;
 const LOG_PERIOD_MS = 3_600_000;
@@ -331,10 +333,10 @@ export class NodeCertificates implements Service {
     const names = certifiable(value);
     const request = trust.view.certificateRequests.get(node);
     const requested = this.#isAnsweredWrongly(membership) ? undefined : requestedNames(request, this.#key());
-    // A new node name is never transient, and the admin who replaces a node is waiting to certify it.
+    // A node that is renamed just after a retirement replaces the retired one, and its admin is waiting to certify it.
     const ownName = `${this.#components.names.nodeName()}.local`;
     const isRenamed = names.dnsNames.includes(ownName) && requested?.dnsNames.includes(ownName) === false;
-    const isSettled = isRenamed || clock.monotonic() - sinceMs >= SETTLE_MS;
+    const isSettled = (isRenamed && hasRecentRetirement(trust)) || clock.monotonic() - sinceMs >= SETTLE_MS;
     const isDue = requested === undefined || (!isSameNames(names, certifiable(requested)) && isSettled);
     if (isEmpty(names) || !isDue) return;
     const version = trust.nextVersion(`certificate-request/${node}`);
@@ -440,4 +442,10 @@ function requestedNames(
   const publicKey = createPublicKey(authorityKey).export({ type: "spki", format: "der" });
   // This node signed the request itself, so finding the key's bytes in it is sufficient.
   return Buffer.from(body, "base64").includes(publicKey) ? normalNames(request) : undefined;
+}
+
+function hasRecentRetirement(trust: Pick<Trust, "now" | "view">): boolean {
+  return [...trust.view.revocations.values()].some(
+    ({ issuedAt, retired }) => retired !== undefined && trust.now() - Date.parse(issuedAt) < REPLACEMENT_MS,
+  );
 }

@@ -49,6 +49,8 @@ export const ruleRecordSchema = z.object({
   revision: z.string().max(64),
   /** Its author has named no time zone. The zone in `spec` is the mesh's at that time, and only 0.3.0 keeps to it. */
   followsZone: z.literal(true).optional(),
+  /** Its node does not run it, for whatever reason. The mesh's copy says so, because a damaged file loses the reason. */
+  isSuspended: z.literal(true).optional(),
 });
 
 /** A rule with the time zone that it runs in, which may differ from the signed one. */

@@ -171,6 +171,9 @@ export class LocalRule {
     if (isSame) return;
     this.#halt();
     this.#suspension = suspension;
+    const isSuspended = suspension === undefined ? undefined : true;
+    if (isSuspended !== this.record.isSuspended) this.#components.save(true);
+    this.record.isSuspended = isSuspended;
     if (suspension !== undefined) {
       this.#blockUnchecked("unknown", "which is suspended");
       this.#demand(suspension);
@@ -478,12 +481,11 @@ export class LocalRule {
   }
 
   #suspend(reason: string): void {
-    const { events, logger, nodes, save } = this.#components;
+    const { events, logger, nodes } = this.#components;
     const { name } = this.record.spec;
     this.record.suspension = `Suspended because ${reason}. Enable it to resume`;
     this.#noteOutcome("failed", `Suspended because ${reason}`);
     this.onDevicesChanged();
-    save(true);
     logger.warn({ rule: name, reason }, "Suspended a rule");
     events.emit("rules.rule.suspended", { node: nodes.self, data: this.#faultData(reason) });
   }

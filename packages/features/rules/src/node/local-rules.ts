@@ -459,6 +459,7 @@ export class LocalRules implements Service {
   async #saveProgress(): Promise<void> {
     for (const rule of this.#rules.values()) rule.beforeSave();
     this.#saveTimer.cancel();
+    this.#listing.trigger();
     await this.#changes
       .run(() => this.#file.replace(this.#recordsExcept(undefined)))
       .catch((error: unknown) =>

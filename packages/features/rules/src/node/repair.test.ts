@@ -1,5 +1,5 @@
-import { expect, it } from "vitest";
-import { deleteRule } from "../contract/index.ts";
+import { describe, expect, it } from "vitest";
+import { deleteRule, enableRule } from "../contract/index.ts";
 import { type PublishedRule, rulesCollection } from "../published.ts";
 import { digestOf } from "../signature.ts";
 import { is, set, wait, when } from "../testing/sample-rules.ts";
@@ -21,11 +21,58 @@ async function afterDamage(
   return home;
 }
 
-it("runs a rule from the mesh's copy after damage to its file, and stores it again", async () => {
+it("restores a rule from the mesh's copy for good after damage to its file", async () => {
   const home = await afterDamage([set("lamp", "on")]);
   await home.restart(HOUSE);
   await home.clock.advance(1_000);
   expect(await home.rule()).toMatchObject({ status: "active", author: "ada" });
+});
+
+describe("a repaired rule", () => {
+  async function damage(home: TestHome): Promise<void> {
+    await home.clock.advance(1_000);
+    await home.stop(HOUSE);
+    home.disks.set(HOUSE, "{");
+    await home.start(HOUSE);
+    await home.clock.advance(1_000);
+  }
+
+  async function homeAfterLoop(): Promise<TestHome> {
+    const home = await TestHome.start();
+    await home.create({ when: { type: "change", device: "door" }, actions: [set("lamp", "toggle")] });
+    const unplug = home.devices.watchLocal(
+      (name, { values }) => void (name === "lamp" && home.report("door", values["on"] ?? 0)),
+    );
+    await home.feed("lamp", 1);
+    unplug();
+    return home;
+  }
+
+  const suspended = { status: "suspended", problem: expect.stringContaining("enable it to resume") };
+
+  it("stays suspended if the loop guard had stopped it", async () => {
+    const home = await homeAfterLoop();
+    await damage(home);
+    expect(await home.rule()).toMatchObject(suspended);
+  });
+
+  it("stays suspended if one of its devices had changed its meaning", async () => {
+    const home = await TestHome.start();
+    await home.create(when(is("door", "closed"), set("lamp", "on")));
+    const door = home.devices.get("door") ?? expect.unreachable();
+    home.deleteDevice("door");
+    home.addDevice({ ...door, kind: "button" });
+    await damage(home);
+    expect(await home.rule()).toMatchObject(suspended);
+  });
+
+  it("runs if it was resumed before the damage", async () => {
+    const home = await homeAfterLoop();
+    await damage(home);
+    await home.call(enableRule, { name: "rule" });
+    await damage(home);
+    expect(await home.rule()).toMatchObject({ status: "active" });
+  });
 });
 
 it("does not run a copy whose signed text was altered", async () => {

@@ -15,6 +15,9 @@ import type { RuleFile, StoredRule } from "./rule-file.ts";
 type Components = Pick<RulesComponents, "documents" | "logger"> &
   VerifierComponents & { readonly state: Pick<State<"appliedChanges">, "open"> };
 
+const STILL_SUSPENDED =
+  "It was suspended before its node's file of rules was damaged. Check it, and enable it to resume";
+
 /**
  * Any member can write to that document, so a rule is taken only with a valid signature, and only in the version that this node
  * has applied last. A rule that waits between its actions is not taken: its progress is lost, so it would never switch off what
@@ -47,7 +50,7 @@ export async function repairRules(components: Components, file: RuleFile): Promi
 /** It is not enough that the text was once accepted: the rule runs with the rights of whoever the stored signature names. */
 async function verified(
   { nodes, rights, signatures }: Components,
-  { author, followsZone, revision, signed, spec: published, updatedAt }: PublishedRule,
+  { author, followsZone, isSuspended, revision, signed, spec: published, updatedAt }: PublishedRule,
 ): Promise<StoredRule | undefined> {
   if (signed === undefined || !published.enabled) return undefined;
   const spec = placedSpecSchema.safeParse(parseJson(signed.text)).data;
@@ -58,5 +61,7 @@ async function verified(
     signature: signed.signature,
     rights: rightsToRun(spec, rights),
   });
-  return problem === undefined ? { ...signed, author, followsZone, revision, spec, updatedAt } : undefined;
+  if (problem !== undefined) return undefined;
+  const rule = { ...signed, author, followsZone, revision, spec, updatedAt };
+  return isSuspended ? { ...rule, isSuspended, suspension: STILL_SUSPENDED } : rule;
 }

@@ -42,7 +42,7 @@ export type StoredRule = z.infer<typeof storedRuleSchema>;
 
 /** The published form of a rule. */
 function publicationOf(record: StoredRule): PublishedRule {
-  const { author, followsZone, jobGrants, revision, signature, spec, updatedAt } = record;
+  const { author, followsZone, isSuspended, jobGrants, revision, signature, spec, updatedAt } = record;
   // Enabling a rule signs it again, so the signatures of a disabled one do not matter.
   const signed = spec.enabled && { text: record.text ?? JSON.stringify(spec), signature, jobGrants };
   return {
@@ -52,6 +52,7 @@ function publicationOf(record: StoredRule): PublishedRule {
     updatedAt,
     ...(followsZone && { followsZone }),
     ...(signed && { signed }),
+    ...(signed && isSuspended && { isSuspended }),
   };
 }
 
@@ -76,11 +77,12 @@ export async function readRules(file: RuleFile): Promise<StoredRule[]> {
 /** Writes a rule's copy to its node's document, unless that has it. @throws MeshError as `Collection.put` */
 export async function publishRule(records: Collection<PublishedRule>, record: StoredRule): Promise<void> {
   const publication = publicationOf(record);
-  const { revision, signed, spec } = publication;
+  const { isSuspended, revision, signed, spec } = publication;
   const published = records.get(spec.name);
   // Release 0.2.0 publishes the same revision without its reminders.
   const isSame =
     published?.revision === revision && published.spec.remindEverySeconds === spec.remindEverySeconds;
-  if (isSame && published.signed?.signature === signed?.signature) return;
+  if (isSame && published.signed?.signature === signed?.signature && published.isSuspended === isSuspended)
+    return;
   await records.put(spec.name, publication);
 }

@@ -61,7 +61,7 @@ describe("a moved output", () => {
     expect(state.protection?.trip?.cause).toBe("lost-rule");
     expect(warnings).toEqual([
       expect.stringContaining("The rule frost did not follow"),
-      "pump stays off until you reset it: It lacks the block of frost",
+      "pump stays off, because it lacks the block of frost. Do not reset it before that is back: it would run unprotected",
     ]);
   });
 

@@ -13,7 +13,7 @@ import { type Carried, carry, type Destination } from "./carry.ts";
 import { prepareCommand } from "./command-signing.ts";
 import type { EditComponents } from "./components.ts";
 import { removeDevice } from "./removal.ts";
-import { warningIfFails } from "./warnings.ts";
+import { lacksBlocks, warningIfFails } from "./warnings.ts";
 
 type Secrets = Readonly<Record<string, string>> | undefined;
 
@@ -188,9 +188,9 @@ async function resumeOutput(
   const staysOff = `${name} stays off until you reset it`;
   const { rules = [], trip = original.trip } = (await lookup.stateOf(device)).protection ?? {};
   if (trip === undefined) return switchPlugOnAgain(components, device, former, call);
-  if (original.trip !== undefined || trip.cause !== "lost-rule") return [`${staysOff}: It was ${trip.text}`];
   const missing = original.rules.filter((rule) => !rules.includes(rule));
-  if (missing.length > 0) return [`${staysOff}: It lacks the block of ${missing.join(" and ")}`];
+  if (missing.length > 0) return [lacksBlocks(name, missing)];
+  if (original.trip !== undefined || trip.cause !== "lost-rule") return [`${staysOff}: It was ${trip.text}`];
   // A node of release 0.3.0 does not end the trip by itself.
   const warnings = await warningIfFails(staysOff, () =>
     calls.call(resetAtOwner, { name, node: device.node }, call),

@@ -19,7 +19,7 @@ import type { EditComponents } from "./components.ts";
 import { nameStillInUse } from "./pending.ts";
 import { checkRemoval } from "./removal.ts";
 import { noteRunningOutputs } from "./stopped-outputs.ts";
-import { warningIfFails } from "./warnings.ts";
+import { lacksBlocks, warningIfFails } from "./warnings.ts";
 
 type Request = z.infer<typeof contract.input>;
 
@@ -137,8 +137,10 @@ async function renameEverywhere(
   ];
   const device = lookup.resolve(newName, node);
   const state = await lookup.stateOf(device);
-  if (state.protection?.trip)
-    warnings.push(`${newName} stays off until you reset it: It was ${state.protection.trip.text}`);
+  const { rules: blocking = [], trip } = state.protection ?? {};
+  const missing = (trip?.awaits ?? trip?.thenAwaits ?? []).filter((rule) => !blocking.includes(rule));
+  if (missing.length > 0) warnings.push(lacksBlocks(newName, missing));
+  else if (trip !== undefined) warnings.push(`${newName} stays off until you reset it: It was ${trip.text}`);
   return { ...lookup.viewOf(device, state), ...(warnings.length > 0 && { warnings }) };
 }
 

@@ -9,3 +9,8 @@ export async function warningIfFails(consequence: string, step: () => Promise<un
     return [`${consequence}: ${errorMessage(error)}`];
   }
 }
+
+/** For a tripped output whose rules have not followed it. */
+export function lacksBlocks(output: string, rules: readonly string[]): string {
+  return `${output} stays off, because it lacks the block of ${rules.join(" and ")}. Do not reset it before that is back: it would run unprotected`;
+}

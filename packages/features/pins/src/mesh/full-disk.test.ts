@@ -1,5 +1,5 @@
 import { reservationRequestSchema } from "@pi-controller/hardware/schemas";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import { stopKey } from "../settings/setting.ts";
 import { refusalOf } from "../testing/exchange.fixture.ts";
 import { type GpioMesh, nodeIdOf, startGpioMesh } from "../testing/gpio-mesh.ts";
@@ -42,6 +42,18 @@ async function restartWithSpace(): Promise<void> {
   await mesh.run(1_000);
 }
 
+/** The simulated disk cannot be opened while it is full, so it fills just after that. */
+async function restartWhileFull(): Promise<void> {
+  const disk = mesh.diskOf(0);
+  const open = disk.open.bind(disk);
+  const spy = vi.spyOn(disk, "open").mockImplementation((store) => {
+    open(store);
+    disk.isFull = true;
+  });
+  await restartWithSpace();
+  spy.mockRestore();
+}
+
 async function stopAndThenFill(scope: string | null, nodes = 1): Promise<void> {
   await startAndFill(nodes);
   mesh.diskOf(0).isFull = false;
@@ -79,7 +91,7 @@ describe.each([
     ["its only node", 1, 0],
     ["that node", 2, 0],
     ["another node", 2, 1],
-  ])("from before a disk was full is cleared through %s, and stays cleared", async (_via, nodes, via) => {
+  ])("from before a disk was full is cleared for good through %s", async (_via, nodes, via) => {
     await stopAndThenFill(scope, nodes);
     await clear(scope, via);
     await write("high");
@@ -113,11 +125,35 @@ describe.each([
   });
 });
 
-it("keeps a node's earlier stop cleared through a power cut while its disk is full", async () => {
-  await stopAndThenFill(OWNER);
-  await clear(OWNER);
-  await restartWithSpace();
+it.each([
+  ["a node's stop", OWNER, 1, 0],
+  ["a mesh-wide stop", null, 1, 0],
+  ["a mesh-wide stop with two nodes", null, 2, 1],
+])("keeps %s cleared through power cuts while the disk is full", async (_stop, scope, nodes, via) => {
+  await stopAndThenFill(scope, nodes);
+  await clear(scope, via);
+  await restartWhileFull();
+  await restartWhileFull();
   expect(countStops()).toBe(0);
+});
+
+it("publishes a clearing from before a power cut once the disk has room", async () => {
+  await stopAndThenFill(null, 2);
+  mesh.kill(1);
+  await clear(null);
+  await restartWithSpace();
+  await mesh.begin(1);
+  await mesh.connectAll();
+  await mesh.run(60_000);
+  expect(countStops(1)).toBe(0);
+});
+
+it("keeps a stop that follows a clearing through a power cut while the disk is full", async () => {
+  await stopAndThenFill(null);
+  await clear(null);
+  await stop(null);
+  await restartWhileFull();
+  expect(countStops()).toBe(1);
 });
 
 it.each([

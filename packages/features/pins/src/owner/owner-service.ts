@@ -257,6 +257,8 @@ export class OwnerService implements Service {
   async #loadStops(snapshot: Leases | undefined): Promise<boolean> {
     const { settings, stops } = this.#parts;
     await this.#withStartTimeout("Checking the mesh-wide settings", settings.settled());
+    settings.read();
+    settings.resumeClearings(snapshot?.clearings ?? []);
     stops.open(snapshot?.stops ?? [], snapshot?.lastStopMs, snapshot?.withdrawnStops);
     if (this.#emergency.heedsAlarms) {
       const alarms = await this.#withStartTimeout("Measuring this machine", this.#parts.alarms());

@@ -43,7 +43,6 @@ import {
   settingsCollection,
   stopKey,
   versionOfStop,
-  winsTie,
 } from "./setting.ts";
 import { type SignedSettingsComponents, signedSettings } from "./signed-settings.ts";
 import { type StopRetirement, stopRetirement } from "./stop-retirement.ts";
@@ -86,7 +85,6 @@ export class AgreedSettings implements Service {
   /** Separate from `#reconciler`, so that a stop never waits for its writes. */
   readonly #conflictCheck: Reconciler;
   readonly #defaultPolicy: GpioPolicy = Object.freeze(gpioPolicySchema.parse({}));
-  /** Clearings that are in effect, but may not be in the documents yet. */
   readonly #early = new Set<Setting>();
   #lastReportedStopMs: number | undefined;
   /** This run's id in lineages. */
@@ -277,6 +275,17 @@ export class AgreedSettings implements Service {
     this.#takeEarly({ settings: good, isPublished });
   }
 
+  /** The clearings that are in effect, but may not be in the documents yet. */
+  earlyClearings(): Setting[] {
+    return [...this.#early];
+  }
+
+  /** Applies the `earlyClearings` of the last run. They come from this node's disk, and so are not verified again. */
+  resumeClearings(settings: readonly Setting[]): void {
+    for (const setting of settings) if (this.#enforced.take(setting)) this.#early.add(setting);
+    if (settings.length > 0) this.#reconciler.trigger();
+  }
+
   #takeEarly({ isPublished, settings }: ClearedStops): void {
     for (const setting of settings) if (this.#take(setting)) this.#early.add(setting);
     this.#changes.emit();
@@ -440,16 +449,7 @@ export class AgreedSettings implements Service {
   /** Rewrites settings that were deleted from the mesh document or replaced by older versions. */
   async #restore(): Promise<void> {
     const { logger, mesh } = this.#components;
-    const stored = mesh.collection(settingsCollection);
-    const lost = this.#enforced.all().filter((setting) => {
-      const found = stored.get(setting.id);
-      // Missing cleared stops are not rewritten: they are needed only to override an older version.
-      if (found === undefined) return setting.version > 0 && !isCleared(setting.value);
-      // Concurrent edits can have one version, and the document may have kept the loser.
-      const hasWonTie =
-        setting.lineage !== undefined && found.version === setting.version && winsTie(setting, found);
-      return found.version < setting.version || hasWonTie;
-    });
+    const lost = this.#enforced.lostFrom(mesh);
     if (lost.length === 0) return;
     logger.warn(
       { settings: lost.map(({ id }) => id) },

@@ -1,6 +1,6 @@
-import type { WritableDocument } from "@pi-controller/document";
+import type { ReadonlyDocument, WritableDocument } from "@pi-controller/document";
 import { type Seal, SealedCollection } from "../owner/records/sealing.ts";
-import { readSetting, type Setting, settingsCollection, winsTie } from "./setting.ts";
+import { isCleared, readSetting, type Setting, settingsCollection, winsTie } from "./setting.ts";
 
 /** How many cleared stops are remembered after leaving the mesh document, since an old card image may revive one. */
 const MAX_CLEARED = 64;
@@ -54,6 +54,20 @@ export class EnforcedSettings {
     const known = this.#settings.get(setting.id);
     if (known === undefined || setting.version > known.version) return true;
     return setting.version === known.version && winsTie(setting, known);
+  }
+
+  /** The settings that the mesh document lacks, or has in an older version. */
+  lostFrom(mesh: ReadonlyDocument): Setting[] {
+    const stored = mesh.collection(settingsCollection);
+    return this.all().filter((setting) => {
+      const found = stored.get(setting.id);
+      // A cleared stop is needed only to override an older version.
+      if (found === undefined) return setting.version > 0 && !isCleared(setting.value);
+      // Concurrent edits can have one version, and the document may have kept the loser.
+      const hasWonTie =
+        setting.lineage !== undefined && found.version === setting.version && winsTie(setting, found);
+      return found.version < setting.version || hasWonTie;
+    });
   }
 
   /**

@@ -2,6 +2,7 @@ import { emergencyStopSchema, gpioModeSchema, gpioValueSchema } from "@pi-contro
 import { decodePage, encodePage, type UnsyncedPage } from "@pi-controller/runtime";
 import { ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
+import { settingSchema } from "../../settings/setting.ts";
 
 const leaseSchema = z.object({
   /** The lease deadline, on the machine's monotonic clock. */
@@ -29,6 +30,8 @@ const leasesSchema = z.object({
   ended: z.array(ulidSchema).optional(),
   /** See `ActiveStops.withdrawn`. */
   withdrawnStops: z.array(z.string()).optional(),
+  /** The signed clearings of mesh-wide stops that a full disk keeps out of the documents. */
+  clearings: z.array(settingSchema).optional(),
   lastStopMs: z.number().optional(),
   /** Active emergency stops, because a document write can take seconds, and fails on a full disk. */
   stops: z.array(z.object({ scope: z.enum(["mesh", "node"]), stop: emergencyStopSchema })).default([]),

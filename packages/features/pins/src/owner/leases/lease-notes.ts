@@ -6,6 +6,8 @@ import { ulidOf } from "./lease-terms.ts";
 
 /** How long the file may lag behind grants: under many grants and releases it is written four times a second. */
 const NOTED_WITHIN_MS = 250;
+/** Each takes about 1 kB of the file's reserved space. */
+const MAX_CLEARINGS = 32;
 
 interface Parts extends Pick<BaseParts, "clock" | "onError"> {
   readonly leases: LeaseFile;
@@ -43,7 +45,7 @@ export function leaseNotes({ leases, expiry, clock, onError }: Parts): LeaseNote
 }
 
 /** The current lease deadlines, changed modes, stops and refused changes, for the lease file. */
-export function leaseSnapshot({ registry, stops, machineTime, trustedNow }: BaseParts): Leases {
+export function leaseSnapshot({ registry, settings, stops, machineTime, trustedNow }: BaseParts): Leases {
   const leases = registry.all().flatMap(({ id, phase, endsAtMs, ttlMs }) => {
     const stands = phase === "held" || phase === "setting-up";
     return stands && endsAtMs !== null && ttlMs !== null ? [[ulidOf(id), { endsAtMs, ttlMs }] as const] : [];
@@ -59,6 +61,7 @@ export function leaseSnapshot({ registry, stops, machineTime, trustedNow }: Base
     outputs: Object.fromEntries(behind.map(({ id, outputFields }) => [ulidOf(id), outputFields])),
     ended: behind.filter(({ phase }) => phase === "ended").map(({ id }) => ulidOf(id)),
     withdrawnStops: stops.withdrawn(),
+    clearings: settings.earlyClearings().slice(-MAX_CLEARINGS),
     lastStopMs: stops.lastStopMs,
     stops: stops.standing(),
   };

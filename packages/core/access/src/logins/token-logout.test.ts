@@ -1,7 +1,6 @@
 import { hash } from "node:crypto";
 import { DAY_MS } from "@pi-controller/schema";
 import {
-  parseApiToken,
   privateKeyOfSeed,
   refoundMesh,
   type SigningKey,
@@ -46,14 +45,28 @@ async function start() {
     (view = trust.view, text = bearer) =>
     () =>
       findApiToken(text, view, trust.now());
-  return { ada, bearer, id, intents, logins, logOut, mesh, newToken, signature, use };
+  const { seed, token } = findApiToken(bearer, trust.view, trust.now());
+  const { expiresAt, user } = token;
+  const ownKey: SigningKey = {
+    signer: { kind: "user", user },
+    sign: (bytes) => signWith(privateKeyOfSeed(seed), bytes),
+  };
+  /** Merges a logout that another member has sent. */
+  const offer = (dates: { readonly endedAt: string; readonly expiresAt?: string }, key = ownKey) =>
+    trust.merge([trust.sign({ kind: "token-logout", token: id, user, expiresAt, ...dates }, [key])]);
+  return { ada, expiresAt, id, intents, logins, logOut, mesh, newToken, offer, signature, use, user };
 }
 
-it("ends the token on every node, and no other token", async () => {
+it("ends the token on every node", async () => {
+  const { logOut, mesh, use } = await start();
+  await logOut();
+  expect(use(mesh.another().view)).toThrow("The API token has expired");
+});
+
+it("leaves the user's other tokens valid", async () => {
   const { logOut, mesh, newToken, use } = await start();
   const other = await newToken();
   await logOut();
-  expect(use(mesh.another().view)).toThrow("The API token has expired");
   expect(use(mesh.trust.view, other.token)).not.toThrow();
 });
 
@@ -81,36 +94,36 @@ it("keeps the token ended for all of its former lifetime", async () => {
   expect(use()).toThrow("The API token has expired");
 });
 
-it("accepts neither a logout by another key, nor a later one that would revive the token", async () => {
-  const { bearer, id, logOut, mesh, use } = await start();
-  const { trust } = mesh;
-  const { expiresAt, user } = findApiToken(bearer, trust.view, trust.now()).token;
-  const logout = { kind: "token-logout", token: id, user, expiresAt } as const;
-  const offer = (endedAt: string, key: SigningKey) =>
-    trust.merge([trust.sign({ ...logout, endedAt }, [key])]);
-  await offer(new Date(0).toISOString(), mesh.node.key);
-  await offer(new Date(0).toISOString(), {
-    signer: { kind: "user", user },
-    sign: (bytes) => mesh.node.key.sign(bytes),
-  });
+it("refuses a logout that another key has signed", async () => {
+  const { mesh, offer, use, user } = await start();
+  const dates = { endedAt: new Date(0).toISOString() };
+  await offer(dates, mesh.node.key);
+  await offer(dates, { signer: { kind: "user", user }, sign: (bytes) => mesh.node.key.sign(bytes) });
   expect(use()).not.toThrow();
+});
+
+it("keeps the token ended if its holder signs a later logout", async () => {
+  const { expiresAt, logOut, offer, use } = await start();
   await logOut();
-  const own = privateKeyOfSeed(parseApiToken(bearer)?.seed ?? expect.unreachable());
-  const key: SigningKey = { signer: { kind: "user", user }, sign: (bytes) => signWith(own, bytes) };
-  await offer(expiresAt, key);
+  await offer({ endedAt: expiresAt });
+  expect(use()).toThrow("The API token has expired");
+});
+
+it("keeps the token ended if its holder signs a logout that claims to be out of date", async () => {
+  const { logOut, mesh, offer, use } = await start();
+  await logOut();
+  const past = new Date(mesh.trust.now() - 29 * DAY_MS).toISOString();
+  await offer({ expiresAt: past, endedAt: past });
+  await mesh.clock.advance(2 * DAY_MS);
+  mesh.trust.tidy();
   expect(use()).toThrow("The API token has expired");
 });
 
 it("does not let its holder prolong the token", async () => {
-  const { bearer, id, mesh } = await start();
+  const { expiresAt, id, mesh, offer } = await start();
   const { trust } = mesh;
-  const { seed, token } = findApiToken(bearer, trust.view, trust.now());
-  const { expiresAt, user } = token;
-  const own = privateKeyOfSeed(seed);
-  const key: SigningKey = { signer: { kind: "user", user }, sign: (bytes) => signWith(own, bytes) };
   const later = new Date(trust.now() + 365 * DAY_MS).toISOString();
-  const logout = { kind: "token-logout", token: id, user, expiresAt: later, endedAt: later } as const;
-  await trust.merge([trust.sign(logout, [key])]);
+  await offer({ expiresAt: later, endedAt: later });
   expect(trust.view.apiTokens.get(id)).toMatchObject({ expiresAt });
   expect(trust.view.tokenLogouts?.get(id)).toMatchObject({ expiresAt });
 });

@@ -66,7 +66,7 @@ it("keeps earlier grants ended when another device is deleted", async () => {
   expect(rulesIn(mesh.trust.view).token).toEqual([on("rules", "lamp")]);
 });
 
-it("leaves a name to the excepted user only, and revives none of their earlier grants", async () => {
+it("does not revive the earlier grants of an excepted user", async () => {
   const components = { trust: mesh.trust, nodeKey: mesh.node.key };
   await endGrants(components, ["devices"], "fan", mesh.authority.user.user.id);
   expect(rulesIn(mesh.trust.view)).toEqual({ role: [on("rules", "lamp")], token: withoutLamp });

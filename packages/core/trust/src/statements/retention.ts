@@ -155,5 +155,8 @@ function isCredential(statement: Statement): statement is Credential {
 }
 
 function withDates(statement: Statement, find: Lookup): Statement {
-  return isToken(statement) ? dated(statement, find) : statement;
+  if (statement.kind !== "token-logout") return isToken(statement) ? dated(statement, find) : statement;
+  // The holder signs the logout. By naming a past expiry, they could have it dropped while the token is still valid.
+  const token = find(`api-token/${statement.token}`)?.statement;
+  return token?.kind === "api-token" ? { ...statement, expiresAt: dated(token, find).expiresAt } : statement;
 }

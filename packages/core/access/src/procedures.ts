@@ -149,12 +149,12 @@ function removalProcedures(components: SecurityProceduresComponents): Implementa
     local(contract.revokeApiToken, ({ password, ...removal }, by, _, call) =>
       apiTokens.revoke(removal.id, { password }, acting({ kind: "api-token", ...removal }, by, call)),
     ),
-    local(contract.revokeNode, ({ id, ...request }, by, _, call) => {
+    local(contract.revokeNode, ({ id, planId, ...request }, by, _, call) => {
       const { retired } = request;
       return enrolment.revoke(
         id,
         request,
-        acting({ kind: "node", id, retired, takeOver: retired }, by, call),
+        acting({ kind: "node", id, planId, retired, takeOver: retired }, by, call),
       );
     }),
   ];

@@ -76,6 +76,13 @@ export const joinTokenListSchema = z.object({ items: z.array(joinTokenViewSchema
 export const newJoinTokenSchema = joinTokenViewSchema.extend({ token: z.string() });
 export type NewJoinToken = z.infer<typeof newJoinTokenSchema>;
 
+/** Ties a takeover to the removal's plan that the user has seen. */
+export const planIdSchema = z
+  .string()
+  .regex(/^[0-9a-f]{24}$/, "must be the id of a removal's plan")
+  .optional()
+  .describe("Take over only if this plan is still current. pictl sends the one that it has shown");
+
 /** Body of `POST /api/v1/nodes/{id}/revoke`. */
 export const revocationRequestSchema = z.strictObject({
   reason: z
@@ -87,6 +94,7 @@ export const revocationRequestSchema = z.strictObject({
     .boolean()
     .optional()
     .describe("The card was not stolen: keep its API tokens, and take over what was set up through it"),
+  planId: planIdSchema,
   password: passwordSchema,
 });
 export type RevocationRequest = z.infer<typeof revocationRequestSchema>;

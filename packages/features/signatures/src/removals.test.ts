@@ -80,7 +80,7 @@ describe("the plan of a removal", () => {
       ["rule stays", "view stays", "window stops", "job stops", "API token deploy of bob stops"],
     ],
     ["retired node", RETIRED, ["rule stays", "view stays", "job stops"]],
-  ])("says what stops with a %s, and what stays", async (_what, removal, expected) => {
+  ])("says of each record whether it stops with a %s", async (_what, removal, expected) => {
     const { add, planned } = start();
     const signature = signatureOf("bob", "shed", "deploy");
     add("rule", { stopsWith: ["user"] });
@@ -113,7 +113,7 @@ describe("the plan of a removal", () => {
     expect(await planned(BOB)).toEqual([]);
   });
 
-  it("names a feature's failure, and lists the records of the others", async () => {
+  it("gives a partial plan that names the failure of a feature", async () => {
     const { ada, add, broken, removals } = start();
     add("rule");
     broken.list = down;
@@ -146,25 +146,34 @@ describe("a takeover", () => {
     expect(taken).toEqual([]);
   });
 
-  it("signs nothing if a record was added after the plan", async () => {
-    const { ada, add, removals, taken } = start();
-    add("rule");
-    const planId = (await removals.plan(BOB, ada)).id;
-    add("back door");
-    await expect(removals.takeOver({ ...BOB, planId }, ada)).rejects.toThrow(
-      "has changed since you saw the plan",
-    );
-    expect(taken).toEqual([]);
-  });
+  it.each([BOB, RETIRED])(
+    "signs nothing if a record was added after the plan for a $kind",
+    async (removal) => {
+      const { ada, add, removals, taken } = start();
+      add("rule");
+      const planId = (await removals.plan(removal, ada)).id;
+      add("back door");
+      await expect(removals.takeOver({ ...removal, planId }, ada)).rejects.toThrow(
+        "has changed since you saw the plan",
+      );
+      expect(taken).toEqual([]);
+    },
+  );
 
-  it("continues after a record that fails, and then says how to go ahead", async () => {
+  it("continues after a record that fails", async () => {
     const { ada, add, removals, taken } = start();
     add("rule", { renew: down });
     add("view");
+    await expect(removals.takeOver(BOB, ada)).rejects.toThrow();
+    expect(taken).toEqual(["view"]);
+  });
+
+  it("says how to go ahead after a record has failed", async () => {
+    const { ada, add, removals } = start();
+    add("rule", { renew: down });
     await expect(removals.takeOver(BOB, ada)).rejects.toThrow(
       /rule \(attic is down\).*go ahead without taking over/,
     );
-    expect(taken).toEqual(["view"]);
   });
 
   it("fails for a user if a feature cannot list its records", async () => {
@@ -173,7 +182,7 @@ describe("a takeover", () => {
     await expect(removals.takeOver(BOB, ada)).rejects.toThrow("attic is down");
   });
 
-  it("never keeps a node from being retired", async () => {
+  it("lets a node be retired even if it fails", async () => {
     const { ada, add, broken, removals, warn } = start();
     add("rule", { renew: down });
     broken.list = down;

@@ -47,13 +47,12 @@ export class Removals {
    * Makes the caller the author of every dependent that has no obstacle. One that fails does not stop the others. For a node,
    * failures are only logged: a dead card must be replaceable while another node is off, and the records are then listed as lapsed.
    *
-   * @throws MeshError FAILED_PRECONDITION if the removal of a user or token must not follow
+   * @throws MeshError FAILED_PRECONDITION if the removal must not follow
    */
   async takeOver(removal: Removal & Takeover, call: CallContext): Promise<void> {
     const { holdings, unlisted } = await holdingsOf(this.#components, removal, call);
-    // The user who is being removed could otherwise slip in a job, and have it signed unseen.
-    if (removal.planId !== undefined && removal.planId !== planIdOf(holdings))
-      throw stillHasAccess("what depends on it has changed since you saw the plan", "Review the new plan");
+    // The user or node that is being removed could otherwise slip in a job, and have it signed unseen.
+    if (removal.planId !== undefined && removal.planId !== planIdOf(holdings)) throw planHasChanged(removal);
     const wanted = holdings.filter(({ obstacle }) => obstacle === null);
     if (wanted.length > 0 && removal.kind !== "node") await this.#requireOtherLogin(removal, call);
     call.beginChange?.();
@@ -101,6 +100,14 @@ async function takeOverEach(holdings: readonly Holding[], call: CallContext): Pr
     }
   }
   return failures;
+}
+
+function planHasChanged({ kind }: Removal): MeshError {
+  const reason = "what depends on it has changed since you saw the plan";
+  if (kind !== "node") return stillHasAccess(reason, "Review the new plan");
+  // A node that is removed without a takeover counts as stolen, so that is no remedy.
+  const message = `The node has not been retired, because ${reason}. Review the new plan`;
+  return new MeshError("FAILED_PRECONDITION", message, { manual: "concepts/signatures" });
 }
 
 function notTakenOver(failures: readonly string[]): MeshError {

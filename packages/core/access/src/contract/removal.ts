@@ -1,3 +1,4 @@
+import { planIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
 /** A user, API token or node that is about to be removed. */
@@ -17,10 +18,6 @@ export const takeoverFields = {
     .boolean()
     .optional()
     .describe("First make the rules, jobs and settings that depend on it yours, so that they keep running"),
-  planId: z
-    .string()
-    .regex(/^[0-9a-f]{24}$/, "must be the id of a removal's plan")
-    .optional()
-    .describe("Take over only if this plan is still current. pictl sends the one that it has shown"),
+  planId: planIdSchema,
 };
 export type Takeover = z.infer<z.ZodObject<typeof takeoverFields>>;

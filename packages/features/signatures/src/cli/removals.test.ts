@@ -33,7 +33,7 @@ async function run(procedure: string, input: object, answer: RemovalPlan | MeshE
   return { sent, text };
 }
 
-it("lists what stops and what stays, and offers to take it over", async () => {
+it("prints the plan with an offer to take over", async () => {
   expect(await run("users.remove", { id: "bob" })).toEqual({
     sent: [{ id: "bob" }],
     text: `This removes the user for good.
@@ -68,8 +68,21 @@ it("offers to retire a node instead of declaring it stolen", async () => {
   expect((await run("nodes.revoke", { id: "shed", retired: true })).text).toContain("These become yours");
 });
 
-it("still revokes if the node has no plan, but takes nothing over unseen", async () => {
-  const failure = new MeshError("NOT_FOUND", "No such route");
+it("retires a node only with the plan that it has shown", async () => {
+  const { sent } = await run("nodes.revoke", { id: "shed", retired: true });
+  expect(sent).toEqual([{ id: "shed", retired: true, planId: plan.id }]);
+});
+
+it("revokes a stolen node whatever its plan has become", async () => {
+  expect((await run("nodes.revoke", { id: "shed" })).sent).toEqual([{ id: "shed" }]);
+});
+
+const failure = new MeshError("NOT_FOUND", "No such route");
+
+it("still revokes if the node has no plan", async () => {
   expect((await run("api-tokens.revoke", { id: "ci" }, failure)).sent).toEqual([{ id: "ci" }]);
+});
+
+it("takes nothing over if the node has no plan", async () => {
   await expect(run("api-tokens.revoke", { id: "ci", takeOver: true }, failure)).rejects.toBe(failure);
 });

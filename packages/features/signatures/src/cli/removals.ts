@@ -28,8 +28,8 @@ const options = { timeoutMs: TAKEOVER_TIMEOUT_MS };
 /** Gives the commands that withdraw access their plans. */
 export function removalCommands(): CommandEntry[] {
   let shown: RemovalPlan | undefined;
-  const asShown = <Input extends Takeover>(input: Input): Input =>
-    input.takeOver ? { planId: shown?.id, ...input } : input;
+  const asShown = <Input extends Takeover & Pick<Removal, "retired">>(input: Input): Input =>
+    input.takeOver || input.retired ? { planId: shown?.id, ...input } : input;
 
   async function planText(client: Caller, removal: Removal, takesOver = false): Promise<string> {
     try {
@@ -64,11 +64,11 @@ export function removalCommands(): CommandEntry[] {
       call: (client, input) => client.call(revokeApiToken, asShown(input), options),
     }),
     command(revokeNode, {
-      ...options,
       plan: async (client, { id, retired = false }) =>
         NODE_WARNING +
         (await planText(client, { kind: "node", id, retired }, retired)) +
         (retired ? "" : AS_STOLEN),
+      call: (client, input) => client.call(revokeNode, asShown(input), options),
       sideEffects: lapsedLines,
     }),
   ];

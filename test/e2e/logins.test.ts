@@ -5,6 +5,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { listSignatures } from "@pi-controller/signatures/contract";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { bundleDirectory } from "../../scripts/processes.ts";
@@ -22,6 +23,8 @@ import {
 import { logInWithCertificate } from "../support/logins.ts";
 import { startMesh } from "../support/meshes.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
+import { clientOf } from "../support/pins.ts";
+import { sendWith } from "../support/signed-kinds.ts";
 import { waitFor } from "../support/wait.ts";
 
 const ofAll = new Cleanup();
@@ -45,13 +48,45 @@ async function visitApp(page: Page, planted: readonly string[] = []): Promise<st
   return page.locator("body").innerText();
 }
 
-async function newUser(name: string) {
-  const person = await addUser(second, name, ["monitor"]);
+async function newUser(name: string, role = "monitor") {
+  const person = await addUser(second, name, [role]);
   await waitFor(
     "the user on both nodes",
     async () => (await first.request(`/api/v1/users/${person.id}`)).status === 200,
   );
   return person;
+}
+
+/** The users who have signed the valid records whose descriptions contain this name. */
+async function signersOf(name: string): Promise<(string | null)[]> {
+  const { items } = await clientOf(first).call(listSignatures, {});
+  const valid = items.filter(({ description, problem }) => description.includes(name) && problem === null);
+  return valid.map(({ signedBy }) => signedBy);
+}
+
+/** Saves a job and a view of this name through a node. */
+async function setUp(
+  peer: PeerProcess,
+  login: Readonly<Record<string, string>>,
+  name: string,
+): Promise<void> {
+  const send = sendWith(peer, login);
+  await send("POST", "jobs", {
+    name,
+    command: ["true"],
+    schedule: { cron: "@yearly" },
+    placement: { kind: "all" },
+  });
+  await send("PUT", `views/${name}`, { items: [{ heading: "Hall" }] });
+  await waitFor("the records to arrive", async () => (await signersOf(name)).length === 2);
+}
+
+/** Ticks a box of the open dialog, and waits until the plan says that the records of this name become the admin's. */
+async function chooseTakeover(page: Page, box: string, name: string): Promise<void> {
+  await page.getByLabel(box).check();
+  await page.getByRole("list", { name: "These become yours" }).getByText(`job ${name}`).waitFor();
+  await page.locator("[type=password]").fill(first.access.password);
+  await expectFits(page, `takeover-${name}`);
 }
 
 describe.skipIf(skipWithout(capabilities.browser))("logins", () => {
@@ -176,5 +211,59 @@ describe.skipIf(skipWithout(capabilities.browser))("logins", () => {
     for (const login of [monas, ottos])
       await waitFor("the session to end", async () => (await statusWith(second, login)) === 401);
     expect(await statusWith(second, kept)).toBe(200);
+  });
+
+  describe("leave their jobs and views to the admin who", () => {
+    const taken = () => [first.access.userName, first.access.userName];
+
+    it("removes their user with a takeover", async () => {
+      await setUp(first, await logIn(first, await newUser("bruno", "admin")), "greenhouse");
+      const { page } = await openAsAdmin(cleanup, browser, first, { path: "/security/users" });
+      await button(page, "Remove bruno").click();
+      await page.getByRole("list", { name: "These stay in effect" }).waitFor();
+      await expectFits(page, "removal-plan");
+      await chooseTakeover(page, "Take over", "greenhouse");
+      await expectAccessible(page, "the takeover");
+      await button(page, "Remove user").click();
+      await button(page, "Remove bruno").waitFor({ state: "detached" });
+      expect(await signersOf("greenhouse")).toEqual(taken());
+    });
+
+    it("revokes their token with a takeover", async () => {
+      const request = { name: "deploy", expiresInDays: 1, password: first.access.password };
+      const { token } = (await first.send("POST", "/api/v1/api-tokens", request)).body as { token: string };
+      await setUp(first, bearerOf(token), "cellar");
+      const { page } = await openAsAdmin(cleanup, browser, first, { path: "/security/api-tokens" });
+      await button(page, "Revoke deploy").click();
+      await chooseTakeover(page, "Take over", "cellar");
+      await button(page, "Revoke token").click();
+      await waitFor("the token to end", async () => (await statusWith(first, bearerOf(token))) === 401);
+      expect(await signersOf("cellar")).toEqual(taken());
+    });
+
+    it("retires their node, once that admin has seen them all", async () => {
+      const login = await logIn(second, await newUser("nora", "admin"));
+      await setUp(second, login, "shed");
+      const { page } = await openAsAdmin(cleanup, browser, first, { path: "/nodes" });
+      await page.getByRole("link", { name: "pi-b", exact: true }).click();
+      await page.getByRole("button", { name: "Revoke" }).click();
+      await page.getByText("job shed").waitFor();
+      await expectFits(page, "revocation-plan");
+      await page.getByLabel("Type pi-b to confirm").fill("pi-b");
+      await chooseTakeover(page, "was not stolen", "shed");
+
+      await setUp(second, login, "unseen");
+      await second.kill("SIGKILL");
+      await button(page, "Retire node").click();
+      await page.getByText("has changed since you saw the plan").waitFor();
+      await page.getByText("job unseen").waitFor();
+      await expectFits(page, "retirement-refused");
+      expect(await signersOf("unseen")).toEqual(["nora", "nora"]);
+
+      await page.locator("[type=password]").fill(first.access.password);
+      await button(page, "Retire node").click();
+      await page.getByRole("table", { name: "Nodes" }).waitFor();
+      expect([await signersOf("shed"), await signersOf("unseen")]).toEqual([taken(), taken()]);
+    });
   });
 });

@@ -66,7 +66,8 @@ export function RevokeDialog({ node, onClose, onRevoking }: RevokeProperties) {
   const [retired, setRetired] = useState(false);
   const plan = useRemovalPlan({ kind: "node", id: node.id, retired });
   const revoke = async (password: string) => {
-    const request = { ...filledIn({ reason: reason.trim() }), ...(retired && { retired }), password };
+    const retirement = retired && { retired, planId: plan.value?.id };
+    const request = { ...filledIn({ reason: reason.trim() }), ...retirement, password };
     const parsed = parseInput(revocationRequestSchema, request, "revocation");
     const send = async () => {
       onRevoking(true);
@@ -74,6 +75,8 @@ export function RevokeDialog({ node, onClose, onRevoking }: RevokeProperties) {
         return await client.call(revokeNode, { ...parsed, id: node.id }, WITH_TAKEOVER);
       } catch (error) {
         onRevoking(false);
+        // A second attempt needs the current plan.
+        plan.reload();
         throw error;
       }
     };
@@ -89,11 +92,11 @@ export function RevokeDialog({ node, onClose, onRevoking }: RevokeProperties) {
   };
   return (
     <PasswordDialog
-      title={`Revoke ${node.name}?`}
-      action="Revoke node"
-      busyText="Revoking…"
+      title={`${retired ? "Retire" : "Revoke"} ${node.name}?`}
+      action={retired ? "Retire node" : "Revoke node"}
+      busyText={retired ? "Retiring…" : "Revoking…"}
       danger
-      disabled={typed.trim() !== node.name}
+      disabled={typed.trim() !== node.name || (retired && plan.value === null)}
       onSubmit={revoke}
       onClose={onClose}
     >
@@ -103,14 +106,15 @@ export function RevokeDialog({ node, onClose, onRevoking }: RevokeProperties) {
           another node.
         </p>
       )}
-      <Checkbox value={retired} onChange={setRetired}>
-        <b>Its card is dead or erased, and was not stolen</b>{" "}
-        <span class="muted">Keep its API tokens, and take over what was set up through it.</span>
-      </Checkbox>
       <div class="stack">
         <RevocationEffects node={node} retired={retired} />
-        <PlanLists plan={plan} takesOver={retired} />
       </div>
+      {/* Next to the field that has the focus, because a phone scrolls there. */}
+      <Checkbox value={retired} onChange={setRetired}>
+        <b>Its card is dead or erased, and was not stolen.</b>{" "}
+        <span class="muted">Keep its API tokens, and take over what was set up through it.</span>
+      </Checkbox>
+      <PlanLists plan={plan} takesOver={retired} />
       <Field
         label={`Type ${node.name} to confirm`}
         {...field("typed")}
@@ -124,7 +128,7 @@ export function RevokeDialog({ node, onClose, onRevoking }: RevokeProperties) {
       <Field
         label="Reason (optional)"
         {...field("reason")}
-        placeholder="stolen"
+        placeholder={retired ? "dead card" : "stolen"}
         hint="Shown to all admins."
       />
     </PasswordDialog>
@@ -134,7 +138,7 @@ export function RevokeDialog({ node, onClose, onRevoking }: RevokeProperties) {
 function RevocationEffects({ node, retired }: Pick<Properties, "node"> & { readonly retired: boolean }) {
   return (
     <>
-      <p>Revoke a node that was lost, stolen, sold or compromised. Within seconds:</p>
+      <p>{!retired && "Revoke a node that was lost, stolen, sold or compromised. "}Within seconds:</p>
       <ul class="bullets">
         <li>all other nodes stop accepting anything from it;</li>
         <li>sessions on it {!retired && "and API tokens created on it "}stop working;</li>

@@ -64,7 +64,7 @@ export function useTakeover(removal: Removal | null, isOffered = true): Takeover
       <>
         {offered !== null && (
           <Checkbox value={isTicked} onChange={setTicked}>
-            <b>Take over what depends on it</b>{" "}
+            <b>Take over what is listed below.</b>{" "}
             <span class="muted">It keeps running in your name. After a theft, review the list first.</span>
           </Checkbox>
         )}

@@ -98,6 +98,11 @@ describe.skipIf(skipWithout(capabilities.nftables)).each(["docker0", "br-0123456
       expect(await reachable(laptop, pi.address, PORTS)).toEqual([8_080, 9_000]);
     });
 
+    it("is not reachable for a neighbour who routes to its own address", async () => {
+      shell(laptop, `ip route add ${CONTAINER} via ${pi.address}`);
+      expect(await reachable(laptop, CONTAINER, [443])).toEqual([]);
+    });
+
     it("can still connect to other machines", async () => {
       expect(await reachable(container, laptop.address, [443])).toEqual([443]);
     });

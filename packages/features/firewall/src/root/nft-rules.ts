@@ -8,6 +8,8 @@ export const WITHOUT_TABLE = `table ${TABLE}\ndelete table ${TABLE}\n`;
 const NODE_PORTS = "30000-32767";
 /** The names of the default bridge, and of those of other networks, unless a network has chosen its own. */
 const DOCKER_BRIDGES = ["docker*", "br-*"];
+/** Docker's first choice for its networks. A bridge outside it may be the owner's own, such as `br-lan`. */
+const DOCKER_ADDRESSES = "172.16.0.0/12";
 const DOCKER_CHAIN = "chain docker_ports";
 
 /**
@@ -48,6 +50,8 @@ export function isFilteringDocker(text: string): boolean {
  * Docker rewrites the destination of a published port and forwards the packet, so only the connection's original port can be
  * matched. A drop here is final with both of Docker's backends, and unlike `DOCKER-USER` this chain exists before Docker starts.
  * See https://docs.docker.com/engine/network/firewall-nftables/.
+ *
+ * Before version 28, Docker also accepts a packet that a neighbour has routed straight to a container's address.
  */
 function dockerChains(rules: FirewallRules): string {
   return `
@@ -55,7 +59,8 @@ function dockerChains(rules: FirewallRules): string {
     type filter hook forward priority filter; policy accept;
     ct state established,related accept
 ${lines(DOCKER_BRIDGES.map((name) => `iifname "${name}" accept`))}\
-${lines(DOCKER_BRIDGES.map((name) => `ct status dnat oifname "${name}" jump published`))}  }
+${lines(DOCKER_BRIDGES.map((name) => `ct status dnat oifname "${name}" jump published`))}\
+${lines(DOCKER_BRIDGES.map((name) => `oifname "${name}" ip daddr ${DOCKER_ADDRESSES} drop`))}  }
 
   chain published {
 ${lines(allowedBy(rules, "original"))}    drop

@@ -5,7 +5,13 @@ import { sleep } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError } from "@pi-controller/schema";
 import { expect, it } from "vitest";
-import { confirmFirewall, removeFirewall, tryFirewall } from "./contract/index.ts";
+import {
+  confirmFirewall,
+  firewallNote,
+  listFirewalls,
+  removeFirewall,
+  tryFirewall,
+} from "./contract/index.ts";
 import { firewallSettingsSchema } from "./contract/rules.ts";
 import { type FirewallPorts, firewallFeature } from "./feature.ts";
 import { manifest } from "./manifest.ts";
@@ -114,3 +120,33 @@ it.each(["nftables is back", "the firewall is turned off"])(
     expect(findings()).toEqual([{ key: "firewall", recovery: expect.any(String) }]);
   },
 );
+
+it("tells the owner for as long as the rules leave Docker's ports open", async () => {
+  const kept = { settings: firewallSettingsSchema.parse({}) };
+  let leavesDockerOpen: true | undefined = true;
+  const root = {
+    firewall: async () => ({ kept, trying: null, leavesDockerOpen }),
+    listeningTcpPorts: async () => [],
+    async changeFirewall() {},
+  };
+  const parts = { host: { listeners: async () => [] }, rootClient: () => root, hasRoot: () => true };
+  const mesh = new TestMesh({
+    manifests: [manifest],
+    features: (context) => ({
+      firewall: firewallFeature({ ...context, ...parts } as unknown as FeatureContext, ports),
+    }),
+  });
+  await mesh.add("pi-a");
+  async function shown() {
+    await mesh.clock.advance(10_000);
+    const findings = mesh.peer("pi-a").features.firewall.problems?.current?.() ?? [];
+    const { items } = await mesh.call(listFirewalls, {});
+    return [...findings.flatMap((each) => ("title" in each ? each.title : [])), ...items.map(firewallNote)];
+  }
+  expect(await shown()).toEqual([
+    "The firewall of pi-a leaves Docker's ports open",
+    expect.stringContaining("All ports that Docker publishes stay open"),
+  ]);
+  leavesDockerOpen = undefined;
+  expect(await shown()).toEqual([null]);
+});

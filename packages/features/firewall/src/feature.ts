@@ -16,7 +16,7 @@ import { firewallSettingsSchema } from "./contract/rules.ts";
 import { firewallsCollection, LocalFirewall } from "./local-firewall.ts";
 import { requireNewConnection, TrialStillOpen } from "./new-connection.ts";
 import { keepHere, removeHere, tryHere } from "./parts.ts";
-import { firewallFinding } from "./problems.ts";
+import { dockerProblems, firewallFinding } from "./problems.ts";
 import { firewallActions } from "./root/index.ts";
 import type { AppPorts, ClusterPlace, UsedNetwork } from "./rules.ts";
 
@@ -122,7 +122,7 @@ export function firewallFeature(components: FeatureContext, ports: FirewallPorts
       implement(keepHere, () => own.keep()),
       implement(removeHere, () => own.remove()),
     ],
-    problems: { current: () => [firewallFinding(nodes, own.failure)] },
+    problems: { current: () => [firewallFinding(nodes, own.failure), ...dockerProblems(components)] },
     services: [own],
     backupParts: [backupPart(components, ports)],
   };
@@ -137,6 +137,7 @@ export function firewallFeature(components: FeatureContext, ports: FirewallPorts
       settings,
       obstacle: nodes.isAlive(id) ? (record?.obstacle ?? null) : OFFLINE,
       ...(dockerPorts.length > 0 && { dockerPorts }),
+      ...(record?.leavesDockerOpen && { leavesDockerOpen: true }),
     };
   }
 }

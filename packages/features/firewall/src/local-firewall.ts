@@ -19,6 +19,8 @@ export const firewallsCollection = defineCollection({
     /** Null while it is off. */
     settings: firewallSettingsSchema.nullable(),
     obstacle: z.string().max(300).nullable(),
+    /** See `FirewallState`. */
+    leavesDockerOpen: z.literal(true).optional(),
   }),
 });
 
@@ -131,11 +133,12 @@ export class LocalFirewall implements Service {
   /** Publishes the firewall's state to the mesh, if it has changed. */
   async #publish(): Promise<void> {
     const { documents, hasRoot, root } = this.#components;
-    const { kept } = await root.firewall();
+    const { kept, leavesDockerOpen } = await root.firewall();
     const record = {
       node: this.#self,
       settings: kept?.settings ?? null,
       obstacle: hasRoot() ? null : NO_HELPER,
+      ...(leavesDockerOpen && { leavesDockerOpen }),
     };
     await documents.own.collection(firewallsCollection).put(this.#self, record);
   }

@@ -1,6 +1,7 @@
-import type { KnownNodes } from "@pi-controller/feature";
-import type { Finding } from "@pi-controller/feature/problems";
+import type { FeatureContext, KnownNodes } from "@pi-controller/feature";
+import type { Finding, Problem } from "@pi-controller/feature/problems";
 import { asSentence } from "@pi-controller/feature/sentence";
+import { firewallsCollection } from "./local-firewall.ts";
 
 /** @param failure see `RulesUpdater.failure` */
 export function firewallFinding(nodes: KnownNodes, failure: string | null | undefined): Finding {
@@ -20,4 +21,22 @@ export function firewallFinding(nodes: KnownNodes, failure: string | null | unde
     causes: ["storage"],
     alert: { topic: "nodes" },
   };
+}
+
+/** Lists this node's firewall if it still has the rules of an earlier release. */
+export function dockerProblems({ documents, nodes }: Pick<FeatureContext, "documents" | "nodes">): Problem[] {
+  if (documents.own.collection(firewallsCollection).get(nodes.self)?.leavesDockerOpen !== true) return [];
+  return [
+    {
+      key: "firewall docker",
+      severity: "warning",
+      title: `The firewall of ${nodes.nameOf(nodes.self)} leaves Docker's ports open`,
+      text: "Its rules were confirmed with an earlier release. An upgrade does not close these ports, because you may reach the node through a container.",
+      remedy:
+        "On the node's page, choose Change under Firewall, add the ports of your own containers, and turn it on again.",
+      page: `nodes/${nodes.self}`,
+      manual: "guides/firewall#turn-it-on",
+      right: { verb: "list", resource: "firewall" },
+    },
+  ];
 }

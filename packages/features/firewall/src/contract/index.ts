@@ -33,13 +33,17 @@ export const nodeFirewallSchema = z.object({
   obstacle: z.string().nullable(),
   /** Those of apps. */
   dockerPorts,
+  /** Its rules were confirmed with an earlier release, and do not filter the ports that Docker publishes. */
+  leavesDockerOpen: z.literal(true).optional(),
   simulated,
 });
 export type NodeFirewall = z.infer<typeof nodeFirewallSchema>;
 
 /** What to tell users beside the state of a node's firewall; null if nothing. */
-export function firewallNote({ dockerPorts, obstacle }: NodeFirewall): string | null {
-  const published = dockerPorts && `Open for its apps: ${dockerPorts.join(", ")}`;
+export function firewallNote({ dockerPorts, leavesDockerOpen, obstacle }: NodeFirewall): string | null {
+  const published = leavesDockerOpen
+    ? "All ports that Docker publishes stay open until you confirm its rules again"
+    : dockerPorts && `Open for its apps: ${dockerPorts.join(", ")}`;
   return [obstacle, published].filter(Boolean).join(". ") || null;
 }
 

@@ -55,6 +55,8 @@ export interface FirewallState {
   readonly kept: FirewallRules | null;
   /** The id of the running trial. */
   readonly trying: string | null;
+  /** Set if Docker runs, and the confirmed rules are those of an earlier release, which do not filter its ports. */
+  readonly leavesDockerOpen?: true;
 }
 
 /** Parses a port or range such as `6000-6010/udp`. */

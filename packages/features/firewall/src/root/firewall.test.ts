@@ -67,6 +67,20 @@ it("filters Docker's ports with an earlier release's rules only after a new tria
   expect(await access.read(`${kept}.nft`)).toContain("hook forward");
 });
 
+it("says that an earlier release's rules leave Docker open, from Docker's start until a new trial is confirmed", async () => {
+  const { access } = machine();
+  const kept = "/var/lib/pi-controller-firewall/rules";
+  const isOpen = async () => (await firewallState(access)).leavesDockerOpen;
+  await access.write(`${kept}.json`, JSON.stringify(RULES), 0o644);
+  await access.write(`${kept}.nft`, firewallText(RULES, { filtersDocker: false }), 0o644);
+  expect(await isOpen()).toBeUndefined();
+  await access.write("/sys/class/net/docker0/ifindex", "3\n", 0o444);
+  await tryFirewall(access, { id: "1", rules: RULES, withinMs: 60_000 });
+  expect(await isOpen()).toBe(true);
+  await keepFirewall(access, "1");
+  expect(await isOpen()).toBeUndefined();
+});
+
 it("does not start a trial if the rollback timer cannot be started", async () => {
   const { access, broken } = machine();
   broken.add("systemctl start");

@@ -45,7 +45,13 @@ export async function firewallState(access: Pick<RootAccess, "read">): Promise<F
   return {
     kept: kept === undefined ? null : parseInput(firewallRulesSchema, JSON.parse(kept), KEPT),
     trying: trying?.trim() ?? null,
+    ...(kept !== undefined && (await leavesDockerOpen(access)) && { leavesDockerOpen: true }),
   };
+}
+
+async function leavesDockerOpen(access: Pick<RootAccess, "read">): Promise<boolean> {
+  const hasDocker = (await access.read("/sys/class/net/docker0/ifindex")) !== undefined;
+  return hasDocker && !isFilteringDocker((await access.read(KEPT_TEXT)) ?? "");
 }
 
 export async function tryFirewall(access: RootAccess, { id, rules, withinMs }: FirewallTrial): Promise<void> {

@@ -43,6 +43,17 @@ it("shows a lifted block as off", async () => {
   expect(read("pump/state/blocked")).toMatchObject({ state: "OFF", lifted_until: since });
 });
 
+it("keeps the entity of a block while a replaced output waits for its rule", async () => {
+  const { protect, read } = await start();
+  await protect({ rules: ["dry"], blocks: [] });
+  await protect({
+    rules: [],
+    blocks: [],
+    trip: { cause: "lost-rule", text: "tripped", since, awaits: ["dry"] },
+  });
+  expect(read("pump/state/blocked")).toMatchObject({ state: "OFF" });
+});
+
 it("removes the topics of a block when its rule goes", async () => {
   const { home, protect } = await start();
   await protect({ rules: ["dry"], blocks: [block] });

@@ -1,5 +1,11 @@
 // Blocks, trips and alarms. They are only sensors: nothing can be reset or lifted over MQTT.
-import { activeBlocks, type DeviceState, type Protection, type RuleAlarm } from "@pi-controller/device-model";
+import {
+  activeBlocks,
+  awaitsBlocks,
+  type DeviceState,
+  type Protection,
+  type RuleAlarm,
+} from "@pi-controller/device-model";
 import { NO_VALUE, OFFLINE, ONLINE, type Subject, type Topics } from "../topics.ts";
 import { type Announcement, type Component, keyedComponents, ORIGIN } from "./announcement.ts";
 
@@ -37,7 +43,10 @@ export function protectionNames(
 ): ProtectionName[] {
   if (protection === undefined)
     return PROTECTIONS.filter((name) => status === "unknown" && announced.includes(`binary_sensor__${name}`));
-  return protection.rules.length + protection.blocks.length > 0 ? ["blocked", "tripped"] : ["tripped"];
+  const { blocks, rules, trip } = protection;
+  // A moved or replaced output arrives before its rules, and Home Assistant would delete the entity in between.
+  const canBeBlocked = rules.length + blocks.length > 0 || (trip !== undefined && awaitsBlocks(trip));
+  return canBeBlocked ? ["blocked", "tripped"] : ["tripped"];
 }
 
 /** @param nodeStatus their only availability topic, so that they stay visible while the device has failed */

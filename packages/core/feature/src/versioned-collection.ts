@@ -104,8 +104,6 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
   readonly #options: VersionedCollectionOptions<Stored>;
   readonly #digests = new WeakMap<Stored, string>();
   readonly #checks = new WeakMap<Stored, Check>();
-  /** The keys whose own copy has a new signature that is not published yet. The document's must not replace it. */
-  readonly #renewing = new Set<string>();
   readonly #writes = new SerialQueue();
   readonly #subscriptions = new Subscriptions();
   readonly #reconciler: Reconciler;
@@ -310,7 +308,7 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
     for (const own of copy.all()) {
       const key = keyOf(own);
       const published = this.#published(key);
-      if (this.#renewing.has(key) || !this.#isResigned(published, own)) continue;
+      if (!this.#isResigned(published, own)) continue;
       if (await this.#hasBetterSignature(published, own)) await this.#resign(own, published);
       else if ((await this.problemOf(own)) === undefined && this.#published(key) === published)
         await this.publish(key);
@@ -388,14 +386,12 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
       );
     }
     const renewed = await this.#sign(record, signer);
-    this.#renewing.add(key);
-    try {
-      if (isUnverified()) await this.keep(renewed);
-      await this.#resign(record, renewed);
-      if (copy.get(key)?.signature === renewed.signature) await this.publish(key);
-    } finally {
-      this.#renewing.delete(key);
-    }
+    if (isUnverified()) await this.keep(renewed);
+    const own = copy.get(key);
+    if (own === undefined || this.#digestOf(own) !== this.#digestOf(record)) return;
+    // The document goes first, because a valid signature there would replace the new one in the own copy.
+    await this.#document.put(key, { ...own, lineage: renewed.lineage, signature: renewed.signature });
+    await this.#resign(record, renewed);
   }
 
   async #discard(record: Stored, { requester }: CallContext): Promise<void> {

@@ -110,6 +110,7 @@ describe("every command", () => {
       "deployments.restore-data backup",
       "deployments.undo overruled-id",
       "nodes.replace old-node",
+      "nodes.revoke plan-id",
       "problems.dismiss id",
       "problems.restore id",
       "replacements.delete old-node",

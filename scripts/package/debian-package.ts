@@ -7,6 +7,7 @@ import {
   mkdirSync,
   mkdtempSync,
   readFileSync,
+  renameSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -90,9 +91,12 @@ export async function packFor(
 /** Packs a directory with a `DEBIAN` folder. @throws Error when the package is too large */
 export async function packDirectory(root: string, file: string): Promise<void> {
   setPublicModes(root);
-  const command = ["dpkg-deb", "--root-owner-group", "-Zzstd", "-z6", "--build", root, file];
+  // Tests that run side by side may each build the package, and one must never copy what another has half written.
+  const partial = `${file}.${process.pid}.partial`;
+  const command = ["dpkg-deb", "--root-owner-group", "-Zzstd", "-z6", "--build", root, partial];
   const { code, stderr } = await runProgram(command, { directory: root, debianPackage: "dpkg" });
   if (code !== 0) throw new Error(`dpkg-deb cannot build ${file}: ${stderr.trim()}`);
+  renameSync(partial, file);
   const { size } = statSync(file);
   if (size > MOST_BYTES) throw new Error(`${file} is ${size} bytes, over the limit of ${MOST_BYTES}`);
 }

@@ -94,6 +94,17 @@ describe("a meter", () => {
   });
 });
 
+describe("a sensor whose value never goes stale", () => {
+  it("is named as one that must report again", async () => {
+    const lost = await Home.start();
+    await lost.add("tank", { kind: "sensor", source: "api", unit: "L", staleAfterSeconds: null });
+    await lost.add("rain", { kind: "sensor", source: "api", unit: "mm" });
+    expect(await recover(await Home.start(), await backUp(lost))).toEqual([
+      expect.stringMatching(/report: tank\.$/),
+    ]);
+  });
+});
+
 describe("an output with afterRestart: on", () => {
   it("runs after a restore", async () => {
     const home = await Home.start();

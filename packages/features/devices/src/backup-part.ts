@@ -28,14 +28,10 @@ export function devicesBackupPart(components: BackupComponents): BackupPart<Save
       const gone = earlier.filter(({ name }) => components.catalog.find(name) === undefined);
       return [...(await (await restoring()).devicesOf(components, id)), ...gone];
     },
-    remarks: (saved) =>
-      saved
-        .filter(({ settings }) => settings.kind === "counter" && settings.meter !== undefined)
-        .map(({ name, total }) => {
-          const origin =
-            total === undefined ? "its start count" : `its last known total, ${total.count} ${total.unit}`;
-          return `The meter ${name} continues from ${origin}. If the real one shows more, set startCount to that reading.`;
-        }),
+    remarks: (saved, request) => [
+      ...meterRemarks(saved),
+      ...(isOnNewCard(request) ? readingRemarks(saved) : []),
+    ],
     restore: async (saved) => (await restoring()).keepAsLost(components, saved),
     replaceNode: async (lost) => (await restoring()).adoptLost(components, lost.id),
     forgetNode: async (lost) => (await restoring()).forgetLost(components, lost.id),
@@ -54,6 +50,28 @@ export function devicesBackupPart(components: BackupComponents): BackupPart<Save
       });
     },
   };
+}
+
+function meterRemarks(saved: readonly SavedDevice[]): string[] {
+  return saved
+    .filter(({ settings }) => settings.kind === "counter" && settings.meter !== undefined)
+    .map(({ name, total }) => {
+      const origin =
+        total === undefined ? "its start count" : `its last known total, ${total.count} ${total.unit}`;
+      return `The meter ${name} continues from ${origin}. If the real one shows more, choose Set count on its page.`;
+    });
+}
+
+/**
+ * No reading is restored, because a block must not trust the level that a tank had days ago. Most sensors soon send a new
+ * one, but one that never goes stale may report only when its value changes.
+ */
+function readingRemarks(saved: readonly SavedDevice[]): string[] {
+  const names = saved.filter(({ settings }) => settings.staleAfterSeconds === null).map(({ name }) => name);
+  if (names.length === 0) return [];
+  return [
+    `These sensors have no value until they next report, and blocks that read them hold until then, so make them report: ${names.join(", ")}.`,
+  ];
 }
 
 /** A restored output begins off. This part switches it on afterwards, when its rules and thermostats are back. */

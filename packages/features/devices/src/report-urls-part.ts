@@ -113,7 +113,7 @@ function backupPartOf(
       return [
         request.stolen === true
           ? `The report URLs of these sensors have ended, so create new ones: ${names}.`
-          : `These sensors report to the old Pi's IP address, so make sure that the new Pi has it: ${names}.`,
+          : `Report URLs contain the old Pi's IP address. Unless the new Pi has the same one, change it in these sensors: ${names}.`,
       ];
     },
   };

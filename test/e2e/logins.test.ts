@@ -247,7 +247,7 @@ describe.skipIf(skipWithout(capabilities.browser))("logins", () => {
       const { page } = await openAsAdmin(cleanup, browser, first, { path: "/nodes" });
       await page.getByRole("link", { name: "pi-b", exact: true }).click();
       await page.getByRole("button", { name: "Revoke" }).click();
-      await page.getByText("job shed").waitFor();
+      await page.getByText("Scheduled job shed").waitFor();
       await expectFits(page, "revocation-plan");
       await page.getByLabel("Type pi-b to confirm").fill("pi-b");
       await chooseTakeover(page, "was not stolen", "shed");
@@ -256,7 +256,7 @@ describe.skipIf(skipWithout(capabilities.browser))("logins", () => {
       await second.kill("SIGKILL");
       await button(page, "Retire node").click();
       await page.getByText("has changed since you saw the plan").waitFor();
-      await page.getByText("job unseen").waitFor();
+      await page.getByText("Scheduled job unseen").waitFor();
       await expectFits(page, "retirement-refused");
       expect(await signersOf("unseen")).toEqual(["nora", "nora"]);
 

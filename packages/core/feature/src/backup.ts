@@ -65,6 +65,13 @@ export interface BackupPart<Saved = unknown> {
   fromNewerCopy?(copy: NewerCopy): Saved;
 }
 
+export type ComparablePart = BackupPart & Required<Pick<BackupPart, "compare">>;
+
+/** The parts that can be restored into a running mesh. */
+export function restorableParts(parts: readonly BackupPart[]): readonly ComparablePart[] {
+  return parts.filter((part): part is ComparablePart => part.compare !== undefined);
+}
+
 /** A user's request to restore one part into the running mesh. */
 export interface PartRestoreRequest {
   /** Calls through the gateway: each call is checked against the user's rights, and each change is audited. */

@@ -1,5 +1,6 @@
 import { readFile } from "node:fs/promises";
 import type { FeatureContext } from "@pi-controller/feature";
+import { restorableParts } from "@pi-controller/feature/backup";
 import { type CallContext, type Implementation, implement, isAway } from "@pi-controller/procedures";
 import * as contract from "./contract/index.ts";
 import type { KitChangeComponents } from "./kit/changes.ts";
@@ -16,7 +17,6 @@ import {
   unfinishedRestore,
 } from "./records.ts";
 import type { Rekeying, RekeyingComponents } from "./rekeying/rekeying.ts";
-import { restorableParts, restorePart } from "./restore-part.ts";
 import { waitForRecord } from "./wait-for-record.ts";
 
 const FETCH_TIMEOUT_MS = 30_000;
@@ -46,7 +46,9 @@ export function backupProcedures(components: BackupProceduresComponents): readon
       return readFile(await directory.pathOf(id, signal), "utf8");
     }),
     implement(contract.deleteBackup, ({ id }, context) => deleteBackup(components, id, context)),
-    implement(contract.restoreBackupPart, (request, context) => restorePart(components, request, context)),
+    implement(contract.restoreBackupPart, async (request, context) =>
+      (await import("./restore-part.ts")).restorePart(components, request, context),
+    ),
     ...kitProcedures(components),
     implement(contract.scheduleBackups, (wanted, context) => schedule.set(wanted, context)),
     ...restoreProcedures(components),

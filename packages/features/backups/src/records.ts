@@ -3,7 +3,13 @@ import { defineCollection, type ReadonlyDocument } from "@pi-controller/document
 import { savedNodeSchema } from "@pi-controller/feature/backup";
 import { lineageField } from "@pi-controller/feature/lineage";
 import { procedure } from "@pi-controller/procedures/contract";
-import { nodeIdSchema, sha256Schema, timestampSchema, ulidSchema } from "@pi-controller/schema";
+import {
+  nodeIdSchema,
+  recoveryStepSchema,
+  sha256Schema,
+  timestampSchema,
+  ulidSchema,
+} from "@pi-controller/schema";
 import * as z from "zod";
 import { savedClusterIdSchema } from "./contract/cluster-backup.ts";
 import {
@@ -89,7 +95,7 @@ export const signedSourceSchema = z.object({
   stolen: z.boolean(),
   signature: z.string().max(200),
 });
-const restoreProgressSchema = restoreStatusSchema.omit({ remaining: true, state: true }).extend({
+const restoreProgressSchema = restoreStatusSchema.pick({ remarks: true }).extend({
   source: signedSourceSchema,
   /** The node that is working on the steps. */
   coordinator: nodeIdSchema.nullable(),
@@ -106,7 +112,7 @@ export const restoreProgressCollection = defineCollection({
 export const restoreStepsCollection = defineCollection({
   name: "restore-steps",
   backup: { part: "unrestored" },
-  schema: restoreStatusSchema.shape.remaining.element,
+  schema: recoveryStepSchema,
 });
 
 /** @returns undefined unless a restore has steps left */

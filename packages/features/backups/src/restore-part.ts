@@ -1,16 +1,20 @@
+// Loaded on first use.
 import { readFile } from "node:fs/promises";
 import type { KnownNodes } from "@pi-controller/feature";
 import {
   type BackupPart,
+  type ComparablePart,
   type Difference,
   type PartComparison,
   type PartRestoreRequest,
+  restorableParts,
   successorsAmong,
 } from "@pi-controller/feature/backup";
 import type { CallContext } from "@pi-controller/procedures";
 import { fieldError, MeshError } from "@pi-controller/schema";
 import type { PartRestore, PartRestoreResult } from "./contract/index.ts";
 import type { Directory } from "./directory.ts";
+import { openWithKit } from "./escrow/opening.ts";
 import { badBackup, readAgeKey } from "./format/age.ts";
 import { type NodeSigner, type OpenedBackup, openBackup, requireSigned } from "./format/backup-file.ts";
 import { partsOf } from "./format/mesh-content.ts";
@@ -24,13 +28,7 @@ export interface RestorePartComponents {
   readonly signer: Pick<NodeSigner, "verify">;
 }
 
-type ComparablePart = BackupPart & Required<Pick<BackupPart, "compare">>;
 type Change = PartRestoreResult["changes"][number];
-
-/** The parts that can be restored into a running mesh. */
-export function restorableParts(parts: readonly BackupPart[]): readonly ComparablePart[] {
-  return parts.filter((part): part is ComparablePart => part.compare !== undefined);
-}
 
 /**
  * Restores one part of a backup into the running mesh. Objects that were created since, or that the user does not choose, stay
@@ -49,7 +47,6 @@ export async function restorePart(
   const backup = await openBackup(await readFile(path, "utf8"), key, "kitKey");
   requireSigned(backup, signer);
   const { madeAt, mesh, node } = backup.about;
-  const { openWithKit } = await import("./escrow/opening.ts");
   const request = {
     secrets: await openWithKit(backup.content, key),
     ...passwords,

@@ -1,9 +1,48 @@
 import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import type { BackupPart, Difference, PartRestoreRequest } from "../backup.ts";
-import { requirePassword, type Task } from "./steps.ts";
+import { belongsTo, requirePassword, stepId, type Task, type TaskSource, UNLISTED } from "./steps.ts";
+
+const UNREADABLE = "This release cannot read that part: upgrade, and continue";
 
 const startedSchema = z.object({ id: z.string() });
+
+/** What a restore, new keys or an old card still has to bring back. */
+export interface SavedWork {
+  /** The data of each part, by its name, and not parsed yet. */
+  readonly saved: Readonly<Record<string, unknown>>;
+  readonly request: PartRestoreRequest;
+  /**
+   * The ids of the open steps. An object without one is already back, and the user may have changed it since. If the only id
+   * of a part is that of `UNLISTED`, all its objects are wanted.
+   */
+  readonly ids: readonly string[];
+  /** Receives each sentence for the result, possibly more than once. */
+  readonly remark?: ((text: string) => void) | undefined;
+}
+
+/** @param name begins the ids of its steps */
+export function partSource(
+  part: BackupPart,
+  { ids, remark, request, saved }: SavedWork,
+  name = part.name,
+): TaskSource {
+  const idOf = (key: string): string => stepId({ name }, key);
+  const own = ids.filter((id) => belongsTo({ name }, { id }));
+  let wanted = own.length === 1 && own[0] === idOf(UNLISTED) ? undefined : new Set(own);
+  return {
+    name,
+    async tasks() {
+      if (own.length === 0) return [];
+      const { data, success } = part.schema.safeParse(saved[part.name]);
+      if (!success) throw new MeshError("FAILED_PRECONDITION", UNREADABLE);
+      for (const text of part.remarks?.(data, request) ?? []) remark?.(text);
+      const tasks = await partTasks(part, data, request, remark);
+      wanted ??= new Set(tasks.map(({ key }) => idOf(key)));
+      return tasks.filter(({ key }) => wanted?.has(idOf(key)));
+    },
+  };
+}
 
 /**
  * A task for each object of a part that differs from the saved one.

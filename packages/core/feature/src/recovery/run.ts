@@ -14,6 +14,7 @@ import {
 } from "./steps.ts";
 
 const POLL_MS = 500;
+const RETRY_DELAYS_MS = [250, 500, 1_000, 2_000];
 /** For each call that a step makes. */
 const STEP_TIMEOUT_MS = 30_000;
 
@@ -28,7 +29,7 @@ export interface RecoveryRunOptions {
   /** The progress of earlier runs. */
   readonly steps?: readonly Step[];
   /** The pauses between passes that achieve nothing. Another node refuses a step until it has heard of the earlier ones. */
-  readonly retryDelaysMs: readonly number[];
+  readonly retryDelaysMs?: readonly number[];
   /** Called when the steps have changed: after each source, and before an operation is waited for. */
   readonly store?: (steps: readonly Step[]) => Promise<void>;
   readonly signal?: AbortSignal;
@@ -77,7 +78,7 @@ export class RecoveryRun {
 
   /** Repeats the open steps for as long as that achieves something, or an error may still go away. */
   async #settle(sources: readonly TaskSource[]): Promise<void> {
-    const delaysMs = [...this.#options.retryDelaysMs];
+    const delaysMs = [...(this.#options.retryDelaysMs ?? RETRY_DELAYS_MS)];
     for (let open = this.#openCount(sources); open > 0; open = this.#openCount(sources)) {
       const delayMs = delaysMs[0];
       if (delayMs !== undefined) await sleep(this.#components.clock, delayMs, this.#options.signal);

@@ -1,5 +1,5 @@
 import { errorMessage } from "@pi-controller/runtime";
-import { MeshError } from "@pi-controller/schema";
+import { MeshError, type RecoveryStep } from "@pi-controller/schema";
 
 /** One thing that a recovery still has to do. */
 export interface Task {
@@ -26,15 +26,7 @@ export interface TaskSource {
   tasks(): readonly Task[] | Promise<readonly Task[]>;
 }
 
-/** The stored progress of a task. */
-export interface Step {
-  /** Such as `devices/lamp`. */
-  id: string;
-  title: string;
-  state: "waiting" | "running" | "done" | "failed";
-  problem: string | null;
-  operation: string | null;
-}
+export type Step = RecoveryStep;
 
 type Named = Pick<TaskSource, "name">;
 
@@ -87,21 +79,16 @@ export function stepsOf(source: Named, tasks: readonly Task[], earlier: readonly
   return [...steps.values()];
 }
 
-/**
- * Limits a source to the tasks with these step ids. An object without a step is already back, and the user may have changed
- * it since. If the only id of the source is that of `UNLISTED`, all its tasks are wanted.
- */
-export function limitedTo(ids: readonly string[], source: TaskSource): TaskSource {
-  const own = ids.filter((id) => belongsTo(source, { id }));
-  let wanted = own.length === 1 && own[0] === stepId(source, UNLISTED) ? undefined : new Set(own);
-  return {
-    ...source,
-    async tasks() {
-      const tasks = own.length === 0 ? [] : await source.tasks();
-      wanted ??= new Set(tasks.map(({ key }) => stepId(source, key)));
-      return tasks.filter(({ key }) => wanted?.has(stepId(source, key)));
-    },
-  };
+const NAMED_STEPS = 3;
+
+/** The text of the problem that an unfinished recovery is. */
+export function stillToDo(steps: readonly Step[]): string {
+  const open = steps.filter(isOpen);
+  const titles = open.slice(0, NAMED_STEPS).map(({ title }) => title);
+  const more = open.length > NAMED_STEPS ? [`and ${open.length - NAMED_STEPS} more`] : [];
+  const isOnlyPassword = open.every(({ problem }) => problem === NEEDS_PASSWORD);
+  const reason = isOnlyPassword ? " That only needs your password, which no node stores." : "";
+  return open.length === 0 ? "" : `Still to do: ${[...titles, ...more].join("; ")}.${reason}`;
 }
 
 /** No card stores the password, so a recovery that continues by itself has none. */

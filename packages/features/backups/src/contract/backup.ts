@@ -3,6 +3,7 @@ import {
   nodeIdSchema,
   nodeNameSchema,
   passwordSchema,
+  recoveryStepSchema,
   timestampSchema,
   ulidSchema,
 } from "@pi-controller/schema";
@@ -98,16 +99,7 @@ export const restoreStatusSchema = z.object({
     .describe(
       "`waiting`: a lost node has no replacement yet. `incomplete`: some steps have failed or were interrupted",
     ),
-  remaining: z.array(
-    z.object({
-      /** Such as `rules/dusk`. */
-      id: z.string(),
-      title: z.string(),
-      state: z.enum(["waiting", "running", "done", "failed"]),
-      problem: z.string().nullable().describe("Why the step has failed, and what to do"),
-      operation: ulidSchema.nullable().describe("The operation that carries out a long step"),
-    }),
-  ),
+  remaining: z.array(recoveryStepSchema),
   remarks: z.array(z.string()).describe("What did not come back as it was, and what people have to do"),
   wasInterrupted: z
     .boolean()

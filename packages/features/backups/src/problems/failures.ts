@@ -1,6 +1,7 @@
 // The problems of backups that send no alert: an event has announced them, or an admin is already at work on them.
 import type { Documents } from "@pi-controller/document";
 import { nodeProblemKey, type Problem } from "@pi-controller/feature/problems";
+import { stillToDo } from "@pi-controller/feature/recovery";
 import { asSentence } from "@pi-controller/feature/sentence";
 import type { ClusterDirectory } from "../clusters/cluster-directory.ts";
 import type { KitTask } from "../contract/index.ts";
@@ -28,7 +29,6 @@ export interface ProblemComponents {
 /** A problem without its defaults. */
 type Wording = Partial<Problem> & Pick<Problem, "key" | "remedy" | "title">;
 
-const NAMED_STEPS = 3;
 const TRIAL_MANUAL = "guides/backups#how-a-backup-is-tested";
 const KIT_TITLES: Readonly<Record<KitTask, string>> = {
   create: "No backups",
@@ -137,15 +137,15 @@ function* stuckRestore({ finisher, nodes }: ProblemComponents): Iterable<Wording
 }
 
 function* remainingSteps({ documents }: ProblemComponents): Iterable<Wording> {
-  const titles = unfinishedRestore(documents.mesh)?.remaining.map(({ title }) => title);
-  if (titles === undefined) return;
-  const more = titles.length > NAMED_STEPS ? `; and ${titles.length - NAMED_STEPS} more` : "";
+  const steps = unfinishedRestore(documents.mesh)?.remaining;
+  if (steps === undefined) return;
   yield {
     key: "backup restore steps",
     title: "The restore is not finished",
-    text: `Still to do: ${titles.slice(0, NAMED_STEPS).join("; ")}${more}.`,
+    text: stillToDo(steps),
     remedy:
-      "See what is left on the Backups page, or with pictl backups restore-status. Then continue or dismiss the restore.",
+      "The Backups page says what each step needs, and so does pictl backups restore-status. Then choose Continue there, or run " +
+      "pictl backups continue-restore, and enter your password and the kit's key. Dismiss gives up the rest.",
     manual: "guides/backups#restore-a-mesh",
   };
 }

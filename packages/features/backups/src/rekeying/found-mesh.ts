@@ -13,7 +13,7 @@ import { moveFormat, pendingRestoreFormat } from "../pending-restore.ts";
 import { MAX_FORMER_NODES } from "../records.ts";
 import { rootLabel } from "../root-label.ts";
 import { itemId, reservationName, type Snapshot, staysBehind } from "./plan.ts";
-import { progressFormat } from "./progress.ts";
+import { progressFormat, withSteps } from "./progress.ts";
 import type { NextMesh } from "./succession.ts";
 
 /** The admin's decisions about a plan. */
@@ -155,12 +155,12 @@ async function writeProgress(next: NextMesh, choice: Choice, meshId: string): Pr
     .filter(({ id, kind }) => !leaveOut.includes(id) && !FOUNDING_KINDS.includes(kind))
     .filter((item) => !staysBehind(item, moving))
     .map((item) => ({ ...item, problem: null }));
-  const parts = Object.entries(partsOf(snapshot.content));
-  await next.state.open("rekeying", progressFormat).set(meshId, {
+  const progress = {
     startedAt: new Date(nowMs).toISOString(),
     nodes: former,
     remaining,
-    parts: Object.fromEntries(parts.filter(([name]) => remaining.some(({ kind }) => kind === name))),
+    parts: partsOf(snapshot.content),
     tasks: [...tasks],
-  });
+  };
+  await next.state.open("rekeying", progressFormat).set(meshId, withSteps(progress, []));
 }

@@ -1,11 +1,10 @@
 // What a replacement of the keys would carry over, end and interrupt.
 import type { FeatureContext } from "@pi-controller/feature";
-import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
+import { type BackupPart, type PartRestoreRequest, restorableParts } from "@pi-controller/feature/backup";
 import type { NodeId } from "@pi-controller/schema";
 import { fingerprintOf, type TrustView } from "@pi-controller/trust";
 import type { RekeyItem, RekeyPlan } from "../contract/index.ts";
 import { type MeshContent, partsOf } from "../format/mesh-content.ts";
-import { restorableParts } from "../restore-part.ts";
 
 /** The mesh as the admin has reviewed it. Whatever a thief changes later does not carry over. */
 export interface Snapshot {

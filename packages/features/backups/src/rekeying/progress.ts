@@ -17,7 +17,7 @@ export type Progress = z.infer<typeof progressSchema>;
 /** Stores the progress under the id of the new mesh. */
 export const progressFormat: StateFormat<Progress, StateMap<Progress>> = stateMap(progressSchema);
 
-/** Drops the items whose steps are done, and notes why the others have failed. An item's id is that of its step. */
+/** Drops the items whose steps are done, with their data, and notes why the others have failed. An item's id is that of its step. */
 export function withSteps(progress: Progress, steps: readonly Step[]): Progress {
   const byId = new Map(steps.map((step) => [step.id, step]));
   const remaining = progress.remaining.flatMap((item) => {
@@ -25,5 +25,8 @@ export function withSteps(progress: Progress, steps: readonly Step[]): Progress 
     const ofWholePart = byId.get(stepId({ name: item.kind }, UNLISTED));
     return step?.state === "done" ? [] : { ...item, problem: (ofWholePart ?? step)?.problem ?? null };
   });
-  return { ...progress, remaining };
+  const parts = Object.entries(progress.parts).filter(([name]) =>
+    remaining.some(({ kind }) => kind === name),
+  );
+  return { ...progress, remaining, parts: Object.fromEntries(parts) };
 }

@@ -1,12 +1,11 @@
 // Loaded on first use.
 import type { FeatureContext } from "@pi-controller/feature";
-import { type PartRestoreRequest, successorsAmong } from "@pi-controller/feature/backup";
+import { type PartRestoreRequest, restorableParts, successorsAmong } from "@pi-controller/feature/backup";
 import {
   inRecoveryOrder,
-  limitedTo,
   outlastingRequest,
+  partSource,
   RecoveryRun,
-  type Step,
   waitingStep,
 } from "@pi-controller/feature/recovery";
 import type { CallContext } from "@pi-controller/procedures";
@@ -18,8 +17,6 @@ import type { manifest } from "../manifest.ts";
 import { MeshSource } from "../mesh-source.ts";
 import type { BackupModules, BackupsOptions, BackupsPorts } from "../modules.ts";
 import { MESH, restorationCollection } from "../records.ts";
-import { restorableParts } from "../restore-part.ts";
-import { partSource, RETRY_DELAYS_MS } from "../restoring/part-source.ts";
 import { effectsOf, tasksOf } from "./advice.ts";
 import { type Choice, checkChoice, foundMesh } from "./found-mesh.ts";
 import {
@@ -110,7 +107,24 @@ export class Rekeying {
 
   /** @throws MeshError NOT_FOUND unless this node has begun a replacement that is not dismissed */
   async status(): Promise<RekeyStatus> {
-    return this.#statusOf((await this.#load()).progress);
+    const { nodes: former, remaining, startedAt, tasks } = (await this.#load()).progress;
+    const { lostNodes, nodes } = this.#components;
+    const lost = new Set(lostNodes.all().map(({ id }) => id));
+    const present = new Set(nodes.all().map((id) => nodes.nameOf(id)));
+    const isRestored = this.#restoration() !== undefined;
+    const stateOf = ({ id, isChosen, name }: Progress["nodes"][number]) => {
+      // Even if another node has its name by now: it must not seem that a stolen node has moved.
+      if (!isChosen) return "left-out";
+      // A node that is no longer lost was either replaced or forgotten.
+      if (isRestored && !lost.has(id)) return present.has(name) ? "moved" : "left-out";
+      return present.has(name) ? "moving" : "waiting";
+    };
+    return {
+      startedAt,
+      remaining,
+      tasks,
+      nodes: former.map((node) => ({ name: node.name, state: stateOf(node) })),
+    };
   }
 
   /**
@@ -130,7 +144,8 @@ export class Rekeying {
         );
       await succession.certify(password, context);
       const request = { ...this.#request(outlastingRequest(context)), password, mustBeWhole: true };
-      return this.#statusOf(await this.#restoreRemaining(progress, request, save));
+      await this.#restoreRemaining(progress, request, save);
+      return this.status();
     });
   }
 
@@ -151,47 +166,19 @@ export class Rekeying {
     progress: Progress,
     request: PartRestoreRequest,
     save: (progress: Progress) => Promise<void>,
-  ): Promise<Progress> {
+  ): Promise<void> {
     const ids = progress.remaining.map(({ id }) => id);
     const tasks = new Set(progress.tasks);
-    const remark = (text: string): void => void tasks.add(text);
     const sources = inRecoveryOrder(restorableParts(this.#components.parts())).map((part) => {
-      const saved = { part, saved: progress.parts[part.name] };
       // A part would only say that its secrets are missing. The tasks already say to change them.
-      return limitedTo(ids, partSource(saved, request, part.secrets === undefined ? remark : undefined));
+      const remark = part.secrets === undefined ? (text: string) => void tasks.add(text) : undefined;
+      return partSource(part, { ids, remark, request, saved: progress.parts });
     });
-    const after = (steps: readonly Step[]): Progress => ({
-      ...withSteps(progress, steps),
-      tasks: [...tasks],
-    });
-    const run = new RecoveryRun(this.#components, {
+    await new RecoveryRun(this.#components, {
       sources,
       steps: ids.map((id) => waitingStep(id, id)),
-      retryDelaysMs: RETRY_DELAYS_MS,
-      store: (steps) => save(after(steps)),
-    });
-    await run.run();
-    return after(run.steps);
-  }
-
-  #statusOf({ nodes: former, remaining, startedAt, tasks }: Progress): RekeyStatus {
-    const { lostNodes, nodes } = this.#components;
-    const lost = new Set(lostNodes.all().map(({ id }) => id));
-    const present = new Set(nodes.all().map((id) => nodes.nameOf(id)));
-    const isRestored = this.#restoration() !== undefined;
-    const stateOf = ({ id, isChosen, name }: Progress["nodes"][number]) => {
-      // Even if another node has its name by now: it must not seem that a stolen node has moved.
-      if (!isChosen) return "left-out";
-      // A node that is no longer lost was either replaced or forgotten.
-      if (isRestored && !lost.has(id)) return present.has(name) ? "moved" : "left-out";
-      return present.has(name) ? "moving" : "waiting";
-    };
-    return {
-      startedAt,
-      remaining,
-      tasks,
-      nodes: former.map((node) => ({ name: node.name, state: stateOf(node) })),
-    };
+      store: (steps) => save(withSteps({ ...progress, tasks: [...tasks] }, steps)),
+    }).run();
   }
 
   async #load() {

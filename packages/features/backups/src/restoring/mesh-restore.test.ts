@@ -177,8 +177,17 @@ it("continues by itself after a kill, and restores nothing twice", async () => {
   expect(restore().status().state).toBe("running");
   await killAndStart();
   expect(objects.applied).toEqual(["sync", "report", "dusk", "frost"]);
-  expect(restore().status()).toMatchObject({ state: "done", wasInterrupted: true });
+  expect(restore().status()).toMatchObject({ state: "done" });
   expect(objects.requests.at(-1)).not.toHaveProperty("kitKey");
+});
+
+it("asks for the password and the kit if steps are left after a kill", async () => {
+  const { begin, killAndStart, objects, restore } = await found(await backupOf(HOUSE));
+  objects.refused.add("sync");
+  objects.hanging.add("frost");
+  await begin();
+  await killAndStart();
+  expect(restore().status()).toMatchObject({ state: "incomplete", wasInterrupted: true });
 });
 
 it("lists a failed step with its reason, and does not report success", async () => {
@@ -280,11 +289,11 @@ it("sets emergency stops before it takes over lost nodes, and everything else af
     compare: () => ({ names: [], differences: [] }),
   }));
   const layer = { origin: { meshId: "old", node: sampleNodeId(1) }, nodeNames: {}, parts: {}, secrets: [] };
-  const sources = restoreSources(
-    { parts: () => parts } as unknown as SourceComponents,
-    { layers: [layer, layer], request: {} as RestoreWork["request"], remark() {} },
-    [],
-  );
+  const sources = restoreSources({ parts: () => parts } as unknown as SourceComponents, {
+    ids: [],
+    layers: [layer, layer],
+    request: {} as RestoreWork["request"],
+  });
   expect(sources.map(({ name }) => name)).toEqual([
     "emergency-stops",
     "earlier-emergency-stops",

@@ -24,7 +24,6 @@ import {
   unfinishedRestore,
 } from "../records.ts";
 import { type Layer, layersOf, type RestoreContent, restoreContentFormat } from "./content.ts";
-import { RETRY_DELAYS_MS } from "./part-source.ts";
 import { storeProgress } from "./progress.ts";
 import {
   chosenSuccessor,
@@ -73,6 +72,8 @@ export class MeshRestore implements Service {
   readonly #queue = new SerialQueue();
   readonly #stopping = new AbortController();
   #decrypted: Decrypted | undefined;
+  /** Whether a run since the start of the peer has had the password and the kit's key. */
+  #hasHadKit = false;
   #queued = 0;
   #run: RecoveryRun | undefined;
 
@@ -110,18 +111,16 @@ export class MeshRestore implements Service {
     const { layers, source } = content;
     const remarks = [...content.remarks, ...(source.stolen ? exposedSecrets(this.#components, layers) : [])];
     const remaining = firstSteps(this.#components, layers);
-    await storeProgress(mesh, { source, remarks, coordinator: nodes.self, wasInterrupted: false }, remaining);
+    await storeProgress(mesh, { source, remarks, coordinator: nodes.self }, remaining);
   }
 
   /** Does the steps in the name of the admin who founded the mesh. Call it at each start of the peer. */
   resume(): void {
-    const { nodes, unattended } = this.#components;
-    const secrets = unattended.takeSecrets();
+    const secrets = this.#components.unattended.takeSecrets();
+    // Without the file, the restart has cut off a later run, and this node only gives up its turn.
     this.#enqueue(async () => {
       const stored = this.#stored();
-      if (stored !== undefined) return this.#runWithToken(stored, secrets);
-      // The restart has cut off a later run.
-      if (this.#progress()?.coordinator === nodes.self) await this.#update({ wasInterrupted: true });
+      if (stored !== undefined) await this.#runWithToken(stored, secrets);
     });
   }
 
@@ -133,7 +132,6 @@ export class MeshRestore implements Service {
     const { unattended } = this.#components;
     let login: TokenLogin | undefined;
     try {
-      await this.#update({ wasInterrupted: secrets === undefined });
       login = await unattended.logIn(token);
       await this.#attempt({ ...secrets, calls: login.calls, context: login.context, content });
     } finally {
@@ -146,8 +144,9 @@ export class MeshRestore implements Service {
 
   status(): RestoreStatus {
     if (this.#progress() === undefined && this.#stored() !== undefined) return STARTING;
-    const { remarks, wasInterrupted } = this.#requireProgress();
+    const { remarks } = this.#requireProgress();
     const remaining = this.#run?.steps.filter(isOpen) ?? this.#remaining();
+    const wasInterrupted = remaining.length > 0 && !this.#hasHadKit;
     return { state: this.#stateOf(remaining), remaining, remarks, wasInterrupted };
   }
 
@@ -159,7 +158,6 @@ export class MeshRestore implements Service {
     if (this.#remaining().length === 0) return this.status();
     const content = { source, layers: await this.#openSource(source, secrets.kitKey) };
     if (this.#isRunningElsewhere()) throw stillRunning();
-    await this.#update({ wasInterrupted: false });
     this.#enqueue(() => this.#attempt({ ...secrets, calls, content, context: call }));
     return this.status();
   }
@@ -169,8 +167,8 @@ export class MeshRestore implements Service {
     if (this.#isRunningElsewhere()) return;
     this.#enqueue(async () => {
       const content = this.#decrypted;
-      if (content === undefined) await this.#update({ wasInterrupted: true });
-      else await this.#attempt({ calls: this.#components.auditedCalls, content, context: call });
+      if (content !== undefined)
+        await this.#attempt({ calls: this.#components.auditedCalls, content, context: call });
     });
   }
 
@@ -199,6 +197,7 @@ export class MeshRestore implements Service {
 
   async #attempt({ content: { layers, source }, ...given }: Attempt): Promise<void> {
     this.#decrypted = { layers, source };
+    this.#hasHadKit ||= given.kitKey !== undefined;
     const remaining = this.#remaining();
     const remarks = new Set(this.#requireProgress().remarks);
     const request = {
@@ -208,12 +207,12 @@ export class MeshRestore implements Service {
       stolen: source.stolen,
       mustBeWhole: true,
     } as const;
-    const work = { layers, request, remark: (text: string) => void remarks.add(text) };
+    const ids = remaining.map(({ id }) => id);
+    const work = { ids, layers, request, remark: (text: string) => void remarks.add(text) };
     await this.#update({ coordinator: this.#components.nodes.self });
     this.#run = new RecoveryRun(this.#components, {
-      sources: restoreSources(this.#components, work, remaining),
+      sources: restoreSources(this.#components, work),
       steps: remaining,
-      retryDelaysMs: RETRY_DELAYS_MS,
       signal: this.#stopping.signal,
       store: (steps) => this.#update({ remarks: [...remarks] }, steps),
     });

@@ -1,9 +1,14 @@
 // Restores what a node has kept aside after it started from an old card.
 import type { MeshContext } from "@pi-controller/feature";
-import { type PartRestoreRequest, successorsAmong } from "@pi-controller/feature/backup";
+import {
+  type ComparablePart,
+  type PartRestoreRequest,
+  restorableParts,
+  successorsAmong,
+} from "@pi-controller/feature/backup";
 import {
   inRecoveryOrder,
-  limitedTo,
+  partSource,
   RecoveryRun,
   type RecoveryRunComponents,
   stepId,
@@ -13,8 +18,7 @@ import type { CallContext } from "@pi-controller/procedures";
 import { parseInput } from "@pi-controller/schema";
 import type { OldCardChange, OldCardRestore } from "../contract/index.ts";
 import type { SavedParts } from "../format/mesh-content.ts";
-import { invalid, plannedChange, type RestorePartComponents, restorableParts } from "../restore-part.ts";
-import { partSource, type SavedPart } from "./part-source.ts";
+import { invalid, plannedChange, type RestorePartComponents } from "../restore-part.ts";
 
 /** The user is waiting for the answer. */
 const RETRY_DELAYS_MS = [250];
@@ -32,9 +36,7 @@ export async function restoreNewerCopy(
 ): Promise<OldCardChange[]> {
   const { auditedCalls: calls, nodes, parts, trust } = components;
   const offered = inRecoveryOrder(restorableParts(parts())).filter(({ name }) => Object.hasOwn(saved, name));
-  const chosen = offered
-    .filter(({ name }) => (wanted ?? name) === name)
-    .map((part) => ({ part, saved: saved[part.name] }));
+  const chosen = offered.filter(({ name }) => (wanted ?? name) === name);
   if (chosen.length === 0)
     throw invalid("part", `must be one of ${offered.map(({ name }) => name).join(", ")}`);
   const request: PartRestoreRequest = {
@@ -45,10 +47,10 @@ export async function restoreNewerCopy(
     origin: { meshId: trust.view.meshId, node },
     successorOf: successorsAmong(nodes),
   };
-  const changes = await plannedChanges(chosen, request, names);
+  const changes = await plannedChanges(chosen, { names, saved }, request);
   if (dryRun) return changes;
   const ids = changes.map(({ name, part }) => stepId({ name: part }, name));
-  const sources = chosen.map((each) => limitedTo(ids, partSource(each, request)));
+  const sources = chosen.map((part) => partSource(part, { ids, request, saved }));
   const run = new RecoveryRun(components, { sources, retryDelaysMs: RETRY_DELAYS_MS });
   await run.run();
   const problems = new Map(run.steps.map(({ id, problem }) => [id, problem]));
@@ -60,17 +62,16 @@ export async function restoreNewerCopy(
 }
 
 async function plannedChanges(
-  parts: readonly SavedPart[],
+  parts: readonly ComparablePart[],
+  { names, saved }: Pick<OldCardRestore, "names"> & { readonly saved: SavedParts },
   request: PartRestoreRequest,
-  names: readonly string[] | undefined,
 ): Promise<OldCardChange[]> {
   const known: string[] = [];
   const changes: OldCardChange[] = [];
-  for (const { part, saved } of parts) {
-    const comparison = await part.compare?.(parseInput(part.schema, saved, part.name), request);
-    known.push(...(comparison?.names ?? []));
-    for (const each of comparison?.differences ?? [])
-      changes.push({ part: part.name, ...plannedChange(each) });
+  for (const part of parts) {
+    const comparison = await part.compare(parseInput(part.schema, saved[part.name], part.name), request);
+    known.push(...comparison.names);
+    for (const each of comparison.differences) changes.push({ part: part.name, ...plannedChange(each) });
   }
   const unknown = names?.find((name) => !known.includes(name));
   if (unknown !== undefined)

@@ -1,12 +1,14 @@
 // The steps of a restore: the lost nodes, and the parts of each layer.
 import type { ReadonlyDocument } from "@pi-controller/document";
 import type { KnownNodes } from "@pi-controller/feature";
-import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
+import { type BackupPart, type PartRestoreRequest, restorableParts } from "@pi-controller/feature/backup";
 import {
   inRecoveryOrder,
-  limitedTo,
+  partSource,
+  type SavedWork,
   type Step,
   stepId,
+  type Task,
   type TaskSource,
   UNLISTED,
   waitingStep,
@@ -14,9 +16,7 @@ import {
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { requestTakeover } from "../lost-nodes.ts";
 import { lostNodesCollection, successorsCollection } from "../records.ts";
-import { restorableParts } from "../restore-part.ts";
 import type { Layer } from "./content.ts";
-import { partSource } from "./part-source.ts";
 import { UNRESTORED, unrestoredSchema } from "./unrestored.ts";
 
 export interface SourceComponents {
@@ -25,11 +25,9 @@ export interface SourceComponents {
   readonly parts: () => readonly BackupPart[];
 }
 
-export interface RestoreWork {
+export interface RestoreWork extends Pick<SavedWork, "ids" | "remark"> {
   readonly layers: readonly Layer[];
   readonly request: Omit<PartRestoreRequest, "origin" | "successorOf">;
-  /** Receives each sentence for the result, possibly more than once. */
-  readonly remark: (text: string) => void;
 }
 
 const LOST_NODES = "lost-nodes";
@@ -55,21 +53,10 @@ export function firstSteps({ parts }: SourceComponents, layers: readonly Layer[]
   return [...own.map((part) => waitingStep(stepId(part, UNLISTED), part.description)), ...inherited];
 }
 
-/** @param remaining no other object is touched */
-export function restoreSources(
-  components: SourceComponents,
-  work: RestoreWork,
-  remaining: readonly Step[],
-): TaskSource[] {
-  const ids = remaining.map(({ id }) => id);
+export function restoreSources(components: SourceComponents, work: RestoreWork): TaskSource[] {
   const ofParts = signedParts(components.parts()).map((part) => ({
     name: part.name,
-    sources: work.layers.map((layer, depth) =>
-      limitedTo(ids, {
-        name: EARLIER.repeat(depth) + part.name,
-        tasks: partLister(components, work, { layer, part }),
-      }),
-    ),
+    sources: work.layers.map((layer, depth) => layerSource(components, work, { depth, layer, part })),
   }));
   const ofLostNodes = { name: LOST_NODES, sources: [lostNodesSource(components, work)] };
   return inRecoveryOrder([ofLostNodes, ...ofParts]).flatMap(({ sources }) => sources);
@@ -101,11 +88,11 @@ function signedParts(parts: readonly BackupPart[]): BackupPart[] {
   return restorableParts(parts).filter(({ name }) => !FOUNDING_PARTS.includes(name));
 }
 
-function partLister(
+function layerSource(
   components: SourceComponents,
-  { remark, request: shared }: RestoreWork,
-  { layer, part }: { readonly layer: Layer; readonly part: BackupPart },
-): TaskSource["tasks"] {
+  { ids, remark, request: shared }: RestoreWork,
+  { depth, layer, part }: { readonly depth: number; readonly layer: Layer; readonly part: BackupPart },
+): TaskSource {
   const { leftOut, nodeNames, origin, parts, secrets } = layer;
   const request: PartRestoreRequest = {
     ...shared,
@@ -117,8 +104,9 @@ function partLister(
         ? node
         : chosenSuccessor(components, nodeNames[node] ?? savedName),
   };
-  const source = partSource({ part, saved: parts[part.name] }, request, remark);
-  return async () => (await source.tasks()).filter(({ key }) => !leftOut?.includes(stepId(part, key)));
+  const source = partSource(part, { ids, remark, request, saved: parts }, EARLIER.repeat(depth) + part.name);
+  const isKept = ({ key }: Task): boolean => !leftOut?.includes(stepId(part, key));
+  return { ...source, tasks: async () => (await source.tasks()).filter(isKept) };
 }
 
 /** A node stays lost until its machine has all its reservations and devices, some of which may need a restart. */

@@ -1,16 +1,8 @@
 import { procedure } from "@pi-controller/procedures/contract";
-import { nodeIdSchema, passwordSchema, ulidSchema } from "@pi-controller/schema";
+import { nodeIdSchema, passwordSchema, type RecoveryStep, recoveryStepSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
-export const replacementStepSchema = z.object({
-  /** Such as `devices/lamp`. */
-  id: z.string(),
-  title: z.string(),
-  state: z.enum(["waiting", "running", "done", "failed"]),
-  problem: z.string().nullable().describe("Why the step has failed, or is expected to, and what to do"),
-  operation: ulidSchema.nullable().describe("The operation that carries out a long step"),
-});
-export type ReplacementStep = z.infer<typeof replacementStepSchema>;
+export type ReplacementStep = RecoveryStep;
 
 export const replacementSchema = z.object({
   node: nodeIdSchema.describe("The old node"),
@@ -24,7 +16,7 @@ export const replacementSchema = z.object({
       "`waiting`: the node was revoked, and no new one was chosen yet. `interrupted`: the coordinating node went down. " +
         "`incomplete`: some steps have failed",
     ),
-  steps: z.array(replacementStepSchema),
+  steps: z.array(recoveryStepSchema),
   remarks: z.array(z.string()).describe("What cannot be brought back, and what is left for you to do"),
 });
 export type Replacement = z.infer<typeof replacementSchema>;

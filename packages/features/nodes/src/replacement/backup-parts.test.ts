@@ -8,7 +8,7 @@ import * as z from "zod";
 import { deleteReplacement, planReplacement, type Replacement } from "../contract/index.ts";
 import { formerNodesCollection } from "./records.ts";
 import { piecesCollection } from "./saved-data.ts";
-import { ALL_MOVED, BY_OLD_NODE, FAILURE, NEW, OLD, Scene } from "./scene.fixture.ts";
+import { ALL_MOVED, BY_OLD_NODE, NEW, OLD, Scene } from "./scene.fixture.ts";
 
 const DIGEST = "d".repeat(64);
 const noteSchema = z.object({ name: z.string(), text: z.string(), secretDigest: z.string().optional() });
@@ -100,7 +100,10 @@ it("keeps a secret sealed in the mesh document", async () => {
 it("leaves only the objects with secrets to the user after an interruption", async () => {
   const { restored, scene } = await sceneWith(NAS, PLAIN);
   await scene.interrupt("a");
-  expect(await scene.outcome()).toMatchObject({ state: "incomplete", problems: [FAILURE] });
+  expect(await scene.outcome()).toMatchObject({
+    state: "incomplete",
+    problems: [{ text: expect.stringContaining("only needs your password") }],
+  });
   expect(openSteps(await scene.get())).toMatchObject([{ id: "notes/nas", problem: NEEDS_PASSWORD }]);
   expect(restored).toEqual({ plain: "hello" });
   expect(await scene.replace()).toMatchObject({ state: "done" });

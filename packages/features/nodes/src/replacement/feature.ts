@@ -1,17 +1,20 @@
 import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
+import type { Finding } from "@pi-controller/feature/problems";
 import { type CallContext, implement } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as contract from "../contract/replacement.ts";
 import type { ReplacementContext, ReplacementPorts } from "./ports.ts";
-import { ReplacementProblems } from "./problems.ts";
+import type { ReplacementProblems } from "./problems.ts";
 import {
   createFormerNodes,
   DEPOSIT,
+  type FormerNodes,
   formerNodesCollection,
   inspectReplacement,
   isDone,
   isUnderway,
+  PROBLEM_PREFIX,
   standBy,
   WITHDRAW,
 } from "./records.ts";
@@ -33,16 +36,10 @@ export function replacementFeature(context: ReplacementContext, ports: Replaceme
     return new Replacements({ ...context, ...ports, records });
   });
   const load = () => service.load();
-  const problems = new ReplacementProblems({
-    nodes: context.nodes,
-    hasRecords: () => context.documents.mesh.collection(formerNodesCollection).all().length > 0,
-    isCoordinating: (oldNode) => service.loaded?.isCoordinating(oldNode) === true,
-  });
+  const problems = problemSource(context, records, (node) => service.loaded?.isCoordinating(node) === true);
   let unfinished: readonly NodeId[] = [];
-  records.observe(({ ignored, inEffect }) => {
+  records.observe(({ inEffect }) => {
     unfinished = inEffect.filter(({ progress }) => progress && !isDone(progress)).map(({ node }) => node);
-    // A lapsed signature stops a replacement too, and must not end its alert.
-    problems.update([...inEffect, ...ignored]);
     if (!inEffect.some((each) => isUnderway(each) && each.progress?.newNode === context.nodes.self)) return;
     load().then(
       ({ standby }) => standby.watch(),
@@ -51,7 +48,7 @@ export function replacementFeature(context: ReplacementContext, ports: Replaceme
   });
   keepDeposits(context);
   return {
-    problems: { current: () => problems.findings() },
+    problems,
     procedures: [
       implement(contract.planReplacement, async (input, call) => (await load()).plan(input, call)),
       implement(contract.replaceNode, async (input, call) => (await load()).replace(input, call)),
@@ -77,6 +74,29 @@ export function replacementFeature(context: ReplacementContext, ports: Replaceme
       await finish?.().catch(warn);
       return result;
     },
+  };
+}
+
+function problemSource(
+  { documents, logger, nodes }: ReplacementContext,
+  records: FormerNodes,
+  isCoordinating: (oldNode: NodeId) => boolean,
+): { current(): Finding[] } {
+  let problems: ReplacementProblems | undefined;
+  records.observe(({ ignored, inEffect }) => {
+    import("./problems.ts").then(
+      // A lapsed signature stops a replacement too, and must not end its alert.
+      (module) =>
+        (problems ??= new module.ReplacementProblems({ isCoordinating, nodes })).update([
+          ...inEffect,
+          ...ignored,
+        ]),
+      (error: unknown) => logger.warn({ error }, "Could not look for unfinished replacements"),
+    );
+  });
+  const hasRecords = (): boolean => documents.mesh.collection(formerNodesCollection).all().length > 0;
+  return {
+    current: () => problems?.findings() ?? (hasRecords() ? [{ undecided: `${PROBLEM_PREFIX}*` }] : []),
   };
 }
 

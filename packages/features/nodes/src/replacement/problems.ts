@@ -1,17 +1,16 @@
+// Loaded once the mesh has a record of a former node.
 import type { KnownNodes } from "@pi-controller/feature";
 import type { Finding, Problem } from "@pi-controller/feature/problems";
+import { stillToDo } from "@pi-controller/feature/recovery";
 import type { NodeId } from "@pi-controller/schema";
 import { REPLACE_NODES } from "../contract/replacement.ts";
-import { type FormerNode, isDone } from "./records.ts";
+import { type FormerNode, isDone, PROBLEM_PREFIX } from "./records.ts";
 
-const KEY_PREFIX = "replacement ";
 /** Enough for the new node to restart, and continue by itself. */
 const INTERRUPTION_GRACE_MS = 5 * 60_000;
 
 export interface ReplacementProblemsComponents {
   readonly nodes: KnownNodes;
-  /** Whether the mesh document has any record of a former node, verified or not. */
-  readonly hasRecords: () => boolean;
   /** Whether this node is running the replacement of that one. */
   readonly isCoordinating: (oldNode: NodeId) => boolean;
 }
@@ -19,8 +18,7 @@ export interface ReplacementProblemsComponents {
 /** Reports a failed or interrupted replacement until it is done, or the user has given it up. */
 export class ReplacementProblems {
   readonly #components: ReplacementProblemsComponents;
-  /** Undefined until a record has been verified. */
-  #unfinished: readonly FormerNode[] | undefined;
+  #unfinished: readonly FormerNode[] = [];
   /** The old nodes' names. They outlast a deleted record, whose alert has yet to end. */
   readonly #names = new Set<string>();
 
@@ -34,15 +32,13 @@ export class ReplacementProblems {
   }
 
   findings(): Finding[] {
-    if (this.#unfinished === undefined && this.#components.hasRecords())
-      return [{ undecided: `${KEY_PREFIX}*` }];
     return [...this.#names].map((name) => this.#findingOf(name));
   }
 
   #findingOf(name: string): Finding {
     const { isCoordinating, nodes } = this.#components;
-    const key = KEY_PREFIX + name;
-    const former = this.#unfinished?.find((each) => each.name === name);
+    const key = PROBLEM_PREFIX + name;
+    const former = this.#unfinished.find((each) => each.name === name);
     if (former === undefined)
       return { key, recovery: `The replacement of ${name} no longer needs your help` };
     if (isCoordinating(former.node) || reporterOf(former, nodes) !== nodes.self) return { undecided: key };
@@ -60,11 +56,11 @@ function reporterOf({ node, progress }: FormerNode, nodes: KnownNodes): NodeId |
 function problemOf({ name, progress }: FormerNode): Problem {
   const hasFailed = progress?.coordinator === null;
   return {
-    key: KEY_PREFIX + name,
+    key: PROBLEM_PREFIX + name,
     severity: "warning",
     title: `The replacement of ${name} needs your help`,
-    text: hasFailed ? "Some steps have failed." : "It was interrupted, and cannot go on by itself.",
-    remedy: `To see what is left and continue, open Nodes, Replace a node, or run: pictl nodes replace ${name}`,
+    text: hasFailed ? stillToDo(progress.steps) : "It was interrupted, and cannot go on by itself.",
+    remedy: `To see what each step needs, and continue with your password, open Nodes, Replace a node, or run: pictl nodes replace ${name}`,
     page: "replacements",
     manual: "recipes/replace-a-card",
     right: REPLACE_NODES,

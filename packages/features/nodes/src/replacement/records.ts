@@ -3,9 +3,12 @@ import { defineCollection } from "@pi-controller/document";
 import type { FeatureContext } from "@pi-controller/feature";
 import { SignedCollection, type SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
 import { procedure } from "@pi-controller/procedures/contract";
-import { type NodeId, nodeIdSchema, parseJson } from "@pi-controller/schema";
+import { type NodeId, nodeIdSchema, parseJson, recoveryStepSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { REPLACE_NODES, replacementSchema, replacementStepSchema } from "../contract/replacement.ts";
+import { REPLACE_NODES, replacementSchema } from "../contract/replacement.ts";
+
+/** Begins the keys of the problems of replacements. */
+export const PROBLEM_PREFIX = "replacement ";
 
 const progressSchema = replacementSchema
   .pick({ stolen: true, keepName: true, steps: true, remarks: true })
@@ -77,7 +80,7 @@ export const inspectReplacement = procedure({
   input: z.strictObject({ node: nodeIdSchema, oldNode: nodeIdSchema }),
   output: z.object({
     /** Null unless the node is coordinating it now. */
-    steps: z.array(replacementStepSchema).nullable(),
+    steps: z.array(recoveryStepSchema).nullable(),
     /** Null unless the node has the record. */
     stored: z.object({ hasEnded: z.boolean() }).nullable(),
   }),

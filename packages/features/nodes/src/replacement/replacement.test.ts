@@ -4,7 +4,7 @@ import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { deleteReplacement, planReplacement } from "../contract/index.ts";
 import { formerNodesCollection, WITHDRAW } from "./records.ts";
-import { ALL_MOVED, BY_OLD_NODE, FAILURE, NEW, OLD, OLD_TOKEN, Scene, STEP_MS } from "./scene.fixture.ts";
+import { ALL_MOVED, BY_OLD_NODE, NEW, OLD, OLD_TOKEN, Scene, STEP_MS } from "./scene.fixture.ts";
 
 const INTERRUPTION = { text: "It was interrupted, and cannot go on by itself.", graceMs: 5 * 60_000 };
 
@@ -268,7 +268,9 @@ it("leaves only the steps that need the password to the user", async () => {
   expect(await scene.outcome()).toEqual({
     state: "incomplete",
     placed: { lamp: NEW, app: NEW },
-    problems: [FAILURE],
+    problems: [
+      { text: "Still to do: Restore pump. That only needs your password, which no node stores.", graceMs: 0 },
+    ],
   });
 });
 
@@ -310,7 +312,7 @@ it("asks for help with a failed step until it is done", async () => {
   const scene = await Scene.start();
   scene.broken.add("lamp");
   await scene.replace();
-  expect(scene.problems).toEqual([FAILURE]);
+  expect(scene.problems).toEqual([{ text: "Still to do: Restore lamp.", graceMs: 0 }]);
   scene.broken.clear();
   await scene.replace();
   const recovery = { key: "replacement old", recovery: "The replacement of old no longer needs your help" };

@@ -1,3 +1,4 @@
+import "./problems.ts";
 import "./replacements.ts";
 import type { Feature } from "@pi-controller/feature";
 import { type Finding, isProblem } from "@pi-controller/feature/problems";
@@ -19,7 +20,6 @@ export const OLD_TOKEN = "old-token";
 export const BY_OLD_NODE = "signed at old";
 const TOKEN = "pic_secret";
 export const STEP_MS = 1_000;
-export const FAILURE = { text: "Some steps have failed.", graceMs: 0 };
 export const ALL_MOVED = { lamp: NEW, pump: NEW, app: NEW };
 
 const sealedSchema = z.array(z.object({ digest: z.string(), sealed: z.string() }));

@@ -1,5 +1,8 @@
+import { existsSync } from "node:fs";
 import { networkInterfaces } from "node:os";
+import { join } from "node:path";
 import type { Move } from "@pi-controller/backups";
+import { manifest as backupsManifest } from "@pi-controller/backups/manifest";
 import { machineNamesWatch } from "@pi-controller/hardware/names";
 import { localAccess } from "@pi-controller/hosts";
 import { helperClient } from "@pi-controller/hosts/helper";
@@ -50,6 +53,10 @@ export async function createUnclaimedStage(
   joining?: Move["joining"],
 ): Promise<Stage> {
   const { privateKey, peer: self } = await loadOrCreateIdentity(config.dataDir, context.keys);
+  if (existsSync(join(config.dataDir, backupsManifest.stateFiles.restoreContent.name))) {
+    const { discardRestore } = await import("./restore-mesh.ts");
+    await discardRestore({ logger: context.log.component("enrolment"), privateKey }, config.dataDir);
+  }
   const secrets = await loadEnrolmentSecrets(
     { ...enrolmentSecretsOptions(config), joinToken: joining?.joinToken },
     context.log.component("enrolment"),

@@ -136,12 +136,20 @@ export async function restoreMesh(
       const certificate = await signFirst(mesh, replaced && inheritedNames(saved.view, replaced));
       await store(mesh.meshId, [...mesh.envelopes, envelope, ...certificate]);
       return mesh.meshId;
+    } catch (error) {
+      await eraseDecryptedBackup(state);
+      throw error;
     } finally {
       mesh.authority.wipe();
     }
   } finally {
     root.privateKeyPkcs8.fill(0);
   }
+}
+
+/** Erases the secrets that a founding leaves on the card if it fails, or is killed. */
+export async function eraseDecryptedBackup(state: BackupsState): Promise<void> {
+  await state.open("restoreContent", restoreContentFormat).set(undefined);
 }
 
 /** Says which mesh and nodes a backup has, so that its owner can choose. @throws MeshError INVALID_ARGUMENT naming `backup` or `key` */

@@ -9,6 +9,7 @@ import { MeshError } from "@pi-controller/schema";
 import { expect, it, onTestFinished, vi } from "vitest";
 import * as z from "zod";
 import { neverSaved } from "../compat/never-saved.ts";
+import type { RestoreStatus } from "../contract/index.ts";
 import type { Listed } from "../directory.ts";
 import { newAgeKey } from "../format/age.ts";
 import { openBackup, sealBackup } from "../format/backup-file.ts";
@@ -16,12 +17,15 @@ import { contentOf, type MeshContent, type SavedParts } from "../format/mesh-con
 import { manifest } from "../manifest.ts";
 import { layersOf, restoreContentFormat } from "./content.ts";
 import { MeshRestore } from "./mesh-restore.ts";
+import { storeProgress } from "./progress.ts";
 import { type RestoreWork, restoreSources, type SourceComponents } from "./sources.ts";
 import { UNRESTORED } from "./unrestored.ts";
 
 const MESH_ID = "new mesh";
 const AT = new Date(0).toISOString();
 const kit = await newAgeKey();
+
+const digestOf = (name: string): string => hash("sha256", name);
 
 function backupOf(parts: SavedParts, more: Partial<MeshContent["backups"]> = {}): Promise<string> {
   const summary = { users: [], quotas: [], nodes: [], reservations: 0, clusters: [] };
@@ -72,7 +76,7 @@ class Objects {
   }
 
   #secrets(): NonNullable<BackupPart<string[]>["secrets"]> {
-    return { held: async () => [], observe: () => () => {}, neededBy: (names) => names };
+    return { held: async () => [], observe: () => () => {}, neededBy: (names) => names.map(digestOf) };
   }
 
   async #add(name: string): Promise<void> {
@@ -94,7 +98,8 @@ async function found(file: string, { stolen = false } = {}) {
   const source = { sha256: hash("sha256", file), stolen, signature: "" };
   const card = new MemoryDisk();
   const stored = () => memoryState(manifest, card).open("restoreContent", restoreContentFormat);
-  const layers = await layersOf(await openBackup(file, kit), kit);
+  const secrets = HOUSE.jobs.map((name) => ({ digest: digestOf(name), content: name }));
+  const layers = (await layersOf(await openBackup(file, kit), kit)).map((layer) => ({ ...layer, secrets }));
   await stored().set({ mesh: MESH_ID, source, layers, remarks: [], token: "token" });
   const objects = new Objects();
   const logOut = vi.fn(async () => {});
@@ -138,6 +143,10 @@ async function found(file: string, { stolen = false } = {}) {
         .status()
         .remaining.map(({ id }) => id),
     isOnCard: () => stored().exists(),
+    secretsOnCard: async () => (await stored().read())?.layers[0]?.secrets.map(({ content }) => content),
+    dismissElsewhere: () => storeProgress(mesh.node("pi").documents.mesh, undefined, []),
+    listAgain: (steps: RestoreStatus["remaining"]) =>
+      storeProgress(mesh.node("pi").documents.mesh, { source, remarks: [], coordinator: null }, steps),
     killAndStart: async () => {
       mesh.crash("pi");
       await mesh.start("pi");
@@ -206,6 +215,35 @@ it("erases the decrypted backup from the card after the first run, although step
   expect(isOnCard()).toBe(true);
   await begin();
   expect(isOnCard()).toBe(false);
+});
+
+it("erases a part's secrets from the card as soon as that part is back", async () => {
+  const { begin, objects, secretsOnCard } = await found(await backupOf(HOUSE));
+  objects.hanging.add("frost");
+  await begin();
+  expect(await secretsOnCard()).toEqual([]);
+});
+
+it("still has the secrets of an unfinished part after a kill", async () => {
+  const { begin, killAndStart, objects } = await found(await backupOf(HOUSE));
+  objects.needs.set("sync", "frost");
+  objects.hanging.add("frost");
+  await begin();
+  await killAndStart();
+  expect(objects.applied).toContain("sync");
+  expect(objects.requests.at(-1)?.secrets).toHaveLength(2);
+});
+
+it("forgets the decrypted backup once another node has dismissed the restore", async () => {
+  const house = await found(await backupOf(HOUSE));
+  house.objects.refused.add("sync");
+  await house.begin();
+  const { remaining } = house.restore().status();
+  await house.dismissElsewhere();
+  await house.listAgain(remaining);
+  house.objects.refused.clear();
+  await house.continueWithoutKit();
+  expect(house.open()).toEqual(["jobs/sync"]);
 });
 
 it("ends its token when its first run has ended, and not before", async () => {

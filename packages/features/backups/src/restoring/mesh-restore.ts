@@ -7,7 +7,7 @@ import type { PartRestoreRequest } from "@pi-controller/feature/backup";
 import { isOpen, outlastingRequest, RecoveryRun, type Step } from "@pi-controller/feature/recovery";
 import type { StateValue } from "@pi-controller/feature/state";
 import type { CallContext } from "@pi-controller/procedures";
-import { SerialQueue, type Service } from "@pi-controller/runtime";
+import { SerialQueue, type Service, Subscriptions } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { RestoreStatus } from "../contract/index.ts";
 import type { Directory } from "../directory.ts";
@@ -21,6 +21,7 @@ import {
   MESH,
   type RestoreProgress,
   restoreProgressCollection,
+  restoreStepsCollection,
   unfinishedRestore,
 } from "../records.ts";
 import { type Layer, layersOf, type RestoreContent, restoreContentFormat } from "./content.ts";
@@ -31,6 +32,7 @@ import {
   firstSteps,
   restoreSources,
   type SourceComponents,
+  stillNeeded,
 } from "./sources.ts";
 
 const FETCH_TIMEOUT_MS = 60_000;
@@ -62,8 +64,8 @@ interface Attempt extends Partial<RestoreSecrets> {
 /**
  * Brings back everything of a restored mesh that needs an admin's signature. Its methods throw the errors of their procedures.
  *
- * The decrypted backup has the secrets of all nodes, so the card keeps it only until the first run has ended. Steps that wait
- * for another Pi then work from memory, or need the kit again.
+ * The decrypted backup has the secrets of all nodes, so the card keeps a part's secrets only until that part is back, and nothing
+ * after the first run. Steps that wait for another Pi then work from memory, or need the kit again.
  */
 export class MeshRestore implements Service {
   readonly name = "restore";
@@ -71,6 +73,7 @@ export class MeshRestore implements Service {
   readonly #file: StateValue<RestoreContent>;
   readonly #queue = new SerialQueue();
   readonly #stopping = new AbortController();
+  readonly #subscriptions = new Subscriptions();
   #decrypted: Decrypted | undefined;
   /** Whether a run since the start of the peer has had the password and the kit's key. */
   #hasHadKit = false;
@@ -83,6 +86,13 @@ export class MeshRestore implements Service {
   }
 
   async start(): Promise<void> {
+    const steps = this.#components.mesh.collection(restoreStepsCollection);
+    // Any node may finish or dismiss the restore.
+    this.#subscriptions.add(
+      steps.observe(() => {
+        if (steps.all().length === 0) this.#decrypted = undefined;
+      }),
+    );
     const content = await this.#file.read();
     // After an interrupted founding, the node may have joined another mesh.
     if (content !== undefined && content.mesh !== this.#components.meshId) await this.#file.set(undefined);
@@ -90,6 +100,7 @@ export class MeshRestore implements Service {
 
   async stop(): Promise<void> {
     this.#stopping.abort();
+    this.#subscriptions.end();
   }
 
   /** The decrypted parts of the backup, on the node that was restored from it. */
@@ -175,7 +186,6 @@ export class MeshRestore implements Service {
   async dismiss(): Promise<void> {
     if (this.status().state === "running") throw stillRunning();
     await storeProgress(this.#components.mesh, undefined, []);
-    this.#decrypted = undefined;
   }
 
   #enqueue(work: () => Promise<void>): void {
@@ -189,16 +199,15 @@ export class MeshRestore implements Service {
       await work().catch(warn);
       if (signal.aborted) return;
       if (this.#progress()?.coordinator === nodes.self) await this.#update({ coordinator: null }).catch(warn);
-      if (this.#remaining().length === 0) this.#decrypted = undefined;
       this.#run = undefined;
       this.#queued--;
     });
   }
 
   async #attempt({ content: { layers, source }, ...given }: Attempt): Promise<void> {
-    this.#decrypted = { layers, source };
     this.#hasHadKit ||= given.kitKey !== undefined;
     const remaining = this.#remaining();
+    if (remaining.length > 0) this.#decrypted = { layers, source };
     const remarks = new Set(this.#requireProgress().remarks);
     const request = {
       ...given,
@@ -214,9 +223,21 @@ export class MeshRestore implements Service {
       sources: restoreSources(this.#components, work),
       steps: remaining,
       signal: this.#stopping.signal,
-      store: (steps) => this.#update({ remarks: [...remarks] }, steps),
+      store: async (steps) => {
+        await this.#update({ remarks: [...remarks] }, steps);
+        await this.#eraseUsedSecrets(steps);
+      },
     });
     await this.#run.run();
+  }
+
+  /** The first run may take hours, as it waits for the apps' data. */
+  async #eraseUsedSecrets(steps: readonly Step[]): Promise<void> {
+    const stored = this.#stored();
+    if (stored === undefined) return;
+    const layers = stillNeeded(this.#components, stored.layers, steps);
+    const countOf = (all: readonly Layer[]): number => all.flatMap(({ secrets }) => secrets).length;
+    if (countOf(layers) < countOf(stored.layers)) await this.#file.set({ ...stored, layers });
   }
 
   async #openSource(source: RestoreProgress["source"], kitKey: string): Promise<Layer[]> {

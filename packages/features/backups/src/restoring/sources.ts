@@ -3,7 +3,9 @@ import type { ReadonlyDocument } from "@pi-controller/document";
 import type { KnownNodes } from "@pi-controller/feature";
 import { type BackupPart, type PartRestoreRequest, restorableParts } from "@pi-controller/feature/backup";
 import {
+  belongsTo,
   inRecoveryOrder,
+  isOpen,
   partSource,
   type SavedWork,
   type Step,
@@ -64,15 +66,35 @@ export function restoreSources(components: SourceComponents, work: RestoreWork):
 
 /** After a theft, secrets come back so that the house runs. @returns the remark that says to change them, if there are any */
 export function exposedSecrets({ parts }: SourceComponents, layers: readonly Layer[]): string[] {
-  const exposed = parts().filter(({ name, schema, secrets }) =>
-    layers.some((layer) => {
-      const { data, success } = schema.safeParse(layer.parts[name]);
-      return success && (secrets?.neededBy(data).length ?? 0) > 0;
-    }),
-  );
+  const exposed = parts().filter((part) => layers.some((layer) => digestsIn(layer, part).length > 0));
   if (exposed.length === 0) return [];
   const list = exposed.map(({ description }) => description).join("; ");
   return [`The thief may know the passwords and keys of these, so change them: ${list}.`];
+}
+
+/** Removes the parts that have no open step, and their secrets. */
+export function stillNeeded(
+  { parts }: SourceComponents,
+  layers: readonly Layer[],
+  steps: readonly Step[],
+): Layer[] {
+  return layers.map((layer, depth) => {
+    const open = parts().filter(({ name }) =>
+      steps.some((step) => isOpen(step) && belongsTo({ name: EARLIER.repeat(depth) + name }, step)),
+    );
+    const digests = open.flatMap((part) => digestsIn(layer, part));
+    return {
+      ...layer,
+      parts: Object.fromEntries(open.map(({ name }) => [name, layer.parts[name] ?? null])),
+      secrets: layer.secrets.filter(({ digest }) => digests.includes(digest)),
+    };
+  });
+}
+
+function digestsIn(layer: Layer, { name, schema, secrets }: BackupPart): readonly string[] {
+  if (secrets === undefined) return [];
+  const { data, success } = schema.safeParse(layer.parts[name]);
+  return success ? secrets.neededBy(data) : [];
 }
 
 /** The member that an admin has chosen for a lost node. A matching name is not enough: it says nothing about the wiring. */

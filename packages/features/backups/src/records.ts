@@ -80,6 +80,8 @@ export const restorationSchema = z.object({
   nodes: z.array(nodeIdSchema).max(MAX_FORMER_NODES).exactOptional(),
   /** Parts of the backup that the restoring peer could not read. */
   skippedParts: z.array(z.string()).exactOptional(),
+  /** Set if a card of the original mesh was stolen. */
+  isAfterTheft: z.literal(true).exactOptional(),
   /** The name of the node that began to replace the keys, until an admin dismisses what is left to do. */
   rekeyingNode: z.string().max(64).exactOptional(),
 });

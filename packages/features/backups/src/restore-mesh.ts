@@ -117,6 +117,7 @@ export async function restoreMesh(
           meshName: displayName ?? name,
           madeAt: about.madeAt,
           nodes: content.nodes.slice(0, MAX_FORMER_NODES).map(({ id }) => id),
+          ...(source.stolen && { isAfterTheft: true }),
         },
         replaces,
         nodes: peersOf(content),

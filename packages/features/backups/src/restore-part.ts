@@ -1,5 +1,6 @@
 // Loaded on first use.
 import { readFile } from "node:fs/promises";
+import type { ReadonlyDocument } from "@pi-controller/document";
 import type { KnownNodes } from "@pi-controller/feature";
 import {
   type BackupPart,
@@ -12,12 +13,14 @@ import {
 } from "@pi-controller/feature/backup";
 import type { CallContext } from "@pi-controller/procedures";
 import { fieldError, MeshError } from "@pi-controller/schema";
+import type { Trust } from "@pi-controller/trust";
 import type { PartRestore, PartRestoreResult } from "./contract/index.ts";
 import type { Directory } from "./directory.ts";
 import { openWithKit } from "./escrow/opening.ts";
 import { badBackup, readAgeKey } from "./format/age.ts";
 import { type NodeSigner, type OpenedBackup, openBackup, requireSigned } from "./format/backup-file.ts";
 import { partsOf } from "./format/mesh-content.ts";
+import { MESH, restorationCollection } from "./records.ts";
 
 export interface RestorePartComponents {
   readonly directory: Pick<Directory, "pathOf">;
@@ -26,6 +29,8 @@ export interface RestorePartComponents {
   /** Calls through the gateway, so that each change is authorized and audited. */
   readonly auditedCalls: PartRestoreRequest["calls"];
   readonly signer: Pick<NodeSigner, "verify">;
+  readonly documents: { readonly mesh: ReadonlyDocument };
+  readonly trust: Pick<Trust, "view">;
 }
 
 type Change = PartRestoreResult["changes"][number];
@@ -37,10 +42,11 @@ type Change = PartRestoreResult["changes"][number];
  * @throws MeshError INVALID_ARGUMENT naming `part`, `kitKey`, `backup`, `names` or a password; NOT_FOUND
  */
 export async function restorePart(
-  { auditedCalls, directory, nodes, parts, signer }: RestorePartComponents,
+  components: RestorePartComponents,
   { dryRun, id, kitKey, names, part: partName, ...passwords }: PartRestore,
   context: CallContext,
 ): Promise<PartRestoreResult> {
+  const { auditedCalls, directory, nodes, parts, signer } = components;
   const part = findPart(restorableParts(parts()), partName);
   const key = await readAgeKey(kitKey, "kitKey");
   const path = await directory.pathOf(id, AbortSignal.timeout(Math.ceil(context.timeoutMs)));
@@ -56,7 +62,16 @@ export async function restorePart(
     origin: { meshId: mesh.id, node },
     successorOf: successorsAmong(nodes),
   };
-  const chosen = choose(await part.compare(savedDataOf(part, backup), request), names);
+  const saved = savedDataOf(part, backup);
+  const comparison = await part.compare(saved, request);
+  const chosen =
+    names === undefined && isFromBeforeTheft(components, backup)
+      ? withoutUnsafe(
+          comparison,
+          await part.compare(saved, { ...request, stolen: true }),
+          leftOutOf(part, backup),
+        )
+      : choose(comparison, names);
   if (dryRun) return { madeAt, changes: chosen.map(plannedChange) };
   for (const difference of chosen) if ("apply" in difference) difference.validate?.();
   const changes: Change[] = [];
@@ -76,6 +91,41 @@ function savedDataOf({ name, schema }: BackupPart, { content }: OpenedBackup): u
   const parsed = schema.safeParse(saved);
   if (parsed.success) return parsed.data;
   throw badBackup(`has a part that this version cannot read: ${name}`, parsed.error);
+}
+
+/** Whether the keys were replaced after the backup, or one of its cards has turned out to be stolen. */
+function isFromBeforeTheft(
+  { documents, trust: { view } }: RestorePartComponents,
+  { about, content }: OpenedBackup,
+): boolean {
+  if (content.backups.leftOut !== undefined) return true;
+  if (about.mesh.id !== view.meshId)
+    return documents.mesh.collection(restorationCollection).get(MESH)?.isAfterTheft === true;
+  return content.nodes.some(
+    ({ id }) => view.revocations.has(id) && view.revocations.get(id)?.retired === undefined,
+  );
+}
+
+/** The names of the part's objects that the admin did not vouch for when replacing the keys. */
+function leftOutOf({ name }: BackupPart, { content }: OpenedBackup): string[] {
+  const prefix = `${name}/`;
+  return (content.backups.leftOut ?? [])
+    .filter((id) => id.startsWith(prefix))
+    .map((id) => id.slice(prefix.length));
+}
+
+/** Holds back what the part would not restore after a theft, such as a tablet's key. */
+function withoutUnsafe(
+  all: PartComparison,
+  afterTheft: PartComparison,
+  leftOut: readonly string[],
+): Difference[] {
+  return all.differences.map((difference) => {
+    const { change, name } = difference;
+    const isSafe = afterTheft.differences.some((each) => each.name === name) && !leftOut.includes(name);
+    const problem = `This backup is from before a theft, so the thief may have made this or have its key. Set it up again. If you trust it, run pictl backups restore-part with --names ${name}`;
+    return isSafe || "problem" in difference ? difference : { name, change, problem };
+  });
 }
 
 function choose(

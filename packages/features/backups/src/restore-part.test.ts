@@ -1,0 +1,100 @@
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { BackupPart } from "@pi-controller/feature/backup";
+import type { CallContext } from "@pi-controller/procedures";
+import { sampleNodeId } from "@pi-controller/runtime/testing";
+import { expect, it, onTestFinished } from "vitest";
+import * as z from "zod";
+import { newAgeKey } from "./format/age.ts";
+import { sealBackup } from "./format/backup-file.ts";
+import { contentOf } from "./format/mesh-content.ts";
+import { type RestorePartComponents, restorePart } from "./restore-part.ts";
+
+const AT = new Date(0).toISOString();
+const SHED = { id: sampleNodeId(1), name: "shed", labels: {}, model: null };
+const SAVED = { nodes: [SHED], tablets: ["hall"], jobs: ["miner", "report"] };
+const kit = await newAgeKey();
+
+/** What has happened since the backup of the mesh `home`. */
+interface History {
+  readonly meshId?: string;
+  readonly restoration?: object;
+  readonly revocation?: object;
+  readonly leftOut?: string[];
+}
+
+/** @returns the names of the objects that have come back, and the problems of the others */
+async function restore(part: "jobs" | "tablets", history: History, names?: string[]) {
+  const { leftOut, meshId = "home", restoration, revocation } = history;
+  const directory = await mkdtemp(join(tmpdir(), "restore-part-"));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const path = join(directory, "backup.age");
+  await writeFile(path, await backup(leftOut));
+  const restored: string[] = [];
+  const components = {
+    directory: { pathOf: async () => path },
+    documents: { mesh: { collection: () => ({ get: () => restoration }) } },
+    parts: () => [partNamed(part, restored)],
+    signer: { verify: () => true },
+    trust: { view: { meshId, revocations: new Map(revocation && [[SHED.id, revocation]]) } },
+  } as unknown as RestorePartComponents;
+  const request = { id: "backup", part, names, kitKey: kit.identity, dryRun: false };
+  const { changes } = await restorePart(components, request, { timeoutMs: 60_000 } as CallContext);
+  return { restored, problems: changes.flatMap(({ problem }) => problem ?? []) };
+}
+
+function backup(leftOut: string[] | undefined): Promise<string> {
+  const summary = { users: [], quotas: [], nodes: [], reservations: 0, clusters: [] };
+  const about = { version: "1", madeAt: AT, node: SHED.id, mesh: { id: "home", name: "home" }, summary };
+  const content = contentOf(SAVED, {
+    kit: { recipient: kit.recipient, createdAt: AT, createdBy: "ada" },
+    schedule: { everyHours: 24, keep: 14 },
+    ...(leftOut && { leftOut }),
+  });
+  return sealBackup(about, content, { recipients: [kit.recipient], sign: (bytes) => bytes });
+}
+
+/** Like the real part, that of the tablets offers nothing after a theft. */
+function partNamed(part: string, restored: string[]): BackupPart<string[]> {
+  return {
+    name: part,
+    description: part,
+    schema: z.array(z.string()),
+    save: () => undefined,
+    compare(saved, { stolen }) {
+      const names = stolen === true && part === "tablets" ? [] : saved;
+      return {
+        names,
+        differences: names.map((name) => ({ name, change: "", apply: async () => restored.push(name) })),
+      };
+    },
+  };
+}
+
+it.each<[string, History]>([
+  ["new keys", { leftOut: [] }],
+  ["a restore after a theft", { meshId: "new", restoration: { isAfterTheft: true } }],
+  ["the revocation of a stolen node", { revocation: {} }],
+])("holds back a tablet from before %s", async (_, history) => {
+  expect(await restore("tablets", history)).toEqual({
+    restored: [],
+    problems: [expect.stringMatching(/before a theft.* --names hall$/)],
+  });
+});
+
+it.each<[string, History]>([
+  ["before an ordinary restore", { meshId: "new", restoration: {} }],
+  ["before a node's retirement", { revocation: { retired: {} } }],
+  ["after the restore that followed a theft", { restoration: { isAfterTheft: true } }],
+])("restores a tablet from %s", async (_, history) => {
+  expect(await restore("tablets", history)).toEqual({ restored: ["hall"], problems: [] });
+});
+
+it("holds back only the job that an admin left out when replacing the keys", async () => {
+  expect(await restore("jobs", { leftOut: ["jobs/miner"] })).toMatchObject({ restored: ["report"] });
+});
+
+it("restores a tablet from before a theft if the user names it", async () => {
+  expect(await restore("tablets", { leftOut: [] }, ["hall"])).toMatchObject({ restored: ["hall"] });
+});

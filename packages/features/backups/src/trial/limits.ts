@@ -18,8 +18,22 @@ export const UNTRIED: Readonly<Record<string, string>> = {
   unrestored: "Only the emergency kit opens the earlier backup in it",
 };
 
+/** The settings of a device that choose a pin, or a place on a bus. */
+const WIRING_FIELD = /gpio$|^(address|chipSelect|serial)$/i;
+const BOARD_CODES: readonly string[] = ["ALREADY_EXISTS", "FAILED_PRECONDITION", "INVALID_ARGUMENT"];
+
 /**
- * The parts whose objects the simulated board may refuse although they are sound: it lacks their hardware, or an object of
- * another node has taken their pin. The result of the trial names each such object.
+ * Whether the simulated board has refused a device that may be sound: it lacks the hardware, or a device of another node has
+ * taken the pin. The board's refusals name the wiring or, if they are about PWM, no field. All other settings must be valid.
  */
-export const NEEDS_HARDWARE: readonly string[] = ["devices"];
+export function needsHardware(part: string, { code, field }: Refusal): boolean {
+  return (
+    part === "devices" && BOARD_CODES.includes(code) && (field === undefined || WIRING_FIELD.test(field))
+  );
+}
+
+/** The error with which the temporary peer has refused an object. */
+export interface Refusal {
+  readonly code: string;
+  readonly field: string | undefined;
+}

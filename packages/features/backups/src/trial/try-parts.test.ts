@@ -26,9 +26,14 @@ function partNamed(name: string, store: (text: string) => string = (text) => tex
   };
 }
 
-function refusing(name: string, message: string, code: MeshError["code"] = "INVALID_ARGUMENT") {
+function refusing(
+  name: string,
+  message: string,
+  code: MeshError["code"] = "INVALID_ARGUMENT",
+  field = "gpio",
+) {
   return partNamed(name, () => {
-    throw new MeshError(code, message);
+    throw new MeshError(code, message, { fields: [{ field, message }] });
   });
 }
 
@@ -105,6 +110,16 @@ it("passes without a device that the simulated board refuses, and names all that
       problem: "Not tried, for lack of the real machines: devices/pump, rules/dusk, views/hall",
     },
   );
+});
+
+it.each([
+  ["INVALID_ARGUMENT", "maxOnMs"],
+  ["ALREADY_EXISTS", "name"],
+  ["FAILED_PRECONDITION", "heat"],
+  ["PERMISSION_DENIED", "gpio"],
+] as const)("fails if a device is refused with %s for its field %s", async (code, field) => {
+  const parts = [refusing("devices", "Refused", code, field)];
+  expect(await trial(parts, { devices: { pump: "17" } })).toEqual(failure("devices/pump: Refused"));
 });
 
 it("passes without a job's files only if they are too large to save", async () => {

@@ -10,6 +10,7 @@ import {
   type TaskSource,
 } from "@pi-controller/feature/recovery";
 import { errorCode, errorMessage, sleep } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
 import type { SavedParts } from "../format/mesh-content.ts";
 import { UNTRIED } from "./limits.ts";
 import type { Finding } from "./verdict.ts";
@@ -59,8 +60,8 @@ export async function tryParts(
   return [...findings, ...differences];
 }
 
-function isFinal({ code, isOperation, isTooLarge }: Finding): boolean {
-  return code !== undefined || isOperation === true || isTooLarge === true;
+function isFinal({ isOperation, isTooLarge, refusal }: Finding): boolean {
+  return refusal !== undefined || isOperation === true || isTooLarge === true;
 }
 
 function readParts(parts: readonly BackupPart[], all: SavedParts, { secrets = [] }: PartRestoreRequest) {
@@ -86,7 +87,7 @@ function readParts(parts: readonly BackupPart[], all: SavedParts, { secrets = []
   return { findings, read };
 }
 
-type Refusals = Map<string, Pick<Finding, "code" | "problem">>;
+type Refusals = Map<string, Pick<Finding, "problem" | "refusal">>;
 
 /** @returns the last error of each step that has failed, by its id */
 async function restore(
@@ -101,7 +102,11 @@ async function restore(
       const id = stepId(part, task.key);
       refusals.delete(id);
       await task.run().catch((error: unknown) => {
-        refusals.set(id, { code: errorCode(error) ?? "INTERNAL", problem: errorMessage(error) });
+        const field = error instanceof MeshError ? error.details.fields?.[0]?.field : undefined;
+        refusals.set(id, {
+          refusal: { code: errorCode(error) ?? "INTERNAL", field },
+          problem: errorMessage(error),
+        });
         throw error;
       });
     },

@@ -1,5 +1,5 @@
 import type { TrialOutcome } from "../ports.ts";
-import { NEEDS_HARDWARE } from "./limits.ts";
+import { needsHardware, type Refusal } from "./limits.ts";
 
 const MAX_PROBLEM_LENGTH = 500;
 
@@ -9,8 +9,7 @@ export interface Finding {
   /** Undefined if the finding is about the whole part. */
   readonly name?: string | undefined;
   readonly problem: string;
-  /** The error's code, if the temporary peer has refused the object. */
-  readonly code?: string | undefined;
+  readonly refusal?: Refusal;
   /** Whether it would take an operation on a real machine, which a trial never starts. */
   readonly isOperation?: boolean | undefined;
   /** Whether backups leave out what it needs, because of its size. */
@@ -37,11 +36,11 @@ export function verdictOf(findings: readonly Finding[]): TrialOutcome {
   return outcome("passed", lists.join(". "));
 }
 
-function isBeyondTrial({ code, isOperation, isTooLarge, part }: Finding): boolean {
+function isBeyondTrial({ isOperation, isTooLarge, part, refusal }: Finding): boolean {
   if (isTooLarge === true) return true;
   // One peer may have no room for the objects of several nodes.
-  if (isOperation === true || code === "RESOURCE_EXHAUSTED") return true;
-  return NEEDS_HARDWARE.includes(part) && code !== undefined && code !== "INTERNAL";
+  if (isOperation === true || refusal?.code === "RESOURCE_EXHAUSTED") return true;
+  return refusal !== undefined && needsHardware(part, refusal);
 }
 
 /** Whether a finding is about the missing object, such as its history, or names it as the reason. */

@@ -66,6 +66,10 @@ const corrected: readonly { readonly at: RegExp; readonly why: string }[] = [
     why: "A restored mesh lists the backup that it came from. Without it, rules, jobs and other signed parts could not be restored.",
   },
   {
+    at: /^GET \/api\/v1\/(backups: body\.lostNodes: was \[\{"id":"[^"]+","name":"printer"[^}]*\}\], is \[\]|nodes\?sort=name: body\.total: was 1, is 2)$/,
+    why: "A restore listed a printer as a lost node, which waited for a Pi to replace it. It is back among the nodes.",
+  },
+  {
     at: new RegExp(`^GET /api/v1/backups: body\\.parts: was .*, is .*"${BACKUP_PARTS.join('".*"')}"`),
     why: "Backups have two more parts, the mesh's time zone and location. All released parts are still listed, in the same order.",
   },
@@ -84,18 +88,26 @@ export function uncorrected(found: readonly string[]): readonly string[] {
   return found.filter((line) => !corrected.some(({ at }) => at.test(line)));
 }
 
-/** By request, the name of an item that its list has gained. */
-const ADDED_ITEMS: Readonly<Record<string, string>> = {
+interface Item {
+  readonly name: string;
+  readonly kind?: string;
+  readonly address?: string;
+}
+
+/** By request, the item that its list has gained. */
+const ADDED_ITEMS: Readonly<Record<string, (item: Item) => boolean>> = {
   // A built-in role since 0.3.0.
-  "GET /api/v1/roles": "automation",
+  "GET /api/v1/roles": ({ name }) => name === "automation",
   // It signs the rules and jobs that a restore brings back.
-  "GET /api/v1/api-tokens": "Restore from a backup",
+  "GET /api/v1/api-tokens": ({ name }) => name === "Restore from a backup",
+  // A printer that is back from a backup without its address.
+  "GET /api/v1/nodes?sort=name": ({ address, kind }) => kind === "manual" && address === undefined,
 };
 
 /** Takes such an item out of a list, so that the others are compared exactly. */
 export function withoutAddedItem(ask: string, body: unknown): unknown {
-  const { items } = (body ?? {}) as { readonly items?: readonly { readonly name: string }[] };
-  const added = ADDED_ITEMS[ask];
-  if (added === undefined || items === undefined) return body;
-  return { ...(body as object), items: items.filter(({ name }) => name !== added) };
+  const { items } = (body ?? {}) as { readonly items?: readonly Item[] };
+  const isAdded = ADDED_ITEMS[ask];
+  if (isAdded === undefined || items === undefined) return body;
+  return { ...(body as object), items: items.filter((item) => !isAdded(item)) };
 }

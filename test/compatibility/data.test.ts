@@ -35,7 +35,6 @@ async function untilTimeIsKnown(player: Player) {
 
 /** The steps that a restore of the recorded backups may leave, each with the reason that it must give. */
 const LEFT: Readonly<Record<string, RegExp>> = {
-  "lost-nodes/printer": /replace-node printer/,
   "jobs/report": /secrets were not saved.*API_KEY/,
   // Its cluster is restored by later requests.
   "deployments/hello": /No node of lab/,

@@ -1,7 +1,9 @@
 // Features: backups, devices, jobs, rules, ui
 import { execFile } from "node:child_process";
 import { X509Certificate } from "node:crypto";
+import { once } from "node:events";
 import { writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { openBackup, readAgeKey } from "@pi-controller/backups";
@@ -42,6 +44,8 @@ import { installPackedCli } from "../support/packed-cli.ts";
 import { allSee, Cleanup, PeerProcess } from "../support/peer-process.ts";
 import { clientOf } from "../support/pins.ts";
 import { waitFor } from "../support/wait.ts";
+
+const PRINTER_HOST = "127.7.0.1";
 
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
@@ -100,6 +104,15 @@ async function expectRuleToWork(): Promise<void> {
   await expect.poll(notes).toMatchObject([{ kind: "schedule" }, { state: "succeeded" }]);
 }
 
+/** Its address differs from the peers', because the roster would merge it with a peer on the same host. */
+async function addPrinter(): Promise<void> {
+  const server = createServer((socket) => socket.destroy());
+  await once(server.listen(0, PRINTER_HOST), "listening");
+  cleanup.add(() => void server.close());
+  const address = `${PRINTER_HOST}:${(server.address() as AddressInfo).port}`;
+  expect((await house.send("POST", "/api/v1/nodes", { name: "printer", address })).status).toBe(201);
+}
+
 beforeAll(async () => {
   [house, shed, stolen] = await startMesh(cleanup, 3, { env: DEFAULT_DETECTOR });
   const [client, node] = [clientOf(shed), await nodeOf(shed)];
@@ -125,6 +138,7 @@ beforeAll(async () => {
   // Restoring this takes the admin's password.
   const window = { days: ["sun"], at: "03:00", password: house.access.password };
   expect((await house.send("PUT", "/api/v1/debian-updates/window", window)).status).toBe(200);
+  await addPrinter();
   bob = await addUser(house, "bob", ["operator"]);
   const eve = await addUser(house, "eve", ["admin"]);
   const { access } = house;
@@ -198,6 +212,13 @@ describe("a replacement while a node is off", () => {
     expect((await house.request("/api/v1/users")).body).toMatchObject({
       items: [{ name: "admin" }, { name: "bob" }],
     });
+  });
+
+  it("brings a machine that was added by its address back as it was", async () => {
+    const printer = { name: "printer", kind: "manual", address: expect.stringContaining(PRINTER_HOST) };
+    expect(await house.nodes()).toContainEqual(expect.objectContaining(printer));
+    const { lostNodes } = await clientOf(house).call(listBackups, {});
+    expect(lostNodes.map(({ name }) => name)).toEqual(["pi-c", "shed"]);
   });
 
   it("lists what has to wait for the node", async () => {
@@ -284,7 +305,7 @@ describe("what the thief has", () => {
     const ask = async () => (await asStranger(house)(`/api/v1/enrolment/revocation?${question}`)).body;
     await expect.poll(ask).toEqual({ envelopes: [] });
     expect((await stolen.mesh()).connections).toEqual([]);
-    expect((await house.nodes()).map(({ name }) => name).toSorted()).toEqual(["pi-a", "shed"]);
+    expect((await house.nodes()).map(({ name }) => name).toSorted()).toEqual(["pi-a", "printer", "shed"]);
     await stolen.kill("SIGKILL");
   });
 });

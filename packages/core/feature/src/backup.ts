@@ -152,7 +152,7 @@ export type Difference = {
     }
 );
 
-/** A node as a backup records it. After a restore, one without an `address` is listed as lost, until a machine replaces it. */
+/** A node as a backup records it. After a restore, a peer is listed as lost, until a machine replaces it. */
 export const savedNodeSchema = z.object({
   id: nodeIdSchema,
   name: nodeNameSchema,
@@ -163,6 +163,11 @@ export const savedNodeSchema = z.object({
   ...nodeRecordSchema.pick({ address: true, macAddress: true }).shape,
 });
 export type SavedNode = z.infer<typeof savedNodeSchema>;
+
+/** Whether it was added by its address, like a printer, and ran no peer. */
+export function isRegisteredMachine({ id }: Pick<SavedNode, "id">): boolean {
+  return id.startsWith("manual-");
+}
 
 /**
  * Describes the fields of `saved` that have another value in `current`. Null and undefined count as equal.

@@ -128,7 +128,7 @@ export class NodeRegistry {
         labels,
         createdAt: time,
         updatedAt: time,
-        address,
+        ...(address === undefined ? {} : { address }),
         ...(macAddress === undefined ? {} : { macAddress }),
       });
       putDisplayNames(transaction, id, { text: displayName, labels: texts });

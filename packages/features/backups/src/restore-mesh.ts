@@ -22,7 +22,7 @@ import {
 import { neverSaved } from "./compat/never-saved.ts";
 import { type AgeKey, badBackup, readAgeKey } from "./format/age.ts";
 import { type NodeSigner, type OpenedBackup, openBackup, requireSigned } from "./format/backup-file.ts";
-import type { MeshContent } from "./format/mesh-content.ts";
+import { type MeshContent, peersOf } from "./format/mesh-content.ts";
 import { confirmedKit, endingHashOf } from "./kit/changes.ts";
 import { signed } from "./kit/records.ts";
 import { restoreNotes } from "./kit/restore-notes.ts";
@@ -166,11 +166,6 @@ export async function previewBackup(
     madeAt: about.madeAt,
     nodes: peersOf(content).map(({ displayName, model, name }) => ({ name, displayName, model })),
   };
-}
-
-/** The nodes that a Pi has to replace. Machines that were added by their address, such as a printer, come back as they were. */
-function peersOf({ nodes }: MeshContent): MeshContent["nodes"] {
-  return nodes.filter(({ address }) => address === undefined);
 }
 
 /** The kit that opened the backup becomes the new mesh's kit. Its owner has just shown that they have it. */

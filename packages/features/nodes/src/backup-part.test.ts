@@ -25,3 +25,12 @@ it("restores a machine that was added by its address once, and no peer", async (
   await mesh.run(restore());
   expect(await part.save()).toEqual([expect.objectContaining({ name: "pi" }), PRINTER]);
 });
+
+it("restores a machine whose address release 0.3.0 did not save", async () => {
+  const mesh = new TestMesh({ manifests: [manifest], features: () => ({}) });
+  await mesh.add("pi");
+  const part = nodesBackupPart(mesh.peer("pi").contextOf(manifest).roster);
+  const saved = { ...PRINTER, address: undefined, macAddress: undefined };
+  await mesh.run(Promise.resolve(part.restore?.(part.schema.parse([saved]))));
+  expect(await part.save()).toContainEqual(saved);
+});

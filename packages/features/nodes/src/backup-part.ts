@@ -2,6 +2,7 @@ import {
   type BackupPart,
   type Difference,
   describeChanges,
+  isRegisteredMachine,
   type PartRestoreRequest,
   type SavedNode,
   savedNodeSchema,
@@ -25,7 +26,7 @@ export function nodesBackupPart(
     schema: z.array(savedNodeSchema),
     save,
     async restore(saved) {
-      for (const node of saved) if (node.address !== undefined) await roster.restoreMachine(node);
+      for (const node of saved.filter(isRegisteredMachine)) await roster.restoreMachine(node);
     },
     compare(saved, request) {
       const current = new Map(save().map((node) => [node.id, node]));

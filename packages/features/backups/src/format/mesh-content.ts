@@ -1,4 +1,4 @@
-import { savedNodeSchema } from "@pi-controller/feature/backup";
+import { isRegisteredMachine, savedNodeSchema } from "@pi-controller/feature/backup";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { backupScheduleSchema, kitViewSchema } from "../contract/backup.ts";
@@ -61,6 +61,11 @@ export function contentOf(saved: SavedParts, backups: MeshContent["backups"]): M
 export function partsOf(content: MeshContent): SavedParts {
   const { clusters, nodes, parts, policy, quotas, reservations, statements } = content;
   return { ...parts, users: statements, settings: { quotas, policy }, nodes, reservations, clusters };
+}
+
+/** The nodes that a Pi has to replace. The others come back by themselves. */
+export function peersOf({ nodes }: MeshContent): MeshContent["nodes"] {
+  return nodes.filter((node) => !isRegisteredMachine(node));
 }
 
 /** The parts of which no object is left out. `BackupPart.restore` cannot skip one, so the others have to wait for `compare`. */

@@ -5,7 +5,7 @@ import { savedStatements } from "@pi-controller/trust";
 import { type RekeyedMesh, rekeyMesh } from "@pi-controller/trust/rekeying";
 import type { BackupSummary, RekeyRequest, RekeyResult } from "../contract/index.ts";
 import { type About, sealBackup } from "../format/backup-file.ts";
-import { type MeshContent, partsOf, wholeParts } from "../format/mesh-content.ts";
+import { type MeshContent, partsOf, peersOf, wholeParts } from "../format/mesh-content.ts";
 import { newKitKey, pendingKit } from "../kit/changes.ts";
 import { kitText } from "../kit/kit-text.ts";
 import { signed } from "../kit/records.ts";
@@ -119,7 +119,10 @@ async function writeContent(next: NextMesh, choice: Choice, mesh: RekeyedMesh): 
   });
   const pins = next.preparePins(content, firstIntents({ ...mesh, nodeKey, nowMs }));
   if (pins === undefined) throw new MeshError("DATA_LOSS", "A reservation or quota of this mesh is invalid");
-  const { settings, ...parts } = wholeParts({ ...content.parts, settings: pins.settings }, leaveOut);
+  const { settings, ...parts } = wholeParts(
+    { ...content.parts, nodes: content.nodes, settings: pins.settings },
+    leaveOut,
+  );
   await next.state.open("restored", pendingRestoreFormat).set({
     mesh: mesh.meshId,
     from: {
@@ -129,7 +132,7 @@ async function writeContent(next: NextMesh, choice: Choice, mesh: RekeyedMesh): 
       rekeyingNode: self.name,
     },
     replaces: null,
-    nodes: content.nodes,
+    nodes: peersOf(content),
     reservations: pins.reservations,
     settings: settings === undefined ? [] : pins.settings,
     clusters: content.clusters,

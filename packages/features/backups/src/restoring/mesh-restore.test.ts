@@ -342,6 +342,6 @@ it("sets emergency stops before it takes over lost nodes, and everything else af
 });
 
 it("names what was never saved only for the backup of an earlier release", () => {
-  expect(neverSaved({})).toEqual([expect.stringContaining("backup targets")]);
-  expect(neverSaved({ escrow: [] })).toEqual([]);
+  expect(neverSaved({ nodes: [] })).toEqual([expect.stringContaining("backup targets")]);
+  expect(neverSaved({ escrow: [], nodes: [] })).toEqual([]);
 });

@@ -87,10 +87,9 @@ function problemSource(
     import("./problems.ts").then(
       // A lapsed signature stops a replacement too, and must not end its alert.
       (module) =>
-        (problems ??= new module.ReplacementProblems({ isCoordinating, nodes })).update([
-          ...inEffect,
-          ...ignored,
-        ]),
+        (problems ??= new module.ReplacementProblems({ isCoordinating, mesh: documents.mesh, nodes })).update(
+          [...inEffect, ...ignored],
+        ),
       (error: unknown) => logger.warn({ error }, "Could not look for unfinished replacements"),
     );
   });

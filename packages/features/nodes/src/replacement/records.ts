@@ -58,7 +58,7 @@ export function createFormerNodes(
     describe: ({ name }) => `Saved settings of the revoked node ${name}`,
     removerOf: (former) => async (call) => {
       await records.discard(former, call);
-      await (await import("./saved-data.ts")).deletePieces(components.documents.mesh, former.node);
+      await (await import("./saved-data.ts")).deleteUnsigned(components.documents.mesh, former.node);
     },
     isObsolete: (former) => isDone(former.progress) || isLeftOver(former, components.nodes.all()),
   });

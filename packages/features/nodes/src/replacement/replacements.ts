@@ -16,7 +16,7 @@ import {
   isLeftOver,
   standBy,
 } from "./records.ts";
-import { deletePieces, storePieces } from "./saved-data.ts";
+import { deleteUnsigned, storePieces } from "./saved-data.ts";
 import { grantDigest, Standby, tokenTerms } from "./standby.ts";
 import { StoredProgress } from "./stored-progress.ts";
 
@@ -138,7 +138,7 @@ export class Replacements implements Service {
     const replacement = await this.get(nameOrId, call);
     if (replacement.state === "running") throw stillRunning(replacement);
     await this.#components.records.delete(replacement.node);
-    await deletePieces(this.#components.documents.mesh, replacement.node);
+    await deleteUnsigned(this.#components.documents.mesh, replacement.node);
   }
 
   async inspect(oldNode: NodeId): Promise<z.infer<typeof inspectReplacement.output>> {

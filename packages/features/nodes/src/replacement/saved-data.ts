@@ -1,7 +1,7 @@
 // A document's records are limited in size, so the larger values of a former node are stored in pieces beside its record. The
 // record names them by their hashes, and its signature thus covers them.
 import { hash } from "node:crypto";
-import { defineCollection, type WritableDocument } from "@pi-controller/document";
+import { defineCollection, type ReadonlyDocument, type WritableDocument } from "@pi-controller/document";
 import { MeshError, type NodeId, nodeIdSchema, parseJson, sha256Schema } from "@pi-controller/schema";
 import * as z from "zod";
 
@@ -15,6 +15,16 @@ export const piecesCollection = defineCollection({
   name: "former-node-pieces",
   backup: { omitted: "transient" },
   schema: z.object({ node: nodeIdSchema, text: z.string() }),
+});
+
+/**
+ * In the mesh document, by `OLD/NEW`: the nodes that have begun to take over from a revoked one. Both sides of a split can
+ * replace the same node, and only one of their records survives. These are unsigned, because they only raise a problem.
+ */
+const successorsCollection = defineCollection({
+  name: "former-node-successors",
+  backup: { omitted: "transient" },
+  schema: z.object({ oldNode: nodeIdSchema, newNode: nodeIdSchema }),
 });
 
 /** Stands in for a value. Release 0.3.0 cannot read it, and so asks for an upgrade instead of skipping the data. */
@@ -77,6 +87,26 @@ export async function storePieces(mesh: WritableDocument, node: NodeId, pieces: 
 
 export function deletePieces(mesh: WritableDocument, node: NodeId): Promise<void> {
   return storePieces(mesh, node, new Map());
+}
+
+/** Deletes all that is stored beside a former node's record. */
+export async function deleteUnsigned(mesh: WritableDocument, node: NodeId): Promise<void> {
+  await deletePieces(mesh, node);
+  for (const newNode of successorsOf(mesh, node))
+    await mesh.collection(successorsCollection).delete(`${node}/${newNode}`);
+}
+
+export function successorsOf(mesh: ReadonlyDocument, node: NodeId): NodeId[] {
+  return mesh
+    .collection(successorsCollection)
+    .all()
+    .filter(({ oldNode }) => oldNode === node)
+    .map(({ newNode }) => newNode);
+}
+
+export async function addSuccessor(mesh: WritableDocument, oldNode: NodeId, newNode: NodeId): Promise<void> {
+  if (!successorsOf(mesh, oldNode).includes(newNode))
+    await mesh.collection(successorsCollection).put(`${oldNode}/${newNode}`, { oldNode, newNode });
 }
 
 function digestOf(text: string): string {

@@ -3,11 +3,11 @@ import { MeshError } from "@pi-controller/schema";
 import type { Plan } from "./plan.ts";
 import type { ReplacementComponents } from "./ports.ts";
 import { isDone } from "./records.ts";
-import { deletePieces, storePieces } from "./saved-data.ts";
+import { addSuccessor, deletePieces, storePieces } from "./saved-data.ts";
 
 /**
  * Keeps the signed record of a replacement that this node coordinates. Its methods throw a MeshError if the login has ended, the
- * disk is full, or the new node has taken over.
+ * disk is full, or another node has taken over.
  */
 export class StoredProgress {
   readonly #components: Pick<ReplacementComponents, "documents" | "nodes" | "records">;
@@ -38,19 +38,23 @@ export class StoredProgress {
     if (isDone(progress)) await deletePieces(this.#components.documents.mesh, this.#plan.former.node);
   }
 
-  #put(progress: Plan["progress"]): Promise<void> {
+  async #put(progress: Plan["progress"]): Promise<void> {
+    const { documents, nodes, records } = this.#components;
     const { former, request } = this.#plan;
     const text = JSON.stringify({ ...former, progress, ...(isDone(progress) && { saved: {} }) });
-    return this.#components.records.put({ text }, request.call);
+    await records.put({ text }, request.call);
+    // Until the revocation, nothing has moved, and the user may choose another node.
+    if (!nodes.all().includes(former.node)) await addSuccessor(documents.mesh, former.node, request.newNode);
   }
 
-  /** A coordinator that was only cut off or paused must not overwrite the new node's progress. */
+  /** A coordinator that was cut off or paused must not overwrite the progress of the new node, or of a rival replacement. */
   async #requireTurn(): Promise<void> {
     const { nodes, records } = this.#components;
     const { newNode, oldNode } = this.#plan.request;
-    if (newNode === nodes.self || nodes.all().includes(oldNode)) return;
-    const progress = (await records.get(oldNode))?.progress;
-    if (progress?.coordinator === newNode || isDone(progress))
-      throw new MeshError("ABORTED", `${nodes.nameOf(newNode)} has taken over the replacement`);
+    const progress = nodes.all().includes(oldNode) ? undefined : (await records.get(oldNode))?.progress;
+    if (progress === undefined) return;
+    const isTakenOver = newNode !== nodes.self && (progress.coordinator === newNode || isDone(progress));
+    if (isTakenOver || progress.newNode !== newNode)
+      throw new MeshError("ABORTED", `${nodes.nameOf(progress.newNode)} has taken over the replacement`);
   }
 }

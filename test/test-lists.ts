@@ -164,6 +164,7 @@ export const slowTests: readonly string[] = [
   "test/integration/hostile-pins.test.ts",
   "test/integration/jobs.test.ts",
   "test/integration/k3s-stand-in.test.ts",
+  "test/integration/killed-restore.test.ts",
   "test/integration/release-signing.test.ts",
   "test/integration/legacy-devices.test.ts",
   "test/integration/legacy-documents.test.ts",

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { errorMessage } from "@pi-controller/runtime";
 import { allowSlowLinks } from "@pi-controller/runtime/slow-links";
-import { MeshError } from "@pi-controller/schema";
+import { DAY_MS, MeshError } from "@pi-controller/schema";
 import { type Config, loadConfig, printConfig } from "./config/config.ts";
 import { helpText } from "./config/help.ts";
 import { becomeOwnerOf } from "./storage/become-owner.ts";
@@ -129,11 +129,11 @@ async function runPeer(config: Config, { leave }: { readonly leave: boolean }): 
       process.exit(1);
     }
     logger.info({ signal }, "Stopping");
-    const givenUp = setTimeout(() => {
+    // This timer also keeps the process alive once its servers have closed.
+    setTimeout(() => {
       logger.error({ withinMs: STOP_WITHIN_MS }, "The peer did not stop in time: stopping immediately");
       process.exit(1);
     }, STOP_WITHIN_MS);
-    givenUp.unref();
     stopping = stop(signal).then(
       () => {
         logger.info({}, "Stopped");
@@ -166,4 +166,7 @@ async function runPeer(config: Config, { leave }: { readonly leave: boolean }): 
 }
 
 allowSlowLinks();
+// Our timers and the guard's socket are unreferenced, so Node would exit while a start waits for nothing else.
+const keepAlive = setInterval(() => undefined, DAY_MS);
 await main(process.argv.slice(2));
+clearInterval(keepAlive);

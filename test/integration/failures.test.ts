@@ -2,7 +2,9 @@
 import { chmodSync, existsSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, assert, describe, expect, it } from "vitest";
+import { closeDescriptor, listenAt } from "../../packages/core/hardware/src/guard/packet-socket.ts";
+import { guardAddressOf } from "../../peer/src/machine/output-guard.ts";
 import { startMesh } from "../support/meshes.ts";
 import { Cleanup, PeerProcess } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
@@ -98,4 +100,13 @@ describe("a peer exits with an explanation", () => {
     // Nothing was thrown away.
     expect(findAside(victim.dataDirectory)).toHaveLength(1);
   });
+});
+
+it("starts without a mesh although its output guard is slow to answer", async () => {
+  const directory = cleanup.temporaryDirectory();
+  // Like systemd, which holds the socket open while the guard is starting.
+  const socket = listenAt(await guardAddressOf(directory, {}));
+  assert(socket !== undefined);
+  cleanup.add(() => closeDescriptor(socket));
+  expect((await (await starts(directory)).session()).state).toBe("unclaimed");
 });

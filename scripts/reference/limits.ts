@@ -187,6 +187,8 @@ export const LIMITS: Readonly<Record<string, readonly (readonly [limit: string, 
     ["Input files of a job, and separately its output files", count(jobFiles.MAX_JOB_FILES)],
     ["An input or output file", bytes(jobFiles.MAX_JOB_FILE_BYTES)],
     ["All input files in a backup", bytes(jobFiles.MAX_SAVED_INPUT_BYTES)],
+    ["A job's directory in a backup, compressed", bytes(jobFiles.MAX_SAVED_DIRECTORY_BYTES)],
+    ["All jobs' directories in a backup, compressed", bytes(jobFiles.MAX_SAVED_DIRECTORIES_BYTES)],
     [
       "A job's script; [fewer](jobs.md#limits) if it is full of quotes or of characters outside ASCII",
       characters(jobSpec.MAX_SCRIPT_LENGTH),

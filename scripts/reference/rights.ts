@@ -23,6 +23,7 @@ const CHECKED_BY_HANDLERS: readonly Use[] = [
   [RUN_JOBS, "running a command, script or container as a job"],
   [READ_JOB_CONTENTS, "reading a job's command, variables and output"],
   [{ verb: "get", resource: "job-directories" }, "listing the directories of other users' jobs"],
+  [{ verb: "update", resource: "job-directories" }, "restoring jobs' directories from a backup"],
   [{ verb: "delete", resource: "job-directories" }, "deleting the directories of other users' jobs"],
   [gatewayRights.invoke, "calling an app's functions"],
   [gatewayRights.list, "listing an app's objects"],

@@ -88,7 +88,7 @@ export const manifest = defineManifest({
     },
   ],
   stateFiles: {
-    /** The jobs that this node knows, its runs, and their secrets and files. Runs are not saved, and `job-directories` names their directories. */
+    /** The jobs that this node knows, its runs, and their secrets and files. Runs are not saved, and the part `job-directories` saves their directories. */
     directory: { name: "jobs", backup: { part: "jobs" }, kind: "directory" },
   },
   vaultSubject: "job secrets",

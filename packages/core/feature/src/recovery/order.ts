@@ -11,6 +11,8 @@ const ORDER: readonly string[] = [
   "locks",
   // Rules and schedules take over the time zone and location that the mesh has when they are saved.
   OTHERS,
+  // A job must find its files at its first run.
+  "job-directories",
   "jobs",
   "devices",
   "boot-levels",

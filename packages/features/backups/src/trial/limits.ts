@@ -12,6 +12,7 @@ export const UNTRIED: Readonly<Record<string, string>> = {
   deployments: "It needs a running cluster",
   "emergency-stops": "It would keep the devices from starting",
   firewall: OWN_MACHINE,
+  "job-directories": "Only the emergency kit opens the files",
   "mesh-address": "It needs the mesh's own network",
   outputs: "A protection keeps an output off until its sensors report",
   "read-only-system": OWN_MACHINE,

@@ -1,28 +1,80 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
+import type { BackupPart } from "@pi-controller/feature/backup";
+import type { HeldSecret } from "@pi-controller/feature/escrow";
+import { serveMethod } from "@pi-controller/mesh";
+import { implement } from "@pi-controller/procedures";
+import { backgroundService, Emitter } from "@pi-controller/runtime";
 import type { manifest } from "../manifest.ts";
 import type { DirectoriesPort } from "../ports.ts";
-import { directoriesBackupPart } from "./backup-part.ts";
+import {
+  archiveMethod,
+  directoriesBackupPart,
+  restoreAtNode,
+  type SavedDirectory,
+  usedMethod,
+} from "./backup-part.ts";
 import type { JobDirectories } from "./job-directories.ts";
+import type { OwnArchives } from "./own-archives.ts";
 import { directoryProcedures } from "./procedures.ts";
 
-/** The directories of jobs, which are loaded when a run or a user first needs them. */
-export function directoriesFeature(
-  context: FeatureContext<typeof manifest>,
-): Required<Pick<Feature, "backupParts" | "procedures" | "services">> & { readonly port: DirectoriesPort } {
+type Context = FeatureContext<typeof manifest>;
+type Parts = Required<Pick<Feature, "backupParts" | "procedures" | "services">>;
+
+/** The directories of jobs, which are loaded when a run, a user or a backup first needs them. */
+export function directoriesFeature(context: Context): Parts & { readonly port: DirectoriesPort } {
   let loading: Promise<JobDirectories> | undefined;
   const load = (): Promise<JobDirectories> =>
     (loading ??= import("./create-directories.ts").then(({ createDirectories }) =>
       createDirectories(context, context.paths.directory),
     ));
+  const backups = directoryBackups(context, load);
   return {
-    procedures: directoryProcedures(context, load),
-    backupParts: [directoriesBackupPart(context)],
+    procedures: [...directoryProcedures(context, load), ...backups.procedures],
+    backupParts: backups.backupParts,
     services: [
       { name: "job directories", start: async () => undefined, stop: async () => (await loading)?.stop() },
+      ...backups.services,
     ],
     port: {
       open: async (run, use) => (await load()).open(run, use),
       close: async (run) => (await loading)?.close(run),
     },
+  };
+}
+
+function directoryBackups(context: Context, directories: () => Promise<JobDirectories>): Parts {
+  const { logger, network } = context;
+  const held: HeldSecret[] = [];
+  const changes = new Emitter<void>((error) => logger.warn({ error }, "Could not put a key into the escrow"));
+  function escrow(key: HeldSecret): void {
+    held.push(key);
+    changes.emit();
+  }
+  let loading: Promise<OwnArchives> | undefined;
+  const own = (): Promise<OwnArchives> =>
+    (loading ??= import("./own-archives.ts").then(
+      async ({ OwnArchives }) => new OwnArchives({ ...context, directories: await directories(), escrow }),
+    ));
+  const part: BackupPart<SavedDirectory[]> = {
+    ...directoriesBackupPart(context),
+    secrets: {
+      held: async () => held,
+      observe: (listener) => changes.on(listener),
+      neededBy: (saved) => saved.flatMap(({ files }) => files?.archive.keyDigest ?? []),
+    },
+    save: async () => (await import("./saving.ts")).saveDirectories(context, await own()),
+    compare: async (saved, request) => (await import("./restoring.ts")).compareDirectories(saved, request),
+  };
+  return {
+    backupParts: [part],
+    procedures: [implement(restoreAtNode, async (input) => (await own()).receive(input))],
+    services: [
+      backgroundService("job directories for backups", (subscriptions) =>
+        subscriptions.add(
+          serveMethod(network, usedMethod, async () => (await own()).used()),
+          serveMethod(network, archiveMethod, async ({ key }, { from }) => (await own()).pack(key, from)),
+        ),
+      ),
+    ],
   };
 }

@@ -1,13 +1,12 @@
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { PartRestoreRequest } from "@pi-controller/feature/backup";
 import { silentLogger } from "@pi-controller/runtime";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { deleteJob, pauseJob, submitJob, triggerJob } from "../contract/index.ts";
 import { manifest } from "../manifest.ts";
 import { JobMesh } from "../testing/job-mesh.ts";
-import { directoriesBackupPart } from "./backup-part.ts";
+import { publishedDirectories } from "./backup-part.ts";
 import { JobDirectories } from "./job-directories.ts";
 import { type DirectoryStore, plainDirectories } from "./store.ts";
 
@@ -26,6 +25,8 @@ async function createMesh() {
     measure: async (key) => sizes.get(key) ?? 0,
     isUsed: async (key) => (sizes.get(key) ?? 0) > 0,
     remove: async (key, { ifEmpty }) => void ((!ifEmpty || sizes.get(key) === 0) && sizes.delete(key)),
+    pack: async () => null,
+    unpack: async () => true,
     space: async () => ({
       totalBytes: 1_000 * MIB,
       freeBytes: [...sizes.values()].reduce((free, bytes) => free - bytes, 1_000 * MIB),
@@ -161,28 +162,37 @@ it("creates, measures and removes the directories of child processes", async () 
   expect(existsSync(store.pathOf("log.ada"))).toBe(false);
 });
 
-describe("a backup", () => {
-  async function remarksAfterRestore(mesh: JobMesh): Promise<readonly string[] | undefined> {
-    const part = directoriesBackupPart(mesh.peer("pi-a").contextOf(manifest));
-    return part.remarks?.((await part.save()) ?? [], { occasion: "restore" } as PartRestoreRequest);
-  }
+describe("for when its node is down", () => {
+  const publishedBy = (mesh: JobMesh) =>
+    publishedDirectories(mesh.peer("pi-a").contextOf(manifest).documents, mesh.node("pi-a").id, "pi-a");
 
-  it("names a service whose directory has files, and no job whose directory is empty", async () => {
+  it("only a directory with files is published", async () => {
     const { directoryAfter, mesh, sizes } = await createMesh();
     await directoryAfter(mesh.submit({ name: "tidy", command: ["true"] }));
     await directoryAfter(mesh.submit(SERVICE));
     sizes.set("camera.ada", MIB);
     await mesh.clock.advance(10 * 60_000);
-    expect(await remarksAfterRestore(mesh)).toEqual([expect.stringMatching(/theirs: camera on pi-a\.$/)]);
+    expect(publishedBy(mesh)).toMatchObject([{ job: "camera" }]);
   });
 
-  it("names a directory from the end of its run until it is deleted", async () => {
+  it("a directory is published from the end of its run until it is deleted", async () => {
     const { directories, directoryAfter, mesh, sizes, userOf } = await createMesh();
     sizes.set("counter.ada", 1);
     await directoryAfter(mesh.submit({ name: "counter", command: ["true"] }));
-    expect(await remarksAfterRestore(mesh)).toEqual([expect.stringContaining("counter on pi-a")]);
+    expect(publishedBy(mesh)).toMatchObject([{ job: "counter" }]);
     const [{ owner } = { owner: "" }] = await directories.list(userOf("ada"));
     await directories.delete(userOf("ada"), "counter", owner);
-    expect(await remarksAfterRestore(mesh)).toEqual([]);
+    expect(publishedBy(mesh)).toEqual([]);
   });
+});
+
+it("restarts a service whose directory has been restored", async () => {
+  const { directories, directoryAfter, mesh } = await createMesh();
+  await directoryAfter(mesh.submit(SERVICE));
+  await directories.restore("camera.ada", { path: "/archive", sha256: "" });
+  await mesh.clock.advance(60_000);
+  expect(await mesh.runs("camera")).toMatchObject([
+    { reason: expect.stringContaining("restored from a backup") },
+    { state: "running" },
+  ]);
 });

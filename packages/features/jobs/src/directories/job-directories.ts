@@ -1,4 +1,5 @@
 import type { MeshContext } from "@pi-controller/feature";
+import type { SourceFile } from "@pi-controller/hosts";
 import type { Requester } from "@pi-controller/procedures";
 import { SerialQueue, SingleTimer } from "@pi-controller/runtime";
 import { formatDiskBytes, MeshError } from "@pi-controller/schema";
@@ -27,7 +28,7 @@ export class JobDirectories implements DirectoriesPort {
   readonly #components: JobDirectoriesComponents;
   readonly #guard: SpaceGuard;
   readonly #useCheck: SingleTimer;
-  /** Keeps a directory from being deleted or handed over while a run is about to use it. */
+  /** Keeps a directory from being deleted, restored or handed over while a run is about to use it. */
   readonly #changes = new SerialQueue();
   /** By the run's id. */
   readonly #uses = new Map<string, DirectoryUse & { readonly key: string }>();
@@ -104,6 +105,30 @@ export class JobDirectories implements DirectoriesPort {
     });
   }
 
+  /** The keys of the directories that have files. */
+  async used(): Promise<string[]> {
+    const used: string[] = [];
+    for (const key of await this.#components.store.keys()) {
+      if (await this.#components.store.isUsed(key)) used.push(key);
+      await this.#publishUse(key);
+    }
+    return used;
+  }
+
+  /** See `DirectoryStore.pack`. It does not hold up runs. */
+  pack(key: string): Promise<string | null> {
+    return this.#components.store.pack(key);
+  }
+
+  /** See `DirectoryStore.unpack`. A run in progress would go on with the files that were moved aside, so it is stopped. */
+  restore(key: string, archive: SourceFile): Promise<void> {
+    return this.#changes.run(async () => {
+      if (await this.#components.store.unpack(key, archive))
+        for (const use of this.#usesOf(key)) use.stopRun("the job's directory was restored from a backup");
+      await this.#publishUse(key);
+    });
+  }
+
   stop(): void {
     this.#guard.stop();
     this.#useCheck.cancel();
@@ -114,7 +139,7 @@ export class JobDirectories implements DirectoriesPort {
     for (const { key } of this.#uses.values()) await this.#publishUse(key);
   }
 
-  /** Tells the mesh whether a directory has files, for backups. Never rejects. */
+  /** Tells the mesh whether a directory has files, for when this node is down. Never rejects. */
   async #publishUse(key: string): Promise<void> {
     const { documents, logger, store } = this.#components;
     const records = documents.own.collection(usedDirectoriesCollection);
@@ -165,7 +190,7 @@ export class JobDirectories implements DirectoriesPort {
   }
 }
 
-function partsOf(key: string): { readonly name: string; readonly userId: string } {
+export function partsOf(key: string): { readonly name: string; readonly userId: string } {
   const [name = "", userId = ""] = key.split(".");
   return { name, userId };
 }

@@ -2,8 +2,9 @@
 import { execFile } from "node:child_process";
 import { mkdir, rm, rmdir, stat, statfs } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import type { RootClient } from "@pi-controller/hosts";
+import { localAccess, type RootClient, type SourceFile } from "@pi-controller/hosts";
 import { ifThere } from "@pi-controller/runtime";
+import { packDirectory, unpackDirectory } from "../root/archives.ts";
 import type { jobActions } from "../root/index.ts";
 import { JOB_DIRECTORIES } from "../root/places.ts";
 import { isJobUserId } from "../root/users.ts";
@@ -27,6 +28,10 @@ export interface DirectoryStore {
   /** Whether a run has created anything in it. Cheap to call; it may stay true after the files were deleted. */
   isUsed(key: string): Promise<boolean>;
   remove(key: string, options: { readonly ifEmpty: boolean }): Promise<void>;
+  /** See `packDirectory`. */
+  pack(key: string): Promise<string | null>;
+  /** See `unpackDirectory`. */
+  unpack(key: string, archive: SourceFile): Promise<boolean>;
   /** The free and total space of the disk that holds the directories. Cheap to call. */
   space(): Promise<DiskSpace>;
 }
@@ -48,6 +53,8 @@ export function sandboxedDirectories(root: RootClient<typeof jobActions>): Direc
     },
     measure: (key) => root.measureJobDirectory(key),
     remove: (key, { ifEmpty }) => root.removeJobDirectory({ key, ifEmpty }),
+    pack: (key) => root.packJobDirectory(key),
+    unpack: (key, archive) => root.unpackJobDirectory({ key, archive }),
   };
 }
 
@@ -71,6 +78,8 @@ export function plainDirectories(directory: string): DirectoryStore {
       if (ifEmpty) await rmdir(parent.pathOf(key)).catch(() => undefined);
       else await rm(parent.pathOf(key), { recursive: true, force: true });
     },
+    pack: (key) => packDirectory(localAccess(), parent.pathOf(key)),
+    unpack: (key, archive) => unpackDirectory(localAccess(), parent.pathOf(key), archive),
   };
 }
 

@@ -1,5 +1,6 @@
 // The root helper's operations on the directories that outlast a job's runs.
-import { type RootAccess, runChecked } from "@pi-controller/hosts";
+import { type RootAccess, runChecked, type SourceFile } from "@pi-controller/hosts";
+import { packDirectory, unpackDirectory } from "./archives.ts";
 import { JOB_DIRECTORIES, jobDirectoryOf, PEER_GROUP } from "./places.ts";
 import { isJobUserId, newJobUserId } from "./users.ts";
 
@@ -16,12 +17,7 @@ export async function prepareDirectory(
 ): Promise<void> {
   const path = jobDirectoryOf(key);
   const owner = asRoot ? 0 : newJobUserId();
-  await runChecked(access, "install", [
-    "--directory",
-    `--group=${PEER_GROUP}`,
-    "--mode=0750",
-    JOB_DIRECTORIES,
-  ]);
+  await createParent(access);
   await runChecked(access, "mkdir", ["--parents", path]);
   // A root job's container may run as any user. The parent keeps everybody else out.
   await runChecked(access, "chmod", [asRoot ? "0777" : "0700", path]);
@@ -52,4 +48,27 @@ export async function removeDirectory(
   if (ifEmpty) await access.run("rmdir", [path]);
   // A root job may have mounted another disk in it.
   else await runChecked(access, "rm", ["--recursive", "--force", "--one-file-system", path], SLOW);
+}
+
+/** See `packDirectory`. */
+export function saveDirectory(access: RootAccess, key: string): Promise<string | null> {
+  return packDirectory(access, jobDirectoryOf(key));
+}
+
+/** See `unpackDirectory`. */
+export async function restoreDirectory(
+  access: RootAccess,
+  { archive, key }: { readonly key: string; readonly archive: SourceFile },
+): Promise<boolean> {
+  await createParent(access);
+  return unpackDirectory(access, jobDirectoryOf(key), archive);
+}
+
+async function createParent(access: RootAccess): Promise<void> {
+  await runChecked(access, "install", [
+    "--directory",
+    `--group=${PEER_GROUP}`,
+    "--mode=0750",
+    JOB_DIRECTORIES,
+  ]);
 }

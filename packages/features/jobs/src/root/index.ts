@@ -82,6 +82,19 @@ export const jobActions = defineRootActions(
       input: directoryKeySchema,
       run: async (access, key) => (await directories()).measureDirectory(access, key),
     }),
+    packJobDirectory: rootAction({
+      ...onOneDirectory,
+      effect: "read",
+      input: directoryKeySchema,
+      run: async (access, key) => (await directories()).saveDirectory(access, key),
+    }),
+    unpackJobDirectory: rootAction({
+      ...onOneDirectory,
+      input: z.strictObject({ key: directoryKeySchema, archive: sourceFileSchema }),
+      uploads: { archive: "archive" },
+      summarize: ({ key }) => key,
+      run: async (access, input) => (await directories()).restoreDirectory(access, input),
+    }),
     removeJobDirectory: rootAction({
       ...onOneDirectory,
       input: z.strictObject({ key: directoryKeySchema, ifEmpty: z.boolean() }),

@@ -84,6 +84,7 @@ export function historyFeature(
     ],
     problems: { current: () => savingProblems(nodes, history.saveError ?? changes.saveError) },
     backupParts: backups.backupParts,
+    handovers: async () => [(await import("./moves/replicas.ts")).metricsHandover(components)],
     onMetricsSample: recordMetrics(history.recorder),
     services: [
       history,

@@ -19,11 +19,11 @@ export const manifest = defineManifest({
       isLarge: true,
       ifLost: "the lists of changes of this node's devices start over",
     },
-    /** The daily values of other nodes' devices, for a move off a dead node. */
+    /** The daily values of other nodes and their devices, for a move off a dead node, or its replacement. */
     replicas: {
       name: "history-replicas.json",
       backup: { omitted: "derived" },
-      ifLost: "this node copies the daily values of other nodes' devices again within an hour",
+      ifLost: "this node copies the daily values of other nodes again within an hour",
       whenFull: "refuse",
     },
     /** The history of lost nodes from a restored backup, until machines replace them. */

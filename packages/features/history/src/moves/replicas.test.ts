@@ -1,10 +1,13 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { DeviceInfo } from "@pi-controller/device-model";
+import type { HandoverRequest } from "@pi-controller/feature/recovery";
 import { TestMesh } from "@pi-controller/feature/testing";
 import { DAY_MS, HOUR_MS } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import { correctDay, getDeviceHistory, mainValues } from "../contract/index.ts";
+import { startMesh } from "../backup/mesh.fixture.ts";
+import { NODE_SERIES } from "../bucket.ts";
+import { correctDay, getDeviceHistory, getNodeHistory, mainValues } from "../contract/index.ts";
 import { historyFeature } from "../feature.ts";
 import { manifest } from "../manifest.ts";
 import { seedHours } from "../testing/seed.ts";
@@ -157,4 +160,37 @@ describe("a replica", () => {
     moveTo(undefined);
     await eventually(replicaFiles, 6 * HOUR_MS).toEqual([]);
   });
+});
+
+it("gives a replacement the daily metrics of a node that had no devices", async () => {
+  const { mesh, pathsOf } = await startMesh(["old", "keeper"]);
+  const { history } = pathsOf("old");
+  await mesh.stop("old");
+  await seedHours(history, {
+    columns: [{ name: "temperature", type: "gauge", unit: "°C", decimals: 1, series: NODE_SERIES }],
+    fromMs: MIDNIGHT_MS - 2 * DAY_MS,
+    toMs: MIDNIGHT_MS,
+    valueAt: () => ({ min: 50, value: 50, max: 50 }),
+  });
+  await mesh.start("old");
+  const replicas = join(mesh.node("keeper").directory, "history-replicas.json");
+  await mesh.clock.advance(HOUR_MS);
+  await expect.poll(() => mesh.clock.advance(1_000).then(() => existsSync(replicas))).toBe(true);
+  await mesh.stop("old");
+  await mesh.add("new");
+
+  const { dispatcher: calls, features } = mesh.peer("keeper");
+  const [oldNode, newNode] = [mesh.node("old").id, mesh.node("new").id];
+  const request = { oldNode, oldName: "old", newNode, calls, call: mesh.caller({ at: "keeper" }) };
+  const [handover] = (await features.history.handovers?.()) ?? [];
+  const asked: HandoverRequest = { ...request, keepName: false, stolen: false };
+  for (const task of (await mesh.run(Promise.resolve(handover?.tasks(asked, undefined)))) ?? [])
+    await mesh.run(task.run());
+
+  const { channels } = await mesh.call(
+    getNodeHistory,
+    { node: newNode, range: "month", step: "1d" },
+    { at: "new" },
+  );
+  expect(channels.flatMap((channel) => mainValues(channel).filter(Boolean))).toEqual([50, 50]);
 });

@@ -1,5 +1,6 @@
-// A second node keeps the daily values of each node's devices, so that a device can take them along when it leaves a dead node.
+// A second node keeps the daily values of each node and its devices, so that they can move on when that node is dead.
 import { deviceNameSchema } from "@pi-controller/device-model";
+import type { Handover } from "@pi-controller/feature/recovery";
 import { type StateMap, stateMap } from "@pi-controller/feature/state";
 import { answerRequest, askPeer, peerMethod } from "@pi-controller/mesh";
 import { isGone, lacksCapability } from "@pi-controller/procedures";
@@ -8,7 +9,7 @@ import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { fillDays, keptDays } from "../backup/days.ts";
 import { withinBudget } from "../backup/mesh-days.ts";
-import { daysMethod, type SavedSeries, savedSeriesSchema } from "../backup/saved.ts";
+import { daysMethod, restoreDays, type SavedSeries, savedSeriesSchema } from "../backup/saved.ts";
 import {
   ANSWER_WITHIN_MS,
   DAYS_CHANGED_METHOD,
@@ -32,11 +33,13 @@ type Replica = z.infer<typeof replicaSchema>;
 /** By the id of the node that has measured the values. */
 export const replicasFormat = stateMap(replicaSchema);
 
+/** Without a name, it asks for the node's own metrics. */
 const replicaMethod = peerMethod({
   name: REPLICA_METHOD,
-  input: z.object({ node: nodeIdSchema, name: deviceNameSchema }),
+  input: z.object({ node: nodeIdSchema, name: deviceNameSchema.optional() }),
   output: savedSeriesSchema.nullable(),
 });
+type Wanted = z.infer<typeof replicaMethod.input>;
 
 /**
  * Updates the replicas that this node keeps, once a day.
@@ -48,13 +51,12 @@ export async function updateReplicas(
   components: MovesComponents,
   outdated: readonly NodeId[],
 ): Promise<void> {
-  const { devices, history, membership, network, timeZone } = components;
+  const { history, membership, network, timeZone } = components;
   const nowMs = history.knownTime();
   if (nowMs === undefined) return;
   const { firstDay } = keptDays(nowMs, timeZone());
   const file = await openReplicas(components);
-  const withDevices = new Set(devices.list().map(({ node }) => node));
-  const known = new Set([...withDevices, ...file.all().map(([node]) => node)]);
+  const known = new Set([...membership.all(), ...file.all().map(([node]) => node)]);
   await attemptEach([...known], async (node) => {
     if (!membership.all().includes(node))
       return file.update(node, (kept) =>
@@ -62,7 +64,7 @@ export async function updateReplicas(
       );
     const isCurrent = file.get(node)?.firstDay === firstDay && !outdated.includes(node);
     if (membership.stateOf(node) !== "alive" || isCurrent) return;
-    const isKeptHere = withDevices.has(node) && keepersOf(components, node)[0] === network.self;
+    const isKeptHere = keepersOf(components, node)[0] === network.self;
     const replica = isKeptHere ? { firstDay, series: await fetchDays(components, node) } : undefined;
     await file.update(node, () => replica);
   });
@@ -95,17 +97,39 @@ export async function fillFromReplica(
   device: string,
   { name, node }: FormerPlace,
 ): Promise<boolean> {
-  const { changes, history, network, timeZone } = components;
-  for (const keeper of keepersOf(components, node)) {
+  const { changes, history, timeZone } = components;
+  const series = await findReplica(components, { name, node });
+  if (series === null) return false;
+  await fillDays(history, { ...series, device }, timeZone());
+  await changes.takeIn(device, series.changes ?? []);
+  return true;
+}
+
+/** Gives a replacement the daily values of the old node's own metrics. Those of devices follow their devices. */
+export function metricsHandover(components: MovesComponents): Handover {
+  return {
+    name: "history",
+    async tasks({ call, calls, newNode, oldName, oldNode }) {
+      const series = await findReplica(components, { node: oldNode });
+      if (series === null) return [];
+      const run = async (): Promise<void> => {
+        await calls.call(restoreDays, { node: newNode, channels: series.channels }, call);
+      };
+      return [{ key: "metrics", title: `Restore the daily metrics of ${oldName}`, run }];
+    },
+  };
+}
+
+/** @returns null if no running node has it. @throws MeshError if a node does not answer */
+async function findReplica(components: MovesComponents, wanted: Wanted): Promise<SavedSeries | null> {
+  const { network } = components;
+  for (const keeper of keepersOf(components, wanted.node)) {
     const series = await (keeper === network.self
-      ? readReplica(components, { name, node })
-      : askPeer(network, keeper, replicaMethod, { name, node }, { timeoutMs: ANSWER_WITHIN_MS }));
-    if (series === null) continue;
-    await fillDays(history, { ...series, device }, timeZone());
-    await changes.takeIn(device, series.changes ?? []);
-    return true;
+      ? readReplica(components, wanted)
+      : askPeer(network, keeper, replicaMethod, wanted, { timeoutMs: ANSWER_WITHIN_MS }));
+    if (series !== null) return series;
   }
-  return false;
+  return null;
 }
 
 /**
@@ -122,14 +146,11 @@ function keepersOf({ membership }: MovesComponents, node: NodeId): NodeId[] {
 
 async function fetchDays({ devices, network }: MovesComponents, node: NodeId): Promise<SavedSeries[]> {
   const all = await askPeer(network, node, daysMethod, {}, { timeoutMs: ANSWER_WITHIN_MS });
-  const current = all.filter(({ device }) => device !== undefined && devices.get(device)?.node === node);
+  const current = all.filter(({ device }) => device === undefined || devices.get(device)?.node === node);
   return withinBudget(current, MAX_CHARACTERS);
 }
 
-async function readReplica(
-  components: MovesComponents,
-  { name, node }: Omit<FormerPlace, "untilMs">,
-): Promise<SavedSeries | null> {
+async function readReplica(components: MovesComponents, { name, node }: Wanted): Promise<SavedSeries | null> {
   const file = await openReplicas(components);
   return file.get(node)?.series.find(({ device }) => device === name) ?? null;
 }

@@ -39,9 +39,9 @@ export function movedHistory(components: MovesComponents): Service {
   });
 }
 
-/** Keeps the daily values of another node's devices. It has a timer only while there are such devices, or replicas. */
+/** Keeps the daily values of another node and its devices. It has a timer only while there is such a node, or a replica. */
 export function historyReplicas(components: MovesComponents): Service {
-  const { clock, devices, network, state } = components;
+  const { clock, membership, network, state } = components;
   return backgroundService("replicas of history", (subscriptions) => {
     const outdated = new Set<NodeId>();
     const updating = new Reconciler(components, {
@@ -50,7 +50,7 @@ export function historyReplicas(components: MovesComponents): Service {
         outdated.clear();
         await (await replicas()).updateReplicas(components, nodes);
       },
-      failureMessage: "Could not copy the daily values of another node's devices",
+      failureMessage: "Could not copy the daily values of another node",
       logLevel: "info",
       retry: false,
     });
@@ -58,15 +58,14 @@ export function historyReplicas(components: MovesComponents): Service {
       updating.trigger();
       schedule();
     });
-    const isNeeded = () =>
-      devices.list().some(({ node }) => node !== network.self) || state.exists("replicas");
+    const isNeeded = () => membership.all().length > 1 || state.exists("replicas");
     const schedule = (): void => {
       if (!timer.isSet && isNeeded()) timer.set(HOUR_MS);
     };
     subscriptions.add(
       () => timer.cancel(),
       () => updating.stop(),
-      devices.observe(schedule),
+      membership.observe(schedule),
       network.handle(DAYS_CHANGED_METHOD, async ({ from }) => {
         if (outdated.size === 0) timer.set(GATHER_CHANGES_MS);
         outdated.add(from);

@@ -3,7 +3,7 @@ import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
 import { manifests } from "@pi-controller/catalog/manifests";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { loadConfig, printConfig, settingsOf } from "./config.ts";
+import { changedSettings, loadConfig, printConfig, settingsOf } from "./config.ts";
 import { helpText } from "./help.ts";
 import { logLevelSetting } from "./log-levels.ts";
 import { settingDefinitions } from "./settings.ts";
@@ -259,6 +259,31 @@ describe("printConfig", () => {
   it("masks secrets", () => {
     const secret = { ...logLevelSetting, key: "pass-word", secret: true };
     expect(printConfig({ passWord: "swordfish" }, [secret])).toBe("pass-word: ********\n");
+  });
+});
+
+describe("changedSettings", () => {
+  const changedBy = async (argv: string[], env = {}) => changedSettings(await loadConfig({ argv, env }));
+
+  it("has the settings of the file, the environment and the flags, as the file takes them", async () => {
+    const argv = ["--config", file("allow-from: [10.0.0.0/8]\n"), "--no-mdns"];
+    expect(await changedBy(argv, { PI_CONTROLLER_PORT: "8443" })).toEqual({
+      port: "8443",
+      "allow-from": '["10.0.0.0/8"]',
+      mdns: "false",
+    });
+  });
+
+  it("leaves out defaults, and what belongs to the card", async () => {
+    expect(await changedBy(["--port", "8080", "--data-dir", directory, "--recover"])).toEqual({});
+  });
+
+  it.each([
+    ["prometheus-url", "https://metrics.example.org"],
+    ["k3s-download-url", "https://ada:swordfish@mirror.example.org"],
+    ["k3s-channels-url", "https://mirror.example.org/channels?token=swordfish"],
+  ])("only names %s if it is %s", async (key, url) => {
+    expect(await changedBy([`--${key}`, url])).toEqual({ [key]: null });
   });
 });
 

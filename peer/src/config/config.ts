@@ -74,6 +74,19 @@ export function printConfig(
   return `${lines.join("\n")}\n`;
 }
 
+/** A URL may have a password before its host, or a token in its query. */
+const URL_WITH_CREDENTIALS = /:\/\/([^/]*@|.*\?)/;
+
+/** The settings that the owner has changed from any source, for backups: each value as in the file, or null for a secret. */
+export function changedSettings(config: Readonly<Record<string, unknown>>): Record<string, string | null> {
+  const changed = settingDefinitions.flatMap(({ defaultValue, key, notSaved, secret }) => {
+    const text = JSON.stringify(config[toCamelCase(key)]);
+    if (notSaved !== undefined || text === JSON.stringify(defaultValue)) return [];
+    return [[key, secret === true || URL_WITH_CREDENTIALS.test(text) ? null : text] as const];
+  });
+  return Object.fromEntries(changed);
+}
+
 function toCamelCase(key: string): string {
   return key.replace(/-([a-z])/g, (_match, letter: string) => letter.toUpperCase());
 }

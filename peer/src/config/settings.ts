@@ -24,6 +24,8 @@ const rateLimit = integerSetting("must be a whole number from 1 to 100000, count
 
 const PUBLIC_URL = "must be a URL such as https://pi.example.org, without a password or a query";
 
+const ONLY_TO_JOIN = "It is read only until the node has joined a mesh";
+
 const boards = ["pi-5", "pi-4", "pi-3", "pi-zero-2w"] as const;
 
 /** @param stateDirectory the state directories that systemd created for the service, separated by colons */
@@ -38,6 +40,7 @@ function defaultDataDirectory(stateDirectory = ""): string {
 const coreSettings = [
   {
     key: "data-dir",
+    notSaved: "It depends on the machine's disks",
     placeholder: "DIRECTORY",
     help: "directory for identity, keys, documents and events",
     schema: z.string("must be a directory").min(1, "must be a directory"),
@@ -45,6 +48,7 @@ const coreSettings = [
   },
   {
     key: "name",
+    notSaved: "The node's name comes back by itself",
     placeholder: "NAME",
     help: "name of this node when it joins a mesh",
     schema: nodeNameSchema,
@@ -166,6 +170,7 @@ const coreSettings = [
   },
   {
     key: "setup-code-file",
+    notSaved: ONLY_TO_JOIN,
     placeholder: "FILE",
     help: "file with the set-up code of a new peer; without one, a code is generated at the first start",
     schema: z.string("must be a file"),
@@ -174,6 +179,7 @@ const coreSettings = [
   },
   {
     key: "join-token-file",
+    notSaved: ONLY_TO_JOIN,
     placeholder: "FILE",
     help: "file with a join token, which lets this peer join a mesh automatically; erased after use",
     schema: z.string("must be a file"),
@@ -213,6 +219,7 @@ const coreSettings = [
   },
   {
     key: "board",
+    notSaved: "Only tests and demos simulate a board",
     placeholder: "BOARD",
     help:
       `auto, or a simulated board: ${boards.map((board) => `simulated-${board}`).join(", ")}. To simulate ` +
@@ -226,6 +233,7 @@ const coreSettings = [
   },
   {
     key: "ui-dir",
+    notSaved: "It depends on how the peer was installed",
     placeholder: "DIRECTORY",
     help: "directory of the web UI; by default the bundled one",
     schema: z.string("must be a directory"),
@@ -347,6 +355,7 @@ const coreSettings = [
   },
   {
     key: "recover",
+    notSaved: "It is for one start from a damaged card",
     help: "move damaged files aside, and restore the data or the membership from other nodes",
     schema: switchSetting,
     defaultValue: false,

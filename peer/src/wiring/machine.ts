@@ -20,6 +20,7 @@ import { type PowerFeature, powerFeature } from "@pi-controller/power";
 import { POWER_SUBJECT, restartNodes } from "@pi-controller/power/contract";
 import { debianUpdatesFeature, updatesFeature, upgradesFeature } from "@pi-controller/upgrades";
 import type { ServiceOffers } from "@pi-controller/workloads";
+import { changedSettings } from "../config/config.ts";
 import { peerSetup } from "../doctor/peer-setup.ts";
 import type { ContextFactory, Member } from "../member/feature-context.ts";
 import { sealOf } from "../member/own-seal.ts";
@@ -74,7 +75,10 @@ export function createMachineFeatures(
       lines: member.recentLog,
       run: String(member.node.bootEpoch),
     }),
-    machine: machineFeature(context(manifests.machine), { restart: power.restartNow }),
+    machine: machineFeature(context(manifests.machine), {
+      restart: power.restartNow,
+      peerSettings: changedSettings(member.config),
+    }),
     machineProblems: machineProblemsFeature(context(manifests.machine), member),
     interfaces: interfacesFeature(context(manifests.machine), {
       reservedPins: pins.local.reservedPins,

@@ -5,8 +5,14 @@ import { NO_HELPER } from "@pi-controller/hosts/helper";
 import { implement } from "@pi-controller/procedures";
 import { changeMachine, protectNode, restartNode, showProtection } from "./contract/index.ts";
 import { machineActions } from "./root/index.ts";
-import { readOnlyPart } from "./settings/backup-parts.ts";
-import { readOnlyCollection, type SettingsContext, settingPublisher } from "./settings/saved-settings.ts";
+import { peerSettingsPart, readOnlyPart } from "./settings/backup-parts.ts";
+import {
+  type PeerSettings,
+  peerSettingsCollection,
+  readOnlyCollection,
+  type SettingsContext,
+  settingPublisher,
+} from "./settings/saved-settings.ts";
 
 export { type BootLevelsFeature, bootLevelsFeature } from "./boot-levels.ts";
 export { type DoctorPorts, doctorFeature } from "./doctor/feature.ts";
@@ -22,11 +28,13 @@ export interface MachineContext
 export interface MachinePorts {
   /** Restarts this machine. Defaults to a plain reboot. */
   readonly restart?: () => Promise<void>;
+  /** Those that the owner has changed. */
+  readonly peerSettings?: PeerSettings;
 }
 
 export function machineFeature(
   components: MachineContext,
-  { restart = () => components.host.reboot() }: MachinePorts = {},
+  { peerSettings = {}, restart = () => components.host.reboot() }: MachinePorts = {},
 ): Feature {
   const { calls, confirm, hasRoot, rootClient } = components;
   const root = rootClient(machineActions);
@@ -63,5 +71,9 @@ export function machineFeature(
       return null;
     }),
   ];
-  return { procedures, services: [setting], backupParts: [readOnlyPart(components)] };
+  return {
+    procedures,
+    services: [setting, settingPublisher(components, peerSettingsCollection, async () => peerSettings)],
+    backupParts: [readOnlyPart(components), peerSettingsPart(components)],
+  };
 }

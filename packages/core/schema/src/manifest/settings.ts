@@ -11,6 +11,8 @@ export interface SettingDefinition {
   readonly list?: boolean;
   /** The value is never printed. */
   readonly secret?: boolean;
+  /** Why backups leave it out. They save any other setting that differs from its default, and only name a secret one. */
+  readonly notSaved?: string;
   readonly help: string;
   /** Receives strings from flags and variables, and any YAML value from the file. */
   readonly schema: z.ZodType;

@@ -1,10 +1,13 @@
 import type { BackupPart } from "@pi-controller/feature/backup";
-import { nodeSettingPart } from "@pi-controller/feature/node-settings";
+import { nodeSettingPart, type SavedSettings } from "@pi-controller/feature/node-settings";
+import type { NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import { headerInterfaces } from "../contract/interface-types.ts";
 import {
   bootLevelsCollection,
   busesOf,
+  type PeerSettings,
+  peerSettingsCollection,
   type RestartPort,
   readOnlyCollection,
   recordOf,
@@ -60,4 +63,45 @@ export function readOnlyPart(context: SettingsContext): BackupPart {
     describe: () => "Make its system read-only",
     restorationOf: async (...given) => (await restoring()).restoreReadOnly(context, ...given),
   });
+}
+
+/**
+ * Only shows the settings. They belong to root, and an address, port or certificate file that does not suit the new card would
+ * lock the owner out, or keep the peer from starting.
+ */
+export function peerSettingsPart(context: SettingsContext): BackupPart<SavedSettings<PeerSettings>> {
+  function adviceFor(saved: PeerSettings, node: NodeId | undefined): string | undefined {
+    const present = node === undefined ? undefined : recordOf(context, peerSettingsCollection, node);
+    const lines = Object.entries(saved)
+      .filter(([key, value]) => present?.[key] !== value)
+      .map(([key, value]) => `${key}: ${value ?? "(a secret, which was not saved)"}`);
+    if (lines.length === 0) return undefined;
+    return `Add those that you still want to /etc/pi-controller/config.yaml, and run sudo systemctl restart pi-controller. ${lines.join("; ")}`;
+  }
+  const part = nodeSettingPart(context.nodes, {
+    name: "peer-settings",
+    description: "Each node's settings from its configuration file and flags, to enter again",
+    schema: peerSettingsCollection.schema,
+    valueOf(node) {
+      const settings = recordOf(context, peerSettingsCollection, node);
+      return Object.keys(settings ?? {}).length === 0 ? undefined : settings;
+    },
+    describe: () => "Give it its saved settings",
+    restorationOf(saved, node) {
+      const problem = adviceFor(saved, node);
+      return problem === undefined ? undefined : { problem };
+    },
+  });
+  return {
+    ...part,
+    // A recovery has the remarks instead, so that it does not stay open for a setting that is no longer wanted.
+    compare: async (saved, request) =>
+      (request.occasion === undefined && part.compare?.(saved, request)) || { names: [], differences: [] },
+    remarks: (saved, { occasion, successorOf }) =>
+      saved.flatMap(({ name, node, value }) => {
+        const isNewCard = occasion === "restore" || occasion === "replacement";
+        const advice = isNewCard ? adviceFor(value, successorOf(node, name)) : undefined;
+        return advice === undefined ? [] : `${name} had settings that only root can make. ${advice}`;
+      }),
+  };
 }

@@ -9,7 +9,7 @@ import {
 } from "@pi-controller/feature/testing";
 import { TWO_SYSTEMS } from "@pi-controller/hosts";
 import { startSimulatedMachine, type TestMachine } from "@pi-controller/hosts/testing";
-import { expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import {
   protectNode,
   setBootLevels,
@@ -21,9 +21,13 @@ import {
 import { bootLevelsFeature, interfacesFeature, machineFeature } from "../index.ts";
 import { manifest } from "../manifest.ts";
 import { machineActions } from "../root/index.ts";
-import { busesCollection } from "./saved-settings.ts";
+import { busesCollection, type PeerSettings } from "./saved-settings.ts";
 
 const [OLD, NEW] = ["node-id-old", "node-id-new"];
+const PEER_SETTINGS: Readonly<Record<string, PeerSettings>> = {
+  [OLD]: { port: "8443", mdns: "false", "prometheus-url": null },
+  [NEW]: { mdns: "false" },
+};
 const password = TEST_PASSWORD;
 
 /** Two nodes on simulated machines. Each call goes to the node in question, so that the clock can stand still. */
@@ -44,7 +48,7 @@ async function twoNodes() {
       return {
         buses: interfacesFeature(context, { reservedPins: async () => [], restart }),
         levels: bootLevelsFeature(context, { drivesOwnHeader: true, wanted: () => [], async update() {} }),
-        readOnly: machineFeature(context),
+        readOnly: machineFeature(context, { peerSettings: PEER_SETTINGS[base.nodes.self] ?? {} }),
       };
     },
   });
@@ -146,4 +150,35 @@ it("does not divide the new card without room for the second system that the old
   expect(await compare("readOnly", await savedBy(part("readOnly")))).toMatchObject([
     { name: "old", problem: expect.stringContaining("second-system: yes") },
   ]);
+});
+
+describe("the peer's settings", () => {
+  async function recoverWith(overrides: RequestOverrides) {
+    const { mesh } = await twoNodes();
+    const { dispatcher: calls, features } = mesh.peer(NEW);
+    const part = features.readOnly.backupParts?.[1] as Required<BackupPart>;
+    const saved = await savedBy(part);
+    const request = restoreRequest({ calls, context: mesh.caller() }, { old: NEW, new: NEW }, overrides);
+    return { ...(await part.compare(saved, request)), remarks: part.remarks(saved, request) };
+  }
+  const LACKING = /\. port: 8443; prometheus-url: \(a secret, which was not saved\)$/;
+
+  it.each(["restore", "replacement"] as const)(
+    "that the new card lacks are in the result of a %s",
+    async (occasion) => {
+      expect(await recoverWith({ occasion })).toMatchObject({
+        differences: [],
+        remarks: [expect.stringMatching(LACKING)],
+      });
+    },
+  );
+
+  it("are shown by a partial restore", async () => {
+    const { differences } = await recoverWith({ occasion: undefined });
+    expect(differences).toMatchObject([{ name: "old", problem: expect.stringMatching(LACKING) }]);
+  });
+
+  it("are not mentioned after new keys, which keep the card", async () => {
+    expect(await recoverWith({ occasion: "new-keys" })).toMatchObject({ differences: [], remarks: [] });
+  });
 });

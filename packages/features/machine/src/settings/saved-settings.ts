@@ -40,6 +40,16 @@ export const readOnlyCollection = defineCollection({
   schema: z.object({ isOn: z.boolean(), hasSecondSystem: z.boolean() }),
 });
 
+/** By the key in the configuration file: the value as it is written there, or null for a secret. */
+const peerSettingsSchema = z.record(z.string().regex(/^[a-z0-9-]{1,64}$/), z.string().max(4_096).nullable());
+export type PeerSettings = z.infer<typeof peerSettingsSchema>;
+
+export const peerSettingsCollection = defineCollection({
+  name: "peer-settings",
+  backup: { part: "peer-settings" },
+  schema: peerSettingsSchema,
+});
+
 export const savedBusesSchema = z.object({
   enabled: interfacesSchema,
   /** Set for a node of release 0.3.0 or earlier, whose hardware PWM shows only in the number of its PWM chips. */

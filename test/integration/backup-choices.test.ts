@@ -4,11 +4,9 @@ import { join } from "node:path";
 import type { BackupList } from "@pi-controller/backups";
 import { afterEach, expect, it } from "vitest";
 import { repositoryRoot } from "../../scripts/processes.ts";
+import { EMPTY_PARTS, ONLY_WHOLE } from "../support/dead-card/parts.ts";
 import { startMesh } from "../support/meshes.ts";
 import { Cleanup } from "../support/peer-process.ts";
-
-/** These come back only with the whole mesh, so the list of parts that can be restored singly lacks them. */
-const ONLY_WHOLE = ["backups", "clusters", "reservations", "unrestored"];
 
 const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
@@ -36,3 +34,10 @@ it("has exactly one backup part for each name that stored data refers to", async
   expect(choices.filter(({ part }) => !names.includes(part))).toEqual([]);
   expect(names).toEqual([...new Set(names)]);
 });
+
+it.each(Object.entries(EMPTY_PARTS))(
+  "has the test that restores %s in place of dead-card's",
+  (_, { file, title }) => {
+    expect(readFileSync(join(repositoryRoot, file), "utf8")).toContain(`"${title}"`);
+  },
+);

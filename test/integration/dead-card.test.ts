@@ -14,11 +14,13 @@ import { type Answers, differences, readAnswers } from "../support/dead-card/ans
 import {
   buildHouse,
   consumptionAt,
-  EMPTY_PARTS,
   type House,
+  JOB_STATE,
+  jobStateAt,
   PAST_CONSUMPTION,
   SECRETS,
 } from "../support/dead-card/house.ts";
+import { EMPTY_PARTS, ONLY_WHOLE } from "../support/dead-card/parts.ts";
 import { startMesh } from "../support/meshes.ts";
 import { allSee, Cleanup, joinByToken, PeerProcess } from "../support/peer-process.ts";
 import { encodingsOf } from "../support/secrets.ts";
@@ -33,18 +35,20 @@ afterEach(() => cleanup.run());
 /** All that the owner has after the cards have died, and what the house answered before. */
 interface Remains extends House {
   readonly backup: string;
+  readonly backupId: string;
   readonly before: Answers;
 }
 
 it("restores the house of one Pi from the kit and a backup", SLOW, async () => {
-  const peers = await startMesh(cleanup, 1);
+  const peers = await startMesh(cleanup, 1, { flags: ["--events-keep-days", "90"] });
   const remains = await buildAndBackUp(peers);
   await expectEveryPart(peers[0], remains);
   await peers[0].kill("SIGKILL");
 
   const restored = await restore(peers[0], remains);
 
-  await expectDone(restored, "restore");
+  const remarks = await expectDone(restored, "restore");
+  expect.soft(remarks).toContainEqual(expect.stringMatching(/^pi-a had settings.* events-keep-days: 90$/));
   await expectSameHouse(restored, remains);
   expectNoSecret(restored);
 });
@@ -60,7 +64,12 @@ it("brings the house back when the first of two Pis is replaced", SLOW, async ()
   const request = { oldNode: dead.name, newNode: await nodeOf(successor), password: dead.access.password };
   await asAdmin(survivor)("POST", "replacements", request);
 
-  await expectDone(survivor, `replacements/${dead.name}`);
+  const remarks = await expectDone(survivor, `replacements/${dead.name}`);
+  expect(remarks).toContainEqual(
+    expect.stringContaining("restore-part ID job-directories --names pi-a:upload"),
+  );
+  const files = { part: "job-directories", names: ["pi-a:upload"], kitKey: remains.kit };
+  await asAdmin(survivor)("POST", `backups/${remains.backupId}/restore-part`, files);
   await expectSameHouse(successor, remains);
   for (const peer of [survivor, successor]) expectNoSecret(peer);
 });
@@ -99,15 +108,16 @@ async function buildAndBackUp(peers: readonly [PeerProcess, ...PeerProcess[]]): 
   });
   expect.soft(await trial()).toMatchObject({ state: "passed", problem: null });
   const backup = (await send("GET", `backups/${id}/file`)) as string;
-  return { ...house, backup, before: await readAnswers(peers[0], isRead) };
+  return { ...house, backup, backupId: id, before: await readAnswers(peers[0], isRead) };
 }
 
-/** A new backup part fails here until the house has something for it. */
+/** A new backup part fails here until the house has something for it, or `EMPTY_PARTS` names its test. */
 async function expectEveryPart(peer: PeerProcess, { backup, kit }: Remains): Promise<void> {
-  const saved = partsOf((await openBackup(backup, await readAgeKey(kit))).content);
+  const { content } = await openBackup(backup, await readAgeKey(kit));
+  const saved: Record<string, unknown> = { ...partsOf(content), backups: content.backups };
   const { parts = [] } = (await asAdmin(peer)("GET", "backups")) as BackupList;
   const isEmpty = (name: string) => ["", "[]", "{}"].includes(JSON.stringify(saved[name]) ?? "");
-  const empty = parts.map(({ name }) => name).filter(isEmpty);
+  const empty = [...ONLY_WHOLE, ...parts.map(({ name }) => name)].filter(isEmpty);
   expect.soft(empty.sort()).toEqual(Object.keys(EMPTY_PARTS).sort());
 }
 
@@ -161,12 +171,14 @@ async function restore({ access, name }: PeerProcess, { backup, kit }: Remains):
   return peer;
 }
 
-async function expectDone(peer: PeerProcess, path: string): Promise<void> {
+/** @returns its remarks */
+async function expectDone(peer: PeerProcess, path: string): Promise<string[]> {
   const status = await waitFor("the recovery has ended", async () => {
-    const current = (await asAdmin(peer)("GET", path)) as { state: string };
+    const current = (await asAdmin(peer)("GET", path)) as { state: string; remarks: string[] };
     return current.state !== "running" && current;
   });
   expect.soft(status).toMatchObject({ state: "done" });
+  return status.remarks;
 }
 
 async function expectSameHouse(peer: PeerProcess, { before, reportPath }: Remains): Promise<void> {
@@ -175,4 +187,5 @@ async function expectSameHouse(peer: PeerProcess, { before, reportPath }: Remain
   const found = async () =>
     differences(before, await readAnswers(peer, isRead)).filter((each) => !isAllowed(each));
   await expect.poll(found, { interval: 2_000 }).toEqual([]);
+  expect(await jobStateAt(peer)).toBe(JOB_STATE);
 }

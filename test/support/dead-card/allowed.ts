@@ -31,6 +31,7 @@ const ALLOWED: Readonly<Record<string, RegExp>> = {
     /^\/certificates .*\.(names|subject): |\.(addresses|apiUrls|board\.hostname|board\.serial): /,
   "A renamed node requests a certificate, which the next login signs. Its present one has the old names":
     /^\/certificates \.waiting: /,
+  "The new peer has another data directory": /^\/job-directories .*\.path: /,
   "Pins are reserved anew": /^\/gpio\b.*\.(id|token): |\.header\[\d+\]\.reservation: /,
   "It is measured":
     /^\/nodes\b.*\.(metrics|membership)\.|^\/mesh \.(bootEpoch|document|localHealth|connections)|\.room\.\w+Bytes: |^\/log-forwarding\/status .*\.sent: /,

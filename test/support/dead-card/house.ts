@@ -1,4 +1,6 @@
 // A house with one of everything that a backup saves.
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect } from "vitest";
 import { addUser, bearerOf, logIn, nodeOf } from "../acts.ts";
 import type { Cleanup, PeerProcess } from "../peer-process.ts";
@@ -26,18 +28,11 @@ const NOT_BUILT: Readonly<Record<string, readonly string[]>> = {
   "is a change that waits for a node that is off": ["backup-target-removal", "rule-change", "device-change"],
 };
 
-/** The backup parts for which the house has nothing, and why. */
-export const EMPTY_PARTS: Readonly<Record<string, string>> = {
-  apps: "It needs Docker",
-  "boot-levels": "It needs the root helper",
-  firewall: "It needs the root helper",
-  "emergency-stops": "A stop would keep the outputs off; see backups.test.ts",
-  "job-directories": "It saves only names, for a remark",
-  "service-offers": "It needs two clusters",
-};
-
 /** In litres. */
 export const PAST_CONSUMPTION = 100;
+
+/** In the directory of the job `upload`. */
+export const JOB_STATE = "uploaded until Friday";
 
 /** No card or log may show these. */
 export const SECRETS = {
@@ -75,6 +70,9 @@ export async function buildHouse(
     if (!skipped.includes(kind)) await make?.(scene);
   await addSecrets(scene);
   await addSettings(scene);
+  const directory = await jobDirectoryAt(home);
+  mkdirSync(directory, { recursive: true });
+  writeFileSync(join(directory, "state"), JOB_STATE);
   return { kit, reportPath: await operate(home) };
 }
 
@@ -93,7 +91,7 @@ async function addDevices({ homeId, send, shedId }: Scene): Promise<void> {
 async function addSecrets({ homeId, send, sinkPort }: Scene): Promise<void> {
   await send("POST", "jobs", {
     name: "upload",
-    command: ["true"],
+    command: ["sh", "-c", "cd $PI_CONTROLLER_JOB_DIR && cp state seen"],
     schedule: { cron: "@yearly" },
     placement: { kind: "nodes", nodes: [homeId] },
     secrets: { API_KEY: SECRETS.job },
@@ -120,6 +118,7 @@ async function addSettings({ author: { password }, cleanup, home, homeId, send }
   await send("PUT", "roles/family", { rules, password });
   await addUser(home, "guest", ["family"]);
   await send("PUT", `nodes/${homeId}`, { displayName: "Küche", labels: { room: "kitchen" } });
+  await send("PUT", `nodes/${homeId}/boot-levels`, { enabled: true, password });
   await send("POST", "gpio", {
     node: homeId,
     resource: "GPIO27",
@@ -159,4 +158,16 @@ export async function consumptionAt(peer: PeerProcess): Promise<number> {
   return channels
     .flatMap(({ increase = [] }) => increase)
     .reduce<number>((sum, each) => sum + (each ?? 0), 0);
+}
+
+/** Runs the job `upload`. @returns what it has found in its directory */
+export async function jobStateAt(peer: PeerProcess): Promise<string> {
+  await sendWith(peer, bearerOf(peer.access.apiToken))("POST", "jobs/upload/trigger", {});
+  const seen = join(await jobDirectoryAt(peer), "seen");
+  return waitFor("the job has copied its state", async () => readFileSync(seen, "utf8") || undefined);
+}
+
+async function jobDirectoryAt(peer: PeerProcess): Promise<string> {
+  const { principal } = await peer.session();
+  return join(peer.dataDirectory, "jobs", "directories", `upload.${principal?.userId}`);
 }

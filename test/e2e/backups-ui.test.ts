@@ -82,7 +82,7 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
       state: "incomplete",
       remaining: [{ ...step, state: "failed", problem: "Its secrets were not saved" }],
       remarks: [],
-      wasInterrupted: true,
+      needsKit: true,
     };
     await page.route("**/api/v1/backups", (route) =>
       route.fulfill({ json: { ...list, hasRestoreStatus: true } }),

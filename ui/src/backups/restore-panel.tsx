@@ -33,14 +33,10 @@ export function RestorePanel({ onDismissed }: { readonly onDismissed: () => void
   return (
     <Panel title="Restore" manual="guides/backups#restore-a-mesh">
       <LoadedContent loaded={loaded}>
-        {({ remaining, remarks, state, wasInterrupted }) => (
+        {({ remaining, remarks, state, needsKit }) => (
           <div class="stack restore">
             <p role="status">
               <b>{HEADINGS[state]}</b>
-              {wasInterrupted &&
-                state !== "running" &&
-                state !== "done" &&
-                " Continue with your emergency kit."}
             </p>
             {remaining.length > 0 && <Steps steps={remaining} showsProblems={state !== "running"} />}
             {remarks.length > 0 && (
@@ -57,7 +53,9 @@ export function RestorePanel({ onDismissed }: { readonly onDismissed: () => void
                 {may("delete", "backups") && <Button text="Dismiss" onClick={() => setOpen("dismiss")} />}
               </div>
             )}
-            {open === "continue" && <ContinueDialog onDone={loaded.reload} onClose={close} />}
+            {open === "continue" && (
+              <ContinueDialog needsKit={needsKit} onDone={loaded.reload} onClose={close} />
+            )}
             {open === "dismiss" && (
               <DismissDialog isDone={state === "done"} onDone={onDismissed} onClose={close} />
             )}
@@ -89,7 +87,7 @@ function Steps({ showsProblems, steps }: StepsProperties) {
   );
 }
 
-function ContinueDialog(dialog: DialogCallbacks) {
+function ContinueDialog({ needsKit, ...dialog }: DialogCallbacks & Pick<RestoreStatus, "needsKit">) {
   const client = useClient();
   const [kitKey, setKitKey] = useState("");
   return (
@@ -97,19 +95,23 @@ function ContinueDialog(dialog: DialogCallbacks) {
       title="Continue the restore"
       action="Continue"
       busyText="Opening the backup…"
-      disabled={kitKey.trim() === ""}
-      onSubmit={(password) => client.call(continueRestore, { kitKey, password }, CONTINUE_CALL)}
+      disabled={needsKit && kitKey.trim() === ""}
+      onSubmit={(password) =>
+        client.call(continueRestore, { password, ...(needsKit && { kitKey }) }, CONTINUE_CALL)
+      }
       {...dialog}
     >
       <p>The remaining steps are tried again, in your name. Anything that is already back stays as it is.</p>
-      <Field
-        label="Emergency kit key"
-        value={kitKey}
-        onInput={setKitKey}
-        code
-        placeholder="AGE-SECRET-KEY-1…"
-        name="kitKey"
-      />
+      {needsKit && (
+        <Field
+          label="Emergency kit key"
+          value={kitKey}
+          onInput={setKitKey}
+          code
+          placeholder="AGE-SECRET-KEY-1…"
+          name="kitKey"
+        />
+      )}
     </PasswordDialog>
   );
 }

@@ -61,7 +61,7 @@ async function finish(
   const follow = (): Promise<RestoreStatus> =>
     followRestore(() => whenAvailable(() => client.call(getRestore, {})), terminal);
   const status = await follow();
-  if (status.state === "done" || !status.wasInterrupted) return status;
+  if (status.state === "done" || !status.needsKit) return status;
   // If that is refused, as without a recent second factor, the result says how to continue.
   const continued = await client
     .call(continueRestore, { kitKey, password }, { timeoutMs: CONTINUE_TIMEOUT_MS })

@@ -12,7 +12,7 @@ const PROGRESS = {
   source: { sha256: "0".repeat(64), stolen: false, signature: "" },
   coordinator: null,
   remarks: [],
-  wasInterrupted: false,
+  needsKit: false,
 };
 
 it.each([

@@ -62,15 +62,15 @@ export async function followRestore(
   return status;
 }
 
-export function restoreText({ remaining, remarks, state, wasInterrupted }: RestoreStatus): string {
+export function restoreText({ remaining, remarks, state, needsKit }: RestoreStatus): string {
   const steps = remaining.flatMap(({ problem, title }) => [
     `- ${plainText(title)}`,
     ...(problem === null ? [] : [`    ${plainText(problem)}`]),
   ]);
   const advice =
-    state === "incomplete" || (state === "waiting" && wasInterrupted)
+    state === "incomplete" || (state === "waiting" && needsKit)
       ? [
-          "To continue, with the emergency kit: pictl backups continue-restore",
+          `To continue: pictl backups continue-restore${needsKit ? " --kit-key" : ""}`,
           "To give up the rest: pictl backups dismiss-restore",
         ]
       : [];

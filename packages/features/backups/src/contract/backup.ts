@@ -101,9 +101,11 @@ export const restoreStatusSchema = z.object({
     ),
   remaining: z.array(recoveryStepSchema),
   remarks: z.array(z.string()).describe("What did not come back as it was, and what people have to do"),
-  wasInterrupted: z
+  needsKit: z
     .boolean()
-    .describe("Whether the remaining steps need the password and the kit's key again, as after a restart"),
+    .describe(
+      "Whether continuing takes the kit's key. A node keeps it in memory for an hour after it was entered",
+    ),
 });
 export type RestoreStatus = z.infer<typeof restoreStatusSchema>;
 

@@ -249,7 +249,11 @@ export const continueRestore = procedure({
   name: "backups.continue-restore",
   summary: "Try the remaining steps of the mesh's restore again, in your name",
   description: "No finished step is repeated. Poll the restore while it is `running`.",
-  input: passwordInputSchema.extend({ kitKey: partRestoreSchema.shape.kitKey }),
+  input: passwordInputSchema.extend({
+    kitKey: partRestoreSchema.shape.kitKey
+      .optional()
+      .describe("The key from the emergency kit, if the restore needs it again"),
+  }),
   output: restoreStatusSchema,
   right: { verb: "update", resource: "backups" },
   changes: "credentials",

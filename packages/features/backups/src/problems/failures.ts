@@ -145,7 +145,7 @@ function* remainingSteps({ documents }: ProblemComponents): Iterable<Wording> {
     text: stillToDo(steps),
     remedy:
       "The Backups page says what each step needs, and so does pictl backups restore-status. Then choose Continue there, or run " +
-      "pictl backups continue-restore, and enter your password and the kit's key. Dismiss gives up the rest.",
+      "pictl backups continue-restore. That takes your password and, after a restart or an hour, the kit's key. Dismiss gives up the rest.",
     manual: "guides/backups#restore-a-mesh",
   };
 }

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
 import { MemoryDisk, memoryState, TEST_PASSWORD, TestMesh } from "@pi-controller/feature/testing";
 import { sampleNodeId } from "@pi-controller/runtime/testing";
-import { MeshError } from "@pi-controller/schema";
+import { HOUR_MS, MeshError } from "@pi-controller/schema";
 import { expect, it, onTestFinished, vi } from "vitest";
 import * as z from "zod";
 import { neverSaved } from "../compat/never-saved.ts";
@@ -152,7 +152,8 @@ async function found(file: string, { stolen = false } = {}) {
       await mesh.start("pi");
       await begin();
     },
-    continueWith: async (kitKey: string) => {
+    wait: (durationMs: number) => mesh.clock.advance(durationMs),
+    continueWith: async (kitKey?: string) => {
       await restore().continue({ kitKey, password: TEST_PASSWORD }, mesh.caller());
       await settle();
     },
@@ -170,7 +171,7 @@ it("brings back every part, even if an object needs one of a later part", async 
   objects.needs.set("sync", "frost");
   await begin();
   expect(objects.applied).toEqual(["report", "dusk", "frost", "sync"]);
-  expect(restore().status()).toEqual({ state: "done", remaining: [], remarks: [], wasInterrupted: false });
+  expect(restore().status()).toEqual({ state: "done", remaining: [], remarks: [], needsKit: false });
 });
 
 it("reports that it is running before its steps are listed", async () => {
@@ -196,7 +197,7 @@ it("asks for the password and the kit if steps are left after a kill", async () 
   objects.hanging.add("frost");
   await begin();
   await killAndStart();
-  expect(restore().status()).toMatchObject({ state: "incomplete", wasInterrupted: true });
+  expect(restore().status()).toMatchObject({ state: "incomplete", needsKit: true });
 });
 
 it("lists a failed step with its reason, and does not report success", async () => {
@@ -264,6 +265,26 @@ it("continues without the kit while the peer has not restarted", async () => {
   expect(open()).toEqual([]);
 });
 
+it("continues with the password alone soon after the kit's key was entered", async () => {
+  const { begin, continueWith, objects, restore } = await found(await backupOf(HOUSE));
+  objects.refused.add("sync");
+  await begin();
+  expect(restore().status().needsKit).toBe(false);
+  objects.refused.clear();
+  await continueWith();
+  expect(objects.requests.at(-1)).toMatchObject({ kitKey: kit.identity, password: TEST_PASSWORD });
+  expect(restore().status().state).toBe("done");
+});
+
+it("forgets the kit's key after an hour", async () => {
+  const { begin, continueWith, objects, restore, wait } = await found(await backupOf(HOUSE));
+  objects.refused.add("sync");
+  await begin();
+  await wait(HOUR_MS);
+  expect(restore().status().needsKit).toBe(true);
+  await expect(continueWith()).rejects.toMatchObject({ details: { fields: [{ field: "kitKey" }] } });
+});
+
 it("needs the kit to continue after a restart", async () => {
   const house = await found(await backupOf(HOUSE));
   house.objects.refused.add("sync");
@@ -271,12 +292,12 @@ it("needs the kit to continue after a restart", async () => {
   house.objects.refused.clear();
   await house.killAndStart();
   await house.continueWithoutKit();
-  expect(house.restore().status()).toMatchObject({ state: "incomplete", wasInterrupted: true });
+  expect(house.restore().status()).toMatchObject({ state: "incomplete", needsKit: true });
   await expect(house.continueWith((await newAgeKey()).identity)).rejects.toMatchObject({
     details: { fields: [{ field: "kitKey" }] },
   });
   await house.continueWith(kit.identity);
-  expect(house.restore().status()).toMatchObject({ state: "done", wasInterrupted: false });
+  expect(house.restore().status()).toMatchObject({ state: "done", needsKit: false });
 });
 
 it("does not bring back an object that was deleted after it had been restored", async () => {

@@ -7,8 +7,8 @@ import type { PartRestoreRequest } from "@pi-controller/feature/backup";
 import { isOpen, outlastingRequest, RecoveryRun, type Step } from "@pi-controller/feature/recovery";
 import type { StateValue } from "@pi-controller/feature/state";
 import type { CallContext } from "@pi-controller/procedures";
-import { SerialQueue, type Service, Subscriptions } from "@pi-controller/runtime";
-import { MeshError } from "@pi-controller/schema";
+import { SerialQueue, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
+import { fieldError, HOUR_MS, MeshError } from "@pi-controller/schema";
 import type { RestoreStatus } from "../contract/index.ts";
 import type { Directory } from "../directory.ts";
 import { readAgeKey } from "../format/age.ts";
@@ -36,7 +36,9 @@ import {
 } from "./sources.ts";
 
 const FETCH_TIMEOUT_MS = 60_000;
-const STARTING: RestoreStatus = { state: "running", remaining: [], remarks: [], wasInterrupted: false };
+/** Time to clear a few obstacles, without typing the key from paper after each. */
+const KIT_KEPT_MS = HOUR_MS;
+const STARTING: RestoreStatus = { state: "running", remaining: [], remarks: [], needsKit: false };
 const MANUAL = { manual: "guides/backups#restore-a-mesh" } as const;
 
 export interface MeshRestoreComponents
@@ -55,10 +57,8 @@ export interface MeshRestoreComponents
 
 type Decrypted = Pick<RestoreContent, "layers" | "source">;
 
-interface Attempt extends Partial<RestoreSecrets> {
+interface Attempt extends Pick<PartRestoreRequest, "calls" | "context" | "kitKey" | "password"> {
   readonly content: Decrypted;
-  readonly calls: PartRestoreRequest["calls"];
-  readonly context: CallContext;
 }
 
 /**
@@ -75,14 +75,15 @@ export class MeshRestore implements Service {
   readonly #stopping = new AbortController();
   readonly #subscriptions = new Subscriptions();
   #decrypted: Decrypted | undefined;
-  /** Whether a run since the start of the peer has had the password and the kit's key. */
-  #hasHadKit = false;
+  readonly #kitExpiry: SingleTimer;
+  #kitKey: string | undefined;
   #queued = 0;
   #run: RecoveryRun | undefined;
 
   constructor(components: MeshRestoreComponents) {
     this.#components = components;
     this.#file = components.state.open("restoreContent", restoreContentFormat);
+    this.#kitExpiry = new SingleTimer(components.clock, () => (this.#kitKey = undefined));
   }
 
   async start(): Promise<void> {
@@ -90,7 +91,7 @@ export class MeshRestore implements Service {
     // Any node may finish or dismiss the restore.
     this.#subscriptions.add(
       steps.observe(() => {
-        if (steps.all().length === 0) this.#decrypted = undefined;
+        if (steps.all().length === 0) this.#decrypted = this.#kitKey = undefined;
       }),
     );
     const content = await this.#file.read();
@@ -101,6 +102,7 @@ export class MeshRestore implements Service {
   async stop(): Promise<void> {
     this.#stopping.abort();
     this.#subscriptions.end();
+    this.#kitExpiry.cancel();
   }
 
   /** The decrypted parts of the backup, on the node that was restored from it. */
@@ -128,6 +130,7 @@ export class MeshRestore implements Service {
   /** Does the steps in the name of the admin who founded the mesh. Call it at each start of the peer. */
   resume(): void {
     const secrets = this.#components.unattended.takeSecrets();
+    if (secrets !== undefined) this.#keep(secrets.kitKey);
     // Without the file, the restart has cut off a later run, and this node only gives up its turn.
     this.#enqueue(async () => {
       const stored = this.#stored();
@@ -157,35 +160,56 @@ export class MeshRestore implements Service {
     if (this.#progress() === undefined && this.#stored() !== undefined) return STARTING;
     const { remarks } = this.#requireProgress();
     const remaining = this.#run?.steps.filter(isOpen) ?? this.#remaining();
-    const wasInterrupted = remaining.length > 0 && !this.#hasHadKit;
-    return { state: this.#stateOf(remaining), remaining, remarks, wasInterrupted };
+    const needsKit = remaining.length > 0 && this.#kitKey === undefined;
+    return { state: this.#stateOf(remaining), remaining, remarks, needsKit };
   }
 
   /** Works at any node, because the kit opens the backup again. */
-  async continue(secrets: RestoreSecrets, call: CallContext): Promise<RestoreStatus> {
+  async continue(
+    { kitKey: typed, password }: Pick<RestoreSecrets, "password"> & Pick<PartRestoreRequest, "kitKey">,
+    call: CallContext,
+  ): Promise<RestoreStatus> {
     const { auditedCalls: calls, confirm } = this.#components;
-    await confirm(secrets.password, call);
+    await confirm(password, call);
     const { source } = this.#requireProgress();
     if (this.#remaining().length === 0) return this.status();
-    const content = { source, layers: await this.#openSource(source, secrets.kitKey) };
+    const kitKey = typed ?? this.#kitKey;
+    if (kitKey === undefined)
+      throw fieldError(
+        "Cannot continue: kitKey",
+        "kitKey",
+        "enter the kit's key again. With pictl, add --kit-key",
+      );
+    const content = { source, layers: await this.#openSource(source, kitKey) };
     if (this.#isRunningElsewhere()) throw stillRunning();
-    this.#enqueue(() => this.#attempt({ ...secrets, calls, content, context: call }));
+    if (typed !== undefined) this.#keep(typed);
+    this.#enqueue(() => this.#attempt({ calls, content, context: call, kitKey, password }));
     return this.status();
   }
 
-  /** Does the steps that need neither the password nor the kit, if this node still has the decrypted backup. */
+  /** Does the steps that need no password, if this node still has the decrypted backup. */
   continueWithoutSecrets(call: CallContext): void {
     if (this.#isRunningElsewhere()) return;
     this.#enqueue(async () => {
       const content = this.#decrypted;
       if (content !== undefined)
-        await this.#attempt({ calls: this.#components.auditedCalls, content, context: call });
+        await this.#attempt({
+          calls: this.#components.auditedCalls,
+          content,
+          context: call,
+          kitKey: this.#kitKey,
+        });
     });
   }
 
   async dismiss(): Promise<void> {
     if (this.status().state === "running") throw stillRunning();
     await storeProgress(this.#components.mesh, undefined, []);
+  }
+
+  #keep(kitKey: string): void {
+    this.#kitKey = kitKey;
+    this.#kitExpiry.set(KIT_KEPT_MS);
   }
 
   #enqueue(work: () => Promise<void>): void {
@@ -205,7 +229,6 @@ export class MeshRestore implements Service {
   }
 
   async #attempt({ content: { layers, source }, ...given }: Attempt): Promise<void> {
-    this.#hasHadKit ||= given.kitKey !== undefined;
     const remaining = this.#remaining();
     if (remaining.length > 0) this.#decrypted = { layers, source };
     const remarks = new Set(this.#requireProgress().remarks);

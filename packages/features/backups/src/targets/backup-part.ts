@@ -55,14 +55,20 @@ export function targetsBackupPart(components: TargetsPartComponents): BackupPart
       return (await import("./restoring.ts")).compareTargets(components, wanted, request);
     },
 
-    remarks: (saved, request) =>
-      saved
-        .filter((target) => needsNewLogin(target, request))
-        .map(
-          ({ nodeName, place }) =>
-            `Change the password or key of the backup target ${place}, which the thief may know. Then add the target again (it was on ${nodeName}).`,
-        ),
+    remarks: (saved, request) => saved.flatMap((target) => remarksOn(target, request)),
   };
+}
+
+function remarksOn(target: SavedTarget, request: PartRestoreRequest): string[] {
+  const { nodeName, place } = target;
+  if (needsNewLogin(target, request))
+    return [
+      `Change the password or key of the backup target ${place}, which the thief may know. Then add the target again (it was on ${nodeName}).`,
+    ];
+  if (request.occasion !== "restore") return [];
+  return [
+    `The old mesh's backups stay in ${place}, but are no longer listed, and do not expire. Delete them there when you like.`,
+  ];
 }
 
 /** No secret carries over to a mesh with new keys. */

@@ -82,12 +82,7 @@ export function ApproveDialog({ node, onClose }: Properties) {
             Compare the fingerprint with the one on the node’s own page or console. If they differ, this is
             not your node: do not enter the code.
           </p>
-          <CodeField
-            value={code}
-            onInput={setCode}
-            autoFocus
-            hint="To see it, run “sudo pi-controller status” on the node, or look at its console, its log or the card’s printed label."
-          />
+          <CodeField value={code} onInput={setCode} autoFocus />
         </>
       )}
       <NameField label="Name" value={name} onInput={setName} name="name" />

@@ -1,19 +1,20 @@
-import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Problem } from "../components/loaded-content.tsx";
 import { Field } from "../forms/fields.tsx";
 import { readSetupCode } from "./setup-code.ts";
 
+const WHERE_TO_FIND =
+  "To see it, run “sudo pi-controller status” on the node, or look at its console, its log or the card’s printed label. It proves that this Raspberry Pi is yours.";
+
 interface Properties {
   readonly value: string;
   readonly onInput: (value: string) => void;
-  readonly hint: ComponentChildren;
   readonly autoFocus?: boolean;
 }
 
 /** A field for a set-up code, with a QR scanner if the browser supports one. */
-export function CodeField({ value, onInput, hint, autoFocus = false }: Properties) {
+export function CodeField({ value, onInput, autoFocus = false }: Properties) {
   const [scanning, setScanning] = useState(false);
   const entered = readSetupCode(value);
   const progress =
@@ -21,7 +22,7 @@ export function CodeField({ value, onInput, hint, autoFocus = false }: Propertie
       ? "The code is complete."
       : entered.state === "incomplete"
         ? entered.problem
-        : hint;
+        : WHERE_TO_FIND;
   const take = (code: string) => {
     setScanning(false);
     onInput(code);

@@ -71,12 +71,7 @@ export function CreateMeshForm({ knownCode, status }: Properties) {
         <Lockout until={lockedUntil} what="Too many wrong set-up codes." />
       )}
       {knownCode === null ? (
-        <CodeField
-          value={code}
-          onInput={setCode}
-          autoFocus={code === ""}
-          hint="To see it, run “sudo pi-controller status” on the node, or look at its console, its log or the card’s printed label. It proves that this Raspberry Pi is yours."
-        />
+        <CodeField value={code} onInput={setCode} autoFocus={code === ""} />
       ) : (
         <p role="status">This Raspberry Pi is yours. Now name the mesh, and choose a new login for it.</p>
       )}

@@ -74,9 +74,7 @@ export function RestoreForm({ knownCode }: { readonly knownCode: string | null }
       disabled={!isFilledIn || (preview !== null && answers.replaces === "")}
       onSubmit={submit}
     >
-      {knownCode === null && (
-        <CodeField value={code} onInput={setCode} hint="The set-up code of this node." />
-      )}
+      {knownCode === null && <CodeField value={code} onInput={setCode} />}
       <FileField
         label="Backup"
         hint="An .age file from a backup target, or downloaded from the Backups page."
@@ -109,7 +107,11 @@ interface QuestionsProperties {
   readonly onChange: (answers: Answers) => void;
 }
 
-function Questions({ answers, onChange, preview: { madeAt, meshName, nodes } }: QuestionsProperties) {
+function Questions({
+  answers,
+  onChange,
+  preview: { madeAt, meshName, nodes, preparations },
+}: QuestionsProperties) {
   const choices = nodes.map(
     ({ name, displayName = name, model }) =>
       [name, model === null ? displayName : `${displayName} (${model})`] as const,
@@ -119,6 +121,9 @@ function Questions({ answers, onChange, preview: { madeAt, meshName, nodes } }: 
       <p role="status">
         This is the backup of <b>{meshName}</b> from {formatMoment(madeAt)}.
       </p>
+      {preparations.length > 0 && (
+        <p>Prepare this Pi first, or continue the restore afterwards. {preparations.join(" ")}</p>
+      )}
       <RadioField
         label="Which node is this Pi wired like?"
         value={answers.replaces}

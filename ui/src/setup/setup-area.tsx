@@ -112,9 +112,11 @@ function ClaimingPage() {
   const [since] = useState(() => browserClock.monotonic());
   const waitedMs = now - since;
   const isReachable = identity.problem.value === null;
-  const slowMs = !isReachable && window.location.protocol === "https:" ? SLOW_WHEN_UNREACHABLE_MS : SLOW_MS;
-  const member = identity.status.value?.state === "member";
   const { isRestoring } = identity;
+  // A restore usually keeps the root certificate.
+  const mayHaveNewRoot = !isRestoring && window.location.protocol === "https:";
+  const slowMs = !isReachable && mayHaveNewRoot ? SLOW_WHEN_UNREACHABLE_MS : SLOW_MS;
+  const member = identity.status.value?.state === "member";
   useEffect(() => {
     // That page shows the restore's progress. Setting it now lets it survive a reload.
     if (isRestoring) navigate("backups");
@@ -150,7 +152,7 @@ function ClaimingPage() {
             If you opened this page under the name of your own certificate, keep waiting. Otherwise the node
             may already have a certificate of its new mesh, which this browser does not trust yet. Reload the
             page, and confirm the browser’s warning. Then log in with the name and password that you have just
-            chosen. To avoid the warning in future, see Security, Certificates.
+            entered. To avoid the warning in future, see Security, Certificates.
           </p>
           <Button text="Reload the page" look="primary" onClick={() => window.location.reload()} />
         </section>

@@ -70,6 +70,9 @@ export const backupPreviewSchema = z.object({
   nodes: z.array(
     z.object({ name: z.string(), displayName: z.string().optional(), model: z.string().nullable() }),
   ),
+  preparations: z
+    .array(z.string())
+    .describe("What to do on the new Pi first, so that everything comes back at once"),
 });
 export type BackupPreview = z.infer<typeof backupPreviewSchema>;
 

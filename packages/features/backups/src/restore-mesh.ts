@@ -30,6 +30,7 @@ import { openRoot, sealRoot } from "./kit/sealed-root.ts";
 import { type PendingRestore, pendingRestoreFormat } from "./pending-restore.ts";
 import { MAX_FORMER_NODES } from "./records.ts";
 import { layersOf, restoreContentFormat } from "./restoring/content.ts";
+import { preparationsFor } from "./restoring/preparations.ts";
 import { restoreToken } from "./restoring/token.ts";
 import { rootLabel } from "./root-label.ts";
 import type { BackupsState } from "./state.ts";
@@ -165,6 +166,7 @@ export async function previewBackup(
     meshName: about.mesh.displayName ?? about.mesh.name,
     madeAt: about.madeAt,
     nodes: peersOf(content).map(({ displayName, model, name }) => ({ name, displayName, model })),
+    preparations: preparationsFor(content),
   };
 }
 

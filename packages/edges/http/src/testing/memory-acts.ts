@@ -55,7 +55,12 @@ export function memorySetup(): UnclaimedUseCases {
       return { code: SETUP_CODE };
     },
     setUp,
-    previewBackup: async () => ({ meshName: "home", madeAt: "2026-11-21T10:00:00.000Z", nodes: [] }),
+    previewBackup: async () => ({
+      meshName: "home",
+      madeAt: "2026-11-21T10:00:00.000Z",
+      nodes: [],
+      preparations: [],
+    }),
     restore: ({ code }, origin) => setUp({ code } as Parameters<typeof setUp>[0], origin),
   };
 }

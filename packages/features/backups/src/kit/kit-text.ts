@@ -20,6 +20,7 @@ Created      ${createdAt.slice(0, 10)} by ${createdBy}
 
 Key
 ${key}
+The same in groups, for typing into Pi-Controller: ${inGroups(key)}
 
 ${"-".repeat(WIDTH)}
 KEEP THIS PAGE ON PAPER, AWAY FROM YOUR RASPBERRY PIS.
@@ -41,23 +42,27 @@ If you lose this page
   be decrypted. If this page was stolen, also delete the earlier backups.
 
 To restore your mesh after losing all Pis
-  1. Get a backup: a file that ends in .age, either one that you
-     downloaded or one from a backup target.
-  2. Install Pi-Controller on a Raspberry Pi, and open its page.
-  3. Choose "Restore from a backup". Enter the Pi's set-up code, the file,
-     the key above, and your password (or a new one, if you forgot it).
+  1. Get a backup: an .age file that you downloaded, or from a target.
+  2. Install Pi-Controller on a Raspberry Pi. Mount your backup drive as
+     before. If you had apps, run: sudo pi-controller allow-apps
+  3. On its page, choose "Restore from a backup". Enter its set-up code, the
+     file, the key above, and your password (or a new one).
   4. Confirm which of your old Pis this one is wired like. Its devices,
      rules, jobs and settings come back, and its outputs start.
   5. Read the result, which lists anything that is left for you to do.
-  6. If you had more Pis, add them as you did before. On the "Backups" page,
-     choose which lost node each one replaces.
-  7. If you had Kubernetes clusters: upload their backups (the files named
-     after them) on the same page, and choose "Restore cluster".
+  6. If you had more Pis, add them, and choose "Replace" under "Backups".
+  7. For each cluster, upload its file there, and choose "Restore cluster".
 
 Without Pi-Controller
   age --decrypt --identity key.txt backup.age | tar --extract --gzip
   with the key in key.txt. age is a free program: https://age-encryption.org
 `;
+}
+
+function inGroups(key: string): string {
+  const prefixLength = key.lastIndexOf("-") + 2;
+  const groups = key.slice(prefixLength).match(/.{1,4}/g) ?? [];
+  return `${key.slice(0, prefixLength)}\n${groups.join(" ")}`;
 }
 
 /** Groups the digits of a mesh's id, to make it easier to compare. */

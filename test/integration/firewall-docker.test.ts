@@ -9,7 +9,7 @@ import { rulesFor } from "../../packages/features/firewall/src/rules.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { Ethernet, type Host, isolatedHost } from "../support/namespaces.ts";
 import { Cleanup } from "../support/peer-process.ts";
-import { waitFor } from "../support/wait.ts";
+import { PATIENCE_MS, waitFor } from "../support/wait.ts";
 
 const CONTAINER = "172.18.0.2";
 /** Of an app, added by an admin, and of a container that was started by hand. All lead to port 443, which the host has open. */
@@ -105,6 +105,12 @@ describe.skipIf(skipWithout(capabilities.nftables)).each(["docker0", "br-0123456
 
     it("can still connect to other machines", async () => {
       expect(await reachable(container, laptop.address, [443])).toEqual([443]);
+    });
+
+    it("is reachable at its own address once the bridge has a name of the owner's, as a LAN is from a VPN", async () => {
+      shell(pi, `ip link set ${bridge} down; ip link set ${bridge} name br-lan; ip link set br-lan up`);
+      shell(laptop, `ip route replace ${CONTAINER} via ${pi.address}`);
+      await expect.poll(() => reachable(laptop, CONTAINER, [443]), { timeout: PATIENCE_MS }).toEqual([443]);
     });
   },
 );

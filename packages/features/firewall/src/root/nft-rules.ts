@@ -6,9 +6,9 @@ export const TABLE = "inet pi_controller";
 export const WITHOUT_TABLE = `table ${TABLE}\ndelete table ${TABLE}\n`;
 /** Kubernetes' default range. */
 const NODE_PORTS = "30000-32767";
-/** The names of the default bridge, and of those of other networks, unless a network has chosen its own. */
-const DOCKER_BRIDGES = ["docker*", "br-*"];
-/** Docker's first choice for its networks. A bridge outside it may be the owner's own, such as `br-lan`. */
+/** Docker's default bridge, and those of other networks: `br-` and a hexadecimal id. That spares the owner's `br-lan`. */
+const DOCKER_BRIDGES = ["docker*", ..."0123456789abcdef".split("").map((digit) => `br-${digit}*`)];
+/** Docker's first choice for its networks. A bridge outside it may be the owner's own, such as `br-eth0`. */
 const DOCKER_ADDRESSES = "172.16.0.0/12";
 const DOCKER_CHAIN = "chain docker_ports";
 
@@ -58,9 +58,14 @@ function dockerChains(rules: FirewallRules): string {
   ${DOCKER_CHAIN} {
     type filter hook forward priority filter; policy accept;
     ct state established,related accept
-${lines(DOCKER_BRIDGES.map((name) => `iifname "${name}" accept`))}\
-${lines(DOCKER_BRIDGES.map((name) => `ct status dnat oifname "${name}" jump published`))}\
-${lines(DOCKER_BRIDGES.map((name) => `oifname "${name}" ip daddr ${DOCKER_ADDRESSES} drop`))}  }
+    iifname "docker*" accept
+    iifname "br-*" accept
+${lines(DOCKER_BRIDGES.map((name) => `oifname "${name}" jump to_containers`))}  }
+
+  chain to_containers {
+    ct status dnat jump published
+    ip daddr ${DOCKER_ADDRESSES} drop
+  }
 
   chain published {
 ${lines(allowedBy(rules, "original"))}    drop

@@ -46,16 +46,21 @@ export function sandboxedDirectories(root: RootClient<typeof jobActions>): Direc
       if (found === undefined || isJobUserId(found.uid) === asRoot)
         await root.prepareJobDirectory({ key, asRoot });
     },
-    async isUsed(key) {
-      // Only root can list it. A new entry changes its modification time, and chmod and chown do not.
-      const found = await ifThere(stat(parent.pathOf(key)));
-      return found !== undefined && found.mtimeMs > found.birthtimeMs;
-    },
+    isUsed: (key) => wasWrittenTo(parent.pathOf(key)),
     measure: (key) => root.measureJobDirectory(key),
     remove: (key, { ifEmpty }) => root.removeJobDirectory({ key, ifEmpty }),
     pack: (key) => root.packJobDirectory(key),
     unpack: (key, archive) => root.unpackJobDirectory({ key, archive }),
   };
+}
+
+/**
+ * For a directory that only root can list. A new entry changes its modification time, and chmod and chown do not. That time may
+ * also go back, as `rsync -a` and `cp -a` set it to that of their source.
+ */
+export async function wasWrittenTo(path: string): Promise<boolean> {
+  const found = await ifThere(stat(path));
+  return found !== undefined && found.mtimeMs !== found.birthtimeMs;
 }
 
 /** For runs that are child processes, which all have the peer's user. @param directory created on first use */

@@ -52,7 +52,7 @@ export async function unpackDirectory(
       `--directory=${fresh}`,
     ]);
     if (await isRestored(access, path, fresh)) return false;
-    // See `isUsed` of `sandboxedDirectories`.
+    // So that `wasWrittenTo` is true for it.
     await runChecked(access, "touch", [fresh]);
     await runChecked(access, "sync", ["--file-system", fresh]);
     await access.run("rmdir", [path]);

@@ -121,6 +121,14 @@ it("gives a replacement the command that restores the files", async () => {
   ]);
 });
 
+it("says how to restore the files to a successor that has kept its own name", async () => {
+  const { differencesOf, save, write } = await createMesh();
+  write("counter", "7");
+  expect(await differencesOf(await save(), { successorOf: () => undefined })).toMatchObject([
+    { problem: expect.stringContaining("Give its name to the node that should get the files") },
+  ]);
+});
+
 it("leaves the directories alone after new keys", async () => {
   const { differencesOf, save, write } = await createMesh();
   write("counter", "7");

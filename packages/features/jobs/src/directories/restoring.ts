@@ -39,7 +39,10 @@ function differenceOf(
   if (saved[0] === undefined)
     return request.occasion === undefined ? impossible(whyUnsaved(first)) : undefined;
   const node = request.successorOf(saved[0].node, first.nodeName);
-  if (node === undefined) return impossible(`${first.nodeName} is no longer in the mesh`);
+  if (node === undefined)
+    return impossible(
+      `${first.nodeName} is no longer in the mesh. Give its name to the node that should get the files, and try again. You can change the name back afterwards`,
+    );
   const opened = saved.flatMap(({ archive: sealed, key }) => {
     const archive = openData(request.secrets, sealed);
     return archive ? [{ archive, key, node }] : [];

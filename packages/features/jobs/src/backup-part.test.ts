@@ -81,6 +81,20 @@ it("tells an input file that was too large to save from one that could not be re
   ]);
 });
 
+it("says that a new card has to allow the jobs that run as root", async () => {
+  const mesh = await JobMesh.start(["pi-a"]);
+  await mesh.submit({ name: "report", command: ["true"], schedule: { cron: "@yearly" } });
+  const saved = (await savedBy(partOf(mesh))).flatMap((job) => [
+    job,
+    { ...job, spec: { ...job.spec, name: "trim", asRoot: true } },
+  ]);
+  const caller = { calls: mesh.peer("pi-a").dispatcher, context: mesh.caller() };
+  const remarksAfter = (occasion: "new-keys" | "restore") =>
+    partOf(mesh).remarks?.(saved, restoreRequest(caller, {}, { occasion }));
+  expect(remarksAfter("restore")).toEqual([expect.stringMatching(/allow-root: true .*jobs\.yaml: trim\.$/)]);
+  expect(remarksAfter("new-keys")).toEqual([]);
+});
+
 it("lets a restored schedule follow the mesh's time zone only if it did before", async () => {
   const [before, after] = [await JobMesh.start(["pi-a"]), await JobMesh.start(["pi-a"])];
   await before.submit({ name: "follows", command: ["true"], schedule: { cron: "@yearly" } });

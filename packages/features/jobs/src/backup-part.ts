@@ -86,6 +86,9 @@ export function jobsBackupPart(
 
     ofNode: ({ id }) => all().filter(({ nodeNames }) => Object.hasOwn(nodeNames, id)),
 
+    remarks: (saved, { occasion }) =>
+      occasion === "restore" || occasion === "replacement" ? rootRemarks(saved) : [],
+
     summarize(saved, name) {
       const spec = saved.find((job) => job.spec.name === name)?.spec;
       const words = [spec?.image, spec?.script && "(script)", ...(spec?.command ?? [])];
@@ -113,6 +116,15 @@ export function jobsBackupPart(
       };
     },
   };
+}
+
+/** Only the machine's owner may allow root, so no backup does. */
+function rootRemarks(saved: readonly SavedJob[]): string[] {
+  const names = saved.filter(({ spec }) => spec.asRoot).map(({ spec }) => spec.name);
+  if (names.length === 0) return [];
+  return [
+    `These jobs run as root, so a new card needs allow-root: true in its /etc/pi-controller/jobs.yaml: ${names.join(", ")}.`,
+  ];
 }
 
 async function withFiles(jobs: readonly SavedJob[], inputs: Inputs): Promise<SavedJob[]> {

@@ -1,9 +1,11 @@
 // Jobs on three machines with the Debian package, judged by what the jobs themselves have recorded.
-// Features: jobs, locks
+// Features: backups, jobs, locks
 import { randomUUID } from "node:crypto";
+import type { BackupView, PartRestoreResult } from "@pi-controller/backups/contract";
 import {
   hasJobEnded,
   type Job,
+  type JobDirectory,
   type JobSpecInput,
   type OutputPage,
   type Run,
@@ -26,6 +28,7 @@ import type { Machine } from "../support/machines/machine.ts";
 import { type MachineMesh, startMachineMesh } from "../support/machines/machine-mesh.ts";
 import { BUSYBOX_IMAGE, importTestImage, withPodman } from "../support/machines/podman.ts";
 import { Cleanup } from "../support/peer-process.ts";
+import { makeKit } from "../support/reset-code.ts";
 import { waitFor } from "../support/wait.ts";
 
 const NAMES = ["pi-a", "pi-b", "pi-c"];
@@ -141,6 +144,38 @@ describe.skipIf(skipWithout(capabilities.machines))("jobs on three machines", ()
       const own = runs.filter(({ name }) => name === job.name);
       await expectAgreement(job, reports[index] as Job, own);
     }
+  });
+
+  // This comes last, because the trial of its backup keeps a machine busy.
+  it("get their directory back from a backup, with its owner and modes", async () => {
+    await waitUntilWhole();
+    const machine = mesh.machine("pi-b");
+    const count = async (script: string) => {
+      const job = await submit("counter", "pinned", {
+        command: ["sh", "-ec", `cd "$PI_CONTROLLER_JOB_DIR"; ${script}`],
+        placement: { kind: "nodes", nodes: [nodeOf(machine)] },
+      });
+      expect(await waitUntilEnded([job])).toMatchObject([{ state: "succeeded" }]);
+    };
+    await count("umask 077; mkdir state; echo 7 > state/count; ln -s state/count latest");
+    const { items } = await request<{ items: JobDirectory[] }>("GET", "job-directories?name=counter");
+    const { path } = items[0] as JobDirectory;
+    const files = async () =>
+      (await machine.run(["find", path, "-printf", "%U:%G %m %y %P\\n"])).split("\n").toSorted();
+    const before = await files();
+    expect(before).toHaveLength(4);
+    expect(await machine.run(["find", path, "-uid", "0"])).toBe("");
+
+    const kitKey = await makeKit(mesh.command, mesh.access.password);
+    const { id } = await request<BackupView>("POST", "backups", {});
+    await request("DELETE", "job-directories/counter");
+    const restore = { part: "job-directories", names: ["pi-b:counter"], kitKey };
+    const { changes } = await request<PartRestoreResult>("POST", `backups/${id}/restore-part`, restore);
+
+    expect(changes).toMatchObject([{ state: "done", problem: null }]);
+    expect(await files()).toEqual(before);
+    await count("echo 8 >> latest");
+    expect(await machine.run(["cat", `${path}/state/count`])).toBe("7\n8");
   });
 });
 

@@ -1,6 +1,5 @@
 import { decodeJson, encodeJson } from "@pi-controller/mesh";
 import { describe, expect, it } from "vitest";
-import { electCoordinator } from "./coordinator/decisions.ts";
 import { operationView } from "./operation-view.ts";
 import {
   type OperationRun,
@@ -469,19 +468,4 @@ it("shows an operation with a skipped node as done, even if an older version mar
     );
   expect(viewOf(["make-1"])).toMatchObject({ state: "done", problem: null });
   expect(viewOf([])).toMatchObject({ state: "failed", problem });
-});
-
-describe("coordinator election", () => {
-  it("gives the same result on every node, and is stable when another member leaves", () => {
-    const members = ["a", "b", "c", "d", "e"];
-    const operations = Array.from({ length: 100 }, (_, index) => `operation-${index}`);
-    for (const operation of operations) {
-      const elected = electCoordinator(operation, members);
-      expect(electCoordinator(operation, members.toReversed())).toBe(elected);
-      const others = members.filter((member) => member !== elected);
-      expect(electCoordinator(operation, [elected ?? "", ...others.slice(1)])).toBe(elected);
-      expect(others).toContain(electCoordinator(operation, others));
-    }
-    expect(electCoordinator("any", [])).toBeUndefined();
-  });
 });

@@ -3,7 +3,7 @@ import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { OperationsComponents } from "../components.ts";
 import { hasEnded, type StoredOperation } from "../operation-store.ts";
 import { LIFETIME_MS } from "../signatures.ts";
-import { electCoordinator, leftBehind, reversibleSteps } from "./decisions.ts";
+import { candidatesInOrder, leftBehind, reversibleSteps } from "./decisions.ts";
 import {
   OperationRunner,
   type OperationRunnerComponents,
@@ -25,6 +25,8 @@ const START_DELAY_MS = 5_000;
 const RETRY_MS = 3_000;
 /** Changes in other nodes' documents raise no event, so they are polled while there are operations. */
 const POLL_INTERVAL_MS = 15_000;
+/** How long each candidate has to claim an operation. One whose disk is full cannot, and may not even have stored it. */
+const CLAIM_WITHIN_MS = 10_000;
 const TIDY_INTERVAL_MS = 3_600_000;
 const RETENTION_MS = 30 * 24 * 3_600_000;
 const MAX_KEPT = 200;
@@ -40,6 +42,8 @@ export class Coordinators implements Service {
     { runner: OperationRunner; abort: AbortController; ended: Promise<void> }
   >();
   readonly #leastTerms = new Map<string, number>();
+  /** By operation, in monotonic ms: since when none of the candidates before this peer has claimed it. */
+  readonly #unclaimedSinceMs = new Map<string, number>();
   readonly #subscriptions = new Subscriptions();
   #poll: Timer | undefined;
   #isRunning = false;
@@ -98,8 +102,11 @@ export class Coordinators implements Service {
     this.#setPolling(operations.length > 0);
     for (const operation of operations) {
       const active = this.#runners.get(operation.id);
-      if (active === undefined && !this.#needsWork(operation, alive)) continue;
-      const isMine = this.#isElected(operation, alive());
+      if (active === undefined && !this.#needsWork(operation, alive)) {
+        this.#unclaimedSinceMs.delete(operation.id);
+        continue;
+      }
+      const isMine = this.#isMyTurn(operation, alive());
       if (isMine && active === undefined) this.#takeOver(operation);
       if (!isMine)
         active?.abort.abort(new MeshError("CANCELLED", "Another peer is coordinating the operation"));
@@ -117,12 +124,28 @@ export class Coordinators implements Service {
     }
   }
 
-  /** The coordinator is elected among the live peers that take part in the operation. */
-  #isElected(operation: StoredOperation, alive: readonly NodeId[]): boolean {
+  /** Whether this peer is elected, or has to stand in. It gives way as soon as a candidate before it claims the operation. */
+  #isMyTurn(operation: StoredOperation, alive: readonly NodeId[]): boolean {
+    const { clock, store } = this.#components;
+    const { id } = operation;
+    const before = this.#candidatesBefore(operation, alive);
+    const claimant = store.run(id)?.coordinator;
+    if (before.length === 0 || before.some((node) => node === claimant)) {
+      this.#unclaimedSinceMs.delete(id);
+      return before.length === 0;
+    }
+    const sinceMs = this.#unclaimedSinceMs.get(id) ?? clock.monotonic();
+    this.#unclaimedSinceMs.set(id, sinceMs);
+    return clock.monotonic() - sinceMs >= before.length * CLAIM_WITHIN_MS;
+  }
+
+  /** The candidates are the live peers that take part in operations. The first is elected. */
+  #candidatesBefore(operation: StoredOperation, alive: readonly NodeId[]): readonly NodeId[] {
     const { store } = this.#components;
     const { self } = this.#options;
     const candidates = alive.filter((id) => id === self || store.takesPart(id));
-    return electCoordinator(operation.id, candidates) === self;
+    const order = candidatesInOrder(operation.id, candidates);
+    return order.includes(self) ? order.slice(0, order.indexOf(self)) : order;
   }
 
   #needsWork(operation: StoredOperation, alive: () => readonly NodeId[]): boolean {
@@ -169,7 +192,7 @@ export class Coordinators implements Service {
     const old = ended.filter((operation, index) => isOld(operation) || index < ended.length - MAX_KEPT);
     const members = this.#components.alive();
     for (const operation of old) {
-      if (this.#isElected(operation, members)) await store.remove(operation.id);
+      if (this.#candidatesBefore(operation, members).length === 0) await store.remove(operation.id);
     }
     await forget(24 * 3_600_000);
   }

@@ -4,14 +4,11 @@ import type { OperationRun, StepOutcome, StepProblem } from "../records.ts";
 import type { PlannedStep } from "../use-cases.ts";
 
 /**
- * Elects an operation's coordinator. Peers with the same view of the live members agree, and losing a member reassigns
- * only a few operations.
- *
- * @returns undefined if there are no members
+ * Ranks the candidates for an operation's coordinator; the first is elected. Peers with the same view of the live members
+ * agree, and losing a member reassigns only a few operations.
  */
-export function electCoordinator(operation: string, alive: Iterable<NodeId>): NodeId | undefined {
-  const [elected] = rendezvousOrder(`${operation}\0`, alive);
-  return elected;
+export function candidatesInOrder(operation: string, alive: Iterable<NodeId>): readonly NodeId[] {
+  return rendezvousOrder(`${operation}\0`, alive);
 }
 
 /** The steps that a rollback concerns: all but the irreversible ones that have finished. */

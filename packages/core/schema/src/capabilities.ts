@@ -22,6 +22,8 @@ export const ownCapabilities = [
   "target-removals",
   /** Keeps accepting the API tokens of a node that was retired. */
   "retirements",
+  /** Takes a Compose app from a node whose disk is full. */
+  "full-disk-moves",
 ] as const;
 
 export type Capability = (typeof ownCapabilities)[number];

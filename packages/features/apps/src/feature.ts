@@ -80,7 +80,7 @@ export function appsFeature(context: AppsContext, ports: AppsPorts, options: App
       nodeOfTarget: (target) => ports.backups.nodeOfTarget(target),
       load: async () => (await clusterData.load()).backups,
     },
-    procedures: [...userProcedures(components, parts), ...nodeProcedures(components, parts)],
+    procedures: [...userProcedures(components, parts), ...nodeProcedures(parts)],
     downloads: [
       implementDownload(api.downloadAppFile, async (input, call) =>
         (await requests.load()).backupFiles.download(input, call),
@@ -165,7 +165,7 @@ function userProcedures({ ports, registry }: AppsComponents, { node, requests }:
   ];
 }
 
-function nodeProcedures({ documents }: AppsComponents, { keeper, node }: Parts): Implementation[] {
+function nodeProcedures({ keeper, node }: Parts): Implementation[] {
   const queries = async () => (await node.load()).queries;
   return [
     implement(here.planHere, async (input) => (await node.load()).planner.offer(input)),
@@ -174,10 +174,11 @@ function nodeProcedures({ documents }: AppsComponents, { keeper, node }: Parts):
     implement(here.readPreviousBundle, async ({ name }) => (await queries()).previousBundle(name)),
     implement(here.readFilesHere, async ({ name }) => (await queries()).files(name)),
     implement(here.readInstance, async ({ name }) => (await queries()).instance(name)),
-    implement(here.readMountsHere, async ({ name }) => ({
-      ...(await (await node.load()).mounts.list(name)),
-      isDiskFull: documents.status().isFull,
-    })),
+    implement(here.readMountsHere, async ({ name }) => {
+      const { fullSource, mounts } = await node.load();
+      return { ...(await mounts.list(name)), isDiskFull: await fullSource.isDiskFull() };
+    }),
+    implement(here.allowDeparture, async (input) => (await node.load()).fullSource.allow(input)),
     implement(here.acceptLossHere, async ({ name }) => (await node.load()).mounts.acceptLoss(name)),
     implement(here.readLogsHere, async (input) => (await queries()).logs(input)),
     implement(here.checkImagesHere, async ({ name }) => (await node.load()).imageWatch.check(name)),
@@ -271,6 +272,7 @@ function loadOnDemand(
       network.handle("apps.repository.open-shared", async (request) =>
         (await clusterData.load()).answer(request),
       ),
+      network.handle("apps.depart", async (request) => (await node.load()).fullSource.answer(request)),
       ...QUESTIONS.map((question) =>
         operations.handle(question, async (payload, from) => {
           if (question === "apps.loan") return (await keeper.load()).lend(from);

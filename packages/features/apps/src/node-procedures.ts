@@ -108,6 +108,16 @@ export const readMountsHere = procedure({
   ...slowRead,
 });
 
+export const allowDeparture = procedure({
+  name: "apps.allow-departure",
+  summary: "Let another node take an app from this one, whose disk is too full to store the move",
+  input: onNode.extend({ handOver: appRecordSchema, fallback: appRecordSchema }),
+  output: z.null(),
+  needs: [{ capability: "full-disk-moves", to: "move an app off a full disk" }],
+  right: deploy,
+  ...part,
+});
+
 export const acceptLossHere = procedure({
   name: "apps.accept-loss-here",
   summary: "Let an app run on this node without its missing disk or data",

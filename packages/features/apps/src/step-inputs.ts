@@ -28,8 +28,12 @@ export const stepInputs = {
     isTrusted: z.boolean(),
     withoutHostData: z.boolean(),
   }),
-  /** `fallback` gives the app back to `from`. */
-  "apps.prepare-move": toRecord.extend({ from: nodeIdSchema, fallback: appRecordSchema }),
+  /** `fallback` gives the app back to `from`. With `fullSourceVersion`, that node has no steps: see `move/full-source.ts`. */
+  "apps.prepare-move": toRecord.extend({
+    from: nodeIdSchema,
+    fallback: appRecordSchema,
+    fullSourceVersion: z.int().optional(),
+  }),
   "apps.copy": named.extend({ from: nodeIdSchema }),
   "apps.hold": named.extend({ handOverVersion: z.int(), fallback: appRecordSchema }),
   /** Without `isLive`, it asks for the single pass of 0.2.0, which 0.3.0 makes too, and this release refuses. */

@@ -126,6 +126,11 @@ export class StateMap<Value> extends StateHandle<Value> {
     const snapshot = [...entries];
     return this.content.update(() => snapshot, options);
   }
+
+  /** Rejects if the disk would not accept a write now. Changes nothing. */
+  checkWritable(): Promise<void> {
+    return this.content.checkWritable(this.all());
+  }
 }
 
 export class StateList<Value> extends StateHandle<Value> {

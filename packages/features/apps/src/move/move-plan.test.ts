@@ -37,15 +37,6 @@ function judge(here: Partial<AppMount>, there: Partial<AppMount>) {
   });
 }
 
-it("refuses a move off a full disk, and says how to make room for it", () => {
-  const plan = { refusals: [], mounts: [] } as unknown as NodePlan;
-  const facts = { name: "wiki", from: "a", to: "b", mounts: [], plan, withoutHostData: false };
-  expect(judgeMove(facts).refusals).toEqual([]);
-  expect(judgeMove({ ...facts, isSourceFull: true }).refusals.join()).toMatch(
-    /disk of a is too full.*stop wiki/,
-  );
-});
-
 it.each<[RegExp, Partial<AppMount>, Partial<AppMount>]>([
   [/samba on b can write/, {}, { users: [samba] }],
   [/^b: .* free disk space/, { bytes: 10e9 }, { source: "/srv" }],

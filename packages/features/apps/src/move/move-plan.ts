@@ -14,7 +14,6 @@ export interface MoveFacts {
   readonly to: string;
   /** On the source. */
   readonly mounts: readonly AppMount[];
-  readonly isSourceFull?: boolean | undefined;
   /** On the destination. */
   readonly plan: NodePlan;
   readonly withoutHostData: boolean;
@@ -32,7 +31,6 @@ export function judgeMove(facts: MoveFacts): MovePlan {
     }),
   );
   const refusals = [
-    ...(facts.isSourceFull === true ? [fullSourceRefusal(facts)] : []),
     ...mounts.flatMap(({ problem }) => problem?.message ?? []),
     ...verdicts.flatMap((verdict) => verdict.refusals),
     ...(shortage === undefined ? [] : [`${to}: ${shortage.message}.`]),
@@ -42,11 +40,6 @@ export function judgeMove(facts: MoveFacts): MovePlan {
     ...verdicts.flatMap((verdict) => verdict.remarks),
   ];
   return { refusals: [...new Set(refusals)], remarks: [...new Set(remarks)] };
-}
-
-/** The source has to store the hand-over, or both nodes could run the app after a boot. */
-function fullSourceRefusal({ from, name }: MoveFacts): string {
-  return `The disk of ${from} is too full to record the move. Stop the app (pictl apps stop ${name}), free a few megabytes there (sudo journalctl --vacuum-size=20M), and try again.`;
 }
 
 /** The same mount on the destination, or else the one around it. */

@@ -8,7 +8,7 @@ import type { moveApp } from "../contract/index.ts";
 import { liveNodesOf, requireAlive, requireIdle, startOperation, step } from "../deploy/app-operations.ts";
 import { askForPlan } from "../deploy/app-planner.ts";
 import { requireRevision } from "../deploy/revisions.ts";
-import { readMountsHere } from "../node-procedures.ts";
+import { allowDeparture, readMountsHere } from "../node-procedures.ts";
 import { remarksOnDependents } from "../status/dependents.ts";
 import { judgeMove, type MovePlan } from "./move-plan.ts";
 
@@ -49,12 +49,19 @@ async function survey(
     calls.call(readMountsHere, { node: from, name }, call),
     remarksOnDependents(components, { name, nodes: [from] }, call),
   ]);
+  const isSourceFull = source.isDiskFull === true;
+  if (isSourceFull && from === nodes.self)
+    throw new MeshError(
+      "RESOURCE_EXHAUSTED",
+      `The disk of ${nameOf(from)} is too full to record the move. Log in to another node, such as ${nameOf(to)}, and move the app from there`,
+    );
+  if (isSourceFull)
+    requireCapability(membership, to, { capability: "full-disk-moves", to: "take an app from a full disk" });
   const verdict = judgeMove({
     name,
     from: nameOf(from),
     to: nameOf(to),
     mounts: source.items,
-    isSourceFull: source.isDiskFull,
     plan,
     withoutHostData,
   });
@@ -69,7 +76,7 @@ async function survey(
     `${nameOf(from)} keeps its copy of the data until you discard it: pictl apps node ${nameOf(from)}`,
     ...policyRemarks(components, backup, [to]),
   ];
-  return { ...verdict, remarks, backup, before, from, revision };
+  return { ...verdict, remarks, backup, before, from, isSourceFull, revision };
 }
 
 /** Starts a move, unless its plan has refusals. @throws MeshError, and then has changed nothing */
@@ -78,9 +85,13 @@ export async function startMove(
   request: MoveRequest,
   call: CallContext,
 ): Promise<OperationView> {
-  const { newId, nodes, registry } = components;
+  const { calls, newId, nodes, registry } = components;
   const { name, node: to } = request;
-  const { backup, before, from, refusals, remarks, revision } = await survey(components, request, call);
+  const { backup, before, from, isSourceFull, refusals, remarks, revision } = await survey(
+    components,
+    request,
+    call,
+  );
   if (refusals.length > 0)
     throw new MeshError("FAILED_PRECONDITION", refusals.join("\n"), {
       manual: "reference/compose#moves-and-restores",
@@ -101,12 +112,29 @@ export async function startMove(
   const fallback = await registry.sign(before, call);
   const record = await registry.sign(moved, call);
   const handOverVersion = handOver.version;
+  if (isSourceFull) await calls.call(allowDeparture, { node: from, name, handOver, fallback }, call);
+  const preparation = {
+    name,
+    record,
+    from,
+    fallback,
+    ...(isSourceFull && { fullSourceVersion: handOverVersion }),
+  };
+  const reception = { name, from, isLive: true };
+  const lastPass = isSourceFull
+    ? [
+        step(to, "apps.receive", reception, "Stop the app, and copy what has changed"),
+        step(to, "apps.hand-over", { name, record: handOver }, "Take the app over"),
+      ]
+    : [
+        step(from, "apps.hold", { name, handOverVersion, fallback }, "Stop the app"),
+        step(to, "apps.receive", reception, "Copy what has changed"),
+        step(from, "apps.hand-over", { name, record: handOver }, "Hand the app over"),
+      ];
   const steps = [
-    step(to, "apps.prepare-move", { name, record, from, fallback }, "Fetch the files and images"),
+    step(to, "apps.prepare-move", preparation, "Fetch the files and images"),
     step(to, "apps.copy", { name, from }, "Copy the data"),
-    step(from, "apps.hold", { name, handOverVersion, fallback }, "Stop the app"),
-    step(to, "apps.receive", { name, from, isLive: true }, "Copy what has changed"),
-    step(from, "apps.hand-over", { name, record: handOver }, "Hand the app over"),
+    ...lastPass,
     step(to, "apps.apply", { name, handOverVersion }, "Start the app, and wait until it is healthy"),
   ];
   const title = `Move app ${name} to ${nodes.nameOf(to)}`;

@@ -5,12 +5,13 @@ import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import type { Changes } from "../node/changes.ts";
 import type { NodeComponents } from "../node/components.ts";
-import { pinsOf } from "../node/local-apps.ts";
+import { type Change, pinsOf } from "../node/local-apps.ts";
 import type { handedOverSchema, Preparation } from "../node/preparation.ts";
 import { copyOn } from "../records.ts";
 import { askingStep, type StepInput } from "../step-inputs.ts";
 import { type TwoPassRelay, twoPassRelay } from "../transfer/relay.ts";
 import { type Offer, offerSchema } from "../transfer/transfers.ts";
+import { askFullSource } from "./full-source.ts";
 
 /** Shorter than a query's timeout. The destination asks again. */
 const EXPORT_WAIT_MS = 20_000;
@@ -51,16 +52,17 @@ export class MoveSteps {
 
   /** On the destination. It takes the images that the data was written with, not the newest of their tags. */
   async prepare(
-    { fallback, from, record }: StepInput<"apps.prepare-move">,
+    { fallback, from, fullSourceVersion, name, record }: StepInput<"apps.prepare-move">,
     step: StepContext,
   ): Promise<void> {
     const { newId, preparation } = this.#components;
-    const { bundle, pins, repository } = await preparation.fetchBundle(record, from, step);
+    const ask = this.#askerOf(name, { fullSourceVersion }) ?? step.ask;
+    const { bundle, pins, repository } = await preparation.fetchBundle(record, from, { ask });
     const incoming = { id: newId(), isDuplicate: true };
     await preparation.prepare(
       { record, bundle },
       { known: [], pins, takesNewest: false },
-      { kind: "move", record, fallback, incoming, repository },
+      { kind: "move", record, fallback, fullSourceVersion, incoming, repository },
       step,
     );
   }
@@ -70,16 +72,23 @@ export class MoveSteps {
     { fallback, handOverVersion, name }: StepInput<"apps.hold">,
     { operation }: StepContext,
   ): Promise<void> {
-    const { apps, nodes, registry, root, tasks } = this.#components;
+    const { apps, root, tasks } = this.#components;
+    const copy = this.requireUnchanged({ fallback, handOverVersion, name });
+    await apps.update(name, { departure: { operation, handOverVersion, fallback } });
+    await tasks.cancelBackups(name);
+    await root.setAppMode({ app: name, copy, mode: "held" });
+  }
+
+  /** On the source. @returns the id of its copy. @throws MeshError ABORTED */
+  requireUnchanged({ fallback, handOverVersion, name }: StepInput<"apps.hold">): string {
+    const { apps, nodes, registry } = this.#components;
     const record = registry.get(name);
     const copy = copyOn(fallback, nodes.self);
     const isOwn =
       copy === copyOn(record, nodes.self) && copy === copyOn(apps.get(name).committed?.record, nodes.self);
     if (copy === undefined || record === undefined || record.version >= handOverVersion || !isOwn)
       throw new MeshError("ABORTED", `App ${name} has changed since the move was planned`);
-    await apps.update(name, { departure: { operation, handOverVersion, fallback } });
-    await tasks.cancelBackups(name);
-    await root.setAppMode({ app: name, copy, mode: "held" });
+    return copy;
   }
 
   /** On the destination, while the app still runs. */
@@ -98,6 +107,7 @@ export class MoveSteps {
     const running = this.#imports.get(name);
     if (running === undefined)
       throw new MeshError("ABORTED", `The copy of the data was interrupted. Move app ${name} again`);
+    await this.#tellFullSource(name, "apps.hold", step);
     running.held.resolve();
     await this.#importUntil(running.done, { from, name, running }, step).catch((error: unknown) => {
       const isRetryable = error instanceof MeshError && error.code === "UNAVAILABLE";
@@ -118,10 +128,11 @@ export class MoveSteps {
     step: StepContext,
   ): Promise<void> {
     const ended = new AbortController();
+    const ask = this.#askerOf(name, this.#components.changes.changeOf(name, step.operation)) ?? step.ask;
     const exported = async (): Promise<unknown> => {
       while (
         !ended.signal.aborted &&
-        (await step.ask(from, "apps.export", { ...running.offer, resumes: true })) !== true
+        (await ask(from, "apps.export", { ...running.offer, resumes: true })) !== true
       );
       return running.done;
     };
@@ -168,13 +179,45 @@ export class MoveSteps {
     return running;
   }
 
-  /** On the source. From here on it runs the app again only if the destination gives it back. */
-  async handOver({ name, record }: StepInput<"apps.hand-over">, { operation }: StepContext): Promise<void> {
+  /** On the source, or else for a full one. From here on that node runs the app again only if the destination gives it back. */
+  async handOver({ name, record }: StepInput<"apps.hand-over">, step: StepContext): Promise<void> {
     const { apps, registry } = this.#components;
-    if (apps.get(name).departure?.operation === operation) await registry.publish(record);
+    const isHeld = apps.get(name).departure?.operation === step.operation;
+    if (isHeld || (await this.#tellFullSource(name, "apps.hand-over", step))) await registry.publish(record);
     if (registry.get(name)?.version !== record.version)
       throw new MeshError("ABORTED", `App ${name} has changed since the move was planned`);
     await apps.update(name, { departure: undefined });
+  }
+
+  /** On the destination, after a rollback. A full source could not store the fallback, and would wait for it. Never rejects. */
+  async giveBack(change: Change): Promise<void> {
+    const { logger, registry } = this.#components;
+    const { fallback } = change;
+    const source = fallback?.instances[0]?.node;
+    // The fallback is published only once this copy has stopped.
+    if (!fallback || !source || registry.get(fallback.name)?.version !== fallback.version) return;
+    await this.#askerOf(fallback.name, change)?.(source, "apps.give-back", null).catch((error: unknown) =>
+      logger.info({ app: fallback.name, error }, "Could not give an app back to a node with a full disk"),
+    );
+  }
+
+  /** Waits until the source has done what it would otherwise do in a step. @returns false unless its disk is full */
+  async #tellFullSource(
+    name: string,
+    question: string,
+    { operation, signal }: StepContext,
+  ): Promise<boolean> {
+    const { change } = this.#components.apps.get(name);
+    const source = change?.fallback?.instances[0]?.node;
+    const ask = change?.operation === operation ? this.#askerOf(name, change) : undefined;
+    if (ask === undefined || source === undefined) return false;
+    while ((await abortable(ask(source, question, null), signal)) !== true);
+    return true;
+  }
+
+  /** Undefined unless the source's disk is full. */
+  #askerOf(name: string, { fullSourceVersion: version }: Pick<Change, "fullSourceVersion">) {
+    return version === undefined ? undefined : askFullSource(this.#components, { name, version });
   }
 
   /** On the destination. @throws MeshError ABORTED if the move was called off; DEADLINE_EXCEEDED */
@@ -192,30 +235,36 @@ export class MoveSteps {
 
   /** Answers `apps.bundle` on the source. @throws MeshError unless the asking node's signed step moves the app from here */
   handOverFiles(from: AskingNode): z.infer<typeof handedOverSchema> {
-    const { apps, backups, nodes } = this.#components;
+    const { nodes } = this.#components;
     const step = askingStep(from, "apps.prepare-move");
     if (step?.from !== nodes.self)
       throw new MeshError(
         "FAILED_PRECONDITION",
         `${nodes.nameOf(nodes.self)} no longer has the app's files. Try again`,
       );
-    const current = apps.current(step.name);
-    return {
-      bundle: current.bundle,
-      pins: pinsOf(current),
-      repository: backups.repositoryOf(step.name) ?? null,
-    };
+    return this.filesOf(step.name);
+  }
+
+  filesOf(name: string): z.infer<typeof handedOverSchema> {
+    const { apps, backups } = this.#components;
+    const current = apps.current(name);
+    return { bundle: current.bundle, pins: pinsOf(current), repository: backups.repositoryOf(name) ?? null };
   }
 
   /** Answers `apps.export` on the source. @returns whether the data has been sent */
   async export(payload: unknown, from: AskingNode): Promise<boolean> {
-    const { apps, clock, nodes } = this.#components;
     const name = askingStep(from, "apps.receive")?.name;
-    const offer = exportSchema.safeParse(payload).data;
     const copy = askingStep(from, "apps.copy");
     if (name !== undefined && copy === undefined) throw singlePassRefusal();
-    if (offer === undefined || copy?.from !== nodes.self || name !== copy.name)
-      throw new MeshError("PERMISSION_DENIED", "That node is not receiving an app from this one");
+    if (copy?.from !== this.#components.nodes.self || name !== copy.name) throw notReceiving();
+    return this.sendData(name, payload);
+  }
+
+  /** As `export`, for a node that is known to be the destination. */
+  async sendData(name: string, payload: unknown): Promise<boolean> {
+    const { apps, clock } = this.#components;
+    const offer = exportSchema.safeParse(payload).data;
+    if (offer === undefined) throw notReceiving();
     const sent = this.#exportTo(name, offer).then(
       () => true,
       (error: unknown) => {
@@ -247,6 +296,10 @@ export class MoveSteps {
     this.#exports.set(app, { token: offer.token, abort, done });
     return done;
   }
+}
+
+function notReceiving(): MeshError {
+  return new MeshError("PERMISSION_DENIED", "That node is not receiving an app from this one");
 }
 
 /** Nodes of 0.2.0 and 0.3.0 plan such a move whenever a node of 0.2.0 takes part. */

@@ -5,6 +5,7 @@ import { abortable, type Service, Subscriptions, sleepUntilWoken } from "@pi-con
 import { BackupReader } from "../backup/backup-reader.ts";
 import type { BackupSchedule } from "../backup/schedule.ts";
 import type { AppsComponents } from "../components.ts";
+import { FullSource } from "../move/full-source.ts";
 import { MoveSteps } from "../move/move-steps.ts";
 import { RiskReporter } from "../problems/risk-reporter.ts";
 import type { Question } from "../step-inputs.ts";
@@ -41,6 +42,7 @@ export interface AppNode extends Service {
   readonly reader: BackupReader;
   readonly steps: Steps;
   readonly states: StateRequests;
+  readonly fullSource: FullSource;
   /** See `Reporter.outage`. */
   readonly outage: () => string | undefined;
   readonly queries: Queries;
@@ -99,6 +101,7 @@ export async function createAppNode(
     preparation: new Preparation(shared),
   };
   const moves = new MoveSteps(parts);
+  const fullSource = new FullSource({ ...parts, moves });
   const removal = new Removal(shared, supervisor);
   const steps = new Steps({
     ...parts,
@@ -112,6 +115,7 @@ export async function createAppNode(
 
   return {
     name: "apps on this node",
+    fullSource,
     imageWatch,
     removal,
     steps,
@@ -142,6 +146,7 @@ export async function createAppNode(
       stopped.abort();
       subscriptions.end();
       tasks.stop();
+      fullSource.stop();
       await Promise.all([supervisor.stop(), schedule.stop()]);
       await apps.settled();
       imageWatch.stop();

@@ -10,6 +10,7 @@ import { secretFilesOf } from "../files/index.ts";
 import { createMask, type Mask } from "../plan/index.ts";
 import { appRecordSchema } from "../records.ts";
 import { adoptionSchema, layoutSchema } from "../root/inputs.ts";
+import { isUnwritable } from "../unwritable.ts";
 
 const imageSchema = z.object({
   /** As the Compose file names it. */
@@ -63,6 +64,8 @@ const changeSchema = z.object({
   unsaved: z.array(z.string()).optional(),
   /** The Compose project that the app replaces, and that a rollback starts again. */
   adoption: adoptionSchema.optional(),
+  /** Set in a move from a node that cannot store it: the version of the hand-over, by which that node knows the move. */
+  fullSourceVersion: z.int().optional(),
   /** The repository that comes with the data. */
   repository: ownRepositorySchema.nullable(),
   /** Whether the app may have been stopped or altered. */
@@ -116,6 +119,8 @@ export class LocalApps {
   readonly #file: StateMap<LocalApp>;
   /** By app: the end of the last work that was queued. */
   readonly #queues = new Map<string, Promise<unknown>>();
+  /** By app. See `setFenced`. */
+  readonly #unsaved = new Map<string, Pick<LocalApp, "fenced">>();
   readonly #masks = new WeakMap<LocalApp, Mask>();
 
   constructor({ state }: Pick<AppsComponents, "state">) {
@@ -127,11 +132,12 @@ export class LocalApps {
   }
 
   all(): readonly (readonly [string, LocalApp])[] {
-    return this.#file.all();
+    return this.#file.all().map(([name]) => [name, this.get(name)]);
   }
 
   get(name: string): LocalApp {
-    return this.#file.get(name) ?? {};
+    const stored = this.#file.get(name) ?? {};
+    return this.#unsaved.has(name) ? { ...stored, ...this.#unsaved.get(name) } : stored;
   }
 
   /** @throws MeshError NOT_FOUND */
@@ -142,8 +148,17 @@ export class LocalApps {
   }
 
   /** Durable when it resolves. @param fields undefined clears one; null forgets the app */
-  update(name: string, fields: LocalApp | null): Promise<void> {
-    return this.#file.update(name, (app) => (fields === null ? undefined : { ...app, ...fields }));
+  async update(name: string, fields: LocalApp | null): Promise<void> {
+    await this.#file.update(name, () => (fields === null ? undefined : { ...this.get(name), ...fields }));
+    this.#unsaved.delete(name);
+  }
+
+  /** Keeps the mark in memory if the disk is full, since the owner needs it to discard the copy. A restarted peer sets it again. */
+  async setFenced(name: string, fenced: LocalApp["fenced"]): Promise<void> {
+    await this.update(name, { fenced }).catch((error: unknown) => {
+      if (!isUnwritable(error)) throw error;
+      this.#unsaved.set(name, { fenced });
+    });
   }
 
   /** Runs work that starts, stops or alters an app, after any other such work on it. */

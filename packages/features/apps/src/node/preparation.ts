@@ -38,7 +38,7 @@ export interface Revision {
 }
 
 export type Intent = Pick<Change, "kind" | "record"> &
-  Partial<Pick<Change, "fallback" | "incoming" | "repository">> & {
+  Partial<Pick<Change, "fallback" | "fullSourceVersion" | "incoming" | "repository">> & {
     readonly saveData?: boolean;
     readonly adopted?: ForeignProject;
   };
@@ -109,7 +109,7 @@ export class Preparation {
   async fetchBundle(
     { name, revision }: AppRecord,
     from: string,
-    { ask }: StepContext,
+    { ask }: Pick<StepContext, "ask">,
   ): Promise<z.infer<typeof handedOverSchema>> {
     const answer = handedOverSchema.safeParse(await ask(from, "apps.bundle", null)).data;
     if (answer !== undefined && bundleDigest(answer.bundle) === revision.digest) return answer;
@@ -170,6 +170,7 @@ export class Preparation {
           ),
         kind,
         fallback,
+        fullSourceVersion: intent.fullSourceVersion,
         incoming,
         repository,
         formerCopy,

@@ -129,9 +129,15 @@ export class Steps {
     return true;
   }
 
-  #rollBack(name: string): Promise<void> {
-    this.#components.moves.endTransfers(name);
-    return this.#components.changes.rollBack(name);
+  async #rollBack(name: string): Promise<void> {
+    const { apps, changes, moves } = this.#components;
+    const { change } = apps.get(name);
+    moves.endTransfers(name);
+    try {
+      await changes.rollBack(name);
+    } finally {
+      if (change !== undefined) await moves.giveBack(change);
+    }
   }
 
   #operationOn(name: string): string | undefined {

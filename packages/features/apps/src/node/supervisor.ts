@@ -189,11 +189,13 @@ export class Supervisor {
 
   /** Undefined without a verified record, because then nobody has decided anything. */
   #wantedMode(status: CopyStatus): AppMode | undefined {
-    const { app, copy } = status;
+    const { app, copy, mode, overrules = 0 } = status;
     const { nodes, registry } = this.#components;
     const record = registry.get(app);
     if (record === undefined) return undefined;
-    if (copyOn(record, nodes.self) !== copy) return "fenced";
+    // A full disk may not have stored the record that has taken the app from here.
+    const isOutdated = mode === "fenced" && record.version <= overrules;
+    if (isOutdated || copyOn(record, nodes.self) !== copy) return "fenced";
     return record.state === "stopped" || this.#overruledVersion(status) !== undefined ? "stopped" : "active";
   }
 
@@ -236,7 +238,7 @@ export class Supervisor {
 
   async #start(name: string, isRepair: boolean): Promise<void> {
     const { apps, names, root, tasks } = this.#components;
-    if (apps.get(name).fenced !== undefined) await apps.update(name, { fenced: undefined });
+    if (apps.get(name).fenced !== undefined) await apps.setFenced(name, undefined);
     // The app starts even if the proxy fails. The next pass reports the failure.
     await names.update().catch(() => undefined);
     await withImages(this.#components, apps.get(name).current, () =>
@@ -252,15 +254,16 @@ export class Supervisor {
     this.noteStarted(name);
   }
 
-  async #fence({ app, copy, mode }: CopyStatus): Promise<void> {
+  async #fence({ app, copy, mode, overrules = 0 }: CopyStatus): Promise<void> {
     const { apps, events, nodes, now, registry, root, tasks } = this.#components;
-    const isDeleted = registry.get(app)?.state === "deleted";
-    await root.setAppMode({ app, copy, mode: "fenced" });
+    const { state, version = 1 } = registry.get(app) ?? {};
+    const isDeleted = state === "deleted";
+    await root.setAppMode({ app, copy, mode: "fenced", overrules: Math.max(overrules, version - 1) });
     await tasks.cancelBackups(app);
     // Removal frees a deleted app's images. A moved app keeps them, because it may be handed back.
     if (isDeleted) await tasks.run({ kind: "remove", app, deleteData: false });
     if (apps.get(app).current === undefined) return;
-    await apps.update(app, { fenced: { copy, at: new Date(now()).toISOString(), isDeleted } });
+    await apps.setFenced(app, { copy, at: new Date(now()).toISOString(), isDeleted });
     if (isDeleted) events.emit("apps.app.deleted", { node: nodes.self, data: { app } });
     else if (mode !== "held") events.emit("apps.app.fenced", { node: nodes.self, data: { app } });
   }

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Signer } from "@pi-controller/feature/signing";
 import { type StateFormat, type StateMap, stateMap } from "@pi-controller/feature/state";
-import { VersionedCollection } from "@pi-controller/feature/versioned-collection";
+import { ownCopyIn, VersionedCollection } from "@pi-controller/feature/versioned-collection";
 import { Emitter, type Service, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { AppsContext } from "../context.ts";
@@ -23,6 +23,8 @@ export class AppRegistry implements Service {
   readonly file: StateMap<AppRecord>;
   readonly #context: AppsContext;
   readonly #changes: Emitter<void>;
+  /** By name. See `remember`. */
+  readonly #unsaved = new Map<string, AppRecord>();
   #hosts: readonly string[] = [];
   /** The highest version signed here. An operation's records are signed long before they are published. */
   #lastSigned = 0;
@@ -34,7 +36,7 @@ export class AppRegistry implements Service {
     this.records = new VersionedCollection(context, {
       kind: "app",
       collection: appsCollection,
-      copy: { all: () => this.all(), get: (name) => this.get(name), put: (_, record) => this.#store(record) },
+      copy: { ...ownCopyIn(this.file), put: (_, record) => this.#store(record) },
       digestOf: appDigest,
       keyOf: ({ name }) => name,
       rightsOf: ({ name, state }) => ({
@@ -81,11 +83,18 @@ export class AppRegistry implements Service {
 
   /** Includes deleted apps. */
   all(): readonly AppRecord[] {
-    return this.file.values();
+    return this.file.values().map((record) => this.#newestOf(record));
   }
 
   get(name: string): AppRecord | undefined {
-    return this.file.get(name);
+    const stored = this.file.get(name);
+    return stored && this.#newestOf(stored);
+  }
+
+  /** Obeys a trusted record that a full disk cannot store, until the peer stops or stores a newer one. */
+  remember(record: AppRecord): void {
+    this.#unsaved.set(record.name, record);
+    this.#changes.emit();
   }
 
   /** @throws MeshError NOT_FOUND, also for a deleted app */
@@ -138,6 +147,11 @@ export class AppRegistry implements Service {
     await this.records.adopt();
     await this.records.keep(record);
     if (this.get(record.name)?.version === record.version) await this.records.publish(record.name);
+  }
+
+  #newestOf(stored: AppRecord): AppRecord {
+    const unsaved = this.#unsaved.get(stored.name);
+    return unsaved !== undefined && unsaved.version > stored.version ? unsaved : stored;
   }
 
   async #store(record: AppRecord): Promise<void> {

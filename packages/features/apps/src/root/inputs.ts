@@ -109,7 +109,8 @@ export const keptInput = app.extend({ kept: ulidSchema, next: layoutSchema.optio
 export const modeInput = app.extend({
   copy: ulidSchema,
   mode: z.enum(["active", "stopped", "held", "fenced"]),
-  // The version of a record that says "running", if a full disk could not store the stop that came after it.
+  // In case a full disk could not store the record behind this mode. With "stopped", the version of a record that says
+  // "running". With "fenced", the highest version that cannot bring the copy back.
   overrules: z.int().optional(),
 });
 export type ModeChange = z.infer<typeof modeInput>;

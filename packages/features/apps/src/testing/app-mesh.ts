@@ -6,10 +6,11 @@ import "../problems/own-problems.ts";
 import "../problems/placement-problems.ts";
 import "../requests.ts";
 import type { FeatureContext } from "@pi-controller/feature";
+import type { StateMap } from "@pi-controller/feature/state";
 import { type CallOptions, type NodeOptions, type PeerParts, TestMesh } from "@pi-controller/feature/testing";
 import type { Operations, OperationView } from "@pi-controller/operations";
 import type { ProcedureDefinition } from "@pi-controller/procedures";
-import { MINUTE_MS, type NodeId } from "@pi-controller/schema";
+import { MeshError, MINUTE_MS, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import { type AppFile, type AppView, backUpApp, deployApp, getApp } from "../contract/index.ts";
 import { type AppsFeature, appsFeature } from "../feature.ts";
@@ -25,6 +26,7 @@ import { machineClient } from "./machine-client.ts";
 export const DB_PASSWORD = "hunter2-hunter2";
 export const WIKI = { name: TEST_APP } as const;
 
+const DISK_FULL = new MeshError("RESOURCE_EXHAUSTED", "The disk is full");
 const POLL_MS = 500;
 const MAX_OPERATION_MS = 60 * MINUTE_MS;
 
@@ -49,6 +51,7 @@ export class AppMesh extends TestMesh<typeof manifest, { readonly apps: AppsFeat
   readonly world = new AppWorld(this.clock);
   readonly ports = new TestPorts();
   readonly #machines = new Map<string, AppMachine>();
+  readonly #fullDisks = new Set<string>();
 
   constructor(seed = 1) {
     super({
@@ -182,6 +185,19 @@ export class AppMesh extends TestMesh<typeof manifest, { readonly apps: AppsFeat
     }
   }
 
+  /** Makes a node's state files and documents refuse all writes, also those of other nodes. @returns a function that ends that */
+  fillDisk(name: string): () => void {
+    const { replica } = this.node(name);
+    const merge = replica.merge.bind(replica);
+    this.#fullDisks.add(name);
+    Object.assign(replica, { writeError: DISK_FULL, merge() {} });
+    return () => {
+      this.#fullDisks.delete(name);
+      Object.assign(replica, { writeError: undefined, merge });
+      this.mergeDocuments();
+    };
+  }
+
   override powerOff(name: string): void {
     this.machine(this.node(name).name).powerOff();
     super.powerOff(name);
@@ -214,10 +230,22 @@ export class AppMesh extends TestMesh<typeof manifest, { readonly apps: AppsFeat
       this.world.onStep(this.node(peer).name, `has answered ${method}`);
       return response;
     };
+    const open: typeof context.state.open = (key, format) => {
+      const file = context.state.open(key, format);
+      refuseWritesWhile(file as StateMap<unknown>, () => this.#fullDisks.has(node.name));
+      return file;
+    };
     return appsFeature(
-      { ...context, hasRoot: () => true, rootClient: () => root },
+      { ...context, state: { ...context.state, open }, hasRoot: () => true, rootClient: () => root },
       this.ports.forNode(node.name, signal),
       { transferPort: 4_180, transfers: this.world.transfersOf(node.name, signal) },
     );
+  }
+}
+
+function refuseWritesWhile(file: StateMap<unknown>, isFull: () => boolean): void {
+  for (const method of ["checkWritable", "set", "update"] as const) {
+    const write = file[method].bind(file) as (...args: unknown[]) => Promise<void>;
+    file[method] = (...args: unknown[]) => (isFull() ? Promise.reject(DISK_FULL) : write(...args));
   }
 }

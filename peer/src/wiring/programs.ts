@@ -60,6 +60,7 @@ export function createApps(
     images: images.images,
     appHosts: () => member.security.names.reservedHostNames(),
     describePins: (node, call) => pins.remote.describe(node, call),
+    endGrants: (name) => endGrants(member, manifests.deployments, name),
     eventLog: member.eventLog,
     buildDateMs: buildDateMs(),
     kubeconfig: () => member.host.k3s.kubeconfig(),

@@ -49,6 +49,8 @@ export interface DeploymentsPorts {
   readonly repositories: RepositoriesPort;
   /** The host names of Compose apps. */
   readonly appHosts: () => readonly string[];
+  /** Takes a name out of all roles and token scopes. */
+  readonly endGrants: (name: string) => Promise<void>;
   /** Asks a node for its pins and buses. @throws MeshError */
   readonly describePins: (
     node: NodeId,

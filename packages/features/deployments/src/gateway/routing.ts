@@ -24,6 +24,11 @@ export function classIdOf(request: DeploymentRequest): string {
   return `${request.package.name}.${request.class.key}`;
 }
 
+/** Every name by which a URL, and so a grant, can refer to a deployment. */
+export function spellingsOf(request: DeploymentRequest): string[] {
+  return [request.name, request.key, classIdOf(request)];
+}
+
 /**
  * Finds the deployment that a URL means.
  *

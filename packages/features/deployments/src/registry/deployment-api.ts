@@ -14,8 +14,9 @@ import type {
   undoDeployment,
 } from "../contract/deployments.ts";
 import type { DeploymentStatus } from "../contract/status.ts";
+import { spellingsOf } from "../gateway/routing.ts";
 import type { Planner } from "../planning/planner.ts";
-import type { DeploymentsContext } from "../ports.ts";
+import type { DeploymentsContext, DeploymentsPorts } from "../ports.ts";
 import { deploymentStatus } from "../rollout/deployment-status.ts";
 import {
   failureOf,
@@ -38,7 +39,7 @@ import { packagesCollection } from "./records.ts";
 import type { Revision, StoredDeployment } from "./revisions.ts";
 import { deploymentSummary, deploymentView, hasFailed, historyView, overruledView } from "./views.ts";
 
-export interface DeploymentApiComponents extends PackageApiComponents {
+export interface DeploymentApiComponents extends PackageApiComponents, Pick<DeploymentsPorts, "endGrants"> {
   readonly deployments: DeploymentStore;
   readonly planner: Pick<Planner, "plan">;
   readonly statusReader: Pick<StatusReader, "reports">;
@@ -175,6 +176,7 @@ export class DeploymentApi {
       };
       call.beginChange?.();
       await deployments.delete(name, scope, call);
+      if (exists) await this.#endGrants(name, revisions);
       const data = {
         deployment: name,
         by: call.requester.userName,
@@ -185,6 +187,15 @@ export class DeploymentApi {
       const deleted = this.#find(id);
       return deploymentSummary(deleted, this.#statusOf(deleted));
     });
+  }
+
+  /** A later deployment must not inherit them. A class that another deployment runs too keeps its grants. */
+  async #endGrants(name: string, revisions: readonly Revision[]): Promise<void> {
+    const { deployments, endGrants } = this.#components;
+    const remaining = deployments.all().flatMap((each) => each.revisions.at(-1)?.request ?? []);
+    const inUse = remaining.flatMap(spellingsOf);
+    for (const each of new Set([name, ...revisions.flatMap(({ request }) => spellingsOf(request))]))
+      if (!inUse.includes(each)) await endGrants(each);
   }
 
   async #propose(

@@ -102,6 +102,7 @@ export const restoreFlags = {
   backup: { value: "ID", help: "The backup to restore (default: the newest)" },
   kept: { value: "ID", help: "Use data that the node has set aside, instead of a backup" },
   target: { value: "TARGET", help: "The backup target to look in, if the mesh no longer knows the backup" },
+  keeper: { value: "NODE", help: "The only node that gets the kit's key (default: one that has the target)" },
   kit: {
     value: "FILE",
     help: "File with the emergency kit's key, if no node has the backup's password; - for standard input",

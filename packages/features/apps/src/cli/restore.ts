@@ -42,6 +42,7 @@ export async function restore(
     const node = await mesh.names.id("node", nodeName);
     const target =
       values.target === undefined ? undefined : await mesh.names.id("backup target", values.target);
+    const keeper = values.keeper === undefined ? undefined : await mesh.names.id("node", values.keeper);
     if (values.yes !== true) {
       const backup = input.backup === undefined ? "its newest good backup" : `backup ${input.backup}`;
       const source = input.kept === undefined ? backup : `the kept data ${input.kept}`;
@@ -50,7 +51,7 @@ export async function restore(
       if (!(await askYesOrNo(terminal, "Continue?"))) return exitCodes.failed;
     }
     const started = await mesh
-      .call(restoreApp, { ...input, node, target }, SLOW_CALL)
+      .call(restoreApp, { ...input, keeper, node, target }, SLOW_CALL)
       .catch(rethrowWithAdvice);
     for (const remark of started.remarks) terminal.note(`Note: ${plainText(remark)}\n`);
     const waits = values["no-wait"] !== true;

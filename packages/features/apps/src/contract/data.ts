@@ -201,7 +201,9 @@ export const restoreApp = procedure({
       .describe("The backup target to look in, if the mesh no longer knows the backup"),
     keeper: nodeIdSchema
       .optional()
-      .describe("The node that gets the key and looks in the target; by default one that lists the target"),
+      .describe(
+        "The node that gets the key, and looks in the target or else on its own disk; by default one that has the target",
+      ),
     key: z
       .string()
       .max(4_096)

@@ -1,5 +1,6 @@
 import type { OperationView } from "@pi-controller/operations";
 import type { CallContext } from "@pi-controller/procedures";
+import { errorCode } from "@pi-controller/runtime";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import {
@@ -14,7 +15,7 @@ import type { AppsComponents } from "../components.ts";
 import { inspectAppNode, type restoreApp } from "../contract/index.ts";
 import { requireAlive, requireIdle, startOperation, step } from "../deploy/app-operations.ts";
 import { revisionToReturnTo } from "../deploy/revisions.ts";
-import { adoptBackups } from "../node-procedures.ts";
+import { adoptBackups, findBackupDisk } from "../node-procedures.ts";
 import type { AppRecord } from "../records.ts";
 
 export type RestoreRequest = z.infer<typeof restoreApp.input>;
@@ -130,6 +131,9 @@ function remainingInstances(
   if (state === "deleted") return [];
   if (members.some(({ node }) => node === destination))
     return members.filter(({ node }) => node !== destination);
+  // Other lost instances stay listed, until each is restored from its own backup.
+  if (instances.some((each) => each.node === backedUp && !members.includes(each)))
+    return instances.filter(({ node }) => node !== backedUp);
   if (members.length < instances.length) return members;
   const replaceable = members.filter(({ node }) => state === "stopped" || !nodes.isAlive(node));
   const replaced = replaceable.find(({ node }) => node === backedUp) ?? replaceable[0];
@@ -149,8 +153,8 @@ async function findSource(
   const { backup: id, key, name, node, target } = request;
   if (key === undefined && target !== undefined)
     throw fieldError("Invalid restore", "key", "the emergency kit's key is needed to look in a target");
-  if (target === undefined && request.keeper !== undefined)
-    throw fieldError("Invalid restore", "keeper", "give a target too");
+  if (key === undefined && request.keeper !== undefined)
+    throw fieldError("Invalid restore", "keeper", "give the emergency kit's key too");
   const repositories =
     key === undefined ? repositoriesOf(components, name) : await adopt(components, { ...request, key }, call);
   const all = backupsIn(repositories).filter((each) => each.id.startsWith(id ?? ""));
@@ -158,7 +162,9 @@ async function findSource(
   const instances = (registry.get(name)?.instances ?? []).map((each) => each.node);
   const isReplaced = ({ node: owner }: ListedBackup): boolean =>
     instances.includes(node) ? owner === node : !nodes.isAlive(owner);
-  const newest = id === undefined && instances.length > 1 ? all.find(isReplaced) : all[0];
+  const replaced = all.filter(isReplaced);
+  const own = replaced.find((each) => instances.includes(each.node)) ?? replaced[0];
+  const newest = id === undefined && instances.length > 1 ? own : all[0];
   const backup = id === undefined ? lastGoodOf(newest, all) : newest;
   if (newest && backup && Date.parse(newest.at) - Date.parse(backup.at) > MAX_SKIPPED_MS)
     throw refused(
@@ -176,21 +182,46 @@ async function findSource(
   throw refused(`${nodes.nameOf(repository.keeper)}, which keeps that backup, is down${advice}`);
 }
 
-/** Looks in the target, or else on the destination's own disk. No other node gets the key. */
+/** Looks in the target, or else on the keeper's own disk. No other node gets the key. */
 async function adopt(
-  { calls, ports }: AppsComponents,
+  components: AppsComponents,
   { keeper: chosen, key, name, node, target }: RestoreRequest & { readonly key: string },
   call: CallContext,
 ): Promise<readonly Source["repository"][]> {
-  const keeper = target === undefined ? node : (chosen ?? ports.backups.nodeOfTarget(target));
+  const keeper =
+    chosen ?? (target === undefined ? node : await keeperOf(components, { name, node, target }, call));
   if (keeper === undefined)
     throw fieldError("Invalid restore", "target", `there is no backup target ${target}`);
-  const { repositories } = await calls.call(
+  const { repositories } = await components.calls.call(
     adoptBackups,
     { node: keeper, name, target: target ?? null, key },
     call,
   );
   return repositories.map((repository) => ({ ...repository, keeper }));
+}
+
+/**
+ * Any member can list a target. So one gets the key on its own word only if the target is out of reach of the keeper in the
+ * signed record, of the node that the user has chosen, and of this node, which has the key already.
+ */
+async function keeperOf(
+  { calls, nodes, ports, registry }: AppsComponents,
+  { name, node, target }: { readonly name: string; readonly node: NodeId; readonly target: string },
+  call: CallContext,
+): Promise<NodeId | undefined> {
+  const listed = ports.backups.nodeOfTarget(target);
+  const policy = registry.get(name)?.backup;
+  const trusted = [...(policy?.target === target ? [policy.keeper] : []), node, nodes.self];
+  if (listed === undefined || trusted.includes(listed)) return listed;
+  // A node whose server is down just now still has the target.
+  const hasTarget = (each: NodeId): Promise<boolean> =>
+    calls.call(findBackupDisk, { node: each, target }, call).then(
+      () => true,
+      (error: unknown) => !["NOT_FOUND", "UNIMPLEMENTED"].includes(errorCode(error) ?? ""),
+    );
+  for (const each of new Set(trusted))
+    if (nodes.all().includes(each) && nodes.isAlive(each) && (await hasTarget(each))) return each;
+  return listed;
 }
 
 const refused = (message: string): MeshError => new MeshError("FAILED_PRECONDITION", message);

@@ -75,6 +75,19 @@ describe("a restore", () => {
     expectRestoredOnB(mesh, saved);
   });
 
+  it("gives the kit's key to the keeper in the signed record, and not to a member that lists the target", async () => {
+    const mesh = await AppMesh.of(["a", "b", "c", "other"]);
+    mesh.ports.targets.set("nas", idOf("c"));
+    await mesh.up({ files: wikiFiles(), node: idOf("a"), backup: { target: "nas" } });
+    await mesh.backUp();
+    mesh.powerOff("a");
+    mesh.ports.targets.set("nas", idOf("other"));
+    await mesh.call(restoreApp, { ...ON_B, target: "nas", key: KIT_KEY });
+    expect(mesh.operations().plans("apps.restore")[0]?.plan.steps[0]?.input).toMatchObject({
+      keeper: idOf("c"),
+    });
+  });
+
   it("uses the backup that a target's standby took while the keeper was down", async () => {
     const mesh = await AppMesh.of();
     mesh.ports.targets.set("nas", idOf("c"));

@@ -24,6 +24,18 @@ async function carryOut(mesh: AppMesh, differences: readonly Difference[]): Prom
   expect(await mesh.finish(started as OperationView)).toMatchObject({ state: "done" });
 }
 
+/** The app runs on a and b, and c keeps a backup of each. */
+async function withTwoInstances(backup: { target: string } | { keeper: string }): Promise<AppMesh> {
+  const labels = { room: "garden" };
+  const mesh = await AppMesh.of([{ name: "a", labels }, { name: "b", labels }, "c"]);
+  mesh.ports.targets.set("nas", idOf("c"));
+  await mesh.up({ files: wikiFiles(), labels: "room=garden", backup });
+  await mesh.backUp();
+  return mesh;
+}
+
+const writersOn = (mesh: AppMesh, name: string) => [...new Set(mesh.data(name).map(({ node }) => node))];
+
 describe("a restore of the mesh", () => {
   /** The only node has died. The new one has its target again, and has never heard of the app. */
   async function afterDeadCard() {
@@ -60,6 +72,63 @@ describe("a restore of the mesh", () => {
     await carryOut(mesh, await compare(mesh, "new", saved, { kitKey: KIT_KEY }));
     expect(await passwordsAt(mesh, "new")).toHaveLength(1);
     expect(await passwordsAt(mesh, "other")).toEqual([]);
+  });
+
+  describe("whose app had its backups on the card of c", () => {
+    const saved = [{ name: "wiki", nodes: ["a"], backup: { keeper: "c", target: null } }];
+    const successors = (keeper: string) => ({
+      kitKey: KIT_KEY,
+      successorOf: (_: string, name: string | undefined) => idOf(name === "a" ? "new" : keeper),
+    });
+
+    it("brings the app back if that card is in the mesh", async () => {
+      const old = await AppMesh.withWiki();
+      const data = await old.backUp();
+      const mesh = await AppMesh.after(old, ["new", "c"]);
+      await carryOut(mesh, await compare(mesh, "new", saved, successors("c")));
+      expect([mesh.serving(), mesh.data("new").slice(0, data.length)]).toEqual([["new"], data]);
+    });
+
+    it("says where the backups were if c has a new card", async () => {
+      const mesh = await AppMesh.of(["new", "blank"]);
+      const differences = await compare(mesh, "new", saved, successors("blank"));
+      await expect(mesh.run(applyAll(differences))).rejects.toThrow("only on the card of c");
+    });
+  });
+
+  describe("whose app had two instances", () => {
+    async function afterTwoDeadCards(names: readonly string[]) {
+      const old = await withTwoInstances({ target: "nas" });
+      const saved = await savedBy(partAt(old, "a"));
+      const mesh = await AppMesh.after(old, names);
+      mesh.ports.targets.set("nas", idOf("new-c"));
+      const successorOf = (_: string, name: string | undefined) =>
+        mesh.nodes.find((node) => node.name === `new-${name}`)?.id;
+      return { mesh, missing: () => compare(mesh, "new-a", saved, { kitKey: KIT_KEY, successorOf }) };
+    }
+
+    it("gives each of them its own data", async () => {
+      const { mesh, missing } = await afterTwoDeadCards(["new-a", "new-b", "new-c"]);
+      for (const difference of await missing()) await carryOut(mesh, [difference]);
+      expect(mesh.serving()).toEqual(["new-a", "new-b"]);
+      expect([writersOn(mesh, "new-a"), writersOn(mesh, "new-b")]).toEqual([
+        ["a", "new-a"],
+        ["b", "new-b"],
+      ]);
+      expect(await missing()).toEqual([]);
+    });
+
+    it("restores the second once its node has joined", async () => {
+      const { mesh, missing } = await afterTwoDeadCards(["new-a", "new-c"]);
+      await carryOut(mesh, (await missing()).slice(0, 1));
+      expect(await missing()).toMatchObject([
+        { name: "wiki on b", problem: expect.stringContaining("b is no longer in the mesh") },
+      ]);
+      await mesh.add("new-b");
+      await mesh.clock.advance(6_000);
+      await carryOut(mesh, await missing());
+      expect(writersOn(mesh, "new-b")).toEqual(["b", "new-b"]);
+    });
   });
 
   it.each<[string, object, Partial<PartRestoreRequest>]>([
@@ -148,6 +217,22 @@ describe("the replacement of a node", () => {
     const forged: typeof genuine = JSON.parse(JSON.stringify(genuine).replaceAll('"nas"', '"other"'));
     expect(await compare(mesh, "b", forged, { occasion: "replacement", secrets })).toMatchObject([
       { problem: expect.stringContaining("need the emergency kit") },
+    ]);
+  });
+
+  it("keeps the instance of another dead node for that node's own replacement", async () => {
+    const mesh = await withTwoInstances({ keeper: idOf("c") });
+    for (const name of ["a", "b"]) await mesh.remove(name);
+    await mesh.add("new-a", "new-b");
+    await mesh.clock.advance(6_000);
+    for (const name of ["a", "b"]) {
+      const saved = await partAt(mesh, "c").ofNode({ id: idOf(name), name });
+      const request = { occasion: "replacement", successorOf: () => idOf(`new-${name}`) } as const;
+      await carryOut(mesh, await compare(mesh, "c", saved, request));
+    }
+    expect([writersOn(mesh, "new-a"), writersOn(mesh, "new-b")]).toEqual([
+      ["a", "new-a"],
+      ["b", "new-b"],
     ]);
   });
 

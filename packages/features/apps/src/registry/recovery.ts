@@ -4,11 +4,11 @@ import { findSecret } from "@pi-controller/feature/escrow";
 import { errorCode } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
-import { backupsIn, repositoriesOf } from "../backup/listed-backups.ts";
+import { backupsIn, type ListedBackup, repositoriesOf } from "../backup/listed-backups.ts";
 import { passwordDigestOf } from "../backup/methods.ts";
 import type { AppsComponents } from "../components.ts";
 import { restoreApp } from "../contract/index.ts";
-import { adoptSavedBackups } from "../node-procedures.ts";
+import { adoptBackups, adoptSavedBackups } from "../node-procedures.ts";
 import { type AppRecord, copyOn, type RepositoryReport } from "../records.ts";
 import type { SavedApp } from "./saved-app.ts";
 
@@ -17,57 +17,102 @@ type Components = Pick<AppsComponents, "documents" | "nodes" | "registry">;
 type Source = Omit<z.input<typeof restoreApp.input>, "name">;
 /** What to restore from, or how to find that out; or else why the owner has to act. */
 type Plan = Source | (() => Promise<Source>) | string;
+type Instance = SavedApp & { readonly isOneOfSeveral?: boolean };
 type Orphan = Omit<z.input<typeof adoptSavedBackups.input>, "node">;
 
 const NO_BACKUPS = "It had no backups. Deploy its Compose file again";
+const RUNS_ALREADY = "The new node runs this app already, and a restore would replace its data";
 
 export function compareApps(
   components: Components,
   saved: readonly SavedApp[],
   request: PartRestoreRequest,
 ): PartComparison {
-  const differences = saved.flatMap((app): Difference[] => {
-    const { isStopped, name, nodes } = app;
-    const record = components.registry.get(name);
-    const plan =
-      record === undefined || record.state === "deleted"
-        ? planForMissingApp(app, request)
-        : planForReplacedNode(components, { app, record }, request);
-    if (plan === undefined) return [];
-    const change = `Run it on ${nodes.join(", ")}`;
-    if (typeof plan === "string") return [{ name, change, problem: plan }];
-    const caveat = isStopped === true ? ", although it was stopped" : undefined;
-    const apply = async () => {
-      const source = typeof plan === "function" ? await plan() : plan;
-      return request.calls.call(restoreApp, { name, ...source }, request.context);
-    };
-    return [{ name, change, caveat, operationSubject: name, apply }];
-  });
+  const differences = saved.flatMap((app) =>
+    instancesOf(app, request).flatMap((instance): Difference[] => {
+      const plan = planFor(components, instance, request);
+      if (plan === undefined) return [];
+      const nodes = instance.nodes.join(", ");
+      const name = instance.isOneOfSeveral === true ? `${app.name} on ${nodes}` : app.name;
+      const change = `Run it on ${nodes}`;
+      if (typeof plan === "string") return [{ name, change, problem: plan }];
+      const caveat = app.isStopped === true ? ", although it was stopped" : undefined;
+      const apply = async () => {
+        const source = typeof plan === "function" ? await plan() : plan;
+        return request.calls.call(restoreApp, { name: app.name, ...source }, request.context);
+      };
+      return [{ name, change, caveat, operationSubject: app.name, apply }];
+    }),
+  );
   return { names: saved.map(({ name }) => name), differences };
 }
 
-function planForMissingApp(app: SavedApp, { kitKey, occasion, successorOf }: PartRestoreRequest): Plan {
-  const { backup, name, nodeIds, nodes } = app;
+/** Each instance has data of its own. Without the ids of their nodes, nothing tells their backups apart. */
+function instancesOf(app: SavedApp, { occasion }: PartRestoreRequest): Instance[] {
+  const { backup, nodeIds = [], nodes } = app;
+  if (occasion !== "restore" || backup === null || nodeIds.length < 2) return [app];
+  return nodeIds.map((id, index) => ({
+    ...app,
+    nodeIds: [id],
+    nodes: [nodes[index] ?? id],
+    isOneOfSeveral: true,
+  }));
+}
+
+/** @returns undefined if nothing is missing */
+function planFor(components: Components, app: Instance, request: PartRestoreRequest): Plan | undefined {
+  const record = components.registry.get(app.name);
+  if (record === undefined || record.state === "deleted") return planForMissingApp(app, request);
+  if (app.isOneOfSeveral !== true) return planForReplacedNode(components, { app, record }, request);
+  // The restore of one instance has brought back the record, which still names the lost nodes of the others.
+  const [oldNode = ""] = app.nodeIds ?? [];
+  const node = request.successorOf(oldNode, app.nodes[0]);
+  if (node === oldNode || copyOn(record, oldNode) === undefined) return undefined;
+  return node !== undefined && copyOn(record, node) !== undefined
+    ? RUNS_ALREADY
+    : planForMissingApp(app, request);
+}
+
+function planForMissingApp(app: Instance, request: PartRestoreRequest): Plan {
+  const { calls, context, kitKey: key, occasion, successorOf } = request;
+  const { backup, isOneOfSeveral = false, name, nodeIds, nodes } = app;
   const [nodeName = ""] = nodes;
   if (backup === null) return NO_BACKUPS;
   const { keeper, target } = backup;
   const place = target === null ? `on ${keeper}` : "in a backup target";
-  const command = `pictl apps restore ${name} ${target === null ? keeper : `NODE --target ${target}`} --kit FILE`;
+  const command = `pictl apps restore ${name} NODE ${target === null ? `--keeper ${keeper}` : `--target ${target}`} --kit FILE`;
   // A restore would replace newer data that the machine still has, as after the mesh's keys were replaced.
   if (occasion !== "restore")
     return `If its machine still has the data, deploy its Compose file there again. Otherwise use its own backups, ${place}: ${command}`;
-  if (target === null)
-    return `Its backups were only on the card of ${keeper}. If that card still works, add it to the mesh and run: ${command}. Otherwise deploy the app again`;
-  if (nodes.length > 1)
-    return `Each of its instances had data of its own. Restore one, and then deploy it to the other nodes: ${command}`;
-  const node = successorOf(nodeIds?.[0] ?? nodeName, nodeName);
-  if (node === undefined) return `${nodeName} is no longer in the mesh. To use another node: ${command}`;
   // Any member can claim to have the target, so the key goes only to the machine that the admin has chosen.
   const newKeeper = successorOf(keeper, keeper);
+  const onlyOnCard = `Its backups were only on the card of ${keeper}. If that card still works, add it to the mesh and run: ${command}. Otherwise deploy the app again`;
+  // The app's own card is either dead, or has newer data than any backup.
+  if (target === null && (newKeeper === undefined || (keeper === nodeName && !isOneOfSeveral)))
+    return onlyOnCard;
+  if (nodes.length > 1)
+    return `Each of its instances had data of its own. Restore them one at a time, with --backup ID: ${command}`;
+  const oldNode = nodeIds?.[0] ?? nodeName;
+  const node = successorOf(oldNode, nodeName);
+  if (node === undefined) return `${nodeName} is no longer in the mesh. To use another node: ${command}`;
   if (newKeeper === undefined)
     return `${keeper}, which kept its backups, is no longer in the mesh. If another node has the target: ${command}`;
-  if (kitKey === undefined) return "Its backups need the emergency kit: continue, and give the kit";
-  return { node, target, keeper: newKeeper, key: kitKey };
+  if (key === undefined) return "Its backups need the emergency kit: continue, and give the kit";
+  const source = { node, target: target ?? undefined, keeper: newKeeper, key };
+  if (target !== null && !isOneOfSeveral) return source;
+  return async () => {
+    const { repositories } = await calls
+      .call(adoptBackups, { node: newKeeper, name, target, key }, context)
+      .catch((error: unknown) => {
+        throw target === null && errorCode(error) === "NOT_FOUND" ? refused(onlyOnCard) : error;
+      });
+    if (!isOneOfSeveral) return source;
+    const newest = backupsIn(repositories).find((each) => each.node === oldNode);
+    if (newest === undefined)
+      throw refused(`Its instance on ${nodeName} has no backup. Deploy the app there again`);
+    if (newest.lastGood !== undefined) throw refused(chooseBackup(newest, command));
+    return { ...source, backup: newest.id };
+  };
 }
 
 /** @returns undefined unless the app still has an instance on a node that another one replaces */
@@ -80,8 +125,7 @@ function planForReplacedNode(
   if (request.occasion !== "replacement" || oldNode === undefined) return undefined;
   const node = request.successorOf(oldNode, app.nodes[0]);
   if (node === undefined || node === oldNode || copyOn(record, oldNode) === undefined) return undefined;
-  if (copyOn(record, node) !== undefined)
-    return "The new node runs this app already, and a restore would replace its data";
+  if (copyOn(record, node) !== undefined) return RUNS_ALREADY;
   if (request.suspects?.includes(app.name) === true)
     return "Its signature is no longer trusted. Delete it, or renew its signature if it is yours";
   const replacement = { record, oldNode, node };
@@ -91,7 +135,7 @@ function planForReplacedNode(
   return async () => {
     const adopted = await adoptAll(node, orphans, request);
     const plan = planFromBackups(components, replacement, [...listed, ...adopted]);
-    if (typeof plan === "string") throw new MeshError("FAILED_PRECONDITION", plan);
+    if (typeof plan === "string") throw refused(plan);
     return plan;
   };
 }
@@ -139,11 +183,16 @@ function planFromBackups(
   const command = `pictl apps restore ${name} ${components.nodes.nameOf(node)}`;
   // Each of several instances has data of its own.
   const newest = backupsIn(repositories).find((each) => instances.length === 1 || each.node === oldNode);
-  if (newest?.lastGood !== undefined)
-    return `Some data had vanished before its newest backup, ${newest.id}. Restore that one, or the last that has the data: ${command} --backup ${newest.lastGood}`;
+  if (newest?.lastGood !== undefined) return chooseBackup(newest, command);
   if (newest !== undefined) return { node, backup: newest.id };
   if (policy === null) return NO_BACKUPS;
   return policy.target === null
     ? "No node has a backup of it. Deploy its Compose file again"
     : `Its backups in the target need the emergency kit: ${command} --target ${policy.target} --kit FILE`;
 }
+
+function chooseBackup({ id, lastGood }: ListedBackup, command: string): string {
+  return `Some data had vanished before its newest backup, ${id}. Restore that one, or the last that has the data: ${command} --backup ${lastGood}`;
+}
+
+const refused = (message: string): MeshError => new MeshError("FAILED_PRECONDITION", message);

@@ -71,6 +71,15 @@ export class AppMesh extends TestMesh<typeof manifest, { readonly apps: AppsFeat
     return mesh;
   }
 
+  /** A new mesh that finds another's backups, in its targets and on the cards of nodes with the same names. */
+  static async after(old: AppMesh, nodes: readonly string[]): Promise<AppMesh> {
+    const mesh = await AppMesh.of(nodes, 2);
+    for (const [password, snapshots] of old.world.repositories)
+      mesh.world.repositories.set(password, snapshots);
+    for (const [name, files] of old.ports.storages) mesh.ports.storages.set(name, files);
+    return mesh;
+  }
+
   /** A mesh of a, b and c, in which a runs the app and c keeps its backups. */
   static async withWiki(request: Partial<z.input<typeof deployApp.input>> = {}, seed = 1): Promise<AppMesh> {
     const mesh = await AppMesh.of(undefined, seed);

@@ -21,7 +21,7 @@ export class TestPorts {
   /** Set it to make every terminal fail to open. */
   terminalRefusal: MeshError | undefined;
   /** The files of each target and of each node's own folder. */
-  readonly #storages = new Map<string, Map<string, Uint8Array>>();
+  readonly storages = new Map<string, Map<string, Uint8Array>>();
 
   /** @param signal ends the node's announcements */
   forNode(node: string, signal: AbortSignal): AppsPorts {
@@ -82,8 +82,8 @@ export class TestPorts {
   }
 
   #open(name: string): Storage {
-    const files = this.#storages.get(name) ?? new Map<string, Uint8Array>();
-    this.#storages.set(name, files);
+    const files = this.storages.get(name) ?? new Map<string, Uint8Array>();
+    this.storages.set(name, files);
     return {
       list: async (folder) =>
         [...files]

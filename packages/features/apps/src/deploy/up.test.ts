@@ -62,6 +62,14 @@ describe("a new app", () => {
     expect(mesh.record()).toBeUndefined();
   });
 
+  it("names a simulated board as the reason why a node does not allow apps", async () => {
+    const mesh = await AppMesh.of();
+    mesh.hasSimulatedBoards = true;
+    mesh.machine("a").isAllowed = false;
+    await mesh.restart("a");
+    await expect(mesh.call(deployApp, ON_A)).rejects.toThrow("its board is simulated");
+  });
+
   it("is refused on a node whose owner does not allow apps", async () => {
     const mesh = await AppMesh.of();
     mesh.machine("a").isAllowed = false;

@@ -4,6 +4,17 @@ import type { NodeInspection } from "../root/index.ts";
 import type { ProxyPorts } from "../root/inputs.ts";
 import type { NodeComponents } from "./components.ts";
 
+const SIMULATED =
+  "This node does not allow apps, because its board is simulated. To simulate only the pins, replace the setting board with gpio-driver: simulated";
+
+/** Why the node cannot run apps. A simulated board has a machine of its own, which `allow-apps` does not reach. */
+export function problemOf(
+  { isSimulated }: Pick<NodeComponents, "isSimulated">,
+  { isAllowed, problem }: NodeInspection,
+): string | null {
+  return isSimulated && !isAllowed ? SIMULATED : problem;
+}
+
 /** Turns the helper's inspection into what a plan for an app needs. @param proxy the ports that the proxy would give up */
 export function factsOf(
   { apiUrl, nodes, ports }: Pick<NodeComponents, "apiUrl" | "nodes" | "ports">,

@@ -14,7 +14,7 @@ import { imageSchema } from "../root/inputs.ts";
 import { placesOf } from "../root/places.ts";
 import type { NodeComponents } from "./components.ts";
 import { describeImages } from "./images.ts";
-import { factsOf } from "./node-facts.ts";
+import { factsOf, problemOf } from "./node-facts.ts";
 import { resolve } from "./revision-files.ts";
 
 type Request = Omit<z.infer<typeof planHere.input>, "node">;
@@ -75,7 +75,8 @@ export class NodePlanner {
     const inspection = await (adopted
       ? inspectAsAdopted(root, { ...adopted, app: name }, query)
       : root.inspectAppNode(query));
-    if (inspection.problem !== null) throw new MeshError("FAILED_PRECONDITION", inspection.problem);
+    const problem = problemOf(this.#components, inspection);
+    if (problem !== null) throw new MeshError("FAILED_PRECONDITION", problem);
     const node = factsOf(this.#components, name, inspection, proxy.ports);
     const [images, mounts] = await Promise.all([
       describeImages(this.#components, name, references, inspection.images),
@@ -136,7 +137,8 @@ export class NodePlanner {
 
   /** If Docker is missing, the inspection explains that better than Compose's error. */
   async #explain(error: unknown): Promise<never> {
-    const { problem } = await this.#components.root.inspectAppNode({ paths: [], images: [] });
+    const inspection = await this.#components.root.inspectAppNode({ paths: [], images: [] });
+    const problem = problemOf(this.#components, inspection);
     throw problem === null ? error : new MeshError("FAILED_PRECONDITION", problem);
   }
 

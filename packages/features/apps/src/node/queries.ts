@@ -7,6 +7,7 @@ import { secretFilesOf } from "../files/index.ts";
 import type { readInstance, readLogsHere, readNetworkUsers, readRevision } from "../node-procedures.ts";
 import type { Changes } from "./changes.ts";
 import type { NodeComponents } from "./components.ts";
+import { problemOf } from "./node-facts.ts";
 import type { Reporter } from "./reporter.ts";
 import type { Supervisor } from "./supervisor.ts";
 
@@ -52,7 +53,7 @@ export class Queries {
     return {
       node: nodes.self,
       isAllowed: node.isAllowed,
-      problem: node.problem?.slice(0, 1_024) ?? null,
+      problem: problemOf(this.#components, node)?.slice(0, 1_024) ?? null,
       versions: node.versions,
       otherContainers: node.containers
         .filter(({ app }) => app === null)

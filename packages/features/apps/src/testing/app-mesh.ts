@@ -50,6 +50,8 @@ type OperationProcedure<Input extends z.ZodObject> = ProcedureDefinition<Input, 
 export class AppMesh extends TestMesh<typeof manifest, { readonly apps: AppsFeature }> {
   readonly world = new AppWorld(this.clock);
   readonly ports = new TestPorts();
+  /** Applies to peers that start from now on. */
+  hasSimulatedBoards = false;
   readonly #machines = new Map<string, AppMachine>();
   readonly #fullDisks = new Set<string>();
 
@@ -245,7 +247,13 @@ export class AppMesh extends TestMesh<typeof manifest, { readonly apps: AppsFeat
       return file;
     };
     return appsFeature(
-      { ...context, state: { ...context.state, open }, hasRoot: () => true, rootClient: () => root },
+      {
+        ...context,
+        state: { ...context.state, open },
+        isSimulated: this.hasSimulatedBoards,
+        hasRoot: () => true,
+        rootClient: () => root,
+      },
       this.ports.forNode(node.name, signal),
       { transferPort: 4_180, transfers: this.world.transfersOf(node.name, signal) },
     );

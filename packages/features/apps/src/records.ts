@@ -114,7 +114,7 @@ export const repositoryReportSchema = z.object({
   kitRecipient: z.string().max(128).nullable(),
   /** Identifies the password in the mesh's escrow. Set for an app's repository in a target, which outlasts its keeper. */
   passwordDigest: sha256Schema.optional(),
-  /** Newest first. */
+  /** Newest first. The newest of each node has `formerName` even while that node is a member; more would not fit. */
   backups: z.array(appBackupSchema.omit({ repository: true })).max(MAX_LISTED_BACKUPS),
 });
 export type RepositoryReport = z.infer<typeof repositoryReportSchema>;

@@ -22,8 +22,12 @@ export class BackupRequests {
     const repositories = repositoriesOf(this.#components, name);
     if (repositories.length === 0) this.#components.registry.require(name);
     const record = this.#components.registry.get(name);
+    const [all, members] = [backupsIn(repositories), this.#components.nodes.all()];
     return {
-      items: backupsIn(repositories),
+      items: all.map(({ formerName: _noted, ...backup }) => {
+        const named = all.find(({ formerName, node }) => node === backup.node && formerName !== undefined);
+        return members.includes(backup.node) ? backup : { ...backup, formerName: named?.formerName };
+      }),
       risks: record === undefined ? [] : backupRisksOf(this.#components, record),
     };
   }

@@ -49,6 +49,8 @@ export interface KeeperComponents extends Pick<AppsContext, "state"> {
   readonly transfers: Pick<Transfers, "open">;
   /** `repositoriesCollection` in this node's document. */
   readonly reports: Collection<RepositoryReport>;
+  /** Undefined for a node that is no member. */
+  readonly nameOf?: (node: NodeId) => string | undefined;
   /** The newest record of an app that this node has verified. */
   readonly recordOf: (app: string) => Pick<AppRecord, "backup" | "instances" | "state"> | undefined;
 }
@@ -129,13 +131,18 @@ export class Keeper {
   }
 
   /** Answers `closeMethod`. @throws MeshError ABORTED if the transfer has already ended */
-  close({ backups, id, token }: PeerInput<typeof closeMethod>): Promise<PeerOutput<typeof closeMethod>> {
+  close({
+    backups: listed,
+    id,
+    token,
+  }: PeerInput<typeof closeMethod>): Promise<PeerOutput<typeof closeMethod>> {
     return this.#queue.run(async () => {
       const session = this.#sessions.get(hash("sha256", token)) ?? this.#sessions.get(id);
       if (session === undefined || !isSameSecret(session.transfer.offer.token, token))
         throw new MeshError("ABORTED", "The node that keeps the backups has ended the transfer");
       try {
-        if (backups !== null && !session.isReadOnly) {
+        if (listed !== null && !session.isReadOnly) {
+          const backups = withNodeNames(listed, this.#get(id).backups, this.#components.nameOf);
           await this.#components.reports.put(id, { ...this.#get(id), backups }).catch((error: unknown) => {
             // A target may have room while this node's card has none. The next backup brings the whole list again.
             if (!isUnwritable(error)) throw error;
@@ -384,6 +391,21 @@ export class Keeper {
       return report;
     });
   }
+}
+
+/** Notes each node's name on its newest backup, since nothing else remembers it once the node is gone. */
+function withNodeNames(
+  backups: RepositoryReport["backups"],
+  earlier: RepositoryReport["backups"],
+  nameOf: KeeperComponents["nameOf"],
+): RepositoryReport["backups"] {
+  return backups.map(({ formerName: _claimed, ...backup }, index) => {
+    const isSameNode = ({ node }: { readonly node: NodeId }): boolean => node === backup.node;
+    const formerName = nameOf?.(backup.node) ?? earlier.find(isSameNode)?.formerName;
+    return formerName !== undefined && backups.findIndex(isSameNode) === index
+      ? { ...backup, formerName }
+      : backup;
+  });
 }
 
 function escrowFieldOf(

@@ -117,7 +117,7 @@ export const tables: readonly CommandEntry[] = [
     columns: [
       { title: "Id", of: ({ id }) => id.slice(0, 8) },
       { title: "Time", of: ({ at }) => at },
-      { title: "Node", of: ({ node }) => node },
+      { title: "Node", of: ({ formerName, node }) => formerName ?? node },
       { title: "Revision", of: ({ revision }) => revision },
       { title: "Size", of: ({ bytes }) => formatDiskBytes(bytes) },
       { title: "Trial restore", of: ({ testedAt }) => testedAt },

@@ -143,6 +143,7 @@ export const appBackupSchema = z.object({
   id: snapshotIdSchema,
   repository: ulidSchema,
   node: nodeIdSchema.describe("The node whose data it has"),
+  formerName: z.string().max(64).optional().describe("That node's name, if it is no longer in the mesh"),
   revision: z.int(),
   at: timestampSchema,
   bytes,

@@ -38,6 +38,16 @@ describe("a restore", () => {
     expectRestoredOnB(mesh, saved);
   });
 
+  it("leaves the old backups listed under the name of their removed node", async () => {
+    const { mesh } = await backedUpWiki();
+    await mesh.backUp();
+    await mesh.remove("a");
+    await mesh.succeed(restoreApp, ON_B);
+    await mesh.backUp();
+    const { items } = await mesh.call(listAppBackups, WIKI);
+    expect(items.map(({ formerName }) => formerName)).toEqual([undefined, "a", "a"]);
+  });
+
   it("is refused while the app runs on another node", async () => {
     const { mesh } = await backedUpWiki();
     await expect(mesh.call(restoreApp, ON_B)).rejects.toThrow("is running on a");

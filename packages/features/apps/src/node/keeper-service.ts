@@ -43,6 +43,7 @@ export class KeeperService implements Service {
         backups: ports.backups,
         transfers: this.transfers,
         reports: documents.own.collection(repositoriesCollection),
+        nameOf: (node) => (nodes.all().includes(node) ? nodes.nameOf(node) : undefined),
         recordOf: (app) => registry.get(app),
       },
       { folder: BACKUPS_FOLDER },

@@ -56,7 +56,7 @@ export function BackupsPanel({ app, onOpen, onStarted }: Properties) {
               columns={[
                 { label: "Made", cell: ({ at }) => formatMoment(at) },
                 { label: "Id", cell: ({ id }) => <code>{id.slice(0, 8)}</code> },
-                { label: "Node", cell: ({ node }) => nameOf(node) },
+                { label: "Node", cell: ({ formerName, node }) => formerName ?? nameOf(node) },
                 { label: "Revision", cell: ({ revision }) => revision },
                 { label: "Size", cell: ({ bytes }) => formatBytes(bytes) },
                 {

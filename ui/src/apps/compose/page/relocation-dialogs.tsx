@@ -114,7 +114,7 @@ export function RestoreDialog({
             (each) =>
               [
                 each.id,
-                `${formatMoment(each.at)}, ${nameOf(each.node)}, ${formatBytes(each.bytes)}`,
+                `${formatMoment(each.at)}, ${each.formerName ?? nameOf(each.node)}, ${formatBytes(each.bytes)}`,
               ] as const,
           ),
         ]}

@@ -47,12 +47,18 @@ function compareRole(
 ): Difference | undefined {
   const current = roles.find((role) => role.name === name);
   // A listed role has its rules in three fields, by the release that introduced their resources.
-  const isSame = current && isDeepStrictEqual(joinRules(current).rules, joinRules(splitRules(rules)).rules);
-  if (deleted || isSame) return undefined;
+  const hasSameRights =
+    current && isDeepStrictEqual(joinRules(current).rules, joinRules(splitRules(rules)).rules);
+  const changes =
+    current === undefined
+      ? ["Add the role again"]
+      : [hasSameRights ? undefined : "Restore the role's rights", describeChanges(current, { description })];
+  const change = changes.filter((each) => each !== undefined).join("; ");
+  if (deleted || change === "") return undefined;
   const role = { name, description, rules };
   return {
     name,
-    change: current === undefined ? "Add the role again" : "Restore the role's rights",
+    change,
     validate: () => ownPassword(request),
     apply: () => request.calls.call(putRole, { ...role, password: ownPassword(request) }, request.context),
   };

@@ -124,10 +124,10 @@ export function createHomeFeatures(
   };
   const rules: RulesFeature = rulesFeature(rulesContext, portsOfRules);
   const mqttContext = context(manifests.mqtt);
+  const portsOfMqtt = { alarms: rules.alarms, devices: devices.directory, isBeingReplaced };
   const mqtt: MqttFeature = mqttFeature({
     ...mqttContext,
-    ...mqttPorts(member, { alarms: rules.alarms, devices: devices.directory }, mqttContext.newId),
-    isBeingReplaced,
+    ...mqttPorts(member, portsOfMqtt, mqttContext.newId),
   });
   return {
     sensors,

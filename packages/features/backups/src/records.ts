@@ -4,6 +4,7 @@ import { savedNodeSchema } from "@pi-controller/feature/backup";
 import { lineageField } from "@pi-controller/feature/lineage";
 import { procedure } from "@pi-controller/procedures/contract";
 import {
+  type NodeId,
   nodeIdSchema,
   recoveryStepSchema,
   sha256Schema,
@@ -147,6 +148,19 @@ export const lostReservationsCollection = defineCollection({
   backup: { part: "reservations" },
   schema: savedReservationSchema,
 });
+
+/** The nodes of the mesh that this one was restored from. While keys are being replaced, those may still be moving over. */
+export function formerMeshNodes(mesh: ReadonlyDocument): readonly NodeId[] {
+  const { nodes = [], rekeyingNode } = mesh.collection(restorationCollection).get(MESH) ?? {};
+  return rekeyingNode === undefined ? nodes : [];
+}
+
+/** Whether the restore may still bring back devices or rules of one of the `formerMeshNodes`. */
+export function isBeingRestored(mesh: ReadonlyDocument, node: NodeId): boolean {
+  return (
+    mesh.collection(lostNodesCollection).get(node) !== undefined || unfinishedRestore(mesh) !== undefined
+  );
+}
 
 export const MAX_COPIES = 200;
 export const MAX_CLUSTER_COPIES = 2_000;

@@ -177,6 +177,23 @@ describe("removing entities", () => {
     expect([home.topicsWith("device-lamp").length, home.topicsWith("node-b")]).toEqual([1, []]);
   });
 
+  it.each([
+    ["stops", "offline"],
+    ["leaves its mesh", ""],
+  ])("corrects the values of an old card that ran beside its successor, once it %s", async (_, status) => {
+    const home = new BridgeFixture(device("freezer"));
+    home.standings.set("b", "removed");
+    home.report("freezer", { status: "ok", values: { on: 1 } });
+    await home.start();
+    home.broker.publish("pis/nodes/b/status", "online", true);
+    home.broker.publish("pis/devices/freezer/state/on", "OFF", true);
+    home.broker.publish("pis/devices/freezer/availability", "offline", true);
+    home.broker.publish("pis/nodes/b/status", status, true);
+    await home.clock.advance(500);
+    expect(home.broker.retained.get("pis/devices/freezer/state/on")).toBe("ON");
+    expect(home.broker.retained.get("pis/devices/freezer/availability")).toBe("online");
+  });
+
   it("marks a node that is down as offline if the broker lost its last will", async () => {
     const home = await withStoppedNodeB();
     home.broker.retained.set("pis/nodes/b/status", "online");

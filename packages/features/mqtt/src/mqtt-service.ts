@@ -224,13 +224,14 @@ function isSamePlace(one: MqttSettings, other: MqttSettings): boolean {
   );
 }
 
-function meshFacts({ boardOf, isBeingReplaced, nodes, roster, trust }: MqttComponents): MeshFacts {
+export function meshFacts(components: MqttComponents): MeshFacts {
+  const { boardOf, isBeingReplaced, isOfFormerMesh, nodes, roster, trust } = components;
   return {
     self: nodes.self,
     ownNode: () => roster.all().find(({ self }) => self),
     standingOf(node) {
       if (trust.view.members.has(node)) return "member";
-      if (!trust.view.revocations.has(node)) return undefined;
+      if (!trust.view.revocations.has(node) && isOfFormerMesh?.(node) !== true) return undefined;
       return isBeingReplaced?.(node) === true ? "being-replaced" : "removed";
     },
     isAlive: (node) => nodes.isAlive(node),

@@ -16,6 +16,8 @@ export interface MqttPorts {
   readonly alarms: Pick<MeshAlarms, "byRule" | "observe">;
   /** Whether another node is taking over from this one, and has not finished. */
   readonly isBeingReplaced?: (node: string) => boolean;
+  /** Whether a node was in the mesh that this one was restored from. */
+  readonly isOfFormerMesh?: (node: string) => boolean;
   /** The right to see a rule. */
   readonly seeingRule: (rule: string) => Access;
   /** The right to see a device. */

@@ -25,7 +25,7 @@ const LOST_WILLS_AFTER_MS = 60_000;
 export interface MeshFacts {
   readonly self: string;
   ownNode(): NodeFacts | undefined;
-  /** `removed` has left or was revoked. Undefined for a node that was never in this mesh. */
+  /** `removed` has left, was revoked, or was in the mesh before a restore. Undefined for a node of another mesh. */
   standingOf(node: string): "member" | "being-replaced" | "removed" | undefined;
   isAlive(node: string): boolean;
   /** Whether this node has received another's document, and so knows its devices. */
@@ -118,7 +118,11 @@ export class Publisher {
     const { mesh, topics } = this.#components;
     const node = topics.nodeOfStatus(message.topic);
     if (node === undefined) return this.#retained.observe(message);
-    if (mesh.standingOf(node) === undefined) return;
+    const standing = mesh.standingOf(node);
+    if (standing === undefined) return;
+    // An old card that ran beside its successor has published its own values on the same topics.
+    if (standing !== "member" && this.#isOnline(node) && message.payload !== ONLINE)
+      this.#retained.forgetValues();
     if (message.payload === "") this.#statuses.delete(node);
     else this.#statuses.set(node, message.payload === ONLINE ? ONLINE : OFFLINE);
     if (this.#isStarted) this.#pass.ensure(GATHER_MS);

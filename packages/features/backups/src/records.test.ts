@@ -1,0 +1,32 @@
+import { TestMesh } from "@pi-controller/feature/testing";
+import { expect, it } from "vitest";
+import { manifest } from "./manifest.ts";
+import { isBeingRestored, lostNodesCollection } from "./records.ts";
+import { storeProgress } from "./restoring/progress.ts";
+
+const LOST = { id: "lost-node", name: "pi-a", labels: {}, model: null };
+
+async function meshDocument() {
+  const mesh = new TestMesh({ manifests: [manifest], features: () => ({}) });
+  await mesh.add("a");
+  return mesh.peer("a").contextOf(manifest).documents.mesh;
+}
+
+it("counts a lost node as being restored until it is replaced or forgotten", async () => {
+  const mesh = await meshDocument();
+  await mesh.collection(lostNodesCollection).put(LOST.id, LOST);
+  expect(isBeingRestored(mesh, LOST.id)).toBe(true);
+  await mesh.collection(lostNodesCollection).delete(LOST.id);
+  expect(isBeingRestored(mesh, LOST.id)).toBe(false);
+});
+
+it("counts a replaced node as being restored while steps remain", async () => {
+  const mesh = await meshDocument();
+  const source = { sha256: "0".repeat(64), stolen: false, signature: "" };
+  const progress = { source, remarks: [], coordinator: null };
+  const step = { id: "devices/pump", title: "Restore pump", problem: null, operation: null };
+  await storeProgress(mesh, progress, [{ ...step, state: "waiting" }]);
+  expect(isBeingRestored(mesh, LOST.id)).toBe(true);
+  await storeProgress(mesh, progress, []);
+  expect(isBeingRestored(mesh, LOST.id)).toBe(false);
+});

@@ -5,7 +5,7 @@ import type { Feature } from "@pi-controller/feature";
 import { meshAddressFeature } from "@pi-controller/mesh-address";
 import { type Member, openShared } from "./member/feature-context.ts";
 import type { FeatureSet, MemberPorts } from "./member/feature-ports.ts";
-import { createBackups } from "./wiring/backups.ts";
+import { createBackups, createFormerMesh } from "./wiring/backups.ts";
 import { createClusterFeatures } from "./wiring/clusters.ts";
 import { createHomeFeatures } from "./wiring/home.ts";
 import { createMachineFeatures, createPins } from "./wiring/machine.ts";
@@ -57,6 +57,7 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
     pins,
     address,
     backups,
+    formerMesh: createFormerMesh(member),
     jobs,
     apps,
     deployments,

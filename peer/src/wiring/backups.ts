@@ -4,10 +4,13 @@ import {
   type BackupsFeature,
   type BackupsPorts,
   backupsFeature,
+  restorationCollection,
   type UnattendedRestore,
 } from "@pi-controller/backups";
 import { manifests } from "@pi-controller/catalog/manifests";
 import { k3sActions } from "@pi-controller/clusters/root";
+import type { Feature } from "@pi-controller/feature";
+import { RecordLoader } from "@pi-controller/feature/lazy-service";
 import { PeerTrial } from "../backup-trial/peer-trial.ts";
 import type { ContextFactory, Member } from "../member/feature-context.ts";
 import { productVersion } from "../version.ts";
@@ -37,6 +40,23 @@ export function createBackups(
     },
     { version: productVersion(), runtimeDirectory: member.env["RUNTIME_DIRECTORY"] },
   );
+}
+
+/** Looks out for the nodes of the mesh that this one was restored from. Other meshes never load it. */
+export function createFormerMesh({ component, documents, multicast, trust }: Member): Feature {
+  if (multicast === undefined) return {};
+  const { clock, logger } = component("discovery");
+  const published = () => documents.mesh.collection(restorationCollection);
+  const watch = new RecordLoader(
+    "former mesh watch",
+    { logger, published, isStored: () => false },
+    async () => {
+      const { formerMeshWatch } = await import("../problems/former-mesh.ts");
+      const memberCount = () => trust.view.members.size;
+      return formerMeshWatch({ clock, mdns: multicast, memberCount, mesh: documents.mesh });
+    },
+  );
+  return { services: [watch], problems: { current: () => watch.loaded?.problems() ?? [] } };
 }
 
 function unattendedRestore({

@@ -26,6 +26,7 @@ export const START_ORDER = {
   offers: { clusters: "it offers the Services of this node's cluster" },
   kubernetes: { clusters: "its controller runs in this node's cluster" },
   backups: { clusters: "it takes snapshots of this node's cluster" },
+  formerMesh: {},
   provisioning: {},
   upgrades: { files: "it offers this node's own package" },
   updates: { upgrades: "it adds what it downloads to their catalogue" },

@@ -109,6 +109,7 @@ export async function restoreMesh(
         remarks: [
           ...restoreNotes({ view: saved.view, isRootKept: kept !== undefined, request, nowMs }),
           ...neverSaved(content),
+          "Keep the old cards switched off, or erase them. An old card still runs the old mesh, which operates the same MQTT devices and sends the same alerts.",
         ],
         token,
       });

@@ -64,7 +64,7 @@ describe("peerOf", () => {
     ["with an invalid peer id", ["id=a b", `a=${ADDRESS}`]],
     ["without any texts", []],
   ])("rejects a record %s", (_what, texts) => {
-    expect(peerOf({ texts, ttlSeconds: 120 })).toBeUndefined();
+    expect(peerOf({ instance: "peer", texts, ttlSeconds: 120 })).toBeUndefined();
   });
 });
 

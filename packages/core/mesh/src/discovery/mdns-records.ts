@@ -75,7 +75,8 @@ export function announcementsIn(service: string, packet: Packet): ReceivedAnnoun
   for (const record of [...(packet.answers ?? []), ...(packet.additionals ?? [])]) {
     if (record.type !== "TXT" || !record.name.toLowerCase().endsWith(`.${service}`)) continue;
     const texts = [record.data].flat().map((text) => text.toString());
-    announcements.push({ texts, ttlSeconds: record.ttl ?? 0 });
+    const instance = record.name.slice(0, -`.${service}`.length);
+    announcements.push({ instance, texts, ttlSeconds: record.ttl ?? 0 });
   }
   return announcements;
 }

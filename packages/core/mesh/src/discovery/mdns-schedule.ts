@@ -49,11 +49,16 @@ export function questionDelayMs(
   longestMs = MAX_STEADY_INTERVAL_MS,
 ): number {
   if (asked === 0) return FIRST_QUESTION_DELAY_MS * random.next();
-  const steadyMs = Math.min(MIN_STEADY_INTERVAL_MS + knownPeers * INTERVAL_PER_PEER_MS, longestMs);
+  const steadyMs = steadyIntervalMs(knownPeers, longestMs);
   const options = {
     initialMs: SECOND_QUESTION_DELAY_MS,
     maximumMs: steadyMs,
     jitterFraction: JITTER_FRACTION,
   };
   return backoffMs(asked, options, random);
+}
+
+/** The interval that queries slow down to, in ms. */
+export function steadyIntervalMs(knownPeers: number, longestMs = MAX_STEADY_INTERVAL_MS): number {
+  return Math.min(MIN_STEADY_INTERVAL_MS + knownPeers * INTERVAL_PER_PEER_MS, longestMs);
 }

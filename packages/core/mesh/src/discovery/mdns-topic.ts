@@ -15,6 +15,7 @@ export interface Announcement {
 
 /** A received announcement of one instance. Unauthenticated: anyone on the network can forge it. */
 export interface ReceivedAnnouncement {
+  readonly instance: string;
   readonly texts: readonly string[];
   /** Time to live in seconds; 0 for a goodbye. */
   readonly ttlSeconds: number;

@@ -29,7 +29,7 @@ const PEER: PendingPeer = {
   addresses: ["/ip4/192.168.1.7/tcp/4101"],
   name: "greenhouse",
 };
-const read = (texts: readonly string[]) => pendingPeerOf({ texts, ttlSeconds: 120 });
+const read = (texts: readonly string[]) => pendingPeerOf({ instance: "peer", texts, ttlSeconds: 120 });
 
 describe("an unclaimed peer's announcement", () => {
   it("round-trips its id, addresses, name and optional fields", () => {

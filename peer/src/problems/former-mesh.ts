@@ -1,0 +1,41 @@
+// Loaded only in a mesh that was restored. An old card knows nothing of the restore, so only the new mesh can report it.
+import { formerMeshNodes } from "@pi-controller/backups";
+import type { ReadonlyDocument } from "@pi-controller/document";
+import type { Problem } from "@pi-controller/feature/problems";
+import type { Mdns } from "@pi-controller/mesh";
+import { pageWatch } from "@pi-controller/mesh/page-watch";
+import type { Clock, Service } from "@pi-controller/runtime";
+
+export interface FormerMeshComponents {
+  readonly clock: Clock;
+  readonly mdns: Pick<Mdns, "speak">;
+  readonly mesh: ReadonlyDocument;
+  readonly memberCount: () => number;
+}
+
+export interface FormerMeshWatch extends Service {
+  problems(): Problem[];
+}
+
+/** Reports the nodes of the mesh that this one was restored from, while they run on the local network. */
+export function formerMeshWatch({ clock, mdns, memberCount, mesh }: FormerMeshComponents): FormerMeshWatch {
+  const watch = pageWatch(
+    { clock, mdns },
+    { isWatched: (node) => formerMeshNodes(mesh).includes(node), peerCount: memberCount },
+  );
+  return {
+    ...watch,
+    problems: () =>
+      [...watch.pages()].map(([node, { nodeName, urls }]) => ({
+        key: `former mesh ${node}`,
+        severity: "critical",
+        title: `The old ${nodeName} is still running the mesh from before the restore`,
+        text: `It is at ${urls.join(" and ")}. Both meshes may operate the same MQTT devices, run the same apps and send alerts.`,
+        remedy: "Switch that Pi off and erase its card, or choose Leave mesh on its own page.",
+        page: "backups",
+        manual: "guides/backups#old-and-new-mesh",
+        right: { verb: "list", resource: "nodes" },
+        alert: { topic: "nodes" },
+      })),
+  };
+}

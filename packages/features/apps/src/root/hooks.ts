@@ -9,6 +9,9 @@ import type { ContainerStatus, Hooks } from "./results.ts";
 import { resolveApp } from "./sandbox.ts";
 import { readInstallation } from "./state.ts";
 
+const CONTAINER_HAS_ENDED =
+  /container [0-9a-f]{64} is (?:not running|restarting)|no such container: [0-9a-f]{64}/i;
+
 export function hooksOf(config: ComposeConfig | undefined): Hooks {
   return (config?.services ?? []).flatMap((service) =>
     (["post_start", "pre_stop"] as const).flatMap((kind) =>
@@ -38,6 +41,8 @@ export async function runHooks(
       for (const { hook } of hooks.filter((each) => each.service === service && each.kind === kind))
         await runHook(access, id, hook);
     } catch (error) {
+      // As in Compose, a container that has ended since it was listed needs no preparation for its stop.
+      if (kind === "pre_stop" && CONTAINER_HAS_ENDED.test(errorMessage(error))) continue;
       failures.push(`The ${kind} hook of service ${service} failed: ${errorMessage(error)}`);
     }
   }

@@ -50,6 +50,17 @@ it("moves an app back with its newest data", async () => {
   expect([mesh.serving(), mesh.data("a")]).toEqual([["a"], mesh.world.writes]);
 });
 
+it("does not offer a stopped app's data for discarding after its move has failed", async () => {
+  const mesh = await AppMesh.withWiki();
+  await mesh.call(stopApp, WIKI);
+  mesh.machine("b").durations.set("install", MINUTE_MS);
+  mesh.machine("b").failures.set("activate", new MeshError("FAILED_PRECONDITION", "It broke"));
+  const move = await mesh.call(moveApp, TO_B);
+  await mesh.until(() => mesh.machine("a").apps.get("wiki")?.mode?.mode === "fenced");
+  expect(await mesh.finish(move)).toMatchObject({ state: "failed" });
+  expect((await mesh.call(inspectAppNode, { node: idOf("a") })).keptData).toEqual([]);
+});
+
 it("leaves a stopped app stopped", async () => {
   const mesh = await AppMesh.withWiki();
   await mesh.call(stopApp, WIKI);

@@ -1,6 +1,6 @@
 // What this node remembers about its copies of apps. It is sealed, because it contains their bundles.
 import { type StateFormat, type StateMap, stateMap } from "@pi-controller/feature/state";
-import { MeshError, timestampSchema, ulidSchema } from "@pi-controller/schema";
+import { MeshError, type NodeId, timestampSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { ownRepositorySchema } from "../backup/app-backups.ts";
 import { bundleSchema, type Pins } from "../bundle.ts";
@@ -8,7 +8,7 @@ import type { AppsComponents } from "../components.ts";
 import { portSchema } from "../contract/index.ts";
 import { secretFilesOf } from "../files/index.ts";
 import { createMask, type Mask } from "../plan/index.ts";
-import { appRecordSchema } from "../records.ts";
+import { type AppRecord, appRecordSchema, copyOn } from "../records.ts";
 import { adoptionSchema, layoutSchema } from "../root/inputs.ts";
 import { isUnwritable } from "../unwritable.ts";
 
@@ -104,6 +104,16 @@ export const copiesFormat: StateFormat<LocalApp, StateMap<LocalApp>> = stateMap(
 /** Whether an operation, and not the app's record, decides whether it runs. */
 export function isHeld({ change, departure }: LocalApp): boolean {
   return change?.hasBegun === true || departure !== undefined;
+}
+
+/** Whether the record names this node's copy. On a full disk, the record may be older than the fence. */
+export function belongsHere(
+  { committed, fenced }: LocalApp,
+  record: AppRecord | undefined,
+  self: NodeId,
+): boolean {
+  const copy = copyOn(record, self);
+  return copy !== undefined && copy === copyOn(committed?.record, self) && fenced === undefined;
 }
 
 export function pinsOf({ images }: Pick<Deployment, "images">): Pins {

@@ -4,10 +4,10 @@ import { keeperClient } from "../backup/keeper-client.ts";
 import { BackupSchedule } from "../backup/schedule.ts";
 import type { AppsComponents } from "../components.ts";
 import type { RiskReporter } from "../problems/risk-reporter.ts";
-import { type AppRecord, copyOn } from "../records.ts";
+import type { AppRecord } from "../records.ts";
 import type { NodeComponents } from "./components.ts";
 import type { KeeperService } from "./keeper-service.ts";
-import { isHeld, pinsOf } from "./local-apps.ts";
+import { belongsHere, isHeld, pinsOf } from "./local-apps.ts";
 
 type Components = AppsComponents &
   Pick<NodeComponents, "apps" | "tasks"> & { readonly keeper: KeeperService; readonly risks: RiskReporter };
@@ -19,10 +19,7 @@ export function recordToBackUp(
 ): AppRecord | undefined {
   const local = apps.get(name);
   const record = registry.get(name);
-  const copy = copyOn(record, nodes.self);
-  if (copy === undefined || copy !== copyOn(local.committed?.record, nodes.self) || isHeld(local))
-    return undefined;
-  return record;
+  return belongsHere(local, record, nodes.self) && !isHeld(local) ? record : undefined;
 }
 
 /** @param onOutcome gets the masked problem, or null after a successful backup */

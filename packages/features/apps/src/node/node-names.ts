@@ -3,9 +3,9 @@ import { SerialQueue } from "@pi-controller/runtime";
 import { announcingNode, localHostOf } from "../names/hosts.ts";
 import { NameServer, type ServedApp, type ServedNames } from "../names/name-server.ts";
 import type { NamesPort } from "../ports.ts";
-import { type AppRecord, copyOn, instanceReportsCollection } from "../records.ts";
+import { type AppRecord, instanceReportsCollection } from "../records.ts";
 import type { NodeComponents } from "./components.ts";
-import type { Deployment } from "./local-apps.ts";
+import { belongsHere, type Deployment } from "./local-apps.ts";
 
 /** How often the proxy is checked without a change. That renews certificates, and notices a port that was taken. */
 const RECHECK_MS = 3_600_000;
@@ -54,12 +54,11 @@ export class NodeNames {
     const { apps, nodes, ports, registry } = this.#components;
     const served: ServedApp[] = [];
     const reservedPorts = [...ports.clusters.reserved().tcpPorts];
-    for (const [name, { change, committed, current }] of apps.all()) {
+    for (const [name, local] of apps.all()) {
+      const { change, current } = local;
       if (change?.hasBegun === true) reservedPorts.push(...change.next.ports);
       const record = registry.get(name);
-      const copy = copyOn(record, nodes.self);
-      if (!record || !current || copy === undefined || copy !== copyOn(committed?.record, nodes.self))
-        continue;
+      if (!record || !current || !belongsHere(local, record, nodes.self)) continue;
       reservedPorts.push(...current.ports);
       served.push(...this.#routeOf(record, current));
     }

@@ -107,6 +107,7 @@ export class Supervisor {
       const isRequested = isNeeded?.(copy) === true;
       const mode = isRequested ? this.#wantedMode(copy) : this.#dueMode(copy);
       if (mode === undefined || isHeld(apps.get(name))) return;
+      if (mode !== "fenced" && apps.get(name).fenced !== undefined) await apps.setFenced(name, undefined);
       const overrules = this.#overruledVersion(copy);
       await (mode === "fenced"
         ? this.#fence(copy)
@@ -238,7 +239,6 @@ export class Supervisor {
 
   async #start(name: string, isRepair: boolean): Promise<void> {
     const { apps, names, root, tasks } = this.#components;
-    if (apps.get(name).fenced !== undefined) await apps.setFenced(name, undefined);
     // The app starts even if the proxy fails. The next pass reports the failure.
     await names.update().catch(() => undefined);
     await withImages(this.#components, apps.get(name).current, () =>

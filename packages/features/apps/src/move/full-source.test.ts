@@ -44,6 +44,28 @@ describe("after a move off a full disk", () => {
     expectOnlyOn("b");
   });
 
+  it("the old node does not announce the app's name after a restart", async () => {
+    await mesh.restart("a");
+    await mesh.clock.advance(5 * MINUTE_MS);
+    expect([...mesh.ports.announcements]).toEqual([{ host: "wiki.local", node: "b" }]);
+  });
+
+  it("no other node than the new one can give the app back to a restarted old node", async () => {
+    const [first] = mesh.operations("c").plans("apps.move")[0]?.plan.steps ?? [];
+    const { fallback, fullSourceVersion = 0, record } = stepInputs["apps.prepare-move"].parse(first?.input);
+    const ask = askFullSource(mesh.peer("c").contextOf({ name: "apps" }), {
+      ...WIKI,
+      version: fullSourceVersion,
+    });
+    await mesh.restart("a");
+    await mesh.clock.advance(MINUTE_MS);
+    const renamed = { ...record, instances: record.instances.map((each) => ({ ...each, node: idOf("c") })) };
+    for (const each of [record, renamed])
+      await expect(mesh.run(ask(idOf("a"), "apps.give-back", { fallback, record: each }))).rejects.toThrow(
+        "called off",
+      );
+  });
+
   it("the app can move back once there is space", async () => {
     freeSpace();
     await mesh.succeed(moveApp, { ...WIKI, node: idOf("a") }, AT_C);
@@ -78,6 +100,18 @@ describe("a move off a full disk", () => {
   it("is called off if the old node restarts before the hand-over", async () => {
     const move = await mesh.call(moveApp, TO_B, AT_C);
     await mesh.until(() => mesh.kept("b").length > 0, 5);
+    mesh.crash("a");
+    await mesh.start("a");
+    expect(await mesh.finish(move, "c")).toMatchObject({ state: "failed" });
+    await mesh.clock.advance(2 * MINUTE_MS);
+    expectOnlyOn("a");
+  });
+
+  it("gives the app back if the old node restarts just after the hand-over, and the new one fails", async () => {
+    mesh.machine("b").durations.set("install", MINUTE_MS);
+    mesh.machine("b").failures.set("up", new MeshError("FAILED_PRECONDITION", "It broke"));
+    const move = await mesh.call(moveApp, TO_B, AT_C);
+    await mesh.until(() => mesh.machine("a").apps.get("wiki")?.mode?.mode === "fenced", 5);
     mesh.crash("a");
     await mesh.start("a");
     expect(await mesh.finish(move, "c")).toMatchObject({ state: "failed" });

@@ -10,7 +10,7 @@ import type { NodeComponents } from "../node/components.ts";
 import { isHeld } from "../node/local-apps.ts";
 import type { Supervisor } from "../node/supervisor.ts";
 import type { allowDeparture } from "../node-procedures.ts";
-import { copyOn } from "../records.ts";
+import { appRecordSchema, copyOn } from "../records.ts";
 import { isUnwritable } from "../unwritable.ts";
 
 const TIMEOUT_MS = 30_000;
@@ -30,6 +30,8 @@ const departMethod = peerMethod({
   }),
   output: z.unknown(),
 });
+/** The payload of `apps.give-back`. `record` would have completed the move. */
+const giveBackSchema = z.object({ fallback: appRecordSchema, record: appRecordSchema });
 type Request = z.infer<typeof departMethod.input>;
 type Permission = z.infer<typeof allowDeparture.input>;
 
@@ -112,6 +114,8 @@ export class FullSource {
   async #answer({ name, payload, question, version }: Request, from: NodeId): Promise<unknown> {
     const { moves, nodes, registry } = this.#components;
     const departure = this.#departures.get(name);
+    if (departure === undefined && question === "apps.give-back" && (await this.#takeBack(payload, from)))
+      return true;
     if (departure?.handOver.version !== version || copyOn(departure.handOver, from) === undefined)
       throw new MeshError("ABORTED", `${nodes.nameOf(nodes.self)} has called off the move of app ${name}`);
     if (question === "apps.give-back") {
@@ -126,6 +130,23 @@ export class FullSource {
     if (departure.held !== undefined) departure.lease.set(HOLD_LEASE_MS);
     if (question === "apps.bundle") return moves.filesOf(name);
     return question === "apps.export" ? moves.sendData(name, payload) : this.#hasEnded(name, departure.held);
+  }
+
+  /** After a restart the copy may still be fenced, and only signatures show who the destination was. @returns whether they do */
+  async #takeBack(payload: unknown, from: NodeId): Promise<boolean> {
+    const { registry } = this.#components;
+    const given = giveBackSchema.safeParse(payload).data;
+    if (given === undefined) return false;
+    const { fallback, record } = given;
+    const isDestination =
+      record.name === fallback.name &&
+      record.version > fallback.version &&
+      copyOn(record, from) !== undefined;
+    if (!isDestination) return false;
+    for (const each of [record, fallback])
+      if ((await registry.records.problemOf(each)) !== undefined) return false;
+    registry.remember(fallback);
+    return true;
   }
 
   /** Keeps the app's lock, so that nothing starts it before it is released. @returns once it has stopped */

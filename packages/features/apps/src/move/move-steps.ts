@@ -192,12 +192,13 @@ export class MoveSteps {
   /** On the destination, after a rollback. A full source could not store the fallback, and would wait for it. Never rejects. */
   async giveBack(change: Change): Promise<void> {
     const { logger, registry } = this.#components;
-    const { fallback } = change;
+    const { fallback, record } = change;
     const source = fallback?.instances[0]?.node;
     // The fallback is published only once this copy has stopped.
     if (!fallback || !source || registry.get(fallback.name)?.version !== fallback.version) return;
-    await this.#askerOf(fallback.name, change)?.(source, "apps.give-back", null).catch((error: unknown) =>
-      logger.info({ app: fallback.name, error }, "Could not give an app back to a node with a full disk"),
+    await this.#askerOf(fallback.name, change)?.(source, "apps.give-back", { fallback, record }).catch(
+      (error: unknown) =>
+        logger.info({ app: fallback.name, error }, "Could not give an app back to a node with a full disk"),
     );
   }
 

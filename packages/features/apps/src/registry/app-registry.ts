@@ -93,6 +93,7 @@ export class AppRegistry implements Service {
 
   /** Obeys a trusted record that a full disk cannot store, until the peer stops or stores a newer one. */
   remember(record: AppRecord): void {
+    if (record.version <= (this.get(record.name)?.version ?? 0)) return;
     this.#unsaved.set(record.name, record);
     this.#changes.emit();
   }

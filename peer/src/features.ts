@@ -37,6 +37,7 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
     pins,
     clusterToBackUp: clusters.clusterToBackUp,
     parts: () => features().flatMap(({ backupParts = [] }) => backupParts),
+    signedRecords: () => features().flatMap(({ signedRecords = [] }) => signedRecords),
   });
   const jobs = createJobs(member, context, { clusters, locks, pins });
   const { apps, deployments, images } = createApps(member, context, {

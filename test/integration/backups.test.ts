@@ -23,6 +23,7 @@ import { endOf } from "../support/operation-end.ts";
 import { Cleanup, joinByToken, PeerProcess } from "../support/peer-process.ts";
 import { clientOf } from "../support/pins.ts";
 import { encodingsOf } from "../support/secrets.ts";
+import { sendWith } from "../support/signed-kinds.ts";
 import { PATIENCE_MS, waitFor } from "../support/wait.ts";
 
 const cleanup = new Cleanup();
@@ -284,6 +285,49 @@ describe("a lost mesh with only a backup and the emergency kit left", () => {
       ((await again.request("/api/v1/users", { headers })).body as { items: unknown[] }).items,
     ).toHaveLength(2);
   });
+});
+
+it("does not start a removed user's rule and job in a restore", { timeout: 5 * PATIENCE_MS }, async () => {
+  const [old] = await startMesh(cleanup, 1);
+  const { password } = old.access;
+  const sam = await addUser(old, "sam", ["admin"]);
+  const asSam = sendWith(old, await logIn(old, sam));
+  await old.send("POST", "/api/v1/devices", {
+    name: "lamp",
+    node: await nodeOf(old),
+    kind: "switch",
+    gpio: 17,
+  });
+  await asSam("POST", "rules", {
+    name: "by-sam",
+    when: { type: "change", device: "lamp", to: "on" },
+    actions: [{ type: "set", device: "lamp", value: "off" }],
+  });
+  await asSam("POST", "jobs", { name: "job-sam", command: ["true"], schedule: { cron: "@yearly" } });
+  const asAdmin = sendWith(old, bearer(old.access));
+  await asAdmin("POST", `users/${sam.id}/remove`, { password });
+  const key = await asAdmin("POST", "backup-kit", { password });
+  await asAdmin("PUT", "backup-schedule", { everyHours: null, keep: 5 });
+  const { id } = (await asAdmin("POST", "backups", {})) as BackupView;
+  const trial = async () => (await listOf(old)).items.find((each) => each.id === id)?.trial;
+  await waitFor("the trial has ended", async () => (await trial())?.state !== "running", {
+    withinMs: 2 * PATIENCE_MS,
+  });
+  expect(await trial()).toMatchObject({ state: "passed", problem: null });
+  const backup = await asAdmin("GET", `backups/${id}/file`);
+  await old.kill("SIGKILL");
+
+  const fresh = await startUnclaimed("new-a");
+  const code = await setupCodeIn(fresh.dataDirectory);
+  const request = { code, backup, key, userName: "admin", password, replaces: "pi-a" };
+  expect(await fresh.send("POST", "/api/v1/setup/restore", request)).toMatchObject({ status: 201 });
+  await becomesMember((path, init) => fresh.request(path, init));
+  fresh.useAccess(old.access);
+  const { remarks, state } = await endOfRestore(fresh);
+  expect(state).toBe("done");
+  expect(remarks.join("\n")).toMatch(/job-sam \(jobs\), paused[^]*by-sam \(rules\), disabled/);
+  expect((await fresh.request("/api/v1/rules/by-sam")).body).toMatchObject({ enabled: false });
+  expect((await fresh.request("/api/v1/jobs/job-sam")).body).toMatchObject({ state: "paused" });
 });
 
 it("restores a stopped mesh without starting an output, and continues once the stop is cleared", async () => {

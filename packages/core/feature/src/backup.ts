@@ -13,6 +13,7 @@ import {
 import * as z from "zod";
 import type { OpenedSecret, PartSecrets } from "./escrow.ts";
 import type { NewerCopy } from "./old-card.ts";
+import type { SignedRecord, SignedRecordSource } from "./signatures.ts";
 
 /** Data that a feature saves in every backup of the mesh, and the two ways to restore it. */
 export interface BackupPart<Saved = unknown> {
@@ -24,7 +25,7 @@ export interface BackupPart<Saved = unknown> {
   readonly needsPassword?: boolean;
   /** The words before an object's name in the steps of a recovery, such as "Restore device". */
   readonly stepTitle?: string;
-  /** The kind of its objects' signed records, whose keys end with the object's name. A replacement finds `suspects` by it. */
+  /** The kind of its objects' signed records, whose keys end with the object's name. Backups and replacements find `suspects` by it. */
   readonly signedKind?: string;
   /** Likewise for their pending changes, if `ofNode` gives the objects as those will leave them. */
   readonly signedChangeKind?: string;
@@ -70,6 +71,22 @@ export type ComparablePart = BackupPart & Required<Pick<BackupPart, "compare">>;
 /** The parts that can be restored into a running mesh. */
 export function restorableParts(parts: readonly BackupPart[]): readonly ComparablePart[] {
   return parts.filter((part): part is ComparablePart => part.compare !== undefined);
+}
+
+/** The signed records of a part's objects and of their pending changes, each with its object's name. */
+export async function signedObjectsOf(
+  { signedChangeKind, signedKind }: BackupPart,
+  sources: readonly SignedRecordSource[],
+): Promise<(Pick<SignedRecord, "isInEffect" | "signature"> & { readonly name: string })[]> {
+  const list = async (wanted: string | undefined) =>
+    (await sources.find(({ kind }) => kind === wanted)?.list()) ?? [];
+  return [...(await list(signedKind)), ...(await list(signedChangeKind))]
+    .filter(({ isObsolete }) => isObsolete !== true)
+    .map(({ isInEffect, key, signature }) => ({
+      name: key.slice(key.lastIndexOf("/") + 1),
+      isInEffect,
+      signature,
+    }));
 }
 
 /** A user's request to restore one part into the running mesh. */

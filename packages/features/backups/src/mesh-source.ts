@@ -1,14 +1,16 @@
-import type { BackupPart } from "@pi-controller/feature/backup";
+import type { SignedRecordSource } from "@pi-controller/feature";
+import { type BackupPart, signedObjectsOf } from "@pi-controller/feature/backup";
 import { keepersOf, type Trust } from "@pi-controller/trust";
 import type { BackupSummary } from "./contract/index.ts";
 import type { Escrow } from "./escrow/escrow.ts";
 import type { About } from "./format/backup-file.ts";
-import { contentOf, type MeshContent, type SavedParts } from "./format/mesh-content.ts";
+import { contentOf, type MeshContent, type SavedParts, type Suspended } from "./format/mesh-content.ts";
 
 export interface MeshSourceComponents {
   readonly trust: Pick<Trust, "view">;
   readonly timeZone: () => string | undefined;
   readonly parts: () => readonly BackupPart[];
+  readonly signedRecords: () => readonly SignedRecordSource[];
   readonly escrow: Pick<Escrow, "collect">;
   /** Adds what a half-restored mesh still waits for. */
   readonly complete?: (content: MeshContent) => MeshContent;
@@ -36,12 +38,17 @@ export class MeshSource {
   /** Saves the parts of all features, together with the kit and schedule of the backups themselves. */
   async collect(backups: MeshContent["backups"]): Promise<MeshContent> {
     const saved: SavedParts = {};
+    const suspended: Suspended = {};
     for (const part of this.#components.parts()) {
       const data = await part.save();
-      if (data !== undefined) saved[part.name] = data;
+      if (data === undefined) continue;
+      saved[part.name] = data;
+      const signed = await signedObjectsOf(part, this.#components.signedRecords());
+      const names = signed.filter(({ isInEffect }) => !isInEffect).map(({ name }) => name);
+      if (names.length > 0) suspended[part.name] = names;
     }
     const escrow = await this.#components.escrow.collect(saved);
-    const content = { ...contentOf(saved, backups), escrow };
+    const content = { ...contentOf(saved, backups), escrow, suspended };
     return this.#components.complete?.(content) ?? content;
   }
 

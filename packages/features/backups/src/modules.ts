@@ -19,7 +19,7 @@ import { remindOfKit } from "./kit/reminder.ts";
 import { LostNodes } from "./lost-nodes.ts";
 import { BackupMaintenance } from "./maintenance.ts";
 import type { manifest } from "./manifest.ts";
-import { MeshSource } from "./mesh-source.ts";
+import { MeshSource, type MeshSourceComponents } from "./mesh-source.ts";
 import { RestoreFinisher, type RestoreFinisherComponents } from "./pending-restore.ts";
 import type { ClusterSource, K3sSnapshots, PinRestores, RestoreTrial, UnattendedRestore } from "./ports.ts";
 import {
@@ -42,6 +42,7 @@ import { Targets } from "./targets/targets.ts";
 /** The dependencies of backups, beyond the context of every feature. */
 export interface BackupsPorts
   extends Pick<KitChangeComponents, "withAuthority">,
+    Pick<MeshSourceComponents, "signedRecords">,
     Pick<RecoveryComponents, "recoverAdmin">,
     Pick<ScheduleComponents, "meshSync"> {
   readonly trust: Pick<Trust, "view">;

@@ -13,6 +13,8 @@ import { jobNameSchema, jobSpecSchema, jobWithoutTimeZone } from "./contract/spe
 import type { JobDefinition } from "./model/definition.ts";
 import type { SavedAttachments } from "./saved-attachments.ts";
 
+const HELD = ", paused because its signature had lapsed: review it, then resume it";
+
 const savedJobSchema = z.object({
   spec: jobSpecSchema.extend({ name: jobNameSchema }),
   isPaused: z.boolean(),
@@ -158,10 +160,13 @@ function lackOf(
 function differenceOf(
   { current, saved }: { readonly saved: SavedJob; readonly current: StandingJob | undefined },
   supplies: Supplies,
-  { calls, context, successorOf, suspects = [] }: PartRestoreRequest,
+  { calls, context, occasion, successorOf, suspects = [] }: PartRestoreRequest,
 ): Difference | undefined {
-  const { isPaused, nodeNames, secretNames } = saved;
+  const { nodeNames, secretNames } = saved;
   const { name, placement } = saved.spec;
+  // In a replacement the job is still there, and its signature can be renewed.
+  const isHeld = suspects.includes(name) && occasion !== "replacement";
+  const isPaused = saved.isPaused || isHeld;
   const savedNodes = placement.kind === "nodes" ? placement.nodes : [];
   const named = [...new Set(savedNodes.map((node) => successorOf(node, nodeNames[node]) ?? node))];
   const spec = {
@@ -170,7 +175,7 @@ function differenceOf(
   };
   const isSame = isDeepStrictEqual([current?.spec, current?.secrets?.names ?? []], [spec, secretNames]);
   const input = { id: name };
-  if (isSame && (current?.state === "paused") === isPaused) return undefined;
+  if (isSame && (isHeld || (current?.state === "paused") === isPaused)) return undefined;
   if (isSame) {
     const apply = () => calls.call(isPaused ? pauseJob : resumeJob, input, context);
     return { name, change: isPaused ? "Pause it" : "Resume it", apply };
@@ -179,7 +184,7 @@ function differenceOf(
   const missing = savedNodes.find((node) => successorOf(node, nodeNames[node]) === undefined);
   if (missing !== undefined)
     return { name, change, problem: `${nodeNames[missing] ?? missing} is no longer in the mesh` };
-  if (suspects.includes(name))
+  if (suspects.includes(name) && !isHeld)
     return {
       name,
       change,
@@ -197,5 +202,5 @@ function differenceOf(
     const request = saved.followsZone === true && current === undefined ? jobWithoutTimeZone(spec) : spec;
     return calls.call(submitJob, { ...request, paused: isPaused, ...(secrets && { secrets }) }, context);
   }
-  return { name, change, apply };
+  return isHeld ? { name, change: change + HELD, caveat: HELD, apply } : { name, change, apply };
 }

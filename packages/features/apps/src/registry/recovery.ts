@@ -84,6 +84,8 @@ function planForMissingApp(app: Instance, request: PartRestoreRequest): Plan {
   // A restore would replace newer data that the machine still has, as after the mesh's keys were replaced.
   if (occasion !== "restore")
     return `If its machine still has the data, deploy its Compose file there again. Otherwise use its own backups, ${place}: ${command}`;
+  if (request.suspects?.includes(name) === true)
+    return `Its signature was not trusted. If the app is yours: ${command}`;
   // Any member can claim to have the target, so the key goes only to the machine that the admin has chosen.
   const newKeeper = successorOf(keeper, keeper);
   const onlyOnCard = `Its backups were only on the card of ${keeper}. If that card still works, add it to the mesh and run: ${command}. Otherwise deploy the app again`;

@@ -16,6 +16,10 @@ export type SavedReservation = z.infer<typeof savedReservationSchema>;
 export const savedPartsSchema = z.record(z.string(), z.unknown());
 export type SavedParts = z.infer<typeof savedPartsSchema>;
 
+/** By part, the objects that did not run because their signature had lapsed. They become `PartRestoreRequest.suspects`. */
+export const suspendedSchema = z.record(z.string(), z.array(z.string()));
+export type Suspended = z.infer<typeof suspendedSchema>;
+
 /**
  * The layout of `mesh.json`. The five parts of the first release keep their own fields, where every release looks for them.
  * All later parts go into `parts`, which releases 5d809ce and e8588053 ignore.
@@ -31,6 +35,8 @@ export const meshContentSchema = z.object({
   parts: savedPartsSchema.exactOptional(),
   /** The secrets that the parts refer to. Releases up to 0.3.0 ignore them, and only their backups lack this field. */
   escrow: z.array(sealedSecretSchema).exactOptional(),
+  /** Releases up to 0.3.0 neither save nor read it. */
+  suspended: suspendedSchema.exactOptional(),
   backups: z.object({
     kit: kitViewSchema,
     schedule: backupScheduleSchema,

@@ -52,10 +52,13 @@ export function effectsOf({ clusters, parts = {} }: MeshContent, isOverNetwork: 
 }
 
 export function tasksOf(
-  { clusters, parts = {} }: MeshContent,
+  { clusters, parts = {}, suspended = {} }: MeshContent,
   view: Pick<TrustView, "oidcProviders" | "rootCertificate" | "secondFactorRequiredOf">,
 ): string[] {
   const { fingerprint256 } = new X509Certificate(view.rootCertificate);
+  const stopped = Object.entries(suspended).flatMap(([part, names]) =>
+    names.map((name) => `${part}/${name}`),
+  );
   return applicable([
     [
       true,
@@ -66,6 +69,10 @@ export function tasksOf(
       "If a stolen card had your own certificate (tls-cert), revoke it, get one with a new key, and change the DNS credentials that renewed it. Remove the card's key from your VPN. Otherwise the thief can pose as that name and collect the new passwords.",
     ],
     [true, "Give the other users their new passwords. Everybody who had a second factor sets it up again."],
+    [
+      stopped.length > 0,
+      `These were suspended, and do not run until you have reviewed and started them: ${stopped.join(", ")}.`,
+    ],
     [view.secondFactorRequiredOf !== "nobody", "Require a second factor again."],
     [
       true,

@@ -163,6 +163,7 @@ async function writeProgress(next: NextMesh, choice: Choice, meshId: string): Pr
     nodes: former,
     remaining,
     parts: partsOf(snapshot.content),
+    suspended: snapshot.content.suspended,
     tasks: [...tasks],
   };
   await next.state.open("rekeying", progressFormat).set(meshId, withSteps(progress, []));

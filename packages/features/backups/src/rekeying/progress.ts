@@ -3,7 +3,7 @@ import { type StateFormat, type StateMap, stateMap } from "@pi-controller/featur
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { rekeyStatusSchema } from "../contract/index.ts";
-import { savedPartsSchema } from "../format/mesh-content.ts";
+import { savedPartsSchema, suspendedSchema } from "../format/mesh-content.ts";
 
 /** What is left of a replacement of the keys. Only the node that began it has this. */
 const progressSchema = z.object({
@@ -11,6 +11,7 @@ const progressSchema = z.object({
   nodes: z.array(z.object({ id: nodeIdSchema, name: z.string(), isChosen: z.boolean() })),
   /** The data of the parts that `remaining` refers to. It may contain secrets. */
   parts: savedPartsSchema,
+  suspended: suspendedSchema.optional(),
 });
 export type Progress = z.infer<typeof progressSchema>;
 

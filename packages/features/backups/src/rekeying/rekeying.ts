@@ -33,7 +33,7 @@ export type RekeyingComponents = Pick<
   FeatureContext<typeof manifest>,
   "apiUrlsOf" | "clock" | "documents" | "newId" | "nodes" | "now" | "operations" | "state" | "timeZone"
 > &
-  Pick<BackupsPorts, "auditedCalls" | "parts" | "succession" | "trust"> &
+  Pick<BackupsPorts, "auditedCalls" | "parts" | "signedRecords" | "succession" | "trust"> &
   Pick<BackupModules, "escrow" | "lostNodes" | "schedule">;
 
 const PLAN_LIFETIME_MS = 3_600_000;
@@ -172,7 +172,8 @@ export class Rekeying {
     const sources = inRecoveryOrder(restorableParts(this.#components.parts())).map((part) => {
       // A part would only say that its secrets are missing. The tasks already say to change them.
       const remark = part.secrets === undefined ? (text: string) => void tasks.add(text) : undefined;
-      return partSource(part, { ids, remark, request, saved: progress.parts });
+      const suspects = progress.suspended?.[part.name] ?? [];
+      return partSource(part, { ids, remark, request: { ...request, suspects }, saved: progress.parts });
     });
     await new RecoveryRun(this.#components, {
       sources,

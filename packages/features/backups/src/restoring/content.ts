@@ -6,7 +6,7 @@ import * as z from "zod";
 import { openWithKit } from "../escrow/opening.ts";
 import type { AgeKey } from "../format/age.ts";
 import { type OpenedBackup, openBackup } from "../format/backup-file.ts";
-import { meshContentSchema, partsOf, savedPartsSchema } from "../format/mesh-content.ts";
+import { meshContentSchema, partsOf, savedPartsSchema, suspendedSchema } from "../format/mesh-content.ts";
 import { signedSourceSchema } from "../records.ts";
 import { UNRESTORED, unrestoredSchema } from "./unrestored.ts";
 
@@ -15,6 +15,7 @@ const layerSchema = z.object({
   nodeNames: z.record(z.string(), z.string()),
   parts: savedPartsSchema,
   secrets: openedSecretsSchema,
+  suspended: suspendedSchema.optional(),
   leftOut: meshContentSchema.shape.backups.shape.leftOut.unwrap().optional(),
 });
 /** The content of one backup. A backup of a half-restored mesh holds the backup before it, which is a further layer. */
@@ -45,6 +46,7 @@ export async function layersOf({ about, content }: OpenedBackup, key: AgeKey): P
     nodeNames: Object.fromEntries(content.nodes.map(({ id, name }) => [id, name])),
     parts: file === undefined ? parts : { ...parts, [UNRESTORED]: unrestored },
     secrets: await openWithKit(content, key),
+    suspended: content.suspended,
     leftOut: content.backups.leftOut,
   };
   const inner = file === undefined ? undefined : await openBackup(file, key).catch(() => undefined);

@@ -115,12 +115,13 @@ function layerSource(
   { ids, remark, request: shared }: RestoreWork,
   { depth, layer, part }: { readonly depth: number; readonly layer: Layer; readonly part: BackupPart },
 ): TaskSource {
-  const { leftOut, nodeNames, origin, parts, secrets } = layer;
+  const { leftOut, nodeNames, origin, parts, secrets, suspended } = layer;
   const request: PartRestoreRequest = {
     ...shared,
     ...(leftOut !== undefined && { stolen: true }),
     origin,
     secrets,
+    suspects: suspended?.[part.name] ?? [],
     successorOf: (node, savedName) =>
       components.nodes.all().includes(node)
         ? node

@@ -54,6 +54,7 @@ async function outcomeOf(components: Components, content: RestoreContent | undef
     context: outlastingRequest(context),
     origin: layer.origin,
     secrets: layer.secrets,
+    suspended: layer.suspended,
     successorOf: () => nodes.self,
     occasion: "restore",
     mustBeWhole: true,

@@ -11,7 +11,7 @@ import {
 } from "@pi-controller/feature/recovery";
 import { errorCode, errorMessage, sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import type { SavedParts } from "../format/mesh-content.ts";
+import type { SavedParts, Suspended } from "../format/mesh-content.ts";
 import { UNTRIED } from "./limits.ts";
 import type { Finding } from "./verdict.ts";
 
@@ -27,16 +27,19 @@ export interface TryPartsComponents extends RecoveryRunComponents {
   readonly waitingParts: () => SavedParts;
 }
 
+type TrialRestoreRequest = PartRestoreRequest & { readonly suspended?: Suspended | undefined };
+
 interface ReadPart {
   readonly part: BackupPart;
   readonly saved: unknown;
+  readonly request: PartRestoreRequest;
 }
 
 /** Restores the saved parts into this peer, and then lists everything that is not as it was saved. */
 export async function tryParts(
   components: TryPartsComponents,
   all: SavedParts,
-  request: PartRestoreRequest,
+  request: TrialRestoreRequest,
 ): Promise<Finding[]> {
   const { findings, read } = readParts(components.parts(), all, request);
   const tried = read.filter(({ part }) => !Object.hasOwn(UNTRIED, part.name));
@@ -44,11 +47,10 @@ export async function tryParts(
   const refusals = await restore(
     components,
     tried.filter(({ part: { name } }) => !FOUNDING_PARTS.includes(name) && !(name in waiting)),
-    request,
   );
   const compareAll = async (): Promise<Finding[]> => {
     const found: Finding[] = [];
-    for (const each of tried) found.push(...(await differencesOf(each, request, waiting)));
+    for (const each of tried) found.push(...(await differencesOf(each, waiting)));
     return found.map((each) => ({ ...each, ...refusals.get(stepId({ name: each.part }, each.name ?? "")) }));
   };
   let differences = await compareAll();
@@ -64,7 +66,12 @@ function isFinal({ isOperation, isTooLarge, refusal }: Finding): boolean {
   return refusal !== undefined || isOperation === true || isTooLarge === true;
 }
 
-function readParts(parts: readonly BackupPart[], all: SavedParts, { secrets = [] }: PartRestoreRequest) {
+function readParts(
+  parts: readonly BackupPart[],
+  all: SavedParts,
+  { suspended, ...request }: TrialRestoreRequest,
+) {
+  const { secrets = [] } = request;
   const findings: Finding[] = Object.keys(all)
     .filter((name) => !parts.some((part) => part.name === name))
     .map((part) => ({ part, problem: "No feature restores it" }));
@@ -76,7 +83,7 @@ function readParts(parts: readonly BackupPart[], all: SavedParts, { secrets = []
       findings.push({ part: part.name, problem: `The saved data is invalid${field ? ` at ${field}` : ""}` });
       continue;
     }
-    read.push({ part, saved });
+    read.push({ part, saved, request: { ...request, suspects: suspended?.[part.name] ?? [] } });
     const needed = new Set(part.secrets?.neededBy(saved));
     const missing = [...needed].filter((digest) => !secrets.some((each) => each.digest === digest)).length;
     if (missing > 0) {
@@ -90,11 +97,7 @@ function readParts(parts: readonly BackupPart[], all: SavedParts, { secrets = []
 type Refusals = Map<string, Pick<Finding, "problem" | "refusal">>;
 
 /** @returns the last error of each step that has failed, by its id */
-async function restore(
-  components: RecoveryRunComponents,
-  parts: readonly ReadPart[],
-  request: PartRestoreRequest,
-): Promise<Refusals> {
+async function restore(components: RecoveryRunComponents, parts: readonly ReadPart[]): Promise<Refusals> {
   const refusals: Refusals = new Map();
   const watched = (part: BackupPart, task: Task): Task => ({
     ...task,
@@ -112,7 +115,7 @@ async function restore(
     },
   });
   const sources = parts.map(
-    ({ part, saved }): TaskSource => ({
+    ({ part, request, saved }): TaskSource => ({
       name: part.name,
       tasks: async () =>
         (await partTasks(part, saved, request))
@@ -124,11 +127,7 @@ async function restore(
   return refusals;
 }
 
-async function differencesOf(
-  { part, saved }: ReadPart,
-  request: PartRestoreRequest,
-  waiting: SavedParts,
-): Promise<Finding[]> {
+async function differencesOf({ part, request, saved }: ReadPart, waiting: SavedParts): Promise<Finding[]> {
   try {
     if (part.compare === undefined || part.name in waiting) {
       const isSame = haveSameItems(saved, waiting[part.name] ?? (await part.save()));

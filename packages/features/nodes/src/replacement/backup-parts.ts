@@ -1,4 +1,4 @@
-import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
+import { type BackupPart, type PartRestoreRequest, signedObjectsOf } from "@pi-controller/feature/backup";
 import type { OpenedSecret } from "@pi-controller/feature/escrow";
 import { type Handover, type HandoverRequest, partTasks } from "@pi-controller/feature/recovery";
 import * as z from "zod";
@@ -97,14 +97,11 @@ async function suspectsOf(
 async function signedObjects(
   components: Components,
   node: string,
-  { signedChangeKind, signedKind }: BackupPart,
+  part: BackupPart,
 ): Promise<(Doubt & { readonly isSignedThere: boolean })[]> {
   const sources = components.features().flatMap(({ signedRecords = [] }) => signedRecords);
-  const list = async (wanted: string | undefined) =>
-    (await sources.find(({ kind }) => kind === wanted)?.list()) ?? [];
-  const pending = (await list(signedChangeKind)).filter(({ isObsolete }) => isObsolete !== true);
-  return [...(await list(signedKind)), ...pending].map(({ isInEffect, key, signature }) => ({
-    name: key.slice(key.lastIndexOf("/") + 1),
+  return (await signedObjectsOf(part, sources)).map(({ isInEffect, name, signature }) => ({
+    name,
     isInEffect,
     isSignedThere: isSignedThrough(components, signature, { node, withTokens: true }),
   }));

@@ -6,6 +6,7 @@ import {
   clusterBackupsToKeep,
   holdersOf,
   isDue,
+  isDueAfterRemoval,
   isDueHere,
   kept,
   makersInOrder,
@@ -212,4 +213,14 @@ it("names every failing target", () => {
   expect(problemWith(3)).toBe(
     "2 backup targets are not receiving copies: /mnt/one (pi-a), nas/backups (pi-b)",
   );
+});
+
+it.each([
+  ["is due soon after a user's removal", 1, true],
+  ["waits a moment for further removals", 0.01, false],
+  ["is not due for a removal that the newest one has", 3, false],
+])("a backup %s", (_, hoursAgo, isExpected) => {
+  const all = [{ node: "a", madeAt: new Date(NOW_MS - 2 * HOUR_MS).toISOString() }];
+  const facts = { alive: [{ id: "a", memoryBytes: GB }], nowMs: NOW_MS, self: "a" };
+  expect(isDueAfterRemoval(all, [NOW_MS - hoursAgo * HOUR_MS], facts)).toBe(isExpected);
 });

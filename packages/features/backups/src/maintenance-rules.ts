@@ -6,6 +6,8 @@ import type { Listed } from "./directory.ts";
 
 /** How long each node in line has to make a due backup before the next one steps in. */
 const TURN_MS = 30 * 60_000;
+/** Lets several removals, and the review of what they have suspended, share one backup. */
+const AFTER_REMOVAL_MS = 10 * 60_000;
 /** Enough memory to run a second peer for a trial restore. */
 const ROOMY_BYTES = 900 * 1024 ** 2;
 /** The number of nodes that keep a copy, besides the one that made the backup. */
@@ -73,6 +75,22 @@ export function isDueHere(
       turn: order.filter((node) => node !== newest.node).indexOf(self) + 1,
     },
   );
+}
+
+/**
+ * Whether this node has to make a backup ahead of the schedule, because restoring the newest one would bring back a user.
+ *
+ * @param removalsMs the times at which users were removed or disabled
+ */
+export function isDueAfterRemoval(
+  [newest]: readonly Pick<Listed, "madeAt" | "node">[],
+  removalsMs: readonly number[],
+  { alive, nowMs, self }: { readonly alive: readonly Maker[]; readonly nowMs: number; readonly self: NodeId },
+): boolean {
+  if (newest === undefined) return false;
+  const turn = makersInOrder(alive, newest.node).indexOf(self);
+  const waitMs = AFTER_REMOVAL_MS + turn * TURN_MS;
+  return turn >= 0 && removalsMs.some((atMs) => atMs > Date.parse(newest.madeAt) && nowMs >= atMs + waitMs);
 }
 
 /** Whether a node has to make a backup now. @param newestMs when the last one was made; undefined if there is none */

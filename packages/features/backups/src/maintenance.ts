@@ -20,7 +20,7 @@ import { clusterBackupsCollection } from "./clusters/records.ts";
 import type { DeletedBackups } from "./deleted-backups.ts";
 import type { Directory, Listed } from "./directory.ts";
 import type { EmergencyKit } from "./emergency-kit.ts";
-import { clusterBackupsToKeep, holdersOf, isDueHere, kept } from "./maintenance-rules.ts";
+import { clusterBackupsToKeep, holdersOf, isDueAfterRemoval, isDueHere, kept } from "./maintenance-rules.ts";
 import type { BackupNodes } from "./ports.ts";
 import { backupsCollection } from "./records.ts";
 import type { Schedule } from "./schedule.ts";
@@ -44,6 +44,8 @@ export interface BackupMaintenanceComponents {
   readonly isScheduleUnreadable?: () => boolean;
   /** The hash of the backup that an unfinished restore still needs, which never expires. */
   readonly restoreSource?: () => string | undefined;
+  /** The Unix times at which users were removed or disabled. */
+  readonly removalsMs?: () => readonly number[];
   readonly targets: Pick<Targets, "copy">;
   readonly now: () => number;
   readonly nodeClock: Pick<NodeClock, "isKnown" | "isSteady">;
@@ -127,7 +129,9 @@ export class BackupMaintenance implements Service {
     const isDue =
       nodeClock.isKnown() &&
       present !== undefined &&
-      isDueHere(all, schedule.current(), { ...facts, sinceMs: Date.parse(present.createdAt) });
+      (isDueHere(all, schedule.current(), { ...facts, sinceMs: Date.parse(present.createdAt) }) ||
+        (schedule.current().everyHours !== null &&
+          isDueAfterRemoval(all, this.#components.removalsMs?.() ?? [], facts)));
     try {
       if (isDue) await this.#makeScheduled();
       this.#failure = undefined;

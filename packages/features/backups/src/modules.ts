@@ -161,6 +161,7 @@ export function createModules(
     ...modules,
     clusters: clusters.clusterDirectory,
     restoreSource: () => unfinishedRestore(documents.mesh)?.source.sha256,
+    removalsMs: () => trust.view.userRemovalsMs ?? [],
     isScheduleUnreadable: () => schedule.file.isUnreadable,
     remindOfKit: () =>
       remindOfKit({

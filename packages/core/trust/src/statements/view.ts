@@ -53,6 +53,8 @@ export interface TrustView {
   readonly users: ReadonlyMap<UserId, StatementOf<"user">>;
   /** The names of deleted users, to attribute what they signed. Another user may have the same name by now. */
   readonly deletedUserNames?: ReadonlyMap<UserId, string>;
+  /** The Unix times in ms of the statements that have deleted or disabled a user. */
+  readonly userRemovalsMs?: readonly number[];
   /** Users who count as admins although their statements say otherwise. See `lastKeepers`. */
   readonly lastKeepers?: ReadonlySet<UserId>;
   /** The users and roles that have concurrent statements, or edits that have lost. Only their `sources` have the grants that have ended. */
@@ -165,7 +167,7 @@ export function viewOf(
     certificates: indexed(all("certificate"), "node", isOfMember),
     meshSecrets: indexed(all("mesh-secret"), "node", isOfMember),
     users,
-    deletedUserNames: new Map(all("user").flatMap(({ deleted, id, name }) => (deleted ? [[id, name]] : []))),
+    ...removedAmong(all("user")),
     lastKeepers: new Set(keepers.map(({ id }) => id)),
     contested: merged.filter(({ lost, sources }) => sources.length > 1 || lost.length > 0),
     credentials: indexed(all("credential"), "user"),
@@ -348,4 +350,15 @@ export function verifyAll(envelopes: readonly unknown[], meshId: string): Verifi
   for (const { signed, reason } of resolution.rejected) rejected.push({ key: signed.key, reason });
   const standing = [...resolution.standing.values()].map(({ envelope }) => envelope);
   return { view: viewOf(resolution, meshId), envelopes: standing, rejected };
+}
+
+function removedAmong(
+  users: readonly StatementOf<"user">[],
+): Pick<TrustView, "deletedUserNames" | "userRemovalsMs"> {
+  return {
+    deletedUserNames: new Map(users.flatMap(({ deleted, id, name }) => (deleted ? [[id, name]] : []))),
+    userRemovalsMs: users.flatMap(({ deleted, disabled, issuedAt }) =>
+      deleted || disabled ? Date.parse(issuedAt) : [],
+    ),
+  };
 }

@@ -1,5 +1,5 @@
 import type { RestoreRequest } from "@pi-controller/schema";
-import { isOverlapping, type TrustView, userByName } from "@pi-controller/trust";
+import { isOverlapping, keepersOf, type TrustView, userByName } from "@pi-controller/trust";
 
 export interface RestoredTrust {
   /** The verified statements of the backup. */
@@ -23,6 +23,12 @@ export function restoreNotes(restored: RestoredTrust): string[] {
     hasProvider &&
       `For logins with OpenID, set the oidc options on this Pi again${request.stolen ? ", with a new client secret" : ""}.`,
   ].filter((note) => typeof note === "string");
+}
+
+/** A backup cannot know who was removed after it. @param madeAt the time of the backup */
+export function accessNote(view: TrustView, madeAt: string): string {
+  const admins = keepersOf(view).map(({ name }) => name);
+  return `Users and tokens are as they were at ${madeAt.slice(0, 16).replace("T", " ")} UTC, with these admins: ${admins.join(", ")}. If you have removed any since, do that again.`;
 }
 
 function rootNote({ isRootKept, nowMs, request, view }: RestoredTrust): string | undefined {

@@ -21,6 +21,8 @@ export interface PartSecrets<Saved> {
   observe(listener: () => void): Unsubscribe;
   /** The digests of the secrets that restoring this data takes. */
   neededBy(saved: Saved): readonly string[];
+  /** Names the secrets that a user has to change after a theft. By default, the part's description stands for them. */
+  namesIn?(saved: Saved): readonly string[];
 }
 
 const openedSecretSchema = z.object({

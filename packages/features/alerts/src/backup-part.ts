@@ -48,6 +48,8 @@ export function alertsBackupPart(
       observe,
       held: async () => heldAsJson((await alerting.loadIfUsed())?.store.all() ?? []),
       neededBy: ({ channels }) => channels.flatMap(({ secretDigest }) => secretDigest ?? []),
+      namesIn: ({ channels }) =>
+        channels.flatMap(({ name, secretDigest }) => (secretDigest ? `the alert channel ${name}` : [])),
     },
 
     async save() {

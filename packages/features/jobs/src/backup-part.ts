@@ -33,7 +33,7 @@ type StandingJob = Pick<JobDefinition, "secrets" | "spec" | "state">;
 
 type Inputs = Pick<SavedAttachments, "addInput" | "isInMesh" | "readInputs">;
 
-export interface AttachmentsInBackups extends Omit<PartSecrets<unknown>, "neededBy"> {
+export interface AttachmentsInBackups extends Pick<PartSecrets<unknown>, "held" | "observe"> {
   load(): Promise<Inputs>;
 }
 
@@ -74,6 +74,10 @@ export function jobsBackupPart(
       held: () => attachments.held(),
       observe: (listener) => attachments.observe(listener),
       neededBy: (saved) => saved.flatMap(({ secretDigest }) => secretDigest ?? []),
+      namesIn: (saved) =>
+        saved.flatMap(({ secretNames, spec }) =>
+          secretNames.map((name) => `${name} of the job ${spec.name}`),
+        ),
     },
 
     async save() {

@@ -29,6 +29,7 @@ export function mqttBackupPart(
       observe,
       held: async () => heldAsJson([await current()].filter((entry) => entry !== undefined)),
       neededBy: ({ secretDigest }) => (secretDigest === undefined ? [] : [secretDigest]),
+      namesIn: ({ secretDigest }) => (secretDigest === undefined ? [] : ["the MQTT broker's password"]),
     },
 
     async save() {

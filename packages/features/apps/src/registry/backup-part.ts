@@ -43,6 +43,7 @@ export function appsBackupPart(
       observe: (listener) => ownRepositories().observe(listener),
       neededBy: (saved) =>
         saved.flatMap(({ repositories = [] }) => repositories.map(({ passwordDigest }) => passwordDigest)),
+      namesIn: (saved) => saved.map(({ name }) => `those of the app ${name}`),
     },
 
     save() {

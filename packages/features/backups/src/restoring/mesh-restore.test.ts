@@ -76,7 +76,12 @@ class Objects {
   }
 
   #secrets(): NonNullable<BackupPart<string[]>["secrets"]> {
-    return { held: async () => [], observe: () => () => {}, neededBy: (names) => names.map(digestOf) };
+    return {
+      held: async () => [],
+      observe: () => () => {},
+      neededBy: (names) => names.map(digestOf),
+      namesIn: (names) => names,
+    };
   }
 
   async #add(name: string): Promise<void> {
@@ -328,7 +333,7 @@ it("finishes the restore that the backed-up mesh had not finished", async () => 
 it("says which secrets to change after a theft", async () => {
   const { begin, restore } = await found(await backupOf(HOUSE), { stolen: true });
   await begin();
-  expect(restore().status().remarks).toEqual([expect.stringMatching(/change them: All jobs\.$/)]);
+  expect(restore().status().remarks).toEqual([expect.stringMatching(/change them: sync; report\.$/)]);
 });
 
 it("does not restore what an admin left out when replacing the keys", async () => {

@@ -66,10 +66,16 @@ export function restoreSources(components: SourceComponents, work: RestoreWork):
 
 /** After a theft, secrets come back so that the house runs. @returns the remark that says to change them, if there are any */
 export function exposedSecrets({ parts }: SourceComponents, layers: readonly Layer[]): string[] {
-  const exposed = parts().filter((part) => layers.some((layer) => digestsIn(layer, part).length > 0));
-  if (exposed.length === 0) return [];
-  const list = exposed.map(({ description }) => description).join("; ");
-  return [`The thief may know the passwords and keys of these, so change them: ${list}.`];
+  const names = parts().flatMap((part) => layers.flatMap((layer) => secretNamesIn(layer, part)));
+  const list = [...new Set(names)].join("; ");
+  return list === "" ? [] : [`The thief may know these secrets, so change them: ${list}.`];
+}
+
+function secretNamesIn(layer: Layer, part: BackupPart): readonly string[] {
+  if (part.secrets === undefined) return [];
+  const { data, success } = part.schema.safeParse(layer.parts[part.name]);
+  const names = success ? part.secrets.namesIn?.(data) : undefined;
+  return names ?? (digestsIn(layer, part).length > 0 ? [part.description] : []);
 }
 
 /** Removes the parts that have no open step, and their secrets. */

@@ -30,6 +30,8 @@ export function targetsBackupPart(components: TargetsPartComponents): BackupPart
       held: () => targets.heldSecrets(),
       observe: (listener) => targets.observeSecrets(listener),
       neededBy: (saved) => saved.flatMap(({ secretDigest }) => secretDigest ?? []),
+      namesIn: (saved) =>
+        saved.flatMap(({ place, secretDigest }) => (secretDigest ? `the backup target ${place}` : [])),
     },
 
     save() {

@@ -101,6 +101,7 @@ export function templatesFeature(components: TemplatesComponents): Templates {
       held: async () => (await ifUsed())?.escrowedKeys() ?? [],
       observe: (listener) => changes.on(listener),
       neededBy: (saved) => saved.flatMap(({ sealed }) => sealed?.keyDigest ?? []),
+      namesIn: (saved) => saved.flatMap(({ name, sealed }) => (sealed ? `the cluster template ${name}` : [])),
     },
     async save() {
       const loaded = await ifUsed();

@@ -61,6 +61,8 @@ function directoryBackups(context: Context, directories: () => Promise<JobDirect
       held: async () => held,
       observe: (listener) => changes.on(listener),
       neededBy: (saved) => saved.flatMap(({ files }) => files?.archive.keyDigest ?? []),
+      // Its keys only protect the files in backups.
+      namesIn: () => [],
     },
     save: async () => (await import("./saving.ts")).saveDirectories(context, await own()),
     compare: async (saved, request) => (await import("./restoring.ts")).compareDirectories(saved, request),

@@ -7,7 +7,7 @@ afterEach(() => vi.unstubAllEnvs());
 const DRIVE: Mount = { mountPoint: "/mnt/usb", root: "/", type: "ext4", isReadOnly: false };
 
 it.each<[string, string, Partial<Mount>, string]>([
-  ["EACCES", "/mnt/usb/a", {}, "the folder's owner"],
+  ["EACCES", "/mnt/usb/a", {}, "sudo chown -R"],
   ["EACCES", "/mnt/usb/a", { type: "vfat" }, "with the option uid="],
   ["EACCES", "/media/pi/STICK", { mountPoint: "/media" }, "the desktop"],
   ["EACCES", "/home/pi/a", { mountPoint: "/home", root: "/systemd/inaccessible/dir" }, "sandbox"],

@@ -62,7 +62,7 @@ function whyDenied(folder: string, mount: Mount | undefined): string {
   const desktop = isWithin(folder, "/media")
     ? ". A drive mounted by the desktop is private to its user, so mount it under /mnt instead"
     : "";
-  return `${denied}. Make ${user} the folder's owner, and give it access to the parent folders${desktop}`;
+  return `${denied}. Give it access to the parent folders, and make it the owner of the folder and its contents: sudo chown -R ${user} ${folder}${desktop}`;
 }
 
 function whyReadOnly(folder: string, mount: Mount | undefined): string {

@@ -287,7 +287,9 @@ describe("a lost mesh with only a backup and the emergency kit left", () => {
   });
 });
 
-it("does not start a removed user's rule and job in a restore", { timeout: 5 * PATIENCE_MS }, async () => {
+it("does not start a removed user's suspended rule and job in a restore", {
+  timeout: 5 * PATIENCE_MS,
+}, async () => {
   const [old] = await startMesh(cleanup, 1);
   const { password } = old.access;
   const sam = await addUser(old, "sam", ["admin"]);
@@ -303,7 +305,10 @@ it("does not start a removed user's rule and job in a restore", { timeout: 5 * P
     when: { type: "change", device: "lamp", to: "on" },
     actions: [{ type: "set", device: "lamp", value: "off" }],
   });
-  await asSam("POST", "jobs", { name: "job-sam", command: ["true"], schedule: { cron: "@yearly" } });
+  const job = { command: ["true"], schedule: { cron: "@yearly" } };
+  await asSam("POST", "jobs", { ...job, name: "job-sam", role: "monitor" });
+  // A job without a role or pins outlasts its user.
+  await asSam("POST", "jobs", { ...job, name: "outlasting" });
   const asAdmin = sendWith(old, bearer(old.access));
   await asAdmin("POST", `users/${sam.id}/remove`, { password });
   const key = await asAdmin("POST", "backup-kit", { password });
@@ -325,7 +330,9 @@ it("does not start a removed user's rule and job in a restore", { timeout: 5 * P
   fresh.useAccess(old.access);
   const { remarks, state } = await endOfRestore(fresh);
   expect(state).toBe("done");
-  expect(remarks.join("\n")).toMatch(/job-sam \(jobs\), paused[^]*by-sam \(rules\), disabled/);
+  expect(remarks.join("\n")).toMatch(
+    /had lapsed, .*outlasting[^]*job-sam \(jobs\), paused[^]*by-sam \(rules\), disabled/,
+  );
   expect((await fresh.request("/api/v1/rules/by-sam")).body).toMatchObject({ enabled: false });
   expect((await fresh.request("/api/v1/jobs/job-sam")).body).toMatchObject({ state: "paused" });
 });

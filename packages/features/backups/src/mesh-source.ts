@@ -48,8 +48,19 @@ export class MeshSource {
       if (names.length > 0) suspended[part.name] = names;
     }
     const escrow = await this.#components.escrow.collect(saved);
-    const content = { ...contentOf(saved, backups), escrow, suspended };
+    const content = { ...contentOf(saved, backups), escrow, suspended, lapsed: await this.#lapsed() };
     return this.#components.complete?.(content) ?? content;
+  }
+
+  /** They only go into a remark, so a source that cannot list its records must not prevent the backup. */
+  async #lapsed(): Promise<string[]> {
+    const lists = await Promise.allSettled(this.#components.signedRecords().map((source) => source.list()));
+    return lists
+      .flatMap((list) => (list.status === "fulfilled" ? list.value : []))
+      .filter(
+        ({ isInEffect, isObsolete, problem }) => problem !== undefined && isInEffect && isObsolete !== true,
+      )
+      .map(({ description }) => description);
   }
 
   summarize({ clusters, nodes, quotas, reservations }: MeshContent): BackupSummary {

@@ -25,7 +25,7 @@ import { type NodeSigner, type OpenedBackup, openBackup, requireSigned } from ".
 import { type MeshContent, peersOf } from "./format/mesh-content.ts";
 import { confirmedKit, endingHashOf } from "./kit/changes.ts";
 import { signed } from "./kit/records.ts";
-import { accessNote, restoreNotes } from "./kit/restore-notes.ts";
+import { accessNote, lapsedNotes, restoreNotes } from "./kit/restore-notes.ts";
 import { openRoot, sealRoot } from "./kit/sealed-root.ts";
 import { type PendingRestore, pendingRestoreFormat } from "./pending-restore.ts";
 import { MAX_FORMER_NODES } from "./records.ts";
@@ -111,6 +111,7 @@ export async function restoreMesh(
           accessNote(saved.view, about.madeAt),
           ...neverSaved(content),
           "Keep the old cards switched off, or erase them. An old card still runs the old mesh, which operates the same MQTT devices and sends the same alerts.",
+          ...lapsedNotes(content.lapsed),
         ],
         token,
       });

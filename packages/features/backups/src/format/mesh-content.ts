@@ -37,6 +37,8 @@ export const meshContentSchema = z.object({
   escrow: z.array(sealedSecretSchema).exactOptional(),
   /** Releases up to 0.3.0 neither save nor read it. */
   suspended: suspendedSchema.exactOptional(),
+  /** The descriptions of the records that stayed in effect although their signatures had lapsed. Those releases lack it too. */
+  lapsed: z.array(z.string()).exactOptional(),
   backups: z.object({
     kit: kitViewSchema,
     schedule: backupScheduleSchema,

@@ -31,6 +31,14 @@ export function accessNote(view: TrustView, madeAt: string): string {
   return `Users and tokens are as they were at ${madeAt.slice(0, 16).replace("T", " ")} UTC, with these admins: ${admins.join(", ")}. If you have removed any since, do that again.`;
 }
 
+/** A restore signs these anew, which would hide them from the review of lapsed signatures. */
+export function lapsedNotes(lapsed: readonly string[] = []): string[] {
+  if (lapsed.length === 0) return [];
+  return [
+    `Review these, which were still in effect although their signatures had lapsed, and now have yours: ${lapsed.join("; ")}.`,
+  ];
+}
+
 function rootNote({ isRootKept, nowMs, request, view }: RestoredTrust): string | undefined {
   if (request.stolen)
     return `Remove the old root certificate from every phone and computer, because the stolen card can use it. Then ${INSTALL}, and run pictl login again.`;

@@ -1,18 +1,23 @@
-import { successorsAmong } from "@pi-controller/feature/backup";
+import { type PartRestoreRequest, successorsAmong } from "@pi-controller/feature/backup";
 import { expect, it } from "vitest";
 import { rulesBackupPart } from "./backup-part.ts";
 import { deleteRule } from "./contract/index.ts";
 import type { RulesContext } from "./ports.ts";
 import { type PublishedRule, rulesCollection } from "./published.ts";
+import { type Body, block, is } from "./testing/sample-rules.ts";
 import { HOUSE, SHED, TestHome } from "./testing/test-home.ts";
 
 const name = "rule";
 const actions = [{ type: "alert", title: "Look" } as const];
 
 /** The shed backs up a rule that the house has published in a changed form. */
-async function backUp(change: (rule: PublishedRule) => PublishedRule) {
+async function backUp(
+  change: (rule: PublishedRule) => PublishedRule,
+  body: Body = { when: { type: "change", device: "door" }, actions, node: HOUSE },
+  more: Partial<PartRestoreRequest> = {},
+) {
   const home = await TestHome.start();
-  await home.create({ when: { type: "change", device: "door" }, actions, node: HOUSE });
+  await home.create(body);
   await home.clock.advance(1_000);
   const components = home.componentsOf(SHED);
   const part = rulesBackupPart(components);
@@ -26,6 +31,7 @@ async function backUp(change: (rule: PublishedRule) => PublishedRule) {
     context: home.as("ada"),
     origin: { meshId: "", node: SHED },
     successorOf: successorsAmong(components.nodes),
+    ...more,
   };
   const differences = async () => (await part.compare?.(saved, request))?.differences ?? [];
   async function deleteAndRestore() {
@@ -66,6 +72,33 @@ it("restores an unsigned rule once, as disabled", async () => {
 it("does not disable an unverified rule that is still running", async () => {
   const { differences } = await backUp(withoutSignature);
   expect(await differences()).toEqual([]);
+});
+
+const guard = block(is("door", "open"), "lamp");
+const suspended = { suspects: [name] };
+
+it("restores an unverified block as enabled", async () => {
+  const { deleteAndRestore } = await backUp(withoutSignature, guard);
+  expect(await deleteAndRestore()).toMatchObject({ enabled: true });
+});
+
+it("restores a suspended block as enabled, because it was still blocking", async () => {
+  const { deleteAndRestore } = await backUp((rule) => rule, guard, suspended);
+  expect(await deleteAndRestore()).toMatchObject({ enabled: true });
+});
+
+it("disables a suspended block that also switches something on", async () => {
+  const body = { ...guard, keep: [{ device: "heater", value: "on" }] };
+  const { deleteAndRestore } = await backUp((rule) => rule, body, suspended);
+  expect(await deleteAndRestore()).toMatchObject({ enabled: false });
+});
+
+it("disables a block that a stolen node may have made up", async () => {
+  const { deleteAndRestore } = await backUp(withoutSignature, guard, {
+    occasion: "replacement",
+    stolen: true,
+  });
+  expect(await deleteAndRestore()).toMatchObject({ enabled: false });
 });
 
 it("keeps for a lost node the rules that run on it, watch it, or have vanished with it", async () => {

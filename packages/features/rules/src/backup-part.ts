@@ -1,10 +1,17 @@
 import { isDeepStrictEqual } from "node:util";
-import { type BackupPart, type Difference, isBeingReplaced } from "@pi-controller/feature/backup";
+import {
+  type BackupPart,
+  type Difference,
+  isBeingReplaced,
+  type PartRestoreRequest,
+} from "@pi-controller/feature/backup";
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import {
+  blocksOf,
   createRule,
   devicesOf,
+  isOff,
   mapTriggers,
   type RuleSpec,
   ruleInTimeZone,
@@ -31,7 +38,7 @@ const savedSchema = z.object({
   rules: z.array(ruleSpecSchema),
   /** The names of the nodes that rules refer to, by id. */
   nodeNames: z.record(nodeIdSchema, z.string()),
-  /** The names of the enabled rules that any member could have made up. A restore signs rules, so it disables these. */
+  /** The names of the enabled rules that any member could have made up. A restore signs rules, so it disables these, except for blocks. */
   unverified: z.array(z.string()).optional(),
   /** The names of the rules that follow the mesh's time zone, instead of naming one. */
   following: z.array(z.string()).optional(),
@@ -41,6 +48,8 @@ type Saved = z.infer<typeof savedSchema>;
 type Components = Pick<RulesContext, "documents" | "timeZone"> & VerifierComponents;
 
 const UNVERIFIED = ", disabled because its signature could not be verified: review it, then enable it";
+const STILL_BLOCKING =
+  ", enabled because it is a block, although its signature could not be verified: review it";
 
 /**
  * There is no `restore`, because a rule needs the signature of a user who is logged in.
@@ -91,7 +100,9 @@ export function rulesBackupPart(
         const spec = withNodes(saved, (node) => successorOf(node, nodeNames[node]) ?? node);
         const now = existing.get(spec.name);
         const isUnverified = unverified.includes(spec.name) || suspects.includes(spec.name);
-        const restored = isUnverified ? { ...spec, enabled: false } : spec;
+        const { caveat, restored } = isUnverified
+          ? distrusted(spec, request)
+          : { caveat: "", restored: spec };
         const present = now !== undefined && isComplete(now) ? specToSave(context, now[0]) : undefined;
         if (isDeepStrictEqual(present, spec) || isDeepStrictEqual(present, restored)) return [];
         const change = now === undefined ? "Create the rule" : "Replace the rule with the saved one";
@@ -100,8 +111,8 @@ export function rulesBackupPart(
         return [
           {
             name: spec.name,
-            change: isUnverified ? change + UNVERIFIED : change,
-            ...(isUnverified && { caveat: UNVERIFIED }),
+            change: change + caveat,
+            ...(isUnverified && { caveat }),
             apply: () =>
               now === undefined
                 ? calls.call(createRule, created, call)
@@ -112,6 +123,24 @@ export function rulesBackupPart(
       return { names: rules.map(({ name }) => name), differences };
     },
   };
+}
+
+/**
+ * A suspended rule goes on blocking, but a disabled one does not, and a recovery switches outputs on. So a block that can only hold
+ * outputs off stays enabled. The exception is a stolen node's replacement: the thief may have written it, and the outputs begin off.
+ */
+function distrusted(
+  spec: RuleSpec,
+  { occasion, stolen }: PartRestoreRequest,
+): { readonly caveat: string; readonly restored: RuleSpec } {
+  const restored = { ...spec, enabled: false };
+  const blocks = spec.enabled ? blocksOf(spec) : [];
+  if (blocks.length === 0) return { caveat: UNVERIFIED, restored };
+  const onlyHoldsOff = [...(spec.keep ?? []), ...blocks].every(({ value = "off" }) => isOff(value));
+  const isFromStolenNode = stolen === true && occasion === "replacement";
+  if (onlyHoldsOff && !isFromStolenNode) return { caveat: STILL_BLOCKING, restored: spec };
+  const outputs = blocks.map(({ device }) => device).join(", ");
+  return { caveat: `${UNVERIFIED}. Until then it does not block ${outputs}`, restored };
 }
 
 /** Puts each sequence before the rules and sequences that use it. */

@@ -71,7 +71,7 @@ export function tasksOf(
     [true, "Give the other users their new passwords. Everybody who had a second factor sets it up again."],
     [
       stopped.length > 0,
-      `These were suspended, and do not run until you have reviewed and started them: ${stopped.join(", ")}.`,
+      `Review these, which were suspended. Except for blocks, they do not run until you start them: ${stopped.join(", ")}.`,
     ],
     [view.secondFactorRequiredOf !== "nobody", "Require a second factor again."],
     [

@@ -78,11 +78,11 @@ function restoreProcedures({
     if (unfinishedRestore(documents.mesh) !== undefined) (await restore.load()).continueWithoutSecrets(call);
   };
   return [
-    implement(contract.getRestore, async () => (await restore.load()).status()),
+    implement(contract.getRestore, async (_, call) => (await restore.load()).status(call)),
     implement(contract.continueRestore, async (secrets, call) =>
       (await restore.load()).continue(secrets, call),
     ),
-    implement(contract.dismissRestore, async () => (await restore.load()).dismiss()),
+    implement(contract.dismissRestore, async (_, call) => (await restore.load()).dismiss(call)),
     implement(contract.replaceLostNode, async (request, call) => {
       const result = await requestTakeover(calls, request, call);
       // The machine's own record may not have arrived yet.

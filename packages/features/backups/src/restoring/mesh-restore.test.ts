@@ -143,9 +143,11 @@ async function found(file: string, { stolen = false } = {}) {
     logOut,
     restore,
     begin,
+    status: (user = "ada") => restore().status(mesh.caller({ user })),
+    dismiss: () => restore().dismiss(mesh.caller()),
     open: () =>
       restore()
-        .status()
+        .status(mesh.caller())
         .remaining.map(({ id }) => id),
     isOnCard: () => stored().exists(),
     secretsOnCard: async () => (await stored().read())?.layers[0]?.secrets.map(({ content }) => content),
@@ -162,8 +164,8 @@ async function found(file: string, { stolen = false } = {}) {
       await restore().continue({ kitKey, password: TEST_PASSWORD }, mesh.caller());
       await settle();
     },
-    continueWithoutKit: async () => {
-      restore().continueWithoutSecrets(mesh.caller());
+    continueWithoutKit: async (user = "ada") => {
+      restore().continueWithoutSecrets(mesh.caller({ user }));
       await settle();
     },
   };
@@ -172,44 +174,44 @@ async function found(file: string, { stolen = false } = {}) {
 const HOUSE = { jobs: ["sync", "report"], rules: ["dusk", "frost"] };
 
 it("brings back every part, even if an object needs one of a later part", async () => {
-  const { begin, objects, restore } = await found(await backupOf(HOUSE));
+  const { begin, objects, status } = await found(await backupOf(HOUSE));
   objects.needs.set("sync", "frost");
   await begin();
   expect(objects.applied).toEqual(["report", "dusk", "frost", "sync"]);
-  expect(restore().status()).toEqual({ state: "done", remaining: [], remarks: [], needsKit: false });
+  expect(status()).toEqual({ state: "done", remaining: [], remarks: [], needsKit: false });
 });
 
 it("reports that it is running before its steps are listed", async () => {
-  const { restore } = await found(await backupOf(HOUSE));
-  expect(restore().status().state).toBe("running");
-  await expect(restore().dismiss()).rejects.toMatchObject({ code: "ABORTED" });
+  const { dismiss, status } = await found(await backupOf(HOUSE));
+  expect(status().state).toBe("running");
+  await expect(dismiss()).rejects.toMatchObject({ code: "ABORTED" });
 });
 
 it("continues by itself after a kill, and restores nothing twice", async () => {
-  const { begin, killAndStart, objects, restore } = await found(await backupOf(HOUSE));
+  const { begin, killAndStart, objects, status } = await found(await backupOf(HOUSE));
   objects.hanging.add("frost");
   await begin();
-  expect(restore().status().state).toBe("running");
+  expect(status().state).toBe("running");
   await killAndStart();
   expect(objects.applied).toEqual(["sync", "report", "dusk", "frost"]);
-  expect(restore().status()).toMatchObject({ state: "done" });
+  expect(status()).toMatchObject({ state: "done" });
   expect(objects.requests.at(-1)).not.toHaveProperty("kitKey");
 });
 
 it("asks for the password and the kit if steps are left after a kill", async () => {
-  const { begin, killAndStart, objects, restore } = await found(await backupOf(HOUSE));
+  const { begin, killAndStart, objects, status } = await found(await backupOf(HOUSE));
   objects.refused.add("sync");
   objects.hanging.add("frost");
   await begin();
   await killAndStart();
-  expect(restore().status()).toMatchObject({ state: "incomplete", needsKit: true });
+  expect(status()).toMatchObject({ state: "incomplete", needsKit: true });
 });
 
 it("lists a failed step with its reason, and does not report success", async () => {
-  const { begin, objects, restore } = await found(await backupOf(HOUSE));
+  const { begin, objects, status } = await found(await backupOf(HOUSE));
   objects.refused.add("sync");
   await begin();
-  expect(restore().status()).toMatchObject({
+  expect(status()).toMatchObject({
     state: "incomplete",
     remaining: [{ id: "jobs/sync", problem: "sync was refused" }],
   });
@@ -244,7 +246,7 @@ it("forgets the decrypted backup once another node has dismissed the restore", a
   const house = await found(await backupOf(HOUSE));
   house.objects.refused.add("sync");
   await house.begin();
-  const { remaining } = house.restore().status();
+  const { remaining } = house.status();
   await house.dismissElsewhere();
   await house.listAgain(remaining);
   house.objects.refused.clear();
@@ -271,22 +273,31 @@ it("continues without the kit while the peer has not restarted", async () => {
 });
 
 it("continues with the password alone soon after the kit's key was entered", async () => {
-  const { begin, continueWith, objects, restore } = await found(await backupOf(HOUSE));
+  const { begin, continueWith, objects, status } = await found(await backupOf(HOUSE));
   objects.refused.add("sync");
   await begin();
-  expect(restore().status().needsKit).toBe(false);
+  expect(status().needsKit).toBe(false);
   objects.refused.clear();
   await continueWith();
   expect(objects.requests.at(-1)).toMatchObject({ kitKey: kit.identity, password: TEST_PASSWORD });
-  expect(restore().status().state).toBe("done");
+  expect(status().state).toBe("done");
+});
+
+it("does not use the kit's key for another user than the one who entered it", async () => {
+  const { begin, continueWithoutKit, objects, status } = await found(await backupOf(HOUSE));
+  objects.refused.add("sync");
+  await begin();
+  expect(status("bob").needsKit).toBe(true);
+  await continueWithoutKit("bob");
+  expect(objects.requests.at(-1)).toMatchObject({ kitKey: undefined });
 });
 
 it("forgets the kit's key after an hour", async () => {
-  const { begin, continueWith, objects, restore, wait } = await found(await backupOf(HOUSE));
+  const { begin, continueWith, objects, status, wait } = await found(await backupOf(HOUSE));
   objects.refused.add("sync");
   await begin();
   await wait(HOUR_MS);
-  expect(restore().status().needsKit).toBe(true);
+  expect(status().needsKit).toBe(true);
   await expect(continueWith()).rejects.toMatchObject({ details: { fields: [{ field: "kitKey" }] } });
 });
 
@@ -297,12 +308,12 @@ it("needs the kit to continue after a restart", async () => {
   house.objects.refused.clear();
   await house.killAndStart();
   await house.continueWithoutKit();
-  expect(house.restore().status()).toMatchObject({ state: "incomplete", needsKit: true });
+  expect(house.status()).toMatchObject({ state: "incomplete", needsKit: true });
   await expect(house.continueWith((await newAgeKey()).identity)).rejects.toMatchObject({
     details: { fields: [{ field: "kitKey" }] },
   });
   await house.continueWith(kit.identity);
-  expect(house.restore().status()).toMatchObject({ state: "done", needsKit: false });
+  expect(house.status()).toMatchObject({ state: "done", needsKit: false });
 });
 
 it("does not bring back an object that was deleted after it had been restored", async () => {
@@ -316,10 +327,10 @@ it("does not bring back an object that was deleted after it had been restored", 
 });
 
 it("forgets its remaining steps when it is dismissed", async () => {
-  const { begin, objects, restore } = await found(await backupOf(HOUSE));
+  const { begin, dismiss, objects, restore } = await found(await backupOf(HOUSE));
   objects.refused.add("sync");
   await begin();
-  await restore().dismiss();
+  await dismiss();
   expect(restore().isListed).toBe(false);
 });
 
@@ -331,9 +342,9 @@ it("finishes the restore that the backed-up mesh had not finished", async () => 
 });
 
 it("says which secrets to change after a theft", async () => {
-  const { begin, restore } = await found(await backupOf(HOUSE), { stolen: true });
+  const { begin, status } = await found(await backupOf(HOUSE), { stolen: true });
   await begin();
-  expect(restore().status().remarks).toEqual([expect.stringMatching(/change them: sync; report\.$/)]);
+  expect(status().remarks).toEqual([expect.stringMatching(/change them: sync; report\.$/)]);
 });
 
 it("does not restore what an admin left out when replacing the keys", async () => {

@@ -76,14 +76,15 @@ export class MeshRestore implements Service {
   readonly #subscriptions = new Subscriptions();
   #decrypted: Decrypted | undefined;
   readonly #kitExpiry: SingleTimer;
-  #kitKey: string | undefined;
+  /** The key makes its holder an admin, and a restore sends it to apps' nodes, so no other user may use it. */
+  #kit: { readonly key: string; readonly enteredBy: string } | undefined;
   #queued = 0;
   #run: RecoveryRun | undefined;
 
   constructor(components: MeshRestoreComponents) {
     this.#components = components;
     this.#file = components.state.open("restoreContent", restoreContentFormat);
-    this.#kitExpiry = new SingleTimer(components.clock, () => (this.#kitKey = undefined));
+    this.#kitExpiry = new SingleTimer(components.clock, () => (this.#kit = undefined));
   }
 
   async start(): Promise<void> {
@@ -91,7 +92,7 @@ export class MeshRestore implements Service {
     // Any node may finish or dismiss the restore.
     this.#subscriptions.add(
       steps.observe(() => {
-        if (steps.all().length === 0) this.#decrypted = this.#kitKey = undefined;
+        if (steps.all().length === 0) this.#decrypted = this.#kit = undefined;
       }),
     );
     const content = await this.#file.read();
@@ -130,7 +131,6 @@ export class MeshRestore implements Service {
   /** Does the steps in the name of the admin who founded the mesh. Call it at each start of the peer. */
   resume(): void {
     const secrets = this.#components.unattended.takeSecrets();
-    if (secrets !== undefined) this.#keep(secrets.kitKey);
     // Without the file, the restart has cut off a later run, and this node only gives up its turn.
     this.#enqueue(async () => {
       const stored = this.#stored();
@@ -147,6 +147,7 @@ export class MeshRestore implements Service {
     let login: TokenLogin | undefined;
     try {
       login = await unattended.logIn(token);
+      if (secrets !== undefined) this.#keep(secrets.kitKey, login.context);
       await this.#attempt({ ...secrets, calls: login.calls, context: login.context, content });
     } finally {
       if (!this.#stopping.signal.aborted) {
@@ -156,11 +157,11 @@ export class MeshRestore implements Service {
     }
   }
 
-  status(): RestoreStatus {
+  status(call: CallContext): RestoreStatus {
     if (this.#progress() === undefined && this.#stored() !== undefined) return STARTING;
     const { remarks } = this.#requireProgress();
     const remaining = this.#run?.steps.filter(isOpen) ?? this.#remaining();
-    const needsKit = remaining.length > 0 && this.#kitKey === undefined;
+    const needsKit = remaining.length > 0 && this.#keptKey(call) === undefined;
     return { state: this.#stateOf(remaining), remaining, remarks, needsKit };
   }
 
@@ -172,8 +173,8 @@ export class MeshRestore implements Service {
     const { auditedCalls: calls, confirm } = this.#components;
     await confirm(password, call);
     const { source } = this.#requireProgress();
-    if (this.#remaining().length === 0) return this.status();
-    const kitKey = typed ?? this.#kitKey;
+    if (this.#remaining().length === 0) return this.status(call);
+    const kitKey = typed ?? this.#keptKey(call);
     if (kitKey === undefined)
       throw fieldError(
         "Cannot continue: kitKey",
@@ -182,9 +183,9 @@ export class MeshRestore implements Service {
       );
     const content = { source, layers: await this.#openSource(source, kitKey) };
     if (this.#isRunningElsewhere()) throw stillRunning();
-    if (typed !== undefined) this.#keep(typed);
+    if (typed !== undefined) this.#keep(typed, call);
     this.#enqueue(() => this.#attempt({ calls, content, context: call, kitKey, password }));
-    return this.status();
+    return this.status(call);
   }
 
   /** Does the steps that need no password, if this node still has the decrypted backup. */
@@ -197,19 +198,23 @@ export class MeshRestore implements Service {
           calls: this.#components.auditedCalls,
           content,
           context: call,
-          kitKey: this.#kitKey,
+          kitKey: this.#keptKey(call),
         });
     });
   }
 
-  async dismiss(): Promise<void> {
-    if (this.status().state === "running") throw stillRunning();
+  async dismiss(call: CallContext): Promise<void> {
+    if (this.status(call).state === "running") throw stillRunning();
     await storeProgress(this.#components.mesh, undefined, []);
   }
 
-  #keep(kitKey: string): void {
-    this.#kitKey = kitKey;
+  #keep(key: string, { requester }: CallContext): void {
+    this.#kit = { key, enteredBy: requester.userName };
     this.#kitExpiry.set(KIT_KEPT_MS);
+  }
+
+  #keptKey({ requester }: CallContext): string | undefined {
+    return this.#kit?.enteredBy === requester.userName ? this.#kit.key : undefined;
   }
 
   #enqueue(work: () => Promise<void>): void {

@@ -347,6 +347,13 @@ it("says which secrets to change after a theft", async () => {
   expect(status().remarks).toEqual([expect.stringMatching(/change them: sync; report\.$/)]);
 });
 
+it("names every secret of a list that is too long for one remark", async () => {
+  const jobs = Array.from({ length: 40 }, (_, index) => `API_KEY of the job number-${index}`);
+  const { begin, status } = await found(await backupOf({ jobs }), { stolen: true });
+  await begin();
+  expect(status().remarks.join(" ")).toContain(jobs.join("; "));
+});
+
 it("does not restore what an admin left out when replacing the keys", async () => {
   const { begin, objects, restore } = await found(await backupOf(HOUSE, { leftOut: ["jobs/sync"] }));
   expect(Object.keys(restore().savedParts() ?? {})).not.toContain("jobs");

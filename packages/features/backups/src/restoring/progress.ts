@@ -37,8 +37,15 @@ export async function storeProgress(
 }
 
 function bounded(remarks: readonly string[]): string[] {
-  const all = [...new Set(remarks.map(shortened))];
+  const all = [...new Set(remarks.flatMap(inPieces))];
   return all.length <= MAX_REMARKS ? all : [...all.slice(0, MAX_REMARKS), "Further remarks were left out."];
+}
+
+/** A list, such as that of the secrets to change, goes on in the next remark instead of losing its end. */
+function inPieces(text: string): string[] {
+  if (text.length <= MAX_TEXT_LENGTH) return [text];
+  const end = text.lastIndexOf("; ", MAX_TEXT_LENGTH - 1) + 1 || MAX_TEXT_LENGTH;
+  return [text.slice(0, end), ...inPieces(text.slice(end).trimStart())];
 }
 
 function shortened(text: string): string {

@@ -8,6 +8,7 @@ const DRIVE: Mount = { mountPoint: "/mnt/usb", root: "/", type: "ext4", isReadOn
 
 it.each<[string, string, Partial<Mount>, string]>([
   ["EACCES", "/mnt/usb/a", {}, "sudo chown -R"],
+  ["EACCES", "/mnt/usb/Ada's backups", {}, String.raw`'/mnt/usb/Ada'\''s backups'`],
   ["EACCES", "/mnt/usb/a", { type: "vfat" }, "with the option uid="],
   ["EACCES", "/media/pi/STICK", { mountPoint: "/media" }, "the desktop"],
   ["EACCES", "/home/pi/a", { mountPoint: "/home", root: "/systemd/inaccessible/dir" }, "sandbox"],

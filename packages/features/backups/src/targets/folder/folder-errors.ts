@@ -62,7 +62,8 @@ function whyDenied(folder: string, mount: Mount | undefined): string {
   const desktop = isWithin(folder, "/media")
     ? ". A drive mounted by the desktop is private to its user, so mount it under /mnt instead"
     : "";
-  return `${denied}. Give it access to the parent folders, and make it the owner of the folder and its contents: sudo chown -R ${user} ${folder}${desktop}`;
+  const quoted = `'${folder.replaceAll("'", String.raw`'\''`)}'`;
+  return `${denied}${desktop}. Give ${user} access to the parent folders. If the folder is only for backups, run: sudo chown -R ${user} ${quoted}`;
 }
 
 function whyReadOnly(folder: string, mount: Mount | undefined): string {

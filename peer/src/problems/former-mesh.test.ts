@@ -41,7 +41,7 @@ it("reports an old card that boots after the restore, with its address", async (
   await clock.advance(HOUR_MS);
   await boot(OLD);
   expect(watch.problems()).toMatchObject([
-    { title: expect.stringContaining("old pi-a"), text: expect.stringContaining("https://10.0.0.3:8443") },
+    { title: expect.stringContaining("old pi-a"), text: expect.stringContaining("at 10.0.0.3.") },
   ]);
 });
 

@@ -17,7 +17,10 @@ export interface FormerMeshWatch extends Service {
   problems(): Problem[];
 }
 
-/** Reports the nodes of the mesh that this one was restored from, while they run on the local network. */
+/**
+ * Reports the nodes of the mesh that this one was restored from, while they run on the local network. Anyone there can forge
+ * their announcements, so the problem is not critical, and sends nobody to log in at the announced page.
+ */
 export function formerMeshWatch({ clock, mdns, memberCount, mesh }: FormerMeshComponents): FormerMeshWatch {
   const watch = pageWatch(
     { clock, mdns },
@@ -28,10 +31,10 @@ export function formerMeshWatch({ clock, mdns, memberCount, mesh }: FormerMeshCo
     problems: () =>
       [...watch.pages()].map(([node, { nodeName, urls }]) => ({
         key: `former mesh ${node}`,
-        severity: "critical",
+        severity: "warning",
         title: `The old ${nodeName} is still running the mesh from before the restore`,
-        text: `It is at ${urls.join(" and ")}. Both meshes may operate the same MQTT devices, run the same apps and send alerts.`,
-        remedy: "Switch that Pi off and erase its card, or choose Leave mesh on its own page.",
+        text: `It announces itself at ${urls.map((url) => new URL(url).hostname).join(" and ")}. Both meshes may operate the same MQTT devices, run the same apps and send alerts.`,
+        remedy: "Switch that Pi off, and erase its card.",
         page: "backups",
         manual: "guides/backups#old-and-new-mesh",
         right: { verb: "list", resource: "nodes" },

@@ -54,7 +54,7 @@ async function createMesh() {
     part,
     slowly,
     save: () => slowly(savedBy(part)),
-    write(job: string, content: string | Buffer): void {
+    write: (job: string, content: string | Buffer): void => {
       mkdirSync(join(fileOf("pi-b", job), ".."), { recursive: true });
       writeFileSync(fileOf("pi-b", job), content);
     },

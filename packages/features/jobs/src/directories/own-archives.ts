@@ -50,8 +50,12 @@ export class OwnArchives {
     const path = join(paths.directory, `${key}.tar.gz`);
     await mkdir(paths.directory, { recursive: true, mode: 0o700 });
     await writeFile(path, piece, { encoding: "base64", flag: offset === 0 ? "w" : "a", mode: 0o600 });
-    if (sha256 !== undefined)
-      await directories.restore(key, { path, sha256 }).finally(() => rm(path, { force: true }));
+    if (sha256 === undefined) return null;
+    try {
+      await directories.restore(key, { path, sha256 });
+    } finally {
+      await rm(path, { force: true });
+    }
     return null;
   }
 

@@ -121,7 +121,8 @@ describe.skipIf(skipWithout(capabilities.machines))("jobs on three machines", ()
       await waitUntilHeld(jobs, [spare]);
       expect((await frozen.attempt(["pgrep", "--full", "witness frozen-"])).stdout).toBe("");
     } finally {
-      await signalPeer(frozen, "CONT");
+      // After 30 s, systemd's watchdog replaces the frozen peer, and there may be no process to continue.
+      await signalPeer(frozen, "CONT").catch(() => undefined);
     }
     releaseJobs([frozen, spare]);
 

@@ -229,6 +229,7 @@ class Agent {
           .split("\n")
           .map((line): unknown => JSON.parse(line)),
       };
+    if (headers["content-type"]?.startsWith("text/plain")) return { status, headers, body: text };
     return { status, headers, body: text === "" ? undefined : (JSON.parse(text) as unknown) };
   }
 

@@ -123,6 +123,10 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
     // Located by element, because the surrounding dialog is hidden and so has no role.
     expect(await page.locator("dialog pre").isVisible()).toBe(true);
     await expectFits(page, "backups-kit-on-paper");
+    const [text, code] = await Promise.all(
+      [".kit pre", ".kit .qr"].map((part) => page.locator(part).boundingBox()),
+    );
+    expect(code?.y).toBeGreaterThanOrEqual((text?.y ?? NaN) + (text?.height ?? NaN));
     await page.emulateMedia({ media: null });
     await dialog.getByRole("button", { name: "I have it on paper" }).click();
     await dialog.getByLabel("Last 8 characters").fill(kit);

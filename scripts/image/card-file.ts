@@ -33,6 +33,7 @@ function template(setupCodeLines: string): string {
 #name: pi-kitchen
 ${setupCodeLines}
 #join-token: picjoin_...
+#labels: room=lab, row=2
 #wifi:
 #  name: My network
 #  password: 'my password'

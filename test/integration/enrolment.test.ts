@@ -4,7 +4,7 @@ import { request as httpRequest } from "node:http";
 import { join } from "node:path";
 import { multiaddr } from "@multiformats/multiaddr";
 import { randomInteger, seededRandom } from "@pi-controller/runtime";
-import type { Inventory, PendingNodeList } from "@pi-controller/schema";
+import type { Inventory, NewJoinToken, PendingNodeList } from "@pi-controller/schema";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { WebSocket } from "ws";
 import { becomesMember, setupCodeIn } from "../../scripts/mesh-setup.ts";
@@ -250,6 +250,23 @@ describe("a join token", () => {
     expect(JSON.stringify((await founder.request("/api/v1/join-tokens")).body)).not.toContain(
       token.split("_").slice(3).join("_"),
     );
+  });
+
+  it("gives a node its labels, besides those from the node's card", async () => {
+    const request = {
+      expiresInHours: 1,
+      uses: 1,
+      labels: { room: "lab" },
+      password: founder.access.password,
+    };
+    const { token } = (await founder.send("POST", "/api/v1/join-tokens", request)).body as NewJoinToken;
+    const dataDirectory = cleanup.temporaryDirectory();
+    writeFileSync(join(dataDirectory, "join-token"), token, { mode: 0o600 });
+    writeFileSync(join(dataDirectory, "labels.json"), JSON.stringify({ room: "attic", row: "2" }));
+    const node = cleanup.peer(await PeerProcess.start({ name: "pi-l", dataDirectory, flags: ["--no-mdns"] }));
+    await joinByToken(second, node);
+    const labels = async () => (await founder.nodes()).find(({ name }) => name === "pi-l")?.labels;
+    await expect.poll(labels).toEqual({ room: "lab", row: "2" });
   });
 
   it("admits no nodes after it is revoked", async () => {

@@ -70,6 +70,17 @@ class FakePi {
   }
 }
 
+describe("the labels on a card", () => {
+  it("hands them to the peer once, instead of writing to the card at every boot", async () => {
+    const labelled = new FakePi();
+    labelled.files.set(FILE, "labels: room=lab");
+    await labelled.start();
+    expect(labelled.files.get(`${STATE}/labels.json`)).toBe('{"room":"lab"}\n');
+    await labelled.start();
+    expect(labelled.commands).toEqual([]);
+  });
+});
+
 describe("applyCard", () => {
   let pi: FakePi;
   beforeEach(() => {

@@ -16,7 +16,9 @@ import {
 } from "@pi-controller/hosts";
 import { configureInterface, interfaceNames } from "@pi-controller/machine/card";
 import { decodeTyped, errorMessage } from "@pi-controller/runtime";
+import type { Labels } from "@pi-controller/schema";
 import { RUNTIME_DIRECTORY } from "../status/setup-files.ts";
+import { LABELS_FILE } from "../storage/card-labels.ts";
 import { setHostName, setSshKeys, setTimeServers, setWifi } from "./card-actions.ts";
 import { type CardFile, type CardFiles, findSettingsFile, findUnreadFiles } from "./card-files.ts";
 import { type SecretSetting, TAKEN } from "./card-reader.ts";
@@ -155,6 +157,15 @@ async function storeSecret(access: RootAccess, secret: SecretName, value: string
   await writePeerFile(access, `${STATE_DIRECTORY}/${secret}`, `${value}\n`);
 }
 
+/** The settings file keeps them, so this runs at every boot. */
+async function storeLabels(access: RootAccess, labels: Labels): Promise<void> {
+  const path = `${STATE_DIRECTORY}/${LABELS_FILE}`;
+  const text = `${JSON.stringify(labels)}\n`;
+  if ((await access.read(path)) === text) return;
+  await makePeerDirectory(access, STATE_DIRECTORY, "0700");
+  await writePeerFile(access, path, text);
+}
+
 async function writePeerFile(access: RootAccess, target: string, text: string): Promise<void> {
   await access.write(target, text, 0o600);
   await runChecked(access, "chown", ["--no-dereference", `${USER}:${USER}`, target]);
@@ -196,6 +207,7 @@ async function applySettings(
   const { name: hostName, setupCode, joinToken, wifi, timeServers, sshKeys } = settings;
   const { readOnlyRoot, secondSystem } = settings;
   await apply("name", hostName, (value) => setHostName(access, value));
+  await apply("labels", settings.labels, (value) => storeLabels(access, value));
   await apply("wifi", wifi, async (value) => {
     await setWifi(access, value);
     if (value.password !== undefined) taken.push(value.password);

@@ -40,6 +40,26 @@ const expected = {
   sshKeys: [`${KEY} me@laptop`],
 };
 
+describe("the labels on a card", () => {
+  it.each([
+    "labels: room=Lab 2, row=07",
+    "labels: [room=Lab 2, row=07]",
+    "labels:\n  room: Lab 2\n  row: 07",
+    "labels: {room: Lab 2, row: 07}",
+  ])("reads %j", (text) => {
+    expect(read(text).settings.labels?.value).toEqual({ room: "Lab 2", row: "07" });
+  });
+
+  it.each(["lab", "room=lab row=2", "room=a, room=b", "my room=lab", "{room: [a]}"])(
+    "withholds only the labels for %j, and says what was expected",
+    (labels) => {
+      const { problems, settings } = read(`name: pi-1\nlabels: ${labels}`);
+      expect([settings.name?.value, settings.labels]).toEqual(["pi-1", undefined]);
+      expect(problems).toEqual([{ line: 2, message: expect.stringContaining("such as room=lab") }]);
+    },
+  );
+});
+
 describe("readCardSettings", () => {
   const utf16 = Buffer.from(`\uFEFF${FILE}`, "utf16le");
   it.each([

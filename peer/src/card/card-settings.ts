@@ -4,6 +4,8 @@ import { isIP } from "node:net";
 import { type InterfaceName, interfaceNames } from "@pi-controller/machine/card";
 import { decodeTyped, MAX_TYPED_FILE_BYTES, withoutQuotes } from "@pi-controller/runtime";
 import { matchKey, parseTypedYaml, type TypedNode } from "@pi-controller/runtime/yaml";
+import type { Labels } from "@pi-controller/schema";
+import { labelsOf } from "./card-labels.ts";
 import { type CardProblem, CardReader, type SecretSetting, type Setting } from "./card-reader.ts";
 import { secretRules } from "./card-secrets.ts";
 import { publicKeysIn } from "./ssh-keys.ts";
@@ -38,6 +40,8 @@ export interface CardSettings extends InterfaceSettings {
   readonly name?: Setting<string> | undefined;
   readonly setupCode?: SecretSetting | undefined;
   readonly joinToken?: SecretSetting | undefined;
+  /** What the node gets when it joins a mesh. */
+  readonly labels?: Setting<Labels> | undefined;
   readonly wifi?: Setting<Wifi> | undefined;
   readonly timeServers?: Setting<readonly string[]> | undefined;
   readonly sshKeys?: Setting<readonly string[]> | undefined;
@@ -57,7 +61,7 @@ export interface CardReading {
 }
 
 export const KEYS = [
-  ...["name", "setup-code", "join-token", "wifi", "time-server", "ssh-key"],
+  ...["name", "setup-code", "join-token", "labels", "wifi", "time-server", "ssh-key"],
   ...["read-only-root", "second-system", "allow-apps"],
   ...interfaceNames,
 ];
@@ -135,6 +139,7 @@ function settingsOf(found: ReadonlyMap<string, TypedNode>, reader: CardReader): 
     }),
     setupCode: reader.secret(found.get("setup-code"), secretRules["setup-code"]),
     joinToken: reader.secret(found.get("join-token"), secretRules["join-token"]),
+    labels: labelsOf(found.get("labels"), reader),
     wifi: wifi && wifiOf(wifi, reader),
     timeServers: reader.list(found.get("time-server"), {
       expected: "time-server: expected a name or an address, such as 192.168.1.1",

@@ -14,7 +14,7 @@ import {
 } from "@pi-controller/procedures";
 import { capabilityLookup, selfRegistration } from "@pi-controller/roster";
 import type { Service } from "@pi-controller/runtime";
-import type { Board } from "@pi-controller/schema";
+import type { Board, Labels } from "@pi-controller/schema";
 import type { Trust } from "@pi-controller/trust";
 import { type Card, CardGuard, type CardGuardComponents } from "./card-guard.ts";
 import type { CorePorts, FeatureSet } from "./feature-ports.ts";
@@ -46,6 +46,7 @@ export interface MemberCoreComponents<Security extends CoreSecurity, Ports exten
 export interface MemberCoreOptions extends MeshStateOptions {
   /** Whether a TPM protects this node's private keys. */
   readonly keysInTpm?: boolean;
+  readonly cardLabels?: () => Promise<Labels>;
 }
 
 /** The parts of a member that security depends on. */
@@ -296,10 +297,20 @@ function meshNodesOf(
 function createRegistration(
   { apiUrls, board, component, network, trust }: Dependencies,
   { documents, events }: MeshState,
-  { bootEpoch, keysInTpm = false, name, version }: MemberCoreOptions,
+  { bootEpoch, cardLabels, keysInTpm = false, name, version }: MemberCoreOptions,
 ): Service {
+  // Its sponsor adds the token's too, unless that runs release 0.3.0.
+  const firstLabels = async () => ({ ...(await cardLabels?.()), ...trust.view.tokenLabelsOf(network.self) });
   return selfRegistration(
     { ...component("roster"), network, documents, events: events.of(manifests.roster), board },
-    { name, version, bootEpoch, isAlone: () => trust.view.members.size === 1, apiUrls, keysInTpm },
+    {
+      name,
+      firstLabels,
+      version,
+      bootEpoch,
+      isAlone: () => trust.view.members.size === 1,
+      apiUrls,
+      keysInTpm,
+    },
   );
 }

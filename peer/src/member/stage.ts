@@ -290,6 +290,8 @@ export class MemberStage implements Stage {
         recover,
         toleratedStallMs: toleratedStallSeconds * 1_000,
         keysInTpm: keys.isBound,
+        cardLabels: async () =>
+          (await import("../storage/card-labels.ts")).readCardLabels(this.#config.dataDir),
         metricsHistoryPoints: memory.metricsHistoryPoints,
       },
     );

@@ -15,6 +15,7 @@ export const cardFormat: FileFormat = {
     optional("name", text, "The Pi's host name, such as `pi-kitchen`"),
     optional("setup-code", text, "The code with which you claim or approve the Pi"),
     optional("join-token", text, "A join token, with which the Pi joins your mesh by itself"),
+    optional("labels", listOf(text), "Labels such as `room=lab`, which the node gets when it joins"),
     optional("wifi", wifi, "The Wi-Fi network to connect to"),
     optional("time-server", listOf(text), "The names or addresses of time servers"),
     optional("ssh-key", listOf(text), "Public SSH keys for the system's first user"),

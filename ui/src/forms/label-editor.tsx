@@ -36,11 +36,12 @@ export function repeatedKeys(rows: readonly LabelRow[]): readonly string[] {
 }
 
 interface LabelEditorProperties {
+  readonly legend?: string;
   readonly rows: readonly LabelRow[];
   readonly onChange: (rows: readonly LabelRow[]) => void;
 }
 
-export function LabelEditor({ rows, onChange }: LabelEditorProperties) {
+export function LabelEditor({ legend = "Labels", rows, onChange }: LabelEditorProperties) {
   const { problemOf } = useProblems("labels");
   const replace = (changed: LabelRow) =>
     onChange(rows.map((row) => (row.number === changed.number ? changed : row)));
@@ -48,7 +49,7 @@ export function LabelEditor({ rows, onChange }: LabelEditorProperties) {
   return (
     <>
       <fieldset class="labels">
-        <legend>Labels</legend>
+        <legend>{legend}</legend>
         {rows.map((row) => (
           <LabelRowEditor
             key={row.number}

@@ -1,6 +1,7 @@
 import { createJoinToken, listJoinTokens, revokeJoinToken } from "@pi-controller/access/contract";
 import { getInstallation, installCommand } from "@pi-controller/provisioning/contract";
 import {
+  fieldError,
   type JoinTokenView,
   joinTokenRequestSchema,
   type NewJoinToken,
@@ -19,6 +20,7 @@ import { useClient, useMayWithAuthority } from "../context.ts";
 import { Field, SelectField, useDraft } from "../forms/fields.tsx";
 import { filledIn } from "../forms/filled-in.ts";
 import { CONFIRMED, ConfirmDialog, type DialogCallbacks, PasswordDialog } from "../forms/form.tsx";
+import { LabelEditor, type LabelRow, labelsOf, repeatedKeys } from "../forms/label-editor.tsx";
 import { useLoaded } from "../session/session-context.ts";
 
 /** Tokens that let nodes join without approval. */
@@ -51,6 +53,13 @@ export function JoinTokensSection() {
                 <b>{label || "no label"}</b> <code>{id}</code>
               </>
             ),
+          },
+          {
+            label: "Nodes get",
+            cell: ({ labels = {} }) =>
+              Object.entries(labels)
+                .map((pair) => pair.join("="))
+                .join(", ") || "no labels",
           },
           { label: "State", cell: ({ state }) => <CredentialBadge state={state} /> },
           { label: "Used", cell: usesOf },
@@ -108,9 +117,12 @@ function CreateJoinTokenDialog({ onDone, onClose }: DialogCallbacks) {
   const client = useClient();
   const [draft, field] = useDraft({ label: "", uses: "1", hours: "24" });
   const [created, setCreated] = useState<NewJoinToken | null>(null);
+  const [rows, setRows] = useState<readonly LabelRow[]>([]);
   const create = async (password: string) => {
+    if (repeatedKeys(rows).length > 0) throw fieldError("Invalid join token", "labels", "use each key once");
     const request = {
       ...filledIn({ label: draft.label.trim() }),
+      labels: labelsOf(rows),
       expiresInHours: Number(draft.hours),
       uses: draft.uses.trim() === "" ? Number.NaN : Number(draft.uses),
       password,
@@ -142,6 +154,7 @@ function CreateJoinTokenDialog({ onDone, onClose }: DialogCallbacks) {
       />
       <Field label="Number of nodes that can join" {...field("uses")} inputMode="numeric" />
       <SelectField label="Valid for" {...field("hours", "expiresInHours")} choices={lifetimes} />
+      <LabelEditor legend="Labels for the nodes that join" rows={rows} onChange={setRows} />
     </PasswordDialog>
   );
 }

@@ -3,6 +3,7 @@ import { canonicalJson, type Transaction } from "@pi-controller/document";
 import {
   type Labels,
   labelsSchema,
+  MAX_LABELS,
   type NodeId,
   type NodeRecord,
   toLabelValue,
@@ -75,6 +76,25 @@ export function splitLabels(typed: Labels, before: Labels = {}) {
     else if (text !== undefined && toLabelValue(text) === value) texts[key] = text;
   }
   return { labels, texts };
+}
+
+/**
+ * Gives a node those of the labels whose keys it lacks, as far as they fit.
+ *
+ * @param typed values as people write them
+ * @returns its record afterwards
+ */
+export function addLabels(transaction: Transaction, node: NodeRecord, typed: Labels): NodeRecord {
+  const missing = Object.entries(typed)
+    .filter(([key]) => !Object.hasOwn(node.labels, key))
+    .slice(0, MAX_LABELS - Object.keys(node.labels).length);
+  if (missing.length === 0) return node;
+  const { labels, texts } = splitLabels(Object.fromEntries(missing));
+  const record = { ...node, labels: { ...node.labels, ...labels } };
+  const display = transaction.get(displayNamesCollection, node.id);
+  transaction.put(nodesCollection, node.id, record);
+  putDisplayNames(transaction, node.id, { text: display?.text, labels: { ...display?.labels, ...texts } });
+  return record;
 }
 
 /** Finds the manually registered machine that has one of a peer's addresses. */

@@ -15,6 +15,7 @@ import {
 } from "@pi-controller/schema";
 import { announcementsCollection, displayNamesCollection, nodesCollection } from "./collections.ts";
 import {
+  addLabels,
   handOver,
   nodeRevision,
   putDisplayNames,
@@ -52,6 +53,8 @@ export interface RequestContext {
 export interface AdmissionWish {
   readonly name?: string | undefined;
   readonly labels?: Labels | undefined;
+  /** Unlike `labels`, these are added to those that it has. */
+  readonly tokenLabels?: Labels | undefined;
   /** The name that the node proposed. */
   readonly ownName: string;
   /** The node's multiaddrs. */
@@ -202,7 +205,7 @@ export class NodeRegistry {
       const before = transaction.get(nodesCollection, id);
       const typed = wish.labels === undefined ? undefined : splitLabels(wish.labels);
       // At another site, the same address belongs to another machine.
-      const site = typed?.labels.site;
+      const site = (typed ?? splitLabels(wish.tokenLabels ?? {})).labels.site;
       const neighbours = others.filter((node) => site === undefined || siteOf(node) === site);
       const registered = registeredAt(neighbours, wish.addresses);
       const taken = new Set(others.filter((node) => node !== registered).map(({ name }) => name));
@@ -222,7 +225,7 @@ export class NodeRegistry {
         const { text } = transaction.get(displayNamesCollection, id) ?? {};
         putDisplayNames(transaction, id, { text, labels: typed.texts });
       }
-      return record;
+      return addLabels(transaction, record, wish.tokenLabels ?? {});
     });
     this.#defend(admitted);
   }
@@ -240,7 +243,9 @@ export class NodeRegistry {
       const found = transaction.get(nodesCollection, id);
       const isUnedited = found !== undefined && found.createdAt === found.updatedAt;
       if (!isUnedited || found.createdAt === admitted.createdAt) return;
-      transaction.put(nodesCollection, id, { ...admitted, updatedAt: this.#now() });
+      // The node's own entry has the labels from its card.
+      const labels = { ...found.labels, ...admitted.labels };
+      transaction.put(nodesCollection, id, { ...admitted, labels, updatedAt: this.#now() });
     };
     const unsubscribe = announcements.observe(() => {
       if (announcements.get(id) === undefined) return;

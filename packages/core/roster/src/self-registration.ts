@@ -9,9 +9,15 @@ import {
   Subscriptions,
   unlessLate,
 } from "@pi-controller/runtime";
-import { type Announcement, type Board, type NodeRecord, ownCapabilities } from "@pi-controller/schema";
+import {
+  type Announcement,
+  type Board,
+  type Labels,
+  type NodeRecord,
+  ownCapabilities,
+} from "@pi-controller/schema";
 import { announcementsCollection, boardsCollection, nodesCollection } from "./collections.ts";
-import { handOver, registeredAt, uniqueNodeName } from "./entries.ts";
+import { addLabels, handOver, registeredAt, uniqueNodeName } from "./entries.ts";
 import { addressesForOthers, hostOf, isLoopbackHost, MAX_ADDRESSES } from "./host-address.ts";
 import type { EventsPort } from "./ports.ts";
 
@@ -36,6 +42,8 @@ export interface SelfRegistrationComponents {
 export interface SelfRegistrationOptions {
   /** The name to take when the roster has none for this node yet. */
   readonly name: string;
+  /** The labels from its join token and its card, which it gets only when it joins. */
+  readonly firstLabels?: () => Promise<Labels>;
   readonly version: string;
   readonly bootEpoch: number;
   /** Whether the mesh is known to have no other member, so that there is nobody to wait for. */
@@ -69,6 +77,8 @@ class SelfRegistration implements Service {
   #isScheduled = false;
   /** Whether this process has had an address that other machines can reach. */
   #wasOnNetwork = false;
+  /** Set only in its first run as a member, so that a restart brings back no label that was removed. */
+  #firstLabels: Labels | undefined;
 
   constructor(components: SelfRegistrationComponents, options: SelfRegistrationOptions) {
     this.#components = components;
@@ -77,6 +87,8 @@ class SelfRegistration implements Service {
 
   async start(): Promise<void> {
     const { documents, network } = this.#components;
+    if (documents.mesh.collection(announcementsCollection).get(network.self) === undefined)
+      this.#firstLabels = await this.#options.firstLabels?.();
     this.#subscriptions.add(
       documents.mesh.collection(nodesCollection).observe(() => this.#schedule()),
       // After a start from an old copy of the card, a lost announcement can win over this run's.
@@ -144,7 +156,9 @@ class SelfRegistration implements Service {
     // One transaction, so that a node that adds itself is never listed without its addresses.
     const change = await documents.mesh.transact((transaction) => {
       this.#announce(transaction);
-      return this.#correctRecord(transaction);
+      const corrected = this.#correctRecord(transaction);
+      this.#addFirstLabels(transaction);
+      return corrected;
     });
     if (change?.kind === "added") {
       const { id, name, kind } = change.record;
@@ -167,6 +181,13 @@ class SelfRegistration implements Service {
     return own === undefined
       ? this.#register(transaction, others)
       : this.#resolveNameConflict(transaction, own, others);
+  }
+
+  /** The sponsor's entry can replace this node's own, so it adds them again until somebody edits the entry. */
+  #addFirstLabels(transaction: Transaction): void {
+    const own = transaction.get(nodesCollection, this.#components.network.self);
+    if (own !== undefined && own.createdAt === own.updatedAt)
+      addLabels(transaction, own, this.#firstLabels ?? {});
   }
 
   #register(transaction: Transaction, others: readonly NodeRecord[]): OwnChange {

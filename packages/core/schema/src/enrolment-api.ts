@@ -56,6 +56,7 @@ export type LoginApproval = z.infer<typeof loginApprovalSchema>;
 
 export const joinTokenRequestSchema = z.strictObject({
   label: labelSchema.optional().describe("Name of the token"),
+  labels: typedLabelsSchema.optional().describe("Labels for each node that joins with it"),
   expiresInHours: countSchema(8_760, " of hours").describe("How long it stays valid"),
   uses: countSchema(10_000).describe("How many nodes may join with it"),
   password: passwordSchema,
@@ -64,6 +65,8 @@ export type JoinTokenRequest = z.infer<typeof joinTokenRequestSchema>;
 export const joinTokenViewSchema = z.object({
   id: z.string(),
   label: z.string(),
+  /** What it gives each node that joins with it. Left out if there are none. */
+  labels: z.record(z.string(), z.string()).exactOptional(),
   createdAt: timestampSchema,
   createdBy: z.string(),
   expiresAt: timestampSchema,

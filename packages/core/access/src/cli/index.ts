@@ -63,7 +63,13 @@ export const cli: FeatureCli = {
       verb: "create",
       example: "mona sensor --expires-in 365d --file request.yaml",
     }),
-    command(createJoinToken, { example: "24h 5 --label garden" }),
+    command(createJoinToken, {
+      example: "24h 5 --label garden -l room=shed",
+      note: ({ label, labels }) =>
+        label.includes("=") && labels === undefined
+          ? `--label only names the token. To label its nodes, create one with -l ${label}.`
+          : null,
+    }),
     command(lookUpPendingNode, { example: "192.168.1.30" }),
     command(approveNode, {
       example: "porch ABCDE-FGHJK-MNPQR-STVWX",

@@ -28,6 +28,15 @@ export const tables: readonly CommandEntry[] = [
     rows: ({ items }) => items,
     columns: [
       { title: "Label", of: ({ label }) => label },
+      {
+        title: "Node labels",
+        of: ({ labels }) =>
+          labels &&
+          Object.entries(labels)
+            .map((pair) => pair.join("="))
+            .join(","),
+        isOptional: true,
+      },
       { title: "By", of: ({ createdBy }) => createdBy },
       { title: "State", of: ({ state }) => state },
       { title: "Used", of: ({ used, uses }) => `${used} of ${uses}` },

@@ -4,7 +4,7 @@ import { AddressBook, Membership, openGater } from "@pi-controller/mesh";
 import { SimulatedNetwork, simulatedSigner } from "@pi-controller/mesh/simulated";
 import { Emitter, seededRandom, silentLogger, type Unsubscribe } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
-import type { Board, NodeId } from "@pi-controller/schema";
+import type { Board, Labels, NodeId } from "@pi-controller/schema";
 import { EventLog, Events, MetricsExchange } from "@pi-controller/telemetry";
 import { manifest } from "../manifest.ts";
 import { createMeshWatch } from "../mesh-watch.ts";
@@ -33,6 +33,7 @@ const board: Board = {
 
 interface PeerOptions {
   readonly name?: string;
+  readonly firstLabels?: Labels;
   readonly apiUrls?: readonly string[];
   /** The disk from an earlier run. */
   readonly disk?: SimulatedDisk;
@@ -119,7 +120,13 @@ async function startPeer(
   const name = options.name ?? "raspberrypi";
   const registration = selfRegistration(
     { ...components, documents, events, board: async () => board },
-    { name, version: "1.0.0", bootEpoch: 1, apiUrls: () => options.apiUrls ?? ["http://127.0.0.1:8080"] },
+    {
+      name,
+      firstLabels: async () => options.firstLabels ?? {},
+      version: "1.0.0",
+      bootEpoch: 1,
+      apiUrls: () => options.apiUrls ?? ["http://127.0.0.1:8080"],
+    },
   );
   const nodes = createNodes(
     {

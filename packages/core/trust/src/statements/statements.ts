@@ -8,6 +8,7 @@ import {
   secondFactorRequirementSchema,
   sha256Schema,
   timestampSchema,
+  typedLabelsSchema,
   userNameSchema,
 } from "@pi-controller/schema";
 import * as z from "zod";
@@ -163,6 +164,8 @@ export const joinTokenSchema = statement("join-token", {
   id: tokenIdSchema,
   publicKey: bytes(32),
   label: z.string().max(100),
+  /** For the nodes that it admits. Releases up to 0.3.0 ignore them, and leave them out when they sign the next version. */
+  labels: typedLabelsSchema.optional(),
   createdAt: timestampSchema,
   createdBy: userIdSchema,
   expiresAt: timestampSchema,

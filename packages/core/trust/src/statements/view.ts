@@ -1,6 +1,7 @@
 import {
   type AccessModel,
   accessModelOf,
+  type Labels,
   MeshError,
   type NodeId,
   type Rule,
@@ -88,6 +89,8 @@ export interface TrustView {
   readonly oidcProviders: ReadonlyMap<string, StatementOf<"oidc-provider">>;
   /** How many valid members a join token has admitted. */
   usesOf(joinToken: string): number;
+  /** The labels of the join token that has admitted a member. Unlike those in the roster, they are signed. */
+  tokenLabelsOf(node: NodeId): Labels;
 }
 
 /** Builds the view of the current statements. See `TrustView` for what it leaves out. */
@@ -186,6 +189,10 @@ export function viewOf(
     clientCertificates: indexed(all("client-certificate"), "fingerprint", ({ user }) => users.has(user)),
     oidcProviders: indexed(all("oidc-provider"), "id"),
     usesOf: (joinToken) => uses.get(joinToken) ?? 0,
+    tokenLabelsOf(node) {
+      const by = members.get(node)?.admittedBy;
+      return joinTokens.find(({ id }) => by?.kind === "join-token" && by.token === id)?.labels ?? {};
+    },
   };
 }
 

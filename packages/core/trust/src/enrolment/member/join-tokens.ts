@@ -54,6 +54,7 @@ export function createJoinToken(
       id: secret.id,
       publicKey: toBase64Url(publicKeyOfSeed(secret.seed)),
       label: request.label ?? "",
+      ...(Object.keys(request.labels ?? {}).length > 0 && { labels: request.labels }),
       createdAt,
       createdBy: authority.user.user.id,
       expiresAt: new Date(expiresAtMs).toISOString(),
@@ -111,11 +112,11 @@ export async function dropSpentTokenAuthorities(trust: Trust, authority: Authori
 }
 
 function viewOf(token: StatementOf<"join-token">, view: TrustView, nowMs: number): JoinTokenView {
-  const { id, label, createdAt, expiresAt, uses } = token;
+  const { id, label, labels, createdAt, expiresAt, uses } = token;
   const createdBy = view.users.get(token.createdBy)?.name ?? token.createdBy;
   const used = view.usesOf(id);
   const state = joinTokenState(token, used, nowMs);
-  return { id, label, createdAt, createdBy, expiresAt, uses, used, state };
+  return { id, label, ...(labels && { labels }), createdAt, createdBy, expiresAt, uses, used, state };
 }
 
 /**

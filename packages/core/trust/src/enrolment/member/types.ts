@@ -28,6 +28,8 @@ import type { ActingUser, RequestOrigin } from "../use-cases.ts";
 export interface NodeWish {
   readonly name?: string | undefined;
   readonly labels?: Labels | undefined;
+  /** Unlike `labels`, these are added to those that it has. */
+  readonly tokenLabels?: Labels | undefined;
   /** The name that the node proposed. */
   readonly ownName: string;
   /** The addresses at which it was just reached, which it keeps as a member. */

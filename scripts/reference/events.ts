@@ -3,6 +3,7 @@ import { manifests } from "../../packages/catalog/src/manifests.ts";
 import { coreManifest } from "../../packages/core/schema/src/manifest/core-manifest.ts";
 import type { EventDefinition, EventFormat } from "../../packages/core/schema/src/manifest/events.ts";
 import type { Manifest } from "../../packages/core/schema/src/manifest/manifest.ts";
+import { CATCH_UP_LIMITS } from "../../packages/core/telemetry/src/catch-up/event-exchange.ts";
 import { code, codeList, page, prose, section, table, titleOf } from "./markdown.ts";
 
 const INTRODUCTION = `Every type of event that \`pictl events list\` and the web UI show, and that a rule can react to.
@@ -11,6 +12,9 @@ const INTRODUCTION = `Every type of event that \`pictl events list\` and the web
   and the wording can vary with it. Programs should read the type and the data.
 - The **severity** is \`good\`, \`info\`, \`warning\` or \`bad\`.
 - The **scope** \`mesh\` means that the event is sent to all nodes. Each node records a \`local\` event for itself, so their logs can differ.
+- A node that was off or cut off **fetches the events that it missed** from its neighbours: the newest ${CATCH_UP_LIMITS.total} in equal shares for all nodes, and at most
+  ${CATCH_UP_LIMITS.perSource} of one. They fire no rule or alert, and are not streamed. What is still missing is shown as a gap (\`gaps\` in the API).
+  Nodes of 0.3.0 neither fetch events nor number theirs.
 - An event about a Kubernetes cluster has its id in \`cluster\`, or several ids in \`clusters\`. \`pictl events list --cluster home\` shows those events.
   \`cluster.node.*\` is about the mesh, and \`kubernetes.node.*\` about joining and leaving a cluster.
 

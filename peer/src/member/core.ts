@@ -222,6 +222,7 @@ function servicesInStartOrder(
     state.replicator,
     state.news,
     state.events,
+    state.eventCatchUp,
     // After the events, because it reports a wrong clock as an event.
     trustUpkeep({
       ...component("trust"),

@@ -25,7 +25,9 @@ import {
 import type { Service } from "@pi-controller/runtime";
 import { type NodeId, siteOf } from "@pi-controller/schema";
 import {
+  EventCatchUp,
   type EventLog,
+  EventStamper,
   Events,
   MetricsExchange,
   type MetricsExchangeOptions,
@@ -91,6 +93,7 @@ interface Replication {
   readonly rollover: Service;
   readonly olderSecrets: Service;
   readonly events: Events;
+  readonly eventCatchUp: Service;
   readonly metrics: MetricsExchange;
 }
 
@@ -191,7 +194,7 @@ function createReplication(
   { bootEpoch, metricsHistoryPoints, recover, toleratedStallMs }: MeshStateOptions,
   isNeeded: (peer: NodeId) => boolean,
 ): Replication {
-  const { component, eventLog, gater, gossip, network, nodeKey, secrets, signer, trust } = components;
+  const { component, gater, gossip, network, nodeKey, secrets, signer, trust } = components;
   const siteOfNode = (id: NodeId): string => siteOf(documents.mesh.collection(nodesCollection).get(id));
   const membership = new Membership(
     {
@@ -224,20 +227,44 @@ function createReplication(
   const news = createTrustNews({ trust, network });
   const rollover = secretRollover({ ...component("trust"), trust, secrets, node: nodeKey, document });
   const olderSecrets = new OlderSecrets({ ...component("trust"), trust, secrets, node: nodeKey, network });
-  const events = new Events(
-    {
-      ...component("events"),
-      gossip,
-      log: eventLog,
-      hasAudience: () => network.status().connections.length > 0,
-    },
-    { self: network.self, manifests: Object.values(manifests) },
-  );
+  const events = createEvents(components, membership, bootEpoch);
   const metrics = createMetricsExchange(components, membership, {
     bootEpoch,
     historyPoints: metricsHistoryPoints,
   });
-  return { membership, documents, replicator, news, rollover, olderSecrets, events, metrics };
+  return { membership, documents, replicator, news, rollover, olderSecrets, ...events, metrics };
+}
+
+function createEvents(
+  { component, eventLog: log, gossip, network, signer, trust }: MeshStateComponents,
+  membership: Membership,
+  bootEpoch: number,
+): Pick<Replication, "eventCatchUp" | "events"> {
+  const common = { ...component("events"), log, signer };
+  const options = { self: network.self, manifests: Object.values(manifests) };
+  const eventCatchUp = new EventCatchUp(
+    {
+      ...common,
+      network,
+      members: () => [...trust.view.members.keys()],
+      observeReturns: (listener) =>
+        membership.observe(({ id, member, previous }) => {
+          if (previous === "dead" && member.state === "alive") listener(id);
+        }),
+    },
+    options,
+  );
+  const events = new Events(
+    {
+      ...common,
+      gossip,
+      hasAudience: () => network.status().connections.length > 0,
+      onUnheard: () => eventCatchUp.search(),
+      stamper: new EventStamper(common, { bootEpoch }),
+    },
+    options,
+  );
+  return { eventCatchUp, events };
 }
 
 function createMetricsExchange(

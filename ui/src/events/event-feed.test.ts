@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { eventOf } from "../testing/samples.ts";
-import { addEvent, addGap, emptyFeed, itemId, mergeTimeline, newestEvent } from "./event-feed.ts";
+import { addEvent, addGap, emptyFeed, gapNotices, itemId, mergeTimeline, newestEvent } from "./event-feed.ts";
 import { matchesEvent } from "./event-filter.ts";
 import { eventTypeChoices } from "./event-text.ts";
 
@@ -11,6 +11,21 @@ const numbered = (number: number) =>
     timestamp: new Date(start + number * 1000).toISOString(),
   });
 const ids = (items: Parameters<typeof mergeTimeline>[0]) => items.map(itemId);
+
+describe("gapNotices", () => {
+  const gap = { source: "a", count: 7, since: null, until: "2026-11-21T06:00:00.000Z" };
+  const untilMs = Date.parse(gap.until);
+
+  it("puts a notice that names the node just below the event that ends the gap", () => {
+    expect(gapNotices([gap], 0, () => "kitchen")).toMatchObject([
+      { time: untilMs - 1, text: "7 events of kitchen from before this time did not reach this node." },
+    ]);
+  });
+
+  it("leaves out a gap that is older than the events shown", () => {
+    expect(gapNotices([gap], untilMs + 1, () => "kitchen")).toEqual([]);
+  });
+});
 
 describe("the feed", () => {
   it("puts the newest event first and ignores duplicates", () => {

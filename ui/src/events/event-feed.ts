@@ -1,5 +1,5 @@
 import type { StreamGap } from "@pi-controller/client";
-import type { MeshEvent } from "@pi-controller/schema";
+import type { EventGap, MeshEvent } from "@pi-controller/schema";
 import { compareText } from "../format/names.ts";
 
 /** An event from the live stream, or a notice that events were missed. */
@@ -63,6 +63,26 @@ export function mergeTimeline(live: readonly FeedItem[], log: readonly MeshEvent
   return items.sort(
     (left, right) => itemTime(right) - itemTime(left) || compareText(itemId(right), itemId(left)),
   );
+}
+
+/**
+ * Turns the gaps in a peer's log into notices, each just below the event that ends it.
+ *
+ * @param fromMs leaves out the gaps that are older than the events shown
+ */
+export function gapNotices(
+  gaps: readonly EventGap[],
+  fromMs: number,
+  nameOf: (id: string) => string,
+): FeedItem[] {
+  return gaps
+    .filter(({ until }) => Date.parse(until) >= fromMs)
+    .map(({ count, source, until }) => ({
+      kind: "notice",
+      id: `gap-${source}-${until}`,
+      time: Date.parse(until) - 1,
+      text: `${count === 1 ? "1 event" : `${count} events`} of ${nameOf(source)} from before this time did not reach this node.`,
+    }));
 }
 
 export function itemId(item: FeedItem): string {

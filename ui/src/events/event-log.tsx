@@ -1,16 +1,19 @@
 import { listEvents } from "@pi-controller/nodes/contract";
 import type { MeshEvent, Severity } from "@pi-controller/schema";
-import { useMemo } from "preact/hooks";
+import { useEffect, useMemo } from "preact/hooks";
 import { Icon, type IconLook } from "../components/icon.tsx";
 import { TimeOfDay } from "../components/time.tsx";
 import { formatTime } from "../format/time.ts";
 import { filledIn } from "../forms/filled-in.ts";
 import { nodePath } from "../nodes/paths.ts";
 import { shortId, useNameOf, usePages, useSession } from "../session/session-context.ts";
-import { type FeedItem, itemId, mergeTimeline } from "./event-feed.ts";
+import { type FeedItem, gapNotices, itemId, mergeTimeline, newestEvent } from "./event-feed.ts";
 import type { EventFilter } from "./event-filter.ts";
 import { matchesEvent } from "./event-filter.ts";
 import { describeEvent, subjectOf } from "./event-text.ts";
+
+/** The time that a peer needs to fetch what it has missed. */
+const CATCH_UP_MS = 15_000;
 
 interface EventLog {
   /** Matching events and notices of gaps, newest first. */
@@ -23,7 +26,8 @@ interface EventLog {
 }
 
 /**
- * Matching events from the peer's log and the live stream. Reloads the log after a gap in the stream.
+ * Matching events from the peer's log and the live stream. Reloads the log after a gap in the stream, and a while
+ * after a node has returned, because the events that the peer then fetches are not streamed.
  *
  * @param pageSize the number of older events to load at a time
  */
@@ -44,10 +48,21 @@ export function useEventLog(filter: EventFilter, pageSize: number): EventLog {
   );
 
   const { value: page, error, more, loadMore } = log;
+  const nameOf = useNameOf();
+  const lastReturn = newestEvent(session.feed.value, (event) => event.type === "cluster.node.alive");
+  useEffect(() => {
+    // Reloading would discard the older pages that the user has asked for.
+    if (lastReturn === "" || (page?.items.length ?? 0) > pageSize) return undefined;
+    const timer = setTimeout(log.reload, CATCH_UP_MS);
+    return () => clearTimeout(timer);
+  }, [lastReturn, (page?.items.length ?? 0) > pageSize]);
   const items = useMemo(() => {
     const matching = live.filter((item) => item.kind === "notice" || matchesEvent(item.event, filter));
-    return mergeTimeline(matching, page?.items ?? []);
-  }, [live, page, type, node, cluster, correlation]);
+    const oldest = page?.nextCursor === null ? undefined : page?.items.at(-1);
+    const ofNode = (page?.gaps ?? []).filter(({ source }) => node === "" || source === node);
+    const notices = gapNotices(ofNode, oldest === undefined ? 0 : Date.parse(oldest.timestamp), nameOf);
+    return mergeTimeline([...matching, ...notices], page?.items ?? []);
+  }, [live, page, session.names.value, type, node, cluster, correlation]);
   return { items, loading: page === null && error === null, problem: error?.message ?? null, more, loadMore };
 }
 

@@ -1,6 +1,6 @@
 import * as z from "zod";
 import { boardSchema } from "./board.ts";
-import { eventSchema } from "./event.ts";
+import { eventGapSchema, eventSchema } from "./event.ts";
 import { nodeMachineSchema } from "./identity-api.ts";
 import { membershipSchema, membershipStateSchema } from "./membership.ts";
 import { metricsSampleSchema } from "./metrics.ts";
@@ -201,6 +201,12 @@ export type EventStreamQuery = z.infer<typeof eventStreamQuerySchema>;
 export const eventPageSchema = z.object({
   items: z.array(eventSchema),
   nextCursor: z.string().nullable(),
+  gaps: z
+    .array(eventGapSchema)
+    .optional()
+    .describe(
+      "The events that the answering node knows it lacks between `since` and `until`, whatever the other filters; absent if there are none",
+    ),
 });
 export type EventPage = z.infer<typeof eventPageSchema>;
 

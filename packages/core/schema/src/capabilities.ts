@@ -24,6 +24,8 @@ export const ownCapabilities = [
   "retirements",
   /** Takes a Compose app from a node whose disk is full. */
   "full-disk-moves",
+  /** Numbers its events, and answers requests for missed ones. */
+  "event-catch-up",
 ] as const;
 
 export type Capability = (typeof ownCapabilities)[number];

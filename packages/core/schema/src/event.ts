@@ -21,6 +21,18 @@ export const eventSchema = z.object({
 });
 export type MeshEvent = z.infer<typeof eventSchema>;
 
+/** Consecutive events of one node that another has missed, and has not been able to fetch. */
+export const eventGapSchema = z.object({
+  /** The node that emitted them. */
+  source: nodeIdSchema,
+  count: z.int(),
+  /** The time of the source's event before them, if there is one in the log. */
+  since: z.iso.datetime().nullable(),
+  /** The time of its event after them. */
+  until: z.iso.datetime(),
+});
+export type EventGap = z.infer<typeof eventGapSchema>;
+
 /** The ids of the Kubernetes clusters that an event is about. */
 export function clustersOfEvent({ data }: Pick<MeshEvent, "data">): readonly string[] {
   return [data["cluster"], data["clusters"]].flat().filter((id) => typeof id === "string");

@@ -12,6 +12,8 @@ export interface EventFilter {
   readonly sinceMs?: number | undefined;
   /** Exclusive end. */
   readonly untilMs?: number | undefined;
+  /** Leaves out the events that this node missed, and fetched afterwards. */
+  readonly isLiveOnly?: boolean;
 }
 
 /** Converts an API query, with comma-separated types and textual times, to a filter. */
@@ -36,7 +38,7 @@ export function eventFilter(query: {
   };
 }
 
-/** The in-memory equivalent of `filterConditions`. */
+/** The in-memory equivalent of `filterConditions`, for a live event. */
 export function matchesFilter(filter: EventFilter, event: MeshEvent): boolean {
   const timeMs = Date.parse(event.timestamp);
   return (
@@ -85,5 +87,6 @@ export function filterConditions(filter: EventFilter): Conditions {
   if (filter.correlationId !== undefined) add("correlation_id = ?", filter.correlationId);
   if (filter.sinceMs !== undefined) add("time_ms >= ?", filter.sinceMs);
   if (filter.untilMs !== undefined) add("time_ms < ?", filter.untilMs);
+  if (filter.isLiveOnly) add("NOT is_late");
   return { sql: terms.join(" AND "), parameters };
 }

@@ -303,7 +303,7 @@ describe("EventLog", () => {
     await first.log.stop();
     // Corrupt a block after the tables' first pages, which goes unnoticed until it is read.
     const descriptor = openSync(join(folder, "events.db"), "r+");
-    writeSync(descriptor, Buffer.alloc(30 * 4096, 0xff), 0, 30 * 4096, 8 * 4096);
+    writeSync(descriptor, Buffer.alloc(30 * 4096, 0xff), 0, 30 * 4096, 11 * 4096);
     closeSync(descriptor);
     const second = make();
     await second.log.start();

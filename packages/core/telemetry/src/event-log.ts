@@ -21,9 +21,18 @@ import {
   type Unsubscribe,
   ulidFactory,
 } from "@pi-controller/runtime";
-import { MeshError, type MeshEvent } from "@pi-controller/schema";
+import { type EventGap, MeshError, type MeshEvent, type NodeId } from "@pi-controller/schema";
+import type { Span } from "./catch-up/spans.ts";
+import type { Stamp, StampedEvent } from "./event-codec.ts";
 import type { EventFilter } from "./event-filter.ts";
-import { EventStore, type LoggedEvent, type StoredEvent } from "./event-store.ts";
+import {
+  type Added,
+  type ArrivedEvent,
+  EventStore,
+  type LoggedEvent,
+  type NewStamp,
+  type StoredEvent,
+} from "./event-store.ts";
 
 export interface EventLogComponents {
   readonly clock: Clock;
@@ -76,11 +85,13 @@ export class EventLog implements Service {
   readonly #options: EventLogOptions;
   readonly #file: DatabaseFile;
   readonly #listeners: Emitter<LoggedEvent>;
+  readonly #stampListeners: Emitter<NewStamp>;
   readonly #limitedLogger: Logger;
   readonly #writeTimer: SingleTimer;
   readonly #backlogTimer: SingleTimer;
   #store: EventStore | undefined;
-  #waiting: MeshEvent[] = [];
+  #waiting: ArrivedEvent[] = [];
+  #lateCount = 0;
   /** Written, but not yet delivered to listeners. */
   #untold: LoggedEvent[] = [];
   #telling = false;
@@ -94,7 +105,9 @@ export class EventLog implements Service {
     this.#writeTimer = new SingleTimer(components.clock, () => this.#flush());
     this.#backlogTimer = new SingleTimer(components.clock, () => this.#retain());
     this.#limitedLogger = limitedLogger(components, LOG_PERIOD_MS);
-    this.#listeners = new Emitter((error) => components.logger.error({ error }, "An event listener failed"));
+    const onError = (error: unknown) => components.logger.error({ error }, "An event listener failed");
+    this.#listeners = new Emitter(onError);
+    this.#stampListeners = new Emitter(onError);
   }
 
   /**
@@ -145,21 +158,65 @@ export class EventLog implements Service {
    *
    * @throws MeshError UNAVAILABLE when the log was not started
    */
-  append(event: MeshEvent): void {
+  append(event: MeshEvent, stamp?: Stamp): void {
     this.#opened();
-    this.#waiting.push(event);
+    this.#waiting.push({ event, stamp, isLate: false });
     if (this.#waiting.length >= MAX_WAITING) this.#flush();
     else this.#writeTimer.ensure(WRITE_DELAY_MS);
   }
 
-  /** Calls back with every event once it is written, in the order of the log. */
+  /**
+   * Writes events that this node had missed. Only `query` returns them, so they fire no rule or alert, and reach no stream.
+   *
+   * @throws MeshError UNAVAILABLE when the log was not started
+   */
+  appendLate(events: readonly StampedEvent[]): void {
+    this.#opened();
+    this.#waiting.push(...events.map((event) => ({ ...event, isLate: true })));
+    this.#flush();
+  }
+
+  /** How many late events were written since the start, without those that then arrived live. */
+  get lateCount(): number {
+    return this.#lateCount;
+  }
+
+  /** The numbered events of a node that this log has ever received, oldest first. @throws as `after` */
+  spansOf(source: NodeId): Span[] {
+    return this.#read((store) => store.spans.of(source));
+  }
+
+  /** The retained event with the lowest number in a span. @throws as `after` */
+  firstIn(source: NodeId, span: Span): StampedEvent | undefined {
+    return this.#read((store) => store.firstIn(source, span));
+  }
+
+  /** Calls back whenever `spansOf` a source has changed. */
+  observeStamps(listener: (stamp: NewStamp) => void): Unsubscribe {
+    return this.#stampListeners.on(listener);
+  }
+
+  /**
+   * The events that this node knows it lacks, within a period. What happened before the log begins does not count.
+   *
+   * @returns newest first
+   * @throws as `after`
+   */
+  gaps({
+    sinceMs = 0,
+    untilMs = Number.MAX_SAFE_INTEGER,
+  }: Pick<EventFilter, "sinceMs" | "untilMs">): EventGap[] {
+    return this.#read((store) => store.spans.gaps(Math.max(sinceMs, store.startMs() ?? 0), untilMs));
+  }
+
+  /** Calls back with every live event once it is written, in the order of the log. */
   observe(listener: (logged: LoggedEvent) => void): Unsubscribe {
     return this.#listeners.on(listener);
   }
 
   /**
    * @param page `cursor`: from the previous page
-   * @returns newest first, by arrival at this peer
+   * @returns newest first, by arrival at this peer. A page that has late events is sorted by time
    * @throws MeshError INVALID_ARGUMENT for an invalid cursor, DATA_LOSS or UNAVAILABLE when the log cannot be
    * read
    */
@@ -173,18 +230,24 @@ export class EventLog implements Service {
       prefetch: () => this.#opened().prefetch(),
       read: (range) => this.#read((store) => store.list({ filter, ...range, newestFirst: true })),
     });
-    return { items: this.#readable(rows).map(({ event }) => event), nextCursor };
+    const items = this.#readable(rows).map(({ event }) => event);
+    if (rows.some(({ isLate }) => isLate)) {
+      items.sort((one, other) => Date.parse(other.timestamp) - Date.parse(one.timestamp));
+    }
+    return { items, nextCursor };
   }
 
   /**
-   * Reads the events after a sequence number.
+   * Reads the live events after a sequence number.
    *
    * @returns oldest first, at most `limit`
    * @throws MeshError DATA_LOSS or UNAVAILABLE when the log cannot be read
    */
   after(sequence: number, filter: EventFilter, limit: number): LoggedEvent[] {
     const range = { after: sequence, before: Number.MAX_SAFE_INTEGER, limit, newestFirst: false };
-    return this.#readable(this.#read((store) => store.list({ filter, ...range })));
+    return this.#readable(
+      this.#read((store) => store.list({ filter: { ...filter, isLiveOnly: true }, ...range })),
+    );
   }
 
   #opened(): EventStore {
@@ -216,24 +279,27 @@ export class EventLog implements Service {
     if (events.length === 0) return;
     this.#waiting = [];
     try {
-      this.#untold.push(...this.#addOrMakeRoom(events));
+      const { lateChange, live, stamps } = this.#addOrMakeRoom(events);
+      this.#untold.push(...live);
+      this.#lateCount += lateChange;
+      for (const stamp of stamps) this.#stampListeners.emit(stamp);
     } catch (error) {
       this.#refused(error, "Could not write events to the event log", { lost: events.length });
     }
     this.#tell();
   }
 
-  #addOrMakeRoom(events: readonly MeshEvent[]): LoggedEvent[] {
+  #addOrMakeRoom(events: readonly ArrivedEvent[]): Added {
     const store = this.#opened();
     const nowMs = this.#components.clock.now();
     try {
-      return store.add(events, nowMs);
+      return store.add(events, nowMs, this.#oldestKeptMs());
     } catch (error) {
       if (!isFull(error)) throw error;
       const present = store.newest() - (store.oldest() ?? store.newest());
       store.retain(Math.floor(present / 2), this.#options.minEvents, this.#oldestKeptMs());
       this.#limitedLogger.warn({}, "The event log was full; deleted its oldest events");
-      return store.add(events, nowMs);
+      return store.add(events, nowMs, this.#oldestKeptMs());
     }
   }
 

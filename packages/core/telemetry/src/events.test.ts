@@ -220,7 +220,7 @@ describe("decodeEvents", () => {
     ["no content", null, "an event does not match the schema"],
   ])("rejects only the event with %s", (_what, wrong, reason) => {
     const { events, refused } = decode(event, wrong);
-    expect(events).toEqual([event]);
+    expect(events).toEqual([{ event }]);
     expect(refused).toEqual([expect.stringContaining(reason)]);
   });
 
@@ -238,7 +238,7 @@ describe("decodeEvents", () => {
 
   it("keeps extra fields that a newer peer added to a known type", () => {
     const more = { ...event, data: { celsius: 81, fanSpeed: 3 } };
-    expect(decode(more).events).toEqual([more]);
+    expect(decode(more).events).toEqual([{ event: more }]);
   });
 
   it("rejects a message with too many events", () => {

@@ -1,8 +1,9 @@
-import type { Gossip, GossipMessage } from "@pi-controller/mesh";
+import type { Gossip, GossipMessage, SelfReportSigner } from "@pi-controller/mesh";
 import {
   type Logger,
   limitedLogger,
   RateLimiter,
+  randomInteger,
   type Service,
   SingleTimer,
   type Unsubscribe,
@@ -15,11 +16,12 @@ import {
   type EventTypes,
   eventTypesOf,
   type Manifest,
+  MeshError,
   type MeshEvent,
   type NodeId,
 } from "@pi-controller/schema";
 import type { EventBus, EventInput } from "./event-bus.ts";
-import { decodeEvents, encodeEvents } from "./event-codec.ts";
+import { decodeEvents, encodeEvents, type SentEvent, type Stamp, stampEvent } from "./event-codec.ts";
 import type { EventLog, EventLogComponents } from "./event-log.ts";
 
 export interface EventsComponents extends EventLogComponents {
@@ -30,6 +32,10 @@ export interface EventsComponents extends EventLogComponents {
    * `cluster.node.started` is emitted before the first connection. Without this function, events never wait.
    */
   readonly hasAudience?: () => boolean;
+  /** Called when events were gossiped, but reached no peer. */
+  readonly onUnheard?: () => void;
+  /** Without it, events are not numbered, and a node that misses one cannot fetch it. */
+  readonly stamper?: Pick<EventStamper, "stamp">;
 }
 
 export interface EventsOptions {
@@ -62,7 +68,7 @@ export class Events implements Service {
   readonly #senders = new RateLimiter(SENDER_LIMIT);
   readonly #sendTimer: SingleTimer;
   readonly #longBatchTimer: SingleTimer;
-  #queue: MeshEvent[] = [];
+  #queue: SentEvent[] = [];
   /** When queued events began to wait for a connection. */
   #aloneSinceMs: number | undefined;
   #unsubscribe: Unsubscribe | undefined;
@@ -127,13 +133,14 @@ export class Events implements Service {
       correlationId: correlationId ?? id,
       data: { ...data },
     };
-    this.#components.log.append(event);
     const definition = manifest.events?.[type];
-    if (!definition?.isLocal) this.#enqueue(event, definition?.isBatched === true);
+    const stamp = definition?.isLocal ? undefined : this.#components.stamper?.stamp(event);
+    this.#components.log.append(event, stamp);
+    if (!definition?.isLocal) this.#enqueue({ event, stamp }, definition?.isBatched === true);
     return event;
   }
 
-  #enqueue(event: MeshEvent, isBatched: boolean): void {
+  #enqueue(event: SentEvent, isBatched: boolean): void {
     this.#queue.push(event);
     if (this.#queue.length > MAX_QUEUE) {
       this.#queue.shift();
@@ -165,14 +172,16 @@ export class Events implements Service {
   }
 
   async #send(): Promise<void> {
-    const { gossip } = this.#components;
-    const events = this.#queue;
+    const { gossip, onUnheard } = this.#components;
+    const events = this.#queue.map(({ event, stamp }) => ({ ...event, stamp }));
     this.#queue = [];
     this.#longBatchTimer.cancel();
     for (const payload of encodeEvents(events)) {
       try {
-        await gossip.publish(EVENTS_TOPIC, payload);
+        const recipients = await gossip.publish(EVENTS_TOPIC, payload);
+        if (recipients.length === 0) onUnheard?.();
       } catch (error) {
+        onUnheard?.();
         this.#limitedLogger.warn({ error }, "Could not broadcast events; they are only in this peer's log");
       }
     }
@@ -186,9 +195,53 @@ export class Events implements Service {
       return;
     }
     const { events, refused } = decodeEvents(payload, from, this.#types);
-    for (const event of events) log.append(event);
+    for (const { event, stamp } of events) log.append(event, stamp);
     const [reason] = refused;
     if (reason === undefined) return;
     this.#limitedLogger.warn({ from, reason, skipped: refused.length }, "Skipped invalid events from a peer");
+  }
+}
+
+interface EventStamperComponents extends Pick<EventLogComponents, "random"> {
+  readonly log: Pick<EventLog, "spansOf">;
+  readonly signer: SelfReportSigner;
+}
+
+const COUNTER_DIGITS = 12;
+
+/** Numbers and signs this node's events. It continues after the last one in the log. */
+export class EventStamper {
+  readonly #components: EventStamperComponents;
+  readonly #bootEpoch: number;
+  #last: { readonly run: string; number: number } | undefined;
+
+  /** @param options `bootEpoch` grows with each start, even if the log is lost */
+  constructor(components: EventStamperComponents, options: { readonly bootEpoch: number }) {
+    this.#components = components;
+    this.#bootEpoch = options.bootEpoch;
+  }
+
+  stamp(event: MeshEvent): Stamp {
+    this.#last ??= this.#startRun(event.source);
+    return stampEvent(this.#components.signer, event, this.#last.run, ++this.#last.number);
+  }
+
+  #startRun(self: NodeId) {
+    const [run = "0", , number = 0] = this.#lastSpan(self) ?? [];
+    // A card that was restored from an image counts its boots again.
+    const counter = Math.max(this.#bootEpoch, Number.parseInt(run.slice(0, COUNTER_DIGITS), 16) + 1);
+    const unique = randomInteger(this.#components.random, 2 ** 32);
+    const hex = (value: number, digits: number) => value.toString(16).padStart(digits, "0").slice(-digits);
+    return { run: hex(counter, COUNTER_DIGITS) + hex(unique, 8), number };
+  }
+
+  #lastSpan(self: NodeId) {
+    try {
+      return this.#components.log.spansOf(self).at(-1);
+    } catch (error) {
+      // A damaged log must not keep events from the other nodes.
+      if (error instanceof MeshError) return undefined;
+      throw error;
+    }
   }
 }

@@ -13,7 +13,7 @@ export type ServedNodes = Omit<
 
 export interface NodeProceduresComponents {
   readonly nodes: ServedNodes;
-  readonly events: Pick<EventLog, "query">;
+  readonly events: Pick<EventLog, "gaps" | "query">;
   readonly clock: Pick<Clock, "now">;
   /** Wear statistics for this node's disk. */
   readonly wear: { current(): Promise<Omit<NodeWear, "node">> };
@@ -47,7 +47,12 @@ export function nodeProcedures(components: NodeProceduresComponents): readonly I
     implement(contract.getNodeMetrics, ({ id, ...query }) => nodes.metrics(id, query)),
     implement(contract.getNodeTime, ({ id }) => ({ node: id, time: new Date(clock.now()).toISOString() })),
     implement(contract.getNodeWear, async ({ id }) => ({ node: id, ...(await wear.current()) })),
-    implement(contract.listEvents, (query) => events.query(eventFilter(query), query)),
+    implement(contract.listEvents, async (query) => {
+      const filter = eventFilter(query);
+      const page = await events.query(filter, query);
+      const gaps = events.gaps(filter);
+      return gaps.length === 0 ? page : { ...page, gaps };
+    }),
     implement(contract.getMesh, () => nodes.mesh()),
   ];
 }

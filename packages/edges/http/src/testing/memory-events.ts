@@ -1,5 +1,5 @@
 import { Emitter, type Unsubscribe } from "@pi-controller/runtime";
-import { MeshError, type MeshEvent } from "@pi-controller/schema";
+import { type EventGap, MeshError, type MeshEvent } from "@pi-controller/schema";
 import { type EventFilter, type LoggedEvent, matchesFilter } from "@pi-controller/telemetry";
 import type { EventReader } from "../stream/event-streams.ts";
 
@@ -49,6 +49,10 @@ export class MemoryEvents implements EventReader {
       items: shown.map(({ event }) => event),
       nextCursor: found.length > shown.length ? String(shown.at(-1)?.sequence ?? before) : null,
     };
+  }
+
+  gaps(): EventGap[] {
+    return [];
   }
 
   after(sequence: number, filter: EventFilter, limit: number): LoggedEvent[] {

@@ -16,7 +16,10 @@ export async function uptimeReport({
   roster,
 }: UptimeReportComponents): Promise<UptimeReport> {
   const nowMs = clock.now();
-  const { items, nextCursor } = await eventLog.query({ types: UPTIME_EVENTS }, { limit: MAX_EVENTS });
+  const { items, nextCursor } = await eventLog.query(
+    { types: UPTIME_EVENTS, isLiveOnly: true },
+    { limit: MAX_EVENTS },
+  );
   const events = items.toReversed();
   const oldest = nextCursor === null ? eventLog.after(0, {}, 1)[0]?.event : events[0];
   const log = { observer: nodes.self, events, fromMs: oldest ? Date.parse(oldest.timestamp) : nowMs, nowMs };

@@ -8,7 +8,7 @@ import {
   NODE_ID_PATTERN,
   plainText,
 } from "@pi-controller/cli-kit";
-import { formerNodeNames, type NodeView } from "@pi-controller/schema";
+import { type EventGap, formerNodeNames, type NodeView } from "@pi-controller/schema";
 import type * as z from "zod";
 import {
   type ClockView,
@@ -105,9 +105,21 @@ export const cli: FeatureCli = {
         { title: "Node", of: ({ node }) => node },
         { title: "What", of: ({ data }) => dataText(data) },
       ],
+      note: ({ gaps = [] }) => gapsText(gaps),
     }),
   ],
 };
+
+const MAX_GAPS_SHOWN = 5;
+
+function gapsText(gaps: readonly EventGap[]): string | null {
+  const shown = gaps.slice(0, MAX_GAPS_SHOWN).map(({ count, since, source, until }) => {
+    const period = since === null ? `before ${until}` : `between ${since} and ${until}`;
+    return `${count} ${count === 1 ? "event" : "events"} of ${source} ${period}`;
+  });
+  if (gaps.length > shown.length) shown.push("more, which -o json lists");
+  return shown.length === 0 ? null : `This node has missed ${shown.join("; ")}.`;
+}
 
 async function clockReport({ afterBoot, source, time }: ClockView): Promise<string> {
   return `${time}\n${timeSourceTexts[source ?? "none"]}\nAfter a boot: ${afterBoot}. ${timePolicyTexts[afterBoot]}.\n`;

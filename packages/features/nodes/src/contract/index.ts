@@ -159,6 +159,7 @@ export const listEvents = procedure({
     "`after` (a sequence number of the log that `log` names), then each new one. It takes the filters " +
     "`type`, `node`, `cluster` and `correlationId`; close codes say why it ends. If `type` names " +
     "`gpio.state.changed`, it also sends the changes of pins, which are not in the log. " +
+    "Events that the node had missed and fetched later are listed, but never streamed. " +
     "The table of pictl is in reverse order, with the newest event last.",
   input: eventQuerySchema,
   output: eventPageSchema,

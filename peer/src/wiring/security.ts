@@ -11,7 +11,7 @@ import type { AppsFeature } from "@pi-controller/apps";
 import { manifests } from "@pi-controller/catalog/manifests";
 import { clusterMembership } from "@pi-controller/clusters";
 import { defineCollection } from "@pi-controller/document/definitions";
-import type { Feature } from "@pi-controller/feature";
+import type { Feature, MeshContext } from "@pi-controller/feature";
 import { RecordLoader } from "@pi-controller/feature/lazy-service";
 import { identityFeature } from "@pi-controller/identity";
 import type { ReplacementFeature } from "@pi-controller/nodes";
@@ -63,7 +63,11 @@ export function createSecurityFeatures(
   const signatures = createSignatures(member, context, features);
   return {
     replacement,
-    security: withOrphanedGrants(member, context, createSecurity(member, { apps, signatures }, replacement)),
+    security: withOrphanedGrants(
+      member,
+      context,
+      createSecurity(member, context(manifests.signatures), { apps, signatures, replacement }),
+    ),
     identity: createIdentity(member, context, pins),
     provisioning: createProvisioning(member, context),
     signatures,
@@ -72,12 +76,22 @@ export function createSecurityFeatures(
 
 function createSecurity(
   member: Member,
-  { apps, signatures }: { readonly apps: AppsFeature; readonly signatures: SignaturesFeature },
-  replacement: ReplacementFeature,
+  { clock, nodes }: Pick<MeshContext, "clock" | "nodes">,
+  {
+    apps,
+    replacement,
+    signatures,
+  }: {
+    readonly apps: AppsFeature;
+    readonly signatures: SignaturesFeature;
+    readonly replacement: ReplacementFeature;
+  },
 ): Feature {
   const procedures = securityProcedures({
     security: member.security.useCases,
     procedures: member.procedures,
+    members: nodes,
+    clock,
     inventory: () => member.api().inventory(),
     recertify: apps.recertify,
     takeOver: signatures.takeOver,

@@ -32,6 +32,7 @@ export const clockTimers: Readonly<Record<string, Allowance>> = {
   "packages/core/access/src/audit/audit-log.ts": [0, "Deletes old records"],
   "packages/core/hardware/src/disk-wear.ts": [0, "Reads the card's write counters"],
   "packages/core/operations/src/coordinator/coordinators.ts": [0, "Deletes old operations"],
+  "packages/core/telemetry/src/catch-up/event-catch-up.ts": [0, "Finds events that gossip has lost"],
   "packages/core/telemetry/src/event-log.ts": [0, "Deletes old events"],
   "packages/core/trust/src/certificates/certificate-needs.ts": [
     0,

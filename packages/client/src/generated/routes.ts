@@ -38,6 +38,7 @@ export const listCertificates: RouteOf<typeof contracts.access.listCertificates>
 export const listClientCertificates: RouteOf<typeof contracts.access.listClientCertificates> = {"name":"client-certificates.list","http":{"method":"GET","path":"/api/v1/client-certificates"}};
 export const listJoinTokens: RouteOf<typeof contracts.access.listJoinTokens> = {"name":"join-tokens.list","http":{"method":"GET","path":"/api/v1/join-tokens"}};
 export const listLogins: RouteOf<typeof contracts.access.listLogins> = {"name":"logins.list","http":{"method":"GET","path":"/api/v1/logins"}};
+export const listMeshAuditRecords: RouteOf<typeof contracts.access.listMeshAuditRecords> = {"name":"audit.list-all","http":{"method":"GET","path":"/api/v1/audit/all"}};
 export const listOidcProviders: RouteOf<typeof contracts.access.listOidcProviders> = {"name":"oidc-providers.list","http":{"method":"GET","path":"/api/v1/oidc-providers"}};
 export const listPendingNodes: RouteOf<typeof contracts.access.listPendingNodes> = {"name":"pending-nodes.list","http":{"method":"GET","path":"/api/v1/pending-nodes"}};
 export const listRoles: RouteOf<typeof contracts.access.listRoles> = {"name":"roles.list","http":{"method":"GET","path":"/api/v1/roles"}};

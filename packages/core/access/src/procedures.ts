@@ -10,12 +10,13 @@ import {
 } from "@pi-controller/procedures";
 import { type Access, fieldError, type Inventory, MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
+import type { MeshAuditComponents } from "./audit/mesh-audit.ts";
 import type { Acting, Authorize, PresentedCredentials } from "./caller.ts";
 import * as contract from "./contract/index.ts";
 import type { MeshCaller } from "./logins/mesh-sessions.ts";
 import type { SecurityUseCases } from "./use-cases.ts";
 
-export interface SecurityProceduresComponents {
+export interface SecurityProceduresComponents extends Pick<MeshAuditComponents, "clock" | "members"> {
   readonly security: Pick<
     SecurityUseCases,
     | "apiTokens"
@@ -122,6 +123,12 @@ export function securityProcedures(components: SecurityProceduresComponents): re
       (query) => audit.query(query),
       (page, { node }) => page.node === node,
     ),
+    implement(contract.listMeshAuditRecords, async (query, call) => {
+      const { readMeshAudit } = await import("./audit/mesh-audit.ts");
+      const read: MeshAuditComponents["read"] = (input, timeoutMs) =>
+        components.procedures.call(contract.listAuditRecords, input, { ...call, timeoutMs });
+      return readMeshAudit({ ...components, read }, query);
+    }),
     implement(contract.getInventory, () => components.inventory()),
   ];
 }

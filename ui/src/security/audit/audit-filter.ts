@@ -1,13 +1,15 @@
 import type { AuditListQuery } from "@pi-controller/client";
 import { filledIn, textsIn } from "../../forms/filled-in.ts";
 
-/** An empty field matches everything, except that an empty `node` means the serving node. */
+/** An empty field matches everything, except that an empty `node` means the serving node, and `ALL_NODES` all. */
 export interface AuditFilter {
   readonly node: string;
   readonly actor: string;
   readonly outcome: string;
   readonly correlation: string;
 }
+
+export const ALL_NODES = "all";
 
 export const outcomes = ["allowed", "denied", "failed"] as const;
 
@@ -16,7 +18,8 @@ export function queryOfFilter(filter: AuditFilter, cursor: string | null, limit:
   const outcome = outcomes.find((name) => name === filter.outcome);
   const actor = filter.actor.trim().slice(0, 64);
   const correlationId = filter.correlation.slice(0, 64);
-  return { limit, ...filledIn({ node: filter.node, actor, outcome, correlationId, cursor }) };
+  const node = filter.node === ALL_NODES ? "" : filter.node;
+  return { limit, ...filledIn({ node, actor, outcome, correlationId, cursor }) };
 }
 
 /** Reads the filter from the URL. */

@@ -1,4 +1,9 @@
-import { listAuditRecords } from "@pi-controller/access/contract";
+import {
+  listAuditRecords,
+  listMeshAuditRecords,
+  type MeshAuditPage,
+  meshAuditWarnings,
+} from "@pi-controller/access/contract";
 import { type AuditPage, type AuditRecord, membershipStateLabels } from "@pi-controller/schema";
 import { Button } from "../../components/button.tsx";
 import { Icon } from "../../components/icon.tsx";
@@ -10,18 +15,23 @@ import { formatMoment, formatTime } from "../../format/time.ts";
 import { ALL, asChoices, fieldsOf, InlineSelect } from "../../forms/fields.tsx";
 import { query, replaceQuery } from "../../route/location.ts";
 import { useNameOf, useNodes, usePages, useSession } from "../../session/session-context.ts";
-import { type AuditFilter, auditFilterOf, outcomes, queryOfFilter } from "./audit-filter.ts";
+import { ALL_NODES, type AuditFilter, auditFilterOf, outcomes, queryOfFilter } from "./audit-filter.ts";
 
 const PAGE_SIZE = 100;
 /** The debounce delay for the filters. */
 const SETTLE_MS = 250;
 
-/** One node's audit log. */
+/** The audit log of one node, or of all. */
 export function AuditSection() {
   const filter = auditFilterOf(query.value);
   const { node, actor, outcome, correlation } = filter;
-  const log = usePages(
-    (client, cursor, call) => client.call(listAuditRecords, queryOfFilter(filter, cursor, PAGE_SIZE), call),
+  const log = usePages<AuditPage | MeshAuditPage>(
+    (client, cursor, call) => {
+      const asked = queryOfFilter(filter, cursor, PAGE_SIZE);
+      return node === ALL_NODES
+        ? client.call(listMeshAuditRecords, asked, call)
+        : client.call(listAuditRecords, asked, call);
+    },
     { dropOn: [node], readOn: [actor, outcome, correlation], settleMs: SETTLE_MS },
   );
   return (
@@ -34,7 +44,7 @@ export function AuditSection() {
       <LoadedContent loaded={log}>
         {(page) => (
           <>
-            <Chain page={page} />
+            {"chain" in page ? <Chain page={page} /> : <Warnings page={page} />}
             <Records page={page} />
           </>
         )}
@@ -55,7 +65,11 @@ function Filters({ filter }: { readonly filter: AuditFilter }) {
   const field = fieldsOf({ ...filter }, replaceQuery);
   return (
     <div class="toolbar">
-      <InlineSelect label="Node" {...field("node")} choices={[["", "this node"], ...others]} />
+      <InlineSelect
+        label="Node"
+        {...field("node")}
+        choices={[["", "this node"], [ALL_NODES, "all nodes"], ...others]}
+      />
       <InlineSelect label="Outcome" {...field("outcome")} choices={[ALL, ...asChoices(outcomes)]} />
       <input
         type="search"
@@ -84,20 +98,32 @@ function Chain({ page }: { readonly page: AuditPage }) {
   );
 }
 
+function Warnings({ page }: { readonly page: MeshAuditPage }) {
+  return (
+    <>
+      {meshAuditWarnings(page).map((text) => (
+        <p key={text} class="warning" role="alert">
+          {text}
+        </p>
+      ))}
+    </>
+  );
+}
+
 const outcomeBadges: Readonly<Record<AuditRecord["outcome"], string>> = {
   allowed: "alive",
   denied: "dead",
   failed: "suspect",
 };
 
-function Records({ page }: { readonly page: AuditPage }) {
+function Records({ page }: { readonly page: AuditPage | MeshAuditPage }) {
   const nameOf = useNameOf();
   const now = useSession().wallClock();
   return (
     <ListTable
       label="Audit records, newest first"
       rows={page.items}
-      keyOf={({ sequence }) => String(sequence)}
+      keyOf={({ node, sequence }) => `${node} ${sequence}`}
       empty={<p>No matching records.</p>}
       columns={[
         {
@@ -108,6 +134,7 @@ function Records({ page }: { readonly page: AuditPage }) {
             </time>
           ),
         },
+        ...("chain" in page ? [] : [{ label: "Node", cell: ({ node }: AuditRecord) => nameOf(node) }]),
         {
           label: "Who",
           cell: ({ actor, via, userId }) => (

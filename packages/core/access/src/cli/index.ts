@@ -12,6 +12,7 @@ import {
   issueClientCertificate,
   leaveMesh,
   listAuditRecords,
+  listMeshAuditRecords,
   lookUpPendingNode,
   putRole,
   REPLACE_INSTEAD_OF_LEAVING,
@@ -56,6 +57,11 @@ export const cli: FeatureCli = {
     command(createApiToken, { example: "deploy 90d" }),
     command(listAuditRecords, {
       example: "--node kitchen --actor mona",
+      newestPageOnly: true,
+      emptyText: "There are no matching audit records",
+    }),
+    command(listMeshAuditRecords, {
+      example: "--actor mona",
       newestPageOnly: true,
       emptyText: "There are no matching audit records",
     }),

@@ -1,17 +1,28 @@
-import { ageText, type CommandEntry, command } from "@pi-controller/cli-kit";
+import { ageText, type Column, type CommandEntry, command } from "@pi-controller/cli-kit";
+import type { AuditRecord } from "@pi-controller/schema";
 import {
   listApiTokens,
   listAuditRecords,
   listCertificates,
   listClientCertificates,
   listJoinTokens,
+  listMeshAuditRecords,
   listOidcProviders,
   listPendingNodes,
   listSessions,
   listUsers,
+  meshAuditWarnings,
   renewCertificate,
   userStateOf,
 } from "../contract/index.ts";
+
+const auditColumns: readonly Column<AuditRecord>[] = [
+  { title: "Who", of: ({ actor }) => actor },
+  { title: "Action", of: ({ action }) => action },
+  { title: "Target", of: ({ target }) => target },
+  { title: "Outcome", of: ({ outcome }) => outcome },
+  { title: "Detail", isWide: true, of: ({ detail }) => detail },
+];
 
 export const tables: readonly CommandEntry[] = [
   command(listApiTokens, {
@@ -113,13 +124,15 @@ export const tables: readonly CommandEntry[] = [
   }),
   command(listAuditRecords, {
     rows: ({ items }) => items.toReversed(),
+    columns: [{ title: "Time", of: ({ at }) => at }, ...auditColumns],
+  }),
+  command(listMeshAuditRecords, {
+    rows: ({ items }) => items.toReversed(),
     columns: [
       { title: "Time", of: ({ at }) => at },
-      { title: "Who", of: ({ actor }) => actor },
-      { title: "Action", of: ({ action }) => action },
-      { title: "Target", of: ({ target }) => target },
-      { title: "Outcome", of: ({ outcome }) => outcome },
-      { title: "Detail", isWide: true, of: ({ detail }) => detail },
+      { title: "Node", of: ({ node }) => node },
+      ...auditColumns,
     ],
+    note: (page) => meshAuditWarnings(page).join(" ") || null,
   }),
 ];

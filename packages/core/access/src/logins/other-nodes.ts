@@ -30,7 +30,7 @@ export async function askOthers<Answer>(
   return { answers, unanswered: unanswered.toSorted((one, other) => (one.name < other.name ? -1 : 1)) };
 }
 
-function reasonOf({ code }: MeshError): UnansweredNode["reason"] {
+export function reasonOf({ code }: MeshError): UnansweredNode["reason"] {
   if (code === "UNIMPLEMENTED") return "outdated";
   return code === "PERMISSION_DENIED" || code === "UNAUTHENTICATED" ? "refused" : "unreachable";
 }

@@ -69,6 +69,8 @@ const unknownWear = {
   years: null,
 } as const;
 
+const NO_MEMBERS = { all: () => [], nameOf: (id: string) => id };
+
 /** A member's procedures, plus a sample feature that is backed by a map and has one HTTP procedure of each kind. */
 export function memoryProcedures({
   nodes = new MemoryNodes(1),
@@ -92,7 +94,13 @@ export function memoryProcedures({
   dispatcher.add([
     ...withSamples([
       ...nodeProcedures({ clock: systemClock(), nodes, events, wear: { current: async () => unknownWear } }),
-      ...securityProcedures({ security, inventory, procedures: dispatcher }),
+      ...securityProcedures({
+        security,
+        inventory,
+        procedures: dispatcher,
+        clock: systemClock(),
+        members: NO_MEMBERS,
+      }),
       ...pinProcedures(gpio),
     ]),
     implement(listThings, ({ size, large }) => ({

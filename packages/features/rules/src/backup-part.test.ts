@@ -87,9 +87,15 @@ it("restores a suspended block as enabled, because it was still blocking", async
   expect(await deleteAndRestore()).toMatchObject({ enabled: true });
 });
 
-it("disables a suspended block that also switches something on", async () => {
+it("restores a suspended block without what it also switches on", async () => {
   const body = { ...guard, keep: [{ device: "heater", value: "on" }] };
   const { deleteAndRestore } = await backUp((rule) => rule, body, suspended);
+  const { block: blocked, enabled, keep } = await deleteAndRestore();
+  expect({ blocked, enabled, keep }).toEqual({ blocked: guard.block, enabled: true, keep: undefined });
+});
+
+it("restores a rule that its node has suspended as disabled", async () => {
+  const { deleteAndRestore } = await backUp((rule) => ({ ...rule, isSuspended: true }));
   expect(await deleteAndRestore()).toMatchObject({ enabled: false });
 });
 

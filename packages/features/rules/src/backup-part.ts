@@ -8,10 +8,12 @@ import {
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import {
+  type BlockEntry,
   blocksOf,
   createRule,
   devicesOf,
   isOff,
+  type Keep,
   mapTriggers,
   type RuleSpec,
   ruleInTimeZone,
@@ -38,7 +40,7 @@ const savedSchema = z.object({
   rules: z.array(ruleSpecSchema),
   /** The names of the nodes that rules refer to, by id. */
   nodeNames: z.record(nodeIdSchema, z.string()),
-  /** The names of the enabled rules that any member could have made up. A restore signs rules, so it disables these, except for blocks. */
+  /** The names of the enabled rules that were suspended, or that any member could have made up. A restore signs rules, so it disables these, except for blocks. */
   unverified: z.array(z.string()).optional(),
   /** The names of the rules that follow the mesh's time zone, instead of naming one. */
   following: z.array(z.string()).optional(),
@@ -47,9 +49,16 @@ type Saved = z.infer<typeof savedSchema>;
 
 type Components = Pick<RulesContext, "documents" | "timeZone"> & VerifierComponents;
 
-const UNVERIFIED = ", disabled because its signature could not be verified: review it, then enable it";
+/** How a rule without a valid signature comes back. */
+interface Distrusted {
+  readonly caveat: string;
+  readonly restored: RuleSpec;
+}
+
+const UNVERIFIED =
+  ", disabled because it was suspended or its signature could not be verified: review it, then enable it";
 const STILL_BLOCKING =
-  ", enabled because it is a block, although its signature could not be verified: review it";
+  ", enabled because it is a block, although it was suspended or its signature could not be verified: review it";
 
 /**
  * There is no `restore`, because a rule needs the signature of a user who is logged in.
@@ -129,18 +138,29 @@ export function rulesBackupPart(
  * A suspended rule goes on blocking, but a disabled one does not, and a recovery switches outputs on. So a block that can only hold
  * outputs off stays enabled. The exception is a stolen node's replacement: the thief may have written it, and the outputs begin off.
  */
-function distrusted(
-  spec: RuleSpec,
-  { occasion, stolen }: PartRestoreRequest,
-): { readonly caveat: string; readonly restored: RuleSpec } {
+function distrusted(spec: RuleSpec, { occasion, stolen }: PartRestoreRequest): Distrusted {
   const restored = { ...spec, enabled: false };
   const blocks = spec.enabled ? blocksOf(spec) : [];
   if (blocks.length === 0) return { caveat: UNVERIFIED, restored };
-  const onlyHoldsOff = [...(spec.keep ?? []), ...blocks].every(({ value = "off" }) => isOff(value));
   const isFromStolenNode = stolen === true && occasion === "replacement";
-  if (onlyHoldsOff && !isFromStolenNode) return { caveat: STILL_BLOCKING, restored: spec };
+  if (blocks.every(holdsOff) && !isFromStolenNode) return onlyHoldingOff(spec);
   const outputs = blocks.map(({ device }) => device).join(", ");
   return { caveat: `${UNVERIFIED}. Until then it does not block ${outputs}`, restored };
+}
+
+function holdsOff({ value = "off" }: BlockEntry | Keep): boolean {
+  return isOff(value);
+}
+
+/** Leaves out what a block also keeps switched on. */
+function onlyHoldingOff({ keep = [], ...spec }: RuleSpec): Distrusted {
+  const kept = keep.filter(holdsOff);
+  const dropped = keep.filter((entry) => !holdsOff(entry)).map(({ device }) => device);
+  if (keep.length === 0) return { caveat: STILL_BLOCKING, restored: spec };
+  return {
+    caveat: STILL_BLOCKING + (dropped.length > 0 ? `. It no longer sets ${dropped.join(", ")}` : ""),
+    restored: { ...spec, ...(kept.length === 0 ? { onStale: "off" } : { keep: kept }) },
+  };
 }
 
 /** Puts each sequence before the rules and sequences that use it. */
@@ -165,7 +185,7 @@ async function savedOf(context: Components, all: readonly Copies[]): Promise<Sav
   for (const [latest] of all) {
     const { verifiedSpec } = await import("./verified-spec.ts");
     const spec = latest.spec.enabled ? await verifiedSpec(context, latest) : latest.spec;
-    if (spec === undefined) unverified.push(latest.spec.name);
+    if (spec === undefined || (spec.enabled && latest.isSuspended)) unverified.push(latest.spec.name);
     rules.push(specToSave(context, { ...latest, spec: spec ?? latest.spec }));
   }
   const ids = rules.flatMap((rule) => [rule.node, ...watchedNodesOf(rule)]);

@@ -34,7 +34,8 @@ export function formerMeshWatch({ clock, mdns, memberCount, mesh }: FormerMeshCo
         severity: "warning",
         title: `The old ${nodeName} is still running the mesh from before the restore`,
         text: `It announces itself at ${urls.map((url) => new URL(url).hostname).join(" and ")}. Both meshes may operate the same MQTT devices, run the same apps and send alerts.`,
-        remedy: "Switch that Pi off, and erase its card.",
+        remedy:
+          "Switch that Pi off, or make it leave the old mesh and add it to this one. Erase its card only once your apps' data is back.",
         page: "backups",
         manual: "guides/backups#old-and-new-mesh",
         right: { verb: "list", resource: "nodes" },

@@ -110,7 +110,7 @@ export async function restoreMesh(
           ...restoreNotes({ view: saved.view, isRootKept: kept !== undefined, request, nowMs }),
           accessNote(saved.view, about.madeAt),
           ...neverSaved(content),
-          "Keep the old cards switched off, or erase them. An old card still runs the old mesh, which operates the same MQTT devices and sends the same alerts.",
+          "Keep the old cards switched off, and erase them only once your apps' data is back. An old card still runs the old mesh, which operates the same MQTT devices and sends the same alerts.",
           ...lapsedNotes(content.lapsed),
         ],
         token,

@@ -119,6 +119,18 @@ describe("a move off a full disk", () => {
     expectOnlyOn("a");
   });
 
+  it("gives the app back if the old node is off at the moment when the new one fails", async () => {
+    mesh.machine("b").durations.set("install", MINUTE_MS);
+    mesh.machine("b").failures.set("up", new MeshError("FAILED_PRECONDITION", "It broke"));
+    const move = await mesh.call(moveApp, TO_B, AT_C);
+    await mesh.until(() => mesh.machine("a").apps.get("wiki")?.mode?.mode === "fenced", 5);
+    mesh.crash("a");
+    await mesh.finish(move, "c");
+    await mesh.start("a");
+    await mesh.clock.advance(2 * MINUTE_MS);
+    expectOnlyOn("a");
+  });
+
   it("gives the app's files to no other node than the new one", async () => {
     mesh.machine("b").durations.set("pull", 5 * MINUTE_MS);
     await mesh.call(moveApp, TO_B, AT_C);

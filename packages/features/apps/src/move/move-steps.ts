@@ -1,6 +1,13 @@
 // A move on its two nodes. Each stops its own copy before it publishes the record that lets the other one start.
 import type { AskingNode, StepContext } from "@pi-controller/operations";
-import { abortable, errorCode, errorMessage, sleepUntilWoken, unlessLate } from "@pi-controller/runtime";
+import {
+  abortable,
+  errorCode,
+  errorMessage,
+  Subscriptions,
+  sleepUntilWoken,
+  unlessLate,
+} from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import type { Changes } from "../node/changes.ts";
@@ -17,6 +24,9 @@ import { askFullSource } from "./full-source.ts";
 const EXPORT_WAIT_MS = 20_000;
 const CAUSE_WAIT_MS = 5_000;
 const RECORD_WAIT_MS = 120_000;
+/** Together they outlast a reboot of the source. */
+const GIVE_BACK_ATTEMPTS = 60;
+const GIVE_BACK_PAUSE_MS = 10_000;
 
 /** The question `apps.export`. Releases up to 0.3.0 neither send nor read `resumes`. */
 const exportSchema = offerSchema.extend({ resumes: z.boolean().optional() });
@@ -45,9 +55,14 @@ export class MoveSteps {
   /** By app. */
   readonly #exports = new Map<string, Export>();
   readonly #imports = new Map<string, Import>();
+  readonly #giveBacks = new Subscriptions();
 
   constructor(components: MoveComponents) {
     this.#components = components;
+  }
+
+  stop(): void {
+    this.#giveBacks.end();
   }
 
   /** On the destination. It takes the images that the data was written with, not the newest of their tags. */
@@ -190,15 +205,22 @@ export class MoveSteps {
   }
 
   /** On the destination, after a rollback. A full source could not store the fallback, and would wait for it. Never rejects. */
-  async giveBack(change: Change): Promise<void> {
-    const { logger, registry } = this.#components;
+  async giveBack(change: Change, attemptsLeft: number = GIVE_BACK_ATTEMPTS): Promise<void> {
+    const { clock, logger, registry } = this.#components;
     const { fallback, record } = change;
     const source = fallback?.instances[0]?.node;
     // The fallback is published only once this copy has stopped.
     if (!fallback || !source || registry.get(fallback.name)?.version !== fallback.version) return;
     await this.#askerOf(fallback.name, change)?.(source, "apps.give-back", { fallback, record }).catch(
-      (error: unknown) =>
-        logger.info({ app: fallback.name, error }, "Could not give an app back to a node with a full disk"),
+      (error: unknown) => {
+        const isAway = errorCode(error) === "UNAVAILABLE" || errorCode(error) === "DEADLINE_EXCEEDED";
+        if (isAway && attemptsLeft > 1) {
+          this.#giveBacks.add(
+            clock.setTimer(() => void this.giveBack(change, attemptsLeft - 1), GIVE_BACK_PAUSE_MS),
+          );
+        } else
+          logger.warn({ app: fallback.name, error }, "Could not give an app back to a node with a full disk");
+      },
     );
   }
 

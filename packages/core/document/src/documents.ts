@@ -34,7 +34,7 @@ import {
 import type { Store } from "./store/store.ts";
 import { type Broadcast, broadcaster, broadcastReceiver } from "./sync/broadcaster.ts";
 import { Buckets } from "./sync/buckets.ts";
-import { SYNC_METHOD, UPDATE_TOPIC } from "./sync/messages.ts";
+import { SYNC_METHOD, UPDATE_METHOD, UPDATE_TOPIC } from "./sync/messages.ts";
 import { type PullResult, pullFrom } from "./sync/puller.ts";
 import { answerSync } from "./sync/responder.ts";
 import { type SchedulerComponents, SyncScheduler } from "./sync/scheduler.ts";
@@ -170,7 +170,10 @@ export class Documents implements Service {
     this.#broadcast = broadcast;
     this.#receive = broadcastReceiver({ intake, logger }, (peer, urgency) => {
       const large = Math.min(SOON_WITHIN_MS, SPREAD_PER_NODE_MS * this.#set.announcedNodes().length);
-      this.#scheduler.request(peer, { gap: 0, large, soon: SOON_WITHIN_MS }[urgency]);
+      // In a large mesh, every peer would otherwise dial the author for what its neighbours have too.
+      if (urgency !== "large" && components.isNeeded?.(peer) === false)
+        this.#scheduler.requestAny(SOON_WITHIN_MS);
+      else this.#scheduler.request(peer, { gap: 0, large, soon: SOON_WITHIN_MS }[urgency]);
     });
     const fetchTimeouts = new Map<NodeId, number>();
     this.#scheduler = new SyncScheduler({
@@ -291,6 +294,7 @@ export class Documents implements Service {
       this.#set.observe(MESH, announcedDocuments.name, (ids) => this.#onAnnounced(ids)),
       network.handle(SYNC_METHOD, async ({ from, payload }) => this.#answer(from, payload)),
       gossip.subscribe(UPDATE_TOPIC, (message) => void this.#receive(message)),
+      network.handle(UPDATE_METHOD, (request) => this.#receive(request).then(() => new Uint8Array())),
       network.observe((event) => {
         if (event.kind !== "connected") return;
         if (this.#isSynced && isNeeded?.(event.peer) === false) return;

@@ -3,31 +3,27 @@ import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, test } from "vitest";
 import { broadcaster } from "./broadcaster.ts";
 
-test("rebroadcasts an update until all peers have it or the retries run out", async () => {
-  const clock = new VirtualClock();
-  const reached: string[] = ["node-b"];
-  let published = 0;
+test("broadcasts an update once, and sends it directly to the connected peers that gossip has missed", async () => {
+  const sent: [to: string, frame: Uint8Array][] = [];
   const broadcast = broadcaster({
     gossip: {
-      publish: async () => {
-        published++;
-        return [...reached];
+      async publish(_topic, frame) {
+        sent.push(["all", frame]);
+        return ["node-b"];
       },
       subscribe: () => () => undefined,
     },
-    clock,
+    network: {
+      async request(peer, _method, frame) {
+        sent.push([peer, frame]);
+        throw new Error("It has disconnected");
+      },
+    },
     logger: silentLogger,
     reachablePeers: () => ["node-b", "node-c"],
   });
-  const update = new Uint8Array([1, 2, 3]);
-  broadcast({ kind: "mesh", epoch: "0123456789abcdef" }, update);
-  await clock.advance(800);
-  expect(published).toBe(3);
-  reached.push("node-c");
-  await clock.advance(60_000);
-  expect(published).toBe(4);
-  reached.pop();
-  broadcast({ kind: "mesh", epoch: "0123456789abcdef" }, update);
-  await clock.advance(60_000);
-  expect(published).toBe(10);
+  broadcast({ kind: "mesh", epoch: "0123456789abcdef" }, new Uint8Array([1, 2, 3]));
+  await new VirtualClock().advance(1);
+  expect(sent.map(([to]) => to)).toEqual(["all", "node-c"]);
+  expect(sent[1]?.[1]).toEqual(sent[0]?.[1]);
 });

@@ -1,26 +1,28 @@
-import type { Gossip, GossipMessage } from "@pi-controller/mesh";
-import type { Clock, Logger } from "@pi-controller/runtime";
+import type { Gossip, GossipMessage, Network } from "@pi-controller/mesh";
+import type { Logger } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { broadcastParts } from "../compat/broadcast-parts.ts";
 import { belongsToRun } from "../content/hot-keys.ts";
 import type { Intake, RemoteUpdate } from "../intake.ts";
 import { meshClient } from "../names.ts";
-import { decodeFrame, encodeFrame, UPDATE_TOPIC, type UpdateHeader, updateHeaderSchema } from "./messages.ts";
+import {
+  decodeFrame,
+  encodeFrame,
+  UPDATE_METHOD,
+  UPDATE_TOPIC,
+  type UpdateHeader,
+  updateHeaderSchema,
+} from "./messages.ts";
 
 /** Larger updates are only announced, because gossip delivers each message to every peer several times. */
 const MAX_BROADCAST_BYTES = 64 * 1024;
 /** Limit on the number of peers whose invalid messages are logged. */
 const MAX_REPORTED = 1000;
-/**
- * Retry delays for a broadcast that missed a connected peer. Gossip starts some time after a connection
- * opens, and restarts when a duplicate connection closes. Without retries, the peer would wait for the next
- * exchange.
- */
-const AGAIN_AFTER_MS = [250, 500, 1_000, 2_000, 4_000];
+const DELIVERY_TIMEOUT_MS = 5_000;
 
 interface BroadcastComponents {
   readonly gossip: Gossip;
-  readonly clock: Pick<Clock, "setTimer">;
+  readonly network: Pick<Network, "request">;
   readonly logger: Logger;
   /** The connected peers. */
   readonly reachablePeers: () => readonly NodeId[];
@@ -30,24 +32,23 @@ interface BroadcastComponents {
 export type Broadcast = (header: UpdateHeader, update: Uint8Array) => void;
 
 /** Broadcasts this peer's updates. Exchanges repair any losses. */
-export function broadcaster({ gossip, clock, logger, reachablePeers }: BroadcastComponents): Broadcast {
+export function broadcaster({ gossip, logger, network, reachablePeers }: BroadcastComponents): Broadcast {
   return (header, update) => {
     const frame = encodeFrame(header, update.length > MAX_BROADCAST_BYTES ? [] : broadcastParts(update));
-    tell(frame, 0).catch((error: unknown) => {
+    tell(frame).catch((error: unknown) => {
       logger.warn({ error }, "Could not broadcast an update; other peers will fetch it");
     });
   };
 
-  /** Peers that have the frame already ignore the repetition. */
-  async function tell(frame: Uint8Array, attempt: number): Promise<void> {
+  /**
+   * Gossip starts some time after a connection opens, and restarts when a duplicate connection closes. A peer that it misses
+   * gets the frame directly, because repeating the broadcast would cost the whole mesh.
+   */
+  async function tell(frame: Uint8Array): Promise<void> {
     const told = await gossip.publish(UPDATE_TOPIC, frame);
-    const pauseMs = AGAIN_AFTER_MS[attempt];
-    if (pauseMs === undefined || reachablePeers().every((peer) => told.includes(peer))) return;
-    clock.setTimer(() => {
-      tell(frame, attempt + 1).catch((error: unknown) =>
-        logger.debug({ error }, "Could not rebroadcast an update"),
-      );
-    }, pauseMs);
+    const missed = reachablePeers().filter((peer) => !told.includes(peer));
+    const options = { timeoutMs: DELIVERY_TIMEOUT_MS };
+    await Promise.allSettled(missed.map((peer) => network.request(peer, UPDATE_METHOD, frame, options)));
   }
 }
 

@@ -4,6 +4,8 @@ import { epochSchema, guidSchema } from "../names.ts";
 
 export const SYNC_METHOD = "document.sync";
 export const UPDATE_TOPIC = "document";
+/** Carries the same frames as the topic, to a peer that gossip has missed. */
+export const UPDATE_METHOD = "document.update";
 
 /**
  * Node documents are compared in this many buckets, so that comparing peers in sync costs about a kilobyte.

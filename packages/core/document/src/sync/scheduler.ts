@@ -71,9 +71,10 @@ export class SyncScheduler {
     else this.#waiting.set(peer, clock.setTimer(begin, withinMs * random.next()));
   }
 
-  /** Schedules an exchange with a random reachable peer. */
+  /** Schedules an exchange with a random reachable peer, unless one is yet to begin anyway. */
   requestAny(withinMs: number): void {
     const { random, reachablePeers } = this.#components;
+    if (this.#waiting.size > 0 || this.#due.size > 0) return;
     const peer = pick(random, reachablePeers());
     if (peer !== undefined) this.request(peer, withinMs);
   }

@@ -13,7 +13,10 @@ describe("answerDelayMs", () => {
       expect(delayMs).toBeLessThanOrEqual(120);
     }
     expect(answerDelayMs(300, middle, 10)).toBe(700);
-    expect(answerDelayMs(Number.POSITIVE_INFINITY, middle, 1_000)).toBe(5_020);
+  });
+
+  it("spreads the answers of 100 peers over 80 s", () => {
+    expect(answerDelayMs(Number.POSITIVE_INFINITY, middle, 100)).toBe(40_020);
   });
 });
 

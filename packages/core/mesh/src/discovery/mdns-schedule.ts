@@ -6,8 +6,13 @@ import { backoffMs, type Random } from "@pi-controller/runtime";
  */
 const MIN_ANSWER_DELAY_MS = 20;
 const MAX_ANSWER_DELAY_MS = 120;
-/** Spreads responses over more time as the peer count grows. Any network can carry a hundred per second. */
-const SPREAD_PER_PEER_MS = 10;
+/**
+ * Every peer reads every response, so the mean time between two of them grows by this much with each peer beyond a small mesh.
+ * A peer that asks needs only the first few: members tell it of the others.
+ */
+const GAP_PER_PEER_MS = 10;
+const SMALL_MESH = 10;
+const MAX_GAP_MS = 800;
 /** Minimum interval between multicasts of one record on an interface (RFC 6762 section 6). */
 export const MIN_ANSWER_INTERVAL_MS = 1_000;
 
@@ -30,7 +35,8 @@ const JITTER_FRACTION = 0.2;
  * @param knownPeers how many peers will probably answer too
  */
 export function answerDelayMs(sinceLastMs: number, random: Random, knownPeers: number): number {
-  const spreadMs = Math.max(MAX_ANSWER_DELAY_MS - MIN_ANSWER_DELAY_MS, knownPeers * SPREAD_PER_PEER_MS);
+  const gapMs = Math.min(Math.max(knownPeers - SMALL_MESH, 1) * GAP_PER_PEER_MS, MAX_GAP_MS);
+  const spreadMs = Math.max(MAX_ANSWER_DELAY_MS - MIN_ANSWER_DELAY_MS, knownPeers * gapMs);
   const delayMs = MIN_ANSWER_DELAY_MS + random.next() * spreadMs;
   return Math.max(delayMs, MIN_ANSWER_INTERVAL_MS - sinceLastMs);
 }

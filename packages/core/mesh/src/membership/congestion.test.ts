@@ -34,6 +34,47 @@ describe.each([1, 2])("After a burst of load, a mesh of 20 slow peers (seed %i)"
   }, 60_000);
 });
 
+describe("A peer whose probes were answered after 3 s", () => {
+  function afterLateAnswers(members: readonly string[], busy: boolean) {
+    const driver = new SwimDriver().with("member-a", "member-b", "member-c", "tail-a");
+    driver.pass(10_000);
+    for (const peer of members) {
+      driver.do({ kind: "heard", peer, report: reportOf(peer), updates: [], roundTripMs: 3_000, busy });
+    }
+    driver.effects.length = 0;
+    return driver;
+  }
+  const THREE = ["member-a", "member-b", "member-c"];
+  const isAnswering = (id: string) => id !== "tail-a";
+
+  it("probes only every 3 s", () => {
+    const driver = afterLateAnswers(THREE, true);
+    driver.pass(9_000);
+    expect(driver.probes().filter((id) => id === "tail-a").length).toBeLessThanOrEqual(4);
+  });
+
+  it("suspects nobody of a silence three times as long", () => {
+    const driver = afterLateAnswers(THREE, true);
+    driver.pass(9_000, isAnswering);
+    expect(driver.state("tail-a")).toBe("alive");
+  });
+
+  it("still declares a silent member dead", () => {
+    const driver = afterLateAnswers(THREE, true);
+    driver.pass(90_000, isAnswering);
+    expect(driver.state("tail-a")).toBe("dead");
+  });
+
+  it.each([
+    ["only two members were late", THREE.slice(1), true],
+    ["nobody was busy", THREE, false],
+  ])("keeps its pace if %s", (_why, members, busy) => {
+    const driver = afterLateAnswers(members, busy);
+    driver.pass(2_000, isAnswering);
+    expect(driver.state("tail-a")).toBe("suspect");
+  });
+});
+
 it.each([1, 2, 3])("Few peers of 20 broadcast the verdict on a hung member (seed %i)", async (seed) => {
   const mesh = await SimulatedMesh.of(20, seed, { latencyMs: 10 });
   await mesh.clock.advance(10_000);

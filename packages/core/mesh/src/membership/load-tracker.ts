@@ -1,5 +1,6 @@
 import type { NodeId } from "@pi-controller/schema";
 import { CongestionDetector } from "./congestion.ts";
+import { Lateness } from "./lateness.ts";
 import { TIMING } from "./timing.ts";
 
 /** A timer that fires this late shows that the process is short of CPU or memory, or was blocked. */
@@ -23,6 +24,7 @@ const CLAIM_LIFETIME_MS = 5_000;
  */
 export class LoadTracker {
   readonly congestion = new CongestionDetector();
+  readonly lateness = new Lateness();
   #heldUntilMs = -Infinity;
   #busyUntilMs = -Infinity;
   readonly #claimedAtMs = new Map<NodeId, number>();
@@ -33,7 +35,7 @@ export class LoadTracker {
 
   /** Refutations alone are no reason to back off, because a lossy network causes them too. */
   mustBackOff(nowMs: number): boolean {
-    return this.isSelfBusy(nowMs) && this.congestion.isActive(nowMs);
+    return (this.isSelfBusy(nowMs) && this.congestion.isActive(nowMs)) || this.lateness.ms(nowMs) > 0;
   }
 
   /** Records how late this process woke up. */

@@ -22,8 +22,8 @@ const INDIRECT_PROBE = "membership.indirect-probe";
 const COMPARE = "membership.compare";
 const SYNC = "membership.sync";
 
-/** Even a late response is a sign of life, because a stalled process answers when it resumes. */
-const PROBE_RESPONSE_TIMEOUT_MS = 5_000;
+/** Even a late response is a sign of life. It may have waited for a stalled process, or behind a large transfer to another site. */
+const PROBE_RESPONSE_TIMEOUT_MS = 15_000;
 const SYNC_TIMEOUT_MS = 5_000;
 /** Added to the helper's own timeout. */
 const HELPER_MARGIN_MS = 1_000;

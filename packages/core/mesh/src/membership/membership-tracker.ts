@@ -45,7 +45,7 @@ export interface ProbeActions {
   /** Reports a sign of life, which completes all pending probes of the member. */
   heard(id: NodeId, nowMs: number): void;
   /** Reports that a member is silent or is reported to be. */
-  alarm(nowMs: number): void;
+  alarm(id: NodeId, nowMs: number): void;
   /** Estimated upper bound on a probe's round-trip time, in ms. */
   roundTripBoundMs(): number;
 }
@@ -97,9 +97,13 @@ export class MembershipTracker {
     this.local = new LocalMember(components.signer, options.self, options.bootEpoch);
   }
 
-  /** Whether a member is suspect, or updates are waiting to be spread. */
-  get isUnsettled(): boolean {
-    return this.#suspicions.size > 0 || !this.#news.isEmpty;
+  get hasSuspects(): boolean {
+    return this.#suspicions.size > 0;
+  }
+
+  /** Whether updates are waiting to be spread. */
+  get hasNews(): boolean {
+    return !this.#news.isEmpty;
   }
 
   /** Whether the verdict on a suspect is being delayed because it or this peer is busy. */
@@ -272,7 +276,7 @@ export class MembershipTracker {
 
   #processDueSuspicions(nowMs: number): void {
     for (const [id, suspicion] of this.#suspicions) {
-      if (suspicion.isBusy || this.load.isSelfBusy(nowMs)) this.#extendTimeout(suspicion, nowMs);
+      this.#extendTimeout(suspicion, nowMs);
       const due = suspicion.due(nowMs, TIMING.lastChanceMs);
       const member = this.table.get(id);
       if (due === undefined || member === undefined) continue;
@@ -407,6 +411,8 @@ export class MembershipTracker {
 
   #extendTimeout(suspicion: Suspicion, nowMs: number): void {
     suspicion.isObserverBusy ||= this.load.isSelfBusy(nowMs);
+    suspicion.latenessMs = Math.max(suspicion.latenessMs, this.load.lateness.ms(nowMs));
+    if (!suspicion.isBusy) return;
     suspicion.isCongested ||= this.load.congestion.isActive(nowMs);
     this.#plan(suspicion);
   }
@@ -418,7 +424,8 @@ export class MembershipTracker {
     const minimumMs = Math.max(localMs, remoteMs);
     const maximumMs = Math.max(localMs * TIMING.unconfirmedFactor, remoteMs);
     const busyMs =
-      busySilenceMs(this.table.present + 1) * (suspicion.isCongested ? TIMING.congestedFactor : 1);
+      busySilenceMs(this.table.present + 1) * (suspicion.isCongested ? TIMING.congestedFactor : 1) +
+      suspicion.latenessMs * TIMING.lateSilenceFactor;
     suspicion.plan(this.#confirmationsWanted(suspicion.suspect), { minimumMs, maximumMs }, busyMs);
     this.#scheduleWakeUp(suspicion);
   }
@@ -446,7 +453,7 @@ export class MembershipTracker {
   ): void {
     this.#suspicions.delete(member.id);
     const change = this.table.change(member.id, state, version, reason, nowMs);
-    if (state === "suspect" || state === "dead") this.#components.probeActions.alarm(nowMs);
+    if (state === "suspect" || state === "dead") this.#components.probeActions.alarm(member.id, nowMs);
     if (change !== undefined) this.#components.emit({ kind: "changed", change });
   }
 

@@ -14,17 +14,16 @@ import type { ConnectionGater } from "../gating/ports.ts";
 import { encodeJson } from "../json-payload.ts";
 import type { Gossip, GossipMessage, Network, NetworkEvent } from "../network.ts";
 import type { SelfReportSigner } from "./local-member.ts";
-import { type Member, type MemberChange, VERSION_LIMIT } from "./member.ts";
+import { type Member, type MemberChange, type MemberUpdate, VERSION_LIMIT } from "./member.ts";
 import { MembershipRpc } from "./membership-rpc.ts";
 import { decode, newsSchema, type ProbeMessage } from "./messages.ts";
 import { Swim } from "./swim.ts";
 import type { SwimEffect, SwimInput } from "./swim-types.ts";
+import { TIMING } from "./timing.ts";
 
 const TOPIC = "membership";
 /** Time allowed to connect, or to find out that the peer is gone. */
 const DIAL_TIMEOUT_MS = 1_000;
-/** An answer from another site may wait this long behind a large transfer, and is still a sign of life. */
-const REMOTE_RESPONSE_TIMEOUT_MS = 15_000;
 /** How long `leave` waits for acknowledgements. */
 const LEAVE_TIMEOUT_MS = 500;
 /** Rate-limits the log, because a peer that sends garbage sends a lot of it. */
@@ -201,6 +200,16 @@ export class Membership implements Service {
     return this.#swim.localHealth;
   }
 
+  /** Whether this peer has lagged recently, or its machine is short of CPU time. */
+  isBusy(): boolean {
+    return this.#swim.isBusy(this.#components.clock.monotonic());
+  }
+
+  /** Whether load, here or at several members, has made their answers late recently. */
+  isOverloaded(): boolean {
+    return this.#latenessMs() > 0;
+  }
+
   /** Whether a member is at another site: a user has said so, or even its fastest answers are slow. */
   isRemote(id: NodeId): boolean {
     return this.#swim.isRemote(id);
@@ -251,7 +260,7 @@ export class Membership implements Service {
         this.#run(this.#sync(effect.peer));
         return;
       case "broadcast":
-        this.#run(this.#components.gossip.publish(TOPIC, encodeJson({ updates: effect.updates })));
+        this.#broadcast(effect.updates);
         return;
       case "changed":
         this.#changed(effect.change);
@@ -267,6 +276,20 @@ export class Membership implements Service {
     }
   }
 
+  /**
+   * Every peer verifies and forwards each broadcast. So while answers are late, this peer broadcasts only what it says of
+   * itself. Its accusations still travel in batches on the probes, as in memberlist.
+   */
+  #broadcast(updates: readonly MemberUpdate[]): void {
+    const { gossip, network } = this.#components;
+    if (this.isOverloaded() && updates.every(({ id }) => id !== network.self)) return;
+    this.#run(gossip.publish(TOPIC, encodeJson({ updates })));
+  }
+
+  #latenessMs(): number {
+    return this.#swim.latenessMs(this.#components.clock.monotonic());
+  }
+
   /** Network failures are returned as results. Anything that still throws must not crash the process. */
   #run(work: Promise<unknown>): void {
     work.catch((error: unknown) => this.#limitedLogger.warn({ error }, "A membership task failed"));
@@ -278,8 +301,7 @@ export class Membership implements Service {
     const { clock } = this.#components;
     const sentAtMs = clock.monotonic();
     const wasConnected = this.#swim.members.get(peer)?.connected === true;
-    const timeoutMs = this.isRemote(peer) ? REMOTE_RESPONSE_TIMEOUT_MS : undefined;
-    const answer = await this.#rpc.probe(peer, watch ? { ...message, watch } : message, timeoutMs);
+    const answer = await this.#rpc.probe(peer, watch ? { ...message, watch } : message);
     const roundTripMs = wasConnected ? clock.monotonic() - sentAtMs : undefined;
     if (answer === "unsendable") this.#handle({ kind: "unsendable", probe });
     else if (answer !== "silent") this.#handle({ kind: "heard", peer, probe, roundTripMs, ...answer });
@@ -292,7 +314,8 @@ export class Membership implements Service {
   }
 
   async #dial(peer: NodeId): Promise<void> {
-    const result = await this.#components.network.dial({ peer }, DIAL_TIMEOUT_MS);
+    const timeoutMs = DIAL_TIMEOUT_MS + TIMING.lateSilenceFactor * this.#latenessMs();
+    const result = await this.#components.network.dial({ peer }, timeoutMs);
     this.#handle({ ...result, kind: "dialled", peer });
   }
 
@@ -316,7 +339,7 @@ export class Membership implements Service {
     updates: ProbeMessage["updates"] = this.#swim.updatesFor(recipient),
   ): ProbeMessage {
     const message = { report: this.#swim.report, updates };
-    return this.#swim.isBusy(this.#components.clock.monotonic()) ? { ...message, busy: true } : message;
+    return this.isBusy() ? { ...message, busy: true } : message;
   }
 
   /** Keeps roster nodes that were never heard from, because some are registered manually and run no peer. */

@@ -13,7 +13,7 @@ export const MAX_VIEW_BYTES = 2 * 1024 * 1024;
 const MAX_UPDATES = 64;
 const MAX_VIEW_UPDATES = 5_000;
 const MAX_SILENCE_MS = 365 * 24 * 3_600_000;
-const MAX_HELPER_TIMEOUT_MS = 10_000;
+export const MAX_HELPER_TIMEOUT_MS = 10_000;
 
 /** 64 bytes in base64url. */
 const SIGNATURE = /^[A-Za-z0-9_-]{86}$/;

@@ -18,12 +18,13 @@ describe("The probe schedule", () => {
     expect(new Set(driver.probes()).size).toBe(4);
   });
 
-  it("probes faster only while there are updates to spread", () => {
+  it("adds one neighbour to each turn while there are updates to spread", () => {
     const driver = calmDriver();
     driver.news(about("member-a", "alive", { incarnation: 1 }));
-    driver.pass(500);
-    expect(driver.probes().length).toBeGreaterThanOrEqual(5);
-    driver.pass(2_000);
+    driver.pass(1_500);
+    expect(driver.probes().length).toBeGreaterThan(3);
+    expect(driver.probes().length).toBeLessThanOrEqual(6);
+    driver.pass(5_000);
     driver.effects.length = 0;
     driver.pass(2_000);
     expect(driver.probes().length).toBeLessThanOrEqual(5);

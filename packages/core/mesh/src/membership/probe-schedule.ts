@@ -18,6 +18,9 @@ const CALM_NEIGHBOUR_INTERVAL_MS = 5_000;
 const STRANGER_INTERVAL_MS = 20_000;
 const STRANGER_INTERVAL_IN_ALARM_MS = 800;
 const ALARM_MS = 30_000;
+/** In a large mesh, these probes rarely dial a member that is no neighbour. They all may once this share of the members has failed. */
+const MASS_FAILURE_SHARE = 0.2;
+const ANY_STRANGER_INTERVAL_MS = 300_000;
 /** How long a request to be watched lasts. A member repeats it on every turn, so a few may be lost. */
 const WATCH_MS = 2_000;
 /** Bounds the extra probes of a peer through which many members join at once. */
@@ -29,8 +32,14 @@ interface Components {
   readonly remote: Pick<RemoteMembers, "has">;
   /** Whether a member has missed a probe, and helpers are looking for it. */
   readonly isOverdue: (id: NodeId) => boolean;
-  /** Whether a member is suspect, or updates are waiting to be spread. */
+  /** Whether this peer should be connected to a member. */
+  readonly isNeeded: (id: NodeId) => boolean;
+  /** Whether a member is suspect. */
   readonly isUrgent: () => boolean;
+  /** Whether updates are waiting to be spread. */
+  readonly hasNews: () => boolean;
+  /** See `Lateness`. */
+  readonly latenessMs: (nowMs: number) => number;
 }
 
 /**
@@ -38,7 +47,8 @@ interface Components {
  *
  * Each peer probes its successor on the ring of ids at a steady pace. So every member is probed once per
  * interval, whereas random probes at the same rate would leave gaps several times as long. While something is
- * urgent, the peer also probes random neighbours in quick succession, as in SWIM.
+ * urgent, the peer also probes random neighbours in quick succession, as in SWIM. Other news, such as a join, adds only one
+ * neighbour to each turn. While answers are late, turns are at least that far apart, and no probe opens a connection.
  *
  * A member that is not connected to its predecessor, such as one that has just joined, asks its successor to
  * watch it instead.
@@ -58,7 +68,10 @@ export class ProbeSchedule {
   #quickDueAtMs = 0;
   #neighbourProbedAtMs: number;
   #strangerProbedAtMs: number;
+  #anyStrangerProbedAtMs: number;
   #alarmEndsMs = -Infinity;
+  /** The members that have caused the current alarm. */
+  readonly #failed = new Set<NodeId>();
 
   constructor(components: Components, self: NodeId, nowMs: number) {
     this.#components = components;
@@ -67,6 +80,7 @@ export class ProbeSchedule {
     this.#strangers = new ProbeOrder(components.random);
     this.#neighbourProbedAtMs = nowMs;
     this.#strangerProbedAtMs = nowMs;
+    this.#anyStrangerProbedAtMs = nowMs;
     this.restart(nowMs);
   }
 
@@ -85,22 +99,20 @@ export class ProbeSchedule {
   take(quickIntervalMs: number, nowMs: number): Set<NodeId> {
     const targets = new Set<NodeId>();
     const add = (id: NodeId | undefined) => id !== undefined && targets.add(id);
+    const latenessMs = this.#components.latenessMs(nowMs);
     if (nowMs >= this.#successorDueAtMs) {
-      this.#successorDueAtMs = nowMs + TIMING.successorIntervalMs;
+      this.#successorDueAtMs = nowMs + Math.max(TIMING.successorIntervalMs, latenessMs);
       for (const id of this.#ringTargets(nowMs)) add(id);
       for (const id of this.#nextWatched(nowMs)) add(id);
     }
-    const isQuickTurn = this.#isUrgent() && nowMs >= this.#quickDueAtMs;
+    const isQuickTurn = (this.#isUrgent() || this.#components.hasNews()) && nowMs >= this.#quickDueAtMs;
     if (isQuickTurn || nowMs - this.#neighbourProbedAtMs >= CALM_NEIGHBOUR_INTERVAL_MS) {
-      this.#quickDueAtMs = nowMs + jitter(this.#components.random, quickIntervalMs, 0.1);
+      this.#quickDueAtMs =
+        nowMs + jitter(this.#components.random, Math.max(quickIntervalMs, latenessMs), 0.1);
       this.#neighbourProbedAtMs = nowMs;
       add(this.#nextNeighbour());
     }
-    const strangerMs = nowMs < this.#alarmEndsMs ? STRANGER_INTERVAL_IN_ALARM_MS : STRANGER_INTERVAL_MS;
-    if (nowMs - this.#strangerProbedAtMs >= strangerMs) {
-      this.#strangerProbedAtMs = nowMs;
-      add(this.#nextStranger());
-    }
+    if (latenessMs === 0) add(this.#dueStranger(nowMs));
     return targets;
   }
 
@@ -117,7 +129,9 @@ export class ProbeSchedule {
   }
 
   /** Probes unconnected members more often for a while, because one failure suggests others. */
-  alarm(nowMs: number): void {
+  alarm(id: NodeId, nowMs: number): void {
+    if (nowMs >= this.#alarmEndsMs) this.#failed.clear();
+    this.#failed.add(id);
     this.#alarmEndsMs = nowMs + ALARM_MS;
   }
 
@@ -205,10 +219,24 @@ export class ProbeSchedule {
     );
   }
 
-  #nextStranger(): NodeId | undefined {
+  #dueStranger(nowMs: number): NodeId | undefined {
+    const isAlarmed = nowMs < this.#alarmEndsMs;
+    const intervalMs = isAlarmed ? STRANGER_INTERVAL_IN_ALARM_MS : STRANGER_INTERVAL_MS;
+    if (nowMs - this.#strangerProbedAtMs < intervalMs) return undefined;
+    this.#strangerProbedAtMs = nowMs;
+    const { isNeeded, table } = this.#components;
+    const isMassFailure = isAlarmed && this.#failed.size >= table.all.size * MASS_FAILURE_SHARE;
+    if (!isMassFailure && nowMs - this.#anyStrangerProbedAtMs < ANY_STRANGER_INTERVAL_MS) {
+      return this.#nextStranger((id) => table.connected.has(id) || isNeeded(id));
+    }
+    this.#anyStrangerProbedAtMs = nowMs;
+    return this.#nextStranger();
+  }
+
+  #nextStranger(isEligible: (id: NodeId) => boolean = () => true): NodeId | undefined {
     return this.#strangers.take(
       () => this.#components.table.all.keys(),
-      (id) => this.#isStranger(id),
+      (id) => this.#isStranger(id) && isEligible(id),
     );
   }
 

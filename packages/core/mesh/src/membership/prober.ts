@@ -2,6 +2,7 @@ import type { Random } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { type MemberUpdate, supersedes } from "./member.ts";
 import type { MemberTable } from "./member-table.ts";
+import { MAX_HELPER_TIMEOUT_MS } from "./messages.ts";
 import { ProbeSchedule } from "./probe-schedule.ts";
 import type { RemoteMembers } from "./remote-members.ts";
 import type { SwimEffect } from "./swim-types.ts";
@@ -43,8 +44,14 @@ interface Components {
   /** The updates to piggyback on a message to this recipient. */
   readonly updatesFor: (recipient: NodeId) => MemberUpdate[];
   readonly onSilence: (target: NodeId, sinceMs: number, nowMs: number) => void;
-  /** Whether a member is suspect, or updates are waiting to be spread. */
+  /** Whether this peer should be connected to a member. */
+  readonly isNeeded: (id: NodeId) => boolean;
+  /** Whether a member is suspect. */
   readonly isUrgent: () => boolean;
+  /** Whether updates are waiting to be spread. */
+  readonly hasNews: () => boolean;
+  /** See `Lateness`. */
+  readonly latenessMs: (nowMs: number) => number;
 }
 
 /** Sends probes, and decides how long to wait and whether to trust the outcome. */
@@ -66,10 +73,9 @@ export class Prober {
 
   constructor(components: Components, self: NodeId, nowMs: number) {
     this.#components = components;
-    const { random, remote, table } = components;
     const isUrgent = () => this.#accused.size > 0 || components.isUrgent();
     const isOverdue = (id: NodeId) => this.#isOverdue(id);
-    this.schedule = new ProbeSchedule({ random, remote, table, isUrgent, isOverdue }, self, nowMs);
+    this.schedule = new ProbeSchedule({ ...components, isUrgent, isOverdue }, self, nowMs);
   }
 
   get roundTripBoundMs(): number {
@@ -108,7 +114,7 @@ export class Prober {
       ? remote.timeoutMs(target)
       : directTimeoutMs(this.#roundTrip.boundMs, this.#multiplier(purpose));
     const number = ++this.#lastNumber;
-    const dueAtMs = nowMs + connectMs + answerMs;
+    const dueAtMs = nowMs + connectMs + answerMs + this.#lateMarginMs(nowMs);
     this.#probes.set(number, { number, target, purpose, sentAtMs: nowMs, dueAtMs });
     const updates = withAccusation(this.#components.updatesFor(target), accusation);
     const watch = this.schedule.needsWatchFrom(target);
@@ -183,6 +189,10 @@ export class Prober {
     return nowMs - (table.get(id)?.lastHeardMs ?? -Infinity) < TIMING.addressGraceMs;
   }
 
+  #lateMarginMs(nowMs: number): number {
+    return TIMING.lateAnswerFactor * this.#components.latenessMs(nowMs);
+  }
+
   /** Checks never back off: idle peers must learn that a suspect is busy before they reach a verdict. */
   #multiplier(purpose: ProbePurpose): number {
     return Math.max(this.health.multiplier, this.isBackingOff && purpose === "turn" ? BACKOFF_MULTIPLIER : 1);
@@ -244,16 +254,17 @@ export class Prober {
     // A helper at another site could not answer for a local member in time.
     const isHelper = (id: NodeId) =>
       id !== probe.target && table.get(id)?.state === "alive" && (isRemote || !remote.has(id));
-    const helpers = this.schedule.sample(HELPERS, isHelper);
+    const marginMs = this.#lateMarginMs(nowMs);
+    const helpers = this.schedule.sample(marginMs > 0 ? 1 : HELPERS, isHelper);
     probe.helpers = { asked: helpers.length, waiting: new Set(helpers) };
-    probe.dueAtMs = nowMs + timeoutMs;
+    probe.dueAtMs = nowMs + timeoutMs + marginMs;
     if (helpers.length === 0) return;
     this.#components.emit({
       kind: "ask-helpers",
       probe: probe.number,
       target: probe.target,
       helpers,
-      timeoutMs: timeoutMs * HELPER_SHARE,
+      timeoutMs: Math.min((timeoutMs + marginMs) * HELPER_SHARE, MAX_HELPER_TIMEOUT_MS),
     });
   }
 }

@@ -50,6 +50,8 @@ export class Suspicion {
   isReportedBusy = false;
   /** True once this peer has found the mesh congested. */
   isCongested = false;
+  /** The highest `Lateness` during the suspicion. */
+  latenessMs = 0;
   /** How much longer the silence must last because of load, in ms. */
   graceMs = 0;
   verdictAtMs = Infinity;
@@ -85,7 +87,7 @@ export class Suspicion {
   }
 
   get isBusy(): boolean {
-    return this.isSuspectBusy || this.isObserverBusy;
+    return this.isSuspectBusy || this.isObserverBusy || this.latenessMs > 0;
   }
 
   /** The number of witnesses after the first. */
@@ -154,8 +156,12 @@ export class Suspicion {
 
 /** A human-readable reason for a verdict. */
 export function deathReason(suspicion: Suspicion, silentForMs: number): string {
-  const { confirmations, graceMs, isObserverBusy, isSuspectBusy } = suspicion;
-  const busy = [isSuspectBusy && "the silent node", isObserverBusy && "the observer"]
+  const { confirmations, graceMs, isObserverBusy, isSuspectBusy, latenessMs } = suspicion;
+  const busy = [
+    isSuspectBusy && "the silent node",
+    isObserverBusy && "the observer",
+    latenessMs > 0 && "other nodes",
+  ]
     .filter(Boolean)
     .join(" and ");
   const grace = graceMs > 0 ? ` (${Math.round(graceMs)} ms extra for a busy machine: ${busy})` : "";

@@ -417,8 +417,30 @@ describe("Swim: large meshes", () => {
       const probes = driver.probes().slice(before);
       return { all: probes.length, strangers: probes.filter((id) => !connected.has(id)).length };
     };
-    return { driver, probesIn };
+    return { driver, ids, probesIn };
   };
+
+  const sparseMeshOf100 = () => {
+    const mesh = meshOf(100, 10);
+    for (const id of mesh.ids.slice(10)) mesh.driver.unneeded.add(id);
+    return mesh;
+  };
+
+  it("dials nobody because one member of 100 has died", () => {
+    const { driver, probesIn } = sparseMeshOf100();
+    driver.news(about("member-50", "dead", { by: "member-90" }));
+    expect(probesIn(60_000).strangers).toBe(0);
+  });
+
+  it("looks for more failures when a fifth of 100 members have died", () => {
+    const { driver, ids, probesIn } = sparseMeshOf100();
+    driver.news(...ids.slice(50, 72).map((id) => about(id, "dead", { by: "member-90" })));
+    expect(probesIn(8_000).strangers).toBeGreaterThanOrEqual(8);
+  });
+
+  it("dials one member that is no neighbour every five minutes", () => {
+    expect(sparseMeshOf100().probesIn(16 * 60_000).strangers).toBe(3);
+  });
 
   it("sends as few probes with 1,000 members as with three, mostly over open connections", () => {
     const few = meshOf(3, 3).probesIn(60_000);

@@ -16,6 +16,7 @@ import { syncIntervalMs, TIMING } from "./timing.ts";
 interface Components extends Omit<MembershipTrackerComponents, "emit" | "probeActions" | "remote"> {
   readonly isAtOtherSite?: (id: NodeId) => boolean;
   readonly hasAddress?: (id: NodeId) => boolean;
+  readonly isNeeded?: (id: NodeId) => boolean;
 }
 
 interface Options extends MembershipTrackerOptions {
@@ -57,7 +58,7 @@ export class Swim {
           challenge: (id, accusation, atMs) => this.#prober.challenge(id, accusation, atMs),
           dial: (id, atMs) => this.#dial(id, atMs),
           heard: (id) => this.#prober.heard(id),
-          alarm: (atMs) => this.#prober.schedule.alarm(atMs),
+          alarm: (id, atMs) => this.#prober.schedule.alarm(id, atMs),
           roundTripBoundMs: () => this.#prober.roundTripBoundMs,
         },
       },
@@ -69,11 +70,14 @@ export class Swim {
         table: this.#tracker.table,
         remote: this.#remote,
         hasAddress: components.hasAddress ?? (() => true),
+        isNeeded: components.isNeeded ?? (() => true),
         emit,
         updatesFor: (recipient) => this.updatesFor(recipient),
         onSilence: (target, sinceMs, atMs) =>
           this.#tracker.noAnswer(target, sinceMs, "a probe timed out", atMs),
-        isUrgent: () => this.#tracker.isUnsettled,
+        isUrgent: () => this.#tracker.hasSuspects,
+        hasNews: () => this.#tracker.hasNews,
+        latenessMs: (atMs) => this.latenessMs(atMs),
       },
       options.self,
       nowMs,
@@ -103,6 +107,11 @@ export class Swim {
   /** Whether this peer has lagged recently, or its machine is overloaded. */
   isBusy(nowMs: number): boolean {
     return this.#tracker.load.isSelfBusy(nowMs);
+  }
+
+  /** See `Lateness`. */
+  latenessMs(nowMs: number): number {
+    return this.#tracker.load.lateness.ms(nowMs);
   }
 
   /** Whether a verdict on a member takes longer because it is at another site, or it or this peer is busy. */
@@ -212,6 +221,10 @@ export class Swim {
   #heard(input: SwimInput & { kind: "heard" }, nowMs: number): void {
     if (input.roundTripMs !== undefined && this.members.has(input.peer)) {
       this.#remote.measured(input.peer, input.roundTripMs);
+      // Without load at either end, the answer was held up by the link.
+      if (input.busy === true || this.isBusy(nowMs)) {
+        this.#tracker.load.lateness.record(input.peer, input.roundTripMs, nowMs);
+      }
     }
     if (input.probe !== undefined) this.#prober.answered(input.probe, nowMs);
     this.#hear(input, "news", nowMs);

@@ -8,7 +8,7 @@ export const TIMING = {
    * half of it is added to the average time until a verdict.
    */
   successorIntervalMs: 500,
-  /** Time between probes of random neighbours while a member is suspect or updates are spreading. */
+  /** Time between probes of random neighbours while a member is suspect. */
   probeIntervalMs: 100,
   /** A slow machine or network stretches the interval up to this. */
   maximumProbeIntervalMs: 600,
@@ -35,6 +35,10 @@ export const TIMING = {
   loadSampleMs: 1_100,
   /** In a congested mesh, that silence is this many times as long. */
   congestedFactor: 2,
+  /** While answers are late, a probe may take this many times as long as they did. */
+  lateAnswerFactor: 3,
+  /** And a member may be silent for this many times as long, on top of the usual time. */
+  lateSilenceFactor: 10,
   /** How long before the verdict the final probe is sent. */
   lastChanceMs: 300,
   /** If this process wakes this late, queued messages are read before any verdict. */

@@ -30,6 +30,8 @@ export class SwimDriver {
   verifiedCount = 0;
   readonly disallowed = new Set<NodeId>();
   readonly withoutAddress = new Set<NodeId>();
+  /** The members to which this peer should not be connected. */
+  readonly unneeded = new Set<NodeId>();
   readonly effects: SwimEffect[] = [];
   readonly swim: Swim;
   readonly #unanswered: (SwimEffect & { kind: "probe" })[] = [];
@@ -47,6 +49,7 @@ export class SwimDriver {
         },
       },
       hasAddress: (id: NodeId) => !this.withoutAddress.has(id),
+      isNeeded: (id: NodeId) => !this.unneeded.has(id),
       isAllowed: (id: NodeId) => !this.disallowed.has(id),
     };
     this.swim = new Swim(components, options, 0);

@@ -115,9 +115,10 @@ export function createMemberCore<Security extends CoreSecurity, Ports extends Co
   components: MemberCoreComponents<Security, Ports>,
   options: MemberCoreOptions,
 ): MemberCore<Security, Ports> {
-  const { component, network, trust } = components;
-  const { self } = network;
+  const { component, trust } = components;
   const state = createMeshState(components, options, () => ports);
+  const network = state.featureNetwork;
+  const { self } = network;
   const { connector, documents, events, membership, metrics, news, nodes, roster, watch } = state;
   const parts: CoreParts = { membership, documents, events, roster, news, nodes };
   const security = components.security(parts);
@@ -140,13 +141,13 @@ export function createMemberCore<Security extends CoreSecurity, Ports extends Co
     audit,
     earlier,
   });
-  const operations = createMemberOperations(components, state, {
+  const operations = createMemberOperations({ ...components, network }, state, {
     caughtUp,
     evidence,
     nodes: meshNodes,
     action: (name) => actions.get(name),
   });
-  const shared = { ...components, ...parts, operations: operations.useCases, procedures, security };
+  const shared = { ...components, ...parts, network, operations: operations.useCases, procedures, security };
   const place = deferredPlace(() => ports.place);
   const { features, ports }: FeatureSet<Ports> = components.features({
     ...shared,

@@ -4,6 +4,7 @@ import {
   type AddressBook,
   type ConnectionGater,
   Connector,
+  connectionUse,
   type Discovery,
   directGossip,
   type Gossip,
@@ -101,6 +102,8 @@ interface Replication {
 export interface MeshState extends Replication {
   readonly roster: Roster;
   readonly connector: Connector;
+  /** The network for features and operations. The connector keeps the connections that they use. */
+  readonly featureNetwork: Network;
   readonly watch: MeshWatch;
   readonly nodes: NodeUseCases;
   readonly time: TimeConfirmation;
@@ -124,6 +127,7 @@ export function createMeshState(
     { ...component("roster"), documents, members, membership, addressBook, metrics },
     { self },
   );
+  const use = connectionUse(network, component("connector").clock);
   const connector: Connector = new Connector(
     {
       ...component("connector"),
@@ -132,6 +136,8 @@ export function createMeshState(
       addressBook,
       members: () => roster.peers(),
       observeMembers: (listener) => members.observe(listener),
+      lastUsedMs: (peer) => use.lastUsedMs(peer),
+      isBusy: () => membership.isBusy(),
       ...(discovery === undefined ? {} : { discovery }),
     },
     { join: options.join },
@@ -162,7 +168,7 @@ export function createMeshState(
     { version, bootEpoch, startedAtMs, name },
   );
   const time = createTimeConfirmation(components, replication, ports);
-  return { ...replication, roster, connector, watch, nodes, time };
+  return { ...replication, roster, connector, featureNetwork: use.network, watch, nodes, time };
 }
 
 function createTimeConfirmation(
@@ -223,7 +229,13 @@ function createReplication(
     { recover },
   );
   const document = documents.mesh;
-  const replicator = new TrustReplicator({ ...component("trust"), trust, document });
+  const replicator = new TrustReplicator({
+    ...component("trust"),
+    trust,
+    document,
+    memberCount: () => trust.view.members.size,
+    ...(trust.view.members.size > 1 && { caughtUp: documents.synced }),
+  });
   const news = createTrustNews({ trust, network });
   const rollover = secretRollover({ ...component("trust"), trust, secrets, node: nodeKey, document });
   const olderSecrets = new OlderSecrets({ ...component("trust"), trust, secrets, node: nodeKey, network });
@@ -231,6 +243,7 @@ function createReplication(
   const metrics = createMetricsExchange(components, membership, {
     bootEpoch,
     historyPoints: metricsHistoryPoints,
+    membersAtStart: trust.view.members.size,
   });
   return { membership, documents, replicator, news, rollover, olderSecrets, ...events, metrics };
 }

@@ -1,5 +1,6 @@
 export { AddressBook } from "./address-book.ts";
 export { ConcurrencyLimiter } from "./concurrency-limiter.ts";
+export { connectionUse } from "./connector/connection-use.ts";
 export { Connector, type MissingNeighbour } from "./connector/connector.ts";
 export {
   addressesOf,

@@ -3,9 +3,10 @@ import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { AddressBook } from "../address-book.ts";
 import { type ConnectionGater, openGater } from "../gating/ports.ts";
-import type { DiscoveredPeer, Discovery } from "../network.ts";
+import type { DiscoveredPeer, Discovery, Network } from "../network.ts";
 import { ScriptedGater } from "../testing/scripted-gater.ts";
 import { SimulatedNetwork } from "../testing/simulated/index.ts";
+import { connectionUse } from "./connection-use.ts";
 import { Connector } from "./connector.ts";
 import { neighbours } from "./neighbours.ts";
 
@@ -14,6 +15,9 @@ const SEED = 7;
 interface TestPeer {
   readonly id: string;
   readonly connector: Connector;
+  /** Its requests count as use. */
+  readonly network: Network;
+  readonly rawNetwork: Network;
   readonly connected: () => string[];
   readonly log: string[];
   readonly addressBook: AddressBook;
@@ -29,17 +33,20 @@ function simulation() {
   async function startPeer(
     id: string,
     roster: readonly string[],
-    options: { join?: string[]; discovery?: Discovery; gater?: ConnectionGater } = {},
+    options: { join?: string[]; discovery?: Discovery; gater?: ConnectionGater; isBusy?: boolean } = {},
   ): Promise<TestPeer> {
     const log: string[] = [];
     const keep = (fields: object, message: string) => void log.push(`${message} ${JSON.stringify(fields)}`);
     const logger: Logger = { debug: keep, info: keep, warn: keep, error: keep };
     const addressBook = new AddressBook();
-    const { discovery, gater = openGater, ...connectorOptions } = options;
+    const { discovery, gater = openGater, isBusy = false, ...connectorOptions } = options;
     const peer = hub.createPeer(id, { addressBook, gater, logger });
     for (const member of roster) addressBook.add(member, [hub.addressOf(member)]);
+    const use = connectionUse(peer.network, peer.clock);
     const connector = new Connector(
       {
+        lastUsedMs: (other) => use.lastUsedMs(other),
+        isBusy: () => isBusy,
         network: peer.network,
         gater,
         ...(discovery === undefined ? {} : { discovery }),
@@ -65,7 +72,7 @@ function simulation() {
         .status()
         .connections.map((connection) => connection.peer)
         .sort();
-    return { id, connector, connected, log, addressBook };
+    return { id, connector, network: use.network, rawNetwork: peer.network, connected, log, addressBook };
   }
 
   return { clock, hub, rosterChanges, startPeer };
@@ -102,7 +109,49 @@ describe("Connector", () => {
     const roster = names(64);
     const peers = await Promise.all(roster.map((id) => startPeer(id, roster)));
     await clock.advance(120_000);
-    for (const peer of peers) expect(peer.connected().length).toBe(11);
+    for (const peer of peers) expect(peer.connected()).toEqual([...neighbours(peer.id, roster)].sort());
+  });
+
+  it("keeps the connection to a peer that is no neighbour until a minute after its last use", async () => {
+    const { clock, startPeer } = simulation();
+    const roster = names(40);
+    const peers = await Promise.all(roster.map((id) => startPeer(id, roster)));
+    await clock.advance(180_000);
+    const [asker] = peers as [TestPeer];
+    const other = peers.find(({ id }) => id !== asker.id && !asker.connected().includes(id)) as TestPeer;
+    const answer = Promise.withResolvers<Uint8Array>();
+    other.network.handle("test.poll", () => answer.promise);
+    const polled = asker.network.request(other.id, "test.poll", new Uint8Array(), { timeoutMs: 300_000 });
+    await clock.advance(200_000);
+    answer.resolve(Uint8Array.of(1));
+    await clock.advance(55_000);
+    expect(await polled).toEqual(Uint8Array.of(1));
+    expect(asker.connected()).toContain(other.id);
+    await clock.advance(10_000);
+    expect(asker.connected()).not.toContain(other.id);
+  });
+
+  it.each([
+    [8, false],
+    [1, true],
+  ])("dials %i silent peers at a time if being busy is %s", async (dials, isBusy) => {
+    const { clock, hub, startPeer } = simulation();
+    const roster = names(20);
+    for (const id of roster.slice(2)) {
+      await startPeer(id, [id]);
+      hub.powerOff(id);
+    }
+    await startPeer("peer-0001", roster.slice(0, 2));
+    const peer = await startPeer("peer-0000", roster, { isBusy });
+    await clock.advance(60_000);
+    let [running, most] = [0, 0];
+    const dial = peer.rawNetwork.dial.bind(peer.rawNetwork);
+    peer.rawNetwork.dial = (...target) => {
+      most = Math.max(most, ++running);
+      return dial(...target).finally(() => running--);
+    };
+    await clock.advance(120_000);
+    expect(most).toBe(dials);
   });
 
   it("reconnects promptly when a killed peer restarts", async () => {

@@ -24,6 +24,10 @@ interface Components extends JoinComponents {
   readonly members: () => readonly NodeId[];
   /** Calls back when `members` may have changed. */
   readonly observeMembers: (listener: () => void) => Unsubscribe;
+  /** See `ConnectionUse`. Defaults to never. */
+  readonly lastUsedMs?: (peer: NodeId) => number;
+  /** Whether this peer is short of CPU time. Defaults to never. */
+  readonly isBusy?: () => boolean;
 }
 
 interface Options {
@@ -38,15 +42,16 @@ export interface MissingNeighbour {
   readonly reason: string | undefined;
 }
 
-const DIAL_TIMEOUT_MS = 3_000;
-const MAX_DIALS_AT_A_TIME = 8;
+const USUAL_PACE = { dialsAtATime: 8, timeoutMs: 3_000 };
+/** Handshakes that share a starved CPU all time out, and their work is lost. */
+const BUSY_PACE = { dialsAtATime: 1, timeoutMs: 10_000 };
 /** How long to keep dialling a discovered peer that is not in the roster. */
 const DISCOVERED_LIFETIME_MS = 60_000;
 const MAX_DISCOVERED = 1_000;
 /** Minimum interval between redials triggered by a peer's announcements. */
 const REDISCOVERY_INTERVAL_MS = 2_000;
-/** Limits for trimming connections to peers that are not neighbours. */
-const TRIM_LIMITS = { maxConnections: 64, spareLifetimeMs: 60_000 };
+/** Limits for trimming connections to peers that are not neighbours. A page may watch the devices of all nodes. */
+const TRIM_LIMITS = { maxConnections: 128, spareLifetimeMs: 60_000 };
 /** A connection that lasts this long counts as stable. */
 const STABLE_MS = 10_000;
 const NEVER_FAILED: Redial = { failures: 0, dueMs: 0 };
@@ -212,7 +217,7 @@ export class Connector implements Service {
     if (nowMs - heardMs < REDISCOVERY_INTERVAL_MS) return;
     if (this.#discovered.size >= MAX_DISCOVERED && !this.#discovered.has(peer)) return;
     this.#discovered.set(peer, nowMs);
-    if (this.#connected.has(peer)) return;
+    if (this.#connected.has(peer) || !this.isNeeded(peer)) return;
     // The peer is up right now, so reset its backoff.
     this.#redials.delete(peer);
     this.#passIn(0);
@@ -241,10 +246,7 @@ export class Connector implements Service {
     const nowMs = this.#components.clock.monotonic();
     this.#readMembers();
     this.#schedule(nowMs);
-    const due = [...this.#redials]
-      .filter(([peer, { dueMs }]) => dueMs <= nowMs && !this.#dialling.has(peer))
-      .sort(([, a], [, b]) => a.dueMs - b.dueMs);
-    for (const [peer] of due.slice(0, MAX_DIALS_AT_A_TIME - this.#dialling.size)) void this.#dial(peer);
+    this.#dialDue(nowMs);
     this.#trim(nowMs);
     this.#passes.emit();
     if (this.#isSettled()) return;
@@ -254,6 +256,19 @@ export class Connector implements Service {
     );
     // A due dial without a free slot waits for another dial to finish, which triggers a pass.
     this.#passIn(nextMs > nowMs ? nextMs - nowMs : MAX_PASS_DELAY_MS);
+  }
+
+  /** Peers that have announced themselves come first, so that the ones that are off do not hold them up. */
+  #dialDue(nowMs: number): void {
+    // A peer that has just started must reach the mesh quickly, because its outputs wait for that.
+    const canWait = this.#members.length > USUAL_PACE.dialsAtATime && this.#connected.size > 0;
+    const { dialsAtATime, timeoutMs } = canWait && this.#components.isBusy?.() ? BUSY_PACE : USUAL_PACE;
+    const rank = (peer: NodeId) => Number(!this.#discovered.has(peer));
+    const due = [...this.#redials]
+      .filter(([peer, { dueMs }]) => dueMs <= nowMs && !this.#dialling.has(peer))
+      .sort(([one, a], [other, b]) => rank(one) - rank(other) || a.dueMs - b.dueMs);
+    const slots = Math.max(dialsAtATime - this.#dialling.size, 0);
+    for (const [peer] of due.slice(0, slots)) void this.#dial(peer, timeoutMs);
   }
 
   /** Whether this peer is connected to exactly its neighbours, so that only an event can bring new work. */
@@ -316,10 +331,10 @@ export class Connector implements Service {
     return standIns;
   }
 
-  async #dial(peer: NodeId): Promise<void> {
+  async #dial(peer: NodeId, timeoutMs: number): Promise<void> {
     const { clock, logger, network, random } = this.#components;
     this.#dialling.add(peer);
-    const result = await network.dial({ peer }, DIAL_TIMEOUT_MS);
+    const result = await network.dial({ peer }, timeoutMs);
     this.#dialling.delete(peer);
     const redial = this.#redials.get(peer);
     if (result.outcome === "connected") this.#redials.delete(peer);
@@ -335,8 +350,11 @@ export class Connector implements Service {
   }
 
   #trim(nowMs: number): void {
-    const { logger, network } = this.#components;
-    const connections = [...this.#connected].map(([peer, connectedMs]) => ({ peer, connectedMs }));
+    const { lastUsedMs, logger, network } = this.#components;
+    const connections = [...this.#connected].map(([peer, connectedMs]) => ({
+      peer,
+      usedMs: Math.max(connectedMs, lastUsedMs?.(peer) ?? connectedMs),
+    }));
     for (const peer of connectionsToTrim(connections, this.#neighbours, TRIM_LIMITS, nowMs)) {
       logger.debug({ peer }, "Closing a connection that is not needed");
       // Treat it as closed now, so that the next pass does not close it again.

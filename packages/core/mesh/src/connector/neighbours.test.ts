@@ -40,18 +40,22 @@ describe("neighbours", () => {
     }
   });
 
-  it("grow logarithmically in number and in hops with the mesh size", () => {
-    for (const [size, most] of [
-      [33, 10],
-      [100, 12],
-      [333, 16],
-    ] as const) {
+  it("are at most ten, and a few hops from every other peer", () => {
+    for (const size of [33, 100, 333]) {
       const members = ids(size);
       const counts = members.slice(0, 50).map((member) => neighbours(member, members).size);
-      expect(Math.max(...counts)).toBeLessThanOrEqual(most);
-      expect(Math.min(...counts)).toBeGreaterThanOrEqual(most - 1);
-      expect(hopsFrom(members[0] as string, members)).toBeLessThanOrEqual(Math.ceil(Math.log2(size)));
+      expect(Math.max(...counts)).toBeLessThanOrEqual(10);
+      expect(Math.min(...counts)).toBeGreaterThanOrEqual(6);
+      expect(hopsFrom(members[0] as string, members)).toBeLessThanOrEqual(4);
     }
+  });
+
+  it("change only for the neighbours of a peer that joins", () => {
+    const members = ids(100);
+    const joined = [...members, "peer-00050-new"];
+    const isChanged = (member: string) =>
+      `${[...neighbours(member, members)]}` !== `${[...neighbours(member, joined)]}`;
+    expect(new Set(members.filter(isChanged))).toEqual(neighbours("peer-00050-new", joined));
   });
 
   it("keep the mesh connected when a third of it is down", () => {
@@ -71,7 +75,7 @@ describe("neighbours", () => {
 });
 
 const LIMITS = { maxConnections: 4, spareLifetimeMs: 1_000 };
-const connection = (peer: string, connectedMs: number) => ({ peer, connectedMs });
+const connection = (peer: string, usedMs: number) => ({ peer, usedMs });
 
 describe("connectionsToTrim", () => {
   it("closes old connections to peers that are not neighbours", () => {

@@ -1,49 +1,51 @@
+import { rendezvousOrder } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 
 /** Up to this many members each peer is connected to all others. */
 export const FULL_MESH_SIZE = 32;
 
+/** Each ring gives a peer two neighbours. With fewer, the loss of a third of the mesh could cut a peer off. */
+const RINGS = 5;
+
 /**
- * The members that a peer keeps connections to. In a large mesh these are the ones at distances 1, 2, 4, 8, ...
- * both ways around a ring of all ids: some 2 log2(n) connections a peer, and log2(n) hops at most between any
- * two. Ids are hashes of keys, so their order says nothing about where peers are.
+ * The members that a peer keeps connections to. In a large mesh these are the ones next to it on each of several rings, which
+ * order all members differently (as in Rapid, Suresh et al. 2018). So a peer has at most ten connections, any two peers are a few
+ * hops apart, and a join or a departure changes only the connections of its own neighbours.
  *
  * @param members with or without `self`; equal sets give relations that are symmetric, whatever their order
  */
 export function neighbours(self: NodeId, members: readonly NodeId[]): ReadonlySet<NodeId> {
   const ring = ringOf(self, members);
   if (ring.length <= FULL_MESH_SIZE) return new Set(ring.filter((member) => member !== self));
-  const position = ring.indexOf(self);
-  const found = new Set<NodeId>();
-  for (let distance = 1; distance <= ring.length / 2; distance *= 2) {
-    found.add(ring[(position + distance) % ring.length] as NodeId);
-    found.add(ring[(position - distance + ring.length) % ring.length] as NodeId);
-  }
-  return found;
+  const shuffled = Array.from({ length: RINGS - 1 }, (_, index) => rendezvousOrder(`ring ${index} `, ring));
+  return new Set([ring, ...shuffled].flatMap((each) => nextTo(self, each)));
 }
 
-/** The members just before and after a peer on the ring: the one that probes it, and the one that it probes. */
+/** The members just before and after a peer on the ring of ids: the one that probes it, and the one that it probes. */
 export function adjacentMembers(self: NodeId, members: readonly NodeId[]): ReadonlySet<NodeId> {
   const ring = ringOf(self, members);
-  if (ring.length === 1) return new Set();
-  const position = ring.indexOf(self);
-  return new Set([ring.at(position - 1), ring[(position + 1) % ring.length]] as NodeId[]);
+  return new Set(ring.length === 1 ? [] : nextTo(self, ring));
 }
 
 function ringOf(self: NodeId, members: readonly NodeId[]): NodeId[] {
   return [...new Set([...members, self])].sort();
 }
 
+function nextTo(self: NodeId, ring: readonly NodeId[]): NodeId[] {
+  const position = ring.indexOf(self);
+  return [ring.at(position - 1), ring[(position + 1) % ring.length]] as NodeId[];
+}
+
 interface OpenConnection {
   readonly peer: NodeId;
-  /** Monotonic ms. */
-  readonly connectedMs: number;
+  /** When it was opened or last used, in monotonic ms. */
+  readonly usedMs: number;
 }
 
 interface Limits {
   /** Limit on all connections. Only those to peers that are not neighbours are closed to meet it. */
   readonly maxConnections: number;
-  /** How long a connection to a peer that is not a neighbour is kept, because it was opened for a reason. */
+  /** How long a connection to a peer that is not a neighbour is kept after its last use. */
   readonly spareLifetimeMs: number;
 }
 
@@ -59,9 +61,9 @@ export function connectionsToTrim(
 ): NodeId[] {
   const spare = connections.filter(({ peer }) => !neighbours.has(peer));
   const missing = neighbours.size - (connections.length - spare.length);
-  const oldestFirst = spare.toSorted((a, b) => a.connectedMs - b.connectedMs);
+  const oldestFirst = spare.toSorted((a, b) => a.usedMs - b.usedMs);
   const surplus = oldestFirst.slice(Math.max(0, missing));
-  const expired = surplus.filter(({ connectedMs }) => nowMs - connectedMs >= limits.spareLifetimeMs);
+  const expired = surplus.filter(({ usedMs }) => nowMs - usedMs >= limits.spareLifetimeMs);
   const excess = Math.max(0, connections.length - limits.maxConnections - expired.length);
   const kept = oldestFirst.filter((connection) => !expired.includes(connection));
   return [...expired, ...kept.slice(0, excess)].map(({ peer }) => peer);

@@ -24,8 +24,7 @@ import { findOpenPort } from "./port-check.ts";
 const MIN_ADDRESS_TIMEOUT_MS = 250;
 /** Lets an attempt that has run out of time report its reasons, which say more than a timeout. */
 const REPORT_GRACE_MS = 2 * MIN_ADDRESS_TIMEOUT_MS;
-/** A handshake takes up to ten round trips, and the other end first answers after one or two. */
-const HANDSHAKE_PER_FIRST_ANSWER = 10;
+/** Applies once the other end has answered. A handshake takes up to ten round trips, which a slow link or a busy peer stretches. */
 const MAX_HANDSHAKE_MS = 15_000;
 /** The pause between attempts at a direct path doubles, because a site with the same range only seems to have one. */
 const DIRECT_RETRY = { initialMs: 5_000, maximumMs: 600_000 } as const;
@@ -105,15 +104,12 @@ export function dialler({ addressBook, clock, gater, links, node, own }: Compone
 
   async function dialOne(target: DialTarget, { address }: DialCandidate, timeoutMs: number): Promise<NodeId> {
     const deadline = new AbortController();
-    const startedMs = clock.monotonic();
     const giveUp = () => deadline.abort(new DOMException("the connection timed out", "TimeoutError"));
     let timer = clock.setTimer(giveUp, timeoutMs);
     const onProgress = ({ type }: { readonly type: string }) => {
       if (type !== "upgrader:encrypt-outbound-connection") return;
-      const tookMs = clock.monotonic() - startedMs;
-      const neededMs = Math.min(tookMs * HANDSHAKE_PER_FIRST_ANSWER, MAX_HANDSHAKE_MS);
       timer.cancel();
-      timer = clock.setTimer(giveUp, Math.max(neededMs, timeoutMs) - tookMs);
+      timer = clock.setTimer(giveUp, Math.max(MAX_HANDSHAKE_MS, timeoutMs));
     };
     try {
       const where = "peer" in target ? `${withoutPeerId(address)}/p2p/${target.peer}` : address;

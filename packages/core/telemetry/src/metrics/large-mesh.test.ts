@@ -128,9 +128,9 @@ describe("metrics in a large mesh", () => {
     const verified = peers.map(({ counted }, index) =>
       perSecond(counted.verifications, before[index]?.verifications),
     );
-    // Each sample once: 99 nodes, one of each every 10 s.
-    expect(mean(verified)).toBeGreaterThan(9);
-    expect(quantile(verified, 1)).toBeLessThan(12);
+    // Each sample once: 99 nodes, one of each every 33 s.
+    expect(mean(verified)).toBeGreaterThan(2.5);
+    expect(quantile(verified, 1)).toBeLessThan(4);
     expect(peers.flatMap(({ messages }) => messages)).toEqual([]);
   });
 

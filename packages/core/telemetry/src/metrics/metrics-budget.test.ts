@@ -17,9 +17,9 @@ import { decodeMetrics, encodeMetrics, packSample, unpackSample } from "./metric
 import { MetricsHistory } from "./metrics-history.ts";
 
 describe("the metrics budget", () => {
-  it("publishes every 2 s up to 32 nodes, every 10 s at 100, and every 60 to 90 s at 1,000", () => {
+  it("publishes every 2 s up to 32 nodes, every 33 s at 100, and every 60 to 90 s at 1,000", () => {
     expect([1, 3, 12, 32].map(publishIntervalMs)).toEqual([2_000, 2_000, 2_000, 2_000]);
-    expect([33, 100, 150].map(publishIntervalMs)).toEqual([10_000, 10_000, 10_000]);
+    expect([33, 99, 180].map(publishIntervalMs)).toEqual([11_000, 33_000, 60_000]);
     expect(publishIntervalMs(1_000)).toBeGreaterThan(60_000);
     expect(publishIntervalMs(1_000)).toBeLessThan(90_000);
     expect(exchangeIntervalMs(1_000)).toBeLessThan(5_000);
@@ -31,7 +31,7 @@ describe("the metrics budget", () => {
 
   it("does not mark values as stale when a single sample is missed", () => {
     expect(staleAfterMs(32)).toBe(7_000);
-    expect(staleAfterMs(100)).toBeLessThan(90_000);
+    expect(staleAfterMs(100)).toBeLessThan(160_000);
     expect(staleAfterMs(1_000)).toBeLessThan(300_000);
     for (let members = 33; members < 1_200; members += 7) {
       const oldestMs = 2 * publishIntervalMs(members) + spreadTimeMs(members);

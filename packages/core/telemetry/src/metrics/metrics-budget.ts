@@ -12,14 +12,15 @@
  * - Comparisons. The requester lists the versions of all N samples, at about 11 bytes each. An exchange takes
  *   two requests (compare and push), and each peer answers as often as it asks. With an exchange every E, a
  *   peer carries `2 x (2 x 900 + 1.1 x 11 N) / E` bytes per second. A budget of 6 kB/s gives E = 4.6 s at
- *   1,000 peers, and 1 s at 100, where 2 s is enough.
+ *   1,000 peers, and 1 s at 100, where 4 s is enough.
  * - Samples. On average, each peer receives and forwards each new sample once, at 290 bytes. If each node
  *   makes one every T, a peer carries `2 x 1.1 x 290 N / T`. A budget of 10 kB/s gives T = 64 s at 1,000
  *   peers.
  * - Signatures. Each new sample needs one verification: `N / T` per second, at about 1 ms each on a Pi Zero.
  *   A budget of 1.5 % of its core gives T = 67 s at 1,000 peers.
  *
- * T is at least 10 s, which applies up to 150 peers. The total is 16 kB/s per peer at 1,000 peers. The rest,
+ * Below those limits, a peer takes in three samples a second, as in a mesh of 32 that nobody looks at, until T reaches a
+ * minute. So its idle cost stays the same up to 180 peers. The total is 16 kB/s per peer at 1,000 peers. The rest,
  * up to 20 kB/s, covers samples that arrive from two sides at once, and joining peers that fetch all of them.
  *
  * Alarms are events, so none of this delays them.
@@ -38,8 +39,9 @@ export const BUDGET_OF_LARGE_MESH = 20_000;
 const BUDGET_OF_COMPARING = 6_000;
 const BUDGET_OF_SAMPLES = 10_000;
 const VERIFICATIONS_PER_SECOND = 15;
+const IDLE_SAMPLES_PER_SECOND = 3;
 const MIN_REFRESH_MS = 10_000;
-const MIN_EXCHANGE_MS = 2_000;
+const MIN_EXCHANGE_MS = 4_000;
 
 /**
  * The overhead of one request and response at either end: Noise, Yamux, TCP and acknowledgements. Measured over
@@ -69,7 +71,8 @@ export function publishIntervalMs(memberCount: number): number {
   if (!spreadsByExchange(memberCount)) return MIN_INTERVAL_MS;
   const forSamples = (2 * memberCount * BYTES_PER_BYTE * BYTES_PER_SAMPLE) / BUDGET_OF_SAMPLES;
   const forSignatures = memberCount / VERIFICATIONS_PER_SECOND;
-  return Math.max(MIN_REFRESH_MS, 1_000 * forSamples, 1_000 * forSignatures);
+  const forIdling = Math.min(memberCount / IDLE_SAMPLES_PER_SECOND, 60);
+  return Math.max(MIN_REFRESH_MS, 1_000 * Math.max(forSamples, forSignatures, forIdling));
 }
 
 /** The interval between the exchanges that a peer starts, in a mesh of more than 32. */

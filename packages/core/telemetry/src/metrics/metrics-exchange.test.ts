@@ -125,10 +125,10 @@ describe("MetricsExchange", () => {
   it("shares fewer samples in a large mesh, with the CPU usage averaged", async () => {
     const { one, two, measure } = await make(100);
     await measure(150, (round) => ({ cpuUsage: round % 2 === 0 ? 0 : 1 }));
-    // 300 s at one sample in 10 s, and one more for the random first interval.
+    // 300 s at one sample in 33 s, and one more for the random first interval.
     const usages = two.exchange.history("peer-aaaa", { limit: 100 });
-    expect(usages.length).toBeGreaterThanOrEqual(27);
-    expect(usages.length).toBeLessThanOrEqual(34);
+    expect(usages.length).toBeGreaterThanOrEqual(8);
+    expect(usages.length).toBeLessThanOrEqual(11);
     for (const { sample } of usages.slice(2))
       expect(Math.abs((sample.cpuUsage ?? 0) - 0.5)).toBeLessThan(0.2);
     expect(one.exchange.history("peer-aaaa", { limit: 1_000 })).toHaveLength(150);

@@ -30,9 +30,13 @@ export interface MetricsExchangeComponents extends Omit<SampleGossipComponents, 
 export interface MetricsExchangeOptions extends SampleGossipOptions {
   /** How many samples of all nodes to keep in memory, if not the default. */
   readonly historyPoints?: number | undefined;
+  /** How many members the mesh had when this peer started. Defaults to few. */
+  readonly membersAtStart?: number;
 }
 
 const METRICS_TOPIC = "metrics";
+/** A request for live samples makes all peers send them to all others. In a larger mesh, a peer's start is not worth that. */
+const MAX_MEMBERS_TO_ASK_AT_START = 8;
 const JITTER_FRACTION = 0.1;
 /** Sample timing jitters, so one that is at most this early is sent rather than held back. */
 const EARLY_MS = MIN_INTERVAL_MS / 4;
@@ -56,6 +60,7 @@ export class MetricsExchange implements Service {
   readonly #senders = new RateLimiter(SENDER_LIMIT);
   readonly #limitedLogger: Logger;
   readonly #sampleGossip: SampleGossip;
+  readonly #asksAtStart: boolean;
   #unsent: MetricsSample[] = [];
   /**
    * When this node last published, and how many intervals until the next time; undefined before the first.
@@ -67,6 +72,7 @@ export class MetricsExchange implements Service {
     this.#history = new MetricsHistory(options.historyPoints);
     this.#components = components;
     this.#self = components.network.self;
+    this.#asksAtStart = (options.membersAtStart ?? 1) <= MAX_MEMBERS_TO_ASK_AT_START;
     this.#limitedLogger = limitedLogger(components, LOG_PERIOD_MS);
     this.#sampleGossip = new SampleGossip(
       {
@@ -82,7 +88,7 @@ export class MetricsExchange implements Service {
     this.#unsubscribe = this.#components.gossip.subscribe(METRICS_TOPIC, (message) => this.#receive(message));
     this.#sampleGossip.start();
     // A peer that has just started knows nothing yet.
-    this.watch();
+    if (this.#asksAtStart) this.watch();
   }
 
   async stop(): Promise<void> {

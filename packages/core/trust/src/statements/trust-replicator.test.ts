@@ -1,10 +1,10 @@
-import { pick, type Random, randomInteger, seededRandom } from "@pi-controller/runtime";
+import { pick, type Random, randomInteger, seededRandom, silentLogger } from "@pi-controller/runtime";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { testNode } from "../testing/nodes.ts";
 import { type FixturePeer, TrustFixture } from "../testing/peers.ts";
 import { resetUser } from "./building/users.ts";
 import type { Envelope, StatementDraft } from "./statements.ts";
-import { trustCollection } from "./trust-replicator.ts";
+import { TrustReplicator, trustCollection } from "./trust-replicator.ts";
 
 let fixture: TrustFixture;
 afterEach(() => fixture.dispose());
@@ -37,6 +37,22 @@ describe("statements in the mesh document", () => {
     await fixture.until(() => fixture.peers.every(isWhole));
     await revoke(2);
     await fixture.until(() => !fixture.peer(1).trust.view.members.has(testNode(2).node), 5_000);
+  });
+
+  it("are not written by a member before its document has caught up", async () => {
+    fixture = await TrustFixture.create(1);
+    const peer = fixture.peer(0);
+    await peer.replicator.stop();
+    const { promise: caughtUp, resolve } = Promise.withResolvers<void>();
+    const { clock } = fixture.mesh;
+    const components = { trust: peer.trust, document: peer.documents.mesh, clock, random: seededRandom(1) };
+    const replicator = new TrustReplicator({ ...components, logger: silentLogger, caughtUp });
+    await replicator.start();
+    await fixture.run(5_000);
+    expect(records(peer).all()).toEqual([]);
+    resolve();
+    await fixture.until(() => isWhole(peer));
+    await replicator.stop();
   });
 
   it("are restored after being deleted, downgraded or forged", async () => {

@@ -40,6 +40,8 @@ const NONE: ReadonlyMap<string, Envelope> = new Map();
  * Delayed because every peer wants to restore the same record, and backed off against a member that keeps deleting it.
  */
 const PUT_BACK = { initialMs: 1_000, maximumMs: 60_000, jitterFraction: 0.8 };
+/** With more peers than this, the delay grows in proportion, so that about as few of them write. */
+const WRITERS_PER_DELAY = 4;
 /** The backoff resets after this long without a rewrite. */
 const QUIET_MS = 120_000;
 
@@ -49,6 +51,10 @@ export interface TrustReplicatorComponents {
     "clock" | "statement" | "statements" | "merge" | "observe" | "onPublish" | "now" | "rememberTime" | "tidy"
   >;
   readonly document: Pick<WritableDocument, "collection" | "transact">;
+  /** How many peers may want to restore the same record. Defaults to 1. */
+  readonly memberCount?: () => number;
+  /** Resolves once the document has the others' records. A new member knows their statements first, and must not write them all again. */
+  readonly caughtUp?: Promise<void>;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -208,13 +214,15 @@ export class TrustReplicator implements Service {
   }
 
   #schedulePutBack(): void {
-    const { clock, random } = this.#components;
+    const { clock, memberCount, random } = this.#components;
     if (this.#putBackTimer.isSet || this.#stopped) return;
     if (clock.monotonic() - this.#lastWriteMs > QUIET_MS) this.#rounds = 0;
-    this.#putBackTimer.set(backoffMs(this.#rounds + 1, PUT_BACK, random));
+    const factor = Math.max(1, (memberCount?.() ?? 1) / WRITERS_PER_DELAY);
+    this.#putBackTimer.set(factor * backoffMs(this.#rounds + 1, PUT_BACK, random));
   }
 
   async #putBack(): Promise<void> {
+    await this.#components.caughtUp;
     await this.#takeNext();
     if (this.#stopped) return;
     const { trust } = this.#components;

@@ -11,7 +11,7 @@ import {
 export interface MemberEnrolmentComponents
   extends Omit<EnrolmentComponents, "aliveMembers" | "enterNode" | "nameOf" | "spread" | "tellBeforeCut"> {
   readonly addressBook: AddressBook;
-  readonly membership: Pick<Membership, "members">;
+  readonly membership: Pick<Membership, "isOverloaded" | "members">;
   readonly roster: Pick<Roster, "nameOf">;
   readonly nodes: Pick<NodeUseCases, "admit">;
   readonly news: TrustNews;
@@ -26,6 +26,7 @@ export function createMemberEnrolment(components: MemberEnrolmentComponents): En
       nodeKey.node,
       ...[...membership.members().values()].filter(({ state }) => state === "alive").map(({ id }) => id),
     ],
+    isOverloaded: () => membership.isOverloaded(),
     nameOf: (id) => roster.nameOf(id) ?? id,
     async enterNode(id, wish) {
       // Without multicast, this is the only way to learn the new member's addresses.

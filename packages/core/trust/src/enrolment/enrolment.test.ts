@@ -124,6 +124,37 @@ describe("a node with a join token", () => {
     expect(member.events).toEqual([`security.node.admitted ${pending.node.node}`]);
   });
 
+  it.each([
+    ["until the mesh has calmed down", 60_000],
+    ["for ten minutes at most", Number.POSITIVE_INFINITY],
+  ])("waits for an overloaded mesh %s", async (_how, overloadMs) => {
+    const startMs = fixture.clock.monotonic();
+    const waitedMs = () => fixture.clock.monotonic() - startMs;
+    const member = await fixture.member(mesh, { isOverloaded: () => waitedMs() < overloadMs });
+    const { secret } = await tokenOf(member);
+    const pending = await fixture.pending("new", { joinToken: secret });
+    fixture.announce(pending, secret.id);
+    await fixture.clock.advance(Math.min(overloadMs, 600_000) - waitedMs() - 1_000);
+    expect(member.events).toEqual([]);
+    expect(await fixture.until(pending.unclaimed.enrolled)).toMatchObject({ by: "join-token" });
+  });
+
+  it("waits its turn if many are plugged in at once", async () => {
+    const entering = Promise.withResolvers<void>();
+    const member = await fixture.member(mesh, { enterNode: () => entering.promise });
+    const { secret } = await tokenOf(member, 5);
+    const nodes = await Promise.all(
+      [1, 2, 3, 4, 5].map((n) => fixture.pending(`new-${n}`, { joinToken: secret })),
+    );
+    for (const node of nodes) fixture.announce(node, secret.id);
+    await fixture.until(expect.poll(() => member.events.length).toBeGreaterThanOrEqual(2));
+    await fixture.clock.advance(4_000);
+    expect(member.events).toHaveLength(2);
+    entering.resolve();
+    await fixture.until(Promise.all(nodes.map(({ unclaimed }) => unclaimed.enrolled)));
+    expect(member.events).toHaveLength(5);
+  });
+
   it("is not admitted with a used-up token, and the pending list says why", async () => {
     const member = await fixture.member(mesh);
     const { secret } = await tokenOf(member);

@@ -88,6 +88,7 @@ type MemberOverrides = Partial<
     | "spread"
     | "enterNode"
     | "aliveMembers"
+    | "isOverloaded"
     | "openPendingNetwork"
     | "signCertificates"
     | "wipe"

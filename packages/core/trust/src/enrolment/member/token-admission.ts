@@ -12,9 +12,21 @@ import { joinTokenProblems, joinTokenState } from "./join-tokens.ts";
 const RETRY_BACKOFF = { initialMs: 15_000, maximumMs: 5 * 60_000, jitterFraction: 0.2 };
 /** As many as the list of pending nodes can hold. */
 const MAX_WAITING = 320;
+/** More than one, so that a node that does not answer holds up no other. */
+const MAX_ADMISSIONS_AT_A_TIME = 2;
+/** The pause before a member looks again whether it can admit a node. */
+const PAUSE_MS = 3_000;
+/** A mesh that is always overloaded must still grow. */
+const MAX_WAIT_FOR_CALM_MS = 10 * 60_000;
+/** The time that another member gets to finish an admission that it has begun. */
+const FINISH_WITHIN_MS = 15_000;
 
 interface Waiting {
   readonly timer: SingleTimer;
+  /** Monotonic. */
+  readonly sinceMs: number;
+  /** Whether this member has left time for another one to finish. */
+  hasYielded: boolean;
   failures: number;
   /** Whether the last attempt failed because of the token, rather than the connection. */
   isTokenBad: boolean;
@@ -28,6 +40,7 @@ interface Waiting {
 export class TokenAdmission {
   readonly #components: AdmitterComponents;
   readonly #waiting = new Map<NodeId, Waiting>();
+  #admissions = 0;
   #isStopped = true;
   #unsubscribe: Unsubscribe | undefined;
 
@@ -63,7 +76,13 @@ export class TokenAdmission {
     if (this.#waiting.size >= MAX_WAITING) return;
     const timer = new SingleTimer(clock, () => void this.#attempt(id));
     timer.set(delayMs);
-    this.#waiting.set(id, { timer, failures: 0, isTokenBad: false });
+    this.#waiting.set(id, {
+      timer,
+      sinceMs: clock.monotonic(),
+      hasYielded: false,
+      failures: 0,
+      isTokenBad: false,
+    });
   }
 
   /** Cancels the admission of a node that has disappeared. */
@@ -99,6 +118,8 @@ export class TokenAdmission {
     }
     let problem = this.#tokenProblem(node);
     waiting.isTokenBad = problem !== null;
+    const pauseMs = problem === null ? this.#pauseMs(id, waiting) : 0;
+    if (pauseMs > 0) return waiting.timer.set(this.#turnMs(id) + pauseMs);
     try {
       if (problem === null) await this.#admit(node);
     } catch (error) {
@@ -115,6 +136,19 @@ export class TokenAdmission {
     waiting.failures++;
     if (this.#waiting.get(id) !== waiting) return;
     waiting.timer.set(this.#turnMs(id) + backoffMs(waiting.failures, RETRY_BACKOFF, random));
+  }
+
+  /** How long to put off an admission; 0 to begin now. Each one costs all members some work, so many nodes wait their turn. */
+  #pauseMs(id: NodeId, waiting: Waiting): number {
+    const { clock, isOverloaded, trust } = this.#components;
+    if (this.#admissions >= MAX_ADMISSIONS_AT_A_TIME) return PAUSE_MS;
+    if (!trust.view.members.has(id)) {
+      const canWait = clock.monotonic() - waiting.sinceMs < MAX_WAIT_FOR_CALM_MS;
+      return canWait && isOverloaded?.() === true ? PAUSE_MS : 0;
+    }
+    if (waiting.hasYielded || waiting.failures > 0) return 0;
+    waiting.hasYielded = true;
+    return FINISH_WITHIN_MS;
   }
 
   /** Why the node's token is not valid, or null. A node that this token has admitted already may finish even so. */
@@ -141,12 +175,15 @@ export class TokenAdmission {
   async #admit(node: PendingNode): Promise<void> {
     const { contacts, trust } = this.#components;
     const target = { node: node.id, addresses: node.addresses };
+    this.#admissions++;
     try {
       await contacts.reach(target, (contact) => this.#runExchange(contact, node));
     } catch (error) {
       // Another member was faster.
       const isMember = error instanceof MeshError && error.code === "ALREADY_EXISTS";
       if (!isMember || !trust.view.members.has(node.id)) throw error;
+    } finally {
+      this.#admissions--;
     }
   }
 

@@ -73,6 +73,8 @@ export interface EnrolmentComponents {
   readonly openPendingNetwork: () => Promise<Network>;
   /** Members that are believed alive. */
   readonly aliveMembers: () => readonly NodeId[];
+  /** Whether the mesh is too slow to take another member now. Defaults to never. */
+  readonly isOverloaded?: () => boolean;
   /** Returns a node's name. */
   readonly nameOf: (node: NodeId) => string;
   /** Records a new member's name and labels. Called again if an approval is repeated. */

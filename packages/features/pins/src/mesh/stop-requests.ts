@@ -16,6 +16,8 @@ type Components = KnownStopsComponents & Pick<GpioUseCaseComponents, "clock" | "
 
 /** A node that has not confirmed by then learns of the stop from the mesh document. */
 const CONFIRMED_WITHIN_MS = 2_000;
+/** In a large mesh, most nodes have to be dialled first. So the wait applies to each this many of them. */
+const NODES_PER_WAIT = 8;
 /** The wait is also capped at this share of the timeout, so that the caller learns which nodes did not confirm. */
 const CONFIRMED_FRACTION = 0.75;
 /** Outputs are already off, so more stops would only bloat the document. */
@@ -41,8 +43,8 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
     const isKnown = standing.some(({ id }) => id === asked.id);
     const record = isKnown || standing.length < MAX_STOPS ? asked : standing[0];
     if (record === undefined) return list(context);
-    const brief = withTimeout(context, Math.min(CONFIRMED_WITHIN_MS, context.timeoutMs * CONFIRMED_FRACTION));
     const others = nodes.all().filter((node) => node !== self);
+    const brief = untilConfirmed(context, others.length);
     const responses = Promise.all(
       [self, ...others].map((node) => tell(components, { node, request, ofMesh: record }, brief)),
     );
@@ -117,6 +119,11 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
   };
 }
 
+function untilConfirmed(context: CallContext, nodeCount: number): CallContext {
+  const waitMs = CONFIRMED_WITHIN_MS * Math.max(1, Math.floor(nodeCount / NODES_PER_WAIT));
+  return withTimeout(context, Math.min(waitMs, context.timeoutMs * CONFIRMED_FRACTION));
+}
+
 /** Passes a mesh-wide stop to one node. Never rejects. */
 async function tell(
   { logger, nodes, procedures }: Components,
@@ -157,7 +164,7 @@ async function clearMeshStops(
   const cleared = await settings.clearStops(context, refused);
   const ids = unpublished.map(({ id }) => id);
   if (ids.length > 0) await procedures.call(pinOwner.clear, { node: network.self, ids }, context);
-  const brief = withTimeout(context, Math.min(CONFIRMED_WITHIN_MS, context.timeoutMs * CONFIRMED_FRACTION));
+  const brief = untilConfirmed(context, others.length);
   const tellCleared = (node: NodeId) =>
     procedures
       .call(takeClearedStops, { node, ...cleared }, brief)

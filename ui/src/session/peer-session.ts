@@ -41,6 +41,9 @@ interface Received<Value> {
 }
 
 const REFRESH_MS = 2000;
+const LARGE_MESH = 32;
+/** Each refresh fetches all nodes. In a large mesh, their metrics change only every few seconds anyway, and events announce the rest. */
+const REFRESH_PER_NODE_MS = 100;
 /** One change often causes several events, which then share one refresh. */
 const EVENT_DEBOUNCE_MS = 150;
 const REQUEST_TIMEOUT_MS = 5000;
@@ -246,7 +249,12 @@ export class PeerSession {
     const { phase, retryAt } = this.connection.value;
     if (phase === "lost" && retryAt !== null)
       return Math.max(0, retryAt - this.#components.clock.monotonic());
-    const usualMs = this.#refreshAgain ? EVENT_DEBOUNCE_MS : Math.max(REFRESH_MS, tookMs * REST_FACTOR);
+    const nodeCount = this.nodes.value?.value.length ?? 0;
+    const restMs = tookMs * REST_FACTOR;
+    const pollMs = nodeCount > LARGE_MESH ? nodeCount * REFRESH_PER_NODE_MS : REFRESH_MS;
+    // In a large mesh, events may follow each other for minutes.
+    const soonMs = nodeCount > LARGE_MESH ? Math.max(REFRESH_MS, restMs) : EVENT_DEBOUNCE_MS;
+    const usualMs = this.#refreshAgain ? soonMs : Math.max(pollMs, restMs);
     return Math.max(usualMs, this.#retryAfterMs);
   }
 

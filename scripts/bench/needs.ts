@@ -21,6 +21,7 @@ export function benchmarkNeeds(flags: readonly string[]): ReadonlyMap<string, Ne
     ["document", { required: [] }],
     ["edges", { required: [] }],
     ["first-start", { required: [capabilities.emulatedPi] }],
+    ["fleet", { required: [capabilities.namespaces], optional: [capabilities.serf] }],
     ["footprint", { required: [], optional: [capabilities.homeAssistant, capabilities.webhook] }],
     ["gossip", { required: [] }],
     ["gpio", { required: [], optional: [capabilities.kernel] }],

@@ -9,6 +9,8 @@ const ROUTER = "10.99.0.254";
 /** A locally administered Ethernet address that no device has (IEEE 802). */
 const NOBODY = "02:00:00:00:00:01";
 
+type Family = "IPv4" | "IPv6" | "both";
+
 function ip(...args: string[]): void {
   execFileSync("ip", args, { stdio: "pipe" });
 }
@@ -41,12 +43,23 @@ export class Ethernet {
    *
    * @param family unless it includes IPv6, the host's only IPv6 address is link-local
    */
-  addHost(name: string, family: "IPv4" | "IPv6" | "both" = "IPv4"): Host {
-    const index = this.#hosts.length + 1;
+  addHost(name: string, family: Family = "IPv4"): Host {
     const namespace = `${this.#prefix}-${name}`;
+    ip("netns", "add", namespace);
+    return this.#connect(namespace, family);
+  }
+
+  /** Makes this process a host, so that it reaches the others directly. It must run in a network namespace of its own. */
+  addThisProcess(): Host {
+    const namespace = `${this.#prefix}-self`;
+    ip("netns", "attach", namespace, String(process.pid));
+    return this.#connect(namespace, "IPv4");
+  }
+
+  #connect(namespace: string, family: Family): Host {
+    const index = this.#hosts.length + 1;
     const port = `port${index}`;
     const bridge = this.#bridgeNamespace;
-    ip("netns", "add", namespace);
     ip("-n", bridge, "link", "add", port, "type", "veth", "peer", "name", DEVICE, "netns", namespace);
     ip("-n", bridge, "link", "set", port, "master", "br0");
     if (!this.#multicast) {

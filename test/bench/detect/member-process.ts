@@ -61,6 +61,10 @@ export class MemberProcess {
     return this.#lastLines.join("\n");
   }
 
+  get pid(): number | undefined {
+    return this.#child.pid;
+  }
+
   get running(): boolean {
     return this.#child.exitCode === null && this.#child.signalCode === null;
   }

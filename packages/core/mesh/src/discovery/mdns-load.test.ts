@@ -64,11 +64,13 @@ describe("mDNS in a large mesh", () => {
     expect(total).toBeLessThan(10 * 250);
   });
 
-  it("lets a newcomer discover all others within seconds", async () => {
+  it("lets a newcomer discover some members within seconds, and all of them without a burst", async () => {
     const { join, watch, heardBy } = switchOn(250);
     await watch(30 * 60);
     join(250);
     await watch(5);
+    expect(heardBy(250).size).toBeGreaterThan(3);
+    expect((await watch(200)).most).toBeLessThan(10);
     expect(heardBy(250).size).toBe(251);
   });
 });

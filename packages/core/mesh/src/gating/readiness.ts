@@ -5,8 +5,8 @@ import type { ConnectionGater, Introduction } from "./ports.ts";
 
 /** The request method over which two peers introduce themselves. */
 export const INTRODUCTION_METHOD = "trust.introduction";
-/** Deadline for the introduction handshake. */
-const INTRODUCTION_TIMEOUT_MS = 5_000;
+/** Deadlines for the introduction. An overloaded member is given time, because starting over would add to its load. */
+const INTRODUCTION_TIMEOUT_MS = { member: 15_000, stranger: 5_000 };
 /** Maximum number of requests per connection that may wait for the introduction. */
 const MAX_WAITING = 64;
 
@@ -98,12 +98,13 @@ export class ConnectionReadiness {
   }
 
   #runIntroduction(ask: AskPeer): Promise<void> {
-    const { clock, introduction } = this.#components;
+    const { clock, gater, introduction } = this.#components;
     if (introduction === undefined) return Promise.resolve();
-    const endMs = clock.monotonic() + INTRODUCTION_TIMEOUT_MS;
+    const timeoutMs = INTRODUCTION_TIMEOUT_MS[gater.allows(this.peer) ? "member" : "stranger"];
+    const endMs = clock.monotonic() + timeoutMs;
     return new Promise((resolve, reject) => {
       this.#abandon = reject;
-      const timer = clock.setTimer(() => reject(tooSlow(this.peer)), INTRODUCTION_TIMEOUT_MS);
+      const timer = clock.setTimer(() => reject(tooSlow(this.peer)), timeoutMs);
       void introduction
         .introduce(this.peer, (payload) => ask(payload, Math.max(0, endMs - clock.monotonic())))
         .then(resolve, reject)

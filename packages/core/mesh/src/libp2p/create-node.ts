@@ -70,6 +70,8 @@ export type Node = Libp2p<Services>;
  * second.
  */
 const HANDSHAKE_TIMEOUT_MS = 5_000;
+/** The network cipher ends a stranger's connection sooner, so only overloaded members take this long. */
+const MEMBER_HANDSHAKE_TIMEOUT_MS = 15_000;
 /** Many peers behind one address are legitimate (simulated ones, and after a power cut all dial at once). */
 const INBOUND_CONNECTIONS_PER_SECOND = 200;
 /** Concurrent handshakes. High enough that a few strangers who never finish theirs cannot lock others out. */
@@ -103,6 +105,7 @@ export async function createNode(
   const peer = peerIdFromPrivateKey(privateKey).toString();
   const { listen } = options;
   const gossip = options.gossip ? await import("./gossip-services.ts") : undefined;
+  const handshakeMs = networkKeys === undefined ? HANDSHAKE_TIMEOUT_MS : MEMBER_HANDSHAKE_TIMEOUT_MS;
   let listeners: Listeners | undefined;
   return createLibp2p<Services>({
     privateKey,
@@ -136,9 +139,9 @@ export async function createNode(
       maxConnections: options.maxConnections,
       maxIncomingPendingConnections: MAX_PENDING_INBOUND,
       inboundConnectionThreshold: INBOUND_CONNECTIONS_PER_SECOND,
-      inboundUpgradeTimeout: HANDSHAKE_TIMEOUT_MS,
-      outboundStreamProtocolNegotiationTimeout: HANDSHAKE_TIMEOUT_MS,
-      inboundStreamProtocolNegotiationTimeout: HANDSHAKE_TIMEOUT_MS,
+      inboundUpgradeTimeout: handshakeMs,
+      outboundStreamProtocolNegotiationTimeout: handshakeMs,
+      inboundStreamProtocolNegotiationTimeout: handshakeMs,
       // The connector redials, so libp2p's retries would be redundant.
       reconnectRetries: 0,
       // Keep the order of the dial plan, which knows better which address is likely to work.

@@ -6,7 +6,7 @@ import type { ByteBudget } from "./payload-assembler.ts";
 import { RequestCaller } from "./request-caller.ts";
 
 /** Deadline for negotiating the request protocol. */
-const OPEN_TIMEOUT_MS = 5_000;
+const OPEN_TIMEOUT_MS = 15_000;
 const CLOSE_TIMEOUT_MS = 1_000;
 
 interface Components {

@@ -75,6 +75,16 @@ describe("A peer whose probes were answered after 3 s", () => {
   });
 });
 
+it("A peer among 20 announces only the first of several stalls", () => {
+  const driver = new SwimDriver().with(...Array.from({ length: 19 }, (_, index) => `member-${index}`));
+  for (let stall = 0; stall < 3; stall++) {
+    driver.pass(2_000);
+    driver.nowMs += 2_000;
+    driver.do({ kind: "tick" });
+  }
+  expect(driver.swim.report.incarnation).toBe(1);
+});
+
 it.each([1, 2, 3])("Few peers of 20 broadcast the verdict on a hung member (seed %i)", async (seed) => {
   const mesh = await SimulatedMesh.of(20, seed, { latencyMs: 10 });
   await mesh.clock.advance(10_000);

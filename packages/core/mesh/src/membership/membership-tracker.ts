@@ -28,6 +28,8 @@ const MAXIMUM_REPORTED_SILENCE_MS = 1_000;
 const GRACE_AFTER_STALL_MS = 500;
 /** After a shorter stall, there is enough time to wait for an accusation and refute that. */
 const ANNOUNCED_STALL_MS = 1_000;
+/** From this many other members, the silence that is granted to a busy one grows with the mesh. */
+const LARGER_MESH = 10;
 /** How long a connected suspect has to refute an accusation before another peer's verdict counts. */
 const TIME_TO_REFUTE_MS = 500;
 /** Roughly how many neighbours act on an event that all of them see at once, regardless of their number. */
@@ -58,6 +60,13 @@ export interface MembershipTrackerComponents {
   readonly emit: (effect: SwimEffect) => void;
   readonly probeActions: ProbeActions;
   readonly remote: RemoteMembers;
+}
+
+/** A pause of this process. */
+export interface Stall {
+  readonly lostMs: number;
+  /** Whether this peer was busy before it. */
+  readonly wasBusy: boolean;
 }
 
 export interface MembershipTrackerOptions {
@@ -293,10 +302,12 @@ export class MembershipTracker {
   /**
    * Handles a stall of this process, which must not count as other members' silence. After a long one, they
    * may be about to declare this peer dead, so it refutes that before even reading their messages. In a congested
-   * mesh it waits to be accused, because its broadcast would make the others stall in turn.
+   * mesh it waits to be accused, because its broadcast would make the others stall in turn. So it does in a larger mesh if it
+   * has already said that it is busy, since the others then grant it more time.
    */
-  discountStall(lostMs: number, nowMs: number): void {
-    if (lostMs >= ANNOUNCED_STALL_MS && this.table.present > 0 && !this.load.mustBackOff(nowMs)) {
+  discountStall({ lostMs, wasBusy }: Stall, nowMs: number): void {
+    const waits = this.load.mustBackOff(nowMs) || (wasBusy && this.table.present >= LARGER_MESH);
+    if (lostMs >= ANNOUNCED_STALL_MS && this.table.present > 0 && !waits) {
       this.local.renew();
       this.#broadcast({ id: this.#id, ...this.local.report });
     }

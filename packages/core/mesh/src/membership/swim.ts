@@ -7,6 +7,7 @@ import {
   MembershipTracker,
   type MembershipTrackerComponents,
   type MembershipTrackerOptions,
+  type Stall,
 } from "./membership-tracker.ts";
 import { Prober } from "./prober.ts";
 import { RemoteMembers } from "./remote-members.ts";
@@ -325,16 +326,17 @@ export class Swim {
   }
 
   #accountForDelay(lateMs: number, nowMs: number): void {
+    const wasBusy = this.isBusy(nowMs);
     this.#tracker.load.lagged(lateMs, nowMs);
     this.#prober.isBackingOff = this.#tracker.load.mustBackOff(nowMs);
-    if (lateMs > TIMING.ownStallMs) this.#recoverFromStall(lateMs, nowMs);
+    if (lateMs > TIMING.ownStallMs) this.#recoverFromStall({ lostMs: lateMs, wasBusy }, nowMs);
     else if (lateMs > TIMING.ownDelayMs) this.#postpone(nowMs + 2 * lateMs);
   }
 
-  #recoverFromStall(lateMs: number, nowMs: number): void {
+  #recoverFromStall(stall: Stall, nowMs: number): void {
     this.#stalledAtMs = nowMs;
     this.#prober.discountStall(nowMs);
-    this.#tracker.discountStall(lateMs, nowMs);
+    this.#tracker.discountStall(stall, nowMs);
   }
 
   /** Defers decisions until queued messages are read, because Node runs timers before I/O. */

@@ -322,7 +322,7 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
       expect(result.reason).toBeTruthy();
       await until(mesh, () => connections(one, other) === 0);
       expect(heard).not.toContain("one connected");
-    }, 15_000);
+    }, 30_000);
 
     it("fails the dial if the gater rejects the peer afterwards", async () => {
       const gater = new ListedGater();

@@ -86,6 +86,7 @@ export interface MemberCore<Security extends CoreSecurity = CoreSecurity, Ports 
   readonly procedures: Dispatcher;
   readonly security: Security;
   readonly trust: Trust;
+  readonly meshNodes: MeshNodes;
   /** In start order. */
   readonly services: readonly Service[];
   /** In start order, after `services` and after whatever the features need from the machine. */
@@ -167,6 +168,7 @@ export function createMemberCore<Security extends CoreSecurity, Ports extends Co
     ...parts,
     metrics,
     connector,
+    meshNodes,
     features,
     ports,
     operations: operations.useCases,

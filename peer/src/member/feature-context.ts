@@ -9,7 +9,7 @@ import type { WearWatch } from "@pi-controller/hardware";
 import { PackageSource } from "@pi-controller/hosts/package";
 import type { Api } from "@pi-controller/http";
 import type { RecentLines } from "@pi-controller/logs/recent-lines";
-import type { Mdns } from "@pi-controller/mesh";
+import type { Mdns, Network } from "@pi-controller/mesh";
 import type { Manifest, OwnCertificateView, StorageProblem } from "@pi-controller/schema";
 import { type Config, settingsOf } from "../config/config.ts";
 import type { FeatureManifest } from "../config/feature-manifest.ts";
@@ -27,6 +27,8 @@ import type { MemberSecurity } from "./security.ts";
 
 /** The parts of a member that features are built from. */
 export interface Member extends FeatureParts<MemberSecurity> {
+  /** The network without relays, for measuring links. */
+  readonly directNetwork: Network;
   readonly config: Config;
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly node: Pick<LocalNode, "bootEpoch" | "nodeKey" | "runId" | "startedAtMs">;

@@ -55,6 +55,8 @@ export interface MeshStateComponents
   readonly nodeKey: NodeKey;
   readonly signer: SelfReportSigner;
   readonly network: Network;
+  /** The same without relays, if `network` has them. Failure detection asks other members by itself. */
+  readonly directNetwork?: Network;
   readonly gossip: Gossip;
   readonly gater: ConnectionGater;
   readonly addressBook: AddressBook;
@@ -205,7 +207,7 @@ function createReplication(
   const membership = new Membership(
     {
       ...component("membership"),
-      network,
+      network: components.directNetwork ?? network,
       gossip,
       gater,
       signer,

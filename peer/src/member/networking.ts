@@ -3,11 +3,13 @@ import type { IdentityCheck } from "@pi-controller/identity";
 import {
   AddressBook,
   type Gossip,
+  type Introduction,
   type Mdns,
   mdnsDiscovery,
-  type Network,
   type PendingDiscovery,
   pendingDiscovery,
+  RelayingNetwork,
+  type RelayMembers,
 } from "@pi-controller/mesh";
 import { libp2pNetwork } from "@pi-controller/mesh/libp2p";
 import type { Service } from "@pi-controller/runtime";
@@ -23,16 +25,18 @@ export interface NetworkingComponents {
   readonly openNetwork: Platform["openNetwork"] | undefined;
   /** Limit on inbound connections. */
   readonly maxConnections: number;
-  readonly node: Pick<LocalNode, "gater" | "privateKey" | "runId" | "secrets" | "self">;
+  readonly node: Pick<LocalNode, "gater" | "privateKey" | "runId" | "secrets" | "self" | "signer">;
   /** Called only after the member is assembled. */
   readonly identity: () => Pick<IdentityCheck, "introduction" | "meet">;
+  /** Called only after the member is assembled. */
+  readonly members: () => RelayMembers;
   /** Called before the API listens, too. */
   readonly apiUrls: () => readonly string[];
 }
 
 /** How a member finds and reaches other peers. The mDNS parts are undefined when mDNS is turned off. */
 export interface Networking {
-  readonly network: Network;
+  readonly network: RelayingNetwork;
   readonly gossip: Gossip;
   readonly addressBook: AddressBook;
   readonly multicast: Mdns | undefined;
@@ -47,19 +51,20 @@ export interface Networking {
 
 /** Creates a member's libp2p network and mDNS discovery. Opens no sockets. */
 export function createNetworking(config: Config, components: NetworkingComponents): Networking {
-  const { apiUrls, component, identity, openNetwork = libp2pNetwork } = components;
-  const { gater, privateKey, runId, secrets, self } = components.node;
+  const { apiUrls, component, identity, members, openNetwork = libp2pNetwork } = components;
+  const { gater, privateKey, runId, secrets, self, signer } = components.node;
   const addressBook = new AddressBook();
+  const introduction: Introduction = {
+    introduce: (peer, ask) => identity().introduction.introduce(peer, ask),
+    answer: (peer, payload) => identity().introduction.answer(peer, payload),
+  };
   const libp2p = openNetwork(
     {
       ...component("network"),
       privateKey,
       addressBook,
       gater,
-      introduction: {
-        introduce: (peer, ask) => identity().introduction.introduce(peer, ask),
-        answer: (peer, payload) => identity().introduction.answer(peer, payload),
-      },
+      introduction,
       networkKeys: secrets,
     },
     {
@@ -68,6 +73,18 @@ export function createNetworking(config: Config, components: NetworkingComponent
       maxConnections: components.maxConnections,
     },
   );
+  const network = new RelayingNetwork({
+    ...component("network"),
+    direct: libp2p.network,
+    gater,
+    introduction,
+    signer,
+    members: {
+      nameOf: (peer) => members().nameOf(peer),
+      observe: (listener) => members().observe(listener),
+      stateOf: (peer) => members().stateOf(peer),
+    },
+  });
   const multicast = createMulticast(config, component);
   const discovery =
     multicast &&
@@ -81,7 +98,7 @@ export function createNetworking(config: Config, components: NetworkingComponent
     );
   const pending = multicast && pendingDiscovery({ ...component("discovery"), mdns: multicast }, { self });
   return {
-    network: libp2p.network,
+    network,
     gossip: libp2p.gossip,
     addressBook,
     multicast,

@@ -117,6 +117,7 @@ export class MemberStage implements Stage {
       maxConnections: context.memory.maxPeerConnections,
       node,
       identity: () => this.#identity(),
+      members: () => this.#core.meshNodes,
       apiUrls: () => this.#expectedApiUrls(),
     });
     const storage = createStorage(config, { component, nodeClock: node.trust.clock }, disk);
@@ -263,6 +264,7 @@ export class MemberStage implements Stage {
         privateKey,
         signer,
         network,
+        directNetwork: network.direct,
         gossip,
         gater,
         addressBook,
@@ -336,6 +338,7 @@ export class MemberStage implements Stage {
   #createFeatures(parts: FeatureParts<MemberSecurity>): FeatureSet<MemberPorts> {
     return createFeatures({
       ...parts,
+      directNetwork: this.#networking.network.direct,
       config: this.#config,
       env: this.#context.env,
       node: this.#node,

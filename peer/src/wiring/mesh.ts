@@ -58,7 +58,7 @@ export function createMeshFeatures(
     nodes: createNodes(member, context, power),
     topology: topologyFeature(context(manifests.topology), { flags, locks: locks.locks }),
     links: linksFeature(context(manifests.topology), {
-      network: member.network,
+      network: member.directNetwork,
       connector: member.connector,
     }),
     problems: problemsFeature(context(manifests.problems), {

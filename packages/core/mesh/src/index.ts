@@ -56,4 +56,6 @@ export {
   RAW_BYTES,
   serveMethod,
 } from "./peer-method.ts";
-export { isNotConnected } from "./request-calls.ts";
+export type { RelayMembers } from "./relay/ports.ts";
+export { RelayingNetwork } from "./relay/relaying-network.ts";
+export { isNotConnected, NotConnectedError } from "./request-calls.ts";

@@ -110,11 +110,21 @@ export function tooLate(method: string, timeoutMs: number): MeshError {
   return new MeshError("DEADLINE_EXCEEDED", `No response to ${method} within ${Math.round(timeoutMs)} ms`);
 }
 
-/** Whether a request failed before it was sent, because there was no connection to its peer. */
-export function isNotConnected(error: unknown, peer: NodeId): boolean {
-  return error instanceof MeshError && error.message.startsWith(notConnected(peer, "").message);
+/** A request failed before it was sent, because there was no connection to its peer. */
+export class NotConnectedError extends MeshError {
+  readonly peer: NodeId;
+
+  /**
+   * @param reason as in `DialResult`. The addresses in it are for the log and the link map, and are left out
+   * @param name the peer's name, if that is known
+   */
+  constructor(peer: NodeId, reason: string, name: string = peer) {
+    const causes = new Set(reason.split("; ").map((each) => each.replace(/^\/\S+: /, "")));
+    super("UNAVAILABLE", `No connection to ${name}: ${[...causes].join("; ")}`);
+    this.peer = peer;
+  }
 }
 
-export function notConnected(peer: NodeId, reason: string): MeshError {
-  return new MeshError("UNAVAILABLE", `No connection to ${peer}: ${reason}`);
+export function isNotConnected(error: unknown, peer: NodeId): boolean {
+  return error instanceof NotConnectedError && error.peer === peer;
 }

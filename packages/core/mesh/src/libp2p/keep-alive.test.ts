@@ -3,6 +3,7 @@ import { StreamMessageEvent } from "@libp2p/interface";
 import { silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
+import type { RequestOptions } from "../network.ts";
 import { ByteBudget } from "./payload-assembler.ts";
 import { KEEP_ALIVE_INTERVAL_MS, PeerLink } from "./peer-link.ts";
 import { encodeFrame, type Frame, FrameReader } from "./request-frames.ts";
@@ -22,8 +23,8 @@ async function openLink() {
   const peer = {
     clock,
     link,
-    request: () =>
-      void caller.request("test", new Uint8Array(), { timeoutMs: 60_000 }).catch(() => undefined),
+    request: (options: RequestOptions = { timeoutMs: 60_000 }) =>
+      void caller.request("test", new Uint8Array(), options).catch(() => undefined),
     /** The kinds of frames in each packet since the last call. */
     takePackets: () => packets.splice(0).map((frames) => frames.map(({ kind }) => kind)),
     answerPings: () => {
@@ -78,6 +79,24 @@ describe("the keep-alive of a link", () => {
     link.ping();
     expect(link.isSilent).toBe(true);
     answerPings();
+    expect(link.isSilent).toBe(false);
+  });
+
+  it("reports silence as soon as a request times out on a quiet link, until the peer answers", async () => {
+    const { answerPings, clock, link, request } = await openLink();
+    request({ timeoutMs: 2_000 });
+    await clock.advance(2_000);
+    expect(link.isSilent).toBe(true);
+    answerPings();
+    expect(link.isSilent).toBe(false);
+  });
+
+  it("reports no silence for a request that times out while other frames arrive", async () => {
+    const { answerPings, clock, link, request } = await openLink();
+    request({ timeoutMs: 2_000 });
+    await clock.advance(1_500);
+    answerPings();
+    await clock.advance(500);
     expect(link.isSilent).toBe(false);
   });
 

@@ -1,6 +1,9 @@
 import { createServer, type Server, type Socket } from "node:net";
+import { systemClock } from "@pi-controller/runtime";
 import { createTestPeer } from "../testing/libp2p-peer.ts";
 import { describeNetworkContract } from "../testing/network-contract.ts";
+import type { ContractMesh } from "../testing/network-contract-tools.ts";
+import { describeRelayContract } from "../testing/relay-contract.ts";
 
 function listen(server: Server): Promise<number> {
   return new Promise((resolve) => {
@@ -11,10 +14,11 @@ function listen(server: Server): Promise<number> {
   });
 }
 
-describeNetworkContract("libp2pNetwork", async () => {
+async function loopbackMesh(): Promise<ContractMesh> {
   const servers: Server[] = [];
   const sockets: Socket[] = [];
   return {
+    clock: systemClock(),
     createPeer: (trust) => createTestPeer(trust),
     passTime: (durationMs) => new Promise((resolve) => setTimeout(resolve, durationMs)),
     async refusingAddress() {
@@ -33,4 +37,7 @@ describeNetworkContract("libp2pNetwork", async () => {
       for (const server of servers) server.close();
     },
   };
-});
+}
+
+describeNetworkContract("libp2pNetwork", loopbackMesh);
+describeRelayContract("libp2pNetwork", loopbackMesh);

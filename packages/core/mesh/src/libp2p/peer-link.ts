@@ -62,8 +62,9 @@ export class PeerLink {
     return this.#caller?.heardMs ?? 0;
   }
 
-  /** Whether the answer to a keep-alive ping is overdue by half an interval. */
+  /** Whether the answer to a keep-alive ping is overdue by half an interval, or a request has timed out in silence. */
   get isSilent(): boolean {
+    if (this.#caller?.isInDoubt) return true;
     const sinceMs = this.#caller?.unansweredSinceMs ?? Number.POSITIVE_INFINITY;
     return this.#components.clock.monotonic() - sinceMs > KEEP_ALIVE_INTERVAL_MS / 2;
   }

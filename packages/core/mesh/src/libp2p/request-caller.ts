@@ -10,6 +10,8 @@ import { RequestOutbox, readFrames } from "./request-stream.ts";
 
 /** Limit on concurrent requests to one peer. Matches the limit on the answering side. */
 const MAX_REQUESTS = 256;
+/** A request that times out casts doubt on the connection if nothing at all has arrived for this long. */
+const QUIET_MS = 1_000;
 
 /** Sends requests over one outbound stream and receives the responses. */
 export class RequestCaller {
@@ -26,6 +28,7 @@ export class RequestCaller {
   #roundTripMs: number | null = null;
   #heardMs: number;
   #open = true;
+  #isInDoubt = false;
 
   constructor(components: { clock: Clock; budget: ByteBudget; stream: Stream }) {
     this.#stream = components.stream;
@@ -69,6 +72,11 @@ export class RequestCaller {
     return this.#unansweredSinceMs;
   }
 
+  /** Whether a request has timed out on a quiet connection, and no frame has arrived since. */
+  get isInDoubt(): boolean {
+    return this.#isInDoubt;
+  }
+
   /** @throws MeshError as `Network.request` */
   async request(method: string, payload: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
     if (!this.#open) throw new MeshError("UNAVAILABLE", "The connection was lost");
@@ -82,6 +90,7 @@ export class RequestCaller {
       this.#pingWithNextRequest = false;
       this.#outbox.queueFrame(this.#nextPing());
     }
+    const sentMs = this.#clock.monotonic();
     return this.#calls.run(method, options, {
       send: (id) =>
         this.#outbox.sendMessage(id, payload, (part) => ({
@@ -96,8 +105,16 @@ export class RequestCaller {
         this.#outbox.drop(id);
         this.#dropAnswer(id);
         if (this.#open && this.#outbox.accepts(0)) this.#outbox.sendFrame({ kind: "cancel", id });
+        if (options.signal?.aborted !== true) this.#onTimeout(sentMs);
       },
     });
+  }
+
+  /** The next request can then take another path, seconds before the keep-alive would notice. The pong ends the doubt. */
+  #onTimeout(sentMs: number): void {
+    if (this.#isInDoubt || this.#clock.monotonic() - Math.max(sentMs, this.#heardMs) < QUIET_MS) return;
+    this.#isInDoubt = true;
+    this.ping();
   }
 
   /** Sends a ping. The pong updates `heardMs` and `roundTripMs`. */
@@ -125,6 +142,7 @@ export class RequestCaller {
   #onFrame(frame: Frame): void {
     this.#heardMs = this.#clock.monotonic();
     this.#unansweredSinceMs = undefined;
+    this.#isInDoubt = false;
     switch (frame.kind) {
       case "answer":
         if (!this.#calls.has(frame.id)) break;

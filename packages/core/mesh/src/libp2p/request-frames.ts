@@ -101,7 +101,7 @@ function allocateFrame({ kind, id }: Frame, headBytes: number, rest: Uint8Array)
   return bytes;
 }
 
-function encodeError({ code, message, details }: Answer & { ok: false }): Uint8Array {
+export function encodeError({ code, message, details }: Answer & { ok: false }): Uint8Array {
   const body = encodeJson({ code, message, details });
   if (body.byteLength <= FRAME_PAYLOAD_BYTES) return body;
   return encodeJson({ code, message: message.slice(0, 1024), details: {} });
@@ -150,7 +150,8 @@ function checkTotal(totalBytes: number, part: Uint8Array): void {
   if (part.byteLength > totalBytes) throw malformed("a larger payload than it announced");
 }
 
-function decodeError(body: Uint8Array): Answer & { ok: false } {
+/** @throws MeshError INVALID_ARGUMENT */
+export function decodeError(body: Uint8Array): Answer & { ok: false } {
   const input = decodeJson(body);
   if (input === undefined) throw malformed("an error that is not JSON");
   const parsed = errorBodySchema.safeParse(input);

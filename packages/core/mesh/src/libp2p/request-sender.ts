@@ -1,7 +1,7 @@
 import { type Clock, unlessLate } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { DialResult, RequestOptions } from "../network.ts";
-import { checkRequest, notConnected, tooLate, unlessCancelled } from "../request-calls.ts";
+import { checkRequest, NotConnectedError, tooLate, unlessCancelled } from "../request-calls.ts";
 import { explainDialError } from "./dial-plan.ts";
 import type { PeerLink } from "./peer-link.ts";
 import type { RequestCaller } from "./request-caller.ts";
@@ -33,7 +33,8 @@ export async function sendRequest(
     // The dial continues after a cancellation, so that the next request can use the connection.
     const dialled = await unlessCancelled(dial(peer, options.timeoutMs), method, options.signal);
     link = linkTo(peer);
-    if (link === undefined) throw notConnected(peer, dialled.reason ?? "the connection was lost immediately");
+    if (link === undefined)
+      throw new NotConnectedError(peer, dialled.reason ?? "the connection was lost immediately");
   }
   const caller = link.openCaller ?? (await callerOf(clock, link, method, options, endMs));
   const timeoutMs = endMs - clock.monotonic();
@@ -49,7 +50,7 @@ async function callerOf(
   endMs: number,
 ): Promise<RequestCaller> {
   const opening = link.caller().catch((error: unknown) => {
-    throw notConnected(link.peer, explainDialError(error).reason);
+    throw new NotConnectedError(link.peer, explainDialError(error).reason);
   });
   const late = () => Promise.reject(tooLate(method, timeoutMs));
   return unlessLate(clock, endMs - clock.monotonic(), unlessCancelled(opening, method, signal), late);

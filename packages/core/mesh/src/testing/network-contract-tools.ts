@@ -1,3 +1,4 @@
+import type { Clock } from "@pi-controller/runtime";
 import type { MeshError } from "@pi-controller/schema";
 import type { AddressBook } from "../address-book.ts";
 import type { ConnectionGater, Introduction, NetworkKeys } from "../gating/ports.ts";
@@ -18,6 +19,7 @@ export interface ContractTrust {
 
 /** What the suite needs from an adapter. */
 export interface ContractMesh {
+  readonly clock: Clock;
   /** Creates a peer without starting it. Without a gater, it allows all peers. */
   createPeer(trust?: ContractTrust): Promise<ContractPeer>;
   /** Advances real or virtual time. */

@@ -1,7 +1,7 @@
 // Forwarding from a node that is in no cluster. The receiving nodes run the real `MeshCalls`, and each test stubs their
 // delivery.
 
-import type { IncomingRequest } from "@pi-controller/mesh";
+import { type IncomingRequest, NotConnectedError } from "@pi-controller/mesh";
 import type { Requester } from "@pi-controller/procedures";
 import { MAX_RELAYED_BYTES, type RelayResponse } from "@pi-controller/procedures/relay";
 import { VirtualClock } from "@pi-controller/runtime/testing";
@@ -80,7 +80,7 @@ describe("a forwarded call", () => {
 
   it("moves on to the next node if one is down or too old", async () => {
     const { asked, call, failures } = await startGateway();
-    failures.set("home-1", new MeshError("UNAVAILABLE", "No connection to home-1: refused"));
+    failures.set("home-1", new NotConnectedError("home-1", "refused"));
     failures.set("home-2", new MeshError("UNIMPLEMENTED", "No such method"));
     expect((await call()).status).toBe(200);
     expect(asked).toEqual(["home-1", "home-2", "home-3"]);

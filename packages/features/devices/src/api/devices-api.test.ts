@@ -179,6 +179,18 @@ describe("a watcher", () => {
     expect(home.directory("b").stateOf("lamp").status).toBe("unknown");
   });
 
+  it("keeps a device's state if the next request succeeds after a lost connection", async () => {
+    const home = await start();
+    const statuses: string[] = [];
+    home.directory().watch(["pump"], (_name, { status }) => void statuses.push(status));
+    await home.run(1_000);
+    statuses.length = 0;
+    const { network } = home.mesh.peer("a");
+    await network.disconnect(home.id("b"));
+    await home.run(3_000);
+    expect(statuses.filter((status) => status !== "ok")).toEqual([]);
+  });
+
   it("sees a virtual switch's timed command end while its node is down", async () => {
     const home = await start();
     const seen: unknown[] = [];

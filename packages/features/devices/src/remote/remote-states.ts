@@ -99,19 +99,15 @@ export class RemoteStates implements Service {
   }
 
   async #poll(followed: Followed): Promise<never> {
-    const { clock, logger, membership } = this.#components;
-    const { ended, firstOutcome, node } = followed;
+    const { clock, membership } = this.#components;
+    const { ended, firstOutcome } = followed;
     const { signal } = ended;
     let cursor: string | undefined;
     for (;;) {
       const startedMs = clock.monotonic();
-      const answer = await requestStates(this.#components, node, { cursor, signal }).catch(
-        (error: unknown) => {
-          if (followed.unreachable === undefined)
-            logger.debug({ error, node }, "Failed to fetch device states from a node");
-          return undefined;
-        },
-      );
+      let answer = await this.#ask(followed, cursor);
+      // If only the link has failed, this request takes another path, and no rule loses its input in between.
+      if (answer === undefined && cursor !== undefined) answer = await this.#ask(followed, undefined);
       signal.throwIfAborted();
       // After a gap only the current states count: a button press from minutes ago must not trigger a rule now.
       cursor = answer?.cursor;
@@ -123,6 +119,18 @@ export class RemoteStates implements Service {
         await sleepUntilWoken(clock, RETRY_MS, (wake) => membership.observe(wake), signal);
       else if (leftMs > 0) await sleep(clock, leftMs, signal);
     }
+  }
+
+  /** @returns undefined if the node gave no valid answer */
+  #ask(
+    { ended, node, unreachable }: Followed,
+    cursor: string | undefined,
+  ): Promise<StatesAnswer | undefined> {
+    return requestStates(this.#components, node, { cursor, signal: ended.signal }).catch((error: unknown) => {
+      if (unreachable === undefined)
+        this.#components.logger.debug({ error, node }, "Failed to fetch device states from a node");
+      return undefined;
+    });
   }
 
   #take(followed: Followed, answer: StatesAnswer): void {

@@ -1,7 +1,7 @@
 import type { Clock } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { ConnectionReadiness } from "../../gating/readiness.ts";
-import { notConnected, PendingRequests } from "../../request-calls.ts";
+import { NotConnectedError, PendingRequests } from "../../request-calls.ts";
 import type { LinkDirection } from "./link-direction.ts";
 import type { Connection, Peer, SimulatedCall } from "./model.ts";
 
@@ -52,7 +52,7 @@ export class SimulatedConnection implements Connection {
 
   /** Fails all requests in flight. */
   close(): void {
-    const lost = notConnected(this.remote.self, "the connection was lost");
+    const lost = new NotConnectedError(this.remote.self, "the connection was lost");
     this.readiness.close();
     this.calls.failAll(lost);
     for (const cancel of this.answering.keys()) cancel.abort(lost);

@@ -1,37 +1,10 @@
-import { seededRandom, silentLogger } from "@pi-controller/runtime";
-import { VirtualClock } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
-import { AddressBook } from "../../address-book.ts";
 import { describeNetworkContract } from "../network-contract.ts";
-import type { ContractTrust } from "../network-contract-tools.ts";
-import { SimulatedNetwork } from "./simulated-network.ts";
+import { describeRelayContract } from "../relay-contract.ts";
+import { simulatedContractMesh, simulation } from "./contract-mesh.fixture.ts";
 
-function simulation(seed = 1) {
-  const clock = new VirtualClock();
-  const hub = new SimulatedNetwork({ clock, random: seededRandom(seed) }, { latencyMs: 2 });
-  const createPeer = (id: string, trust?: ContractTrust) => {
-    const addressBook = new AddressBook();
-    return { ...hub.createPeer(id, { ...trust, addressBook, logger: silentLogger }), addressBook };
-  };
-  return { clock, hub, createPeer };
-}
-
-describeNetworkContract("SimulatedNetwork", async () => {
-  const { clock, hub, createPeer } = simulation();
-  let count = 0;
-  return {
-    createPeer: async (trust) => createPeer(`contract-peer-${count++}`, trust),
-    passTime: (durationMs) => clock.advance(durationMs),
-    refusingAddress: async () => hub.addressOf("machine-without-peer"),
-    async silentAddress() {
-      const { network } = createPeer("silent-peer");
-      await network.start(new AbortController().signal);
-      hub.pause("silent-peer");
-      return hub.addressOf("silent-peer");
-    },
-    async close() {},
-  };
-});
+describeNetworkContract("SimulatedNetwork", async () => simulatedContractMesh());
+describeRelayContract("SimulatedNetwork", async () => simulatedContractMesh());
 
 describe("SimulatedNetwork", () => {
   async function connectedPair(seed?: number) {

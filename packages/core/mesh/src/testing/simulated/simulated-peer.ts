@@ -17,7 +17,7 @@ import {
   type RequestHandler,
   type RequestOptions,
 } from "../../network.ts";
-import { checkRequest, notConnected, unlessCancelled } from "../../request-calls.ts";
+import { checkRequest, NotConnectedError, unlessCancelled } from "../../request-calls.ts";
 import { RequestHandlers } from "../../request-handlers.ts";
 import { IncomingRequests } from "./incoming-requests.ts";
 import type { Connection, Host, Peer, SimulatedCall, Trust } from "./model.ts";
@@ -175,7 +175,7 @@ export class SimulatedPeer implements Network, Gossip, Peer {
     const dialled = await unlessCancelled(this.dial({ peer }, options.timeoutMs), method, options.signal);
     const connection = this.connections.of(peer);
     if (connection?.ready !== true)
-      throw notConnected(peer, dialled.reason ?? "the connection was lost immediately");
+      throw new NotConnectedError(peer, dialled.reason ?? "the connection was lost immediately");
     const timeoutMs = Math.max(0, options.timeoutMs - (this.clock.monotonic() - startedMs));
     return this.#ask(connection, method, payload, { ...options, timeoutMs }, false);
   }

@@ -1,0 +1,125 @@
+// When requests take a relay, and what that costs. The relay contract covers the requests themselves.
+import { MINUTE_MS } from "@pi-controller/schema";
+import { expect, it } from "vitest";
+import { ask, NOTHING, settle } from "../testing/network-contract-tools.ts";
+import { RelayMesh, type RelayPeer } from "../testing/relay-contract.ts";
+import { simulatedContractMesh } from "../testing/simulated/contract-mesh.fixture.ts";
+import { STABLE_MS } from "./router.ts";
+
+/** Starts a full mesh. Requests go from its first member to its second. */
+async function startMesh(size = 3) {
+  const mesh = simulatedContractMesh();
+  const members = new RelayMesh(mesh);
+  const peers: RelayPeer[] = [];
+  for (let index = 0; index < size; index++) {
+    const peer = await members.add(`pi-${index}`);
+    for (const other of peers) await members.connect(other, peer);
+    peers.push(peer);
+  }
+  const [origin, target, ...others] = peers as [RelayPeer, RelayPeer, ...RelayPeer[]];
+  const cut = (from: RelayPeer, to: RelayPeer) => mesh.hub.cutOneWay(from.network.self, to.network.self);
+  /** Sends one request, and tells which way it took. */
+  async function way(): Promise<"direct" | "relayed" | "failed"> {
+    const asking = ask(origin, target, "test.echo", NOTHING, { timeoutMs: 2_000 });
+    const hasFailed = await settle(mesh, asking).then(() => false, Boolean);
+    if (hasFailed) return "failed";
+    return origin.sent.at(-1) === "test.echo" ? "direct" : "relayed";
+  }
+  /** Sends a request every second. */
+  async function waysFor(durationMs: number): Promise<Set<string>> {
+    const ways = new Set<string>();
+    for (const endMs = mesh.clock.monotonic() + durationMs; mesh.clock.monotonic() < endMs; ) {
+      ways.add(await way());
+      await mesh.passTime(1_000);
+    }
+    return ways;
+  }
+  return { mesh, members, origin, target, others, cut, way, waysFor };
+}
+
+it("sends nothing but the request while the direct link works", async () => {
+  const { origin, way } = await startMesh();
+  await way();
+  expect(origin.sent).toEqual(["test.echo"]);
+});
+
+it.each(["outward", "return"])(
+  "relays every request while only the %s direction is cut",
+  async (direction) => {
+    const { origin, target, cut, waysFor } = await startMesh();
+    if (direction === "outward") cut(origin, target);
+    else cut(target, origin);
+    // Long enough for the connection to close, and for two sessions to expire.
+    expect(await waysFor(25 * MINUTE_MS)).toEqual(new Set(["relayed"]));
+  },
+);
+
+it("returns to the direct link once that has worked for a while", async () => {
+  const { mesh, members, origin, target, cut, way, waysFor } = await startMesh();
+  const heal = cut(origin, target);
+  await waysFor(MINUTE_MS);
+  heal();
+  await members.connect(origin, target);
+  expect(await way()).toBe("relayed");
+  await mesh.passTime(STABLE_MS);
+  expect(await way()).toBe("direct");
+});
+
+it("stays on the relay while the direct link flaps", async () => {
+  const { members, origin, target, cut, waysFor } = await startMesh();
+  for (let flap = 0; flap < 5; flap++) {
+    const heal = cut(origin, target);
+    expect(await waysFor(20_000)).toEqual(new Set(["relayed"]));
+    heal();
+    await members.connect(origin, target);
+    expect(await waysFor(15_000)).toEqual(new Set(["relayed"]));
+  }
+});
+
+it("finds the only member among twenty that reaches the target", async () => {
+  const { origin, target, others, cut, way } = await startMesh(22);
+  for (const peer of [origin, ...others.toSpliced(7, 1)]) cut(peer, target);
+  expect(await way()).toBe("relayed");
+});
+
+it("waits for a suspect to refute, and then relays to it", async () => {
+  const { mesh, members, origin, target, cut, way } = await startMesh();
+  cut(origin, target);
+  members.setState(target, "suspect");
+  mesh.clock.setTimer(() => members.setState(target, "alive"), 300);
+  expect(await way()).toBe("relayed");
+});
+
+it("asks for a relay less and less often while none reaches the target", async () => {
+  const { origin, target, others, cut, waysFor } = await startMesh();
+  for (const peer of [origin, ...others]) cut(peer, target);
+  await waysFor(2 * MINUTE_MS);
+  origin.sent.length = 0;
+  await waysFor(5 * MINUTE_MS);
+  // A search asks the one other member twice, and runs about every 30 s.
+  expect(origin.sent.length).toBeGreaterThan(0);
+  expect(origin.sent.length).toBeLessThanOrEqual(2 * 13);
+});
+
+it("finds a relay that appears after many failed searches", async () => {
+  const { members, origin, target, others, cut, way, waysFor } = await startMesh();
+  const relay = others[0] as RelayPeer;
+  cut(origin, target);
+  const heal = cut(relay, target);
+  await waysFor(10 * MINUTE_MS);
+  heal();
+  await members.connect(relay, target);
+  await waysFor(40_000);
+  expect(await way()).toBe("relayed");
+});
+
+it("asks for no relay while a member only takes long to shake hands", async () => {
+  const { mesh, origin, target } = await startMesh();
+  await settle(mesh, origin.network.disconnect(target.network.self));
+  await mesh.passTime(100);
+  mesh.hub.links.except({ to: target.network.self, bothWays: true }, { latencyMs: 800 });
+  const startedMs = mesh.clock.monotonic();
+  await settle(mesh, ask(origin, target, "test.echo"));
+  expect(mesh.clock.monotonic() - startedMs).toBeGreaterThan(2_000);
+  expect(origin.sent).toEqual(["test.echo"]);
+});

@@ -1,0 +1,188 @@
+import { sleepUntilWoken, type Unsubscribe, unlessLate } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
+import type { Introduction } from "../gating/ports.ts";
+import { INTRODUCTION_METHOD } from "../gating/readiness.ts";
+import type {
+  DialResult,
+  DialTarget,
+  Network,
+  NetworkEvent,
+  NetworkStatus,
+  RequestHandler,
+  RequestOptions,
+} from "../network.ts";
+import { checkRequest, NotConnectedError, tooLate, unlessCancelled } from "../request-calls.ts";
+import { RequestHandlers } from "../request-handlers.ts";
+import { DELIVER_METHOD, FORWARD_METHOD, REACH_METHOD, type RelayComponents } from "./ports.ts";
+import type { RelayRoles } from "./roles.ts";
+import type { Route } from "./route.ts";
+
+/** How long a dial may take before the path is in doubt, and then how long the peer's port has to answer. */
+const HEAD_START_MS = 500;
+/** A lost link makes both of its ends suspect, until each has refuted that through the others. */
+const REFUTATION_MS = 1_000;
+/** The share of a request's time for which it waits for a route. A silent connection may only be slow, and gets the rest. */
+const SEARCH_SHARE = 0.75;
+
+interface Components extends Omit<RelayComponents, "handlers" | "isLinked"> {
+  readonly introduction?: Introduction | undefined;
+}
+
+/**
+ * A network whose requests go through another member while the direct link fails, encrypted from end to end. Dials,
+ * events and the status are those of the direct connections. Failure detection must use `direct`.
+ */
+export class RelayingNetwork implements Network {
+  readonly name = "network";
+  readonly self: NodeId;
+  readonly direct: Network;
+  readonly #components: RelayComponents;
+  readonly #connected = new Set<NodeId>();
+  #roles: RelayRoles | undefined;
+
+  constructor(components: Components) {
+    const { direct, gater, introduction } = components;
+    const handlers = new RequestHandlers(components);
+    const isLinked = (peer: NodeId) =>
+      this.#connected.has(peer) && gater.allows(peer) && !direct.isSilent(peer);
+    this.self = direct.self;
+    this.direct = direct;
+    this.#components = { ...components, handlers, isLinked };
+    if (introduction !== undefined) {
+      handlers.add(INTRODUCTION_METHOD, ({ from, payload }) => introduction.answer(from, payload));
+    }
+    direct.handle(REACH_METHOD, async (request) => (await this.#load()).forwarder.reach(request));
+    direct.handle(FORWARD_METHOD, async (request) => (await this.#load()).forwarder.forward(request));
+    direct.handle(DELIVER_METHOD, async (request) => (await this.#load()).receiver.deliver(request));
+    direct.observe((event) => this.#onEvent(event));
+  }
+
+  start(signal: AbortSignal): Promise<void> {
+    return this.direct.start(signal);
+  }
+
+  stop(): Promise<void> {
+    return this.direct.stop();
+  }
+
+  dial(target: DialTarget, timeoutMs: number): Promise<DialResult> {
+    return this.direct.dial(target, timeoutMs);
+  }
+
+  checkPort(peer: NodeId, timeoutMs: number): Promise<string | undefined> {
+    return this.direct.checkPort(peer, timeoutMs);
+  }
+
+  isSilent(peer: NodeId): boolean {
+    return this.direct.isSilent(peer);
+  }
+
+  disconnect(peer: NodeId): Promise<void> {
+    return this.direct.disconnect(peer);
+  }
+
+  observe(listener: (event: NetworkEvent) => void): Unsubscribe {
+    return this.direct.observe(listener);
+  }
+
+  status(): NetworkStatus {
+    return this.direct.status();
+  }
+
+  handle(method: string, handler: RequestHandler): Unsubscribe {
+    const removals = [this.direct.handle(method, handler), this.#components.handlers.add(method, handler)];
+    return () => {
+      for (const remove of removals) remove();
+    };
+  }
+
+  request(peer: NodeId, method: string, payload: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
+    const route = this.#roles?.router.routeTo(peer);
+    return route === undefined && this.#components.isLinked(peer)
+      ? this.direct.request(peer, method, payload, options)
+      : this.#requestOnAnyPath(route, peer, method, payload, options);
+  }
+
+  async #requestOnAnyPath(
+    known: Route | undefined,
+    peer: NodeId,
+    method: string,
+    payload: Uint8Array,
+    options: RequestOptions,
+  ): Promise<Uint8Array> {
+    const { clock } = this.#components;
+    checkRequest(method, payload, options.signal);
+    const endMs = clock.monotonic() + options.timeoutMs;
+    const route =
+      known ?? (await unlessCancelled(this.#findPath(peer, options.timeoutMs), method, options.signal));
+    const rest = { ...options, timeoutMs: endMs - clock.monotonic() };
+    if (rest.timeoutMs <= 0) throw tooLate(method, options.timeoutMs);
+    return route?.request(method, payload, rest) ?? this.direct.request(peer, method, payload, rest);
+  }
+
+  /**
+   * Dials a peer, and looks for a relay if that fails or the peer's port is silent.
+   *
+   * @returns undefined for the direct connection
+   * @throws NotConnectedError
+   */
+  async #findPath(peer: NodeId, timeoutMs: number): Promise<Route | undefined> {
+    const { clock, members } = this.#components;
+    const endMs = clock.monotonic() + timeoutMs;
+    const search = (withinMs: number) =>
+      unlessLate(clock, withinMs, this.#findRoute(peer), async () => undefined);
+    if (this.#connected.has(peer)) return search(timeoutMs * SEARCH_SHARE);
+    const dialling = this.direct.dial({ peer }, timeoutMs);
+    const connecting = dialling.then(async ({ outcome }) => {
+      // Never settles if the dial fails, so that the search decides.
+      if (outcome !== "connected") await new Promise(() => {});
+      return undefined;
+    });
+    if (await this.#isBlocked(peer, dialling)) {
+      const route = await Promise.race([search(Math.max(0, endMs - clock.monotonic())), connecting]);
+      if (route !== undefined) return route;
+    }
+    const { outcome, reason = outcome } = await dialling;
+    if (outcome === "connected" || this.#connected.has(peer)) return undefined;
+    throw new NotConnectedError(peer, reason, members.nameOf(peer));
+  }
+
+  /** A busy peer's handshake is slow too, and a search would only add to its load. But its kernel accepts at once. */
+  async #isBlocked(peer: NodeId, dialling: Promise<DialResult>): Promise<boolean> {
+    const { clock, members } = this.#components;
+    if (this.#roles?.router.hasRelayed(peer)) return true;
+    const hasFailed = dialling.then(({ outcome }) => outcome !== "connected");
+    return unlessLate(clock, HEAD_START_MS, hasFailed, async () => {
+      const isAlive = members.stateOf(peer) === "alive";
+      return (isAlive && (await this.checkPort(peer, HEAD_START_MS)) !== undefined) || hasFailed;
+    });
+  }
+
+  async #findRoute(peer: NodeId): Promise<Route | undefined> {
+    const { clock, gater, members } = this.#components;
+    const hasThirdPeer = this.#connected.size > Number(this.#connected.has(peer));
+    if (!hasThirdPeer || !gater.allows(peer) || peer === this.self) return undefined;
+    if (members.stateOf(peer) === "suspect") {
+      await sleepUntilWoken(clock, REFUTATION_MS, (wake) =>
+        members.observe((changed) => {
+          if (changed === peer) wake();
+        }),
+      );
+    }
+    return members.stateOf(peer) === "alive" ? (await this.#load()).router.find(peer) : undefined;
+  }
+
+  async #load(): Promise<RelayRoles> {
+    if (this.#roles !== undefined) return this.#roles;
+    const { createRoles } = await import("./roles.ts");
+    this.#roles ??= createRoles(this.#components);
+    return this.#roles;
+  }
+
+  #onEvent(event: NetworkEvent): void {
+    if (event.kind === "disconnected") this.#connected.delete(event.peer);
+    if (event.kind !== "connected") return;
+    this.#connected.add(event.peer);
+    this.#roles?.router.connected(event.peer);
+  }
+}

@@ -1,0 +1,97 @@
+import { backoffMs, RecentMap, SerialQueue } from "@pi-controller/runtime";
+import type { NodeId } from "@pi-controller/schema";
+import { isPresent } from "../membership/member-table.ts";
+import type { RelayComponents } from "./ports.ts";
+import type { Route } from "./route.ts";
+import { searchRoute } from "./route-search.ts";
+
+/** How long a direct link must work before requests return to it. One that flaps would fail them at every cut. */
+export const STABLE_MS = 30_000;
+const SEARCH_BACKOFF = { initialMs: 1_000, maximumMs: 30_000, jitterFraction: 0.2 } as const;
+const MAX_SEARCHES_AT_A_TIME = 8;
+const MAX_DETOURS = 1_024;
+
+/** A member whose direct link has failed. Times are monotonic. */
+interface Detour {
+  route?: Route | undefined;
+  search?: Promise<Route | undefined> | undefined;
+  failedSearches: number;
+  nextSearchMs: number;
+  /** When the direct link was last known to be down. */
+  downMs: number;
+}
+
+/** Keeps a route to each member that cannot be reached directly. It has no timer: requests drive it. */
+export class Router {
+  readonly #components: RelayComponents;
+  readonly #detours = new RecentMap<NodeId, Detour>(MAX_DETOURS);
+  readonly #queues = Array.from({ length: MAX_SEARCHES_AT_A_TIME }, () => new SerialQueue());
+  #searches = 0;
+  #lastRelay: NodeId | undefined;
+
+  constructor(components: RelayComponents) {
+    this.#components = components;
+  }
+
+  /** The route for the next request; undefined if there is none, or the direct link has recovered. */
+  routeTo(peer: NodeId): Route | undefined {
+    const { clock, gater, isLinked, members } = this.#components;
+    const detour = this.#detours.get(peer);
+    if (detour === undefined) return undefined;
+    if (!isLinked(peer)) detour.downMs = clock.monotonic();
+    const isOver = clock.monotonic() - detour.downMs >= STABLE_MS;
+    if (isOver || !gater.allows(peer) || !isPresent(members.stateOf(peer))) this.#forget(peer);
+    else if (detour.route?.isUsable) return detour.route;
+    return undefined;
+  }
+
+  /** Whether the last requests to a member went through a relay, even if that route has ended. */
+  hasRelayed(peer: NodeId): boolean {
+    return this.#detours.get(peer)?.route !== undefined;
+  }
+
+  /** Call when a direct connection opens, from which the link's stable time counts. */
+  connected(peer: NodeId): void {
+    const detour = this.#detours.get(peer);
+    if (detour !== undefined) detour.downMs = this.#components.clock.monotonic();
+  }
+
+  /** Finds a route. Concurrent calls share a search, and after a failed one, none runs for a while. Never rejects. */
+  async find(peer: NodeId): Promise<Route | undefined> {
+    const nowMs = this.#components.clock.monotonic();
+    const detour = this.#detours.get(peer) ?? { failedSearches: 0, nextSearchMs: 0, downMs: nowMs };
+    this.#detours.set(peer, detour);
+    if (detour.route?.isUsable) return detour.route;
+    if (nowMs < detour.nextSearchMs) return undefined;
+    detour.search ??= this.#queues[this.#searches++ % MAX_SEARCHES_AT_A_TIME]?.run(() =>
+      this.#search(peer, detour),
+    );
+    return detour.search;
+  }
+
+  #forget(peer: NodeId): void {
+    const { isLinked, logger } = this.#components;
+    if (this.hasRelayed(peer) && isLinked(peer)) logger.info({ peer }, "Reaching a peer directly again");
+    this.#detours.delete(peer);
+  }
+
+  async #search(peer: NodeId, detour: Detour): Promise<Route | undefined> {
+    const { clock, logger, random } = this.#components;
+    const before = detour.route;
+    const route = await searchRoute(this.#components, peer, {
+      likely: before?.relay ?? this.#lastRelay,
+      failed: before?.hasFailed ? before.relay : undefined,
+    });
+    detour.search = undefined;
+    detour.route = route;
+    if (route === undefined) {
+      detour.nextSearchMs = clock.monotonic() + backoffMs(++detour.failedSearches, SEARCH_BACKOFF, random);
+      return undefined;
+    }
+    detour.failedSearches = 0;
+    this.#lastRelay = route.relay;
+    if (route.relay !== before?.relay)
+      logger.info({ peer, relay: route.relay }, "Reaching a peer through a relay");
+    return route;
+  }
+}

@@ -82,6 +82,20 @@ export class Ethernet {
     return host;
   }
 
+  /** Also connects every host to a second switch, which stands for Wi-Fi. @returns their addresses there, 10.98.0.(n) */
+  addSecondNetwork(): string[] {
+    const bridge = this.#bridgeNamespace;
+    ip("-n", bridge, "link", "add", "br1", "up", "type", "bridge", "mcast_snooping", "0");
+    return this.#hosts.map(({ namespace }, index) => {
+      const [port, address] = [`second${index + 1}`, `10.98.0.${index + 1}`];
+      ip("-n", bridge, "link", "add", port, "type", "veth", "peer", "name", "wlan0", "netns", namespace);
+      ip("-n", bridge, "link", "set", port, "master", "br1", "up");
+      ip("-n", namespace, "addr", "add", `${address}/24`, "dev", "wlan0");
+      ip("-n", namespace, "link", "set", "wlan0", "up");
+      return address;
+    });
+  }
+
   remove(): void {
     for (const host of this.#hosts) host.remove();
     ip("netns", "delete", this.#bridgeNamespace);

@@ -71,8 +71,15 @@ export interface Network extends Service {
    * @returns undefined if the port accepted the connection, otherwise the reason
    */
   checkPort(peer: NodeId, timeoutMs: number): Promise<string | undefined>;
-  /** Whether a connection is still open, although the peer has stopped answering its keep-alive pings. */
+  /** Whether a connection is still open, although the peer has stopped answering on it. */
   isSilent(peer: NodeId): boolean;
+  /**
+   * Connects to another of a connected peer's addresses if its present one accepts no connection, as when its cable is
+   * pulled while its Wi-Fi works. Never rejects. A network whose peers have one address each leaves this out.
+   *
+   * @returns whether there is a new connection, which requests now use
+   */
+  tryOtherAddress?(peer: NodeId): Promise<boolean>;
   /** Closes all connections to a peer. */
   disconnect(peer: NodeId): Promise<void>;
   /**

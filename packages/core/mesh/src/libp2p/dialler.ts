@@ -13,6 +13,7 @@ import {
   explainDialError,
   type FailedAttempt,
   failedDial,
+  machineOf,
   planDial,
   withoutPeerId,
 } from "./dial-plan.ts";
@@ -29,6 +30,8 @@ const MAX_HANDSHAKE_MS = 15_000;
 /** The pause between attempts at a direct path doubles, because a site with the same range only seems to have one. */
 const DIRECT_RETRY = { initialMs: 5_000, maximumMs: 600_000 } as const;
 const DIRECT_TIMEOUT_MS = 3_000;
+/** Suspicions come in bursts while a mesh is overloaded. */
+const FAILOVER_INTERVAL_MS = 5_000;
 const NO_ANSWER: DialResult = { outcome: "unreachable", reason: "the connection timed out" };
 
 interface Components {
@@ -158,6 +161,37 @@ export function directDialler({
     if (open === undefined || !link.open) return;
     const signal = AbortSignal.timeout(DIRECT_TIMEOUT_MS);
     await node.dial(multiaddr(`${open.address}/p2p/${link.peer}`), { force: true, signal });
+  };
+}
+
+/**
+ * Moves a connection that may have failed to another of the peer's addresses. The present address is checked first, so a
+ * peer that is only busy gets no handshake: its kernel still accepts there. The old connection is retired as a duplicate.
+ *
+ * @returns a function that resolves to whether it opened a connection, and rejects if the dial fails
+ */
+export function failoverDialler({
+  addressBook,
+  clock,
+  links,
+  node,
+  own,
+}: Components): (link: PeerLink) => Promise<boolean> {
+  const triedMs = new WeakMap<PeerLink, number>();
+  return async (link) => {
+    const isPresent = ({ address }: DialCandidate) => machineOf(address) === machineOf(link.address);
+    const candidates = candidatesFor(link.peer, addressBook, own());
+    const sinceMs = clock.monotonic() - (triedMs.get(link) ?? Number.NEGATIVE_INFINITY);
+    if (candidates.every(isPresent) || sinceMs < FAILOVER_INTERVAL_MS) return false;
+    triedMs.set(link, clock.monotonic());
+    const { heardMs } = link;
+    const ordered = candidates.toSorted((one, other) => Number(isPresent(other)) - Number(isPresent(one)));
+    const { open } = await findOpenPort(clock, ordered, DIRECT_TIMEOUT_MS);
+    const isNeedless = link.heardMs > heardMs || links.of(link.peer) !== link;
+    if (open === undefined || isPresent(open) || isNeedless) return false;
+    const signal = AbortSignal.timeout(DIRECT_TIMEOUT_MS);
+    await links.open(await node.dial(multiaddr(`${open.address}/p2p/${link.peer}`), { force: true, signal }));
+    return true;
   };
 }
 

@@ -29,7 +29,7 @@ import type {
 import { type Call, RequestHandlers } from "../request-handlers.ts";
 import { createNode, type Node, type NodeOptions, protocolPrefix, startNode } from "./create-node.ts";
 import { explainDialError, failedDial, isLoopback, machineOf } from "./dial-plan.ts";
-import { candidatesFor, type Dial, dialler, directDialler } from "./dialler.ts";
+import { candidatesFor, type Dial, dialler, directDialler, failoverDialler } from "./dialler.ts";
 import { GossipOverlay } from "./gossip-overlay.ts";
 import { libp2pGater } from "./libp2p-gater.ts";
 import { type Libp2pGossip, libp2pGossip } from "./libp2p-gossip.ts";
@@ -61,6 +61,7 @@ interface Running {
   readonly overlay: GossipOverlay;
   readonly dial: Dial;
   readonly dialDirectly: (link: PeerLink) => Promise<void>;
+  readonly failOver: (link: PeerLink) => Promise<boolean>;
 }
 
 /** The real network: libp2p over TCP, Noise and Yamux, with one stream protocol for requests. */
@@ -146,7 +147,14 @@ class Libp2pNetwork implements Network {
     this.#subscriptions.add(repeat(clock, KEEP_ALIVE_INTERVAL_MS, () => this.#tick(), onError));
     const dialling = { ...this.#components, links, node, own: () => this.#addresses };
     this.#subscriptions.add(gater.observe(() => this.#cutDisallowed()));
-    this.#running = { node, links, overlay, dial: dialler(dialling), dialDirectly: directDialler(dialling) };
+    this.#running = {
+      node,
+      links,
+      overlay,
+      dial: dialler(dialling),
+      dialDirectly: directDialler(dialling),
+      failOver: failoverDialler(dialling),
+    };
     if (node.services.gossipsub && verdicts) this.#gossip?.attach(node, node.services.gossipsub, verdicts);
     this.#cutDisallowed();
     this.#noticeAddresses();
@@ -176,6 +184,16 @@ class Libp2pNetwork implements Network {
 
   isSilent(peer: NodeId): boolean {
     return this.#running?.links.of(peer)?.isSilent ?? false;
+  }
+
+  async tryOtherAddress(peer: NodeId): Promise<boolean> {
+    const running = this.#running;
+    const link = running?.links.of(peer);
+    if (running === undefined || link === undefined) return false;
+    return running.failOver(link).catch((error: unknown) => {
+      this.#components.logger.debug({ peer, error }, "Could not reach a peer at another address");
+      return false;
+    });
   }
 
   async disconnect(peer: NodeId): Promise<void> {
@@ -270,6 +288,8 @@ class Libp2pNetwork implements Network {
     for (const link of running.links.all()) {
       running.overlay.repair(link);
       if (running.links.of(link.peer) !== link) continue;
+      // If only this link has failed, others vouch for the peer, and it is never suspected.
+      if (link.isSilent) void this.tryOtherAddress(link.peer);
       running.dialDirectly(link).catch((error: unknown) => {
         this.#components.logger.debug(
           { peer: link.peer, error },

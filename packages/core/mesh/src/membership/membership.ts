@@ -371,7 +371,13 @@ export class Membership implements Service {
       { member: id, previous, state, bootEpoch, incarnation, reason },
       `A member's state changed to ${state}`,
     );
+    if (state === "suspect") this.#run(this.#tryOtherAddress(id));
     this.#changes.emit({ id, previous, member: viewOf(member, this.#wallOffsetMs()), reason });
+  }
+
+  /** The probes that are outstanding went over the old connection, so the new one starts an exchange of its own. */
+  async #tryOtherAddress(peer: NodeId): Promise<void> {
+    if (await this.#components.network.tryOtherAddress?.(peer)) this.#handle({ kind: "connected", peer });
   }
 
   #self(): MemberView {

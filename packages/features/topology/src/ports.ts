@@ -16,11 +16,11 @@ export interface Source<Item> {
   observe(listener: () => void): Unsubscribe;
 }
 
-/** This node's connections, in more detail than a feature's context offers. */
+/** This node's direct connections, in more detail than a feature's context offers. */
 export interface LinkPorts {
   readonly network: Pick<
     Network,
-    "checkPort" | "dial" | "handle" | "isSilent" | "request" | "self" | "status"
+    "checkPort" | "dial" | "handle" | "isSilent" | "observe" | "request" | "self" | "status"
   >;
-  readonly connector: Pick<Connector, "missingNeighbours">;
+  readonly connector: Pick<Connector, "isNeeded" | "missingNeighbours">;
 }

@@ -6,6 +6,7 @@ import { getLinks, probeLink, testBandwidth } from "../contract/index.ts";
 import type { LinkPorts } from "../ports.ts";
 import type { LinksContext } from "./components.ts";
 import type { Diagnostics } from "./diagnostics.ts";
+import { LinkProblems } from "./link-problems.ts";
 import { acceptTest, PING_METHOD, REPORT_METHOD, releaseTest, runTest, TRANSFER_METHOD } from "./protocol.ts";
 
 interface Pair {
@@ -13,8 +14,9 @@ interface Pair {
   readonly to: NodeId;
 }
 
-/** The link map, the probe and the bandwidth test. Their code is loaded on first use, and runs only on request. */
+/** Problems with links; and the link map, the probe and the bandwidth test, whose code is loaded on first use. */
 export function linksFeature(context: LinksContext, { connector, network }: LinkPorts): Feature {
+  const problems = new LinkProblems({ ...context, connector, network });
   let loading: Promise<Diagnostics> | undefined;
   function load(): Promise<Diagnostics> {
     loading ??= import("./diagnostics.ts").then(({ createDiagnostics }) =>
@@ -36,14 +38,18 @@ export function linksFeature(context: LinksContext, { connector, network }: Link
       implement(runTest, async (test) => (await load()).bandwidth.run(test), isSamePair),
       implement(releaseTest, async ({ id }) => (await load()).bandwidth.release(id)),
     ],
+    problems: { current: () => problems.current() },
     services: [
-      backgroundService("topology", (subscriptions) =>
+      backgroundService("topology", (subscriptions) => {
+        for (const node of context.membership.all()) problems.onMember(node);
         subscriptions.add(
+          context.membership.observe((node) => problems.onMember(node)),
+          network.observe((event) => problems.onNetworkEvent(event)),
           network.handle(PING_METHOD, async () => new Uint8Array()),
           network.handle(REPORT_METHOD, async (request) => (await load()).reporter.answer(request)),
           network.handle(TRANSFER_METHOD, async (request) => (await load()).bandwidth.answer(request)),
-        ),
-      ),
+        );
+      }),
     ],
   };
 }

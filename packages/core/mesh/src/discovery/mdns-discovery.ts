@@ -10,7 +10,7 @@ import {
   type TopicComponents,
   topicService,
 } from "./mdns-topic.ts";
-import { peerOf, peerTexts, runOf, runTexts, serviceOf, urlsAt } from "./peer-records.ts";
+import { libp2pTexts, peerOf, peerTexts, runOf, runTexts, serviceOf, urlsAt } from "./peer-records.ts";
 
 interface Options {
   readonly self: NodeId;
@@ -86,6 +86,7 @@ export function mdnsDiscovery(
     if (newest === undefined || addresses.length === 0) return undefined;
     const texts = [
       ...peerTexts(self, addresses),
+      ...libp2pTexts(self, addresses),
       ...(duplicates === undefined ? [] : runTexts(duplicates.run, urlsAt(addresses, duplicates.urls()))),
     ];
     return { service: serviceOf(newest), instance: self, texts };

@@ -2,7 +2,7 @@ import { decode, encode, type Packet } from "dns-packet";
 import { describe, expect, it } from "vitest";
 import { announcementsIn, isQuestionFor, question, records } from "./mdns-records.ts";
 import type { Announcement } from "./mdns-topic.ts";
-import { peerOf, peerTexts, serviceOf } from "./peer-records.ts";
+import { libp2pTexts, peerOf, peerTexts, serviceOf } from "./peer-records.ts";
 
 const SERVICE = serviceOf("0123456789");
 const OTHER_SERVICE = serviceOf("9876543210");
@@ -36,7 +36,9 @@ describe("records", () => {
       { length: 40 },
       (_, index) => `/ip6/2001:db8:1111:2222:3333:4444:5555:${index}/tcp/4101`,
     );
-    expect(encode({ type: "response", ...records(announcement(addresses)) }).byteLength).toBeLessThan(1_400);
+    const texts = [...peerTexts(PEER, addresses), ...libp2pTexts(PEER, addresses)];
+    const packet = encode({ type: "response", ...records({ ...announcement(addresses), texts }) });
+    expect(packet.byteLength).toBeLessThan(1_400);
   });
 
   it("omit a text that is too long for a TXT record", () => {
@@ -57,11 +59,22 @@ describe("announcementsIn", () => {
 describe("peerOf", () => {
   const addresses = Array.from({ length: 17 }, (_, index) => `a=/ip4/10.0.0.${index}/tcp/1`);
 
+  it("reads libp2p's records of one address each, without those of another peer", () => {
+    const own = [ADDRESS, "/ip4/10.0.0.7/tcp/4101"].map((address) => `${address}/p2p/${PEER}`);
+    const answers = [...own, `${ADDRESS}/p2p/another-peer`].map(
+      (address) =>
+        ({ name: `random.${SERVICE}`, type: "TXT", ttl: 120, data: `dnsaddr=${address}` }) as const,
+    );
+    const received = announcementsIn(SERVICE, sent({ type: "response", answers }));
+    expect(received.map(peerOf)).toEqual([{ peer: PEER, addresses: own }]);
+  });
+
   it.each<[string, string[]]>([
     ["without addresses", [`id=${PEER}`]],
     ["with an invalid address", [`id=${PEER}`, "a=192.168.1.7"]],
     ["with too many addresses", [`id=${PEER}`, ...addresses]],
     ["with an invalid peer id", ["id=a b", `a=${ADDRESS}`]],
+    ["in libp2p's format without a peer id", [`dnsaddr=${ADDRESS}`]],
     ["without any texts", []],
   ])("rejects a record %s", (_what, texts) => {
     expect(peerOf({ instance: "peer", texts, ttlSeconds: 120 })).toBeUndefined();

@@ -69,16 +69,20 @@ export function directAnswer(announcement: Announcement, question: Packet): Pack
   return { id, questions, answers };
 }
 
-/** Extracts the TXT records of a service's instances from a packet, and ignores the rest. */
+/**
+ * Extracts the TXT records of a service's instances from a packet, and ignores the rest. Those of one instance are
+ * joined, because libp2p sends one for each address.
+ */
 export function announcementsIn(service: string, packet: Packet): ReceivedAnnouncement[] {
-  const announcements: ReceivedAnnouncement[] = [];
+  const announcements = new Map<string, ReceivedAnnouncement>();
   for (const record of [...(packet.answers ?? []), ...(packet.additionals ?? [])]) {
     if (record.type !== "TXT" || !record.name.toLowerCase().endsWith(`.${service}`)) continue;
-    const texts = [record.data].flat().map((text) => text.toString());
     const instance = record.name.slice(0, -`.${service}`.length);
-    announcements.push({ instance, texts, ttlSeconds: record.ttl ?? 0 });
+    const earlier = announcements.get(instance)?.texts ?? [];
+    const texts = [...earlier, ...[record.data].flat().map((text) => text.toString())];
+    announcements.set(instance, { instance, texts, ttlSeconds: record.ttl ?? 0 });
   }
-  return announcements;
+  return [...announcements.values()];
 }
 
 /** The value of the first `<key>=<value>` string. Later ones are ignored (RFC 6763 section 6.4). */

@@ -1,6 +1,7 @@
 import { hkdfSync } from "node:crypto";
 import { MeshError, multiaddrTextSchema, type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
+import { withoutPeerId } from "../libp2p/dial-plan.ts";
 import type { DiscoveredPeer } from "../network.ts";
 import { valueOf, valuesOf } from "./mdns-records.ts";
 import type { ReceivedAnnouncement } from "./mdns-topic.ts";
@@ -44,9 +45,32 @@ export function peerTexts(peer: NodeId, addresses: readonly string[]): string[] 
   return [`id=${peer}`, ...addresses.slice(0, MAX_ADDRESSES).map((address) => `a=${address}`)];
 }
 
-/** Parses the output of `peerTexts`. @returns undefined if it is invalid */
+/** They share a packet with the same addresses in our format, and an interface rarely has more. */
+const MAX_LIBP2P_ADDRESSES = 2;
+
+/** The same in libp2p's format, in which each address ends with the peer's id. */
+export function libp2pTexts(peer: NodeId, addresses: readonly string[]): string[] {
+  return addresses
+    .slice(0, MAX_LIBP2P_ADDRESSES)
+    .map((address) => `dnsaddr=${withoutPeerId(address)}/p2p/${peer}`);
+}
+
+/** Parses the output of `peerTexts`, or else of `libp2pTexts`. @returns undefined if it is invalid */
 export function peerOf({ texts }: ReceivedAnnouncement): DiscoveredPeer | undefined {
-  return peerSchema.safeParse({ peer: valueOf("id", texts), addresses: valuesOf("a", texts) }).data;
+  const peer = valueOf("id", texts);
+  return peerSchema.safeParse(
+    peer === undefined ? libp2pPeer(texts) : { peer, addresses: valuesOf("a", texts) },
+  ).data;
+}
+
+/** As in libp2p, the first address names the peer. It announces all of its addresses, however many. */
+function libp2pPeer(texts: readonly string[]): object {
+  const all = valuesOf("dnsaddr", texts);
+  const peer = /\/p2p\/([^/]+)$/.exec(all[0] ?? "")?.[1];
+  const addresses = all.filter(
+    (address) => address.endsWith(`/p2p/${peer}`) && multiaddrTextSchema.safeParse(address).success,
+  );
+  return { peer, addresses: addresses.slice(0, MAX_ADDRESSES) };
 }
 
 /** A machine with several addresses on one network has several URLs. */

@@ -57,6 +57,8 @@ export interface MeshStateComponents
   readonly network: Network;
   /** The same without relays, if `network` has them. Failure detection asks other members by itself. */
   readonly directNetwork?: Network;
+  /** See `RelayingNetwork`. The connector keeps the connections that relayed requests use. */
+  readonly lastRelayedMs?: (peer: NodeId) => number;
   readonly gossip: Gossip;
   readonly gater: ConnectionGater;
   readonly addressBook: AddressBook;
@@ -138,7 +140,7 @@ export function createMeshState(
       addressBook,
       members: () => roster.peers(),
       observeMembers: (listener) => members.observe(listener),
-      lastUsedMs: (peer) => use.lastUsedMs(peer),
+      lastUsedMs: (peer) => Math.max(use.lastUsedMs(peer), components.lastRelayedMs?.(peer) ?? -Infinity),
       isBusy: () => membership.isBusy(),
       ...(discovery === undefined ? {} : { discovery }),
     },

@@ -265,6 +265,7 @@ export class MemberStage implements Stage {
         signer,
         network,
         directNetwork: network.direct,
+        lastRelayedMs: (peer) => network.lastRelayedMs(peer),
         gossip,
         gater,
         addressBook,

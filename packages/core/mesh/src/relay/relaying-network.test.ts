@@ -76,6 +76,16 @@ it("stays on the relay while the direct link flaps", async () => {
   }
 });
 
+it("counts both connections of a route as used at both of their ends, and no other", async () => {
+  const { origin, target, others, cut, way } = await startMesh();
+  const relay = others[0] as RelayPeer;
+  const isUsed = (at: RelayPeer, to: RelayPeer) => at.network.lastRelayedMs(to.network.self) > 0;
+  cut(origin, target);
+  await way();
+  for (const end of [origin, target]) expect([isUsed(end, relay), isUsed(relay, end)]).toEqual([true, true]);
+  expect(isUsed(origin, target)).toBe(false);
+});
+
 it("finds the only member among twenty that reaches the target", async () => {
   const { origin, target, others, cut, way } = await startMesh(22);
   for (const peer of [origin, ...others.toSpliced(7, 1)]) cut(peer, target);

@@ -1,5 +1,6 @@
 import { sleepUntilWoken, type Unsubscribe, unlessLate } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
+import { type ConnectionUse, connectionUse } from "../connector/connection-use.ts";
 import type { Introduction } from "../gating/ports.ts";
 import { INTRODUCTION_METHOD } from "../gating/readiness.ts";
 import type {
@@ -38,23 +39,31 @@ export class RelayingNetwork implements Network {
   readonly direct: Network;
   readonly #components: RelayComponents;
   readonly #connected = new Set<NodeId>();
+  readonly #use: ConnectionUse;
   #roles: RelayRoles | undefined;
 
   constructor(components: Components) {
-    const { direct, gater, introduction } = components;
+    const { clock, direct, gater, introduction } = components;
     const handlers = new RequestHandlers(components);
     const isLinked = (peer: NodeId) =>
       this.#connected.has(peer) && gater.allows(peer) && !direct.isSilent(peer);
     this.self = direct.self;
     this.direct = direct;
-    this.#components = { ...components, handlers, isLinked };
+    this.#use = connectionUse(direct, clock);
+    const { network: counted } = this.#use;
+    this.#components = { ...components, direct: counted, handlers, isLinked };
     if (introduction !== undefined) {
       handlers.add(INTRODUCTION_METHOD, ({ from, payload }) => introduction.answer(from, payload));
     }
     direct.handle(REACH_METHOD, async (request) => (await this.#load()).forwarder.reach(request));
-    direct.handle(FORWARD_METHOD, async (request) => (await this.#load()).forwarder.forward(request));
-    direct.handle(DELIVER_METHOD, async (request) => (await this.#load()).receiver.deliver(request));
+    counted.handle(FORWARD_METHOD, async (request) => (await this.#load()).forwarder.forward(request));
+    counted.handle(DELIVER_METHOD, async (request) => (await this.#load()).receiver.deliver(request));
     direct.observe((event) => this.#onEvent(event));
+  }
+
+  /** When the connection to a peer last carried a relayed request; see `ConnectionUse`. */
+  lastRelayedMs(peer: NodeId): number {
+    return this.#use.lastUsedMs(peer);
   }
 
   start(signal: AbortSignal): Promise<void> {

@@ -40,7 +40,7 @@ export interface SessionKeys {
 export function offerSession(
   signer: SelfReportSigner,
   path: Path,
-): { readonly offer: Uint8Array; finish(reply: Uint8Array): SessionKeys } {
+): { readonly offer: Uint8Array; readonly finish: (reply: Uint8Array) => SessionKeys } {
   const { privateKey, share } = newShare();
   return {
     offer: Buffer.concat([share, signer.sign(transcript(path, share))]),

@@ -92,6 +92,17 @@ it("finds the only member among twenty that reaches the target", async () => {
   expect(await way()).toBe("relayed");
 });
 
+it("passes over a member whose version has no relay", async () => {
+  const { mesh, members, origin, target, others, cut, way } = await startMesh();
+  const older = await mesh.createPeer();
+  await older.network.start(new AbortController().signal);
+  for (const end of [origin, target]) await members.connect(end, older);
+  cut(origin, target);
+  // The other relay is then found only by asking it to dial, which comes last.
+  await settle(mesh, (others[0] as RelayPeer).network.disconnect(target.network.self));
+  expect(await way()).toBe("relayed");
+});
+
 it("waits for a suspect to refute, and then relays to it", async () => {
   const { mesh, members, origin, target, cut, way } = await startMesh();
   cut(origin, target);

@@ -261,10 +261,13 @@ export function describeRelayContract(name: string, make: () => Promise<Contract
       const { mesh, relay, echo } = await startChain();
       if (part === "request" || part === "response") await settle(mesh, echo());
       const change = (message: Uint8Array) => message.with(message.length - 1, (message.at(-1) ?? 0) ^ 1);
-      relay.onForward = (forward) => async (request) =>
-        part === "offer" || part === "request"
+      relay.onForward = (forward) => async (request) => {
+        // Only once, or a changed request would hide that a changed offer was accepted.
+        relay.onForward = (honest) => honest;
+        return part === "offer" || part === "request"
           ? forward({ from: request.from, signal: request.signal, payload: change(request.payload) })
           : change(await forward(request));
+      };
       expect(await errorOf(mesh, echo())).toMatchObject({ code: "UNAVAILABLE" });
     });
 

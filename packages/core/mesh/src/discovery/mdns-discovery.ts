@@ -62,6 +62,8 @@ export function mdnsDiscovery(
     announced,
     heard,
     knownCount,
+    // Members tell a newcomer of all others.
+    answersAtLeisure: true,
     // Connected members learn of others from each other. A peer that has found none may be among IPv6-only
     // peers.
     asksSecond: () => knownCount() === 0,

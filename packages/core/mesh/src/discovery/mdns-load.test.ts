@@ -21,6 +21,7 @@ function switchOn(count: number) {
       announced: () => ({ service: SERVICE, instance: `peer-${index}`, texts: [`id=peer-${index}`] }),
       heard: ({ texts }) => void told.add(texts.join()),
       knownCount: () => count - 1,
+      answersAtLeisure: true,
     };
     network.speak(topic, `10.0.${Math.floor(index / 250)}.${(index % 250) + 1}`);
   };

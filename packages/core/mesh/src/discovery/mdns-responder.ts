@@ -112,7 +112,7 @@ export class MdnsResponder {
       (isQuestionFor(announced.service, packet) || isQuestionForHost(announced, packet))
     ) {
       const sinceLastMs = clock.monotonic() - this.#answeredMs;
-      this.#answering.set(answerDelayMs(sinceLastMs, random, this.#knownCount));
+      this.#answering.set(answerDelayMs(sinceLastMs, random, this.#knownCount, this.#topic));
     }
     // Responses are multicast, so one peer's query serves all others for a while.
     const isAsked =

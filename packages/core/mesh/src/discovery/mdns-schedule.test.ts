@@ -15,8 +15,9 @@ describe("answerDelayMs", () => {
     expect(answerDelayMs(300, middle, 10)).toBe(700);
   });
 
-  it("spreads the answers of 100 peers over 80 s", () => {
-    expect(answerDelayMs(Number.POSITIVE_INFINITY, middle, 100)).toBe(40_020);
+  it("spreads the answers of 100 peers over a second, or over 80 s if the asker can wait", () => {
+    expect(answerDelayMs(Number.POSITIVE_INFINITY, middle, 100)).toBe(520);
+    expect(answerDelayMs(Number.POSITIVE_INFINITY, middle, 100, { answersAtLeisure: true })).toBe(40_020);
   });
 });
 

@@ -1,4 +1,5 @@
 import { backoffMs, type Random } from "@pi-controller/runtime";
+import type { MdnsTopic } from "./mdns-topic.ts";
 
 /**
  * Responses are delayed randomly within this range, so that peers do not all answer at once (RFC 6762 section
@@ -6,11 +7,9 @@ import { backoffMs, type Random } from "@pi-controller/runtime";
  */
 const MIN_ANSWER_DELAY_MS = 20;
 const MAX_ANSWER_DELAY_MS = 120;
-/**
- * Every peer reads every response, so the mean time between two of them grows by this much with each peer beyond a small mesh.
- * A peer that asks needs only the first few: members tell it of the others.
- */
-const GAP_PER_PEER_MS = 10;
+/** The mean time between two peers' responses. Any network can carry a hundred per second. */
+const GAP_MS = 10;
+/** Every peer reads every response. So where the asker can wait, the gap grows with each peer beyond a small mesh. */
 const SMALL_MESH = 10;
 const MAX_GAP_MS = 800;
 /** Minimum interval between multicasts of one record on an interface (RFC 6762 section 6). */
@@ -34,8 +33,14 @@ const JITTER_FRACTION = 0.2;
  * @param sinceLastMs time since the last response on that interface
  * @param knownPeers how many peers will probably answer too
  */
-export function answerDelayMs(sinceLastMs: number, random: Random, knownPeers: number): number {
-  const gapMs = Math.min(Math.max(knownPeers - SMALL_MESH, 1) * GAP_PER_PEER_MS, MAX_GAP_MS);
+export function answerDelayMs(
+  sinceLastMs: number,
+  random: Random,
+  knownPeers: number,
+  { answersAtLeisure }: Pick<MdnsTopic, "answersAtLeisure"> = {},
+): number {
+  const factor = answersAtLeisure === true ? Math.max(knownPeers - SMALL_MESH, 1) : 1;
+  const gapMs = Math.min(factor * GAP_MS, MAX_GAP_MS);
   const spreadMs = Math.max(MAX_ANSWER_DELAY_MS - MIN_ANSWER_DELAY_MS, knownPeers * gapMs);
   const delayMs = MIN_ANSWER_DELAY_MS + random.next() * spreadMs;
   return Math.max(delayMs, MIN_ANSWER_INTERVAL_MS - sinceLastMs);

@@ -31,6 +31,8 @@ export interface MdnsTopic {
   heard?(received: ReceivedAnnouncement, local: LocalInterface): void;
   /** The number of known instances; more make queries less frequent. Defaults to 0. */
   knownCount?(): number;
+  /** Whether a peer that asks needs only a few of the answers at once. Defaults to false. */
+  readonly answersAtLeisure?: boolean;
   /** Upper bound on the query interval. Defaults to `MAX_STEADY_INTERVAL_MS`. */
   readonly longestQuestionIntervalMs?: number;
   /**

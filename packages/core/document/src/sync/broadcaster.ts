@@ -1,5 +1,5 @@
 import type { Gossip, GossipMessage, Network } from "@pi-controller/mesh";
-import type { Logger } from "@pi-controller/runtime";
+import { type Clock, errorCode, type Logger, sleep } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { broadcastParts } from "../compat/broadcast-parts.ts";
 import { belongsToRun } from "../content/hot-keys.ts";
@@ -19,10 +19,12 @@ const MAX_BROADCAST_BYTES = 64 * 1024;
 /** Limit on the number of peers whose invalid messages are logged. */
 const MAX_REPORTED = 1000;
 const DELIVERY_TIMEOUT_MS = 5_000;
+const AGAIN_AFTER_MS = 1_000;
 
 interface BroadcastComponents {
   readonly gossip: Gossip;
   readonly network: Pick<Network, "request">;
+  readonly clock: Clock;
   readonly logger: Logger;
   /** The connected peers. */
   readonly reachablePeers: () => readonly NodeId[];
@@ -32,7 +34,13 @@ interface BroadcastComponents {
 export type Broadcast = (header: UpdateHeader, update: Uint8Array) => void;
 
 /** Broadcasts this peer's updates. Exchanges repair any losses. */
-export function broadcaster({ gossip, logger, network, reachablePeers }: BroadcastComponents): Broadcast {
+export function broadcaster({
+  clock,
+  gossip,
+  logger,
+  network,
+  reachablePeers,
+}: BroadcastComponents): Broadcast {
   return (header, update) => {
     const frame = encodeFrame(header, update.length > MAX_BROADCAST_BYTES ? [] : broadcastParts(update));
     tell(frame).catch((error: unknown) => {
@@ -48,8 +56,16 @@ export function broadcaster({ gossip, logger, network, reachablePeers }: Broadca
     const told = await gossip.publish(UPDATE_TOPIC, frame);
     const missed = reachablePeers().filter((peer) => !told.includes(peer));
     const options = { timeoutMs: DELIVERY_TIMEOUT_MS };
-    await Promise.allSettled(missed.map((peer) => network.request(peer, UPDATE_METHOD, frame, options)));
+    const deliveries = missed.map((peer) => network.request(peer, UPDATE_METHOD, frame, options));
+    if (!(await Promise.allSettled(deliveries)).some(isFromOlderPeer)) return;
+    await sleep(clock, AGAIN_AFTER_MS);
+    await gossip.publish(UPDATE_TOPIC, frame);
   }
+}
+
+/** Releases up to 0.3.0 take updates only by gossip. */
+function isFromOlderPeer(result: PromiseSettledResult<unknown>): boolean {
+  return result.status === "rejected" && errorCode(result.reason) === "UNIMPLEMENTED";
 }
 
 /**

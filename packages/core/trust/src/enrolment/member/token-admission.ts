@@ -119,7 +119,10 @@ export class TokenAdmission {
     let problem = this.#tokenProblem(node);
     waiting.isTokenBad = problem !== null;
     const pauseMs = problem === null ? this.#pauseMs(id, waiting) : 0;
-    if (pauseMs > 0) return waiting.timer.set(this.#turnMs(id) + pauseMs);
+    if (pauseMs > 0) {
+      pending.note(id, "It is waiting its turn, because the mesh is busy");
+      return waiting.timer.set(this.#turnMs(id) + pauseMs);
+    }
     try {
       if (problem === null) await this.#admit(node);
     } catch (error) {

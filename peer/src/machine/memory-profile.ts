@@ -9,7 +9,7 @@ export interface MemoryProfile {
   readonly name: "small" | "normal";
   /** The machine's memory, or the limit of the peer's cgroup if that is lower. */
   readonly limitBytes: number;
-  /** Limit on inbound connections of other peers; a full mesh needs 31. */
+  /** No inbound connection is accepted beyond this many in all. It must exceed the 128 that the connector keeps. */
   readonly maxPeerConnections: number;
   /** Samples of all nodes that are kept in memory for the live charts; undefined for the default. */
   readonly metricsHistoryPoints: number | undefined;
@@ -31,7 +31,7 @@ export function memoryProfile(limitBytes: number = memoryLimitBytes()): MemoryPr
   return {
     name: "small",
     limitBytes,
-    maxPeerConnections: 100,
+    maxPeerConnections: 150,
     metricsHistoryPoints: 3_000,
     // A relayed call holds up to 4 MiB in each direction.
     apiLimits: { maxConnections: 192, maxConnectionsPerAddress: 64, maxRelaysInFlight: 16, maxStreams: 64 },

@@ -45,6 +45,8 @@ export interface MissingNeighbour {
 const USUAL_PACE = { dialsAtATime: 8, timeoutMs: 3_000 };
 /** Handshakes that share a starved CPU all time out, and their work is lost. */
 const BUSY_PACE = { dialsAtATime: 1, timeoutMs: 10_000 };
+/** Each peer that is off takes seconds to dial, which a smaller mesh need not put up with. */
+const MAX_MEMBERS_AT_USUAL_PACE = 16;
 /** How long to keep dialling a discovered peer that is not in the roster. */
 const DISCOVERED_LIFETIME_MS = 60_000;
 const MAX_DISCOVERED = 1_000;
@@ -258,15 +260,15 @@ export class Connector implements Service {
     this.#passIn(nextMs > nowMs ? nextMs - nowMs : MAX_PASS_DELAY_MS);
   }
 
-  /** Peers that have announced themselves come first, so that the ones that are off do not hold them up. */
+  /** Peers that have just announced themselves come first, so that the ones that are off do not hold them up. */
   #dialDue(nowMs: number): void {
     // A peer that has just started must reach the mesh quickly, because its outputs wait for that.
-    const canWait = this.#members.length > USUAL_PACE.dialsAtATime && this.#connected.size > 0;
+    const canWait = this.#members.length > MAX_MEMBERS_AT_USUAL_PACE && this.#connected.size > 0;
     const { dialsAtATime, timeoutMs } = canWait && this.#components.isBusy?.() ? BUSY_PACE : USUAL_PACE;
-    const rank = (peer: NodeId) => Number(!this.#discovered.has(peer));
+    const rank = (peer: NodeId, { failures }: Redial) => Number(failures > 0 || !this.#discovered.has(peer));
     const due = [...this.#redials]
       .filter(([peer, { dueMs }]) => dueMs <= nowMs && !this.#dialling.has(peer))
-      .sort(([one, a], [other, b]) => rank(one) - rank(other) || a.dueMs - b.dueMs);
+      .sort(([one, a], [other, b]) => rank(one, a) - rank(other, b) || a.dueMs - b.dueMs);
     const slots = Math.max(dialsAtATime - this.#dialling.size, 0);
     for (const [peer] of due.slice(0, slots)) void this.#dial(peer, timeoutMs);
   }

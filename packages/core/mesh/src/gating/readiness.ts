@@ -5,8 +5,9 @@ import type { ConnectionGater, Introduction } from "./ports.ts";
 
 /** The request method over which two peers introduce themselves. */
 export const INTRODUCTION_METHOD = "trust.introduction";
-/** Deadlines for the introduction. An overloaded member is given time, because starting over would add to its load. */
-const INTRODUCTION_TIMEOUT_MS = { member: 15_000, stranger: 5_000 };
+/** The deadline for each stage of a member's handshake. A slow link or an overloaded peer needs that long, and starting over adds to the load. */
+export const MEMBER_HANDSHAKE_TIMEOUT_MS = 15_000;
+const STRANGER_INTRODUCTION_TIMEOUT_MS = 5_000;
 /** Maximum number of requests per connection that may wait for the introduction. */
 const MAX_WAITING = 64;
 
@@ -100,7 +101,9 @@ export class ConnectionReadiness {
   #runIntroduction(ask: AskPeer): Promise<void> {
     const { clock, gater, introduction } = this.#components;
     if (introduction === undefined) return Promise.resolve();
-    const timeoutMs = INTRODUCTION_TIMEOUT_MS[gater.allows(this.peer) ? "member" : "stranger"];
+    const timeoutMs = gater.allows(this.peer)
+      ? MEMBER_HANDSHAKE_TIMEOUT_MS
+      : STRANGER_INTRODUCTION_TIMEOUT_MS;
     const endMs = clock.monotonic() + timeoutMs;
     return new Promise((resolve, reject) => {
       this.#abandon = reject;

@@ -24,6 +24,7 @@ import {
 import { MeshError } from "@pi-controller/schema";
 import { createLibp2p } from "libp2p";
 import type { NetworkKeys } from "../gating/ports.ts";
+import { MEMBER_HANDSHAKE_TIMEOUT_MS } from "../gating/readiness.ts";
 import { machineOf } from "./dial-plan.ts";
 import { gossipOptions } from "./gossip-options.ts";
 import { networkProtector } from "./network-protector.ts";
@@ -70,8 +71,6 @@ export type Node = Libp2p<Services>;
  * second.
  */
 const HANDSHAKE_TIMEOUT_MS = 5_000;
-/** The network cipher ends a stranger's connection sooner, so only overloaded members take this long. */
-const MEMBER_HANDSHAKE_TIMEOUT_MS = 15_000;
 /** Many peers behind one address are legitimate (simulated ones, and after a power cut all dial at once). */
 const INBOUND_CONNECTIONS_PER_SECOND = 200;
 /** Concurrent handshakes. High enough that a few strangers who never finish theirs cannot lock others out. */
@@ -105,6 +104,7 @@ export async function createNode(
   const peer = peerIdFromPrivateKey(privateKey).toString();
   const { listen } = options;
   const gossip = options.gossip ? await import("./gossip-services.ts") : undefined;
+  // The network cipher ends a stranger's connection sooner.
   const handshakeMs = networkKeys === undefined ? HANDSHAKE_TIMEOUT_MS : MEMBER_HANDSHAKE_TIMEOUT_MS;
   let listeners: Listeners | undefined;
   return createLibp2p<Services>({
@@ -139,6 +139,8 @@ export async function createNode(
       maxConnections: options.maxConnections,
       maxIncomingPendingConnections: MAX_PENDING_INBOUND,
       inboundConnectionThreshold: INBOUND_CONNECTIONS_PER_SECOND,
+      // The dialler sets the deadline. libp2p would end a handshake after 6 s.
+      addressDialTimeout: 60_000,
       inboundUpgradeTimeout: handshakeMs,
       outboundStreamProtocolNegotiationTimeout: handshakeMs,
       inboundStreamProtocolNegotiationTimeout: handshakeMs,
@@ -164,6 +166,7 @@ export async function createNode(
             protocolPrefix: protocolPrefix(options.meshName),
             // The gossip overlay runs identify after the introduction.
             runOnConnectionOpen: false,
+            timeout: handshakeMs,
           })(holdStreams(components, whenReady)),
         gossipsub: (components) => gossip.gossipsub(gossipOptions)(holdStreams(components, whenReady)),
       }),

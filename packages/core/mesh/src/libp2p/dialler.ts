@@ -4,7 +4,7 @@ import { abortable, backoffMs, type Clock, unlessLate } from "@pi-controller/run
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { AddressBook } from "../address-book.ts";
 import type { ConnectionGater } from "../gating/ports.ts";
-import { notAllowed } from "../gating/readiness.ts";
+import { MEMBER_HANDSHAKE_TIMEOUT_MS, notAllowed } from "../gating/readiness.ts";
 import type { DialResult, DialTarget } from "../network.ts";
 import type { Node } from "./create-node.ts";
 import {
@@ -25,8 +25,8 @@ import { findOpenPort } from "./port-check.ts";
 const MIN_ADDRESS_TIMEOUT_MS = 250;
 /** Lets an attempt that has run out of time report its reasons, which say more than a timeout. */
 const REPORT_GRACE_MS = 2 * MIN_ADDRESS_TIMEOUT_MS;
-/** Applies once the other end has answered. A handshake takes up to ten round trips, which a slow link or a busy peer stretches. */
-const MAX_HANDSHAKE_MS = 15_000;
+/** A handshake takes up to ten round trips, and connecting takes one or two. */
+const HANDSHAKE_PER_CONNECT = 10;
 /** The pause between attempts at a direct path doubles, because a site with the same range only seems to have one. */
 const DIRECT_RETRY = { initialMs: 5_000, maximumMs: 600_000 } as const;
 const DIRECT_TIMEOUT_MS = 3_000;
@@ -85,7 +85,10 @@ export function dialler({ addressBook, clock, gater, links, node, own }: Compone
       const isShared = remaining().some((other) => other !== candidate && !other.spare);
       try {
         const shareMs = Math.max(leftMs() / (isShared ? 2 : 1), MIN_ADDRESS_TIMEOUT_MS);
-        return { outcome: "connected", peer: await dialOne(target, candidate, shareMs) };
+        return {
+          outcome: "connected",
+          peer: await dialOne(target, candidate, { timeoutMs: shareMs, isShared }),
+        };
       } catch (error) {
         failures.push({ candidate, ...explainDialError(error) });
         // A MeshError is ours, not libp2p's: the peer was reached, so its other addresses would fail the same
@@ -105,14 +108,25 @@ export function dialler({ addressBook, clock, gater, links, node, own }: Compone
     return candidatesFor(target.peer, addressBook, own());
   }
 
-  async function dialOne(target: DialTarget, { address }: DialCandidate, timeoutMs: number): Promise<NodeId> {
+  /** Once TCP has connected, the handshake gets all the time that it needs, unless other addresses are waiting for their turn. */
+  async function dialOne(
+    target: DialTarget,
+    { address }: DialCandidate,
+    { isShared, timeoutMs }: { readonly isShared: boolean; readonly timeoutMs: number },
+  ): Promise<NodeId> {
     const deadline = new AbortController();
+    const startedMs = clock.monotonic();
     const giveUp = () => deadline.abort(new DOMException("the connection timed out", "TimeoutError"));
     let timer = clock.setTimer(giveUp, timeoutMs);
     const onProgress = ({ type }: { readonly type: string }) => {
       if (type !== "upgrader:encrypt-outbound-connection") return;
+      const tookMs = clock.monotonic() - startedMs;
+      const neededMs = Math.min(
+        isShared ? tookMs * HANDSHAKE_PER_CONNECT : Infinity,
+        MEMBER_HANDSHAKE_TIMEOUT_MS,
+      );
       timer.cancel();
-      timer = clock.setTimer(giveUp, Math.max(MAX_HANDSHAKE_MS, timeoutMs));
+      timer = clock.setTimer(giveUp, Math.max(neededMs, timeoutMs) - tookMs);
     };
     try {
       const where = "peer" in target ? `${withoutPeerId(address)}/p2p/${target.peer}` : address;

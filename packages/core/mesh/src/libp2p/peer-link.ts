@@ -1,12 +1,11 @@
 import type { Connection } from "@libp2p/interface";
 import { type Clock, type Logger, toError } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
+import { MEMBER_HANDSHAKE_TIMEOUT_MS } from "../gating/readiness.ts";
 import { withoutPeerId } from "./dial-plan.ts";
 import type { ByteBudget } from "./payload-assembler.ts";
 import { RequestCaller } from "./request-caller.ts";
 
-/** Deadline for negotiating the request protocol. */
-const OPEN_TIMEOUT_MS = 15_000;
 const CLOSE_TIMEOUT_MS = 1_000;
 
 interface Components {
@@ -85,7 +84,7 @@ export class PeerLink {
   async #openCaller(): Promise<RequestCaller> {
     const { budget, clock, connection, logger } = this.#components;
     const stream = await connection.newStream(this.#protocol, {
-      signal: AbortSignal.timeout(OPEN_TIMEOUT_MS),
+      signal: AbortSignal.timeout(MEMBER_HANDSHAKE_TIMEOUT_MS),
     });
     const caller = new RequestCaller({ budget, clock, stream });
     caller.start((error) =>

@@ -35,8 +35,9 @@ describe.each([1, 2])("After a burst of load, a mesh of 20 slow peers (seed %i)"
 });
 
 describe("A peer whose probes were answered after 3 s", () => {
-  function afterLateAnswers(members: readonly string[], busy: boolean) {
-    const driver = new SwimDriver().with("member-a", "member-b", "member-c", "tail-a");
+  function afterLateAnswers(members: readonly string[], busy: boolean, others = 8) {
+    const more = Array.from({ length: others }, (_, index) => `member-${index}`);
+    const driver = new SwimDriver().with("member-a", "member-b", "member-c", "tail-a", ...more);
     driver.pass(10_000);
     for (const peer of members) {
       driver.do({ kind: "heard", peer, report: reportOf(peer), updates: [], roundTripMs: 3_000, busy });
@@ -66,10 +67,11 @@ describe("A peer whose probes were answered after 3 s", () => {
   });
 
   it.each([
-    ["only two members were late", THREE.slice(1), true],
-    ["nobody was busy", THREE, false],
-  ])("keeps its pace if %s", (_why, members, busy) => {
-    const driver = afterLateAnswers(members, busy);
+    ["only two members were late", THREE.slice(1), true, 8],
+    ["nobody was busy", THREE, false, 8],
+    ["the mesh is small", THREE, true, 0],
+  ])("keeps its pace if %s", (_why, members, busy, others) => {
+    const driver = afterLateAnswers(members, busy, others);
     driver.pass(2_000, isAnswering);
     expect(driver.state("tail-a")).toBe("suspect");
   });

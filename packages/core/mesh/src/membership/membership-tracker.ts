@@ -18,7 +18,7 @@ import { isPresent, MemberTable } from "./member-table.ts";
 import type { RemoteMembers } from "./remote-members.ts";
 import { CONFIRMATIONS_WANTED, confirmationsWanted, deathReason, Suspicion } from "./suspicion.ts";
 import type { SwimEffect } from "./swim-types.ts";
-import { busySilenceMs, minimumSilenceMs, TIMING } from "./timing.ts";
+import { busySilenceMs, LARGER_MESH, minimumSilenceMs, TIMING } from "./timing.ts";
 
 /** Maximum number of updates piggybacked on one message. */
 const UPDATES_PER_MESSAGE = 16;
@@ -28,8 +28,6 @@ const MAXIMUM_REPORTED_SILENCE_MS = 1_000;
 const GRACE_AFTER_STALL_MS = 500;
 /** After a shorter stall, there is enough time to wait for an accusation and refute that. */
 const ANNOUNCED_STALL_MS = 1_000;
-/** From this many other members, the silence that is granted to a busy one grows with the mesh. */
-const LARGER_MESH = 10;
 /** How long a connected suspect has to refute an accusation before another peer's verdict counts. */
 const TIME_TO_REFUTE_MS = 500;
 /** Roughly how many neighbours act on an event that all of them see at once, regardless of their number. */

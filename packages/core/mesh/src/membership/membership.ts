@@ -14,12 +14,11 @@ import type { ConnectionGater } from "../gating/ports.ts";
 import { encodeJson } from "../json-payload.ts";
 import type { Gossip, GossipMessage, Network, NetworkEvent } from "../network.ts";
 import type { SelfReportSigner } from "./local-member.ts";
-import { type Member, type MemberChange, type MemberUpdate, VERSION_LIMIT } from "./member.ts";
+import { type Member, type MemberChange, VERSION_LIMIT } from "./member.ts";
 import { MembershipRpc } from "./membership-rpc.ts";
 import { decode, newsSchema, type ProbeMessage } from "./messages.ts";
 import { Swim } from "./swim.ts";
 import type { SwimEffect, SwimInput } from "./swim-types.ts";
-import { TIMING } from "./timing.ts";
 
 const TOPIC = "membership";
 /** Time allowed to connect, or to find out that the peer is gone. */
@@ -205,9 +204,9 @@ export class Membership implements Service {
     return this.#swim.isBusy(this.#components.clock.monotonic());
   }
 
-  /** Whether load, here or at several members, has made their answers late recently. */
+  /** Whether load, here or at several members, has made their answers late recently. Never true in a small mesh. */
   isOverloaded(): boolean {
-    return this.#latenessMs() > 0;
+    return this.#swim.latenessMs(this.#components.clock.monotonic()) > 0;
   }
 
   /** Whether a member is at another site: a user has said so, or even its fastest answers are slow. */
@@ -260,7 +259,7 @@ export class Membership implements Service {
         this.#run(this.#sync(effect.peer));
         return;
       case "broadcast":
-        this.#broadcast(effect.updates);
+        this.#run(this.#components.gossip.publish(TOPIC, encodeJson({ updates: effect.updates })));
         return;
       case "changed":
         this.#changed(effect.change);
@@ -274,20 +273,6 @@ export class Membership implements Service {
           "The mesh has seen a later boot epoch of this peer: its data was rolled back, or its key was copied",
         );
     }
-  }
-
-  /**
-   * Every peer verifies and forwards each broadcast. So while answers are late, this peer broadcasts only what it says of
-   * itself. Its accusations still travel in batches on the probes, as in memberlist.
-   */
-  #broadcast(updates: readonly MemberUpdate[]): void {
-    const { gossip, network } = this.#components;
-    if (this.isOverloaded() && updates.every(({ id }) => id !== network.self)) return;
-    this.#run(gossip.publish(TOPIC, encodeJson({ updates })));
-  }
-
-  #latenessMs(): number {
-    return this.#swim.latenessMs(this.#components.clock.monotonic());
   }
 
   /** Network failures are returned as results. Anything that still throws must not crash the process. */
@@ -314,8 +299,7 @@ export class Membership implements Service {
   }
 
   async #dial(peer: NodeId): Promise<void> {
-    const timeoutMs = DIAL_TIMEOUT_MS + TIMING.lateSilenceFactor * this.#latenessMs();
-    const result = await this.#components.network.dial({ peer }, timeoutMs);
+    const result = await this.#components.network.dial({ peer }, DIAL_TIMEOUT_MS);
     this.#handle({ ...result, kind: "dialled", peer });
   }
 

@@ -114,7 +114,7 @@ export class Prober {
       ? remote.timeoutMs(target)
       : directTimeoutMs(this.#roundTrip.boundMs, this.#multiplier(purpose));
     const number = ++this.#lastNumber;
-    const dueAtMs = nowMs + connectMs + answerMs + this.#lateMarginMs(nowMs);
+    const dueAtMs = nowMs + connectMs + answerMs + (purpose === "turn" ? this.#lateMarginMs(nowMs) : 0);
     this.#probes.set(number, { number, target, purpose, sentAtMs: nowMs, dueAtMs });
     const updates = withAccusation(this.#components.updatesFor(target), accusation);
     const watch = this.schedule.needsWatchFrom(target);

@@ -12,7 +12,7 @@ import {
 import { Prober } from "./prober.ts";
 import { RemoteMembers } from "./remote-members.ts";
 import type { PeerUpdates, SwimEffect, SwimInput } from "./swim-types.ts";
-import { syncIntervalMs, TIMING } from "./timing.ts";
+import { LARGER_MESH, syncIntervalMs, TIMING } from "./timing.ts";
 
 interface Components extends Omit<MembershipTrackerComponents, "emit" | "probeActions" | "remote"> {
   readonly isAtOtherSite?: (id: NodeId) => boolean;
@@ -222,8 +222,7 @@ export class Swim {
   #heard(input: SwimInput & { kind: "heard" }, nowMs: number): void {
     if (input.roundTripMs !== undefined && this.members.has(input.peer)) {
       this.#remote.measured(input.peer, input.roundTripMs);
-      // Without load at either end, the answer was held up by the link.
-      if (input.busy === true || this.isBusy(nowMs)) {
+      if (this.#mayShowOverload(input, nowMs)) {
         this.#tracker.load.lateness.record(input.peer, input.roundTripMs, nowMs);
       }
     }
@@ -232,6 +231,12 @@ export class Swim {
     if (!this.members.has(input.peer)) return;
     if (input.busy === true) this.#tracker.load.claimed(input.peer, nowMs);
     if (input.watch === true) this.#prober.schedule.watch(input.peer, nowMs);
+  }
+
+  /** Without load at either end, a late answer was held up by the link. A small mesh cannot overload itself. */
+  #mayShowOverload({ busy, peer }: SwimInput & { kind: "heard" }, nowMs: number): boolean {
+    if (this.members.size < LARGER_MESH || this.isRemote(peer)) return false;
+    return busy === true || this.isBusy(nowMs);
   }
 
   #hear(input: SwimInput & { kind: "heard" | "view" }, kind: "news" | "view", nowMs: number): void {

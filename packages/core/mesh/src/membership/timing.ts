@@ -57,6 +57,9 @@ export const TIMING = {
   syncIntervalMs: 30_000,
 } as const;
 
+/** With this many other members, failure detection itself can overload a mesh, and the silence granted to a busy member begins to grow. */
+export const LARGER_MESH = 10;
+
 /**
  * The interval spans at least this many round trips, which bounds the share of time spent waiting for probes.
  */

@@ -98,6 +98,8 @@ export interface TaskPlaces {
   readonly input: string;
   readonly progress: string;
   readonly outcome: string;
+  /** Exists once the task has ended in any way. systemd may keep a killed unit for as long as it believes that a process is left. */
+  readonly ended: string;
 }
 
 export function taskPlacesOf(id: string): TaskPlaces {
@@ -108,5 +110,6 @@ export function taskPlacesOf(id: string): TaskPlaces {
     input: `${folder}/input.json`,
     progress: `${folder}/progress`,
     outcome: `${folder}/outcome.json`,
+    ended: `${folder}/ended`,
   };
 }

@@ -17,7 +17,7 @@ export async function startTask(access: RootAccess, id: string, task: AppTask): 
   else if (task.kind !== "remove" || task.deleteData) await requireAllowed(access);
   const { state } = await readTask(access, id);
   if (state === "running" || state === "succeeded") return;
-  const { folder, input, unit } = taskPlacesOf(id);
+  const { ended, folder, input, unit } = taskPlacesOf(id);
   // A task that has just written its outcome may not have exited yet.
   if (state === "failed") await cancelTask(access, id);
   await access.remove(folder);
@@ -30,6 +30,7 @@ export async function startTask(access: RootAccess, id: string, task: AppTask): 
     // Docker is then still there when a shutdown cancels the task.
     "--property=After=docker.service",
     ...cleanUpOf(task),
+    `--property=ExecStopPost=/usr/bin/touch ${ended}`,
     ...["--", "flock", "--no-fork", lockOf(task, folder), ...APPS_PROGRAM, "task", id],
   ]);
 }
@@ -63,7 +64,8 @@ export async function readTask(access: RootAccess, id: string): Promise<TaskStat
   const places = taskPlacesOf(id);
   if (!(await access.exists(places.folder))) return { state: "missing" };
   // Checked first, because a task writes its outcome before it exits. The file exists while systemd knows the unit.
-  const isRunning = await access.exists(`/run/systemd/transient/${places.unit}`);
+  const isKnown = await access.exists(`/run/systemd/transient/${places.unit}`);
+  const isRunning = isKnown && !(await access.exists(places.ended));
   const outcome = await readJson<TaskOutcome>(access, places.outcome);
   if (outcome !== undefined) return outcome;
   if (isRunning) return { state: "running", progress: (await access.read(places.progress)) ?? null };

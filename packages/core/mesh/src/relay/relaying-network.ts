@@ -14,6 +14,7 @@ import type {
 } from "../network.ts";
 import { checkRequest, NotConnectedError, tooLate, unlessCancelled } from "../request-calls.ts";
 import { RequestHandlers } from "../request-handlers.ts";
+import { DialSlots } from "./dial-slots.ts";
 import { DELIVER_METHOD, FORWARD_METHOD, REACH_METHOD, type RelayComponents } from "./ports.ts";
 import type { RelayRoles } from "./roles.ts";
 import type { Route } from "./route.ts";
@@ -40,6 +41,7 @@ export class RelayingNetwork implements Network {
   readonly #components: RelayComponents;
   readonly #connected = new Set<NodeId>();
   readonly #use: ConnectionUse;
+  readonly #slots: DialSlots;
   #roles: RelayRoles | undefined;
 
   constructor(components: Components) {
@@ -49,6 +51,7 @@ export class RelayingNetwork implements Network {
       this.#connected.has(peer) && gater.allows(peer) && !direct.isSilent(peer);
     this.self = direct.self;
     this.direct = direct;
+    this.#slots = new DialSlots(clock);
     this.#use = connectionUse(direct, clock);
     const { network: counted } = this.#use;
     this.#components = { ...components, direct: counted, handlers, isLinked };
@@ -122,10 +125,17 @@ export class RelayingNetwork implements Network {
     const { clock } = this.#components;
     checkRequest(method, payload, options.signal);
     const endMs = clock.monotonic() + options.timeoutMs;
+    const late = () => tooLate(method, options.timeoutMs);
+    const findPath = () => this.#findPath(peer, endMs - clock.monotonic());
     const route =
-      known ?? (await unlessCancelled(this.#findPath(peer, options.timeoutMs), method, options.signal));
+      known ??
+      (await unlessCancelled(
+        this.#slots.run(peer, options.timeoutMs, late, findPath),
+        method,
+        options.signal,
+      ));
     const rest = { ...options, timeoutMs: endMs - clock.monotonic() };
-    if (rest.timeoutMs <= 0) throw tooLate(method, options.timeoutMs);
+    if (rest.timeoutMs <= 0) throw late();
     return route?.request(method, payload, rest) ?? this.direct.request(peer, method, payload, rest);
   }
 

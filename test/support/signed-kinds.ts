@@ -11,6 +11,7 @@ import type { BackupChoice } from "@pi-controller/schema";
 import { expect } from "vitest";
 import { dockerFiles, tarOf } from "../../packages/features/images/src/testing/archives.ts";
 import { SAMPLE_RELEASE_KEY } from "../../packages/features/upgrades/src/updates/testing/samples.ts";
+import { productVersion } from "../../peer/src/version.ts";
 import { prepareForStandIn } from "../k3s/simulated-machine.ts";
 import { approve, bearerOf, json, nodeOf, type Person } from "./acts.ts";
 import { k3sProgram } from "./k3s-program.ts";
@@ -234,6 +235,16 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
         processor: "arm64",
       });
       return send("PUT", "upgrades/packages/pi-controller_9.0.0_arm64.deb", readFileSync(path));
+    },
+    whenLapsed: ends,
+    backup: { omitted: "program" },
+  },
+  "mesh-version": {
+    async make({ author: { password }, cleanup, send }) {
+      const version = productVersion();
+      const { path } = writePeerPackage(cleanup.temporaryDirectory(), { version, processor: "arm64" });
+      await send("PUT", `upgrades/packages/pi-controller_${version}_arm64.deb`, readFileSync(path));
+      return send("PUT", "upgrades/catch-up", { password });
     },
     whenLapsed: ends,
     backup: { omitted: "program" },

@@ -98,7 +98,8 @@ export async function startUpdateMesh({ architectures = {}, directory, origin }:
       ];
       const updates = updatesFeature(context, {
         catalogue,
-        versions: { all },
+        versions: { all, selected: all },
+        meshVersion: { advancedBy: async (plan) => plan },
         runningVersion: INSTALLED_VERSION,
         origin: async () => origin,
         openWeb: async () => webOf(self),

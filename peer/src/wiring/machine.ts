@@ -154,6 +154,7 @@ function createUpgrades(member: Member, context: ContextFactory): Record<"update
     ...common,
     catalogue: upgrades.catalogue,
     versions: upgrades.versions,
+    meshVersion: upgrades.meshVersion,
     origin: releaseOrigin,
     openWeb: async () => new (await import("@pi-controller/files/web-client")).WebClient(member.env),
   });

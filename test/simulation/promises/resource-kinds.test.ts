@@ -41,6 +41,7 @@ const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
   "It is only for nodes of release 0.3.0": ["device-deletion", "rule-withdrawal"],
   "Its history keeps the loser": ["deployment", "deployment-deletion", "flag"],
   "It is an uploaded file, which nobody edits": ["image", "k3s-release", "package", "upgrade-package"],
+  "The next upgrade of all nodes replaces it": ["mesh-version"],
   "It records an act, and is no setting": [
     "backup-deletion",
     "backup-target-removal",

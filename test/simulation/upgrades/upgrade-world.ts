@@ -3,11 +3,13 @@ import { TestSignatures } from "@pi-controller/feature/testing";
 import type { Host, HostFacts, RootClientFactory } from "@pi-controller/hosts";
 import type { OperationView } from "@pi-controller/operations";
 import { contextOf } from "@pi-controller/pins/testing";
-import type { CallContext } from "@pi-controller/procedures";
+import type { CallContext, ProcedureDefinition } from "@pi-controller/procedures";
 import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { startUpgrade, upgradesFeature } from "@pi-controller/upgrades";
+import type { Rollout } from "@pi-controller/upgrades/contract";
 import { manifest } from "@pi-controller/upgrades/manifest";
 import type { UpgradeClient } from "@pi-controller/upgrades/root";
+import type * as z from "zod";
 import { beDeterministic, type Determinism } from "../world/determinism.ts";
 import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import { World } from "../world/world.ts";
@@ -46,6 +48,9 @@ export class UpgradeWorld {
         const { documents, membership, operations, procedures } = parts;
         const upgrades = upgradesFeature({
           membership: parts.meshContext(manifest).membership,
+          roster: parts.nodes,
+          caughtUp: parts.meshContext(manifest).caughtUp,
+          now: () => clock.now(),
           deviceRemarks: async () => [],
           clock,
           logger: silentLogger,
@@ -121,7 +126,7 @@ export class UpgradeWorld {
   }
 
   /** Uploads a version at one machine, and installs it everywhere. */
-  async upgradeTo(version: string, at: SimulatedMachine): Promise<string> {
+  async upgradeTo(version: string, at: SimulatedMachine, rollout: Partial<Rollout> = {}): Promise<string> {
     const context: CallContext = contextOf("ada");
     const content = (async function* () {
       yield Buffer.from(version);
@@ -130,9 +135,20 @@ export class UpgradeWorld {
     await this.#finish(
       upload?.run({ fileName: "new.deb" }, { bytes: version.length, content }, context) ?? Promise.reject(),
     );
-    const input = { healthyWithinMs: 60_000, password: "correct horse battery" };
+    const input = { healthyWithinMs: 60_000, ...rollout, password: "correct horse battery" };
     const started = at.peer?.core.procedures.call(startUpgrade, input, context);
     return (await this.#finish(started ?? Promise.reject())).id;
+  }
+
+  /** Calls a procedure as an admin. */
+  call<Definition extends ProcedureDefinition>(
+    at: SimulatedMachine,
+    procedure: Definition,
+    input: z.input<Definition["input"]>,
+  ) {
+    return this.#finish(
+      at.peer?.core.procedures.call(procedure, input as never, contextOf("ada")) ?? Promise.reject(),
+    );
   }
 
   /** The operation as a running peer sees it. */

@@ -16,6 +16,7 @@ import { LatestOperation } from "../operations/operation-panel.tsx";
 import { useChangeKey, useLatestOperation } from "../operations/use-operation.ts";
 import { useChanges, useLoaded, useSession } from "../session/session-context.ts";
 import { usePolled } from "../session/use-polled.ts";
+import { CatchUpSection } from "./catch-up-section.tsx";
 import { DebianUpdatesPanel } from "./debian/updates-panel.tsx";
 import { NodeVersionTable } from "./node-version-table.tsx";
 import { packageVersionsOf } from "./package-versions.ts";
@@ -109,6 +110,7 @@ function Versions({ list, isRunning, onChange, onStarted }: Properties) {
           <Button text="Upload a package" disabled={lost.value} onClick={() => setOpen("upload")} />
         </div>
       )}
+      <CatchUpSection list={list} onChange={onChange} />
       {open === "upload" && <UploadPackageDialog onDone={onChange} onClose={close} />}
       {open === "upgrade" && <UpgradeDialog versions={installable} onStarted={onStarted} onClose={close} />}
     </>

@@ -10,6 +10,7 @@ import { asChoices, SelectField } from "../forms/fields.tsx";
 import { CONFIRMED, PasswordDialog } from "../forms/form.tsx";
 import { StepList } from "../operations/operation-panel.tsx";
 import { useLoaded } from "../session/session-context.ts";
+import { useRollout } from "./rollout-fields.tsx";
 
 export interface UpgradeCallbacks {
   readonly onStarted: (operation: OperationView) => void;
@@ -65,21 +66,21 @@ interface UpgradeProperties extends UpgradeCallbacks {
 /** Upgrades Pi-Controller itself. */
 export function UpgradeDialog({ versions, ...dialog }: UpgradeProperties) {
   const [version, setVersion] = useState(versions[0] ?? "");
+  const { fields, rollout } = useRollout();
+  const wanted = { version, ...rollout };
   return (
     <PlannedUpgradeDialog
       title="Upgrade Pi-Controller"
-      chosen={version}
-      plan={(client, call) => client.call(planUpgrade, { version }, call)}
-      start={(client, password) => client.call(startUpgrade, { version, password }, CONFIRMED)}
+      chosen={JSON.stringify(wanted)}
+      plan={(client, call) => client.call(planUpgrade, wanted, call)}
+      start={(client, password) => client.call(startUpgrade, { ...wanted, password }, CONFIRMED)}
       {...dialog}
     >
-      <p>
-        Nodes are upgraded one at a time. If the new version fails on any of them, all nodes roll back to
-        their current version.
-      </p>
+      <p>The nodes take turns. One on which the new version fails rolls back to its current version.</p>
       {versions.length > 1 && (
         <SelectField label="Version" value={version} onChange={setVersion} choices={asChoices(versions)} />
       )}
+      {fields}
     </PlannedUpgradeDialog>
   );
 }

@@ -78,6 +78,8 @@ export const renamed: Readonly<Record<string, string>> = {
   "pins pigpiod": "pigpiod",
   "security second-factor-policy get": "second-factor get-policy",
   "security second-factor-policy set": "second-factor require",
+  "updates catch-up disable": "upgrades disable-catch-up",
+  "updates catch-up enable": "upgrades enable-catch-up",
   "updates debian install": "debian-updates start",
   "updates k3s install": "clusters upgrade",
   "updates offline install": "upgrades start",

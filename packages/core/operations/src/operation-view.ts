@@ -55,12 +55,13 @@ export function operationView(
  * and the next coordinator of this version corrects the record.
  */
 function standing(
-  { steps }: Pick<StoredOperation["plan"], "steps">,
+  { steps, tolerance }: Pick<StoredOperation["plan"], "steps" | "tolerance">,
   outcomes: ViewFacts["outcomes"],
   run: OperationRun,
 ): OperationRun {
   const { end, leftOut } = run;
-  if (end?.state !== "failed" || !hasSucceeded(steps, outcomes, new Set(leftOut))) return run;
+  if (tolerance !== undefined || end?.state !== "failed" || !hasSucceeded(steps, outcomes, new Set(leftOut)))
+    return run;
   return { ...run, problem: null, end: { ...end, state: "done" } };
 }
 

@@ -31,6 +31,7 @@ const planHeadSchema = z.object({
   }),
   onFailure: z.enum(["undo", "keep"]),
   onAway: z.literal("leave-out").exactOptional(),
+  tolerance: z.object({ nodes: z.int().nonnegative(), trial: z.string().max(80) }).exactOptional(),
 });
 
 export const planSchema = planHeadSchema.extend({ steps: z.array(plannedStepSchema).min(1).max(2_000) });

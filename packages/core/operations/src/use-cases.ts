@@ -39,6 +39,11 @@ export interface OperationPlan {
    * lost during a step that other nodes have completed with the same input.
    */
   readonly onAway?: "leave-out";
+  /**
+   * With `onFailure: "keep"`: the operation goes on without nodes that fail, until there are more than `nodes` of them. Steps of
+   * the action `trial` run one at a time, and must not fail, until one has succeeded. Needs the capability `tolerated-failures`.
+   */
+  readonly tolerance?: { readonly nodes: number; readonly trial: string };
 }
 
 /** The sender of a question to `Operations.handle`. */

@@ -26,6 +26,10 @@ export const ownCapabilities = [
   "full-disk-moves",
   /** Numbers its events, and answers requests for missed ones. */
   "event-catch-up",
+  /** Goes on with an operation after some nodes have failed, and knows the batches of the window for Debian's updates. */
+  "tolerated-failures",
+  /** Installs the mesh's signed version without a user. */
+  "version-catch-up",
 ] as const;
 
 export type Capability = (typeof ownCapabilities)[number];

@@ -11,6 +11,7 @@ export interface UpgradesContext
       | "apiUrl"
       | "boardOf"
       | "calls"
+      | "caughtUp"
       | "clock"
       | "confirm"
       | "documents"
@@ -22,8 +23,10 @@ export interface UpgradesContext
       | "logger"
       | "membership"
       | "nodes"
+      | "now"
       | "operations"
       | "rootClient"
+      | "roster"
     >,
     Pick<SignedCollectionComponents, "random" | "signatures" | "trust">,
     Pick<HoldWatchComponents, "watchPackages"> {

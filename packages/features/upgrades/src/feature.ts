@@ -1,13 +1,19 @@
 import type { Feature } from "@pi-controller/feature";
-import { implement } from "@pi-controller/procedures";
+import { LazyService } from "@pi-controller/feature/lazy-service";
+import { type CallContext, implement } from "@pi-controller/procedures";
 import { implementUpload } from "@pi-controller/procedures/upload";
 import { backgroundService } from "@pi-controller/runtime";
+import type { CatchUpComponents } from "./catch-up/catch-up.ts";
+import { CATCH_UP_KIND, MeshVersion } from "./catch-up/mesh-version.ts";
 import type { UpgradesContext } from "./context.ts";
 import {
   deletePackages,
+  disableCatchUp,
+  enableCatchUp,
   listUpgrades,
   packVersion,
   planUpgrade,
+  type Rollout,
   sharePackage,
   startUpgrade,
   uploadPackage,
@@ -27,6 +33,7 @@ import { createSystemUpgrades } from "./systems/create-system-upgrades.ts";
 export interface UpgradesFeature extends Feature {
   readonly catalogue: PackageCatalogue;
   readonly versions: NodeVersions;
+  readonly meshVersion: MeshVersion;
 }
 
 /** Upgrades Pi-Controller and the operating system on the nodes of the mesh. */
@@ -52,35 +59,40 @@ export function upgradesFeature(peer: UpgradesContext): UpgradesFeature {
     keep: (upgrade: string) => host.keepPeer(upgrade),
   };
   const watch = new NewVersionWatch({ ...context, health, trial, onSettled: publishVersion });
-  const planOf = async (wanted: {
-    readonly version?: string | undefined;
-    readonly healthyWithinMs: number;
-  }) =>
-    upgradePlan({
-      self: nodes.self,
-      nodes: versions.all(),
-      packages: await catalogue.confirmed(),
-      version: wanted.version,
-      healthyWithinMs: wanted.healthyWithinMs,
-    });
+  const meshVersion = new MeshVersion(context);
+  const catchUp = catchUpFeature({ ...context, catalogue, meshVersion, versions });
+  const planOf = async (
+    wanted: Rollout & { readonly version?: string | undefined },
+    signer?: CallContext,
+  ) => {
+    const packages = await catalogue.confirmed();
+    const plan = upgradePlan({ ...wanted, self: nodes.self, nodes: versions.selected(wanted), packages });
+    return wanted.labels === undefined ? meshVersion.advancedBy(plan, signer) : plan;
+  };
   const systems = createSystemUpgrades({ ...context, health });
   const holds = holdWatch(context, () => Promise.all([versions.publishHold(), systems.publish()]));
   return {
     catalogue,
     versions,
+    meshVersion,
     procedures: [
+      ...catchUp.procedures,
       ...systems.procedures,
-      implement(listUpgrades, async () => ({
-        items: [...versions.all()],
-        packages: await catalogue.views(),
-        sharing: add.sharing,
-      })),
+      implement(listUpgrades, async () => {
+        const { version } = (await meshVersion.get()) ?? {};
+        return {
+          items: [...versions.all()],
+          packages: await catalogue.views(),
+          sharing: add.sharing,
+          ...(version !== undefined && { catchUp: { version } }),
+        };
+      }),
       implement(planUpgrade, async (wanted, context) =>
         operations.preview(await withDeviceRemarks(peer, await planOf(wanted), context, "upgrade"), context),
       ),
       implement(startUpgrade, async ({ password, ...wanted }, context) => {
         await confirm(password, context);
-        return operations.start(await planOf(wanted), context);
+        return operations.start(await planOf(wanted, context), context);
       }),
       implement(sharePackage, ({ id }, context) => add.share(id, context)),
       implement(packVersion, () => add.pack()),
@@ -89,11 +101,12 @@ export function upgradesFeature(peer: UpgradesContext): UpgradesFeature {
     uploads: [
       implementUpload(uploadPackage, ({ sha256 }, file, context) => add.upload(file, sha256, context)),
     ],
-    actions: [...upgradeSteps({ ...context, watch }), ...systems.actions],
+    actions: [...upgradeSteps({ ...context, watch }), ...systems.actions, meshVersion.advanceAction()],
     problems: {
       onRequest: async () => (await import("./problems.ts")).olderNodeProblems(context.membership),
     },
-    signedRecords: [catalogue.records],
+    signedRecords: [catalogue.records, meshVersion.records],
+    storageServices: catchUp.storageServices,
     services: [
       catalogue,
       backgroundService("Pi-Controller packages", (subscriptions) => {
@@ -101,8 +114,45 @@ export function upgradesFeature(peer: UpgradesContext): UpgradesFeature {
         publishVersion();
       }),
       watch,
+      meshVersion.records,
       ...systems.services,
       ...(context.isSimulated ? [] : [holds]),
     ],
+  };
+}
+
+/** The parts with which older nodes upgrade by themselves. Their code is loaded once that is turned on. */
+function catchUpFeature(
+  components: CatchUpComponents & Pick<UpgradesContext, "confirm">,
+): Required<Pick<Feature, "procedures" | "storageServices">> {
+  const { confirm, logger, meshVersion, operations } = components;
+  const catchUp = new LazyService("catching up", async () => {
+    const { CatchUp } = await import("./catch-up/catch-up.ts");
+    return new CatchUp(components);
+  });
+  const look = () => {
+    catchUp.load().then(
+      (loaded) => loaded.look(),
+      (error: unknown) => logger.warn({ error }, "Could not prepare to catch up with the mesh's version"),
+    );
+  };
+  const starter = backgroundService("start of catching up", (subscriptions) => {
+    subscriptions.add(
+      operations.checkScheduled(CATCH_UP_KIND, async (operation) =>
+        (await catchUp.load()).objectionTo(operation),
+      ),
+      meshVersion.records.observe(look),
+    );
+  });
+  return {
+    procedures: [
+      implement(enableCatchUp, async ({ password, version }, call) => {
+        await confirm(password, call);
+        return (await catchUp.load()).enable(version, call);
+      }),
+      implement(disableCatchUp, () => meshVersion.clear()),
+    ],
+    // After a restart, other nodes ask for the next step as soon as the network runs.
+    storageServices: [catchUp, starter],
   };
 }

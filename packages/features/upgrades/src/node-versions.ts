@@ -1,7 +1,8 @@
 import { type Documents, defineCollection } from "@pi-controller/document";
 import type { FeatureContext, KnownNodes } from "@pi-controller/feature";
-import { nodeIdSchema } from "@pi-controller/schema";
-import { type NodeVersionView, nodeVersionViewSchema } from "./contract/index.ts";
+import { requireCapability } from "@pi-controller/procedures";
+import { fieldError, MeshError, type NodeId, nodeIdSchema } from "@pi-controller/schema";
+import { type NodeVersionView, nodeVersionViewSchema, type Rollout } from "./contract/index.ts";
 import { type InstalledPeer, PEER_ON_HOLD } from "./contract/machine-state.ts";
 import type { UpgradeClient } from "./root/index.ts";
 
@@ -21,7 +22,8 @@ const NO_HELPER =
 const UNKNOWN =
   "Its version does not support remote upgrades: install the newer package on the node manually, once";
 
-export interface NodeVersionsComponents extends Pick<FeatureContext, "boardOf" | "isSimulated"> {
+export interface NodeVersionsComponents
+  extends Pick<FeatureContext, "boardOf" | "isSimulated" | "membership" | "roster"> {
   readonly documents: Pick<Documents, "own" | "node">;
   readonly nodes: KnownNodes;
   readonly host: Pick<UpgradeClient, "installedPeer">;
@@ -63,6 +65,28 @@ export class NodeVersions {
     if (isHeld !== (told?.obstacle === PEER_ON_HOLD)) await this.publish();
   }
 
+  /**
+   * The nodes that an upgrade is for, sorted by name.
+   *
+   * @throws MeshError INVALID_ARGUMENT for labels that are invalid or match no node; `upgradeNeeded` for `maxFailures`
+   */
+  selected({ labels, maxFailures }: Pick<Rollout, "labels" | "maxFailures">): readonly NodeVersionView[] {
+    const { membership } = this.#components;
+    const all = this.all();
+    // Any node that is up may coordinate the operation.
+    for (const { id } of maxFailures === undefined ? [] : all.filter(({ isAlive }) => isAlive)) {
+      requireCapability(membership, id, {
+        capability: "tolerated-failures",
+        to: "go on after a failure (maxFailures)",
+      });
+    }
+    if (labels === undefined) return all;
+    const labelled = new Set(labelledNodes(this.#components, labels));
+    const selected = all.filter(({ id }) => labelled.has(id));
+    if (selected.length > 0) return selected;
+    throw fieldError("Invalid selection: labels", "labels", "must match at least one node");
+  }
+
   /** Sorted by name. */
   all(): readonly NodeVersionView[] {
     const { boardOf, documents, nodes } = this.#components;
@@ -79,6 +103,20 @@ export class NodeVersions {
       };
     });
     return views.toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
+  }
+}
+
+/** Sorted by name. @throws MeshError INVALID_ARGUMENT for invalid labels */
+export function labelledNodes(
+  { roster }: Pick<FeatureContext, "roster">,
+  label: string | undefined,
+): readonly NodeId[] {
+  try {
+    return roster.list({ label, limit: Number.POSITIVE_INFINITY, sort: "name" }).items.map(({ id }) => id);
+  } catch (error) {
+    if (!(error instanceof MeshError && error.code === "INVALID_ARGUMENT")) throw error;
+    // The roster's field has another name, so forms could not show its error in place.
+    throw fieldError("Invalid selection: labels", "labels", "must be key=value or key, separated by commas");
   }
 }
 

@@ -31,6 +31,35 @@ describe("an upgrade plan", () => {
       ...given,
     });
 
+  it("upgrades one node alone, then batches, and this node alone at the end", () => {
+    const { steps } = plan(
+      [..."abcde"].map((name) => nodeOf(name)),
+      { batchSize: 2 },
+    );
+    const installs = steps.filter(({ id }) => id.startsWith("install")).slice(1);
+    expect(installs.map(({ node, after }) => [node, after])).toEqual([
+      ["node-c", ["install.1"]],
+      ["node-d", ["install.1"]],
+      ["node-e", ["install.2", "install.3"]],
+      ["node-a", ["install.4"]],
+    ]);
+  });
+
+  it("rolls all nodes back after a failure, unless failures are tolerated", () => {
+    expect(plan([nodeOf("a")], { batchSize: 5 })).toMatchObject({ onFailure: "undo" });
+    expect(plan([nodeOf("a")], { batchSize: 5 })).not.toHaveProperty("tolerance");
+    expect(plan([nodeOf("a")], { maxFailures: 0 })).toMatchObject({
+      onFailure: "keep",
+      tolerance: { nodes: 0 },
+    });
+  });
+
+  it("warns of the 12 hours for a hundred nodes, unless they go in batches", () => {
+    const nodes = Array.from({ length: 100 }, (_, index) => nodeOf(`n${index}`));
+    expect(plan(nodes).remarks.join()).toContain("100 turns, and any rollback, must end within 12 hours");
+    expect(plan(nodes, { batchSize: 10 }).remarks.join()).not.toContain("12 hours");
+  });
+
   it("copies the package everywhere first, then upgrades one node at a time, this node last", () => {
     const { steps } = plan([nodeOf("a"), nodeOf("b", { architecture: "amd64" }), nodeOf("c")]);
     expect(steps.map(({ id, node, after }) => [id, node, after])).toEqual([
@@ -66,7 +95,7 @@ describe("an upgrade plan", () => {
     const { remarks, steps } = plan([nodeOf("a"), ...obstructed, ...many.slice(240)]);
     expect(steps).toHaveLength(2 * 150);
     expect(steps.map(({ node }) => node)).not.toContain("node-a");
-    expect(remarks).toHaveLength(3);
+    expect(remarks).toHaveLength(4);
     expect(remarks.join(" ")).toMatch(/11 more nodes are left.* and 230 more\. It is too old\./);
   });
 

@@ -1,35 +1,40 @@
 import { comparePackageVersions } from "@pi-controller/hosts/package";
 import type { OperationPlan, PlannedStep } from "@pi-controller/operations";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import { type NodeVersionView, UPGRADE_SUBJECT } from "./contract/index.ts";
+import { type NodeVersionView, type Rollout, UPGRADE_SUBJECT } from "./contract/index.ts";
 import type { SignedPackage } from "./packages/package-records.ts";
 
-export interface UpgradePlanOptions {
+export interface UpgradePlanOptions extends Omit<Rollout, "labels"> {
   /** The node that received the request. It goes last, so that its page stays available. */
   readonly self: NodeId;
   readonly nodes: readonly NodeVersionView[];
   /** The validly signed packages, newest version first. */
   readonly packages: readonly SignedPackage[];
   /** Defaults to the newest package. */
-  readonly version: string | undefined;
-  readonly healthyWithinMs: number;
+  readonly version?: string | undefined;
 }
 
 /**
- * The most nodes in one upgrade. Each takes minutes, as does its rollback, and the user's signature expires after 12 hours. After
+ * The most turns in one upgrade. Each takes minutes, as does its rollback, and the user's signature expires after 12 hours. After
  * that, no rollback would be possible.
  */
-export const MAX_NODES = 150;
+export const MAX_TURNS = 150;
+/** The most nodes in one operation, however large its batches. Its plan has to fit into the mesh document. */
+const MAX_BATCHED_NODES = 300;
+/** From this many turns, a plan recommends batches. */
+const MANY_TURNS = 30;
+
+export const UPGRADE_ACTIONS = { fetch: "upgrades.fetch", install: "upgrades.install" } as const;
 
 type Upgradable = NodeVersionView & { readonly version: string };
 
 /**
- * Plans an upgrade in which all nodes fetch the package first, and then install it one at a time.
+ * Plans an upgrade in which all nodes fetch the package first, and then install it: one node alone, and the others in batches.
  *
  * @throws MeshError FAILED_PRECONDITION, with advice, if there is nothing to upgrade or a package is missing
  */
 export function upgradePlan(options: UpgradePlanOptions): OperationPlan {
-  const { healthyWithinMs, nodes, packages, self } = options;
+  const { batchSize = 1, healthyWithinMs, maxFailures, nodes, packages, self } = options;
   const to = options.version ?? packages[0]?.version;
   if (to === undefined) fail("This mesh has no Pi-Controller packages: upload one first");
   const able = nodes.filter((node): node is Upgradable => node.obstacle === null && node.version !== null);
@@ -37,7 +42,8 @@ export function upgradePlan(options: UpgradePlanOptions): OperationPlan {
   const present = older
     .filter(({ isAlive }) => isAlive)
     .toSorted((a, b) => Number(a.id === self) - Number(b.id === self));
-  const chosen = present.slice(0, MAX_NODES);
+  const turns = turnsOf(present, { batchSize, maxTurns: MAX_TURNS, isAlone: ({ id }) => id === self });
+  const chosen = turns.flat();
   const away = older.filter(({ isAlive }) => !isAlive);
   if (chosen.length === 0) {
     const reason =
@@ -55,14 +61,14 @@ export function upgradePlan(options: UpgradePlanOptions): OperationPlan {
       `This mesh has no verified package of ${to} for ${missing} (needed by ${namesOf(without)}): upload one`,
     );
   }
-  const steps = rollingSteps(chosen, (node) => {
+  const steps = rollingSteps(turns, (node) => {
     const { sha256 = "", bytes = 0 } = fileOf(node) ?? {};
     const file = { version: to, sha256, bytes };
     return [
-      { id: "fetch", action: "upgrades.fetch", input: file, title: `Copy ${to} to ${node.name}` },
+      { id: "fetch", action: UPGRADE_ACTIONS.fetch, input: file, title: `Copy ${to} to ${node.name}` },
       {
         id: "install",
-        action: "upgrades.install",
+        action: UPGRADE_ACTIONS.install,
         input: { ...file, healthyWithinMs },
         title: titleFor([node], `Upgrade ${node.name} from ${node.version} to ${to}`),
       },
@@ -76,33 +82,81 @@ export function upgradePlan(options: UpgradePlanOptions): OperationPlan {
     remarks: [
       ...simulationRemarks(chosen),
       "Each node is unavailable for a few seconds. Pins keep their level, or switch to their configured safe state.",
+      ...rolloutRemarks(turns, options),
       ...remarksOn({ nodes, away, later: present.length - chosen.length }),
     ].map((remark) => remark.slice(0, 500)),
     access: { verb: "create", resource: "upgrades" },
-    onFailure: "undo",
+    onFailure: maxFailures === undefined ? "undo" : "keep",
     onAway: "leave-out",
+    ...(maxFailures !== undefined && { tolerance: { nodes: maxFailures, trial: UPGRADE_ACTIONS.install } }),
   };
+}
+
+/**
+ * Groups nodes into turns, in their order. The first node is alone, so that a bad version fails on no other.
+ *
+ * @returns without the nodes that do not fit into one operation
+ */
+export function turnsOf<Node>(
+  nodes: readonly Node[],
+  options: {
+    readonly batchSize: number;
+    readonly maxTurns: number;
+    readonly isAlone?: (node: Node) => boolean;
+  },
+): readonly (readonly Node[])[] {
+  const { batchSize, isAlone = () => false, maxTurns } = options;
+  const turns: Node[][] = [];
+  for (const node of nodes.slice(0, MAX_BATCHED_NODES)) {
+    const turn = turns.length > 1 ? turns.at(-1) : undefined;
+    if (turn !== undefined && turn.length < batchSize && ![...turn, node].some(isAlone)) turn.push(node);
+    else turns.push([node]);
+  }
+  return turns.slice(0, maxTurns);
+}
+
+function rolloutRemarks(
+  turns: readonly (readonly Named[])[],
+  { batchSize = 1, maxFailures }: UpgradePlanOptions,
+): readonly string[] {
+  const first = namesOf(turns[0] ?? []);
+  const stop = maxFailures === 0 ? "any node fails" : `${first} fails, or more than ${maxFailures} in all`;
+  return [
+    batchSize > 1 &&
+      turns.length > 1 &&
+      `${first} goes first, and the others follow up to ${batchSize} at a time.`,
+    maxFailures !== undefined &&
+      `The upgrade stops if ${stop}. Only a node that fails rolls back, and cancelling rolls nothing back.`,
+    turns.length >= MANY_TURNS &&
+      `These ${turns.length} turns, and any rollback, must end within 12 hours. Larger batches are quicker.`,
+  ].filter((remark) => remark !== false);
 }
 
 type Step = Pick<PlannedStep, "id" | "action" | "input" | "title">;
 
-/** Prepares all nodes concurrently, and then changes them one at a time. */
+/** Prepares all nodes concurrently, and then changes them turn by turn. */
 export function rollingSteps<Node extends { readonly id: NodeId }>(
-  nodes: readonly Node[],
+  turns: readonly (readonly Node[])[],
   stepsOf: (node: Node) => readonly [prepare: Step, change: Step],
 ): readonly PlannedStep[] {
-  const planned = nodes.map((node) => ({ node: node.id, steps: stepsOf(node) }));
-  const prepared = planned.map(({ steps: [{ id }] }, index) => `${id}.${index + 1}`);
-  return planned.flatMap(({ node, steps: [prepare, change] }, index) => [
-    { ...prepare, id: `${prepare.id}.${index + 1}`, node, after: [] },
+  let count = 0;
+  const planned = turns.map((turn) =>
+    turn.map((node) => {
+      const [prepare, change] = stepsOf(node);
+      const number = ++count;
+      const numbered = (step: Step) => ({ ...step, id: `${step.id}.${number}`, node: node.id });
+      return { prepare: numbered(prepare), change: numbered(change) };
+    }),
+  );
+  return planned.flatMap((turn, index) => {
     // No node changes until all are prepared.
-    {
-      ...change,
-      id: `${change.id}.${index + 1}`,
-      node,
-      after: index === 0 ? prepared : [`${change.id}.${index}`],
-    },
-  ]);
+    const before =
+      planned[index - 1]?.map(({ change }) => change) ?? planned.flat().map(({ prepare }) => prepare);
+    return turn.flatMap(({ change, prepare }) => [
+      { ...prepare, after: [] },
+      { ...change, after: before.map(({ id }) => id) },
+    ]);
+  });
 }
 
 /** Explains which nodes are left out of an upgrade, and why. */

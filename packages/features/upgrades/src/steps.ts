@@ -10,6 +10,7 @@ import * as z from "zod";
 import { type InstalledPeer, PEER_ON_HOLD } from "./contract/machine-state.ts";
 import { explained, type MachineUpgrade, rollBackUpgrade, runUpgrade, upgradeOf } from "./machine-upgrade.ts";
 import type { NewVersionWatch } from "./new-version-watch.ts";
+import { UPGRADE_ACTIONS } from "./plan-upgrade.ts";
 import { hasLivePeer, type OwnPackages } from "./ports.ts";
 import type { UpgradeClient } from "./root/index.ts";
 
@@ -39,7 +40,7 @@ export function upgradeSteps(parts: StepParts): readonly StepAction[] {
 
 function fetchStep({ files, host, packages }: StepParts): StepAction {
   return stepAction({
-    name: "upgrades.fetch",
+    name: UPGRADE_ACTIONS.fetch,
     isCoveredBy: oneOf({ verb: "create", resource: "upgrades" }),
     input: fileSchema,
     isDone: async () => false,
@@ -101,7 +102,7 @@ function installStep({ clock, files, host, isSimulated, nodes, packages, watch }
     clock,
   });
   return stepAction({
-    name: "upgrades.install",
+    name: UPGRADE_ACTIONS.install,
     isCoveredBy: oneOf({ verb: "create", resource: "upgrades" }),
     input: fileSchema.extend({ healthyWithinMs: z.number() }),
     async isDone(input, { operation }) {

@@ -6,6 +6,7 @@ import {
 import { useState } from "preact/hooks";
 import { Checkbox, SelectField } from "../../forms/fields.tsx";
 import { CONFIRMED } from "../../forms/form.tsx";
+import { BatchSizeField, batchSizeIn } from "../rollout-fields.tsx";
 import { PlannedUpgradeDialog, type UpgradeCallbacks } from "../upgrade-dialog.tsx";
 
 const ALL = "";
@@ -17,7 +18,8 @@ export function InstallDialog({
 }: UpgradeCallbacks & { readonly nodes: readonly NodeUpdatesView[] }) {
   const [node, setNode] = useState(ALL);
   const [restart, setRestart] = useState(false);
-  const wanted = { restart, ...(node !== ALL && { nodes: [node] }) };
+  const [batchSize, setBatchSize] = useState("1");
+  const wanted = { restart, ...batchSizeIn(batchSize), ...(node !== ALL && { nodes: [node] }) };
   return (
     <PlannedUpgradeDialog
       title="Install Debian’s updates"
@@ -33,6 +35,7 @@ export function InstallDialog({
         onChange={setNode}
         choices={[[ALL, "All nodes"], ...nodes.map(({ id, name }) => [id, name] as const)]}
       />
+      <BatchSizeField value={batchSize} onChange={setBatchSize} />
       <Checkbox value={restart} onChange={setRestart}>
         Restart nodes that need it
       </Checkbox>

@@ -21,6 +21,7 @@ import { SubmissionError, useSubmission } from "../../forms/submission.tsx";
 import { useSession } from "../../session/session-context.ts";
 import { TimeZoneField } from "../../time-zone/time-zone-field.tsx";
 import { useDefaultTimeZone, useIsMeshTimeZone } from "../../time-zone/use-time-zone.ts";
+import { BatchSizeField, batchSizeIn } from "../rollout-fields.tsx";
 
 interface Properties {
   readonly window: UpdateWindowView | null;
@@ -101,6 +102,7 @@ function WindowDialog({ window, revision, ...dialog }: DialogProperties) {
     hours: String(window?.hours ?? 4),
     timeZone: window?.timeZone ?? "",
     labels: window?.labels ?? "",
+    batchSize: String(window?.batchSize ?? 1),
     restart: window?.restart ?? false,
   });
   const defaultTimeZone = useDefaultTimeZone();
@@ -111,6 +113,7 @@ function WindowDialog({ window, revision, ...dialog }: DialogProperties) {
     at: standardTimeOfDay(draft.at),
     hours: Number(draft.hours),
     restart: draft.restart,
+    ...batchSizeIn(draft.batchSize),
     ...(labels !== "" && { labels }),
     ...(timeZone !== "" && !followsMesh && { timeZone }),
   });
@@ -128,8 +131,8 @@ function WindowDialog({ window, revision, ...dialog }: DialogProperties) {
       {...dialog}
     >
       <p>
-        Nodes install Debian’s updates one at a time, while nobody is watching. <b>There is no rollback.</b> A
-        node that fails stops the rest, and your alert channels are told.
+        Nodes install Debian’s updates in turns, while nobody is watching. <b>There is no rollback.</b> A node
+        that fails stops the rest, and your alert channels are told.
       </p>
       <MissingChannel topic="nodes" />
       <fieldset>
@@ -153,6 +156,7 @@ function WindowDialog({ window, revision, ...dialog }: DialogProperties) {
         hint="Such as room=garden. Leave it empty to update all nodes."
         {...field("labels")}
       />
+      <BatchSizeField {...field("batchSize")} />
       <Checkbox {...field("restart")}>Restart nodes that need it</Checkbox>
       {draft.restart && <p class="warning">{UNATTENDED_RESTART_WARNING}</p>}
     </PasswordDialog>

@@ -18,6 +18,7 @@ import { useClient, useMay } from "../../context.ts";
 import { WithLatest } from "../../forms/revision.tsx";
 import { SubmissionError, useSubmission } from "../../forms/submission.tsx";
 import { type Loaded, useSession } from "../../session/session-context.ts";
+import { useRollout } from "../rollout-fields.tsx";
 import { PlannedUpgradeDialog, type UpgradeCallbacks } from "../upgrade-dialog.tsx";
 import { EnableDialog } from "./enable-dialog.tsx";
 import "./updates.css";
@@ -172,18 +173,21 @@ function Actions({ status: { enabled, release }, isRunning, onChange, onStarted 
 }
 
 function UpdateDialog({ version, ...dialog }: UpgradeCallbacks & { readonly version: string }) {
+  const { fields, rollout } = useRollout();
+  const wanted = { version, ...rollout };
   return (
     <PlannedUpgradeDialog
       title={`Upgrade to ${version}`}
-      chosen={version}
-      plan={(client, call) => client.call(planUpdate, { version }, call)}
-      start={(client, password) => client.call(startUpdate, { version, password }, PATIENTLY)}
+      chosen={JSON.stringify(wanted)}
+      plan={(client, call) => client.call(planUpdate, wanted, call)}
+      start={(client, password) => client.call(startUpdate, { ...wanted, password }, PATIENTLY)}
       {...dialog}
     >
       <p>
-        The release is downloaded and verified first. Nodes are then upgraded one at a time, and all roll back
-        if it fails on one of them.
+        The release is downloaded and verified first. The nodes then take turns, and one on which it fails
+        rolls back.
       </p>
+      {fields}
     </PlannedUpgradeDialog>
   );
 }

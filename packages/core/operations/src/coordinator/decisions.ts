@@ -1,7 +1,7 @@
 import { rendezvousOrder } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { OperationRun, StepOutcome, StepProblem } from "../records.ts";
-import type { PlannedStep } from "../use-cases.ts";
+import type { OperationPlan, PlannedStep } from "../use-cases.ts";
 
 /**
  * Ranks the candidates for an operation's coordinator; the first is elected. Peers with the same view of the live members
@@ -25,6 +25,7 @@ export type Direction = "run" | "undo";
 export interface OperationFacts {
   readonly steps: readonly PlannedStep[];
   readonly onFailure: "undo" | "keep";
+  readonly tolerance?: OperationPlan["tolerance"];
   /** By step id. A missing step is not known to have started. */
   readonly outcomes: ReadonlyMap<string, Pick<StepOutcome, "state" | "problem">>;
   readonly isCancelled: boolean;
@@ -49,6 +50,52 @@ export interface Moves {
 
 /** Decides what a coordinator does next. Pure, so coordinators with the same facts agree. */
 export function nextMoves(facts: OperationFacts): Moves {
+  const { leftOut, outcomes, steps, tolerance } = facts;
+  if (tolerance === undefined || facts.isCancelled) return strictMoves(facts);
+  const stateOf = ({ id }: PlannedStep) => outcomes.get(id)?.state;
+  const isTrial = ({ action }: PlannedStep) => action === tolerance.trial;
+  const isProven = steps.some((step) => isTrial(step) && stateOf(step) === "done");
+  // The trial's action may be the reason why a node has not come back.
+  const failures = steps.filter((step) =>
+    leftOut.has(step.id)
+      ? isTrial(step) && stateOf(step) !== undefined && stateOf(step) !== "done"
+      : stateOf(step) === "failed",
+  );
+  // No other node does what such a step does, such as a download for all.
+  const isUnique = (step: PlannedStep) =>
+    !steps.some(({ action, node }) => action === step.action && node !== step.node);
+  const failed = new Set(failures.map(({ node }) => node));
+  const problem = failuresProblem(failures, facts);
+  if (
+    failed.size > tolerance.nodes ||
+    failures.some((step) => (isTrial(step) ? !isProven : isUnique(step)))
+  ) {
+    return strictMoves({ ...facts, problem: facts.problem ?? problem, leftOut: new Set() });
+  }
+  const skipped = steps.filter(({ node }) => failed.has(node)).map(({ id }) => id);
+  const moves = strictMoves({ ...facts, leftOut: new Set([...leftOut, ...skipped]) });
+  if (moves.end === "done" && problem !== null) return { ...moves, problem, end: "failed" };
+  if (isProven || moves.problem !== null) return moves;
+  const trials = steps.filter((step) => isTrial(step) && moves.steps.includes(step.id));
+  const first = trials.find((step) => stateOf(step) !== undefined) ?? trials[0];
+  return {
+    ...moves,
+    steps: moves.steps.filter((id) => id === first?.id || !trials.some((step) => step.id === id)),
+  };
+}
+
+/** The first failure, and which steps have failed in all. */
+function failuresProblem(failures: readonly PlannedStep[], { outcomes }: OperationFacts): StepProblem | null {
+  const [first] = failures;
+  if (first === undefined) return null;
+  const problem = outcomes.get(first.id)?.problem ?? { message: "Its node did not come back", advice: null };
+  const others = failures.length > 1 ? ` and ${failures.length - 1} more` : "";
+  const message = `“${first.title}”${others} failed. ${problem.message}`.slice(0, 1_000);
+  return { step: first.id, message, advice: problem.advice };
+}
+
+/** The moves of an operation that any failure ends. */
+function strictMoves(facts: OperationFacts): Moves {
   const { isCancelled, leftOut, onFailure, outcomes, steps } = facts;
   const problem = hasSucceeded(steps, outcomes, leftOut) ? null : (facts.problem ?? firstProblem(facts));
   const isGivenUp = ({ id }: PlannedStep) => {
@@ -59,7 +106,8 @@ export function nextMoves(facts: OperationFacts): Moves {
   if (!isOver) {
     const isOpen = (id: string) => outcomes.get(id)?.state !== "done" && !leftOut.has(id);
     const open = steps.filter(({ id }) => isOpen(id));
-    const ready = open.filter(({ after }) => !after.some(isOpen));
+    const isAwaited = awaitedSteps(steps, isOpen, leftOut);
+    const ready = open.filter(({ after }) => !after.some(isAwaited));
     const end = open.length === 0 ? "done" : null;
     return { direction: "run", steps: ready.map(({ id }) => id), problem: null, end };
   }
@@ -68,6 +116,24 @@ export function nextMoves(facts: OperationFacts): Moves {
   const direction = onFailure === "undo" ? "undo" : "run";
   const isLeft = left.length > 0;
   return { direction, steps: left, problem, end: isLeft ? null : failed };
+}
+
+/** Whether others have to wait for a step. A skipped step still waits for its own turn, or the steps after it would jump the queue. */
+function awaitedSteps(
+  steps: readonly PlannedStep[],
+  isOpen: (id: string) => boolean,
+  leftOut: ReadonlySet<string>,
+): (id: string) => boolean {
+  const skipped = new Map(steps.filter(({ id }) => leftOut.has(id)).map(({ after, id }) => [id, after]));
+  const known = new Map<string, boolean>();
+  return function isAwaited(id): boolean {
+    if (!known.has(id)) {
+      // Set first, because a plan from another node may have a cycle.
+      known.set(id, false);
+      known.set(id, skipped.get(id)?.some(isAwaited) ?? isOpen(id));
+    }
+    return known.get(id) === true;
+  };
 }
 
 /**

@@ -166,6 +166,7 @@ export class OperationRunner {
     return {
       steps: plan.steps,
       onFailure: plan.onFailure,
+      tolerance: plan.tolerance,
       outcomes,
       isCancelled: run?.end?.state !== "done" && (await isCancelled(this.#components, this.#operation)),
       problem: run?.problem ?? objection ?? abandoned,

@@ -1,7 +1,15 @@
 import { type BackgroundWork, command, type FeatureCli, table } from "@pi-controller/cli-kit";
 import { MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
-import { listSystems, listUpgrades, sharePackage, uploadPackage } from "../contract/index.ts";
+import {
+  catchUpText,
+  disableCatchUp,
+  enableCatchUp,
+  listSystems,
+  listUpgrades,
+  sharePackage,
+  uploadPackage,
+} from "../contract/index.ts";
 import { debianCommands } from "./debian.ts";
 import { updateCommands } from "./updates.ts";
 
@@ -37,8 +45,10 @@ export const cli: FeatureCli = {
         { title: "Architecture", isWide: true, of: ({ architecture }) => architecture },
         { title: "Note", of: upgradeNote },
       ],
-      note: ({ sharing }) =>
-        sharing?.state === "failed" ? `Could not share a version: ${sharing.reason}` : null,
+      note: (list) =>
+        list.sharing?.state === "failed"
+          ? `Could not share a version: ${list.sharing.reason}`
+          : (catchUpText(list) ?? null),
       moreTables: [
         table(
           ({ packages }: UpgradeList) => packages,
@@ -60,6 +70,10 @@ export const cli: FeatureCli = {
         { title: "Note", of: upgradeNote },
       ],
     }),
+    command(enableCatchUp, {
+      text: async ({ version }) => `Older nodes now upgrade to ${version} by themselves.\n`,
+    }),
+    command(disableCatchUp, { emptyText: "Older nodes now keep their version" }),
     ...updateCommands,
     command(sharePackage, { waitFor: packing }),
     command(uploadPackage, { example: "pi-controller_0.3.0_arm64.deb" }),

@@ -9,6 +9,7 @@ import {
   timeZoneSchema,
 } from "@pi-controller/schema";
 import * as z from "zod";
+import { batchSizeSchema } from "./rollout.ts";
 
 export const pendingUpdateSchema = z.object({
   name: z.string(),
@@ -86,6 +87,7 @@ export const updateWindowSchema = z.object({
   timeZone: timeZoneSchema,
   restart: restartSchema,
   labels: labelsSchema.optional().describe("Update only nodes with these labels, such as room=garden"),
+  batchSize: batchSizeSchema,
 });
 export type UpdateWindow = z.infer<typeof updateWindowSchema>;
 
@@ -162,7 +164,7 @@ export const beginDebianCheck = procedure({
 export const planDebianUpdates = procedure({
   name: "debian-updates.plan",
   summary: "Show what installing Debian's updates would do",
-  input: selectionSchema.extend({ restart: restartSchema }),
+  input: selectionSchema.extend({ restart: restartSchema, batchSize: batchSizeSchema }),
   output: operationViewSchema,
   right: mayList,
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
@@ -171,11 +173,15 @@ export const planDebianUpdates = procedure({
 
 export const startDebianUpdates = procedure({
   name: "debian-updates.start",
-  summary: "Install Debian's updates, one node at a time, without a rollback",
+  summary: "Install Debian's updates, one node at a time or in batches, without a rollback",
   description:
     "All nodes download first. Changed configuration files and held packages are kept, and Pi-Controller itself is not " +
     "upgraded. A node that fails stops the operation.",
-  input: selectionSchema.extend({ restart: restartSchema, password: passwordSchema }),
+  input: selectionSchema.extend({
+    restart: restartSchema,
+    batchSize: batchSizeSchema,
+    password: passwordSchema,
+  }),
   output: operationViewSchema,
   right: MAY_UPDATE,
   changes: "configuration",
@@ -250,10 +256,18 @@ function packageCount(count: number): string {
 }
 
 /** Such as `Sun at 03:00 (Europe/Berlin) for 4 h, on all nodes, with restarts`. */
-export function describeWindow({ at, days, hours, labels, restart, timeZone }: UpdateWindow): string {
+export function describeWindow({
+  at,
+  batchSize = 1,
+  days,
+  hours,
+  labels,
+  restart,
+  timeZone,
+}: UpdateWindow): string {
   const names = windowDays
     .filter((day) => days.includes(day))
     .map((day) => day.replace(/^./, (first) => first.toUpperCase()));
   const where = labels === undefined ? "all nodes" : `nodes with ${labels}`;
-  return `${names.join(", ")} at ${at} (${timeZone}) for ${hours} h, on ${where}, ${restart ? "with" : "without"} restarts`;
+  return `${names.join(", ")} at ${at} (${timeZone}) for ${hours} h, on ${where}${batchSize > 1 ? `, ${batchSize} at a time` : ""}, ${restart ? "with" : "without"} restarts`;
 }

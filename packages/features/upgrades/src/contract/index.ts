@@ -4,10 +4,11 @@ import { procedure } from "@pi-controller/procedures/contract";
 import { uploadProcedure } from "@pi-controller/procedures/upload";
 import { nodeIdSchema, passwordSchema, sha256Schema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { healthyWithinSchema } from "./healthy-within.ts";
+import { rolloutFields } from "./rollout.ts";
 
 export { comparePackageVersions } from "@pi-controller/hosts/contract";
 export * from "./debian.ts";
+export type { Rollout } from "./rollout.ts";
 export * from "./systems.ts";
 export * from "./updates.ts";
 
@@ -45,14 +46,26 @@ export const nodeVersionViewSchema = z.object({
 });
 export type NodeVersionView = z.infer<typeof nodeVersionViewSchema>;
 
+const catchUpSchema = z.object({ version: packageVersionSchema });
+
 export const upgradeListSchema = z.object({
   items: z.array(nodeVersionViewSchema),
   /** The newest version first. */
   packages: z.array(peerPackageViewSchema),
   /** The state of a request to share a package, made through this node, while it runs or after it failed. */
   sharing: z.object({ state: z.enum(["running", "failed"]), reason: z.string().nullable() }).nullable(),
+  /** Present while older nodes catch up by themselves. */
+  catchUp: catchUpSchema.optional(),
 });
 export type UpgradeList = z.infer<typeof upgradeListSchema>;
+
+/** Says with which version nodes catch up, and whether they can. @returns undefined while that is off */
+export function catchUpText({ catchUp, packages }: UpgradeList): string | undefined {
+  if (catchUp === undefined) return undefined;
+  return packages.some(({ confirmed, version }) => confirmed && version === catchUp.version)
+    ? `Nodes that are older than ${catchUp.version} upgrade to it by themselves.`
+    : `Older nodes cannot catch up with ${catchUp.version}, because the mesh has no package of it.`;
+}
 
 /** The subject of the operations that upgrade the mesh. */
 export const UPGRADE_SUBJECT = "pi-controller";
@@ -62,7 +75,7 @@ const wanted = {
   version: packageVersionSchema
     .optional()
     .describe("The version to install (default: the newest package in the mesh)"),
-  healthyWithinMs: healthyWithinSchema,
+  ...rolloutFields,
 };
 
 export const listUpgrades = procedure({
@@ -87,10 +100,10 @@ export const planUpgrade = procedure({
 
 export const startUpgrade = procedure({
   name: "upgrades.start",
-  summary: "Install an uploaded or shared version of Pi-Controller on all nodes, one at a time",
+  summary: "Install an uploaded or shared version of Pi-Controller on all nodes, one at a time or in batches",
   description:
     "If the new version fails on a node, that node rolls back by itself. The upgrade then stops, and all other nodes roll back " +
-    "too.",
+    "too, unless `maxFailures` is given.",
   input: z.strictObject({ ...wanted, password: passwordSchema }),
   output: operationViewSchema,
   right: { verb: "create", resource: "upgrades" },
@@ -98,6 +111,37 @@ export const startUpgrade = procedure({
   effect: "write",
   isUntimed: true,
   http: { method: "POST", path: upgrades, status: 202 },
+});
+
+export const enableCatchUp = procedure({
+  name: "upgrades.enable-catch-up",
+  summary: "Let nodes that are new, or were off, upgrade to the mesh's version by themselves",
+  description: "Each later upgrade without `labels` raises that version once it has reached its end.",
+  input: z.strictObject({
+    version: packageVersionSchema
+      .optional()
+      .describe("The mesh's version (default: the one with a package that most nodes run)"),
+    password: passwordSchema,
+  }),
+  output: catchUpSchema,
+  right: { verb: "create", resource: "upgrades" },
+  changes: "configuration",
+  effect: "write",
+  isUntimed: true,
+  errors: ["FAILED_PRECONDITION"],
+  http: { method: "PUT", path: `${upgrades}/catch-up` },
+});
+
+export const disableCatchUp = procedure({
+  name: "upgrades.disable-catch-up",
+  summary: "Stop older nodes from upgrading by themselves",
+  description: "An operation that has started goes on until you cancel it.",
+  input: z.strictObject({}),
+  output: z.null(),
+  right: { verb: "create", resource: "upgrades" },
+  changes: "configuration",
+  effect: "write",
+  http: { method: "DELETE", path: `${upgrades}/catch-up` },
 });
 
 /** Our package is at most 80 MB. */

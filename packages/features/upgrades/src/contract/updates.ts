@@ -3,7 +3,7 @@ import { operationViewSchema } from "@pi-controller/operations/contract";
 import { procedure } from "@pi-controller/procedures/contract";
 import { nodeIdSchema, passwordSchema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { healthyWithinSchema } from "./healthy-within.ts";
+import { rolloutFields } from "./rollout.ts";
 
 /** How long clients wait for a check, which may try several nodes. */
 export const CHECK_TIMEOUT_MS = 90_000;
@@ -71,7 +71,7 @@ const path = "/api/v1/updates";
 const mayUpgrade = { verb: "create", resource: "upgrades" } as const;
 const wanted = {
   version: packageVersionSchema.optional().describe("Refuse unless this is the latest release"),
-  healthyWithinMs: healthyWithinSchema,
+  ...rolloutFields,
 };
 
 export const getUpdates = procedure({
@@ -162,7 +162,7 @@ export const startUpdate = procedure({
   name: "updates.start",
   summary: "Download the latest release, and upgrade all nodes to it",
   description:
-    "One node downloads the packages and verifies them. The nodes are then upgraded one at a time, and all roll back if one fails.",
+    "One node downloads the packages and verifies them. By default, the nodes are then upgraded one at a time, and all roll back if one fails.",
   input: z.strictObject({ ...wanted, password: passwordSchema }),
   output: operationViewSchema,
   right: mayUpgrade,

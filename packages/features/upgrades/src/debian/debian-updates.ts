@@ -1,6 +1,6 @@
 import { ZoneFollowers } from "@pi-controller/feature/zone-followers";
 import type { OperationPlan, OperationView } from "@pi-controller/operations";
-import { type CallContext, demand } from "@pi-controller/procedures";
+import { type CallContext, demand, requireCapability } from "@pi-controller/procedures";
 import { isTimeZone, type Service, startAll, stopAll, timeZoneOrUtc } from "@pi-controller/runtime";
 import {
   fieldError,
@@ -27,9 +27,7 @@ import { nodeUpdates } from "./node-updates.ts";
 import { updatePlan } from "./plan-updates.ts";
 import { type InstallInput, UPDATE_ACTIONS, WINDOW_KEY } from "./records.ts";
 import { UpdateSteps } from "./update-steps.ts";
-import { WindowKeeper } from "./window/window-keeper.ts";
-
-type Wanted = UpdateSelection & Pick<InstallInput, "restart">;
+import { type Wanted, WindowKeeper } from "./window/window-keeper.ts";
 
 /** A node may have to start its root helper first. */
 const BEGIN_WITHIN_MS = 8_000;
@@ -70,7 +68,7 @@ export class DebianUpdates implements Service {
 
   /** @param nowMs the time by which checks count as recent @throws MeshError as `nodeUpdates` and `updatePlan` */
   async plan(
-    { restart, ...selection }: Wanted,
+    { batchSize, except = new Set(), restart, ...selection }: Wanted,
     window: InstallInput["window"] = null,
     nowMs = this.#components.now(),
   ): Promise<OperationPlan> {
@@ -78,7 +76,10 @@ export class DebianUpdates implements Service {
     const selected = nodeUpdates(this.#components, selection);
     return updatePlan({
       // Its owner has chosen a second system so that no update is without a rollback.
-      nodes: selected.filter(({ id }) => window === null || !hasSecondSystem(documents, id)),
+      nodes: selected.filter(
+        ({ id }) => window === null || !(hasSecondSystem(documents, id) || except.has(id)),
+      ),
+      batchSize,
       keepsOrder: (selection.nodes ?? []).length > 0,
       protectedNodes: new Set((await power.protectedNodes()).keys()),
       self: nodes.self,
@@ -99,17 +100,31 @@ export class DebianUpdates implements Service {
 
   /** Signs the window as the caller. @throws MeshError INVALID_ARGUMENT for an unknown time zone or invalid labels */
   async schedule(
-    { labels, timeZone: typed, ...wanted }: Omit<z.output<typeof scheduleDebianUpdates.input>, "password">,
+    {
+      batchSize,
+      labels,
+      timeZone: typed,
+      ...wanted
+    }: Omit<z.output<typeof scheduleDebianUpdates.input>, "password">,
     call: CallContext,
   ): Promise<UpdateWindowView> {
-    const { now, timeZone: meshZone, windows } = this.#components;
+    const { membership, now, timeZone: meshZone, windows } = this.#components;
     const timeZone = typed === undefined ? timeZoneOrUtc(meshZone()) : standardTimeZone(typed);
     if (!isTimeZone(timeZone)) throw fieldError("Invalid window: timeZone", "timeZone", TIME_ZONE_FORM);
     if (nodeUpdates(this.#components, { labels }).length === 0)
       throw fieldError("Invalid window: labels", "labels", "must match at least one node");
+    const isBatched = batchSize !== undefined && batchSize > 1;
+    // An older node would drop the field, and then find the window's signature invalid.
+    for (const node of isBatched ? membership.all() : []) {
+      requireCapability(membership, node, {
+        capability: "tolerated-failures",
+        to: "update in batches (batchSize)",
+      });
+    }
     const window = {
       ...withStandardMidnight(wanted),
       ...(labels !== undefined && { labels }),
+      ...(isBatched && { batchSize }),
       timeZone,
       setAt: new Date(now()).toISOString(),
     };
@@ -127,12 +142,12 @@ export class DebianUpdates implements Service {
     const own = inEffect.filter(
       ({ signature }) => evidence.recallIntent(signature).userId === call.requester.userId,
     );
-    const schedules = own.map(({ at, days, hours, labels, restart, timeZone }) => ({
+    const schedules = own.map(({ at, batchSize, days, hours, labels, restart, timeZone }) => ({
       name: WINDOW_KEY,
       timeZone,
       move: () => {
         demand(call.requester, MAY_UPDATE);
-        return this.schedule({ at, days, hours, labels, restart, timeZone: to }, call);
+        return this.schedule({ at, batchSize, days, hours, labels, restart, timeZone: to }, call);
       },
     }));
     await this.#zones.move(schedules, to);

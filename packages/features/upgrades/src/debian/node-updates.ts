@@ -1,5 +1,6 @@
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import type { NodeUpdatesView, UpdateSelection } from "../contract/debian.ts";
+import { labelledNodes } from "../node-versions.ts";
 import type { DebianComponents } from "./components.ts";
 import { NEVER_CHECKED, nodeUpdatesCollection } from "./records.ts";
 
@@ -29,16 +30,6 @@ export function nodeUpdates(
   return labelledNodes(components, labels)
     .filter((id) => members.has(id))
     .map((id) => viewOf(components, id));
-}
-
-function labelledNodes({ roster }: Components, label: string | undefined): readonly NodeId[] {
-  try {
-    return roster.list({ label, limit: Number.POSITIVE_INFINITY, sort: "name" }).items.map(({ id }) => id);
-  } catch (error) {
-    if (!(error instanceof MeshError && error.code === "INVALID_ARGUMENT")) throw error;
-    // The roster's field has another name, so forms could not show its error in place.
-    throw fieldError("Invalid selection: labels", "labels", "must be key=value or key, separated by commas");
-  }
 }
 
 /** Whether a node has these labels; true without any. */

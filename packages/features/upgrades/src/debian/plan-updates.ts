@@ -1,7 +1,7 @@
 import type { OperationPlan, PlannedStep } from "@pi-controller/operations";
 import type { NodeId } from "@pi-controller/schema";
 import { MAY_UPDATE, type NodeUpdatesView, UPGRADE_SUBJECT } from "../contract/index.ts";
-import { fail, namesOf, remarksOn, simulationRemarks, titleFor } from "../plan-upgrade.ts";
+import { fail, namesOf, remarksOn, simulationRemarks, titleFor, turnsOf } from "../plan-upgrade.ts";
 import type { ClustersPort, Step } from "./components.ts";
 import { type InstallInput, UPDATE_ACTIONS, UPDATE_KIND } from "./records.ts";
 
@@ -9,6 +9,7 @@ export interface UpdatePlanOptions extends InstallInput {
   readonly nodes: readonly NodeUpdatesView[];
   /** Whether the user has named the nodes, and so chosen their order. */
   readonly keepsOrder: boolean;
+  readonly batchSize?: number | undefined;
   /** The node that makes the plan. */
   readonly self: NodeId;
   readonly protectedNodes: ReadonlySet<NodeId>;
@@ -17,24 +18,31 @@ export interface UpdatePlanOptions extends InstallInput {
   readonly nowMs: number;
 }
 
-/** The most nodes in one operation, which has to end within 12 hours. */
-export const MAX_UPDATED_NODES = 50;
+/** The most turns in one operation, which has to end within 12 hours. */
+export const MAX_UPDATE_TURNS = 50;
 /** For this long, a node whose check has found nothing is left out, and so is not drained for nothing. */
 const FRESH_MS = 2 * 3_600_000;
 
 export const UPDATE_SUBJECT = { type: "mesh", id: UPGRADE_SUBJECT } as const;
 
 /**
- * Plans an operation in which all nodes download their updates, and then install them one at a time.
+ * Plans an operation in which all nodes download their updates, and then install them in turns.
  *
  * @throws MeshError FAILED_PRECONDITION, with the reason, if no node has anything to do
  */
 export function updatePlan(options: UpdatePlanOptions): OperationPlan {
-  const { clusters, keepsOrder, nodes, restart, window } = options;
+  const { batchSize = 1, clusters, keepsOrder, nodes, restart, self, window } = options;
   const able = nodes.filter(({ obstacle }) => obstacle === null);
   const away = able.filter(({ isAlive }) => !isAlive);
   const due = able.filter((node) => node.isAlive && !isUpToDate(node, options));
-  const chosen = (keepsOrder ? due : inOrder(due, options.self)).slice(0, MAX_UPDATED_NODES);
+  // A cluster can spare only one node at a time.
+  const isAlone = ({ id }: NodeUpdatesView) => id === self || clusters.planRestart(id) !== undefined;
+  const batches = turnsOf(keepsOrder ? due : inOrder(due, self), {
+    batchSize,
+    maxTurns: MAX_UPDATE_TURNS,
+    isAlone,
+  });
+  const chosen = batches.flat();
   const leftOut = remarksOn({ nodes, away, later: due.length - chosen.length });
   if (nodes.length === 0) fail("No node has these labels");
   if (chosen.length === 0) {
@@ -52,6 +60,7 @@ export function updatePlan(options: UpdatePlanOptions): OperationPlan {
     });
     const restarts = restart && !options.protectedNodes.has(node.id);
     return {
+      node,
       download: own("download", `Download the updates for ${node.name}`),
       steps: [
         ...before,
@@ -73,7 +82,7 @@ export function updatePlan(options: UpdatePlanOptions): OperationPlan {
     subject: UPDATE_SUBJECT,
     steps: chain(
       turns.map(({ download }) => download),
-      turns.flatMap(({ steps }) => steps),
+      batches.map((batch) => turns.filter(({ node }) => batch.includes(node)).map(({ steps }) => steps)),
     ),
     remarks: [
       ...generalRemarks(chosen, options),
@@ -110,27 +119,37 @@ function inOrder(nodes: readonly NodeUpdatesView[], self: NodeId): readonly Node
   );
 }
 
-/** No node changes until all have their downloads. After that, each step waits for the one before. */
-function chain(downloads: readonly Step[], changes: readonly Step[]): readonly PlannedStep[] {
-  return [
-    ...downloads.map((step) => ({ ...step, after: [] })),
-    ...changes.map((step, index) => {
-      const previous = changes[index - 1];
-      return { ...step, after: (previous === undefined ? downloads : [previous]).map(({ id }) => id) };
-    }),
-  ];
+/**
+ * No node changes until all have their downloads. After that, each batch waits for the one before.
+ *
+ * @param batches for each node of a batch, its steps in their order
+ */
+function chain(
+  downloads: readonly Step[],
+  batches: readonly (readonly (readonly Step[])[])[],
+): readonly PlannedStep[] {
+  const changes = batches.flatMap((batch, turn) => {
+    const before = batches[turn - 1]?.flatMap((steps) => steps.slice(-1)) ?? downloads;
+    return batch.flatMap((steps) =>
+      steps.map((step, index) => ({
+        ...step,
+        after: (index === 0 ? before : steps.slice(index - 1, index)).map(({ id }) => id),
+      })),
+    );
+  });
+  return [...downloads.map((step) => ({ ...step, after: [] })), ...changes];
 }
 
 function generalRemarks(
   nodes: readonly NodeUpdatesView[],
-  { protectedNodes, restart }: UpdatePlanOptions,
+  { batchSize = 1, protectedNodes, restart }: UpdatePlanOptions,
 ): readonly string[] {
   const spared = restart ? nodes.filter(({ id }) => protectedNodes.has(id)) : [];
   return [
     "There is no rollback: an update that breaks a node has to be repaired on that node.",
     ...simulationRemarks(nodes),
     nodes.length > 1 &&
-      `${nodes[0]?.name} goes first, and the others follow one at a time. A node that fails stops the rest.`,
+      `${nodes[0]?.name} goes first, and the others follow ${batchSize === 1 ? "one" : `up to ${batchSize}`} at a time. A node that fails stops the rest.`,
     "Changed configuration files and held packages are kept. No package is removed, and Pi-Controller itself is not upgraded.",
     restart
       ? "A node restarts only if it needs to. Its outputs go to their safe states first, but nothing holds them there during the boot."

@@ -3,7 +3,7 @@ import type { NodeId } from "@pi-controller/schema";
 import { type NodeSystemView, UPGRADE_SUBJECT } from "../contract/index.ts";
 import {
   fail,
-  MAX_NODES,
+  MAX_TURNS,
   namesOf,
   remarksOn,
   rollingSteps,
@@ -35,7 +35,7 @@ export function systemUpgradePlan(options: SystemPlanOptions): OperationPlan {
     .filter(({ isAlive }) => isAlive)
     .toSorted((a, b) => Number(a.id === self) - Number(b.id === self));
   const away = able.filter(({ isAlive }) => !isAlive);
-  const chosen = present.slice(0, MAX_NODES);
+  const chosen = present.slice(0, MAX_TURNS);
   if (chosen.length === 0) {
     const reason = nodes.find(({ obstacle }) => obstacle !== null)?.obstacle;
     if (away.length > 0) fail(`All nodes that could be upgraded are down: ${namesOf(away)}`);
@@ -47,20 +47,23 @@ export function systemUpgradePlan(options: SystemPlanOptions): OperationPlan {
     kind: "upgrades.start-systems",
     title: titleFor(chosen, `Upgrade ${to}`),
     subject: { type: "mesh", id: UPGRADE_SUBJECT },
-    steps: rollingSteps(chosen, (node) => [
-      {
-        id: "make",
-        action: "upgrades.make-system",
-        input,
-        title: titleFor([node], `Build the new system on ${node.name}`),
-      },
-      {
-        id: "restart",
-        action: "upgrades.try-system",
-        input,
-        title: titleFor([node], `Restart ${node.name} into the new system`),
-      },
-    ]),
+    steps: rollingSteps(
+      chosen.map((node) => [node]),
+      (node) => [
+        {
+          id: "make",
+          action: "upgrades.make-system",
+          input,
+          title: titleFor([node], `Build the new system on ${node.name}`),
+        },
+        {
+          id: "restart",
+          action: "upgrades.try-system",
+          input,
+          title: titleFor([node], `Restart ${node.name} into the new system`),
+        },
+      ],
+    ),
     remarks: [
       ...simulationRemarks(chosen),
       "Each node needs access to its package sources, and a few minutes to build the new system. It keeps running meanwhile.",

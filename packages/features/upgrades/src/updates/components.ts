@@ -1,5 +1,6 @@
 import type { FeatureContext } from "@pi-controller/feature";
 import type { WebClient } from "@pi-controller/files/web-client";
+import type { MeshVersion } from "../catch-up/mesh-version.ts";
 import type { DeviceRemarksPort } from "../device-remarks.ts";
 import type { manifest } from "../manifest.ts";
 import type { NodeVersions } from "../node-versions.ts";
@@ -18,7 +19,8 @@ export type Web = Pick<WebClient, "file" | "text">;
 
 export interface UpdatesPorts extends DeviceRemarksPort {
   readonly catalogue: Pick<PackageCatalogue, "records" | "store" | "views">;
-  readonly versions: Pick<NodeVersions, "all">;
+  readonly versions: Pick<NodeVersions, "all" | "selected">;
+  readonly meshVersion: Pick<MeshVersion, "advancedBy">;
   /** The version of this process. */
   readonly runningVersion: string;
   /** Undefined for a build that is not a release. */

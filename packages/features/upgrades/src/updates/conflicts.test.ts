@@ -16,7 +16,7 @@ async function start() {
   const offline = () => Promise.reject(new MeshError("UNAVAILABLE", "There is no network"));
   const ports: Partial<UpdatesPorts> = {
     runningVersion: "0.3.0",
-    versions: { all: () => [] },
+    versions: { all: () => [], selected: () => [] },
     origin: async () => ({ address: addressOf("installed"), publicKey: SAMPLE_RELEASE_KEY }),
     openWeb: async () => ({ file: offline, text: offline }),
   };

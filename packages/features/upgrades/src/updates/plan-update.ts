@@ -7,9 +7,10 @@ import { fail, type UpgradePlanOptions, upgradePlan } from "../plan-upgrade.ts";
 import type { Download } from "./download-package.ts";
 import type { ReleaseDescription } from "./release-description.ts";
 
-export interface UpdatePlanOptions extends Pick<UpgradePlanOptions, "healthyWithinMs" | "nodes" | "self"> {
+export interface UpdatePlanOptions extends Omit<UpgradePlanOptions, "packages" | "version"> {
   readonly release: ReleaseDescription;
   readonly address: string;
+  readonly isAlive: (node: NodeId) => boolean;
   /** The packages that the mesh already lists. */
   readonly stored: readonly PeerPackageView[];
 }
@@ -21,7 +22,7 @@ export interface UpdatePlan {
 }
 
 /** Plans the upgrade to a release. @throws MeshError FAILED_PRECONDITION as `upgradePlan`, or if a package would be replaced */
-export function updatePlan({ address, release, stored, ...options }: UpdatePlanOptions): UpdatePlan {
+export function updatePlan({ address, isAlive, release, stored, ...options }: UpdatePlanOptions): UpdatePlan {
   const { version } = release;
   const offered = release.packages.flatMap(({ bytes, name, sha256, ...other }) => {
     const { data: architecture } = packageArchitectureSchema.safeParse(other.architecture);
@@ -34,7 +35,6 @@ export function updatePlan({ address, release, stored, ...options }: UpdatePlanO
   const packages = [...offered.map(({ file }) => file), ...stored.filter(({ confirmed }) => confirmed)];
   const upgrade = upgradePlan({ ...options, version, packages });
   const upgraded = options.nodes.filter(({ id }) => upgrade.steps.some(({ node }) => node === id));
-  const isAlive = (holder: NodeId) => options.nodes.some((node) => node.id === holder && node.isAlive);
   const missing = offered.filter(({ file: { architecture, sha256 } }) => {
     if (!upgraded.some((node) => node.architecture === architecture)) return false;
     const listed = stored.find((each) => each.version === version && each.architecture === architecture);

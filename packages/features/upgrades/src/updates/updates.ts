@@ -3,6 +3,7 @@ import type { OperationPlan, OperationView, StepContext } from "@pi-controller/o
 import type { CallContext } from "@pi-controller/procedures";
 import { type Service, sleep, unlessLate } from "@pi-controller/runtime";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
+import type { Rollout } from "../contract/rollout.ts";
 import { checkFromNode, type UpdateStatus } from "../contract/updates.ts";
 import { withDeviceRemarks } from "../device-remarks.ts";
 import type { SignedPackage } from "../packages/package-records.ts";
@@ -26,9 +27,8 @@ import type { ChosenSource, UpdateSetting } from "./setting.ts";
 
 type Components = CheckerComponents & { readonly setting: UpdateSetting };
 
-interface Wanted {
+interface Wanted extends Rollout {
   readonly version?: string | undefined;
-  readonly healthyWithinMs: number;
 }
 
 /** The release that a node has found, or why no node has found one. */
@@ -137,7 +137,11 @@ export class Updates implements Service {
       url,
       record: { ...this.#unsigned(file, call), signature: "" },
     }));
-    const plan = this.#withDownloads(upgrade, downloads, checker.order()[0] ?? nodes.self);
+    const plan = this.#withDownloads(
+      await this.#advancing(upgrade, wanted),
+      downloads,
+      checker.order()[0] ?? nodes.self,
+    );
     return operations.preview(await withDeviceRemarks(this.#components, plan, call, "upgrade"), call);
   }
 
@@ -147,7 +151,8 @@ export class Updates implements Service {
     const checker = this.#required();
     const known = await this.#plan(checker, wanted);
     const version = known.missing[0]?.file.version;
-    if (version === undefined) return operations.start(known.upgrade, call);
+    if (version === undefined)
+      return operations.start(await this.#advancing(known.upgrade, wanted, call), call);
     // This finds a node that reaches the address now, and notices a release that has been replaced since the last check.
     const found = await this.#find(checker, call);
     if ("problem" in found) fail(`Cannot download ${version}. ${found.problem}`);
@@ -158,7 +163,8 @@ export class Updates implements Service {
     const downloads: Download[] = [];
     for (const { file, url } of missing)
       downloads.push({ url, record: await catalogue.records.sign(this.#unsigned(file, call), call) });
-    return operations.start(this.#withDownloads(upgrade, downloads, found.node), call);
+    const plan = await this.#advancing(upgrade, wanted, call);
+    return operations.start(this.#withDownloads(plan, downloads, found.node), call);
   }
 
   download(download: Download, step: StepContext): Promise<void> {
@@ -167,7 +173,7 @@ export class Updates implements Service {
 
   async #plan(
     { keys, records, source }: ReleaseChecker,
-    { healthyWithinMs, version }: Wanted,
+    { version, ...rollout }: Wanted,
   ): Promise<UpdatePlan> {
     const { catalogue, nodes, now, versions } = this.#components;
     const release = records.latestRelease() ?? fail("No release is known yet. Check for updates first");
@@ -178,15 +184,20 @@ export class Updates implements Service {
       release,
       address,
       stored,
-      healthyWithinMs,
+      ...rollout,
       self: nodes.self,
-      nodes: versions.all(),
+      nodes: versions.selected(rollout),
+      isAlive: (node) => nodes.isAlive(node),
     });
     const current = keys.current();
     const expired = expiryWarning(current, now());
     const origin = `The release is signed with the key ${current.releaseKey.fingerprint}, and comes from ${new URL(address).host}.`;
     const remarks = [origin, ...(expired === undefined ? [] : [`${expired}.`]), ...plan.upgrade.remarks];
     return { ...plan, upgrade: { ...plan.upgrade, remarks } };
+  }
+
+  async #advancing(plan: OperationPlan, { labels }: Wanted, signer?: CallContext): Promise<OperationPlan> {
+    return labels === undefined ? this.#components.meshVersion.advancedBy(plan, signer) : plan;
   }
 
   #withDownloads(upgrade: OperationPlan, downloads: readonly Download[], id: NodeId): OperationPlan {

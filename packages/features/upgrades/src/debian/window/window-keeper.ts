@@ -6,24 +6,32 @@ import {
   SingleTimer,
   Subscriptions,
 } from "@pi-controller/runtime";
-import { HOUR_MS, MeshError } from "@pi-controller/schema";
+import { HOUR_MS, MeshError, type NodeId } from "@pi-controller/schema";
 import type { UpdateSelection } from "../../contract/debian.ts";
 import type { DebianComponents } from "../components.ts";
 import { hasLabels, nodeUpdates } from "../node-updates.ts";
-import { UPDATE_SUBJECT } from "../plan-updates.ts";
+import { MAX_UPDATE_TURNS, UPDATE_SUBJECT } from "../plan-updates.ts";
 import { type InstallInput, type SignedWindow, UPDATE_KIND, WINDOW_KEY } from "../records.ts";
 import { limitsOf } from "./window-check.ts";
 import { nextCheckMs, nextOpeningMs, type Opening, openingAt } from "./window-times.ts";
+
+export interface Wanted extends UpdateSelection, Pick<InstallInput, "restart"> {
+  readonly batchSize?: number | undefined;
+  /** The nodes that have had their turn while the window is open. */
+  readonly except?: ReadonlySet<NodeId>;
+}
+
+/** The next operation of an opening. */
+interface Due extends Required<Pick<Wanted, "except">> {
+  /** From when the first node in line may start it; infinite while the one before it runs. */
+  readonly fromMs: number;
+}
 
 export interface WindowWork {
   /** Begins a check on this node. */
   readonly check: () => Promise<unknown>;
   /** @throws MeshError FAILED_PRECONDITION if there is nothing to do */
-  readonly plan: (
-    wanted: UpdateSelection & Pick<InstallInput, "restart">,
-    window: InstallInput["window"],
-    opensMs: number,
-  ) => Promise<OperationPlan>;
+  readonly plan: (wanted: Wanted, window: InstallInput["window"], opensMs: number) => Promise<OperationPlan>;
 }
 
 /** Shown where an operation names its user. */
@@ -35,7 +43,7 @@ const SETTLE_MS = 60_000;
 /** The clock may be set at any time. */
 const LOOK_WITHIN_MS = HOUR_MS / 2;
 
-/** Looks for updates daily, and starts one operation each time the window opens. Without a window it has no timer. */
+/** Looks for updates daily, and starts to install them each time the window opens. Without a window it has no timer. */
 export class WindowKeeper implements Service {
   readonly name = "window for Debian's updates";
   readonly #components: DebianComponents;
@@ -84,24 +92,36 @@ export class WindowKeeper implements Service {
     this.#lookedMs = window && nowMs;
     if (window === undefined) return this.#timer.cancel();
     const opening = openingAt(window, nowMs);
-    const isWaiting = opening !== undefined && !this.#hasStarted(opening);
+    const due = opening && this.#due(opening);
     const nextMs = Math.min(nextCheckMs(window, nowMs), nextOpeningMs(window, nowMs));
-    this.#timer.set(Math.min(nextMs - nowMs, isWaiting ? TURN_MS : LOOK_WITHIN_MS));
+    this.#timer.set(Math.min(nextMs - nowMs, due !== undefined ? TURN_MS : LOOK_WITHIN_MS));
     const isCheckDue = lookedMs !== undefined && nextCheckMs(window, lookedMs) <= nowMs;
     if (isCheckDue && hasRoot() && hasLabels(this.#components, nodes.self, window.labels))
       await this.#work.check();
     if (
-      isWaiting &&
+      opening !== undefined &&
+      due !== undefined &&
       clock.monotonic() >= this.#settledMs &&
-      nowMs >= opening.opensMs + this.#placeInLine() * TURN_MS
+      nowMs >= due.fromMs + this.#placeInLine() * TURN_MS
     )
-      await this.#startOperation(window, opening);
+      await this.#startOperation(window, opening, due);
   }
 
-  /** One operation for each opening, whatever became of it: a failed or cancelled one must not begin again. */
-  #hasStarted({ opensMs }: Opening): boolean {
+  /** One operation for each opening, and another only after a full one has succeeded. A failed or cancelled one must not begin again. */
+  #due({ opensMs }: Opening): Due | undefined {
     const { items } = this.#components.operations.list({ subject: UPDATE_SUBJECT.id, limit: 50 });
-    return items.some(({ createdAt, kind }) => kind === UPDATE_KIND && Date.parse(createdAt) >= opensMs);
+    const started = items.filter(
+      ({ createdAt, kind }) => kind === UPDATE_KIND && Date.parse(createdAt) >= opensMs,
+    );
+    const except = new Set(started.flatMap(({ steps }) => steps.map(({ node }) => node)));
+    const [latest] = started;
+    if (latest === undefined) return { fromMs: opensMs, except };
+    const isFull = new Set(latest.steps.map(({ node }) => node)).size >= MAX_UPDATE_TURNS;
+    if (!isFull || (latest.state !== "running" && latest.state !== "done")) return undefined;
+    return {
+      fromMs: latest.endedAt === null ? Number.POSITIVE_INFINITY : Date.parse(latest.endedAt),
+      except,
+    };
   }
 
   /** Infinite if this node cannot be updated itself. */
@@ -116,11 +136,11 @@ export class WindowKeeper implements Service {
     return place < 0 ? Number.POSITIVE_INFINITY : place;
   }
 
-  async #startOperation(window: SignedWindow, opening: Opening): Promise<void> {
+  async #startOperation(window: SignedWindow, opening: Opening, { except }: Due): Promise<void> {
     const { operations } = this.#components;
     try {
       const plan = await this.#work.plan(
-        { labels: window.labels, restart: window.restart },
+        { labels: window.labels, restart: window.restart, batchSize: window.batchSize, except },
         limitsOf(window, opening),
         opening.opensMs,
       );

@@ -7,7 +7,7 @@ import { MAY_UPDATE, scheduleDebianUpdates, unscheduleDebianUpdates } from "../.
 import { manifest } from "../../manifest.ts";
 import { NodeSystems } from "../../systems/node-systems.ts";
 import { saveBackupPart } from "../../testing/backup-part.ts";
-import { UPDATE_SUBJECT } from "../plan-updates.ts";
+import { MAX_UPDATE_TURNS, UPDATE_SUBJECT } from "../plan-updates.ts";
 import { UPDATE_ACTIONS, UPDATE_KIND, WINDOW_KEY, windowCollection } from "../records.ts";
 import { startUpdateMesh } from "../testing/update-mesh.ts";
 
@@ -25,6 +25,34 @@ async function withWindow(names: readonly string[], wanted: Wanted = {}, options
     started: () => world.operations().list({ limit: 10 }).items,
   };
 }
+
+describe("a window for many nodes", () => {
+  it("updates a batch at once after the first node", async () => {
+    const { pass, started } = await withWindow([..."abcde"], { batchSize: 3 });
+    await pass(80);
+    const installs = started()[0]?.steps.filter(({ id }) => id.startsWith("install")) ?? [];
+    expect(installs.map(({ after, state }) => [after.length, state])).toEqual(
+      [5, 1, 1, 1, 3].map((count) => [count, "done"]),
+    );
+  });
+
+  it("drains only one node of a cluster at a time, whatever the batch size", async () => {
+    const { changes, pass } = await withWindow([..."abcd"], { batchSize: 3 }, { inCluster: true });
+    await pass(80);
+    expect(changes().map((line) => line.split(" ")[0])).toEqual(
+      Array(4).fill(["drain", "install", "undrain"]).flat(),
+    );
+  });
+
+  it("follows a full operation with another for the remaining nodes", async () => {
+    const names = Array.from({ length: MAX_UPDATE_TURNS + 2 }, (_, index) => `n${index}`);
+    const { changes, machine, pass, started } = await withWindow(names);
+    for (const name of names) machine(name).installMs = 1_000;
+    await pass(82);
+    expect(started().map(({ state }) => state)).toEqual(["done", "done"]);
+    expect(changes().toSorted()).toEqual(names.map((name) => `install ${name}`).toSorted());
+  }, 120_000);
+});
 
 describe("a card with two systems", () => {
   async function withTwoSystemsOnB() {

@@ -1,0 +1,62 @@
+import type { Rollout } from "@pi-controller/upgrades/contract";
+import { Field, SelectField, useDraft } from "../forms/fields.tsx";
+import { useNodes } from "../session/session-context.ts";
+
+const BATCH_SIZES = [1, 2, 5, 10, 20];
+const FAILURES = [
+  ["", "Stop, and roll all nodes back"],
+  ["0", "Stop, and keep the upgraded nodes"],
+  ...[1, 2, 5, 10].map((count) => [String(count), `Go on, unless more than ${count} fail`] as const),
+] as const;
+/** With fewer nodes, a batch could not be larger than one: the first and the last node go alone. */
+const MIN_NODES_FOR_BATCHES = 4;
+
+interface BatchSizeProperties {
+  readonly value: string;
+  readonly onChange: (value: string) => void;
+}
+
+/** Chooses how many nodes are changed at once. Hidden in a small mesh. */
+export function BatchSizeField({ value, onChange }: BatchSizeProperties) {
+  const isSmall = useNodes().length < MIN_NODES_FOR_BATCHES;
+  if (isSmall && value === "1") return null;
+  const sizes = [...new Set([...BATCH_SIZES, Number(value)])].sort((left, right) => left - right);
+  const choices = sizes.map((size) => [String(size), `${size} at a time`] as const);
+  return (
+    <SelectField
+      label="After the first node"
+      name="batchSize"
+      value={value}
+      onChange={onChange}
+      choices={choices}
+    />
+  );
+}
+
+/** The field `batchSize`, which is left out unless there are batches. */
+export function batchSizeIn(text: string): { readonly batchSize?: number } {
+  return text === "1" ? {} : { batchSize: Number(text) };
+}
+
+/** The choices of how an upgrade of Pi-Controller spreads: their values for a request, and their fields. */
+export function useRollout() {
+  const [draft, field] = useDraft({ labels: "", batchSize: "1", maxFailures: "" });
+  const labels = draft.labels.trim();
+  const rollout: Partial<Rollout> = {
+    ...(labels !== "" && { labels }),
+    ...batchSizeIn(draft.batchSize),
+    ...(draft.maxFailures !== "" && { maxFailures: Number(draft.maxFailures) }),
+  };
+  const fields = useNodes().length > 1 && (
+    <>
+      <Field
+        label="Labels"
+        hint="Such as room=garden. Leave it empty to upgrade all nodes."
+        {...field("labels")}
+      />
+      <BatchSizeField {...field("batchSize")} />
+      <SelectField label="If a node fails" choices={FAILURES} {...field("maxFailures")} />
+    </>
+  );
+  return { rollout, fields };
+}

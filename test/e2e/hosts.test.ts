@@ -40,6 +40,14 @@ ExecStart=${PROGRAM}/node --eval '\
   net.createServer((socket) => socket.end(String(process.pid))).listen(path + "/registration.sock")'
 Restart=always
 `;
+/** The machine has no LED, so plain files stand in for one. */
+const FAKE_LED = `mkdir --parents /run/class/leds/ACT
+for class in /sys/class/*; do
+  [ -e "/run/class/\${class##*/}" ] || { mkdir "/run/class/\${class##*/}"; mount --bind "$class" "/run/class/\${class##*/}"; }
+done
+echo "none timer [mmc0]" >/run/class/leds/ACT/trigger
+echo 0 >/run/class/leds/ACT/brightness
+mount --rbind /run/class /sys/class`;
 const featureSuites = globSync("packages/features/*/src/root/contract-suite.ts", { cwd: repositoryRoot })
   .toSorted()
   .map(async (path) => {
@@ -76,6 +84,7 @@ describe.skipIf(skipWithout(capabilities.machines))("privileged actions on a mac
     writeFileSync(machine.path("/etc/systemd/system/pi-controller.service"), PEER_UNIT);
     await machine.run(["systemctl", "daemon-reload"]);
     await machine.run(["systemctl", "enable", "--now", "pi-controller-helper.socket"]);
+    await machine.run(["sh", "-ec", FAKE_LED]);
     // For the K3s stand-in.
     await machine.run(["ln", "--symbolic", `${PROGRAM}/node`, "/usr/bin/node"]);
 

@@ -30,6 +30,8 @@ export const ownCapabilities = [
   "tolerated-failures",
   /** Installs the mesh's signed version without a user. */
   "version-catch-up",
+  /** Blinks its LED on request. */
+  "blinking",
 ] as const;
 
 export type Capability = (typeof ownCapabilities)[number];

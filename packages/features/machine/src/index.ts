@@ -3,7 +3,7 @@ import type { Feature, FeatureContext } from "@pi-controller/feature";
 import type { Host } from "@pi-controller/hosts";
 import { NO_HELPER } from "@pi-controller/hosts/helper";
 import { implement } from "@pi-controller/procedures";
-import { changeMachine, protectNode, restartNode, showProtection } from "./contract/index.ts";
+import { blinkNode, changeMachine, protectNode, restartNode, showProtection } from "./contract/index.ts";
 import { machineActions } from "./root/index.ts";
 import { peerSettingsPart, readOnlyPart } from "./settings/backup-parts.ts";
 import {
@@ -21,7 +21,7 @@ export { type MachineProblemsPorts, machineProblemsFeature } from "./problems/fe
 
 export interface MachineContext
   extends SettingsContext,
-    Pick<FeatureContext, "calls" | "confirm" | "hasRoot" | "rootClient"> {
+    Pick<FeatureContext, "calls" | "confirm" | "hasRoot" | "isSimulated" | "rootClient"> {
   readonly host: Pick<Host, "reboot">;
 }
 
@@ -64,6 +64,10 @@ export function machineFeature(
     implement(restartNode, async ({ id, password }, context) => {
       await confirm(password, context);
       return calls.call(changeMachine, { id, change: "restart" }, context);
+    }),
+    implement(blinkNode, async ({ durationMs }) => {
+      await root.blinkLed(Math.ceil(durationMs / 1_000));
+      return { isBlinking: await root.isBlinking(), simulated: components.isSimulated };
     }),
     implement(changeMachine, async ({ change }) => {
       if (change === "restart") await restart();

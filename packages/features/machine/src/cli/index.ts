@@ -2,6 +2,7 @@ import { type Column, type CommandOptions, command, type FeatureCli } from "@pi-
 import type * as z from "zod";
 import { hasFailedCheck } from "../contract/doctor-report.ts";
 import {
+  blinkNode,
   type Check,
   diagnoseNode,
   headerInterfaces,
@@ -38,6 +39,15 @@ export const cli: FeatureCli = {
     doctor: doctorCommand,
   },
   commands: [
+    command(blinkNode, {
+      example: "kitchen --duration 2m",
+      async text({ isBlinking, simulated }) {
+        if (!isBlinking) return "Its LED is not blinking.\n";
+        return simulated
+          ? "This board is simulated, so no real LED blinks.\n"
+          : "Its LED is blinking quickly.\n";
+      },
+    }),
     command(diagnoseNode, checkReport),
     command(testPins, { ...checkReport, example: "kitchen GPIO23 GPIO24" }),
     command(listOwnCertificates, {

@@ -63,6 +63,28 @@ export const restartNode = procedure({
   http: { method: "POST", path: `${node}/restart` },
 });
 
+export const blinkNode = procedure({
+  name: "nodes.blink",
+  summary: "Blink a node's activity LED, so that you can find the Pi",
+  description: "Returns at once. Afterwards, the LED shows what it showed before.",
+  input: z.strictObject({
+    id: nodeIdSchema,
+    durationMs: z.int().min(0).max(600_000).default(60_000).describe("How long it blinks; 0 stops it"),
+  }),
+  output: z.object({
+    isBlinking: z.boolean(),
+    /** Whether the board is simulated, and so has no real LED. */
+    simulated: z.boolean(),
+  }),
+  right,
+  at: ({ id }) => id,
+  needs: [{ capability: "blinking", to: "blink its LED" }],
+  changes: "state",
+  effect: "write",
+  errors: ["FAILED_PRECONDITION", "UNAVAILABLE"],
+  http: { method: "POST", path: `${node}/blink` },
+});
+
 /** Called by the node that has checked the user's password. */
 export const changeMachine = procedure({
   name: "nodes.change-machine",

@@ -10,11 +10,13 @@ import * as z from "zod";
 import { interfaceChangeSchema } from "../contract/interface-types.ts";
 import { enableBootLevels, readBootLevels, writeBootLevels } from "./boot-levels.ts";
 import { readInterfaces, setInterface } from "./interfaces.ts";
+import { blinkLed, isBlinking } from "./led.ts";
 import { simulation } from "./simulation.ts";
 import { protectSystem, systemProtection } from "./system-protection.ts";
 
 /** Higher numbers are wired to parts of the board, such as its SD card. */
 const LAST_HEADER_GPIO = 27;
+const MAX_BLINK_SECONDS = 600;
 
 export const machineActions = defineRootActions(
   {
@@ -72,6 +74,15 @@ export const machineActions = defineRootActions(
       summarize: (levels) => levels.map(({ gpio, level }) => `GPIO${gpio}=${level}`).join(" "),
       run: writeBootLevels,
     }),
+    /** Blinks the activity LED for some seconds, and returns at once. @throws MeshError FAILED_PRECONDITION without one */
+    blinkLed: rootAction({
+      effect: "write",
+      input: z.int().min(0).max(MAX_BLINK_SECONDS),
+      inputName: "number of seconds",
+      summarize: (seconds) => `${seconds} s`,
+      run: blinkLed,
+    }),
+    isBlinking: rootAction({ effect: "read", run: isBlinking }),
   },
   {
     simulation,

@@ -10,6 +10,7 @@ import {
 } from "@pi-controller/hosts";
 import { interfaceSetting } from "./interface-settings.ts";
 import { readInterfaces } from "./interfaces.ts";
+import { ledSimulation } from "./led.ts";
 import { CARD_UNIT } from "./system-protection.ts";
 
 const SETTINGS = "/boot/firmware/pi-controller.yaml";
@@ -21,17 +22,20 @@ type Files = Pick<RootAccess, "exists" | "read" | "remove" | "write">;
 
 export const simulation: Simulation = {
   programs: {
+    ...ledSimulation.programs,
     async [`systemctl start ${CARD_UNIT}`](_args, { files }) {
       await applyCardSettings(files);
       return succeeded();
     },
   },
   install: ({ files }) => installProtection(files),
-  async boot({ files, root }) {
+  async boot(machine) {
+    const { files, root } = machine;
     try {
       await startSystem(files, root);
     } finally {
       await startInterfaces(files);
+      await ledSimulation.boot(machine);
     }
   },
 };

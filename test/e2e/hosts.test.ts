@@ -40,12 +40,12 @@ ExecStart=${PROGRAM}/node --eval '\
   net.createServer((socket) => socket.end(String(process.pid))).listen(path + "/registration.sock")'
 Restart=always
 `;
-/** The machine has no LED, so plain files stand in for one. */
+/** The machine has no LED, so plain files stand in for one. Unlike sysfs, they keep only the trigger that was last written. */
 const FAKE_LED = `mkdir --parents /run/class/leds/ACT
 for class in /sys/class/*; do
   [ -e "/run/class/\${class##*/}" ] || { mkdir "/run/class/\${class##*/}"; mount --bind "$class" "/run/class/\${class##*/}"; }
 done
-echo "none timer [mmc0]" >/run/class/leds/ACT/trigger
+echo "none [timer]" >/run/class/leds/ACT/trigger
 echo 0 >/run/class/leds/ACT/brightness
 mount --rbind /run/class /sys/class`;
 const featureSuites = globSync("packages/features/*/src/root/contract-suite.ts", { cwd: repositoryRoot })

@@ -13,7 +13,7 @@ import { useClient, useMay } from "../context.ts";
 import { BootWarning } from "../devices/wiring/boot-warning.tsx";
 import { CONFIRMED_AT_OTHER_NODE, PasswordDialog } from "../forms/form.tsx";
 import { useLoaded, useSession } from "../session/session-context.ts";
-import { useBlinking } from "./blinking.tsx";
+import { BlinkButton } from "./blink-button.tsx";
 import { useRecordRestart, useRestart } from "./restarts.tsx";
 
 /** Makes a node's system partition read-only, restarts it, and blinks its LED. */
@@ -30,16 +30,14 @@ export function MachinePanel({ node }: { readonly node: NodeView }) {
     [id, node.membership.bootEpoch, restart === null],
   );
   const [open, setOpen] = useState<"read-only" | "restart" | null>(null);
-  const isDisabled = session.lost.value || value?.obstacle !== undefined || restart?.underWay === true;
-  const blinking = useBlinking(id, isDisabled);
   if (value === null || !(value.available || mayChange)) return null;
   const close = () => setOpen(null);
   const isWanted = value.afterRestart;
+  const isDisabled = session.lost.value || value.obstacle !== undefined || restart?.underWay === true;
   return (
     <section class="panel" aria-label="Machine">
       <div class="panel-title">
         <h2>Machine</h2>
-        {mayChange && blinking.button}
         {mayChange && value.available && (
           <Button
             text={isWanted ? "Make writable" : "Make read-only"}
@@ -49,7 +47,6 @@ export function MachinePanel({ node }: { readonly node: NodeView }) {
         )}
         {mayChange && <Button text="Restart" disabled={isDisabled} onClick={() => setOpen("restart")} />}
       </div>
-      {blinking.status}
       {restart !== null && (
         <p class={restart.underWay ? undefined : "warning"} role="status">
           {restart.text}
@@ -57,6 +54,7 @@ export function MachinePanel({ node }: { readonly node: NodeView }) {
       )}
       {value.available && <ProtectionStatus protection={value} />}
       {mayChange && value.obstacle !== undefined && <p>{value.obstacle}</p>}
+      {mayChange && <BlinkButton key={id} id={id} disabled={isDisabled} />}
       {open === "read-only" && (
         <PasswordDialog
           title={

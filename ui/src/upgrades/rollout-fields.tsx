@@ -6,7 +6,9 @@ const BATCH_SIZES = [1, 2, 5, 10, 20];
 const FAILURES = [
   ["", "Stop, and roll all nodes back"],
   ["0", "Stop, and keep the upgraded nodes"],
-  ...[1, 2, 5, 10].map((count) => [String(count), `Go on, unless more than ${count} fail`] as const),
+  ...[1, 2, 5, 10].map(
+    (count) => [String(count), `Go on after up to ${count} ${count === 1 ? "failure" : "failures"}`] as const,
+  ),
 ] as const;
 /** With fewer nodes, a batch could not be larger than one: the first and the last node go alone. */
 const MIN_NODES_FOR_BATCHES = 4;

@@ -52,7 +52,7 @@ export const listMeshAuditRecords = procedure({
 export function meshAuditWarnings({ brokenChains, unanswered }: MeshAuditPage): string[] {
   const missing = unanswered.map(({ name, reason }) => (reason === "refused" ? `${name} (refused)` : name));
   return [
-    ...(missing.length === 0 ? [] : [`No answer, so their records are missing: ${missing.join(", ")}.`]),
+    ...(missing.length === 0 ? [] : [`Not listed, for lack of an answer: ${missing.join(", ")}.`]),
     ...brokenChains.map(({ detail, name }) => `The chain of ${name} is broken. ${detail}`),
   ];
 }

@@ -97,7 +97,8 @@ function closestCommands(
 /** A word counts more in a command's name than in its summary. */
 function fit(word: string, { declared, name, summary }: ShownCommand): number {
   const isIn = (text: string): boolean => {
-    const present = text.toLowerCase().split(/\W+/).map(singular);
+    // The end of `catch-up` is not the verb `up`.
+    const present = text.toLowerCase().replaceAll(/-up\b/g, "").split(/\W+/).map(singular);
     const has = (part: string): boolean =>
       meaningsOf(part).some((meaning) => present.includes(singular(meaning)));
     return has(word) || word.split("-").every(has);

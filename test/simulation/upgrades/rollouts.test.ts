@@ -112,7 +112,9 @@ describe("catching up", () => {
     await startWithOff();
     breakOn("3.0.0", 2);
     await upgrade("3.0.0", { maxFailures: 0 });
-    expect((await mesh.call(machine(0).machine, listUpgrades, {}))).toMatchObject({ catchUp: { version: "2.0.0" } });
+    expect(await mesh.call(machine(0).machine, listUpgrades, {})).toMatchObject({
+      catchUp: { version: "2.0.0" },
+    });
   });
 
   it("leaves a node alone if it was turned off while that node was away", async () => {

@@ -33,7 +33,7 @@ describe("an upgrade plan", () => {
 
   it("upgrades one node alone, then batches, and this node alone at the end", () => {
     const { steps } = plan(
-      [..."abcde"].map((name) => nodeOf(name)),
+      "abcde".split("").map((name) => nodeOf(name)),
       { batchSize: 2 },
     );
     const installs = steps.filter(({ id }) => id.startsWith("install")).slice(1);

@@ -28,7 +28,7 @@ async function withWindow(names: readonly string[], wanted: Wanted = {}, options
 
 describe("a window for many nodes", () => {
   it("updates a batch at once after the first node", async () => {
-    const { pass, started } = await withWindow([..."abcde"], { batchSize: 3 });
+    const { pass, started } = await withWindow("abcde".split(""), { batchSize: 3 });
     await pass(80);
     const installs = started()[0]?.steps.filter(({ id }) => id.startsWith("install")) ?? [];
     expect(installs.map(({ after, state }) => [after.length, state])).toEqual(
@@ -37,10 +37,10 @@ describe("a window for many nodes", () => {
   });
 
   it("drains only one node of a cluster at a time, whatever the batch size", async () => {
-    const { changes, pass } = await withWindow([..."abcd"], { batchSize: 3 }, { inCluster: true });
+    const { changes, pass } = await withWindow("abcd".split(""), { batchSize: 3 }, { inCluster: true });
     await pass(80);
     expect(changes().map((line) => line.split(" ")[0])).toEqual(
-      Array(4).fill(["drain", "install", "undrain"]).flat(),
+      Array.from({ length: 4 }, () => ["drain", "install", "undrain"]).flat(),
     );
   });
 

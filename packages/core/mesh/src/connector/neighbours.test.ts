@@ -53,8 +53,8 @@ describe("neighbours", () => {
   it("change only for the neighbours of a peer that joins", () => {
     const members = ids(100);
     const joined = [...members, "peer-00050-new"];
-    const isChanged = (member: string) =>
-      `${[...neighbours(member, members)]}` !== `${[...neighbours(member, joined)]}`;
+    const listOf = (member: string, all: string[]) => [...neighbours(member, all)].join();
+    const isChanged = (member: string) => listOf(member, members) !== listOf(member, joined);
     expect(new Set(members.filter(isChanged))).toEqual(neighbours("peer-00050-new", joined));
   });
 

@@ -181,6 +181,9 @@ importers:
       '@pi-controller/signatures':
         specifier: workspace:*
         version: link:../features/signatures
+      '@pi-controller/templates':
+        specifier: workspace:*
+        version: link:../features/templates
       '@pi-controller/topology':
         specifier: workspace:*
         version: link:../features/topology
@@ -268,6 +271,9 @@ importers:
       '@pi-controller/signatures':
         specifier: workspace:*
         version: link:../features/signatures
+      '@pi-controller/templates':
+        specifier: workspace:*
+        version: link:../features/templates
       '@pi-controller/trust':
         specifier: workspace:*
         version: link:../core/trust
@@ -1840,6 +1846,33 @@ importers:
         specifier: 4.6.7
         version: 4.6.7
 
+  packages/features/templates:
+    dependencies:
+      '@pi-controller/cli-kit':
+        specifier: workspace:*
+        version: link:../../core/cli-kit
+      '@pi-controller/device-model':
+        specifier: workspace:*
+        version: link:../../core/device-model
+      '@pi-controller/document':
+        specifier: workspace:*
+        version: link:../../core/document
+      '@pi-controller/feature':
+        specifier: workspace:*
+        version: link:../../core/feature
+      '@pi-controller/procedures':
+        specifier: workspace:*
+        version: link:../../core/procedures
+      '@pi-controller/runtime':
+        specifier: workspace:*
+        version: link:../../core/runtime
+      '@pi-controller/schema':
+        specifier: workspace:*
+        version: link:../../core/schema
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
+
   packages/features/topology:
     dependencies:
       '@pi-controller/cli-kit':
@@ -2100,6 +2133,9 @@ importers:
       '@pi-controller/telemetry':
         specifier: workspace:*
         version: link:../packages/core/telemetry
+      '@pi-controller/templates':
+        specifier: workspace:*
+        version: link:../packages/features/templates
       '@pi-controller/topology':
         specifier: workspace:*
         version: link:../packages/features/topology
@@ -2452,6 +2488,9 @@ importers:
       '@pi-controller/signatures':
         specifier: workspace:*
         version: link:../packages/features/signatures
+      '@pi-controller/templates':
+        specifier: workspace:*
+        version: link:../packages/features/templates
       '@pi-controller/topology':
         specifier: workspace:*
         version: link:../packages/features/topology

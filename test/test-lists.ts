@@ -91,6 +91,7 @@ export const smokeTests: readonly string[] = [
   "packages/features/problems/",
   ...within("packages/features/topology/src/", ["cli/", "feature.test.ts"]),
   ...within("packages/features/upgrades/src/", ["contract/", "updates/"]),
+  "packages/features/templates/",
   "packages/features/views/",
   ...within("packages/features/workloads/src/", ["health/", "logs/", "quotas/"]),
   ...within("peer/src/", ["card/", "config/", "member/", "network/"]),

@@ -13,6 +13,7 @@ import { createMeshFeatures, placeOf } from "./wiring/mesh.ts";
 import { createApps, createJobs } from "./wiring/programs.ts";
 import { createSecurityFeatures } from "./wiring/security.ts";
 import { inStartOrder, START_ORDER } from "./wiring/start-order.ts";
+import { signingLabels } from "./wiring/templates.ts";
 
 /** Starts nothing. */
 export function createFeatures(member: Member): FeatureSet<MemberPorts> {
@@ -49,6 +50,14 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
   const machine = createMachineFeatures(member, context, { address, apps, clusters, offers, pins });
   const mesh = createMeshFeatures(member, context, { features, locks, power: machine.power });
   const security = createSecurityFeatures(member, context, { apps, features, pins });
+  const home = createHomeFeatures(member, context, {
+    jobs,
+    pins: pins.local,
+    findings: mesh.problems.findings,
+    downtimeOf: machine.power.downtimeOf,
+    isBeingReplaced: security.replacement.isBeingReplaced,
+    isTakingOver: security.replacement.isTakingOver,
+  });
   return {
     files: {
       earlyServices: [files],
@@ -67,13 +76,9 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
     ...machine,
     ...mesh,
     ...security,
-    ...createHomeFeatures(member, context, {
-      jobs,
-      pins: pins.local,
-      findings: mesh.problems.findings,
-      downtimeOf: machine.power.downtimeOf,
-      isBeingReplaced: security.replacement.isBeingReplaced,
-    }),
+    ...home,
+    nodes: signingLabels(mesh.nodes, member, home.templates),
+    security: signingLabels(security.security, member, home.templates),
   };
 }
 

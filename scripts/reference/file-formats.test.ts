@@ -70,7 +70,7 @@ describe("the JSON Schemas", () => {
     }
     const mesh = {
       timeZone: () => Promise.resolve("Europe/Berlin"),
-      call: () => Promise.resolve({ location: { latitude: 52.52, longitude: 13.41 } }),
+      call: () => Promise.resolve({ items: [], location: { latitude: 52.52, longitude: 13.41 } }),
       names: { labels: () => Promise.resolve(new Map([[NODE, "pi-a"]])) },
     };
     const exported = await exportHome(mesh as unknown as Parameters<typeof exportHome>[0]);

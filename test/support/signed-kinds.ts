@@ -128,6 +128,19 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
     whenLapsed: persists,
     backup: { part: "views" },
   },
+  "node-template": {
+    make: ({ send }) => send("PUT", "node-templates/bench", { labels: { bench: "none" } }),
+    whenLapsed: persists,
+    backup: { part: "node-templates" },
+  },
+  "node-label": {
+    async make({ homeId, send }) {
+      await send("PUT", "node-templates/desk", { labels: { room: "kitchen" } });
+      await send("PUT", `nodes/${homeId}`, { labels: { room: "kitchen" } });
+    },
+    whenLapsed: persists,
+    backup: { part: "node-templates" },
+  },
   tablet: {
     async make({ send }) {
       const login = { name: "wall tablet", publicKey: "A".repeat(43), expiresInDays: 1 };

@@ -27,6 +27,7 @@ import * as provisioning from "@pi-controller/provisioning/contract";
 import * as rules from "@pi-controller/rules/contract";
 import * as sensors from "@pi-controller/sensors/contract";
 import * as signatures from "@pi-controller/signatures/contract";
+import * as templates from "@pi-controller/templates/contract";
 import * as topology from "@pi-controller/topology/contract";
 import * as upgrades from "@pi-controller/upgrades/contract";
 import * as views from "@pi-controller/views/contract";
@@ -61,6 +62,7 @@ export const contracts = {
   rules,
   sensors,
   signatures,
+  templates,
   topology,
   upgrades,
   views,

@@ -26,6 +26,7 @@ import { manifest as roster } from "@pi-controller/roster/manifest";
 import { manifest as rules } from "@pi-controller/rules/manifest";
 import { manifest as sensors } from "@pi-controller/sensors/manifest";
 import { manifest as signatures } from "@pi-controller/signatures/manifest";
+import { manifest as templates } from "@pi-controller/templates/manifest";
 import { manifest as topology } from "@pi-controller/topology/manifest";
 import { manifest as upgrades } from "@pi-controller/upgrades/manifest";
 import { manifest as views } from "@pi-controller/views/manifest";
@@ -59,6 +60,7 @@ export const manifests = {
   rules,
   sensors,
   signatures,
+  templates,
   topology,
   upgrades,
   views,

@@ -55,6 +55,8 @@ import { cli as sensorsCli } from "@pi-controller/sensors/cli";
 import * as sensors from "@pi-controller/sensors/contract";
 import { cli as signaturesCli } from "@pi-controller/signatures/cli";
 import * as signatures from "@pi-controller/signatures/contract";
+import { cli as templatesCli } from "@pi-controller/templates/cli";
+import * as templates from "@pi-controller/templates/contract";
 import { cli as topologyCli } from "@pi-controller/topology/cli";
 import * as topology from "@pi-controller/topology/contract";
 import { cli as upgradesCli } from "@pi-controller/upgrades/cli";
@@ -93,6 +95,7 @@ export const contracts = {
   rules: (): typeof rules => rules,
   sensors: (): typeof sensors => sensors,
   signatures: (): typeof signatures => signatures,
+  templates: (): typeof templates => templates,
   topology: (): typeof topology => topology,
   upgrades: (): typeof upgrades => upgrades,
   views: (): typeof views => views,
@@ -128,6 +131,7 @@ export const cli = {
   rules: (): typeof rulesCli => rulesCli,
   sensors: (): typeof sensorsCli => sensorsCli,
   signatures: (): typeof signaturesCli => signaturesCli,
+  templates: (): typeof templatesCli => templatesCli,
   topology: (): typeof topologyCli => topologyCli,
   upgrades: (): typeof upgradesCli => upgradesCli,
   views: (): typeof viewsCli => viewsCli,

@@ -18,11 +18,13 @@ import {
 } from "@pi-controller/rules";
 import { createRule, updateRule } from "@pi-controller/rules/contract";
 import { sensorsFeature } from "@pi-controller/sensors";
+import type { TemplatesFeature } from "@pi-controller/templates";
 import { type ViewsFeature, viewsFeature } from "@pi-controller/views";
 import { type ContextFactory, endGrants, type Member } from "../member/feature-context.ts";
 import { mqttPorts } from "../member/mqtt-ports.ts";
 import { rulesPorts } from "../member/rules-ports.ts";
 import { pageAddressOf } from "../network/page-address.ts";
+import { createTemplates } from "./templates.ts";
 
 /** The ports through which these features reach the others. */
 export interface HomePorts {
@@ -34,6 +36,7 @@ export interface HomePorts {
   readonly findings: AlertsPorts["findings"];
   readonly downtimeOf: AlertsPorts["downtimeOf"];
   readonly isBeingReplaced: (node: string) => boolean;
+  readonly isTakingOver: () => boolean;
 }
 
 export interface HomeFeatures {
@@ -45,13 +48,14 @@ export interface HomeFeatures {
   readonly ruleSignatures: Feature;
   readonly rules: Feature;
   readonly sensors: Feature;
+  readonly templates: TemplatesFeature;
   readonly views: ViewsFeature;
 }
 
 export function createHomeFeatures(
   member: Member,
   context: ContextFactory,
-  { downtimeOf, findings, isBeingReplaced, pins, jobs }: HomePorts,
+  { downtimeOf, findings, isBeingReplaced, isTakingOver, pins, jobs }: HomePorts,
 ): HomeFeatures {
   const sensors = sensorsFeature(context(manifests.sensors), { pins: pins.owner });
   const views: ViewsFeature = viewsFeature(context(manifests.views), {
@@ -119,10 +123,12 @@ export function createHomeFeatures(
     jobs: jobs.triggers,
     lastRanAtMs: member.trust.clock.lastRanAtMs,
     isLeaving: devices.isLeaving,
+    prepareTemplates: () => templates.prepare(),
     stopsChecked: () => pins.owner(),
     endGrants: endGrantsOf,
   };
   const rules: RulesFeature = rulesFeature(rulesContext, portsOfRules);
+  const templates: TemplatesFeature = createTemplates(member, context, { devices, isTakingOver, rules });
   const mqttContext = context(manifests.mqtt);
   const portsOfMqtt = { alarms: rules.alarms, devices: devices.directory, isBeingReplaced };
   const mqtt: MqttFeature = mqttFeature({
@@ -141,6 +147,7 @@ export function createHomeFeatures(
       isStopping: (node, name) => rules.isStopping(node, name),
     }),
     mqtt,
+    templates,
     views,
   };
 }

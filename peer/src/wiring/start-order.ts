@@ -51,6 +51,7 @@ export const START_ORDER = {
     timeZone: "rules fire at local times",
   },
   ruleSignatures: {},
+  templates: { devices: "they make devices", rules: "they make rules" },
   mqtt: { devices: "it publishes their states", rules: "it publishes their alarms" },
   views: {},
   address: {},

@@ -1,6 +1,6 @@
 // The home file, from the zod schemas of its sections and from the way in which pictl reads their fields.
 
-import { rules, sections } from "../../../packages/cli/src/home/sections.ts";
+import { devices, rules, sections } from "../../../packages/cli/src/home/sections.ts";
 import { type Field, fieldsOfObject, type ValueType } from "../../../packages/cli/src/input/fields.ts";
 import { IMPLIED_TYPES } from "../../../packages/cli/src/input/implied-type.ts";
 import { settingDefaults, settingsOfKind } from "../../../packages/features/devices/src/contract/settings.ts";
@@ -77,11 +77,25 @@ export function homeFormat(): FileFormat {
     }),
   );
   const sequence = sequenceShape(fieldsBySection.get(rules) ?? []);
+  const ofDevice = (fieldsBySection.get(devices) ?? []).map(withDeviceDetails);
+  const rule = object("Rule", fieldsBySection.get(rules) ?? []);
+  const items: Readonly<Record<string, Shape>> = {
+    devices: either(object("Device", ofDevice), sequence),
+    rules: rule,
+  };
+  const entries: Readonly<Record<string, Shape>> = {
+    devices: object(
+      "Template device",
+      ofDevice.filter(({ key }) => key !== "node"),
+    ),
+    rules: rule,
+  };
+  const withEntries = (field: FileField): FileField => {
+    const of = entries[field.key];
+    return of === undefined ? field : { ...field, shape: { kind: "list", of, takesOne: false } };
+  };
   const fields = [...fieldsBySection].map(([{ key, noun }, own]) => {
-    const item =
-      key === "devices"
-        ? either(object("Device", own.map(withDeviceDetails)), sequence)
-        : object(capitalized(noun), own);
+    const item = items[key] ?? object(capitalized(noun), key === "templates" ? own.map(withEntries) : own);
     return optional(key, { kind: "list", of: item, takesOne: false }, `The mesh's ${key}`);
   });
   const timeZone = optional("timeZone", text, "Sets the mesh's time zone, such as `Europe/Berlin`");

@@ -1,4 +1,4 @@
-// Features: alerts, apps, backups, clusters, deployments, devices, jobs, logs, mesh-address, mqtt, nodes, pins, power, rules, upgrades, views, workloads
+// Features: alerts, apps, backups, clusters, deployments, devices, jobs, logs, mesh-address, mqtt, nodes, pins, power, rules, templates, upgrades, views, workloads
 // Every signed kind runs the contract of RESOURCES.md, or has a reason not to. Users and roles are statements, with tests of their own.
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
@@ -24,6 +24,7 @@ const CONTRACTS: readonly (readonly [kind: string, title: string, file: string])
   ["log-forwarding", "log forwarding", "logs/src/forwarding/conflicts.test.ts"],
   ["mesh-address", "the virtual address", "mesh-address/src/records.test.ts"],
   ["mqtt-connection", "the MQTT connection's password", "mqtt/src/connection/conflicts.test.ts"],
+  ["node-template", "a node template", "templates/src/templates.test.ts"],
   ["pin-setting", "a pin quota", "pins/src/settings/conflicts.test.ts"],
   ["pin-setting", "the pin policy", "pins/src/settings/conflicts.test.ts"],
   ["power-protection", "a protection", "power/src/protections.test.ts"],
@@ -38,6 +39,7 @@ const CONTRACTS: readonly (readonly [kind: string, title: string, file: string])
 /** The kinds by their reason. */
 const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
   "It is part of a rule-change": ["rule", "rule-job"],
+  "It only confirms the roster, whose winner is listed as unsigned if the two differ": ["node-label"],
   "It is only for nodes of release 0.3.0": ["device-deletion", "rule-withdrawal"],
   "Its history keeps the loser": ["deployment", "deployment-deletion", "flag"],
   "It is an uploaded file, which nobody edits": ["image", "k3s-release", "package", "upgrade-package"],

@@ -118,6 +118,11 @@ async function addSettings({ author: { password }, cleanup, home, homeId, send }
   await send("PUT", "roles/family", { rules, password });
   await addUser(home, "guest", ["family"]);
   await send("PUT", `nodes/${homeId}`, { displayName: "Küche", labels: { room: "kitchen" } });
+  await send("PUT", "node-templates/desk", {
+    labels: { room: "kitchen" },
+    devices: ["wish", "echo"].map((name) => ({ name, kind: "switch", virtual: true })),
+    rules: [{ name: "repeat", while: { device: "wish", is: "on" }, keep: [{ device: "echo", value: "on" }] }],
+  });
   await send("PUT", `nodes/${homeId}/boot-levels`, { enabled: true, password });
   await send("POST", "gpio", {
     node: homeId,

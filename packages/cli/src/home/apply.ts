@@ -70,7 +70,9 @@ export async function applyHome(
 
   const steps = stepsOf(plan, caller, { env, terminal });
   terminal.print(planText(plan, nodeNames) || "Nothing to change.\n");
-  const others = [...file.sections.keys()].flatMap((section) => plan.of(section).others).length;
+  const others = [...file.sections.keys()]
+    .map((section) => plan.of(section))
+    .reduce((sum, each) => sum + (each.prunable ?? each.others.length), 0);
   if (others > 0)
     terminal.note(`Kept ${count(others, "item")} missing from the file; --prune deletes such items.\n`);
   const warning =

@@ -125,6 +125,9 @@ async function ruleNeeds(mesh: Caller, plan: Plan, userName: string | undefined)
 
 function accessFor({ key }: Section, verb: "create" | "delete" | "update", name: string): Access {
   if (key === "jobs") return RUN_JOBS;
+  if (key === "nodes") return { verb: "update", resource: key };
+  if (key === "templates")
+    return { verb: verb === "delete" ? verb : "update", resource: "node-templates", name };
   if (key === "views" && verb === "create") return { verb: "update", resource: key, name };
   // Changing an app is root on its node, as creating one is.
   if (key === "apps" && verb === "update") return { verb: "create", resource: key };

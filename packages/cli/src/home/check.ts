@@ -13,6 +13,7 @@ import { MAX_VIEWS } from "@pi-controller/views/contract";
 import { checkPins } from "./check-pins.ts";
 import { checkViews } from "./check-views.ts";
 import { locationInMesh } from "./location.ts";
+import { nodes as labelledNodes } from "./nodes.ts";
 import { deletedDevices, type Plan, resultOf } from "./plan.ts";
 import { devicesOfRules, type PlannedDevice, plannedDevice, uncheckedThermostat } from "./planned-device.ts";
 import type { Problems } from "./problems.ts";
@@ -43,6 +44,8 @@ export async function checkPlan(components: CheckComponents, plan: Plan): Promis
     placement.kind === "cluster" ? `schedules in cluster ${placement.cluster}` : undefined,
   );
   checkCount(components, plan.of(views), MAX_VIEWS, () => "views");
+  for (const save of plan.of(labelledNodes).saves.filter(({ before }) => before === undefined))
+    components.problems.addField(save, { field: "name", message: "is not a node of this mesh" });
   components.problems.throwIfAny();
   const planned = await checkDevices(components, plan);
   await checkJobs(components, plan);

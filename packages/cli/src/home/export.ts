@@ -5,9 +5,11 @@ import yaml from "yaml";
 import type * as z from "zod";
 import { apps } from "./apps.ts";
 import { locationInMesh } from "./location.ts";
+import { nodes } from "./nodes.ts";
 import { patientCaller } from "./patient-caller.ts";
 import type { Item, Section } from "./section.ts";
 import { devices, isSequence, jobs, rules } from "./sections.ts";
+import { templates } from "./templates.ts";
 import { homeTokenLimit } from "./token-limit.ts";
 import { views } from "./views.ts";
 
@@ -15,18 +17,21 @@ import { views } from "./views.ts";
 const SIMPLE_TEXT = /^[\p{L}/][\p{L}\d ./_-]*$|^28-[0-9a-f]+$/u;
 const UNPRINTABLE = /(?![\n\t])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u;
 
-/** Exports the mesh's devices, rules, views, schedules, services and apps, as a file for which `applyHome` would change nothing. */
+/** Exports the mesh's labels, devices, rules, templates, views, schedules, services and apps, as a file for which `applyHome` would change nothing. */
 export async function exportHome(mesh: Pick<Mesh, "call" | "names" | "timeZone">): Promise<string> {
   const nodeNames = await mesh.names.labels("node");
   const timeZone = await mesh.timeZone();
   const location = await locationInMesh(patientCaller(mesh));
   const home: Record<string, unknown> = { ...(timeZone && { timeZone }), ...(location && { location }) };
   const lists = new Map<string, object[]>();
-  for (const section of [devices, rules, views, jobs, apps] as readonly Section[]) {
+  for (const section of [nodes, devices, rules, templates, views, jobs, apps] as readonly Section[]) {
     const stored = await section.load(patientCaller(mesh));
-    const items = stored.map((item) => section.shortened?.(item) ?? item);
-    // 0.1.0 would refuse both sections, and 0.2.0 the views.
-    if ((section === apps || section === views) && items.length === 0) continue;
+    const managed = stored.length === 0 ? [] : ((await section.managed?.(patientCaller(mesh))) ?? []);
+    const items = stored
+      .filter((item) => !managed.includes(item.name) && section.isExported?.(item) !== false)
+      .map((item) => section.shortened?.(item) ?? item);
+    // Earlier releases would refuse these sections.
+    if (["apps", "nodes", "templates", "views"].includes(section.key) && items.length === 0) continue;
     const sorted = items.toSorted((one, other) => one.name.localeCompare(other.name, "en"));
     const written = (item: Item) => withNodeNames(withoutDefaults(section, item), nodeNames);
     lists.set(section.key, sorted.filter((item) => !isSequence(item)).map(written));

@@ -3,8 +3,10 @@ import { describePending as describePendingDevice, listDevices } from "@pi-contr
 import { listRules } from "@pi-controller/rules/contract";
 import { describePending } from "@pi-controller/rules/describe";
 import { MeshError } from "@pi-controller/schema";
+import { faultLines, pendingLines } from "@pi-controller/templates/contract";
 import type { Plan } from "./plan.ts";
 import { devices, rules } from "./sections.ts";
+import { templates, templatesOf } from "./templates.ts";
 
 export interface Fault {
   readonly line: string;
@@ -17,7 +19,11 @@ export interface Fault {
 /** The file's devices and rules that do not work once the plan has been carried out. */
 export async function faultsAfter(mesh: Caller, plan: Plan): Promise<Fault[]> {
   try {
-    return [...(await failedDevices(mesh, plan)), ...(await faultyRules(mesh, plan))];
+    return [
+      ...(await failedDevices(mesh, plan)),
+      ...(await faultyRules(mesh, plan)),
+      ...(await faultyTemplates(mesh, plan)),
+    ];
   } catch (error) {
     if (!(error instanceof MeshError)) throw error;
     const line = `Could not check whether the devices and rules work: ${plainText(error.message)}`;
@@ -50,6 +56,22 @@ async function failedDevices(mesh: Caller, plan: Plan): Promise<Fault[]> {
       failsCommand: saves.some(({ before, spec }) => spec.name === name && before === undefined),
     }));
   return [...failed, ...waiting];
+}
+
+async function faultyTemplates(mesh: Caller, plan: Plan): Promise<Fault[]> {
+  const { deletions, saves, unchanged } = plan.of(templates);
+  const names = [...deletions, ...[...saves, ...unchanged].map(({ spec }) => spec)].map(({ name }) => name);
+  if (names.length === 0) return [];
+  return (await templatesOf(mesh))
+    .filter(({ name }) => names.includes(name))
+    .flatMap((template) => [
+      ...faultLines(template).map((line) => ({ line: plainText(line), failsCommand: true })),
+      ...pendingLines(template).map((line) => ({
+        line: plainText(line),
+        failsCommand: false,
+        isPending: true,
+      })),
+    ]);
 }
 
 async function faultyRules(mesh: Caller, plan: Plan): Promise<Fault[]> {

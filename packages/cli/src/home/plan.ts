@@ -12,7 +12,7 @@ import type { Place, Problems } from "./problems.ts";
 import type { FileItem, HomeFile } from "./read-home.ts";
 import type { Item, Section } from "./section.ts";
 import type { Save, SectionPlan } from "./section-plan.ts";
-import { devices, isSequence, rules, sections } from "./sections.ts";
+import { devices, isSequence, jobs, rules, sections } from "./sections.ts";
 import { views } from "./views.ts";
 
 export interface Plan {
@@ -44,7 +44,9 @@ export async function makePlan(
   const hasRules = (file.get(rules) ?? []).length > 0;
   const prunesSequences = prune && file.has(devices) && !file.has(rules) && (await hasSequences(mesh));
   const isNeeded = (section: Section) =>
-    (hasRules && section !== views) || file.has(section) || (section === rules && prunesSequences);
+    (hasRules && (section === devices || section === jobs)) ||
+    file.has(section) ||
+    (section === rules && prunesSequences);
   const isListed = (section: Section, item: Item): boolean =>
     isSequence(item) ? file.has(devices) : section === rules ? listsRules : file.has(section);
   const of = <Spec extends Item>(section: Section<Spec>) =>
@@ -56,14 +58,15 @@ export async function makePlan(
     const displaced = section === rules ? displacedRules(current as readonly RuleSpec[], of(devices)) : [];
     const reduced =
       section === views ? viewsWith(deletedDevices({ of }), current as readonly ViewSpec[]) : [];
-    plans.set(
+    const lacksSome = current.some(({ name }) => !wanted.some(({ spec }) => spec.name === name));
+    const managed = lacksSome ? ((await section.managed?.(mesh)) ?? []) : [];
+    const isPrunable = ({ name }: Item) => section.remove !== undefined && !managed.includes(name);
+    const plan = compare(current, section.inOrderOfSaving?.(wanted) ?? wanted, {
+      prunes: (item) => prune && isListed(section, item) && isPrunable(item),
       section,
-      compare(current, section.inOrderOfSaving?.(wanted) ?? wanted, {
-        prunes: (item) => prune && isListed(section, item),
-        section,
-        unfinished: [...unfinished, ...displaced, ...reduced],
-      }),
-    );
+      unfinished: [...unfinished, ...displaced, ...reduced],
+    });
+    plans.set(section, { ...plan, prunable: plan.others.filter(isPrunable).length });
   }
   const appItems = file.get(apps);
   if (appItems !== undefined) plans.set(apps, await planApps({ mesh, problems }, appItems, prune));

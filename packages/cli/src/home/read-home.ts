@@ -25,6 +25,8 @@ import { plannedDevice } from "./planned-device.ts";
 import { FaultyDependency, type Place, type Problems } from "./problems.ts";
 import type { Item, Section } from "./section.ts";
 import { devices, rules, sections } from "./sections.ts";
+import { withTemplateValues } from "./template-values.ts";
+import { templates } from "./templates.ts";
 import { homeTokenLimit } from "./token-limit.ts";
 
 export interface FileItem<Spec extends Item = Item> extends Place {
@@ -199,7 +201,11 @@ async function readItems(
     const spec = await problems.attempt(place, async () => {
       if (values === undefined) return undefined;
       const given =
-        section === rules || section === devices ? await withDeviceValues(values, channelsOf) : values;
+        section === templates
+          ? await withTemplateValues(values, channelsOf)
+          : section === rules || section === devices
+            ? await withDeviceValues(values, channelsOf)
+            : values;
       return parseInput(section.schema, given, section.noun) as Item;
     });
     onItem(section, spec?.name ?? typedName, spec && { ...place, spec });

@@ -15,4 +15,6 @@ export interface SectionPlan<Spec extends Item = Item> {
   readonly unchanged: readonly FileItem<Spec>[];
   /** Items of the mesh that are not in the file, and stay. */
   readonly others: readonly Spec[];
+  /** How many of those `--prune` would delete. */
+  readonly prunable?: number;
 }

@@ -13,7 +13,7 @@ export interface Batchable {
 }
 
 export interface Section<Spec extends Item = Item> {
-  readonly key: "apps" | "devices" | "jobs" | "rules" | "views";
+  readonly key: "apps" | "devices" | "jobs" | "nodes" | "rules" | "templates" | "views";
   readonly noun: string;
   /** An item, with the ids of nodes in place of their names. It may lack its time zone. */
   readonly schema: z.ZodObject & z.ZodType<Item>;
@@ -29,6 +29,10 @@ export interface Section<Spec extends Item = Item> {
   satisfies?(stored: Spec, wanted: Spec): boolean;
   /** Leaves out of an export the settings that make no difference to this item. */
   shortened?(spec: Spec): Spec;
+  /** By default, an export has every item. */
+  isExported?(spec: Spec): boolean;
+  /** The names of the items that belong to something else. They are neither exported nor pruned. */
+  managed?(mesh: Caller): Promise<readonly string[]>;
   load(mesh: Caller): Promise<readonly Spec[]>;
   /** The names of the items that must be saved again even if they are unchanged. */
   unfinished?(mesh: Caller): Promise<readonly string[]>;
@@ -36,5 +40,6 @@ export interface Section<Spec extends Item = Item> {
   save(mesh: Caller, spec: Spec, before: Spec | undefined, environment: Environment): Promise<unknown>;
   /** The call that `save` makes, for a batch. Undefined if the item must be saved alone, in its place in the order. */
   batchable?(spec: Spec, before: Spec | undefined): Batchable | undefined;
-  remove(mesh: Caller, name: string, environment: Environment): Promise<unknown>;
+  /** Left out if a file never deletes such items. */
+  remove?(mesh: Caller, name: string, environment: Environment): Promise<unknown>;
 }

@@ -45,7 +45,9 @@ import { MeshError, standardUnit } from "@pi-controller/schema";
 import { savePending } from "@pi-controller/schema/save-pending";
 import * as z from "zod";
 import { apps } from "./apps.ts";
+import { nodes } from "./nodes.ts";
 import type { Item, Section } from "./section.ts";
+import { instancesOf, templates } from "./templates.ts";
 import { views } from "./views.ts";
 
 export const devices: Section<NewDevice> = {
@@ -53,6 +55,7 @@ export const devices: Section<NewDevice> = {
   noun: "device",
   schema: createDevice.input.omit({ allowPending: true, secrets: true }),
   inOrderOfSaving: (items) => inOrderOfCreation(items, ({ spec }) => spec),
+  managed: (mesh) => instancesOf(mesh, "devices"),
   async load(mesh) {
     const { items } = await mesh.call(listDevices, {});
     return items
@@ -123,6 +126,7 @@ export const rules: Section<RuleSpec> = {
   inTimeZone: (rule, timeZone) => ruleInTimeZone(rule, timeZone),
   withTimeZone: (rule, timeZone) => ruleWithTimeZone(rule, () => timeZone),
   load: async (mesh) => (await mesh.call(listRules, {})).items.map(specOf),
+  managed: (mesh) => instancesOf(mesh, "rules"),
   shortened: withoutNeedlessOnStale,
   satisfies: ruleSatisfies,
   unfinished: async (mesh) =>
@@ -197,5 +201,5 @@ export const jobs: Section<HomeJob> = {
   remove: (mesh, name) => mesh.call(deleteJob, { id: name }),
 };
 
-/** In the order in which they are saved: rules refer to devices and jobs, and apps take longest. */
-export const sections: readonly Section[] = [devices, jobs, rules, views, apps];
+/** In the order in which they are saved: rules refer to devices and jobs, templates to labels, and apps take longest. */
+export const sections: readonly Section[] = [nodes, devices, jobs, templates, rules, views, apps];

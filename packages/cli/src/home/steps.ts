@@ -22,7 +22,7 @@ export function stepsOf(plan: Plan, mesh: Caller, environment: Environment): Ste
     plan.of(section).deletions.map((before) => ({
       ...roleOf(plan, section, { before }),
       description: `delete ${section.noun} ${before.name}`,
-      run: () => section.remove(mesh, before.name, environment),
+      run: async () => section.remove?.(mesh, before.name, environment),
     })),
   );
   const saves = sections.flatMap((section) =>

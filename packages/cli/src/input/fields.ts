@@ -1,4 +1,5 @@
 import { userIdSchema } from "@pi-controller/access/contract";
+import { contracts } from "@pi-controller/catalog/pictl";
 import { type DurationField, durationField } from "@pi-controller/cli-kit";
 import { formulaSchema } from "@pi-controller/device-model";
 import { fencingTokenSchema, gpioValueSchema, reservationIdSchema } from "@pi-controller/pins/contract";
@@ -108,8 +109,17 @@ function withReference(field: Field, procedure: string): Field {
   }
   if (procedure === "devices.report" && field.flag === "values")
     return { ...field, type: { kind: "entries", defaultName: "value" } };
+  if (procedure === "node-templates.set" && (field.flag === "devices" || field.flag === "rules"))
+    return { ...field, type: { kind: "list", of: typeOf(templateEntrySchema(field.flag)) } };
   const to = referenceOf(procedure, field.flag);
   return to === undefined ? field : { ...field, type: { kind: "reference", to } };
+}
+
+/** The contract of templates cannot name the fields of other features. */
+function templateEntrySchema(kind: "devices" | "rules"): z.ZodObject {
+  return kind === "rules"
+    ? contracts.rules().ruleRequestSchema
+    : contracts.devices().createDevice.input.omit({ allowPending: true, node: true, secrets: true });
 }
 
 /** The flag that help and completion show: `ttl` for `ttl-ms`, which stays valid. */

@@ -31,6 +31,7 @@ export const subNouns: Readonly<Record<string, string>> = {
   "nodes old-cards": "old-cards",
   "nodes pending": "pending-nodes",
   "nodes replacements": "replacements",
+  "nodes templates": "node-templates",
   "pins policy": "pin-policy",
   "pins quotas": "pin-quotas",
   "security audit": "audit",

@@ -32,6 +32,8 @@ export const ownCapabilities = [
   "version-catch-up",
   /** Blinks its LED on request. */
   "blinking",
+  /** Makes the devices and rules of the node templates for its labels. */
+  "node-templates",
 ] as const;
 
 export type Capability = (typeof ownCapabilities)[number];

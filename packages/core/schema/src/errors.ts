@@ -72,6 +72,22 @@ export function fieldError(problem: string, field: string, message: string): Mes
   return new MeshError("INVALID_ARGUMENT", `${problem}: ${message}`, { fields: [{ field, message }] });
 }
 
+/** Runs the check of one entry of a list. @throws its MeshError, with fields such as `devices[2].gpio` */
+export async function inEntry<T>(list: string, index: number, check: () => Promise<T>): Promise<T> {
+  try {
+    return await check();
+  } catch (error) {
+    if (!(error instanceof MeshError) || error.code !== "INVALID_ARGUMENT") throw error;
+    const fields = (error.details.fields ?? [{ field: "", message: error.message }]).map(
+      ({ field, message }) => ({
+        field: `${list}[${index}]${field === "" ? "" : "."}${field}`,
+        message,
+      }),
+    );
+    throw new MeshError(error.code, `Invalid entry: ${problemText(fields)}`, { ...error.details, fields });
+  }
+}
+
 /** Formats problems as `name: must not be empty; ttlMs: must be at least 500`. */
 export function problemText(fields: readonly FieldProblem[]): string {
   return fields.map(({ field, message }) => (field === "" ? message : `${field}: ${message}`)).join("; ");

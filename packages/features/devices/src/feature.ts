@@ -25,6 +25,7 @@ import { reportUrlPart } from "./report-urls-part.ts";
 import { RuleDefinitions } from "./rule-definitions.ts";
 import { SnapshotStore } from "./snapshots/store.ts";
 import { STATES_METHOD } from "./states.ts";
+import type { TemplateDevices } from "./template-instances.ts";
 
 export interface DevicesFeature extends Feature {
   /** Answers `/report/KEY`. */
@@ -38,6 +39,7 @@ export interface DevicesFeature extends Feature {
     forget(device: string, place: FormerPlace): Promise<void>;
   };
   readonly isLeaving: ChangesLoader["isLeaving"];
+  readonly forTemplates: () => Promise<TemplateDevices>;
 }
 
 /** Named switches, inputs and sensors. Most of the code is loaded on first use, and nothing runs until a device exists. */
@@ -71,6 +73,10 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
     correctMeter: async (...correction) => local.loaded?.correctMeter(...correction),
     formerPlaces: formerPlacesOf(local),
     isLeaving: (name) => changes.isLeaving(name),
+    async forTemplates() {
+      const { TemplateDevices } = await import("./template-instances.ts");
+      return new TemplateDevices({ ...context, ...ports, catalog, local: () => local.load() });
+    },
     acceptKeyedReport: urls.accept,
     procedures: [
       ...publicProcedures(api),

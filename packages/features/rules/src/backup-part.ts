@@ -183,6 +183,8 @@ async function savedOf(context: Components, all: readonly Copies[]): Promise<Sav
   const rules: RuleSpec[] = [];
   const unverified: string[] = [];
   for (const [latest] of all) {
+    // Its template makes it again. A block is saved nevertheless, because its output comes back first.
+    if (latest.template !== undefined && latest.spec.enabled && blocksOf(latest.spec).length === 0) continue;
     const { verifiedSpec } = await import("./verified-spec.ts");
     const spec = latest.spec.enabled ? await verifiedSpec(context, latest) : latest.spec;
     if (spec === undefined || (spec.enabled && latest.isSuspended)) unverified.push(latest.spec.name);

@@ -4,7 +4,7 @@ import { LazyService, RecordLoader } from "@pi-controller/feature/lazy-service";
 import { reportsCollection } from "@pi-controller/feature/node-status";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
 import { type CallContext, within } from "@pi-controller/procedures";
-import { backgroundService, Emitter } from "@pi-controller/runtime";
+import { backgroundService, Emitter, type Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { rulesBackupPart } from "./backup-part.ts";
 import type { RuleChanges } from "./changes/rule-changes.ts";
@@ -20,6 +20,7 @@ import { ruleProblems } from "./problems/source.ts";
 import { ruleProcedures } from "./procedures.ts";
 import { changesCollection, type PlacedRule, publishedRules, rulesCollection } from "./published.ts";
 import type { Registry } from "./registry.ts";
+import type { TemplateRules } from "./template-instances.ts";
 
 export interface RulesFeature extends Feature {
   /** Resolves once this node has looked for changes, and its stored rules run or have failed to load. */
@@ -43,6 +44,9 @@ export interface RulesFeature extends Feature {
   catchUp(): Promise<void>;
   /** See `RuleSignaturesPorts.isStopping`. */
   isStopping(node: NodeId, name: string): boolean;
+  forTemplates(): Promise<TemplateRules>;
+  /** Calls back when one of this node's rules has changed. */
+  observeOwn(listener: () => void): Unsubscribe;
 }
 
 type Context = RuleSignaturesContext & Pick<FeatureContext<typeof manifest>, "state">;
@@ -106,6 +110,7 @@ export function rulesFeature(context: Context, ports: RulesPorts): RulesFeature 
   };
   return {
     ...partsOfChanges(changes, ports),
+    ...partsForTemplates({ ...components, local: () => local.load() }),
     started: () =>
       started.promise.then(({ wereOutputsKept }) => (wereOutputsKept ? undefined : changes.caughtUp())),
     blocks: (removedNode) => blocksAmong([...changes.intended(), ...changes.strandedOn(removedNode)]),
@@ -170,6 +175,13 @@ function partsOfChanges(
       { kind: "rule-change", list: async () => (await changes.ifUsed())?.signedRecords() ?? [] },
     ],
     conflicts: async () => (await changes.ifUsed())?.records.conflicts() ?? [],
+  };
+}
+
+function partsForTemplates(components: LoaderComponents): Pick<RulesFeature, "forTemplates" | "observeOwn"> {
+  return {
+    forTemplates: async () => new (await import("./template-instances.ts")).TemplateRules(components),
+    observeOwn: (listener) => components.documents.own.collection(rulesCollection).observe(() => listener()),
   };
 }
 
@@ -247,7 +259,9 @@ class ChangesLoader extends RecordLoader<RuleChanges> {
     await this.#started.promise;
     // Plugs do not share the pins' wait.
     if (await devices.handOver.canThermostatsWait()) await caughtUp;
-    const applied = this.ifUsed().then((changes) => changes?.catchUp());
+    const applied = this.ifUsed()
+      .then((changes) => changes?.catchUp())
+      .then(this.#components.prepareTemplates);
     await within(clock, APPLY_WITHIN_MS, "Applying the changes of rules", applied, "DEADLINE_EXCEEDED").catch(
       (error: unknown) => logger.warn({ error }, "Starting the rules without their latest changes"),
     );

@@ -1,19 +1,11 @@
 // Saves rules again after a device was moved or renamed.
 import { isDeepStrictEqual } from "node:util";
-import { type Renaming, renameInFormula, renameInText } from "@pi-controller/device-model";
+import type { Renaming } from "@pi-controller/device-model";
 import type { CallContext } from "@pi-controller/procedures";
 import { errorMessage } from "@pi-controller/runtime";
 import { MeshError, type NodeId, parseJson } from "@pi-controller/schema";
 import type { RuleState } from "./changes/progress.ts";
-import {
-  blocksOf,
-  createRule,
-  devicesOf,
-  formulasAmong,
-  type RuleSpec,
-  ruleInTimeZone,
-  updateRule,
-} from "./contract/index.ts";
+import { blocksOf, createRule, devicesOf, ruleInTimeZone, updateRule } from "./contract/index.ts";
 import { copiesOf, type EditorComponents, verifiedTextOf } from "./editor.ts";
 import type { RuleSignaturesContext } from "./ports.ts";
 import {
@@ -23,6 +15,7 @@ import {
   placedSpecSchema,
   withoutPlacement,
 } from "./published.ts";
+import { renameInRule } from "./renaming.ts";
 import { divide, leadOf } from "./shares.ts";
 import { digestOf } from "./signature.ts";
 
@@ -35,9 +28,6 @@ export interface DeviceChange {
 }
 
 type Components = EditorComponents & Pick<RuleSignaturesContext, "signatures">;
-
-/** The fields of a rule, at any depth, that hold a device's name or a list of them. */
-const NAME_FIELDS = ["device", "sensor", "output", "block"];
 
 /**
  * Saves, as the caller, each rule that has a device's old name, or that now belongs on other nodes. Blocks go first.
@@ -121,19 +111,4 @@ async function signedTextOf(
     (await signatures.wasAccepted(digest)) ||
     (await signatures.problemOf({ signature: signed.signature, digest, rights: [] })) === undefined;
   return isGenuine ? spec : undefined;
-}
-
-export function renameInRule(spec: RuleSpec, renaming: Renaming): RuleSpec {
-  const rename = (value: unknown, field: string): unknown => {
-    if (Array.isArray(value)) return value.map((each) => rename(each, field));
-    if (typeof value === "object" && value !== null)
-      return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, rename(each, name)]));
-    if (typeof value !== "string") return value;
-    if (NAME_FIELDS.includes(field)) return value === renaming.from ? renaming.to : value;
-    if (field === "title" || field === "text") return renameInText(value, renaming);
-    return formulasAmong({ [field]: value }, "", "action").length > 0
-      ? renameInFormula(value, renaming)
-      : value;
-  };
-  return rename(spec, "") as RuleSpec;
 }

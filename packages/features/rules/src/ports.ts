@@ -53,6 +53,8 @@ export interface RulesContext
 export interface RulesPorts {
   /** Whether this node has yet to delete one of its devices, as after a move while it was out of reach. */
   readonly isLeaving?: (device: string) => boolean;
+  /** Stops the rules whose node templates have changed while this node was off, and adds new blocks. Rules wait for it at a start. */
+  readonly prepareTemplates?: () => Promise<void>;
   readonly devices: DeviceDirectory;
   readonly alerts: {
     send(alert: Message): Promise<void>;

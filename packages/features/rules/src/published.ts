@@ -51,6 +51,8 @@ export const ruleRecordSchema = z.object({
   followsZone: z.literal(true).optional(),
   /** Its node does not run it, for whatever reason. The mesh's copy says so, because a damaged file loses the reason. */
   isSuspended: z.literal(true).optional(),
+  /** The node template that has made it. The rule's signature is that template's, and so is not published with the rule. */
+  template: z.string().max(63).optional(),
 });
 
 /** A rule with the time zone that it runs in, which may differ from the signed one. */

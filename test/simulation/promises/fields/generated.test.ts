@@ -36,7 +36,7 @@ const EXCEPTIONS: readonly (readonly [pattern: RegExp, reason: string])[] = [
     "It is JSON, in which such a text needs quotes",
   ],
   [
-    /^flag: \S+ mqtt\.(part|payloadOn) = [^"]|^YAML without.* mqtt\.payloadOn = "(-5|true)"/,
+    /^flag: \S+ mqtt\.(part|payloadOn) = [^"]|^YAML without.*[ .]mqtt\.payloadOn = "(-5|true)"/,
     "The node turns both into the same text",
   ],
   [/^page: devices (name|node|calibration\S*) =/, "The dialog passes it on without reading it"],

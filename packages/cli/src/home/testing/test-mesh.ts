@@ -60,7 +60,8 @@ export function createMesh(rights?: readonly Rule[]) {
       timeZone = input["timeZone"];
       return { inOtherZones: [] };
     }
-    if (procedure === "apps.list") return { items: [] };
+    if (["apps.list", "node-templates.list"].includes(procedure)) return { items: [] };
+    if (procedure === "nodes.list") return { items: nodes, nextCursor: null };
     const [section, verb] = procedure.split(".") as [keyof typeof stored, string];
     const items = stored[section];
     const name = (input["id"] as string | undefined) ?? input.name;

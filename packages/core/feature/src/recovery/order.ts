@@ -20,6 +20,8 @@ const ORDER: readonly string[] = [
   "rules",
   // No output is switched on before its rules have had their turn.
   "outputs",
+  // They adopt the devices that were restored with their history, instead of making new ones.
+  "node-templates",
   "views",
   "tablets",
   "history",

@@ -96,6 +96,7 @@ export class TestTrust {
       revocations: new Map(this.#revocations),
       roles: new Map(this.#roles),
       users: new Map(),
+      tokenLabelsOf: () => ({}),
     } as unknown as Trust["view"];
   }
 }

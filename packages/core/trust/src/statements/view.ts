@@ -189,11 +189,16 @@ export function viewOf(
     clientCertificates: indexed(all("client-certificate"), "fingerprint", ({ user }) => users.has(user)),
     oidcProviders: indexed(all("oidc-provider"), "id"),
     usesOf: (joinToken) => uses.get(joinToken) ?? 0,
-    tokenLabelsOf(node) {
-      const by = members.get(node)?.admittedBy;
-      return joinTokens.find(({ id }) => by?.kind === "join-token" && by.token === id)?.labels ?? {};
-    },
+    tokenLabelsOf: (node) => tokenThatAdmitted(members.get(node), joinTokens)?.labels ?? {},
   };
+}
+
+function tokenThatAdmitted(
+  member: StatementOf<"member"> | undefined,
+  tokens: readonly StatementOf<"join-token">[],
+): StatementOf<"join-token"> | undefined {
+  const by = member?.admittedBy;
+  return by?.kind === "join-token" ? tokens.find(({ id }) => id === by.token) : undefined;
 }
 
 /** Indexes the statements that pass `counts` by one of their fields. */

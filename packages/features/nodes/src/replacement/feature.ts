@@ -26,6 +26,8 @@ export interface ReplacementFeature extends Feature {
   readonly aroundRevocation: <T>(node: NodeId, call: CallContext, revoke: () => Promise<T>) => Promise<T>;
   /** Whether a node's replacement has begun, and is neither done nor dismissed. */
   readonly isBeingReplaced: (node: NodeId) => boolean;
+  /** Whether this node is the new node of a replacement that is under way. */
+  readonly isTakingOver: () => boolean;
 }
 
 /** Lets a new node take over from a dead or stolen one. Everything but the signed records is imported on first use. */
@@ -38,9 +40,11 @@ export function replacementFeature(context: ReplacementContext, ports: Replaceme
   const load = () => service.load();
   const problems = problemSource(context, records, (node) => service.loaded?.isCoordinating(node) === true);
   let unfinished: readonly NodeId[] = [];
+  let isTakingOver = false;
   records.observe(({ inEffect }) => {
     unfinished = inEffect.filter(({ progress }) => progress && !isDone(progress)).map(({ node }) => node);
-    if (!inEffect.some((each) => isUnderway(each) && each.progress?.newNode === context.nodes.self)) return;
+    isTakingOver = inEffect.some((each) => isUnderway(each) && each.progress?.newNode === context.nodes.self);
+    if (!isTakingOver) return;
     load().then(
       ({ standby }) => standby.watch(),
       (error: unknown) => context.logger.warn({ error }, "Could not watch a node's replacement"),
@@ -63,6 +67,7 @@ export function replacementFeature(context: ReplacementContext, ports: Replaceme
     services: [service, records],
     signedRecords: [records],
     isBeingReplaced: (node) => unfinished.includes(node),
+    isTakingOver: () => isTakingOver,
     async aroundRevocation(node, call, revoke) {
       const warn = (error: unknown): undefined => {
         context.logger.warn({ node, error }, "Could not save the settings of a node that is being revoked");

@@ -1,6 +1,5 @@
 // What a node checks before it stores a rule.
 import { isDeepStrictEqual } from "node:util";
-import type { CallContext } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import { checkRule, movedOutput } from "../check-rule.ts";
 import { MAX_RULES_PER_NODE, neededInputsOf, type RuleSpec } from "../contract/index.ts";
@@ -12,7 +11,7 @@ import { shareOf } from "../shares.ts";
 import { sequenceCode } from "./local-rule.ts";
 import { meaningsOf } from "./meanings.ts";
 import type { StoredRule } from "./rule-file.ts";
-import { verifySubmission } from "./verify-submission.ts";
+import { type Submitter, verifySubmission } from "./verify-submission.ts";
 
 /**
  * @param own this node's rules, with those that are about to be stored
@@ -22,10 +21,10 @@ import { verifySubmission } from "./verify-submission.ts";
 export async function admitRule(
   components: RulesComponents,
   submission: Submission,
-  { own, requester }: Pick<CallContext, "requester"> & { readonly own: readonly StoredRule[] },
+  { own, requester, template }: Submitter & { readonly own: readonly StoredRule[] },
 ): Promise<StoredRule> {
   const { devices, nodes } = components;
-  const signed = await verifySubmission(components, submission, { requester });
+  const signed = await verifySubmission(components, submission, { requester, template });
   const { spec } = signed;
   if (spec.kind === "sequence") await sequenceCode.load();
   const earlier = own.find((record) => record.spec.name === spec.name);

@@ -32,7 +32,7 @@ import { LocalRule, sequenceCode } from "./local-rule.ts";
 import type { LostRules } from "./lost-rules.ts";
 import { publishRule, type RuleFile, readRules, type StoredRule } from "./rule-file.ts";
 import { nodeBudget } from "./snapshot-keeper.ts";
-import { verifySubmission } from "./verify-submission.ts";
+import { type Submitter, verifySubmission } from "./verify-submission.ts";
 
 export { repairRules } from "./repair.ts";
 export { rulesFormat } from "./rule-file.ts";
@@ -44,7 +44,7 @@ const REPORT_FAULTS_AFTER_MS = 30_000;
 
 const DURABLY: WriteOptions = { mustReachDisk: true };
 
-type Caller = Pick<CallContext, "beginChange" | "requester">;
+type Caller = Pick<CallContext, "beginChange"> & Submitter;
 
 export interface LocalRulesComponents extends RulesComponents {
   readonly lostRules: Pick<LostRules, "markFound">;
@@ -237,8 +237,8 @@ export class LocalRules implements Service {
         !isRenaming(rule.currentSpec, record.spec)
       )
         return this.#replacement(record);
-      const { author, followsZone, jobGrants, signature, spec, text } = record;
-      return this.#amendment(rule, { author, followsZone, jobGrants, signature, spec, text });
+      const { author, followsZone, jobGrants, signature, spec, template, text } = record;
+      return this.#amendment(rule, { author, followsZone, jobGrants, signature, spec, template, text });
     });
     return saved.then(savedAs);
   }
@@ -249,7 +249,7 @@ export class LocalRules implements Service {
    *
    * @throws MeshError NOT_FOUND, PERMISSION_DENIED, UNAUTHENTICATED, UNAVAILABLE
    */
-  renew(submission: Submission, call: CallContext): Promise<Saved> {
+  renew(submission: Submission, call: Caller): Promise<Saved> {
     return this.#changes.run(async () => {
       call.beginChange?.();
       const rule = this.#existing(submission.name);
@@ -351,12 +351,8 @@ export class LocalRules implements Service {
   }
 
   /** @param unstored the earlier rules of its group, which count in all checks */
-  #admit(
-    submission: Submission,
-    { requester }: Caller,
-    unstored: readonly StoredRule[] = [],
-  ): Promise<StoredRule> {
-    return admitRule(this.#components, submission, { own: this.#recordsWith(unstored), requester });
+  #admit(submission: Submission, call: Caller, unstored: readonly StoredRule[] = []): Promise<StoredRule> {
+    return admitRule(this.#components, submission, { ...call, own: this.#recordsWith(unstored) });
   }
 
   #demandUnused(name: string): void {

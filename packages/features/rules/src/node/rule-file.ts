@@ -42,15 +42,18 @@ export type StoredRule = z.infer<typeof storedRuleSchema>;
 
 /** The published form of a rule. */
 function publicationOf(record: StoredRule): PublishedRule {
-  const { author, followsZone, isSuspended, jobGrants, revision, signature, spec, updatedAt } = record;
+  const { author, followsZone, isSuspended, jobGrants, revision, signature, spec, template, updatedAt } =
+    record;
   // Enabling a rule signs it again, so the signatures of a disabled one do not matter.
-  const signed = spec.enabled && { text: record.text ?? JSON.stringify(spec), signature, jobGrants };
+  const signed = spec.enabled &&
+    template === undefined && { text: record.text ?? JSON.stringify(spec), signature, jobGrants };
   return {
     author,
     revision,
     spec,
     updatedAt,
     ...(followsZone && { followsZone }),
+    ...(template !== undefined && { template }),
     ...(signed && { signed }),
     ...(signed && isSuspended && { isSuspended }),
   };

@@ -8,6 +8,11 @@ import { leadOf } from "../shares.ts";
 import { digestOf } from "../signature.ts";
 import type { StoredRule } from "./rule-file.ts";
 
+export interface Submitter extends Pick<CallContext, "requester"> {
+  /** Set if this node has verified the signature for a node template, and has made the text from that. */
+  readonly template?: string | undefined;
+}
+
 /**
  * Checks that the caller has signed this text for this node, and may run it.
  *
@@ -16,11 +21,12 @@ import type { StoredRule } from "./rule-file.ts";
 export async function verifySubmission(
   { evidence, nodes, rights }: Pick<RulesComponents, "evidence" | "nodes" | "rights">,
   { jobGrants, name, signature, text }: Submission,
-  { requester }: Pick<CallContext, "requester">,
-): Promise<Pick<StoredRule, "author" | "jobGrants" | "signature" | "spec" | "text">> {
+  { requester, template }: Submitter,
+): Promise<Pick<StoredRule, "author" | "jobGrants" | "signature" | "spec" | "template" | "text">> {
   const spec = parseInput(placedSpecSchema, parseJson(text), "rule");
   const digest = digestOf(leadOf(spec, nodes.self), text);
-  const signer = await evidence.verifyIntent(signature, digest, { isLasting: true });
+  const signer =
+    template !== undefined ? requester : await evidence.verifyIntent(signature, digest, { isLasting: true });
   if (spec.placement?.shares.some(({ node }) => node === nodes.self) === false)
     throw new MeshError("PERMISSION_DENIED", "The signature is for other nodes");
   if (spec.name !== name || signer.userName !== requester.userName)
@@ -32,5 +38,12 @@ export async function verifySubmission(
       "A rule's author needs a user account in the mesh, not only an OpenID login",
     );
   for (const access of rightsOf(spec, rights)) demand(requester, access);
-  return { spec, author: requester.userName, text, signature, jobGrants };
+  return {
+    spec,
+    author: requester.userName,
+    text,
+    signature,
+    jobGrants,
+    ...(template !== undefined && { template }),
+  };
 }

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { devicesOf, ruleSpecSchema } from "./contract/index.ts";
-import { renameInRule } from "./follow-devices.ts";
+import { renameInRule } from "./renaming.ts";
 
 const renaming = { from: "on", to: "tank" };
 

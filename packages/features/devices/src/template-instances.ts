@@ -1,0 +1,192 @@
+// The devices that node templates make on this node. It implements a port of the templates feature.
+import { isDeepStrictEqual } from "node:util";
+import type { DeviceInfo, Renaming } from "@pi-controller/device-model";
+import { demand, type Requester } from "@pi-controller/procedures";
+import { inEntry, parseInput } from "@pi-controller/schema";
+import type { DeviceCatalog } from "./catalog.ts";
+import {
+  createDevice,
+  type DeviceSettings,
+  isOutput,
+  operating,
+  protectedOutputsOf,
+} from "./contract/index.ts";
+import { inOrderOfCreation } from "./creation-order.ts";
+import { demandEffects } from "./demand-effects.ts";
+import { infoOf } from "./device-info.ts";
+import { invalid } from "./kinds/kind.ts";
+import { checkInterlockAmong } from "./local/check-interlock.ts";
+import { loadCodeFor } from "./local/lazy-code.ts";
+import type { LocalDevices } from "./local/local-devices.ts";
+import { checkWiring, planDevice } from "./local/plan.ts";
+import type { DevicesContext, DevicesPorts } from "./ports.ts";
+import type { DeviceRecord } from "./records.ts";
+import { renamedSettings } from "./references.ts";
+import { withExplicitRemovals } from "./settings-update.ts";
+
+export interface TemplateDevicesComponents
+  extends Pick<DevicesContext, "network">,
+    Pick<DevicesPorts, "ruleUses" | "sensors"> {
+  readonly catalog: DeviceCatalog;
+  readonly local: () => Promise<LocalDevices>;
+}
+
+const entrySchema = createDevice.input.omit({ allowPending: true, node: true, secrets: true });
+
+type Entry = { readonly name: string };
+type Author = { readonly requester: Requester };
+
+interface Instance {
+  readonly name: string;
+  /** Always `DeviceSettings`. */
+  readonly content: object;
+}
+
+export class TemplateDevices {
+  readonly #components: TemplateDevicesComponents;
+
+  constructor(components: TemplateDevicesComponents) {
+    this.#components = components;
+  }
+
+  /** Checks what can be checked without a node. The template's devices hide those of the mesh that have their names. */
+  async check(
+    entries: readonly Entry[],
+    requester: Requester,
+  ): Promise<{ entries: Entry[]; infos: DeviceInfo[] }> {
+    const { catalog, network, sensors } = this.#components;
+    const node = network.self;
+    const parsed = [];
+    for (const [index, entry] of entries.entries())
+      parsed.push(await inEntry("devices", index, async () => parseInput(entrySchema, entry, "device")));
+    const shared = catalog
+      .entries()
+      .filter(({ record }) => !entries.some(({ name }) => name === record.name));
+    const planned: (Entry & Awaited<ReturnType<typeof planDevice>>)[] = [];
+    const infos = () => planned.map((device) => infoOf(device, node));
+    for (const entry of inOrderOfCreation(parsed, (each) => each)) {
+      const { name, ...settings } = entry;
+      await inEntry("devices", parsed.indexOf(entry), async () => {
+        checkRepeatable(settings, entries);
+        demandEffects(this.#components, requester, { after: { name, node, settings } });
+        await loadCodeFor(settings);
+        const devices = () => [...infos(), ...shared.map(({ info }) => info)];
+        const plan = await planDevice(settings, { sensors, self: { name, node }, devices });
+        checkWiring(plan, planned);
+        checkInterlockAmong(settings, planned, []);
+        planned.push({ ...plan, name });
+      });
+    }
+    return { entries: parsed, infos: infos() };
+  }
+
+  instancesOf(
+    entries: readonly Entry[],
+    renamings: readonly Renaming[],
+  ): (Instance & { outputs: string[]; isThermostat: boolean })[] {
+    const devices = entries.map((entry) => {
+      const { name, ...given } = parseInput(entrySchema, entry, "device");
+      let settings: DeviceSettings = given;
+      for (const renaming of renamings) settings = { ...settings, ...renamedSettings(settings, renaming) };
+      // An interlock cannot span nodes, so each node needs its own name for it.
+      if (settings.interlock !== undefined)
+        settings = { ...settings, interlock: this.#ownInterlock(settings.interlock) };
+      return { name, settings };
+    });
+    return inOrderOfCreation(devices, ({ name, settings }) => ({ ...settings, name })).map(
+      ({ name, settings }) => ({
+        name,
+        content: settings,
+        outputs: protectedOutputsOf(name, settings),
+        isThermostat: settings.kind === "thermostat",
+      }),
+    );
+  }
+
+  async has(name: string): Promise<boolean> {
+    return (await this.#held(name)) !== undefined;
+  }
+
+  async isTaken({ content, name }: Instance): Promise<boolean> {
+    const { gpio, kind } = content as DeviceSettings;
+    const held = (await this.#held(name))?.settings;
+    return held !== undefined && (held.kind !== kind || held.gpio !== gpio);
+  }
+
+  prefixOf(entry: Entry): string | undefined {
+    const { catalog, network } = this.#components;
+    const { name, ...settings } = parseInput(entrySchema, entry, "device");
+    return catalog
+      .entries()
+      .filter(({ node, record }) => node === network.self && record.name.endsWith(`-${name}`))
+      .find(({ record }) => isDeepStrictEqual(record.settings, settings))
+      ?.record.name.slice(0, -name.length - 1);
+  }
+
+  async save({ content, name }: Instance, blocks: readonly string[], { requester }: Author): Promise<void> {
+    const settings = content as DeviceSettings;
+    const held = await this.#held(name);
+    if (held !== undefined) return this.#update(held, settings, requester);
+    demand(requester, { verb: "create", resource: "devices" });
+    const isProtected = blocks.length > 0 && settings.kind !== "thermostat";
+    const original = isProtected
+      ? { tripsByDefault: true as const, protection: { rules: [...blocks] } }
+      : undefined;
+    const { editor } = await this.#components.local();
+    await editor.create(name, settings, { by: requester.userName, requester, original });
+  }
+
+  async stop(names: readonly string[], { requester }: Author): Promise<void> {
+    const devices = await this.#components.local();
+    const held = devices.listed().filter(({ isMissing, name }) => names.includes(name) && isMissing !== true);
+    for (const record of held) {
+      const { afterRestart = "off", ...settings } = record.settings;
+      if (afterRestart !== "off") await this.#update(record, settings, requester);
+    }
+    const thermostats = held.filter(({ settings }) => settings.kind === "thermostat");
+    const outputs = held.filter(({ settings }) => isOutput(settings.kind));
+    for (const { name } of [...thermostats, ...outputs]) {
+      demand(requester, operating(name));
+      await devices.operate(name, { value: "off" }, { type: "user", name: requester.userName });
+    }
+  }
+
+  async delete(name: string, { requester }: Author): Promise<void> {
+    if (!(await this.has(name))) return;
+    demand(requester, { verb: "delete", resource: "devices", name });
+    const { editor } = await this.#components.local();
+    await editor.delete(name, { by: requester.userName, requester, endsGrants: true });
+  }
+
+  async #update(
+    { name, settings: before }: DeviceRecord,
+    settings: DeviceSettings,
+    requester: Requester,
+  ): Promise<void> {
+    if (isDeepStrictEqual(before, settings)) return;
+    demand(requester, { verb: "update", resource: "devices", name });
+    const { editor } = await this.#components.local();
+    const update = withExplicitRemovals(before, { ...settings, name, replace: true });
+    await editor.update(update, { by: requester.userName, requester });
+  }
+
+  async #held(name: string): Promise<DeviceRecord | undefined> {
+    const devices = await this.#components.local();
+    return devices.listed().find((record) => record.name === name && record.isMissing !== true);
+  }
+
+  #ownInterlock(name: string): string {
+    return `${name.slice(0, 54)}-${this.#components.network.self.slice(-8).toLowerCase()}`;
+  }
+}
+
+/** @throws MeshError INVALID_ARGUMENT for a setting that only one node can have */
+function checkRepeatable(settings: DeviceSettings, entries: readonly Entry[]): void {
+  if (settings.mqtt !== undefined) throw invalid("mqtt", "only one node can have a device on MQTT");
+  if (settings.source === "command")
+    throw invalid("source", "a template cannot have a sensor with a command");
+  const foreign = (["output", "heat", "cool"] as const).find(
+    (field) => settings[field] !== undefined && !entries.some(({ name }) => name === settings[field]),
+  );
+  if (foreign !== undefined) throw invalid(foreign, "must be a device of the template");
+}

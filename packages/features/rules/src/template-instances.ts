@@ -1,0 +1,171 @@
+// The rules that node templates make on this node. It implements a port of the templates feature.
+import type { DeviceInfo, Renaming } from "@pi-controller/device-model";
+import { demand, type Requester } from "@pi-controller/procedures";
+import { fieldError, inEntry, MeshError, parseInput, problemText } from "@pi-controller/schema";
+import { blockedOutputsOf } from "./changes/change.ts";
+import { checkFormulas, checkRule, placeProblems } from "./check-rule.ts";
+import {
+  devicesOf,
+  outputsOf,
+  type RuleRequest,
+  type RuleSpec,
+  ruleRequestSchema,
+  ruleWithTimeZone,
+  timeZoneOfRule,
+} from "./contract/index.ts";
+import type { LocalRules } from "./node/local-rules.ts";
+import type { RulesComponents } from "./ports.ts";
+import { renameInRule } from "./renaming.ts";
+import { demandEffects } from "./rights.ts";
+
+export interface TemplateRulesComponents extends RulesComponents {
+  readonly local: () => Promise<LocalRules>;
+}
+
+type Entry = { readonly name: string };
+
+interface Author {
+  readonly requester: Requester;
+  readonly signature: string;
+  readonly template: string;
+}
+
+interface Instance {
+  readonly name: string;
+  /** Always a `RuleRequest`. */
+  readonly content: object;
+}
+
+export class TemplateRules {
+  readonly #components: TemplateRulesComponents;
+
+  constructor(components: TemplateRulesComponents) {
+    this.#components = components;
+  }
+
+  /** Checks what can be checked without a node. @param own the template's devices, which hide the mesh's of the same names */
+  async check(entries: readonly Entry[], own: readonly DeviceInfo[], requester: Requester): Promise<Entry[]> {
+    const { location, timeZone } = this.#components;
+    const all = new Map([...this.#components.devices.list(), ...own].map((device) => [device.name, device]));
+    const devices = { get: (name: string) => all.get(name), list: () => [...all.values()] };
+    const requests: RuleRequest[] = [];
+    for (const [index, entry] of entries.entries()) {
+      await inEntry("rules", index, async () => {
+        const request = parseInput(ruleRequestSchema, entry, "rule");
+        const spec = this.#specOf(request);
+        checkRepeatable(spec, own);
+        demandEffects(this.#components, requester, { after: spec });
+        await checkFormulas(devices, spec);
+        checkRule(
+          { ...this.#components, devices },
+          spec,
+          requests.map((each) => this.#specOf(each)),
+        );
+        const fields = [
+          ...placeProblems(spec, { location: location() !== undefined, timeZone: timeZone() !== undefined }),
+        ];
+        if (fields.length > 0)
+          throw new MeshError("INVALID_ARGUMENT", `Invalid rule: ${problemText(fields)}`, { fields });
+        requests.push(request);
+      });
+    }
+    return requests;
+  }
+
+  instancesOf(
+    entries: readonly Entry[],
+    renamings: readonly Renaming[],
+  ): (Instance & { isEnabled: boolean; blocks: string[]; uses: string[] })[] {
+    return entries.map((entry) => {
+      // Renaming does not depend on the time zone, which is filled in only when the rule is saved.
+      const content = renamings.reduce(
+        renameInRule,
+        parseInput(ruleRequestSchema, entry, "rule") as RuleSpec,
+      );
+      const { enabled: isEnabled, name } = content;
+      return { name, content, isEnabled, blocks: blockedOutputsOf(content), uses: devicesOf(content) };
+    });
+  }
+
+  async has(name: string): Promise<boolean> {
+    return (await this.#components.local()).held(name) !== undefined;
+  }
+
+  async isTaken({ content, name }: Instance): Promise<boolean> {
+    const held = (await this.#components.local()).held(name)?.spec;
+    const wanted = devicesOf(content as RuleSpec);
+    return held !== undefined && !devicesOf(held).some((device) => wanted.includes(device));
+  }
+
+  async save({ content, name }: Instance, author: Author): Promise<void> {
+    const request = content as RuleRequest;
+    const rules = await this.#components.local();
+    const isNew = rules.held(name) === undefined;
+    demand(
+      author.requester,
+      isNew ? { verb: "create", resource: "rules" } : { verb: "update", resource: "rules", name },
+    );
+    const spec = this.#specOf(request);
+    const followsZone = timeZoneOfRule(request) === undefined && timeZoneOfRule(spec) !== undefined;
+    await rules.replace({ ...this.#submissionOf(spec, author), ...(followsZone && { followsZone }) }, author);
+  }
+
+  async renew(name: string, author: Author): Promise<void> {
+    const rules = await this.#components.local();
+    const held = rules.held(name);
+    // A rule that a user has edited has that user's signature.
+    if (held?.template !== author.template || held.signature === author.signature) return;
+    await rules.renew(this.#submissionOf(held.spec, author), author);
+  }
+
+  async stop(names: readonly string[], { requester }: Author): Promise<void> {
+    const rules = await this.#components.local();
+    for (const name of names) {
+      const spec = rules.held(name)?.spec;
+      if (spec?.enabled !== true || blockedOutputsOf(spec).length > 0) continue;
+      demand(requester, { verb: "update", resource: "rules", name });
+      await rules.disable(name, { requester });
+    }
+  }
+
+  async delete(name: string, { requester }: Author): Promise<void> {
+    if (!(await this.has(name))) return;
+    demand(requester, { verb: "delete", resource: "rules", name });
+    await (await this.#components.local()).delete(name, { requester });
+    await this.#components.endGrants?.("rules", name);
+  }
+
+  #specOf(request: RuleRequest): RuleSpec {
+    return ruleWithTimeZone(request, () => {
+      const timeZone = this.#components.timeZone();
+      if (timeZone !== undefined) return timeZone;
+      throw fieldError("Invalid rule", "when.timeZone", "is required, because the mesh has no time zone");
+    });
+  }
+
+  #submissionOf(spec: RuleSpec, { signature }: Author): Parameters<LocalRules["renew"]>[0] {
+    return {
+      node: this.#components.nodes.self,
+      name: spec.name,
+      text: JSON.stringify(spec),
+      signature,
+      jobGrants: {},
+    };
+  }
+}
+
+/** @throws MeshError INVALID_ARGUMENT for a rule that cannot run on each node by itself */
+function checkRepeatable(spec: RuleSpec, own: readonly DeviceInfo[]): void {
+  const invalid = (field: string, message: string) => fieldError("Invalid rule", field, message);
+  const isOwn = (name: string) => own.some((device) => device.name === name);
+  if (spec.node !== undefined) throw invalid("node", "a template's rule runs on each of its nodes");
+  if (spec.kind !== undefined) throw invalid("kind", "a template cannot have a sequence");
+  if (spec.thermostat !== undefined)
+    throw invalid("thermostat", "add a thermostat to the template's devices instead");
+  // A user grants a job to one node, and nobody is there to do that for a new one.
+  if (spec.actions?.some(({ type }) => type === "job"))
+    throw invalid("actions", "a template's rule cannot run a job");
+  const foreign = outputsOf(spec).find((name) => !isOwn(name));
+  if (foreign !== undefined) throw invalid("", `it can set only the template's devices, and not ${foreign}`);
+  if (!devicesOf(spec).some(isOwn)) throw invalid("", "it must use one of the template's devices");
+}

@@ -1,0 +1,127 @@
+import { procedure } from "@pi-controller/procedures/contract";
+import { dnsLabelSchema, type Labels, nodeIdSchema, typedLabelsSchema } from "@pi-controller/schema";
+import * as z from "zod";
+
+export const MAX_TEMPLATES = 20;
+export const MAX_TEMPLATE_ENTRIES = 40;
+/** Leaves 32 of a name's 63 characters for the node's name. */
+export const MAX_ENTRY_NAME_LENGTH = 30;
+
+const path = "/api/v1/node-templates";
+const name = dnsLabelSchema.describe("The template's name");
+
+/** The devices and the rules features check the other fields. */
+const entrySchema = z.looseObject({
+  name: dnsLabelSchema.max(MAX_ENTRY_NAME_LENGTH).describe("Each node puts its own name in front of it"),
+});
+export type Entry = z.infer<typeof entrySchema>;
+
+const entries = z.array(entrySchema).max(MAX_TEMPLATE_ENTRIES).default([]);
+
+export const templateSpecSchema = z.strictObject({
+  name,
+  labels: typedLabelsSchema
+    .refine((labels) => Object.keys(labels).length > 0, "must have a label, such as room=lab")
+    .describe("It is for every node that has all these labels"),
+  devices: entries.describe("Devices with the fields of a new device, but without a node"),
+  rules: entries.describe("Rules with the fields of a new rule. They set only the template's devices"),
+});
+export type TemplateSpec = z.infer<typeof templateSpecSchema>;
+
+const templateNodeSchema = z.object({
+  node: nodeIdSchema,
+  name: z.string(),
+  /** `unsigned`: no user has signed the last change of the node's labels, so the node ignores it. */
+  state: z.enum(["applied", "pending", "failed", "unsigned"]),
+  problem: z.string().optional(),
+  /** The names of what the template has made there. */
+  devices: z.array(z.string()),
+  rules: z.array(z.string()),
+});
+export type TemplateNode = z.infer<typeof templateNodeSchema>;
+
+export const templateSchema = z.object({
+  name,
+  labels: z.record(z.string(), z.string()),
+  devices: z.array(entrySchema),
+  rules: z.array(entrySchema),
+  /** A deleted template is listed until all nodes have deleted what it has made. */
+  isDeleted: z.literal(true).optional(),
+  /** The nodes that have its labels, and those that still follow it. */
+  nodes: z.array(templateNodeSchema),
+});
+export type Template = z.infer<typeof templateSchema>;
+
+export const listTemplates = procedure({
+  name: "node-templates.list",
+  summary: "List the node templates",
+  input: z.strictObject({}),
+  output: z.object({ items: z.array(templateSchema) }),
+  right: { verb: "list", resource: "node-templates" },
+  http: { method: "GET", path },
+});
+
+export const getTemplate = procedure({
+  name: "node-templates.get",
+  summary: "Show a node template, and its state on each node",
+  input: z.strictObject({ name }),
+  output: templateSchema,
+  right: { verb: "get", resource: "node-templates", name: "name" },
+  isRevised: true,
+  errors: ["NOT_FOUND"],
+  http: { method: "GET", path: `${path}/{name}` },
+});
+
+export const setTemplate = procedure({
+  name: "node-templates.set",
+  summary: "Give devices and rules to every node with a label",
+  description:
+    "Nodes that are off, or get the label later, catch up by themselves. Nodes delete what you take out of a template. You also need the rights to its devices and rules.",
+  input: templateSpecSchema,
+  output: templateSchema,
+  right: { verb: "update", resource: "node-templates", name: "name" },
+  changes: "configuration",
+  isRevised: true,
+  errors: ["FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
+  http: { method: "PUT", path: `${path}/{name}` },
+});
+
+export const deleteTemplate = procedure({
+  name: "node-templates.delete",
+  summary: "Delete a node template, with its devices and rules on all its nodes",
+  input: z.strictObject({ name }),
+  output: templateSchema,
+  right: { verb: "delete", resource: "node-templates", name: "name" },
+  changes: "configuration",
+  isRevised: true,
+  errors: ["NOT_FOUND"],
+  http: { method: "DELETE", path: `${path}/{name}` },
+});
+
+export function selectorText(labels: Labels): string {
+  return Object.entries(labels)
+    .map((pair) => pair.join("="))
+    .join(",");
+}
+
+/** Such as `12 applied, 1 pending`. */
+export function progressText({ nodes }: Pick<Template, "nodes">): string {
+  const counts = templateNodeSchema.shape.state.options.flatMap((state) => {
+    const count = nodes.filter((node) => node.state === state).length;
+    return count === 0 ? [] : `${count} ${state}`;
+  });
+  return counts.join(", ") || "none";
+}
+
+/** A line for each node that will not catch up by itself. */
+export function faultLines({ name, nodes }: Template): string[] {
+  return nodes.flatMap((node) =>
+    node.problem === undefined ? [] : `Template ${name} on ${node.name}: ${node.problem}`,
+  );
+}
+
+/** One line, or none if no node is pending. */
+export function pendingLines({ name, nodes }: Template): string[] {
+  const names = nodes.filter(({ state }) => state === "pending").map((node) => node.name);
+  return names.length === 0 ? [] : [`Template ${name} is pending on ${names.join(", ")}`];
+}

@@ -1,0 +1,28 @@
+import { defineManifest, writableByOperators } from "@pi-controller/schema";
+
+export const manifest = defineManifest({
+  name: "templates",
+  resources: { "node-templates": writableByOperators },
+  stateFiles: {
+    templates: {
+      name: "node-templates.json",
+      backup: { part: "node-templates" },
+      whenFull: "spill",
+      ifLost: "the node templates are read from the mesh's shared data again",
+    },
+    signedLabels: {
+      name: "signed-labels.json",
+      // Restoring a template signs them again.
+      backup: { part: "node-templates" },
+      whenFull: "spill",
+      ifLost: "the signed labels are read from the mesh's shared data again",
+    },
+    /** What each template has made on this node. */
+    instances: {
+      name: "template-instances.json",
+      backup: { omitted: "derived" },
+      whenFull: "spill",
+      ifLost: "this node's devices and rules from templates are set back to what the templates say",
+    },
+  },
+});

@@ -1,0 +1,105 @@
+// What templates need from other features. `peer/src/wiring/home.ts` connects it.
+import type { DeviceInfo, Renaming } from "@pi-controller/device-model";
+import type { FeatureContext } from "@pi-controller/feature";
+import type { Requester } from "@pi-controller/procedures";
+import type { Unsubscribe } from "@pi-controller/runtime";
+import type { Labels } from "@pi-controller/schema";
+import type { Entry } from "./contract/index.ts";
+import type { manifest } from "./manifest.ts";
+
+export type TemplatesContext = Pick<
+  FeatureContext<typeof manifest>,
+  | "calls"
+  | "clock"
+  | "documents"
+  | "evidence"
+  | "logger"
+  | "membership"
+  | "nodes"
+  | "now"
+  | "random"
+  | "roster"
+  | "signatures"
+  | "state"
+  | "trust"
+>;
+
+/** The user who has signed a template. Nodes act with that user's rights. */
+export interface Author {
+  readonly requester: Requester;
+  readonly signature: string;
+  readonly template: string;
+}
+
+/** An entry as it is on this node. */
+export interface Instance {
+  readonly name: string;
+  /** Its settings or its rule, with this node's names. */
+  readonly content: object;
+}
+
+export interface DeviceInstance extends Instance {
+  /** The outputs that a block of this device holds: itself, or those of a thermostat. */
+  readonly outputs: readonly string[];
+  readonly isThermostat: boolean;
+}
+
+export interface RuleInstance extends Instance {
+  readonly isEnabled: boolean;
+  readonly blocks: readonly string[];
+  /** All devices that it sets or reads. */
+  readonly uses: readonly string[];
+}
+
+/** This node's devices or rules. Changes throw a MeshError, as they do for a user. */
+export interface Instances<Made extends Instance> {
+  /**
+   * @param entries with their names on this node
+   * @param renamings for the devices that they refer to
+   * @returns them in an order in which they can be made
+   * @throws MeshError for an entry of a later release
+   */
+  instancesOf(entries: readonly Entry[], renamings: readonly Renaming[]): Made[];
+  has(name: string): Promise<boolean>;
+  /** Whether this node has something of that name which is not recognisably the same thing. */
+  isTaken(instance: Made): Promise<boolean>;
+  /** Makes them do nothing by themselves: outputs go off and stay off, and rules other than blocks are disabled. */
+  stop(names: readonly string[], author: Author): Promise<void>;
+  /** Does nothing if it is gone. */
+  delete(name: string, author: Author): Promise<void>;
+}
+
+export interface DeviceInstances extends Instances<DeviceInstance> {
+  /** @returns the entries with their defaults, and the devices that they make @throws MeshError that names the field */
+  check(
+    entries: readonly Entry[],
+    requester: Requester,
+  ): Promise<{ readonly entries: Entry[]; readonly infos: DeviceInfo[] }>;
+  /** @param blocks the rules that a new output has to wait for */
+  save(instance: DeviceInstance, blocks: readonly string[], author: Author): Promise<void>;
+  /** The prefix of a device of this node that is exactly an instance of the entry, as after a restore. */
+  prefixOf(entry: Entry): string | undefined;
+}
+
+export interface RuleInstances extends Instances<RuleInstance> {
+  /** @param devices the template's @returns the entries with their defaults @throws MeshError that names the field */
+  check(entries: readonly Entry[], devices: readonly DeviceInfo[], requester: Requester): Promise<Entry[]>;
+  save(instance: RuleInstance, author: Author): Promise<void>;
+  /** Makes it run with this author's rights, and changes nothing else. */
+  renew(name: string, author: Author): Promise<void>;
+}
+
+export interface TemplatesPorts {
+  readonly devices: () => Promise<DeviceInstances>;
+  readonly rules: () => Promise<RuleInstances>;
+  /** Calls back when this node's labels, devices or rules may have changed. */
+  readonly observeNode: (listener: () => void) => Unsubscribe;
+  /** Resolves once this node's outputs no longer wait for its rules. */
+  readonly rulesStarted: () => Promise<void>;
+  /** The labels on this node's card. */
+  readonly cardLabels: () => Promise<Labels>;
+  /** Whether this node is replacing another one right now. */
+  readonly isTakingOver: () => boolean;
+}
+
+export type TemplatesComponents = TemplatesContext & TemplatesPorts;

@@ -1,0 +1,49 @@
+import { defineCollection } from "@pi-controller/document";
+import { lineageField } from "@pi-controller/feature/lineage";
+import { dnsLabelSchema, nodeIdSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import { MAX_TEMPLATE_ENTRIES } from "./contract/index.ts";
+
+export const MAX_CONTENT_LENGTH = 32 * 1024;
+
+const signed = { version: z.int().min(1), signature: z.string().max(8_192), ...lineageField };
+
+export const templateRecordSchema = z.object({
+  name: dnsLabelSchema,
+  /** JSON text, so that a node can verify fields that it does not know. Null after a deletion. */
+  content: z.string().max(MAX_CONTENT_LENGTH).nullable(),
+  ...signed,
+});
+export type TemplateRecord = z.infer<typeof templateRecordSchema>;
+
+export const templatesCollection = defineCollection({
+  name: "node-templates",
+  backup: { part: "node-templates" },
+  schema: templateRecordSchema,
+});
+
+/** One label of one node, as a user has set it. The roster's labels are not signed, so any member can change those. */
+export const signedLabelSchema = z.object({
+  node: nodeIdSchema,
+  key: z.string().max(317),
+  /** In Kubernetes syntax. Null if the label was removed. */
+  value: z.string().max(63).nullable(),
+  ...signed,
+});
+export type SignedLabel = z.infer<typeof signedLabelSchema>;
+
+export const signedLabelsCollection = defineCollection({
+  name: "signed-labels",
+  backup: { part: "node-templates" },
+  schema: signedLabelSchema,
+});
+
+/** An edit that has failed halfway leaves both the old and the new entries. */
+const names = z.array(dnsLabelSchema).max(2 * MAX_TEMPLATE_ENTRIES);
+
+/** In the document of each node that follows a template, by the template's name. It is only for listing. */
+export const instancesCollection = defineCollection({
+  name: "template-instances",
+  backup: { omitted: "derived" },
+  schema: z.object({ devices: names, rules: names }),
+});

@@ -1,0 +1,177 @@
+import { describeResourceContract, type Variant } from "@pi-controller/feature/testing/resource-contract";
+import { describe, expect, it } from "vitest";
+import {
+  deleteTemplate,
+  getTemplate,
+  listTemplates,
+  setTemplate,
+  type TemplateSpec,
+} from "./contract/index.ts";
+import { signedLabelsCollection } from "./records.ts";
+import { startLab } from "./testing/lab.ts";
+
+const name = "bench";
+const labels = { room: "lab" };
+const SETTLE_MS = 60_000;
+
+describeResourceContract("a node template", async () => {
+  const { mesh } = await startLab();
+  return {
+    mesh,
+    save: (at, variant) =>
+      variant === undefined
+        ? mesh.call(deleteTemplate, { name }, { at })
+        : mesh.call(setTemplate, { name, labels: { row: `${variant}` } }, { at }),
+    async read(at) {
+      const [template] = (await mesh.call(listTemplates, {}, { at })).items;
+      return template && (Number(template.labels["row"]) as Variant);
+    },
+    conflicts: async (at) => (await mesh.peer(at).features.templates.conflicts?.()) ?? [],
+  };
+});
+
+async function startWith(entries: Partial<TemplateSpec> = { devices: [{ name: "led" }] }) {
+  const { bench, mesh } = await startLab();
+  const save = (changed: Partial<TemplateSpec> = entries) =>
+    mesh.call(setTemplate, { name, labels, ...changed });
+  const states = async () => {
+    await mesh.clock.advance(SETTLE_MS);
+    return (await mesh.call(getTemplate, { name })).nodes.map((node) => `${node.name} ${node.state}`);
+  };
+  /** As a user does through an upgraded node. */
+  const label = async (node: string, before: typeof labels | {}, after: typeof before) => {
+    await mesh.describe(node, { labels: after });
+    await mesh.run(
+      mesh.peer("a").features.templates.signLabels(mesh.node(node).id, before, after, mesh.caller()),
+    );
+    await mesh.clock.advance(SETTLE_MS);
+  };
+  await save();
+  return { bench, label, mesh, save, states };
+}
+
+describe("a template's labels", () => {
+  it("gives its devices only to the nodes that have them", async () => {
+    const { bench, states } = await startWith();
+    expect(await states()).toEqual(["b applied"]);
+    expect(["a", "b", "c"].map((node) => bench(node).steps)).toEqual([[], ["save b-led"], []]);
+  });
+
+  it("reaches a node that a user labels later", async () => {
+    const { bench, label } = await startWith();
+    await label("c", {}, labels);
+    expect(bench("c").steps).toEqual(["save c-led"]);
+  });
+
+  it("ignores a label that a member has written without a signature", async () => {
+    const { bench, mesh, states } = await startWith();
+    const { id: node } = mesh.node("c");
+    await mesh.describe("c", { labels });
+    const forged = { node, key: "room", value: "lab", version: 1, signature: "forged" };
+    await mesh.node("a").documents.mesh.collection(signedLabelsCollection).put(`${node}/room`, forged);
+    await mesh.restart("c");
+    expect(await states()).toEqual(["b applied", "c unsigned"]);
+    expect(bench("c").steps).toEqual([]);
+  });
+
+  it("stops nothing if a member removes one without a signature", async () => {
+    const { bench, mesh, states } = await startWith();
+    await mesh.describe("b", { labels: {} });
+    await mesh.restart("b");
+    expect(await states()).toEqual(["b unsigned"]);
+    expect(bench("b").steps).toEqual(["save b-led"]);
+  });
+
+  it("confirms unsigned labels when it is saved again", async () => {
+    const { mesh, save, states } = await startWith();
+    await mesh.describe("b", { labels: {} });
+    await mesh.describe("c", { labels });
+    await save();
+    expect(await states()).toEqual(["c applied"]);
+  });
+
+  it("stops the devices and deletes none when a user removes one", async () => {
+    const { bench, label, states } = await startWith();
+    await label("b", labels, {});
+    expect(await states()).toEqual([]);
+    expect(bench("b").steps).toEqual(["save b-led", "stop b-led"]);
+  });
+
+  it("lists a node of release 0.3.0 as one to upgrade", async () => {
+    const { mesh } = await startWith();
+    await mesh.describe("b", { release: "0.3.0" });
+    expect((await mesh.call(getTemplate, { name })).nodes).toMatchObject([
+      { state: "failed", problem: expect.stringContaining("upgrade it first") },
+    ]);
+  });
+});
+
+describe("applying a template", () => {
+  const devices = [{ name: "heater" }, { name: "heating", kind: "thermostat" }];
+  const rules = [{ name: "boost" }, { name: "hot", block: ["heater"] }];
+
+  it("saves blocks before the thermostats and rules that switch their outputs", async () => {
+    const { bench } = await startWith({ devices, rules });
+    expect(bench("b").steps).toEqual(["save b-heater", "save b-hot", "save b-heating", "save b-boost"]);
+  });
+
+  it("starts no thermostat or rule while a block fails", async () => {
+    const { bench, save } = await startWith({});
+    bench("b").refused.add("b-hot");
+    const { nodes } = await save({ devices, rules });
+    expect(nodes).toMatchObject([{ state: "failed", problem: "b-hot: Its pin is taken" }]);
+    expect(bench("b").steps).toEqual(["save b-heater"]);
+  });
+
+  it("keeps a block until the one that replaces it runs", async () => {
+    const { bench, save } = await startWith({ devices, rules });
+    bench("b").refused.add("b-hotter");
+    await save({ devices, rules: [{ name: "hotter", block: ["heater"] }] });
+    expect(bench("b").held).toContain("b-hot");
+  });
+
+  it("leaves the instances of unchanged entries alone", async () => {
+    const { bench, save } = await startWith();
+    await save({ devices: [{ name: "led" }, { name: "fan" }] });
+    expect(bench("b").steps).toEqual(["save b-led", "save b-fan"]);
+  });
+
+  it("refuses to share a name with another template", async () => {
+    const { mesh } = await startWith();
+    const { nodes } = await mesh.call(setTemplate, { name: "desk", labels, devices: [{ name: "led" }] });
+    expect(nodes).toMatchObject([{ problem: "b-led belongs to the template bench" }]);
+  });
+
+  it("waits while the node replaces another one", async () => {
+    const { bench, label, states } = await startWith();
+    bench("c").isTakingOver = true;
+    await label("c", {}, labels);
+    expect(await states()).toContain("c pending");
+    bench("c").isTakingOver = false;
+    expect(await states()).toContain("c applied");
+  });
+
+  it("stops a removed rule and adds a new block before the rules of a returning node start", async () => {
+    const { bench, mesh, save } = await startWith({ devices, rules: [{ name: "boost" }] });
+    await mesh.stop("b");
+    await save({ devices, rules: [{ name: "hot", block: ["heater"] }] });
+    bench("b").steps.length = 0;
+    bench("b").rulesStarted = Promise.withResolvers<void>().promise;
+    await mesh.start("b");
+    await mesh.run(mesh.peer("b").features.templates.prepare());
+    expect(bench("b").steps).toEqual(["stop b-boost", "save b-hot"]);
+  });
+
+  it("lists a deleted template until a node that was off has deleted its devices", async () => {
+    const { bench, mesh } = await startWith();
+    await mesh.stop("b");
+    expect(await mesh.call(deleteTemplate, { name })).toMatchObject({
+      isDeleted: true,
+      nodes: [{ state: "pending" }],
+    });
+    await mesh.start("b");
+    await mesh.clock.advance(SETTLE_MS);
+    expect(bench("b").held.size).toBe(0);
+    expect((await mesh.call(listTemplates, {})).items).toEqual([]);
+  });
+});

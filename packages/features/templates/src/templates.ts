@@ -1,0 +1,246 @@
+import type { SignedRecord } from "@pi-controller/feature";
+import { NodeStatuses } from "@pi-controller/feature/node-status";
+import type { Problem } from "@pi-controller/feature/problems";
+import { type StateMap, stateMap } from "@pi-controller/feature/state";
+import { ownCopyIn, VersionedCollection } from "@pi-controller/feature/versioned-collection";
+import { type CallContext, demand } from "@pi-controller/procedures";
+import { SerialQueue, type Service, Subscriptions, sleep } from "@pi-controller/runtime";
+import { fieldError, type Labels, MeshError, type NodeId } from "@pi-controller/schema";
+import {
+  deleteTemplate,
+  MAX_TEMPLATES,
+  selectorText,
+  setTemplate,
+  type Template,
+  type TemplateSpec,
+} from "./contract/index.ts";
+import { Follower } from "./follower.ts";
+import type { TemplatesComponents } from "./ports.ts";
+import { type ProgressComponents, problemsOf, viewOf } from "./progress.ts";
+import {
+  instancesCollection,
+  MAX_CONTENT_LENGTH,
+  type TemplateRecord,
+  templateRecordSchema,
+  templatesCollection,
+} from "./records.ts";
+import { type LabelChange, SignedLabels } from "./signed-labels.ts";
+import { inLabelSyntax, labelsToSign } from "./targets.ts";
+import { digestOf, specOf } from "./template.ts";
+
+export const templatesFormat = stateMap(templateRecordSchema);
+
+/** How long a change waits for the nodes that are up, before it answers that they are pending. */
+const APPLIED_WITHIN_MS = 5_000;
+const POLL_MS = 100;
+
+/** The mesh's node templates. It is loaded once there is one. See the README. */
+export class Templates implements Service {
+  readonly name = "node templates";
+  readonly records: VersionedCollection<TemplateRecord>;
+  readonly labels: SignedLabels;
+  readonly #components: TemplatesComponents & ProgressComponents;
+  readonly #file: StateMap<TemplateRecord>;
+  readonly #follower: Follower;
+  readonly #writes = new SerialQueue();
+  readonly #subscriptions = new Subscriptions();
+
+  constructor(components: TemplatesComponents) {
+    const { calls, state } = components;
+    const follow = (): void => this.#follower.trigger();
+    this.#file = state.open("templates", templatesFormat);
+    this.labels = new SignedLabels(components, follow);
+    const statuses = new NodeStatuses(components, templatesCollection);
+    this.#components = { ...components, labels: this.labels, statuses };
+    this.records = new VersionedCollection(components, {
+      kind: "node-template",
+      collection: templatesCollection,
+      copy: ownCopyIn(this.#file),
+      digestOf,
+      keyOf: ({ name }) => name,
+      rightsOf: ({ content, name }) => [
+        { verb: content === null ? "delete" : "update", resource: "node-templates", name },
+      ],
+      describe: (record) =>
+        record.content === null
+          ? `Deletion of the node template ${record.name}`
+          : `Node template ${record.name} for ${selectorText(specOf(record)?.labels ?? {})}`,
+      isDeletion: ({ content }) => content === null,
+      removerOf:
+        ({ name }) =>
+        (call) =>
+          calls.call(deleteTemplate, { name }, call),
+      conflicts: {
+        contentOf: (record) => specOf(record) ?? {},
+        pageOf: () => "templates",
+        restorerOf(record) {
+          const spec = specOf(record);
+          return spec && ((call) => calls.call(setTemplate, spec, call));
+        },
+      },
+      onReconciled: async () => follow(),
+    });
+    this.#follower = new Follower({
+      ...components,
+      accepted: () => this.#file.values(),
+      labels: this.labels,
+      records: this.records,
+      statuses,
+    });
+  }
+
+  async start(): Promise<void> {
+    await this.#file.load();
+    await this.labels.start();
+    await this.records.start();
+    this.#subscriptions.add(this.#components.observeNode(() => this.#follower.trigger()));
+  }
+
+  async stop(): Promise<void> {
+    this.#subscriptions.end();
+    await this.#follower.stop();
+    await this.records.stop();
+    await this.labels.records.stop();
+  }
+
+  /** See `Follower.prepare`. */
+  async prepare(): Promise<void> {
+    await this.records.adopt();
+    await this.#follower.prepare();
+  }
+
+  specs(): TemplateSpec[] {
+    return this.#file.values().flatMap((record) => specOf(record) ?? []);
+  }
+
+  list(): Template[] {
+    return this.#file
+      .values()
+      .map((record) => viewOf(this.#components, record))
+      .filter(({ isDeleted, nodes }) => isDeleted === undefined || nodes.length > 0)
+      .toSorted((one, other) => one.name.localeCompare(other.name, "en"));
+  }
+
+  /** @throws MeshError NOT_FOUND */
+  get(name: string, call: CallContext): Template {
+    const template = this.list().find((each) => each.name === name);
+    if (template === undefined) throw new MeshError("NOT_FOUND", `Node template ${name} not found`);
+    call.tell?.({ revision: this.records.revisionOf(name) });
+    return template;
+  }
+
+  /** Its rules run with their author's rights, so they stop with that user. */
+  async signedRecords(): Promise<SignedRecord[]> {
+    const withRules = this.specs().filter(({ rules }) => rules.length > 0);
+    return (await this.records.list()).map((record) =>
+      withRules.some(({ name }) => name === record.key) ? { ...record, stopsWith: ["user"] } : record,
+    );
+  }
+
+  problems(): Problem[] {
+    return this.list().flatMap(problemsOf);
+  }
+
+  /** @throws MeshError INVALID_ARGUMENT, PERMISSION_DENIED, FAILED_PRECONDITION, RESOURCE_EXHAUSTED */
+  async set(request: TemplateSpec, call: CallContext): Promise<Template> {
+    const { name } = request;
+    const content = JSON.stringify(await this.#checked(request, call));
+    if (content.length > MAX_CONTENT_LENGTH)
+      throw new MeshError(
+        "RESOURCE_EXHAUSTED",
+        `A template can have at most ${MAX_CONTENT_LENGTH} characters`,
+      );
+    const record = await this.#writes.run(() => {
+      if (this.specs().filter((each) => each.name !== name).length >= MAX_TEMPLATES)
+        throw new MeshError("RESOURCE_EXHAUSTED", `A mesh can have at most ${MAX_TEMPLATES} node templates`);
+      return this.#commit({ name, content }, this.#unsignedLabels(request), call);
+    });
+    return this.#onceApplied(record, call);
+  }
+
+  /** Repeating it lets a user with more rights finish a deletion that has failed. @throws MeshError NOT_FOUND, PERMISSION_DENIED */
+  async delete(name: string, call: CallContext): Promise<Template> {
+    const { devices, rules } = this.get(name, call);
+    if (devices.length > 0) demand(call.requester, { verb: "delete", resource: "devices" });
+    if (rules.length > 0) demand(call.requester, { verb: "delete", resource: "rules" });
+    return this.#onceApplied(
+      await this.#writes.run(() => this.#commit({ name, content: null }, [], call)),
+      call,
+    );
+  }
+
+  /**
+   * Signs the labels that a user has just changed, as far as templates use them.
+   *
+   * @param before in Kubernetes syntax
+   * @param typed all that the node has now
+   * @throws MeshError as `VersionedCollection.sign`
+   */
+  signLabels(node: NodeId, before: Labels, typed: Labels, call: CallContext): Promise<void> {
+    const after = inLabelSyntax(typed);
+    const keys = new Set(this.specs().flatMap(({ labels }) => Object.keys(labels)));
+    const changed = [...keys].filter((key) => before[key] !== after[key]);
+    const changes = changed.map((key) => ({ node, key, value: after[key] ?? null }));
+    return this.#writes.run(async () => this.labels.store(await this.labels.sign(changes, call)));
+  }
+
+  async #checked(request: TemplateSpec, { requester }: CallContext): Promise<TemplateSpec> {
+    const { devices, rules } = this.#components;
+    for (const kind of ["devices", "rules"] as const) {
+      const names = request[kind].map(({ name }) => name);
+      const index = names.findIndex((name, at) => names.indexOf(name) !== at);
+      if (index !== -1)
+        throw fieldError("Invalid template", `${kind}[${index}].name`, `${names[index]} is used twice`);
+      if (names.length > 0) demand(requester, { verb: "create", resource: kind });
+    }
+    const { entries, infos } = await (await devices()).check(request.devices, requester);
+    return {
+      ...request,
+      devices: entries,
+      rules: await (await rules()).check(request.rules, infos, requester),
+    };
+  }
+
+  /** Whoever saves a template confirms the nodes that the roster lists for it, as for an app. */
+  #unsignedLabels({ labels, name }: TemplateSpec): LabelChange[] {
+    const { documents, nodes } = this.#components;
+    const selector = inLabelSyntax(labels);
+    return nodes.all().flatMap((node) => {
+      const isFollowing = documents.node(node).collection(instancesCollection).get(name) !== undefined;
+      return labelsToSign(selector, this.labels.of(node), isFollowing).map(([key, value]) => ({
+        node,
+        key,
+        value,
+      }));
+    });
+  }
+
+  async #commit(
+    draft: Pick<TemplateRecord, "content" | "name">,
+    changes: readonly LabelChange[],
+    call: CallContext,
+  ): Promise<TemplateRecord> {
+    const { name } = draft;
+    this.records.requireRevision(name, `The node template ${name}`, call);
+    for (const { node } of changes) demand(call.requester, { verb: "update", resource: "nodes", name: node });
+    const labels = await this.labels.sign(changes, call);
+    const record = await this.records.sign({ ...draft, version: this.records.newVersion(name) }, call);
+    call.beginChange?.();
+    await this.labels.store(labels);
+    await this.records.keep(record);
+    await this.records.publish(name);
+    return record;
+  }
+
+  async #onceApplied(record: TemplateRecord, call: CallContext): Promise<Template> {
+    const { clock, nodes } = this.#components;
+    const deadlineMs = clock.monotonic() + Math.min(APPLIED_WITHIN_MS, call.timeoutMs / 2);
+    call.tell?.({ revision: this.records.revisionWith(record) });
+    for (;;) {
+      const view = viewOf(this.#components, record);
+      const isAwaited = view.nodes.some(({ node, state }) => state === "pending" && nodes.isAlive(node));
+      if (!isAwaited || clock.monotonic() >= deadlineMs) return view;
+      await sleep(clock, POLL_MS);
+    }
+  }
+}

@@ -1,0 +1,86 @@
+// Templates on a test mesh. The real devices and rules are in `test/integration/templates.test.ts`.
+import "../templates.ts";
+import { TestMesh } from "@pi-controller/feature/testing";
+import { defineManifest, MeshError, writableByOperators } from "@pi-controller/schema";
+import type { Entry } from "../contract/index.ts";
+import { templatesFeature } from "../feature.ts";
+import { manifest } from "../manifest.ts";
+import type { Instance, TemplatesPorts } from "../ports.ts";
+
+const others = defineManifest({
+  name: "home",
+  resources: { devices: writableByOperators, rules: writableByOperators },
+});
+
+/** What a node has, and what was done to it. */
+class Bench {
+  readonly held = new Set<string>();
+  readonly steps: string[] = [];
+  /** The names that it refuses to save. */
+  readonly refused = new Set<string>();
+  isTakingOver = false;
+  rulesStarted = Promise.resolve();
+
+  ports(): TemplatesPorts {
+    const shared = {
+      has: async (name: string) => this.held.has(name),
+      isTaken: async () => false,
+      stop: async (names: readonly string[]) => void this.steps.push(`stop ${names.join()}`),
+      delete: async (name: string) => {
+        this.held.delete(name);
+        this.steps.push(`delete ${name}`);
+      },
+      save: async ({ name }: Instance) => {
+        if (this.refused.has(name)) throw new MeshError("FAILED_PRECONDITION", "Its pin is taken");
+        this.held.add(name);
+        this.steps.push(`save ${name}`);
+      },
+    };
+    const instanceOf = (entry: Entry) => ({ name: entry.name, content: entry });
+    return {
+      devices: async () => ({
+        ...shared,
+        check: async (entries) => ({ entries: [...entries], infos: [] }),
+        prefixOf: () => undefined,
+        instancesOf: (entries) =>
+          entries.map((each) => ({
+            ...instanceOf(each),
+            outputs: [],
+            isThermostat: each["kind"] === "thermostat",
+          })),
+      }),
+      rules: async () => ({
+        ...shared,
+        check: async (entries) => [...entries],
+        renew: async () => {},
+        instancesOf: (entries) =>
+          entries.map((each) => ({
+            ...instanceOf(each),
+            isEnabled: true,
+            blocks: "block" in each ? ["output"] : [],
+            uses: [],
+          })),
+      }),
+      observeNode: () => () => {},
+      rulesStarted: () => this.rulesStarted,
+      cardLabels: async () => ({}),
+      isTakingOver: () => this.isTakingOver,
+    };
+  }
+}
+
+/** Of the nodes `a`, `b` and `c`, only `b` has the label `room=lab`. */
+export async function startLab() {
+  const benches = new Map<string, Bench>();
+  const benchOf = (id: string): Bench => {
+    const bench = benches.get(id) ?? new Bench();
+    benches.set(id, bench);
+    return bench;
+  };
+  const mesh = new TestMesh({
+    manifests: [manifest, others],
+    features: (context) => ({ templates: templatesFeature(context, benchOf(context.nodes.self).ports()) }),
+  });
+  await mesh.add("a", { name: "b", labels: { room: "lab" } }, "c");
+  return { mesh, bench: (name: string) => benchOf(mesh.node(name).id) };
+}

@@ -1,0 +1,19 @@
+import { ruleSpecSchema } from "@pi-controller/rules/contract";
+import { expect, it } from "vitest";
+import { copiesOf } from "./copy.ts";
+
+it("takes the node's name off its own devices, and leaves the references to others alone", () => {
+  const devices = [
+    { name: "pi-1-led", settings: { kind: "switch", gpio: 17 } },
+    { name: "pi-1-sum", settings: { kind: "sensor", formula: "pi-1-led + pi-1-other" } },
+  ] as const;
+  const rule = ruleSpecSchema.parse({
+    name: "pi-1-light",
+    when: { type: "change", device: "bell", to: "on" },
+    actions: [{ type: "set", device: "pi-1-led", value: "on" }],
+  });
+  expect(copiesOf("pi-1", devices, [rule])).toMatchObject({
+    devices: [{ name: "led" }, { name: "sum", formula: "led + pi-1-other" }],
+    rules: [{ name: "light", when: { device: "bell" }, actions: [{ device: "led" }] }],
+  });
+});

@@ -1,0 +1,39 @@
+// Turns a node's devices and rules into the entries of a template.
+import type { Renaming } from "@pi-controller/device-model";
+import type { Device } from "@pi-controller/devices/contract";
+import { renamedSettings } from "@pi-controller/devices/references";
+import type { RuleSpec } from "@pi-controller/rules/contract";
+import { renameInRule } from "@pi-controller/rules/renaming";
+import type { Entry } from "@pi-controller/templates/contract";
+
+type Model = Pick<Device, "name" | "settings">;
+
+export interface Copies {
+  readonly devices: Entry[];
+  readonly rules: Entry[];
+}
+
+/** @param prefix is taken off the names that begin with it, because each node adds its own */
+export function copiesOf(prefix: string, devices: readonly Model[], rules: readonly RuleSpec[]): Copies {
+  const short = (name: string) => (name.startsWith(`${prefix}-`) ? name.slice(prefix.length + 1) : name);
+  // The shortest name comes first, so that no renaming applies to the result of an earlier one.
+  const renamings: Renaming[] = devices
+    .map(({ name }) => ({ from: name, to: short(name) }))
+    .toSorted((one, other) => one.from.length - other.from.length);
+  return {
+    devices: devices.map(({ name, settings }) => {
+      const entry = { ...settings, name: short(name) };
+      for (const renaming of renamings) Object.assign(entry, renamedSettings(entry, renaming));
+      return entry;
+    }),
+    rules: rules.map(({ node: _node, ...rule }) => ({
+      ...renamings.reduce(renameInRule, rule),
+      name: short(rule.name),
+    })),
+  };
+}
+
+/** A copy replaces the entry of its name. */
+export function withCopies(entries: readonly Entry[], copies: readonly Entry[]): Entry[] {
+  return [...new Map([...entries, ...copies].map((entry) => [entry.name, entry])).values()];
+}

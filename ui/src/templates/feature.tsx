@@ -1,0 +1,15 @@
+import { lazyPage } from "../components/pages.tsx";
+import type { UiFeature } from "../features/define-feature.ts";
+
+const TemplatesPage = lazyPage(async () => (await import("./templates-page.tsx")).TemplatesPage);
+
+export const feature: UiFeature = {
+  page: {
+    title: "Node templates",
+    manual: "guides/templates",
+    group: "nodes",
+    order: 15,
+    needs: { verb: "list", resource: "node-templates" },
+    routes: [{ path: "templates", render: () => <TemplatesPage /> }],
+  },
+};

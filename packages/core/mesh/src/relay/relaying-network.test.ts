@@ -1,7 +1,7 @@
 // When requests take a relay, and what that costs. The relay contract covers the requests themselves.
 import { MINUTE_MS } from "@pi-controller/schema";
 import { expect, it } from "vitest";
-import { ask, NOTHING, settle } from "../testing/network-contract-tools.ts";
+import { ask, bytes, NOTHING, settle, text } from "../testing/network-contract-tools.ts";
 import { RelayMesh, type RelayPeer } from "../testing/relay-contract.ts";
 import { simulatedContractMesh } from "../testing/simulated/contract-mesh.fixture.ts";
 import { STABLE_MS } from "./router.ts";
@@ -143,4 +143,29 @@ it("asks for no relay while a member only takes long to shake hands", async () =
   await settle(mesh, ask(origin, target, "test.echo"));
   expect(mesh.clock.monotonic() - startedMs).toBeGreaterThan(2_000);
   expect(origin.sent).toEqual(["test.echo"]);
+});
+
+it("sends a request that waits for a relay once the link is back, so that no later one overtakes it", async () => {
+  const { mesh, members, origin, target, cut } = await startMesh();
+  const commands: string[] = [];
+  target.network.handle("test.switch", async ({ payload }) => {
+    commands.push(text(payload));
+    return NOTHING;
+  });
+  const heal = cut(origin, target);
+  members.setState(target, "suspect");
+  const on = ask(origin, target, "test.switch", bytes("on"));
+  await mesh.passTime(100);
+  heal();
+  await mesh.passTime(100);
+  await settle(mesh, Promise.all([on, ask(origin, target, "test.switch", bytes("off"))]));
+  expect(commands).toEqual(["on", "off"]);
+});
+
+it("opens no route if the link is back before a relay has answered", async () => {
+  const { mesh, origin, target, cut, way } = await startMesh();
+  mesh.clock.setTimer(cut(origin, target), 1);
+  await way();
+  await mesh.passTime(1_000);
+  expect(origin.sent).toEqual(["relay.reach", "test.echo"]);
 });

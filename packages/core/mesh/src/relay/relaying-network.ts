@@ -1,4 +1,4 @@
-import { sleepUntilWoken, type Unsubscribe, unlessLate } from "@pi-controller/runtime";
+import { repeat, sleepUntilWoken, type Unsubscribe, unlessLate } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { type ConnectionUse, connectionUse } from "../connector/connection-use.ts";
 import type { Introduction } from "../gating/ports.ts";
@@ -18,6 +18,7 @@ import { DialSlots } from "./dial-slots.ts";
 import { DELIVER_METHOD, FORWARD_METHOD, REACH_METHOD, type RelayComponents } from "./ports.ts";
 import type { RelayRoles } from "./roles.ts";
 import type { Route } from "./route.ts";
+import { WaitingRequests } from "./waiting-requests.ts";
 
 /** How long a dial may take before the path is in doubt, and then how long the peer's port has to answer. */
 const HEAD_START_MS = 500;
@@ -25,6 +26,8 @@ const HEAD_START_MS = 500;
 const REFUTATION_MS = 1_000;
 /** The share of a request's time for which it waits for a route. A silent connection may only be slow, and gets the rest. */
 const SEARCH_SHARE = 0.75;
+/** No event tells that a silent connection responds again. */
+const SILENCE_CHECK_MS = 50;
 
 interface Components extends Omit<RelayComponents, "handlers" | "isLinked"> {
   readonly introduction?: Introduction | undefined;
@@ -42,6 +45,7 @@ export class RelayingNetwork implements Network {
   readonly #connected = new Set<NodeId>();
   readonly #use: ConnectionUse;
   readonly #slots: DialSlots;
+  readonly #waiting = new WaitingRequests((peer) => this.#hasPath(peer));
   #roles: RelayRoles | undefined;
 
   constructor(components: Components) {
@@ -109,14 +113,13 @@ export class RelayingNetwork implements Network {
   }
 
   request(peer: NodeId, method: string, payload: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
-    const route = this.#roles?.router.routeTo(peer);
-    return route === undefined && this.#components.isLinked(peer)
+    const route = this.#routeTo(peer);
+    return route === undefined && this.#components.isLinked(peer) && !this.#waiting.has(peer)
       ? this.direct.request(peer, method, payload, options)
-      : this.#requestOnAnyPath(route, peer, method, payload, options);
+      : this.#requestOnAnyPath(peer, method, payload, options);
   }
 
   async #requestOnAnyPath(
-    known: Route | undefined,
     peer: NodeId,
     method: string,
     payload: Uint8Array,
@@ -126,43 +129,45 @@ export class RelayingNetwork implements Network {
     checkRequest(method, payload, options.signal);
     const endMs = clock.monotonic() + options.timeoutMs;
     const late = () => tooLate(method, options.timeoutMs);
-    const findPath = () => this.#findPath(peer, endMs - clock.monotonic());
-    const route =
-      known ??
-      (await unlessCancelled(
-        this.#slots.run(peer, options.timeoutMs, late, findPath),
-        method,
-        options.signal,
-      ));
+    const search = this.#hasPath(peer)
+      ? Promise.resolve()
+      : this.#slots.run(peer, options.timeoutMs, late, () => this.#findPath(peer, endMs));
+    await unlessCancelled(this.#waiting.wait(peer, search), method, options.signal);
     const rest = { ...options, timeoutMs: endMs - clock.monotonic() };
     if (rest.timeoutMs <= 0) throw late();
+    const route = this.#routeTo(peer);
     return route?.request(method, payload, rest) ?? this.direct.request(peer, method, payload, rest);
   }
 
+  #routeTo(peer: NodeId): Route | undefined {
+    return this.#roles?.router.routeTo(peer);
+  }
+
+  #hasPath(peer: NodeId): boolean {
+    return this.#routeTo(peer) !== undefined || this.#components.isLinked(peer);
+  }
+
   /**
-   * Dials a peer, and looks for a relay if that fails or the peer's port is silent.
+   * Dials a peer, and looks for a relay if that fails, or if the peer's port or connection is silent.
    *
-   * @returns undefined for the direct connection
-   * @throws NotConnectedError
+   * @param endMs the request's deadline, monotonic
+   * @throws NotConnectedError if there is neither a route nor a connection
    */
-  async #findPath(peer: NodeId, timeoutMs: number): Promise<Route | undefined> {
-    const { clock, members } = this.#components;
-    const endMs = clock.monotonic() + timeoutMs;
+  async #findPath(peer: NodeId, endMs: number): Promise<void> {
+    const { clock, logger, members } = this.#components;
+    const leftMs = () => Math.max(0, endMs - clock.monotonic());
     const search = (withinMs: number) =>
       unlessLate(clock, withinMs, this.#findRoute(peer), async () => undefined);
-    if (this.#connected.has(peer)) return search(timeoutMs * SEARCH_SHARE);
-    const dialling = this.direct.dial({ peer }, timeoutMs);
-    const connecting = dialling.then(async ({ outcome }) => {
-      // Never settles if the dial fails, so that the search decides.
-      if (outcome !== "connected") await new Promise(() => {});
-      return undefined;
-    });
-    if (await this.#isBlocked(peer, dialling)) {
-      const route = await Promise.race([search(Math.max(0, endMs - clock.monotonic())), connecting]);
-      if (route !== undefined) return route;
+    if (this.#connected.has(peer)) {
+      const onError = (error: unknown) => logger.error({ peer, error }, "Failed to check a silent link");
+      const checks = repeat(clock, SILENCE_CHECK_MS, () => this.#waiting.release(peer), onError);
+      await search(leftMs() * SEARCH_SHARE).finally(() => checks.cancel());
+      return;
     }
+    const dialling = this.direct.dial({ peer }, leftMs());
+    if ((await this.#isBlocked(peer, dialling)) && (await search(leftMs())) !== undefined) return;
     const { outcome, reason = outcome } = await dialling;
-    if (outcome === "connected" || this.#connected.has(peer)) return undefined;
+    if (outcome === "connected" || this.#connected.has(peer)) return;
     throw new NotConnectedError(peer, reason, members.nameOf(peer));
   }
 
@@ -178,7 +183,7 @@ export class RelayingNetwork implements Network {
   }
 
   async #findRoute(peer: NodeId): Promise<Route | undefined> {
-    const { clock, gater, members } = this.#components;
+    const { clock, gater, isLinked, members } = this.#components;
     const hasThirdPeer = this.#connected.size > Number(this.#connected.has(peer));
     if (!hasThirdPeer || !gater.allows(peer) || peer === this.self) return undefined;
     if (members.stateOf(peer) === "suspect") {
@@ -188,7 +193,8 @@ export class RelayingNetwork implements Network {
         }),
       );
     }
-    return members.stateOf(peer) === "alive" ? (await this.#load()).router.find(peer) : undefined;
+    if (members.stateOf(peer) !== "alive" || isLinked(peer)) return undefined;
+    return (await this.#load()).router.find(peer);
   }
 
   async #load(): Promise<RelayRoles> {
@@ -203,5 +209,6 @@ export class RelayingNetwork implements Network {
     if (event.kind !== "connected") return;
     this.#connected.add(event.peer);
     this.#roles?.router.connected(event.peer);
+    this.#waiting.release(event.peer);
   }
 }

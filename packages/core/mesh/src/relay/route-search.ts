@@ -41,6 +41,7 @@ export async function searchRoute(
     if (members.stateOf(target) !== "alive" || isLinked(target)) break;
     const untried = relays.filter((relay) => !tried.has(relay));
     for await (const relay of thoseWhoReach(components, target, { relays: untried, mayDial })) {
+      if (isLinked(target)) return undefined;
       try {
         return await Route.open(components, relay, target);
       } catch (error) {

@@ -13,7 +13,7 @@ export const DELIVER_METHOD = "relay.deliver";
 export interface RelayMembers {
   stateOf(peer: NodeId): MembershipState;
   nameOf(peer: NodeId): string;
-  /** Calls back with each member whose state changes. */
+  /** Calls back with each member whose state changes, or that restarts. */
   observe(listener: (peer: NodeId) => void): Unsubscribe;
 }
 

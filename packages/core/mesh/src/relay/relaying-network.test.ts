@@ -1,4 +1,5 @@
 // When requests take a relay, and what that costs. The relay contract covers the requests themselves.
+import { silentLogger } from "@pi-controller/runtime";
 import { MINUTE_MS } from "@pi-controller/schema";
 import { expect, it } from "vitest";
 import { ask, bytes, NOTHING, settle, text } from "../testing/network-contract-tools.ts";
@@ -160,6 +161,20 @@ it("sends a request that waits for a relay once the link is back, so that no lat
   await mesh.passTime(100);
   await settle(mesh, Promise.all([on, ask(origin, target, "test.switch", bytes("off"))]));
   expect(commands).toEqual(["on", "off"]);
+});
+
+it("reaches a member through a relay with the first request after its restart", async () => {
+  const { mesh, members, origin, target, others, cut, way } = await startMesh();
+  cut(origin, target);
+  await way();
+  await settle(mesh, target.network.stop());
+  mesh.createPeer = async (trust) => {
+    const ports = { ...trust, addressBook: target.addressBook, logger: silentLogger };
+    return { ...target, ...mesh.hub.createPeer(target.network.self, ports) };
+  };
+  await members.connect(await members.add("restarted"), others[0] as RelayPeer);
+  members.setState(target, "alive");
+  expect(await way()).toBe("relayed");
 });
 
 it("opens no route if the link is back before a relay has answered", async () => {

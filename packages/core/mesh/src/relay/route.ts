@@ -24,6 +24,7 @@ export class Route {
   readonly #session: Session;
   #lastNumber = OFFER_NUMBER;
   #hasFailed = false;
+  #endMs: number;
 
   /** @throws MeshError as `Network.request`; PERMISSION_DENIED if the reply is not the target's */
   static async open(components: RelayComponents, relay: NodeId, target: NodeId): Promise<Route> {
@@ -39,6 +40,7 @@ export class Route {
   private constructor(components: RelayComponents, session: Session) {
     this.#components = components;
     this.#session = session;
+    this.#endMs = session.offeredMs + LIFETIME_MS;
   }
 
   get relay(): NodeId {
@@ -52,8 +54,12 @@ export class Route {
 
   get isUsable(): boolean {
     const { clock, isLinked } = this.#components;
-    const isFresh = clock.monotonic() - this.#session.offeredMs < LIFETIME_MS;
-    return !this.#hasFailed && isFresh && isLinked(this.relay);
+    return !this.#hasFailed && clock.monotonic() < this.#endMs && isLinked(this.relay);
+  }
+
+  /** Ends its lifetime now. The requests that are under way go on. */
+  expire(): void {
+    this.#endMs = Number.NEGATIVE_INFINITY;
   }
 
   /**
@@ -90,9 +96,9 @@ export class Route {
     const { members } = this.#components;
     const way = `${members.nameOf(this.#session.target)} through ${members.nameOf(this.relay)}`;
     const code = cause instanceof MeshError ? cause.code : undefined;
-    if (code === "RESOURCE_EXHAUSTED") {
-      return new MeshError(code, `Too much is being sent to ${way}`, { retryAfterMs: 1_000, cause });
-    }
+    // Without a time to retry, at which clients would repeat it: the response may be what did not fit.
+    if (code === "RESOURCE_EXHAUSTED")
+      return new MeshError(code, `Too much is being sent to ${way}`, { cause });
     this.#hasFailed = true;
     if (code === "DEADLINE_EXCEEDED") return tooLate(method, timeoutMs);
     return new MeshError("UNAVAILABLE", `Lost the connection to ${way}`, { cause });

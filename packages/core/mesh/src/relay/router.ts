@@ -30,7 +30,12 @@ export class Router {
   #lastRelay: NodeId | undefined;
 
   constructor(components: RelayComponents) {
+    const { members } = components;
     this.#components = components;
+    // Any change but a suspicion may mean a restart, after which the member no longer knows the session.
+    members.observe((peer) => {
+      if (members.stateOf(peer) !== "suspect") this.#detours.get(peer)?.route?.expire();
+    });
   }
 
   /** The route for the next request; undefined if there is none, or the direct link has recovered. */

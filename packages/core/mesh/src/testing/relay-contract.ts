@@ -236,6 +236,17 @@ export function describeRelayContract(name: string, make: () => Promise<Contract
       expect(runs.count).toBe(1);
     });
 
+    it("invites no retry if the relay claims to be overloaded, because it may have run", async () => {
+      const { mesh, relay, echo } = await startChain();
+      await settle(mesh, echo());
+      relay.onForward = (forward) => async (request) => {
+        await forward(request);
+        throw new MeshError("RESOURCE_EXHAUSTED", "Too much response data is in flight");
+      };
+      const { code, details } = await errorOf(mesh, echo());
+      expect([code, details.retryAfterMs]).toEqual(["RESOURCE_EXHAUSTED", undefined]);
+    });
+
     it("does not run if the relay delivers it after its deadline", async () => {
       const { mesh, origin, relay, target, echo } = await startChain();
       const runs = countRuns(target);

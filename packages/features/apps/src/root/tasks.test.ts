@@ -1,7 +1,8 @@
 import type { RootAccess } from "@pi-controller/hosts";
 import { expect, it } from "vitest";
+import type { AppTask } from "./inputs.ts";
 import { taskPlacesOf } from "./places.ts";
-import { readTask } from "./tasks.ts";
+import { readTask, startTask } from "./tasks.ts";
 
 const { ended, folder, unit } = taskPlacesOf("task");
 const UNIT_FILE = `/run/systemd/transient/${unit}`;
@@ -13,4 +14,23 @@ it.each([
 ])("a task without an outcome %s", async (_what, files, state) => {
   const access = { exists: async (path: string) => files.includes(path), read: async () => undefined };
   expect(await readTask(access as unknown as RootAccess, "task")).toMatchObject({ state });
+});
+
+it("a task is marked as ended even if its pod cannot be thawed", async () => {
+  const args: string[] = [];
+  const access = {
+    exists: async (path: string) => path !== folder,
+    remove: async () => {},
+    write: async () => {},
+    async run(_program: string, more: readonly string[]) {
+      args.push(...more);
+      return { exitCode: 0, stdout: "", stderr: "" };
+    },
+  };
+  const task = { kind: "cluster-backup", source: { pod: "pod" } } as AppTask;
+  await startTask(access as unknown as RootAccess, "task", task);
+  expect(args.filter((arg) => arg.includes("ExecStopPost"))).toEqual([
+    expect.stringMatching(/ExecStopPost=-.* thaw pod$/),
+    expect.stringContaining(ended),
+  ]);
 });

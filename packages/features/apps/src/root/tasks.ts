@@ -41,10 +41,10 @@ async function requireCluster(access: RootAccess): Promise<void> {
     throw new MeshError("PERMISSION_DENIED", "This node is not in a cluster");
 }
 
-/** systemd runs this however the task ends, so that not even SIGKILL leaves a pod paused. */
+/** systemd runs this however the task ends, so that not even SIGKILL leaves a pod paused. With `-`, the next command runs even if it fails. */
 function cleanUpOf(task: AppTask): readonly string[] {
   if (task.kind !== "cluster-backup" || !("pod" in task.source)) return [];
-  return [`--property=ExecStopPost=${APPS_PROGRAM.join(" ")} thaw ${task.source.pod}`];
+  return [`--property=ExecStopPost=-${APPS_PROGRAM.join(" ")} thaw ${task.source.pod}`];
 }
 
 function summarizeTask(task: AppTask): string {

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { simulatedSigner } from "../testing/simulated-signer.ts";
-import { acceptSession, offerSession } from "./session.ts";
+import { acceptSession, offerSession, seal, unseal } from "./session.ts";
 
 const path = { origin: "the-origin", relay: "the-relay", target: "the-target" };
 const origin = simulatedSigner(path.origin);
@@ -37,4 +37,22 @@ it("refuses the reply to an earlier offer", () => {
 it("gives a repeated offer new keys", () => {
   const { offer } = offerSession(origin, path);
   expect(acceptSession(target, path, offer).keys).not.toEqual(acceptSession(target, path, offer).keys);
+});
+
+it("refuses an offer that is sent back to its origin, as a reply or as an offer", () => {
+  const { finish, offer } = offerSession(origin, path);
+  const reversed = { ...path, origin: path.target, target: path.origin };
+  expect(() => finish(offer)).toThrow(NOT_AUTHENTIC);
+  expect(() => acceptSession(origin, reversed, offer)).toThrow(NOT_AUTHENTIC);
+});
+
+it("opens a sealed request only with its own session, direction and number", () => {
+  const { offer } = offerSession(origin, path);
+  const { keys } = acceptSession(target, path, offer);
+  const later = acceptSession(target, path, offer).keys;
+  const sealed = Buffer.concat(seal(keys.request, 1, [Buffer.from("on")]));
+  expect(unseal(keys.request, 1, sealed).toString()).toBe("on");
+  expect(() => unseal(later.request, 1, sealed)).toThrow(NOT_AUTHENTIC);
+  expect(() => unseal(keys.response, 1, sealed)).toThrow(NOT_AUTHENTIC);
+  expect(() => unseal(keys.request, 2, sealed)).toThrow(NOT_AUTHENTIC);
 });

@@ -209,16 +209,20 @@ describe("the peer protocols of a member", () => {
     const { addressBook, network } = await startStranger(cleanup, options);
     addressBook.add(node, [member.meshAddress]);
     const payload = new TextEncoder().encode("{}");
-    const asked = names("request").map(async (method): Promise<[string, string]> => {
+    const ask = async (method: string): Promise<[string, string]> => {
       const answer = network.request(node, method, payload, { timeoutMs: STRANGER_TIMEOUT_MS });
       return answer.then(
         () => [method, "answered"],
         (error: unknown) => [method, error instanceof MeshError ? error.code : String(error)],
       );
-    });
-    const codes = Object.fromEntries(await Promise.all(asked));
+    };
+    const codes: [string, string][] = [];
+    // At most 64 requests may wait for a handshake.
+    for (const left = [...names("request")]; left.length > 0; ) {
+      codes.push(...(await Promise.all(left.splice(0, 50).map(ask))));
+    }
     await network.stop();
-    return codes;
+    return Object.fromEntries(codes);
   }
 
   /** Whether a node receives anything on any topic while messages are being published. */

@@ -27,6 +27,12 @@ export const settingStories: readonly Story[] = [
     create: (home, name) => home.send(`PUT views/${name}`, { items: [{ heading: "Hall" }] }),
   }),
   ...creationAndDeletion({
+    noun: "a node template",
+    feature: "templates",
+    path: "node-templates",
+    create: (home, name) => home.send(`PUT node-templates/${name}`, { labels: { room: "lab" } }),
+  }),
+  ...creationAndDeletion({
     noun: "a pin quota",
     feature: "pins",
     path: "gpio-quotas",

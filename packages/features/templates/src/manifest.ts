@@ -7,7 +7,8 @@ export const manifest = defineManifest({
     templates: {
       name: "node-templates.json",
       backup: { part: "node-templates" },
-      whenFull: "spill",
+      // A save that the mesh document refuses must not take effect from memory.
+      whenFull: "refuse",
       ifLost: "the node templates are read from the mesh's shared data again",
     },
     signedLabels: {

@@ -4,7 +4,7 @@ import {
   abortable,
   errorCode,
   errorMessage,
-  Subscriptions,
+  sleep,
   sleepUntilWoken,
   unlessLate,
 } from "@pi-controller/runtime";
@@ -55,14 +55,9 @@ export class MoveSteps {
   /** By app. */
   readonly #exports = new Map<string, Export>();
   readonly #imports = new Map<string, Import>();
-  readonly #giveBacks = new Subscriptions();
 
   constructor(components: MoveComponents) {
     this.#components = components;
-  }
-
-  stop(): void {
-    this.#giveBacks.end();
   }
 
   /** On the destination. It takes the images that the data was written with, not the newest of their tags. */
@@ -206,22 +201,25 @@ export class MoveSteps {
 
   /** On the destination, after a rollback. A full source could not store the fallback, and would wait for it. Never rejects. */
   async giveBack(change: Change, attemptsLeft: number = GIVE_BACK_ATTEMPTS): Promise<void> {
-    const { clock, logger, registry } = this.#components;
+    const { clock, logger, registry, tasks } = this.#components;
     const { fallback, record } = change;
     const source = fallback?.instances[0]?.node;
     // The fallback is published only once this copy has stopped.
     if (!fallback || !source || registry.get(fallback.name)?.version !== fallback.version) return;
-    await this.#askerOf(fallback.name, change)?.(source, "apps.give-back", { fallback, record }).catch(
-      (error: unknown) => {
-        const isAway = errorCode(error) === "UNAVAILABLE" || errorCode(error) === "DEADLINE_EXCEEDED";
-        if (isAway && attemptsLeft > 1) {
-          this.#giveBacks.add(
-            clock.setTimer(() => void this.giveBack(change, attemptsLeft - 1), GIVE_BACK_PAUSE_MS),
-          );
-        } else
-          logger.warn({ app: fallback.name, error }, "Could not give an app back to a node with a full disk");
-      },
-    );
+    try {
+      await this.#askerOf(fallback.name, change)?.(source, "apps.give-back", { fallback, record });
+    } catch (error) {
+      const isAway = errorCode(error) === "UNAVAILABLE" || errorCode(error) === "DEADLINE_EXCEEDED";
+      if (!isAway || attemptsLeft === 1) {
+        logger.warn({ app: fallback.name, error }, "Could not give an app back to a node with a full disk");
+        return;
+      }
+      // In the background, because the caller holds the app's lock. The pause rejects only when the peer stops.
+      sleep(clock, GIVE_BACK_PAUSE_MS, tasks.signal).then(
+        () => this.giveBack(change, attemptsLeft - 1),
+        () => undefined,
+      );
+    }
   }
 
   /** Waits until the source has done what it would otherwise do in a step. @returns false unless its disk is full */

@@ -147,7 +147,6 @@ export async function createAppNode(
       subscriptions.end();
       tasks.stop();
       fullSource.stop();
-      moves.stop();
       await Promise.all([supervisor.stop(), schedule.stop()]);
       await apps.settled();
       imageWatch.stop();

@@ -47,7 +47,10 @@ export function removalCommands(): CommandEntry[] {
   }
 
   return [
-    command(planRemoval, { example: "user user-k3v9q2m7x4" }),
+    command(planRemoval, {
+      example: "user user-k3v9q2m7x4",
+      problems: ({ unlisted }) => unlisted.map((error) => `The list may be incomplete: ${error}`),
+    }),
     command(updateUser, {
       plan: async (client, { disabled, id, takeOver }) =>
         disabled ? planText(client, { kind: "user", id }, takeOver) : "",

@@ -1,4 +1,4 @@
-import { writeFile } from "node:fs/promises";
+import { rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { RecentLines } from "@pi-controller/logs/recent-lines";
@@ -19,6 +19,9 @@ import {
 } from "../../../../scripts/mesh-setup.ts";
 import { listen, send } from "./http.ts";
 import type { RealIo } from "./real-io.ts";
+
+/** A simulated card has a second system while this file exists, and the window for Debian's updates skips such a card. */
+const TWO_SYSTEMS = "simulated-machine/usr/lib/pi-controller-read-only-root/two-systems";
 
 export interface FoundedNode {
   readonly id: NodeId;
@@ -83,6 +86,7 @@ export async function foundMesh(io: RealIo, directory: string, size: number): Pr
       (await send<{ items: FoundedNode[] }>({ url, token }, "GET nodes")).items;
     await expect.poll(list).toHaveLength(size);
     const nodes = (await list()).map(({ id, name }) => ({ id, name, template: join(directory, name) }));
+    for (const { template } of nodes) await rm(join(template, TWO_SYSTEMS));
     return { nodes: nodes.toSorted((a, b) => a.name.localeCompare(b.name)), password, token };
   } finally {
     await Promise.all(peers.map((peer) => peer.stop()));

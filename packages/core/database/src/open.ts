@@ -7,6 +7,9 @@ import { describeFailure, isDamage } from "./failures.ts";
 import { type DatabaseFile, makePrivate } from "./files.ts";
 import { migrate, type Schema } from "./migrations.ts";
 
+/** How far migrations may exceed the size limit. Otherwise a full database would keep the next release from starting. */
+const MIGRATION_PAGES = 16;
+
 /** A database's schema and storage settings. */
 export interface Tables extends Schema {
   /**
@@ -51,6 +54,7 @@ export function openDatabase<T>(
     const path = sqlite.location();
     if (path !== null) disk = diskOf(path);
     migrate(sqlite, file, tables);
+    sqlite.exec(`PRAGMA max_page_count = ${Math.ceil(tables.maxBytes / PAGE_BYTES)}`);
     return use(new Database(sqlite, disk, options));
   } catch (error) {
     // A sound database's log must be synced first. A damaged one is closed at once, so that the caller can replace it.
@@ -114,6 +118,6 @@ function configure(database: DatabaseSync, { maxBytes, cacheBytes, overwriteDele
     PRAGMA temp_store = MEMORY;
     PRAGMA secure_delete = ${overwriteDeleted === true ? "ON" : "OFF"};
     PRAGMA cache_size = -${Math.ceil(cacheBytes / 1024)};
-    PRAGMA max_page_count = ${Math.ceil(maxBytes / PAGE_BYTES)};
+    PRAGMA max_page_count = ${Math.ceil(maxBytes / PAGE_BYTES) + MIGRATION_PAGES};
   `);
 }

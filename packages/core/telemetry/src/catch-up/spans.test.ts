@@ -1,4 +1,6 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { defaultRetention } from "../event-log.ts";
+import { EventStore } from "../event-store.ts";
 import { newestOf, type Span, subtract } from "./spans.ts";
 
 const spans: Span[] = [
@@ -31,5 +33,26 @@ describe("subtract", () => {
       ["b", 9, 9],
       ["b", 12, 13],
     ]);
+  });
+});
+
+describe("the gaps of a node that uses numbers again", () => {
+  function missedCounts(...received: readonly Span[]): number[] {
+    const store = EventStore.open({ path: ":memory:", name: "event log" }, defaultRetention.maxBytes, "log");
+    onTestFinished(() => store.close());
+    for (const [run, first, last] of received) {
+      for (let number = first; number <= last; number++) {
+        store.spans.add("node", { run, number, signature: "" }, number);
+      }
+    }
+    return store.spans.gaps(0, Number.MAX_SAFE_INTEGER).map(({ count }) => count);
+  }
+
+  it("are none if an old card, with its old time, starts a run between two earlier ones", () => {
+    expect(missedCounts(["a", 1, 9], ["c", 10, 12], ["b", 3, 4])).toEqual([]);
+  });
+
+  it("include a number that only an earlier run has", () => {
+    expect(missedCounts(["a", 1, 2], ["b", 1, 1], ["b", 3, 3])).toEqual([1]);
   });
 });

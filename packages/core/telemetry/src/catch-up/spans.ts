@@ -88,7 +88,8 @@ export class SpanTable {
   }
 
   /**
-   * The missing numbers between the spans of each source, and before its first one.
+   * The missing numbers between the spans of each source, and before its first one. A run may continue any earlier run, because
+   * a restored card starts with its old time, and so sorts its run among those that it has lost.
    *
    * @param fromMs leaves out the gaps that ended earlier
    * @param toMs leaves out those that began then or later
@@ -97,9 +98,12 @@ export class SpanTable {
   gaps(fromMs: number, toMs: number): EventGap[] {
     const rows = this.#database.all(
       `SELECT * FROM (
-         SELECT source, first - 1 - LAG(last, 1, 0) OVER spans AS count, LAG(last_ms) OVER spans AS since_ms, first_ms AS until_ms
+         SELECT source, run, first, run = LAG(run) OVER spans AS is_within_run,
+           first - 1 - LAG(last, 1, 0) OVER spans AS count, LAG(last_ms) OVER spans AS since_ms, first_ms AS until_ms
          FROM spans WINDOW spans AS (PARTITION BY source ORDER BY run, first)
-       ) WHERE count > 0 AND until_ms >= ? AND IFNULL(since_ms, 0) < ? ORDER BY until_ms DESC LIMIT ?`,
+       ) AS gap WHERE count > 0 AND until_ms >= ? AND IFNULL(since_ms, 0) < ? AND (
+         is_within_run OR NOT EXISTS (SELECT 1 FROM spans WHERE source = gap.source AND run < gap.run AND last = gap.first - 1)
+       ) ORDER BY until_ms DESC LIMIT ?`,
       ...[fromMs, toMs, MAX_GAPS],
     );
     return rows

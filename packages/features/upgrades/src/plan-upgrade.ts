@@ -92,6 +92,11 @@ export function upgradePlan(options: UpgradePlanOptions): OperationPlan {
   };
 }
 
+/** Whether a step of `upgradePlan` installs this version. The view of an operation has no inputs, so the title has to tell. */
+export function isInstallOf({ id, title }: Pick<PlannedStep, "id" | "title">, version: string): boolean {
+  return id.startsWith("install.") && title.replace(/ \(simulated\)$/, "").endsWith(` to ${version}`);
+}
+
 /**
  * Groups nodes into turns, in their order. The first node is alone, so that a bad version fails on no other.
  *

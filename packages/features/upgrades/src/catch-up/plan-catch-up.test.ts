@@ -3,6 +3,7 @@ import { DAY_MS } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import type { NodeVersionView } from "../contract/index.ts";
 import type { SignedPackage } from "../packages/package-records.ts";
+import { upgradePlan } from "../plan-upgrade.ts";
 import { type CatchUpFacts, catchUpPlan, chooseVersion, dueNodes, objectionToPlan } from "./plan-catch-up.ts";
 
 const nodeOf = (name: string, given: Partial<NodeVersionView> = {}): NodeVersionView => ({
@@ -27,12 +28,13 @@ const plan = catchUpPlan([nodeOf("a")], { packages, self: "a", version: "2.0.0" 
 describe("the nodes that catch up", () => {
   const due = (nodes: readonly NodeVersionView[], given: Partial<CatchUpFacts> = {}) =>
     dueNodes({ version: "2.0.0", nodes, packages, operations: [], nowMs: 0, ...given }).map(({ id }) => id);
-  const attempt = (failedStep: string) => ({
-    ...plan,
-    createdAt: new Date(0).toISOString(),
-    steps: plan.steps.map((step) => ({
+  const createdAt = new Date(0).toISOString();
+  const attempt = (begunStep: string, { of = plan, state = "failed" } = {}) => ({
+    ...of,
+    createdAt,
+    steps: of.steps.map((step) => ({
       ...step,
-      state: step.id === failedStep ? "failed" : "waiting",
+      ...(step.id === begunStep ? { state, startedAt: createdAt } : { state: "waiting", startedAt: null }),
     })) as never as OperationView["steps"],
   });
 
@@ -57,6 +59,20 @@ describe("the nodes that catch up", () => {
     const later = { operations: [attempt("install.1")], nowMs: 9 * DAY_MS };
     expect(due([nodeOf("a")], later)).toEqual([]);
     expect(due([nodeOf("a")], { ...later, version: "3.0.0" })).toEqual(["a"]);
+  });
+
+  it.each([false, true])(
+    "leave out one that rolled back in a user's upgrade (simulated: %s)",
+    (simulated) => {
+      const nodes = [nodeOf("a", { simulated }), nodeOf("b")];
+      const of = upgradePlan({ nodes, packages, self: "b", version: "2.0.0", healthyWithinMs: 10_000 });
+      expect(due(nodes, { operations: [attempt("install.1", { of })] })).toEqual(["b"]);
+    },
+  );
+
+  it("leave out one that was skipped because it did not come back from installing", () => {
+    const operations = [attempt("install.1", { state: "waiting" })];
+    expect(due([nodeOf("a")], { operations, nowMs: 9 * DAY_MS })).toEqual([]);
   });
 });
 

@@ -6,7 +6,7 @@ import { DAY_MS, fieldError, type NodeId } from "@pi-controller/schema";
 import { MAY_UPDATE, type NodeVersionView, UPGRADE_SUBJECT } from "../contract/index.ts";
 import { healthyWithinSchema } from "../contract/rollout.ts";
 import type { SignedPackage } from "../packages/package-records.ts";
-import { fail, namesOf, titleFor, UPGRADE_ACTIONS, upgradePlan } from "../plan-upgrade.ts";
+import { fail, isInstallOf, namesOf, titleFor, UPGRADE_ACTIONS, upgradePlan } from "../plan-upgrade.ts";
 import { CATCH_UP_KIND } from "./mesh-version.ts";
 
 export interface CatchUpFacts {
@@ -25,7 +25,7 @@ const BATCH_SIZE = 5;
 const TOLERATED_SHARE = 0.2;
 const HEALTHY_WITHIN_MS = healthyWithinSchema.parse(undefined);
 
-/** The nodes that should catch up now. Each is tried at most once a day, and not again after it has rolled that version back. */
+/** The nodes that should catch up now. Each is tried at most once a day, and not after that version has failed on it in any upgrade. */
 export function dueNodes({
   nodes,
   nowMs,
@@ -33,13 +33,15 @@ export function dueNodes({
   packages,
   version,
 }: CatchUpFacts): readonly NodeVersionView[] {
+  const isRecentTry = ({ createdAt, kind, title }: (typeof operations)[number]) =>
+    kind === CATCH_UP_KIND && title.startsWith(titleStart(version)) && nowMs - Date.parse(createdAt) < DAY_MS;
   const tried = new Set(
     operations
-      .filter(({ kind, title }) => kind === CATCH_UP_KIND && title.startsWith(titleStart(version)))
-      .flatMap(({ createdAt, steps }) => {
-        const isRecent = nowMs - Date.parse(createdAt) < DAY_MS;
-        return steps.filter(({ id, state }) => isRecent || (id.startsWith("install.") && state === "failed"));
-      })
+      .flatMap((operation) =>
+        isRecentTry(operation)
+          ? operation.steps
+          : operation.steps.filter((step) => isInstallOf(step, version) && hasFailed(step)),
+      )
       .map(({ node }) => node),
   );
   return nodes.filter(
@@ -49,6 +51,11 @@ export function dueNodes({
       !tried.has(node.id) &&
       packages.some((file) => file.version === version && file.architecture === node.architecture),
   );
+}
+
+/** A step whose node did not come back is shown as waiting again. */
+function hasFailed({ startedAt, state }: OperationView["steps"][number]): boolean {
+  return state === "failed" || (state === "waiting" && startedAt !== null);
 }
 
 /** Whether a node is older than the version, and can be upgraded. */

@@ -67,7 +67,7 @@ export function upgradesFeature(peer: UpgradesContext): UpgradesFeature {
   ) => {
     const packages = await catalogue.confirmed();
     const plan = upgradePlan({ ...wanted, self: nodes.self, nodes: versions.selected(wanted), packages });
-    return wanted.labels === undefined ? meshVersion.advancedBy(plan, signer) : plan;
+    return meshVersion.advancedBy(plan, wanted, signer);
   };
   const systems = createSystemUpgrades({ ...context, health });
   const holds = holdWatch(context, () => Promise.all([versions.publishHold(), systems.publish()]));

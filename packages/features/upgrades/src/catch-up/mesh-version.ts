@@ -7,7 +7,7 @@ import { type OperationPlan, oneOf, type StepAction, stepAction } from "@pi-cont
 import type { CallContext } from "@pi-controller/procedures";
 import * as z from "zod";
 import type { UpgradesContext } from "../context.ts";
-import { disableCatchUp, MAY_UPDATE } from "../contract/index.ts";
+import { disableCatchUp, MAY_UPDATE, type Rollout } from "../contract/index.ts";
 import { UPGRADE_ACTIONS } from "../plan-upgrade.ts";
 
 export const meshVersionSchema = z.object({
@@ -66,9 +66,10 @@ export class MeshVersion {
    * Ends an upgrade of the whole mesh with a step that raises this version, so that no node catches up with one that has failed.
    *
    * @param signer omit it for a preview
-   * @returns the same plan while catching up is off
+   * @returns the same plan if it is only for some labels, or while catching up is off
    */
-  async advancedBy(plan: OperationPlan, signer?: CallContext): Promise<OperationPlan> {
+  async advancedBy(plan: OperationPlan, { labels }: Rollout, signer?: CallContext): Promise<OperationPlan> {
+    if (labels !== undefined) return plan;
     const installs = plan.steps.filter(({ action }) => action === UPGRADE_ACTIONS.install);
     const { version } = meshVersionSchema.pick({ version: true }).parse(installs[0]?.input);
     if (!(await this.#isBelow(version))) return plan;

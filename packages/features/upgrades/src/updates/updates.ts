@@ -138,7 +138,7 @@ export class Updates implements Service {
       record: { ...this.#unsigned(file, call), signature: "" },
     }));
     const plan = this.#withDownloads(
-      await this.#advancing(upgrade, wanted),
+      await this.#components.meshVersion.advancedBy(upgrade, wanted),
       downloads,
       checker.order()[0] ?? nodes.self,
     );
@@ -152,7 +152,10 @@ export class Updates implements Service {
     const known = await this.#plan(checker, wanted);
     const version = known.missing[0]?.file.version;
     if (version === undefined)
-      return operations.start(await this.#advancing(known.upgrade, wanted, call), call);
+      return operations.start(
+        await this.#components.meshVersion.advancedBy(known.upgrade, wanted, call),
+        call,
+      );
     // This finds a node that reaches the address now, and notices a release that has been replaced since the last check.
     const found = await this.#find(checker, call);
     if ("problem" in found) fail(`Cannot download ${version}. ${found.problem}`);
@@ -163,7 +166,7 @@ export class Updates implements Service {
     const downloads: Download[] = [];
     for (const { file, url } of missing)
       downloads.push({ url, record: await catalogue.records.sign(this.#unsigned(file, call), call) });
-    const plan = await this.#advancing(upgrade, wanted, call);
+    const plan = await this.#components.meshVersion.advancedBy(upgrade, wanted, call);
     return operations.start(this.#withDownloads(plan, downloads, found.node), call);
   }
 
@@ -194,10 +197,6 @@ export class Updates implements Service {
     const origin = `The release is signed with the key ${current.releaseKey.fingerprint}, and comes from ${new URL(address).host}.`;
     const remarks = [origin, ...(expired === undefined ? [] : [`${expired}.`]), ...plan.upgrade.remarks];
     return { ...plan, upgrade: { ...plan.upgrade, remarks } };
-  }
-
-  async #advancing(plan: OperationPlan, { labels }: Wanted, signer?: CallContext): Promise<OperationPlan> {
-    return labels === undefined ? this.#components.meshVersion.advancedBy(plan, signer) : plan;
   }
 
   #withDownloads(upgrade: OperationPlan, downloads: readonly Download[], id: NodeId): OperationPlan {

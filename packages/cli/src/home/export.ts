@@ -17,7 +17,7 @@ import { views } from "./views.ts";
 const SIMPLE_TEXT = /^[\p{L}/][\p{L}\d ./_-]*$|^28-[0-9a-f]+$/u;
 const UNPRINTABLE = /(?![\n\t])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u;
 
-/** Exports the mesh's labels, devices, rules, templates, views, schedules, services and apps, as a file for which `applyHome` would change nothing. */
+/** Exports the mesh's devices, rules, templates with the nodes' labels, views, schedules, services and apps, as a file for which `applyHome` would change nothing. */
 export async function exportHome(mesh: Pick<Mesh, "call" | "names" | "timeZone">): Promise<string> {
   const nodeNames = await mesh.names.labels("node");
   const timeZone = await mesh.timeZone();
@@ -37,6 +37,8 @@ export async function exportHome(mesh: Pick<Mesh, "call" | "names" | "timeZone">
     lists.set(section.key, sorted.filter((item) => !isSequence(item)).map(written));
     lists.get(devices.key)?.push(...sorted.filter(isSequence).map(written));
   }
+  // Earlier releases have labels too, but would refuse a file with them.
+  if (!lists.has(templates.key)) lists.delete(nodes.key);
   return homeText({ ...home, ...Object.fromEntries(lists) });
 }
 

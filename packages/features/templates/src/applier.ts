@@ -46,7 +46,10 @@ export class Applier {
       renamingsOf(spec, prefix),
     );
     const rules = this.#rulesOf(spec, prefix);
-    const blocks = rules.filter(isBlock);
+    // A new block may take over an output that an edited one gives up.
+    const blocks = rules
+      .filter(isBlock)
+      .toSorted((one, other) => Number(made.rules.has(one.name)) - Number(made.rules.has(other.name)));
     const removedRules = removed(made.rules, rules);
     const disabled = rules.filter((rule) => !rule.isEnabled && isOutdated(made.rules, rule));
     await this.#stopRules([...removedRules, ...disabled.map(({ name }) => name)]);

@@ -130,6 +130,13 @@ describe("applying a template", () => {
     expect(bench("b").held).toContain("b-hot");
   });
 
+  it("saves a new block before it edits one, whose outputs the new one may take over", async () => {
+    const { bench, save } = await startWith({ devices, rules: [{ name: "hot", block: ["heater"] }] });
+    const edited = { name: "hot", block: ["fan"] };
+    await save({ devices, rules: [edited, { name: "hotter", block: ["heater"] }] });
+    expect(bench("b").steps.slice(-2)).toEqual(["save b-hotter", "save b-hot"]);
+  });
+
   it("leaves the instances of unchanged entries alone", async () => {
     const { bench, save } = await startWith();
     await save({ devices: [{ name: "led" }, { name: "fan" }] });

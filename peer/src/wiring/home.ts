@@ -17,6 +17,7 @@ import {
   rulesFeature,
 } from "@pi-controller/rules";
 import { createRule, updateRule } from "@pi-controller/rules/contract";
+import type { Access } from "@pi-controller/schema";
 import { sensorsFeature } from "@pi-controller/sensors";
 import type { TemplatesFeature } from "@pi-controller/templates";
 import { type ViewsFeature, viewsFeature } from "@pi-controller/views";
@@ -76,12 +77,9 @@ export function createHomeFeatures(
     machineTime: member.hardware.pinMachine.time,
     lastRanAtMs: member.trust.clock.lastRanAtMs,
     rulesStarted: () => rules.started(),
+    catchUpOnTemplate: (name) => templates.catchUp(name),
     alarms: () => rules.alarms,
-    userMay(userId, access) {
-      const { authorize, intents } = member.security.useCases;
-      const user = intents.recallUser(userId);
-      return user !== undefined && authorize(user, access) === undefined;
-    },
+    userMay: (userId, access) => userMay(member, userId, access),
     ruleUses: () => rules.uses(),
     rules: {
       blocks: (removedNode) => rules.blocks(removedNode),
@@ -176,4 +174,10 @@ function drivesOwnHeader({ config: { gpioChip, pigpiod } }: Member): boolean {
 
 function isActiveUser({ trust }: Member, id: string): boolean {
   return [...trust.view.users.values()].some((user) => user.id === id && !user.disabled && !user.deleted);
+}
+
+function userMay(member: Member, userId: string, access: Access): boolean {
+  const { authorize, intents } = member.security.useCases;
+  const user = intents.recallUser(userId);
+  return user !== undefined && authorize(user, access) === undefined;
 }

@@ -194,6 +194,8 @@ export interface DevicesPorts {
   readonly lastRanAtMs?: number | undefined;
   /** Resolves once the rules that this node had stored have made their demands. */
   readonly rulesStarted: () => Promise<void>;
+  /** Resolves once this node has tried the latest version of the node template that has made a device. Never rejects. */
+  readonly catchUpOnTemplate?: (name: string) => Promise<void>;
   readonly alarms: () => MeshAlarms;
   /** Whether a user still exists and has a right. Without it, a formula's rights are only checked when it is saved. */
   readonly userMay?: (userId: string, access: Access) => boolean;

@@ -139,16 +139,21 @@ export class TemplateDevices {
   async stop(names: readonly string[], { requester }: Author): Promise<void> {
     const devices = await this.#components.local();
     const held = devices.listed().filter(({ isMissing, name }) => names.includes(name) && isMissing !== true);
-    for (const record of held) {
-      const { afterRestart = "off", ...settings } = record.settings;
-      if (afterRestart !== "off") await this.#update(record, settings, requester);
-    }
-    const thermostats = held.filter(({ settings }) => settings.kind === "thermostat");
-    const outputs = held.filter(({ settings }) => isOutput(settings.kind));
-    for (const { name } of [...thermostats, ...outputs]) {
+    const switchOff = async ({ name }: DeviceRecord): Promise<void> => {
       demand(requester, operating(name));
       await devices.operate(name, { value: "off" }, { type: "user", name: requester.userName });
-    }
+    };
+    const stopOutput = async (record: DeviceRecord): Promise<void> => {
+      const { afterRestart = "off", ...settings } = record.settings;
+      if (afterRestart !== "off") await this.#update(record, settings, requester);
+      await switchOff(record);
+    };
+    // An edit ends an output's wait at a start, so its thermostat has to be off by then.
+    for (const record of held) if (record.settings.kind === "thermostat") await switchOff(record);
+    // One that fails, or that still waits for this very change, must not leave the others on.
+    const outputs = held.filter(({ settings }) => isOutput(settings.kind));
+    for (const result of await Promise.allSettled(outputs.map(stopOutput)))
+      if (result.status === "rejected") throw result.reason;
   }
 
   async delete(name: string, { requester }: Author): Promise<void> {

@@ -16,6 +16,8 @@ export type { TemplatesPorts } from "./ports.ts";
 export interface TemplatesFeature extends Feature {
   /** See `Follower.prepare`. Never rejects. */
   prepare(): Promise<void>;
+  /** See `Follower.catchUp`. Never rejects. */
+  catchUp(device: string): Promise<void>;
   /** See `Templates.signLabels`. Never rejects: a change that is not signed is listed with its template. */
   signLabels(node: NodeId, before: Labels, typed: Labels, call: CallContext): Promise<void>;
 }
@@ -52,6 +54,11 @@ export function templatesFeature(context: TemplatesContext, ports: TemplatesPort
       // Rules start first, and so can ask before this feature runs.
       await started.promise;
       await (await loader.ifUsed())?.prepare().catch(() => undefined);
+    },
+    async catchUp(device) {
+      if (!state.exists("instances")) return;
+      await started.promise;
+      await (await loader.ifUsed())?.catchUp(device).catch(() => undefined);
     },
     async signLabels(node, ...change) {
       await (await loader.ifUsed())

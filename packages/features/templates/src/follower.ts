@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { NodeStatuses } from "@pi-controller/feature/node-status";
 import { type StateMap, stateMap } from "@pi-controller/feature/state";
 import type { VersionedCollection } from "@pi-controller/feature/versioned-collection";
-import { abortable, Reconciler } from "@pi-controller/runtime";
+import { abortable, Reconciler, unlessLate } from "@pi-controller/runtime";
 import { type Labels, labelsSchema, MeshError, toNodeName } from "@pi-controller/schema";
 import * as z from "zod";
 import { Applier, type ApplierComponents, type Kind } from "./applier.ts";
@@ -33,6 +33,9 @@ const MAX_PREFIX_LENGTH = 62 - MAX_ENTRY_NAME_LENGTH;
 
 /** No event announces the end of these. */
 const TRANSIENT_CODES = ["UNAVAILABLE", "RESOURCE_EXHAUSTED", "INTERNAL"];
+
+/** A disk that hangs must not keep a freezer off. */
+const CATCH_UP_WITHIN_MS = 30_000;
 
 export interface FollowerComponents extends TemplatesComponents {
   readonly accepted: () => readonly TemplateRecord[];
@@ -82,6 +85,15 @@ export class Follower {
         return {};
       }).catch(() => undefined);
     }
+  }
+
+  /** Resolves once this node has tried the templates that are accepted by now, or at once if none has made the device. */
+  async catchUp(device: string): Promise<void> {
+    await this.#file.load();
+    if (this.#ownerOf("devices", device) === undefined) return;
+    this.trigger();
+    const tried = abortable(this.#passes.caughtUp(), this.#stopped.signal);
+    await unlessLate(this.#components.clock, CATCH_UP_WITHIN_MS, tried, async () => undefined);
   }
 
   async stop(): Promise<void> {
@@ -186,16 +198,20 @@ export class Follower {
   async #applierFor(record: TemplateRecord, made: ApplierComponents["made"]): Promise<Applier> {
     const { devices, evidence, rules } = this.#components;
     const { name: template, signature } = record;
-    const ownerOf = (kind: Kind, name: string) =>
-      [...this.#file.all()].find(
-        ([other, followed]) => other !== template && followed[kind].some(([each]) => each === name),
-      )?.[0];
+    const ownerOf = (kind: Kind, name: string) => this.#ownerOf(kind, name, template);
     const author = async () => ({
       requester: await evidence.verifyIntent(signature, digestOf(record), { isLasting: true }),
       signature,
       template,
     });
     return new Applier({ devices: await devices(), rules: await rules(), made, author, ownerOf });
+  }
+
+  /** The template that has made a device or rule on this node. */
+  #ownerOf(kind: Kind, name: string, except?: string): string | undefined {
+    return [...this.#file.all()].find(
+      ([template, followed]) => template !== except && followed[kind].some(([each]) => each === name),
+    )?.[0];
   }
 
   async #newPrefix({ devices: entries }: TemplateSpec): Promise<string> {

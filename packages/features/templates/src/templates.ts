@@ -109,6 +109,12 @@ export class Templates implements Service {
     await this.#follower.prepare();
   }
 
+  /** See `Follower.catchUp`. */
+  async catchUp(device: string): Promise<void> {
+    await this.records.adopt();
+    await this.#follower.catchUp(device);
+  }
+
   specs(): TemplateSpec[] {
     return this.#file.values().flatMap((record) => specOf(record) ?? []);
   }

@@ -417,7 +417,9 @@ export class LocalDevices implements Service {
       // A later start may be for the very change that is being applied.
       const mustCatchUp = isStored && device.isOnFirstStart;
       await this.#components.rulesStarted();
-      if (mustCatchUp) await this.#components.catchUp(record.name);
+      if (!mustCatchUp) return;
+      await this.#components.catchUp(record.name);
+      await this.#components.catchUpOnTemplate?.(record.name);
     };
     const report = (current: DeviceRecord, state: DeviceState, before: DeviceState) => {
       this.#log.add(current.name, { ...state, units: unitsOf(current) });

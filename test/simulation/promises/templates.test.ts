@@ -43,6 +43,7 @@ async function inLab(story: () => Promise<void>): Promise<void> {
 
 const label = (given: object) => home.send(`PUT nodes/${home.shed.id}`, { labels: given });
 const save = (entries: object) => home.send("PUT node-templates/bench", { labels, ...entries });
+const createOwn = (device: object) => home.send("POST devices", { ...device, node: home.shed.id });
 
 function expectNodes(...expected: object[]): Promise<void> {
   return home.until(async () => {
@@ -107,4 +108,31 @@ it("a replacement carries on with the old node's devices and rules", () =>
     const newNode = home.pis[2]?.id;
     await home.send("POST replacements", { oldNode: home.shed.id, newNode, password: home.password });
     await expectNodes({ node: newNode, state: "applied", rules: ["pi-b-lock"] });
+  }));
+
+it("a template takes no setting away from the owner's device of the same name", () =>
+  inLab(async () => {
+    await createOwn({ ...pump, name: "pi-b-pump", activeLow: true });
+    await save({ devices: [pump] });
+    await expectNodes({ problem: expect.stringContaining("already has a different pi-b-pump") });
+  }));
+
+it.each([
+  ["adopts the owner's rule of the same name if it is the same", "off", { state: "applied" }],
+  ["does not replace a different rule of the owner", "on", { problem: expect.stringContaining("different") }],
+])("a template %s", (_, is, outcome) =>
+  inLab(async () => {
+    for (const device of [guard, pump]) await createOwn({ ...device, name: `pi-b-${device.name}` });
+    const own = { name: "pi-b-lock", while: { device: "pi-b-guard", is }, block: ["pi-b-pump"] };
+    await home.send("POST rules", { ...own, node: home.shed.id });
+    await save({ devices: [guard, pump], rules: [lock] });
+    await expectNodes(outcome);
+  }),
+);
+
+it("a template does not adopt a device whose name only ends like one of its entries", () =>
+  inLab(async () => {
+    await createOwn({ ...guard, name: "door-guard" });
+    await save({ devices: [guard, pump] });
+    await expectNodes({ state: "applied", devices: ["pi-b-guard", "pi-b-pump"] });
   }));

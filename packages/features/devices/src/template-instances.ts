@@ -108,19 +108,28 @@ export class TemplateDevices {
   }
 
   async isTaken({ content, name }: Instance): Promise<boolean> {
-    const { gpio, kind } = content as DeviceSettings;
+    const wanted = content as DeviceSettings;
     const held = (await this.#held(name))?.settings;
-    return held !== undefined && (held.kind !== kind || held.gpio !== gpio);
+    if (held === undefined) return false;
+    // Adopting it would drop what the template does not mention, such as a time limit.
+    const { displayName: _displayName, room: _room, ...settings } = held;
+    const hasMore = Object.entries(settings).some(([key, value]) => value !== undefined && !(key in wanted));
+    return hasMore || held.kind !== wanted.kind || held.gpio !== wanted.gpio;
   }
 
-  prefixOf(entry: Entry): string | undefined {
+  prefixOf(entries: readonly Entry[]): string | undefined {
     const { catalog, network } = this.#components;
-    const { name, ...settings } = parseInput(entrySchema, entry, "device");
-    return catalog
-      .entries()
-      .filter(({ node, record }) => node === network.self && record.name.endsWith(`-${name}`))
-      .find(({ record }) => isDeepStrictEqual(record.settings, settings))
-      ?.record.name.slice(0, -name.length - 1);
+    const own = catalog.entries().flatMap(({ node, record }) => (node === network.self ? record : []));
+    const prefixes = entries.flatMap((entry) => {
+      const { name, ...settings } = parseInput(entrySchema, entry, "device");
+      return own
+        .filter((record) => record.name.endsWith(`-${name}`) && isDeepStrictEqual(record.settings, settings))
+        .map((record) => record.name.slice(0, -name.length - 1));
+    });
+    // One match alone may be the owner's own device. Two leave room for an entry that was added later.
+    const countOf = (prefix: string) =>
+      entries.filter(({ name }) => own.some((record) => record.name === `${prefix}-${name}`)).length;
+    return prefixes.find((prefix) => countOf(prefix) >= Math.min(2, entries.length));
   }
 
   async save({ content, name }: Instance, blocks: readonly string[], { requester }: Author): Promise<void> {

@@ -1,5 +1,6 @@
 // The rules that node templates make on this node. It implements a port of the templates feature.
 import type { DeviceInfo, Renaming } from "@pi-controller/device-model";
+import { canonicalJson } from "@pi-controller/document";
 import { demand, type Requester } from "@pi-controller/procedures";
 import { fieldError, inEntry, MeshError, parseInput, problemText } from "@pi-controller/schema";
 import { blockedOutputsOf } from "./changes/change.ts";
@@ -92,9 +93,10 @@ export class TemplateRules {
   }
 
   async isTaken({ content, name }: Instance): Promise<boolean> {
-    const held = (await this.#components.local()).held(name)?.spec;
-    const wanted = devicesOf(content as RuleSpec);
-    return held !== undefined && !devicesOf(held).some((device) => wanted.includes(device));
+    const held = (await this.#components.local()).held(name);
+    if (held === undefined || held.template !== undefined) return false;
+    // A user has saved it, perhaps by restoring it.
+    return meaningOf(held.spec) !== meaningOf(this.#specOf(content as RuleRequest));
   }
 
   async save({ content, name }: Instance, author: Author): Promise<void> {
@@ -152,6 +154,10 @@ export class TemplateRules {
       jobGrants: {},
     };
   }
+}
+
+function meaningOf({ enabled: _enabled, node: _node, ...spec }: RuleSpec): string {
+  return canonicalJson(spec);
 }
 
 /** @throws MeshError INVALID_ARGUMENT for a rule that cannot run on each node by itself */

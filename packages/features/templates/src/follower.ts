@@ -216,9 +216,7 @@ export class Follower {
 
   async #newPrefix({ devices: entries }: TemplateSpec): Promise<string> {
     const { devices, nodes } = this.#components;
-    const instances = await devices();
-    const restored = entries.map((entry) => instances.prefixOf(entry)).find((each) => each !== undefined);
-    const name = restored ?? nodes.nameOf(nodes.self);
+    const name = (await devices()).prefixOf(entries) ?? nodes.nameOf(nodes.self);
     if (name.length <= MAX_PREFIX_LENGTH) return name;
     // Long names may differ only at their ends.
     return toNodeName(`${name.slice(0, MAX_PREFIX_LENGTH - 6)}-${nodes.self.slice(-5)}`);

@@ -77,8 +77,8 @@ export interface DeviceInstances extends Instances<DeviceInstance> {
   ): Promise<{ readonly entries: Entry[]; readonly infos: DeviceInfo[] }>;
   /** @param blocks the rules that a new output has to wait for */
   save(instance: DeviceInstance, blocks: readonly string[], author: Author): Promise<void>;
-  /** The prefix of a device of this node that is exactly an instance of the entry, as after a restore. */
-  prefixOf(entry: Entry): string | undefined;
+  /** The prefix of this node's devices that are recognisably instances of the entries, as after a restore. */
+  prefixOf(entries: readonly Entry[]): string | undefined;
 }
 
 export interface RuleInstances extends Instances<RuleInstance> {

@@ -7,6 +7,8 @@ import { scenarioPlan, scenarios } from "./scenarios.ts";
 
 /** Few, to keep these quick. `npm run simulate` runs as many as time allows. */
 const SEEDS = [1, 2, 3];
+/** Together they must reach every usual situation. */
+const OUTPUT_SEEDS = [...SEEDS, 7];
 const PEERS = 10;
 const DURATION_MS = 90_000;
 /** From `outputs/coverage.ts`. The others are too rare for a few seeds. */
@@ -85,7 +87,7 @@ describe("documents in a mesh whose nodes start from old copies of their disks",
 describe("outputs in a mesh whose nodes, cards, clocks and sensors fail", () => {
   const seen = new Set<string>();
 
-  it.each(SEEDS)("always behave as the manual says (seed %i)", async (seed) => {
+  it.each(OUTPUT_SEEDS)("always behave as the manual says (seed %i)", async (seed) => {
     const lines: string[] = [];
     const plan = scenarioPlan("outputs", seed, { peers: 3, minutes: 2 });
     const result = await run(plan, { parts: scenarios.outputs.parts, trace: (line) => lines.push(line) });
@@ -98,7 +100,7 @@ describe("outputs in a mesh whose nodes, cards, clocks and sensors fail", () => 
     expect(undecided).toBeLessThan(checks / 20);
     for (const situation of Object.keys(counts)) seen.add(situation);
     // One run is too short for every situation, but all of them together are not.
-    if (seed === SEEDS.at(-1)) expect(USUAL_SITUATIONS.filter((each) => !seen.has(each))).toEqual([]);
+    if (seed === OUTPUT_SEEDS.at(-1)) expect(USUAL_SITUATIONS.filter((each) => !seen.has(each))).toEqual([]);
   });
 
   it("follow a skipped time rule that is edited after the clock has gone back", async () => {

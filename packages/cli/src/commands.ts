@@ -61,7 +61,8 @@ export function hasVerb(noun: string, word = ""): boolean {
 
 /** Whether the noun alone prints its list, and not its help. */
 export function listsByDefault(noun: string): boolean {
-  return noun === "problems" || (proceduresOf(noun).length === 1 && hasVerb(noun, "list"));
+  if (noun === "problems" || noun === "audit") return true;
+  return proceduresOf(noun).length === 1 && hasVerb(noun, "list");
 }
 
 function withVerb(noun: string, verb: string): IndexedProcedure | undefined {

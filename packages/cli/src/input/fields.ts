@@ -110,9 +110,19 @@ function withReference(field: Field, procedure: string): Field {
   if (procedure === "devices.report" && field.flag === "values")
     return { ...field, type: { kind: "entries", defaultName: "value" } };
   if (procedure === "node-templates.set" && (field.flag === "devices" || field.flag === "rules"))
-    return { ...field, type: { kind: "list", of: typeOf(templateEntrySchema(field.flag)) } };
+    return { ...field, type: templateEntries(field.flag) };
   const to = referenceOf(procedure, field.flag);
   return to === undefined ? field : { ...field, type: { kind: "reference", to } };
+}
+
+/** Evaluating the schemas of devices and rules takes time, so it waits until the flag is used. */
+function templateEntries(kind: "devices" | "rules"): Field["type"] {
+  return {
+    kind: "list",
+    get of() {
+      return typeOf(templateEntrySchema(kind));
+    },
+  };
 }
 
 /** The contract of templates cannot name the fields of other features. */

@@ -22,6 +22,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     "packages/features/alerts/src/transports/email.ts",
     "packages/features/apps/src/node/images.ts",
     "packages/features/apps/src/plan/file-checks.ts",
+    "packages/features/apps/src/root/hooks.ts",
     "packages/features/apps/src/root/transfer.ts",
     "packages/features/backups/src/format/age.ts",
     "packages/features/backups/src/targets/s3/s3-errors.ts",
@@ -35,7 +36,6 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   ],
   "The same process has made the message": [
     "packages/core/access/src/tokens/jwt-logins.ts",
-    "packages/core/mesh/src/request-calls.ts",
     "packages/core/schema/src/errors.ts",
     "packages/core/schema/src/node-name.ts",
     "packages/features/apps/src/cli/arguments.ts",

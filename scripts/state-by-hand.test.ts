@@ -17,6 +17,7 @@ const EXCEPTIONS = {
   "backups/src/targets/verify.ts": "a probe on a target",
   "clusters/src/templates/node-files.ts": "a manifest for the root helper",
   "images/src/spool.ts": "an upload in progress",
+  "jobs/src/directories/own-archives.ts": "an archive that is being restored",
   "jobs/src/files/input-files.ts": "empty markers, named by hash",
   "jobs/src/history/recovery.ts": "the marker of a lost database",
   "jobs/src/runner/child-launcher.ts": "files that are shared with a run's processes",

@@ -42,12 +42,16 @@ const corrected: readonly { readonly at: RegExp; readonly why: string }[] = [
     why: "In the document alone: rules about later resources are told apart, in `laterRules` and `laterScope`.",
   },
   {
-    at: /\.extraRules\[0\]\.resources: was (\[.*"device-controls"),(?:"device-readings",)?(.*)\], is \1,"device-readings","device-trips",\2,"views"\]$/,
-    why: "Operators may report a sensor's values, reset trips, and edit views. The released API says that this list gains names, and it has lost none.",
+    at: /\.extraRules\[0\]\.resources: was (\[.*"device-controls"),(?:"device-readings",)?(.*)\], is \1,"device-readings","device-trips",\2,"node-templates","views"\]$/,
+    why: "Operators may report a sensor's values, reset trips, and edit views and node templates. The released API says that this list gains names, and it has lost none.",
   },
   {
-    at: /\.extraRules\[\d\]\.resources: was \["alerts",(?:"apps",)?(.*),("workloads","quotas")(?:,"service-offers")?\], is \["alerts","apps",\1,(?:"views",)?"tablets",\2,"service-offers"\]$/,
-    why: "Every built-in role may see Compose apps, Service offers, views and tablets. The released API says that this list gains names, and it has lost none.",
+    at: /\.extraRules\[\d\]\.resources: was \["alerts",(?:"apps",)?(.*),"topology",("workloads","quotas")(?:,"service-offers")?\], is \["alerts","apps",\1,(?:"node-templates",)?"topology",(?:"views",)?"tablets",\2,"service-offers"\]$/,
+    why: "Every built-in role may see Compose apps, Service offers, views, tablets and node templates. The released API says that this list gains names, and it has lost none.",
+  },
+  {
+    at: /\.extraRules\[\d\]\.resources: was (\[.*"sensors"),(.*\]), is \1,"node-templates",\2$/,
+    why: "Since 0.3.0, these lists have gained only node templates.",
   },
   {
     at: /^POST \/api\/v1\/clusters: body\.network\.(pod|service)Cidr: default:/,

@@ -16,6 +16,8 @@ const UNREAD: Readonly<Record<string, RegExp>> = {
 /** By reason. They match a line of `differences`. */
 const ALLOWED: Readonly<Record<string, RegExp>> = {
   "Time has passed": /(?<!expiresAt): "\d{4}-[\d-]+T[^"]+", now "\d{4}-/,
+  "A node may forward its first log line at any time":
+    /^\/log-forwarding\/status .*\.lastSentAt: null, now "/,
   "The recovery saves each object again": /\.(revision|revisionId|correlationId): /,
   "A value that was restored is not a command of its user":
     /^\/devices.*holiday.*\.state\.(changedBy|reason)\./,

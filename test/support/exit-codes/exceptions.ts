@@ -44,7 +44,7 @@ const EXCEPTIONS: readonly (readonly [pattern: RegExp, reason: string])[] = [
     "Success looks different, so they have tests of their own",
   ],
   [
-    /^no object: (lock|locks acquire|(flags|pin-quotas|roles|views) set|\S+ upload\S*|apps (plan|up))$/,
+    /^no object: (lock|locks acquire|(flags|node-templates|pin-quotas|roles|views) set|\S+ upload\S*|apps (plan|up))$/,
     "They create the object",
   ],
   [

@@ -87,6 +87,26 @@ it("a returning node obeys a new block that needs a new device", () =>
     await expectNodes({ state: "applied" });
   }));
 
+it("a returning node obeys such a block although its output was edited too", () =>
+  inLab(async () => {
+    await save({ devices: [lamp, pump] });
+    const blocked = { devices: [lamp, { ...pump, displayName: "Pump" }, guard], rules: [lock] };
+    expect(await highAfter(() => save(blocked))).toEqual([lamp.gpio]);
+    await expectNodes({ state: "applied" });
+  }));
+
+it("a template does not replace a block that another one has left behind", () =>
+  inLab(async () => {
+    await save({ devices: [pump, guard], rules: [lock] });
+    await expectNodes({ state: "applied" });
+    await label({});
+    await expectNodes();
+    const other = { labels: { room: "hall" }, devices: [lamp, guard], rules: [{ ...lock, block: ["lamp"] }] };
+    await home.send("PUT node-templates/hall", other);
+    await label(other.labels);
+    await expectNodes({ problem: expect.stringContaining("already has a different pi-b-lock") });
+  }));
+
 it("a node takes its devices and rules back when its label returns", () =>
   inLab(async () => {
     const light = { name: "light", while: lock.while, keep: [{ device: "lamp", value: "on" }] };
@@ -110,12 +130,17 @@ it("a replacement carries on with the old node's devices and rules", () =>
     await expectNodes({ node: newNode, state: "applied", rules: ["pi-b-lock"] });
   }));
 
-it("a template takes no setting away from the owner's device of the same name", () =>
+it.each([
+  ["takes no setting away from", { activeLow: true }, {}],
+  ["changes no setting of", { afterRestart: "off" }, {}],
+  ["does not invert", {}, { activeLow: true }],
+])("a template %s the owner's device of the same name", (_, own, wanted) =>
   inLab(async () => {
-    await createOwn({ ...pump, name: "pi-b-pump", activeLow: true });
-    await save({ devices: [pump] });
+    await createOwn({ ...pump, name: "pi-b-pump", ...own });
+    await save({ devices: [{ ...pump, ...wanted }] });
     await expectNodes({ problem: expect.stringContaining("already has a different pi-b-pump") });
-  }));
+  }),
+);
 
 it.each([
   ["adopts the owner's rule of the same name if it is the same", "off", { state: "applied" }],

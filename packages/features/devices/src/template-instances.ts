@@ -111,10 +111,12 @@ export class TemplateDevices {
     const wanted = content as DeviceSettings;
     const held = (await this.#held(name))?.settings;
     if (held === undefined) return false;
-    // Adopting it would drop what the template does not mention, such as a time limit.
+    // Adopting it would change or drop what the owner has set, such as a time limit.
     const { displayName: _displayName, room: _room, ...settings } = held;
-    const hasMore = Object.entries(settings).some(([key, value]) => value !== undefined && !(key in wanted));
-    return hasMore || held.kind !== wanted.kind || held.gpio !== wanted.gpio;
+    const differs = Object.entries(settings).some(
+      ([key, value]) => value !== undefined && !isDeepStrictEqual(value, wanted[key as keyof DeviceSettings]),
+    );
+    return differs || held.gpio !== wanted.gpio || Boolean(held.activeLow) !== Boolean(wanted.activeLow);
   }
 
   prefixOf(entries: readonly Entry[]): string | undefined {
@@ -158,11 +160,17 @@ export class TemplateDevices {
       await switchOff(record);
     };
     // An edit ends an output's wait at a start, so its thermostat has to be off by then.
-    for (const record of held) if (record.settings.kind === "thermostat") await switchOff(record);
+    const thermostats = held.filter(({ settings }) => settings.kind === "thermostat");
+    const results = await Promise.allSettled(thermostats.map(switchOff));
+    const stillDriven = thermostats
+      .filter((_, index) => results[index]?.status === "rejected")
+      .flatMap(({ name, settings }) => protectedOutputsOf(name, settings));
     // One that fails, or that still waits for this very change, must not leave the others on.
-    const outputs = held.filter(({ settings }) => isOutput(settings.kind));
-    for (const result of await Promise.allSettled(outputs.map(stopOutput)))
-      if (result.status === "rejected") throw result.reason;
+    const outputs = held.filter(
+      ({ name, settings }) => isOutput(settings.kind) && !stillDriven.includes(name),
+    );
+    results.push(...(await Promise.allSettled(outputs.map(stopOutput))));
+    for (const result of results) if (result.status === "rejected") throw result.reason;
   }
 
   async delete(name: string, { requester }: Author): Promise<void> {

@@ -94,7 +94,11 @@ export class TemplateRules {
 
   async isTaken({ content, name }: Instance): Promise<boolean> {
     const held = (await this.#components.local()).held(name);
-    if (held === undefined || held.template !== undefined) return false;
+    if (held === undefined) return false;
+    // A template has left it behind, and its blocks still protect their outputs.
+    const wanted = blockedOutputsOf(content as RuleSpec);
+    if (held.template !== undefined)
+      return blockedOutputsOf(held.spec).some((each) => !wanted.includes(each));
     // A user has saved it, perhaps by restoring it.
     return meaningOf(held.spec) !== meaningOf(this.#specOf(content as RuleRequest));
   }

@@ -54,7 +54,13 @@ export class Applier {
     const disabled = rules.filter((rule) => !rule.isEnabled && isOutdated(made.rules, rule));
     await this.#stopRules([...removedRules, ...disabled.map(({ name }) => name)]);
     await this.#delete("devices", removed(made.devices, devices).toReversed());
-    const waiting = afterBlocks(devices, blocks);
+    // An edit ends an output's wait at a start, so a new block has to run by then.
+    const newlyBlocked = blocks.filter(({ name }) => !made.rules.has(name)).flatMap((block) => block.blocks);
+    const later = afterBlocks(devices, blocks);
+    const waiting = devices.filter(
+      (device) =>
+        later.includes(device) || (made.devices.has(device.name) && newlyBlocked.includes(device.name)),
+    );
     for (const device of devices)
       if (!waiting.includes(device)) await this.#saveDevice(device, devices, blocks);
     for (const block of blocks) await this.#saveRule(block);

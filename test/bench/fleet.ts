@@ -45,7 +45,8 @@ async function measureForming(fleet: Fleet): Promise<void> {
 
 async function measureIdling(fleet: Fleet): Promise<void> {
   for (const peer of fleet.members) {
-    const lamp = { name: `lamp-${peer.name}`, node: peer.name, kind: "switch", gpio: 17 };
+    const { node } = await fleet.send<{ node: string }>(peer, "GET", "/mesh");
+    const lamp = { name: `lamp-${peer.name}`, node, kind: "switch", gpio: 17 };
     await waitFor(`${peer.name} has a lamp`, () => fleet.send(peer, "POST", "/devices", lamp));
   }
   const { cpuPct, anonMb } = await idleCost(fleet.members);

@@ -2328,6 +2328,9 @@ importers:
       '@pi-controller/telemetry':
         specifier: workspace:*
         version: link:../packages/core/telemetry
+      '@pi-controller/templates':
+        specifier: workspace:*
+        version: link:../packages/features/templates
       '@pi-controller/topology':
         specifier: workspace:*
         version: link:../packages/features/topology

@@ -115,9 +115,9 @@ export function progressText({ nodes }: Pick<Template, "nodes">): string {
 
 /** A line for each node that will not catch up by itself. */
 export function faultLines({ name, nodes }: Template): string[] {
-  return nodes.flatMap((node) =>
-    node.problem === undefined ? [] : `Template ${name} on ${node.name}: ${node.problem}`,
-  );
+  return nodes
+    .filter(({ problem, state }) => problem !== undefined || state === "failed")
+    .map((node) => `Template ${name} on ${node.name}: ${node.problem ?? "it has failed"}`);
 }
 
 /** One line, or none if no node is pending. */

@@ -66,6 +66,14 @@ describe("A peer whose probes were answered after 3 s", () => {
     expect(driver.state("tail-a")).toBe("dead");
   });
 
+  it("returns to its pace once ten answers in a row were prompt", () => {
+    const driver = afterLateAnswers(THREE, true);
+    const prompt = { peer: "member-0", report: reportOf("member-0"), updates: [], roundTripMs: 5 };
+    for (let answer = 0; answer < 10; answer++) driver.do({ kind: "heard", ...prompt });
+    driver.pass(2_000, isAnswering);
+    expect(driver.state("tail-a")).toBe("suspect");
+  });
+
   it.each([
     ["only two members were late", THREE.slice(1), true, 8],
     ["nobody was busy", THREE, false, 8],

@@ -4,6 +4,9 @@ import type { NodeId } from "@pi-controller/schema";
 const LATE_FROM_MS = 700;
 /** One or two slow members are their own problem. This many show that the mesh is overloaded, or this peer is. */
 const LATE_MEMBERS = 3;
+const PROMPT_UNTIL_MS = 50;
+/** This many prompt answers in a row show that the late members had stalled on their own, or that the overload is over. */
+const PROMPT_ANSWERS = 10;
 const REMEMBERED_MS = 20_000;
 /** Keeps a verdict within two minutes or so, whatever the load. */
 const MAXIMUM_MS = 8_000;
@@ -15,7 +18,15 @@ const MAXIMUM_MS = 8_000;
 export class Lateness {
   /** Each member's slowest recent answer. Empty in a healthy mesh. */
   readonly #answers = new Map<NodeId, { readonly tookMs: number; readonly atMs: number }>();
+  #promptInARow = 0;
 
+  /** Counts any answer. */
+  count(tookMs: number): void {
+    this.#promptInARow = tookMs < PROMPT_UNTIL_MS ? this.#promptInARow + 1 : 0;
+    if (this.#promptInARow === PROMPT_ANSWERS) this.#answers.clear();
+  }
+
+  /** Records an answer that load may have delayed. */
   record(id: NodeId, tookMs: number, nowMs: number): void {
     const known = this.#answers.get(id);
     const isSlowest = known === undefined || tookMs >= known.tookMs || nowMs - known.atMs > REMEMBERED_MS / 2;

@@ -222,9 +222,9 @@ export class Swim {
   #heard(input: SwimInput & { kind: "heard" }, nowMs: number): void {
     if (input.roundTripMs !== undefined && this.members.has(input.peer)) {
       this.#remote.measured(input.peer, input.roundTripMs);
-      if (this.#mayShowOverload(input, nowMs)) {
-        this.#tracker.load.lateness.record(input.peer, input.roundTripMs, nowMs);
-      }
+      const { lateness } = this.#tracker.load;
+      lateness.count(input.roundTripMs);
+      if (this.#mayShowOverload(input, nowMs)) lateness.record(input.peer, input.roundTripMs, nowMs);
     }
     if (input.probe !== undefined) this.#prober.answered(input.probe, nowMs);
     this.#hear(input, "news", nowMs);

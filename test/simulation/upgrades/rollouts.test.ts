@@ -1,6 +1,8 @@
+import { defineCollection } from "@pi-controller/document";
 import { MINUTE_MS } from "@pi-controller/schema";
 import { disableCatchUp, enableCatchUp, listUpgrades, type Rollout } from "@pi-controller/upgrades/contract";
 import { afterEach, describe, expect, it } from "vitest";
+import * as z from "zod";
 import { UpgradeWorld } from "./upgrade-world.ts";
 
 const SEED = 7;
@@ -124,5 +126,65 @@ describe("catching up", () => {
     machine(4).root.powerOn();
     await mesh.pass(6 * MINUTE_MS);
     expect(majors()).toBe("33332");
+  });
+
+  /** The signed record, which any member can read and write. */
+  function storedVersions() {
+    const collection = defineCollection({
+      name: "mesh-version",
+      backup: { omitted: "program" },
+      schema: z.looseObject({}),
+    });
+    return machine(1).machine.peer?.core.documents.mesh.collection(collection);
+  }
+
+  it("stays off if a member puts the signed version back", async () => {
+    await startWithOff(4);
+    await upgrade("3.0.0");
+    const record = storedVersions()?.get("mesh") ?? {};
+    await mesh.call(machine(0).machine, disableCatchUp, {});
+    await mesh.pass(5_000);
+    await storedVersions()?.put("mesh", record);
+    machine(4).root.powerOn();
+    await mesh.pass(6 * MINUTE_MS);
+    expect(majors()).toBe("33332");
+  });
+
+  it("refuses the operation of a member that carries a version from before it was turned off", async () => {
+    await startWithOff(4);
+    await upgrade("3.0.0");
+    machine(4).root.powerOn();
+    await mesh.until("it has caught up", () => catchUps()?.[0]?.state === "done", 6 * MINUTE_MS);
+    const schedule = JSON.stringify(storedVersions()?.get("mesh"));
+    await mesh.call(machine(0).machine, disableCatchUp, {});
+    const operations = machine(1).machine.peer?.core.operations;
+    const [earlier] = operations?.plans("upgrades.catch-up") ?? [];
+    if (earlier === undefined) throw new Error("No node has caught up");
+    await machine(4).root.returnPeer(catchUps()?.[0]?.id ?? "");
+    await mesh.until("it has gone back", () => majors() === "33332");
+    await mesh.pass(MINUTE_MS);
+    void operations?.startScheduled(earlier.plan, { by: "a member", schedule });
+    await mesh.pass(3 * MINUTE_MS);
+    expect(catchUps()).toHaveLength(2);
+    expect(majors()).toBe("33332");
+  });
+
+  it("works after it was turned off and on again", async () => {
+    await startWithOff(4);
+    await upgrade("3.0.0");
+    await mesh.call(machine(0).machine, disableCatchUp, {});
+    await mesh.pass(5_000);
+    await mesh.call(machine(0).machine, enableCatchUp, { password });
+    machine(4).root.powerOn();
+    await mesh.until("it has caught up", () => majors() === "33333", 6 * MINUTE_MS);
+  });
+
+  it("upgrades a member that starts for the first time, with an empty card", async () => {
+    mesh = await UpgradeWorld.start(3, SEED, { unstarted: 1 });
+    await upgrade("2.0.0");
+    await mesh.call(machine(0).machine, enableCatchUp, { password });
+    expect(majors()).toBe("221");
+    machine(2).machine.start();
+    await mesh.until("it has caught up", () => majors() === "222", 6 * MINUTE_MS);
   });
 });

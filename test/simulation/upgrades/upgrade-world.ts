@@ -89,11 +89,12 @@ export class UpgradeWorld {
     }
   }
 
-  static async start(members: number, seed: number): Promise<UpgradeWorld> {
+  /** @param options `unstarted`: how many of the last machines stay off, and so have no documents yet */
+  static async start(members: number, seed: number, { unstarted = 0 } = {}): Promise<UpgradeWorld> {
     const determinism = beDeterministic();
     const world = await World.create({ seed, members, strangers: 0, conditions: LINKS }, determinism);
     const upgrades = new UpgradeWorld(world, determinism);
-    for (const machine of world.machines) machine.start();
+    for (const machine of world.machines.slice(0, members - unstarted)) machine.start();
     await upgrades.pass(15_000);
     return upgrades;
   }

@@ -141,7 +141,12 @@ function catchUpFeature(
       operations.checkScheduled(CATCH_UP_KIND, async (operation) =>
         (await catchUp.load()).objectionTo(operation),
       ),
-      meshVersion.records.observe(look),
+      meshVersion.records.observe((records) => {
+        meshVersion.noteWithdrawal(records).catch((error: unknown) => {
+          logger.warn({ error }, "Could not record that catching up was turned off");
+        });
+        look();
+      }),
     );
   });
   return {

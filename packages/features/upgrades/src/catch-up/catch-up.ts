@@ -65,7 +65,7 @@ export class CatchUp implements Service {
   async enable(wanted: string | undefined, call: CallContext): Promise<{ version: string }> {
     const { catalogue, meshVersion, versions } = this.#components;
     const version = chooseVersion(wanted, { nodes: versions.all(), packages: await catalogue.confirmed() });
-    await meshVersion.records.put({ version }, call);
+    await meshVersion.set(version, call);
     return { version };
   }
 
@@ -76,6 +76,9 @@ export class CatchUp implements Service {
     if (signed === undefined || (await meshVersion.records.problemOf(signed)) !== undefined)
       return "The mesh's version has no valid signature";
     const { version: installed } = await host.installedPeer();
+    // A node that has installed the version must still be able to finish its step.
+    if (installed !== signed.version && (await meshVersion.get())?.version !== signed.version)
+      return `Catching up with ${signed.version} is turned off`;
     return objectionToPlan(plan, {
       version: signed.version,
       installed,

@@ -76,6 +76,16 @@ describe("the nodes that catch up", () => {
   });
 });
 
+it("lets one node catch up alone, and then five at a time, however many have returned", () => {
+  const many = Array.from({ length: 13 }, (_, index) => nodeOf(`n${index}`));
+  const { steps } = catchUpPlan(many, { packages, self: "other", version: "2.0.0" });
+  const turns = Map.groupBy(
+    steps.filter(({ id }) => id.startsWith("install")),
+    ({ after }) => after.join(),
+  );
+  expect([...turns.values()].map(({ length }) => length)).toEqual([1, 5, 5, 2]);
+});
+
 describe("a node that is asked to catch up", () => {
   const objection = (asked: OperationPlan, installed = "1.0.0") =>
     objectionToPlan(asked, { version: "2.0.0", packages, installed });

@@ -84,7 +84,7 @@ function titleStart(version: string): string {
 /**
  * Checks a plan that any member may have written.
  *
- * @param facts `version` is validly signed, but may be an earlier one. `installed` is this node's version
+ * @param facts `version` is validly signed. `installed` is this node's version
  * @returns why it must not run; undefined if it may
  */
 export function objectionToPlan(

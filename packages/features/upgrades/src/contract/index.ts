@@ -135,7 +135,7 @@ export const enableCatchUp = procedure({
 export const disableCatchUp = procedure({
   name: "upgrades.disable-catch-up",
   summary: "Stop older nodes from upgrading by themselves",
-  description: "An operation that has started goes on until you cancel it.",
+  description: "Nodes that are already installing finish.",
   input: z.strictObject({}),
   output: z.null(),
   right: { verb: "create", resource: "upgrades" },

@@ -4,7 +4,7 @@ import { Icon } from "../components/icon.tsx";
 import { useMay } from "../context.ts";
 import { Field, useDraft } from "../forms/fields.tsx";
 import { FormDialog } from "../forms/form.tsx";
-import { useOtherPeers, useSession } from "../session/session-context.ts";
+import { useNodes, useOtherPeers, useSession } from "../session/session-context.ts";
 import { outputsOf, useStops } from "./active-stops.ts";
 import { StopPassContext, stopAnywhere, stopLink } from "./stop-elsewhere.ts";
 
@@ -36,6 +36,7 @@ function StopDialog({ node, onClose }: Properties & { readonly onClose: () => vo
   const { client, lost } = useSession();
   const pass = useContext(StopPassContext);
   const stops = useStops();
+  const meshSize = useNodes().length;
   const [{ reason }, field] = useDraft({ reason: "" });
   const there = useOtherPeers(new URL(window.location.href));
   // Stop passes are not forwarded between nodes, so a single-node stop must be sent to that node.
@@ -48,7 +49,9 @@ function StopDialog({ node, onClose }: Properties & { readonly onClose: () => vo
       action={`Stop ${outputs}`}
       busyText="Stopping…"
       danger
-      onSubmit={() => stopAnywhere(client, others, pass, { node: node?.id ?? null, reason: reason.trim() })}
+      onSubmit={() =>
+        stopAnywhere(client, others, pass, { node: node?.id ?? null, reason: reason.trim() }, meshSize)
+      }
       onDone={stops.replace}
       onClose={onClose}
     >

@@ -21,6 +21,11 @@ export const STOP_PATH = "/emergency-stop";
 
 /** A running peer responds within this time. An emergency stop must not wait for one that is down. */
 const OWN_PEER_MS = 600;
+/** In a larger mesh, each node that is sent the stop has to dial most others. */
+const FULL_MESH_SIZE = 32;
+/** How many other nodes of such a mesh are sent the stop at once, and how long each has before the next one follows. */
+const LANES = 2;
+const TURN_MS = 5_000;
 
 /** Sends an emergency stop to one peer. */
 export function stopOutputs(
@@ -34,10 +39,11 @@ export function stopOutputs(
 }
 
 /**
- * Stops outputs through the serving peer or, if that does not respond, through all other peers at once. The first
+ * Stops outputs through the serving peer or, if that does not respond, through the other peers. The first
  * response wins, and the idempotency key makes the requests count as one stop.
  *
  * @param pass null if there is none, in which case no other peer is tried
+ * @param meshSize the number of nodes, or 0 if it is unknown
  * @throws MeshError from a peer that rejects the stop; UNAVAILABLE if none responds
  */
 export async function stopAnywhere(
@@ -45,6 +51,7 @@ export async function stopAnywhere(
   others: readonly OtherPeer[],
   pass: string | null,
   wanted: WantedStop,
+  meshSize: number,
 ): Promise<StopList> {
   const idempotencyKey = `stop-${crypto.randomUUID()}`;
   const stop = (client: Pick<CoreClient, "call">) => stopOutputs(client, wanted, { idempotencyKey });
@@ -56,13 +63,45 @@ export async function stopAnywhere(
   const isLate = new Promise<"late">((resolve) => void setTimeout(() => resolve("late"), OWN_PEER_MS));
   if (pass === null || others.length === 0 || (await Promise.race([isSettled, isLate])) === "answered")
     return viaOwn;
-  const viaOthers = others.map(({ url }) => stop(clientWith(new URL(url).origin, pass)));
+  const stopThrough = ({ url }: OtherPeer) => stop(clientWith(new URL(url).origin, pass));
+  const isCostly = meshSize > FULL_MESH_SIZE && others.length > LANES;
+  const viaOthers = isCostly ? stopInTurns(others, stopThrough, viaOwn) : others.map(stopThrough);
   try {
     return await Promise.any([viaOwn, ...viaOthers]);
   } catch (error) {
     const errors: readonly unknown[] = error instanceof AggregateError ? error.errors : [error];
     throw errors.find((one) => !isUnreachable(one)) ?? noNodeReachable();
   }
+}
+
+/**
+ * Sends a stop through a few peers at a time, in the order in which they show that they are running. A peer that an answer
+ * has confirmed is skipped. One that no answer has confirmed may be cut off from the others, and so still gets its turn.
+ */
+function stopInTurns(
+  others: readonly OtherPeer[],
+  stopThrough: (other: OtherPeer) => Promise<StopList>,
+  viaOwn: Promise<StopList>,
+): Promise<StopList>[] {
+  const answers: StopList[] = [];
+  const note = (stopping: Promise<StopList>) =>
+    stopping.then(
+      (answer) => answers.push(answer),
+      () => undefined,
+    );
+  const lanes: Promise<unknown>[] = Array.from({ length: LANES }, () => Promise.resolve());
+  void note(viaOwn);
+  return others.map(async (other) => {
+    // Only the delay counts. The browser hides the response, and a peer that refuses this also refuses the stop at once.
+    await fetch(new URL("/healthz", other.url), { credentials: "omit" }).catch(() => undefined);
+    const turn = Promise.resolve(lanes.shift());
+    const stopping = turn.then(
+      () => answers.find(({ unconfirmed }) => !unconfirmed.includes(other.id)) ?? stopThrough(other),
+    );
+    const timeOut = () => new Promise((resolve) => void setTimeout(resolve, TURN_MS));
+    lanes.push(Promise.race([note(stopping), turn.then(timeOut)]));
+    return stopping;
+  });
 }
 
 /** A client that authenticates with the pass and sends no cookies. */

@@ -112,6 +112,19 @@ it("waits for a suspect to refute, and then relays to it", async () => {
   expect(await way()).toBe("relayed");
 });
 
+it.each([0, 3_000])(
+  "relays a request on a silent link as soon as its target is alive, after %i ms of suspicion",
+  async (suspectMs) => {
+    const { mesh, members, origin, target, cut } = await startMesh();
+    cut(origin, target);
+    if (suspectMs > 0) members.setState(target, "suspect");
+    mesh.clock.setTimer(() => members.setState(target, "alive"), suspectMs);
+    const startedMs = mesh.clock.monotonic();
+    await settle(mesh, ask(origin, target, "test.echo", NOTHING, { timeoutMs: MINUTE_MS }));
+    expect(mesh.clock.monotonic() - startedMs).toBeLessThan(suspectMs + 500);
+  },
+);
+
 it("asks for a relay less and less often while none reaches the target", async () => {
   const { origin, target, others, cut, waysFor } = await startMesh();
   for (const peer of [origin, ...others]) cut(peer, target);

@@ -24,7 +24,7 @@ import { WaitingRequests } from "./waiting-requests.ts";
 const HEAD_START_MS = 500;
 /** A lost link makes both of its ends suspect, until each has refuted that through the others. */
 const REFUTATION_MS = 1_000;
-/** The share of a request's time for which it waits for a route. A silent connection may only be slow, and gets the rest. */
+/** A search on a silent connection begins at once, and may take this share of the request's time. The connection may only be slow, and gets the rest. */
 const SEARCH_SHARE = 0.75;
 /** No event tells that a silent connection responds again. */
 const SILENCE_CHECK_MS = 50;
@@ -156,16 +156,19 @@ export class RelayingNetwork implements Network {
   async #findPath(peer: NodeId, endMs: number): Promise<void> {
     const { clock, logger, members } = this.#components;
     const leftMs = () => Math.max(0, endMs - clock.monotonic());
-    const search = (withinMs: number) =>
-      unlessLate(clock, withinMs, this.#findRoute(peer), async () => undefined);
+    const search = (withinMs: number, refutationMs: number) =>
+      unlessLate(clock, withinMs, this.#findRoute(peer, refutationMs), async () => undefined);
     if (this.#connected.has(peer)) {
       const onError = (error: unknown) => logger.error({ peer, error }, "Failed to check a silent link");
       const checks = repeat(clock, SILENCE_CHECK_MS, () => this.#waiting.release(peer), onError);
-      await search(leftMs() * SEARCH_SHARE).finally(() => checks.cancel());
+      // A request that is lost on this connection cannot be repeated, so a late refutation is worth waiting for.
+      const withinMs = leftMs() * SEARCH_SHARE;
+      await search(withinMs, withinMs).finally(() => checks.cancel());
       return;
     }
     const dialling = this.direct.dial({ peer }, leftMs());
-    if ((await this.#isBlocked(peer, dialling)) && (await search(leftMs())) !== undefined) return;
+    if ((await this.#isBlocked(peer, dialling)) && (await search(leftMs(), REFUTATION_MS)) !== undefined)
+      return;
     const { outcome, reason = outcome } = await dialling;
     if (outcome === "connected" || this.#connected.has(peer)) return;
     throw new NotConnectedError(peer, reason, members.nameOf(peer));
@@ -182,12 +185,13 @@ export class RelayingNetwork implements Network {
     });
   }
 
-  async #findRoute(peer: NodeId): Promise<Route | undefined> {
+  /** @param refutationMs how long to wait while the peer is a suspect */
+  async #findRoute(peer: NodeId, refutationMs: number): Promise<Route | undefined> {
     const { clock, gater, isLinked, members } = this.#components;
     const hasThirdPeer = this.#connected.size > Number(this.#connected.has(peer));
     if (!hasThirdPeer || !gater.allows(peer) || peer === this.self) return undefined;
     if (members.stateOf(peer) === "suspect") {
-      await sleepUntilWoken(clock, REFUTATION_MS, (wake) =>
+      await sleepUntilWoken(clock, refutationMs, (wake) =>
         members.observe((changed) => {
           if (changed === peer) wake();
         }),

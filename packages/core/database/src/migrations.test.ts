@@ -170,6 +170,8 @@ describe("a failing migration", () => {
     ...step("faulty", `DELETE FROM notes; ${sql}`),
     raisesVersionTo: 2,
   });
+  // SQLite reports this limit as it reports a full disk.
+  const FILL_DISK = "PRAGMA max_page_count = 32";
   // Deleting a row that a full-text index lacks makes SQLite report SQLITE_CORRUPT_VTAB.
   const FALSE_DAMAGE = `
     CREATE VIRTUAL TABLE search USING fts5(text, content=notes);
@@ -179,7 +181,7 @@ describe("a failing migration", () => {
     ["invalid SQL", "DROP TABLE missing", "UNAVAILABLE", "no such table: missing"],
     [
       "a full disk",
-      "CREATE TABLE big AS SELECT zeroblob(1e6)",
+      `${FILL_DISK}; CREATE TABLE big AS SELECT zeroblob(1e6)`,
       "RESOURCE_EXHAUSTED",
       "database or disk is full",
     ],
@@ -199,9 +201,9 @@ describe("a failing migration", () => {
   });
 
   it("is tried again at the next start", async () => {
-    const copy = step("add copies", "CREATE TABLE copies AS SELECT zeroblob(1e6)");
-    expect(() => open([copy])).toThrow("full");
-    await using database = await vi.waitFor(() => open([copy], { maxBytes: 2 ** 21 }), CLOSING);
+    const copy = "CREATE TABLE copies AS SELECT zeroblob(1e6)";
+    expect(() => open([step("add copies", `${FILL_DISK}; ${copy}`)])).toThrow("full");
+    await using database = await vi.waitFor(() => open([step("add copies", copy)]), CLOSING);
     expect(column(database, "SELECT COUNT(*) FROM copies")).toEqual([1]);
   });
 

@@ -7,9 +7,6 @@ import { describeFailure, isDamage } from "./failures.ts";
 import { type DatabaseFile, makePrivate } from "./files.ts";
 import { migrate, type Schema } from "./migrations.ts";
 
-/** How far migrations may exceed the size limit. Otherwise a full database would keep the next release from starting. */
-const MIGRATION_PAGES = 16;
-
 /** A database's schema and storage settings. */
 export interface Tables extends Schema {
   /**
@@ -54,6 +51,7 @@ export function openDatabase<T>(
     const path = sqlite.location();
     if (path !== null) disk = diskOf(path);
     migrate(sqlite, file, tables);
+    // Only now, or a full database would keep the next release from starting.
     sqlite.exec(`PRAGMA max_page_count = ${Math.ceil(tables.maxBytes / PAGE_BYTES)}`);
     return use(new Database(sqlite, disk, options));
   } catch (error) {
@@ -110,7 +108,7 @@ function lock(database: DatabaseSync): void {
 }
 
 /** `Database` takes care of syncs and checkpoints, and relies on an open transaction writing to no file. */
-function configure(database: DatabaseSync, { maxBytes, cacheBytes, overwriteDeleted }: Tables): void {
+function configure(database: DatabaseSync, { cacheBytes, overwriteDeleted }: Tables): void {
   lock(database);
   database.exec(`
     PRAGMA wal_autocheckpoint = 0;
@@ -118,6 +116,7 @@ function configure(database: DatabaseSync, { maxBytes, cacheBytes, overwriteDele
     PRAGMA temp_store = MEMORY;
     PRAGMA secure_delete = ${overwriteDeleted === true ? "ON" : "OFF"};
     PRAGMA cache_size = -${Math.ceil(cacheBytes / 1024)};
-    PRAGMA max_page_count = ${Math.ceil(maxBytes / PAGE_BYTES) + MIGRATION_PAGES};
   `);
+  // The first read creates the log's file, which `FileDisk` has to open.
+  database.exec("PRAGMA page_count");
 }

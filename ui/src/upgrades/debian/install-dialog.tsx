@@ -6,7 +6,7 @@ import {
 import { useState } from "preact/hooks";
 import { Checkbox, SelectField } from "../../forms/fields.tsx";
 import { CONFIRMED } from "../../forms/form.tsx";
-import { BatchSizeField, batchSizeIn } from "../rollout-fields.tsx";
+import { BatchSizeField, batchSizeIn, MaxFailuresField, maxFailuresIn } from "../rollout-fields.tsx";
 import { PlannedUpgradeDialog, type UpgradeCallbacks } from "../upgrade-dialog.tsx";
 
 const ALL = "";
@@ -19,7 +19,13 @@ export function InstallDialog({
   const [node, setNode] = useState(ALL);
   const [restart, setRestart] = useState(false);
   const [batchSize, setBatchSize] = useState("1");
-  const wanted = { restart, ...batchSizeIn(batchSize), ...(node !== ALL && { nodes: [node] }) };
+  const [maxFailures, setMaxFailures] = useState("0");
+  const wanted = {
+    restart,
+    ...batchSizeIn(batchSize),
+    ...maxFailuresIn(maxFailures),
+    ...(node !== ALL && { nodes: [node] }),
+  };
   return (
     <PlannedUpgradeDialog
       title="Install Debian’s updates"
@@ -36,6 +42,7 @@ export function InstallDialog({
         choices={[[ALL, "All nodes"], ...nodes.map(({ id, name }) => [id, name] as const)]}
       />
       <BatchSizeField value={batchSize} onChange={setBatchSize} />
+      <MaxFailuresField value={maxFailures} onChange={setMaxFailures} />
       <Checkbox value={restart} onChange={setRestart}>
         Restart nodes that need it
       </Checkbox>

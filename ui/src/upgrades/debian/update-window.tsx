@@ -1,4 +1,4 @@
-import { standardTimeOfDay, withStandardMidnight } from "@pi-controller/schema";
+import { standardSelector, standardTimeOfDay, withStandardMidnight } from "@pi-controller/schema";
 import {
   describeWindow,
   listDebianUpdates,
@@ -21,7 +21,7 @@ import { SubmissionError, useSubmission } from "../../forms/submission.tsx";
 import { useSession } from "../../session/session-context.ts";
 import { TimeZoneField } from "../../time-zone/time-zone-field.tsx";
 import { useDefaultTimeZone, useIsMeshTimeZone } from "../../time-zone/use-time-zone.ts";
-import { BatchSizeField, batchSizeIn } from "../rollout-fields.tsx";
+import { BatchSizeField, batchSizeIn, MaxFailuresField, maxFailuresIn } from "../rollout-fields.tsx";
 
 interface Properties {
   readonly window: UpdateWindowView | null;
@@ -103,10 +103,11 @@ function WindowDialog({ window, revision, ...dialog }: DialogProperties) {
     timeZone: window?.timeZone ?? "",
     labels: window?.labels ?? "",
     batchSize: String(window?.batchSize ?? 1),
+    maxFailures: String(window?.maxFailures ?? 0),
     restart: window?.restart ?? false,
   });
   const defaultTimeZone = useDefaultTimeZone();
-  const [labels, timeZone] = [draft.labels.trim(), draft.timeZone || defaultTimeZone];
+  const [labels, timeZone] = [standardSelector(draft.labels.trim()), draft.timeZone || defaultTimeZone];
   const followsMesh = useIsMeshTimeZone(timeZone);
   const wanted = withStandardMidnight({
     days: windowDays.filter((day) => days.includes(day)),
@@ -114,6 +115,7 @@ function WindowDialog({ window, revision, ...dialog }: DialogProperties) {
     hours: Number(draft.hours),
     restart: draft.restart,
     ...batchSizeIn(draft.batchSize),
+    ...maxFailuresIn(draft.maxFailures),
     ...(labels !== "" && { labels }),
     ...(timeZone !== "" && !followsMesh && { timeZone }),
   });
@@ -131,8 +133,8 @@ function WindowDialog({ window, revision, ...dialog }: DialogProperties) {
       {...dialog}
     >
       <p>
-        Nodes install Debian’s updates in turns, while nobody is watching. <b>There is no rollback.</b> A node
-        that fails stops the rest, and your alert channels are told.
+        Nodes install Debian’s updates in turns, while nobody is watching. <b>There is no rollback.</b> If a
+        node fails, your alert channels are told.
       </p>
       <MissingChannel topic="nodes" />
       <fieldset>
@@ -157,6 +159,7 @@ function WindowDialog({ window, revision, ...dialog }: DialogProperties) {
         {...field("labels")}
       />
       <BatchSizeField {...field("batchSize")} />
+      <MaxFailuresField {...field("maxFailures")} />
       <Checkbox {...field("restart")}>Restart nodes that need it</Checkbox>
       {draft.restart && <p class="warning">{UNATTENDED_RESTART_WARNING}</p>}
     </PasswordDialog>

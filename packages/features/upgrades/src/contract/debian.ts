@@ -9,7 +9,7 @@ import {
   timeZoneSchema,
 } from "@pi-controller/schema";
 import * as z from "zod";
-import { batchSizeSchema } from "./rollout.ts";
+import { batchSizeSchema, failureCountSchema } from "./rollout.ts";
 
 export const pendingUpdateSchema = z.object({
   name: z.string(),
@@ -75,6 +75,9 @@ export type WindowDay = (typeof windowDays)[number];
 
 const labelsSchema = z.string().min(1).max(1_024);
 const restartSchema = z.boolean().default(false).describe("Restart each node that needs it after its update");
+const maxFailuresSchema = failureCountSchema.describe(
+  "How many nodes may fail before the rest is stopped, if none is in a cluster (default: 0)",
+);
 
 export const updateWindowSchema = z.object({
   days: z.array(z.enum(windowDays)).min(1).max(7).describe("The days of the week, such as sun"),
@@ -88,6 +91,7 @@ export const updateWindowSchema = z.object({
   restart: restartSchema,
   labels: labelsSchema.optional().describe("Update only nodes with these labels, such as room=garden"),
   batchSize: batchSizeSchema,
+  maxFailures: maxFailuresSchema,
 });
 export type UpdateWindow = z.infer<typeof updateWindowSchema>;
 
@@ -164,7 +168,11 @@ export const beginDebianCheck = procedure({
 export const planDebianUpdates = procedure({
   name: "debian-updates.plan",
   summary: "Show what installing Debian's updates would do",
-  input: selectionSchema.extend({ restart: restartSchema, batchSize: batchSizeSchema }),
+  input: selectionSchema.extend({
+    restart: restartSchema,
+    batchSize: batchSizeSchema,
+    maxFailures: maxFailuresSchema,
+  }),
   output: operationViewSchema,
   right: mayList,
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
@@ -176,10 +184,11 @@ export const startDebianUpdates = procedure({
   summary: "Install Debian's updates, one node at a time or in batches, without a rollback",
   description:
     "All nodes download first. Changed configuration files and held packages are kept, and Pi-Controller itself is not " +
-    "upgraded. A node that fails stops the operation.",
+    "upgraded. A node that fails stops the operation, unless `maxFailures` is given.",
   input: selectionSchema.extend({
     restart: restartSchema,
     batchSize: batchSizeSchema,
+    maxFailures: maxFailuresSchema,
     password: passwordSchema,
   }),
   output: operationViewSchema,
@@ -262,6 +271,7 @@ export function describeWindow({
   days,
   hours,
   labels,
+  maxFailures = 0,
   restart,
   timeZone,
 }: UpdateWindow): string {
@@ -269,5 +279,12 @@ export function describeWindow({
     .filter((day) => days.includes(day))
     .map((day) => day.replace(/^./, (first) => first.toUpperCase()));
   const where = labels === undefined ? "all nodes" : `nodes with ${labels}`;
-  return `${names.join(", ")} at ${at} (${timeZone}) for ${hours} h, on ${where}${batchSize > 1 ? `, ${batchSize} at a time` : ""}, ${restart ? "with" : "without"} restarts`;
+  return [
+    `${names.join(", ")} at ${at} (${timeZone}) for ${hours} h, on ${where}`,
+    batchSize > 1 && `${batchSize} at a time`,
+    maxFailures > 0 && `tolerating ${maxFailures} failed ${maxFailures === 1 ? "node" : "nodes"}`,
+    `${restart ? "with" : "without"} restarts`,
+  ]
+    .filter(Boolean)
+    .join(", ");
 }

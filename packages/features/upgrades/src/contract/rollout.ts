@@ -14,6 +14,8 @@ export const batchSizeSchema = z
   .optional()
   .describe("How many nodes follow at once after the first one (default: 1)");
 
+export const failureCountSchema = z.int().min(0).max(500).optional();
+
 /** The fields that choose how an upgrade of Pi-Controller spreads. */
 export const rolloutFields = {
   healthyWithinMs: healthyWithinSchema,
@@ -24,13 +26,8 @@ export const rolloutFields = {
     .optional()
     .describe("Only nodes with these labels, such as room=garden"),
   batchSize: batchSizeSchema,
-  maxFailures: z
-    .int()
-    .min(0)
-    .max(500)
-    .optional()
-    .describe(
-      "How many nodes may fail before the rest is stopped; only those roll back (default: one failure rolls back all)",
-    ),
+  maxFailures: failureCountSchema.describe(
+    "How many nodes may fail before the rest is stopped; only those roll back (default: one failure rolls back all)",
+  ),
 };
 export type Rollout = z.infer<z.ZodObject<typeof rolloutFields>>;

@@ -5,6 +5,7 @@ import { isTimeZone, type Service, startAll, stopAll, timeZoneOrUtc } from "@pi-
 import {
   fieldError,
   MeshError,
+  type NodeId,
   standardTimeZone,
   TIME_ZONE_FORM,
   withStandardMidnight,
@@ -31,6 +32,7 @@ import { type Wanted, WindowKeeper } from "./window/window-keeper.ts";
 
 /** A node may have to start its root helper first. */
 const BEGIN_WITHIN_MS = 8_000;
+const TOLERATE = "go on after a failure (maxFailures)";
 
 /** Everything about Debian's updates that a peer needs only once they are used. */
 export class DebianUpdates implements Service {
@@ -68,11 +70,17 @@ export class DebianUpdates implements Service {
 
   /** @param nowMs the time by which checks count as recent @throws MeshError as `nodeUpdates` and `updatePlan` */
   async plan(
-    { batchSize, except = new Set(), restart, ...selection }: Wanted,
+    { batchSize, except = new Set(), maxFailures = 0, restart, ...selection }: Wanted,
     window: InstallInput["window"] = null,
     nowMs = this.#components.now(),
   ): Promise<OperationPlan> {
     const { clusters, documents, nodes, power } = this.#components;
+    // Any node that is up may coordinate the operation.
+    if (maxFailures > 0 && window === null)
+      this.#requireRollouts(
+        nodes.all().filter((id) => nodes.isAlive(id)),
+        TOLERATE,
+      );
     const selected = nodeUpdates(this.#components, selection);
     return updatePlan({
       // Its owner has chosen a second system so that no update is without a rollback.
@@ -80,6 +88,7 @@ export class DebianUpdates implements Service {
         ({ id }) => window === null || !(hasSecondSystem(documents, id) || except.has(id)),
       ),
       batchSize,
+      maxFailures,
       keepsOrder: (selection.nodes ?? []).length > 0,
       protectedNodes: new Set((await power.protectedNodes()).keys()),
       self: nodes.self,
@@ -103,6 +112,7 @@ export class DebianUpdates implements Service {
     {
       batchSize,
       labels,
+      maxFailures = 0,
       timeZone: typed,
       ...wanted
     }: Omit<z.output<typeof scheduleDebianUpdates.input>, "password">,
@@ -114,17 +124,14 @@ export class DebianUpdates implements Service {
     if (nodeUpdates(this.#components, { labels }).length === 0)
       throw fieldError("Invalid window: labels", "labels", "must match at least one node");
     const isBatched = batchSize !== undefined && batchSize > 1;
-    // An older node would drop the field, and then find the window's signature invalid.
-    for (const node of isBatched ? membership.all() : []) {
-      requireCapability(membership, node, {
-        capability: "tolerated-failures",
-        to: "update in batches (batchSize)",
-      });
-    }
+    // An older node would drop these fields, and then find the window's signature invalid.
+    if (isBatched) this.#requireRollouts(membership.all(), "update in batches (batchSize)");
+    if (maxFailures > 0) this.#requireRollouts(membership.all(), TOLERATE);
     const window = {
       ...withStandardMidnight(wanted),
       ...(labels !== undefined && { labels }),
       ...(isBatched && { batchSize }),
+      ...(maxFailures > 0 && { maxFailures }),
       timeZone,
       setAt: new Date(now()).toISOString(),
     };
@@ -142,15 +149,23 @@ export class DebianUpdates implements Service {
     const own = inEffect.filter(
       ({ signature }) => evidence.recallIntent(signature).userId === call.requester.userId,
     );
-    const schedules = own.map(({ at, batchSize, days, hours, labels, restart, timeZone }) => ({
+    const schedules = own.map(({ at, batchSize, days, hours, labels, maxFailures, restart, timeZone }) => ({
       name: WINDOW_KEY,
       timeZone,
       move: () => {
         demand(call.requester, MAY_UPDATE);
-        return this.schedule({ at, batchSize, days, hours, labels, restart, timeZone: to }, call);
+        return this.schedule(
+          { at, batchSize, days, hours, labels, maxFailures, restart, timeZone: to },
+          call,
+        );
       },
     }));
     await this.#zones.move(schedules, to);
+  }
+
+  #requireRollouts(nodes: readonly NodeId[], to: string): void {
+    for (const node of nodes)
+      requireCapability(this.#components.membership, node, { capability: "tolerated-failures", to });
   }
 
   get #zones(): ZoneFollowers {

@@ -10,6 +10,7 @@ export interface UpdatePlanOptions extends InstallInput {
   /** Whether the user has named the nodes, and so chosen their order. */
   readonly keepsOrder: boolean;
   readonly batchSize?: number | undefined;
+  readonly maxFailures?: number | undefined;
   /** The node that makes the plan. */
   readonly self: NodeId;
   readonly protectedNodes: ReadonlySet<NodeId>;
@@ -37,7 +38,8 @@ export function updatePlan(options: UpdatePlanOptions): OperationPlan {
   const due = able.filter((node) => node.isAlive && !isUpToDate(node, options));
   // A cluster can spare only one node at a time.
   const isAlone = ({ id }: NodeUpdatesView) => id === self || clusters.planRestart(id) !== undefined;
-  const batches = turnsOf(keepsOrder ? due : inOrder(due, self), {
+  const tolerated = toleratedFailures(due, options);
+  const batches = turnsOf(keepsOrder ? due : inOrder(due, self, tolerated), {
     batchSize,
     maxTurns: MAX_UPDATE_TURNS,
     isAlone,
@@ -85,7 +87,7 @@ export function updatePlan(options: UpdatePlanOptions): OperationPlan {
       batches.map((batch) => turns.filter(({ node }) => batch.includes(node)).map(({ steps }) => steps)),
     ),
     remarks: [
-      ...generalRemarks(chosen, options),
+      ...generalRemarks(chosen, options, tolerated),
       ...(isAnyDrained ? ["Nodes of a cluster are drained before their update."] : []),
       ...new Set(turns.flatMap(({ remarks }) => remarks)),
       ...leftOut,
@@ -93,7 +95,16 @@ export function updatePlan(options: UpdatePlanOptions): OperationPlan {
     access: MAY_UPDATE,
     // Only a drain can be undone.
     onFailure: isAnyDrained ? "undo" : "keep",
+    ...(tolerated > 0 && { tolerance: { nodes: tolerated, trial: UPDATE_ACTIONS.install } }),
   };
+}
+
+/** None if a node has to be drained: it would stay so after a failure, while the next one of its cluster is drained too. */
+function toleratedFailures(
+  nodes: readonly NodeUpdatesView[],
+  { clusters, maxFailures = 0 }: UpdatePlanOptions,
+): number {
+  return nodes.some(({ id }) => clusters.planRestart(id) !== undefined) ? 0 : maxFailures;
 }
 
 function isUpToDate(node: NodeUpdatesView, { nowMs, protectedNodes, restart }: UpdatePlanOptions): boolean {
@@ -109,11 +120,18 @@ function hasFailed({ problem, unfinished }: NodeUpdatesView): boolean {
 /**
  * A node that has failed goes first, so that a bad update does not break one more node each time. Then comes the node that tries
  * the most updates. The user's own node goes last, so that its page stays available.
+ *
+ * @param tolerated up to this many nodes that have failed go last instead, since a failure of the first node stops all others
  */
-function inOrder(nodes: readonly NodeUpdatesView[], self: NodeId): readonly NodeUpdatesView[] {
+function inOrder(
+  nodes: readonly NodeUpdatesView[],
+  self: NodeId,
+  tolerated: number,
+): readonly NodeUpdatesView[] {
+  const failedRank = nodes.filter(hasFailed).length > tolerated ? -1 : 1;
   return nodes.toSorted(
     (a, b) =>
-      Number(hasFailed(b)) - Number(hasFailed(a)) ||
+      failedRank * (Number(hasFailed(a)) - Number(hasFailed(b))) ||
       Number(a.id === self) - Number(b.id === self) ||
       b.pending - a.pending,
   );
@@ -142,14 +160,19 @@ function chain(
 
 function generalRemarks(
   nodes: readonly NodeUpdatesView[],
-  { batchSize = 1, protectedNodes, restart }: UpdatePlanOptions,
+  { batchSize = 1, maxFailures = 0, protectedNodes, restart }: UpdatePlanOptions,
+  tolerated: number,
 ): readonly string[] {
+  const stop =
+    tolerated > 0
+      ? `The rest is stopped if the first node fails, if more than ${tolerated} fail in all, or if one stays down.`
+      : `A node that fails stops the rest${maxFailures > 0 ? ", because some are in a cluster" : ""}.`;
   const spared = restart ? nodes.filter(({ id }) => protectedNodes.has(id)) : [];
   return [
     "There is no rollback: an update that breaks a node has to be repaired on that node.",
     ...simulationRemarks(nodes),
     nodes.length > 1 &&
-      `${nodes[0]?.name} goes first, and the others follow ${batchSize === 1 ? "one" : `up to ${batchSize}`} at a time. A node that fails stops the rest.`,
+      `${nodes[0]?.name} goes first, and the others follow ${batchSize === 1 ? "one" : `up to ${batchSize}`} at a time. ${stop}`,
     "Changed configuration files and held packages are kept. No package is removed, and Pi-Controller itself is not upgraded.",
     restart
       ? "A node restarts only if it needs to. Its outputs go to their safe states first, but nothing holds them there during the boot."

@@ -17,6 +17,7 @@ import { nextCheckMs, nextOpeningMs, type Opening, openingAt } from "./window-ti
 
 export interface Wanted extends UpdateSelection, Pick<InstallInput, "restart"> {
   readonly batchSize?: number | undefined;
+  readonly maxFailures?: number | undefined;
   /** The nodes that have had their turn while the window is open. */
   readonly except?: ReadonlySet<NodeId>;
 }
@@ -25,6 +26,8 @@ export interface Wanted extends UpdateSelection, Pick<InstallInput, "restart"> {
 interface Due extends Required<Pick<Wanted, "except">> {
   /** From when the first node in line may start it; infinite while the one before it runs. */
   readonly fromMs: number;
+  /** What the earlier operations have left of the window's. */
+  readonly maxFailures: number;
 }
 
 export interface WindowWork {
@@ -92,7 +95,7 @@ export class WindowKeeper implements Service {
     this.#lookedMs = window && nowMs;
     if (window === undefined) return this.#timer.cancel();
     const opening = openingAt(window, nowMs);
-    const due = opening && this.#due(opening);
+    const due = opening && this.#due(window, opening);
     const nextMs = Math.min(nextCheckMs(window, nowMs), nextOpeningMs(window, nowMs));
     this.#timer.set(Math.min(nextMs - nowMs, due !== undefined ? TURN_MS : LOOK_WITHIN_MS));
     const isCheckDue = lookedMs !== undefined && nextCheckMs(window, lookedMs) <= nowMs;
@@ -107,20 +110,28 @@ export class WindowKeeper implements Service {
       await this.#startOperation(window, opening, due);
   }
 
-  /** One operation for each opening, and another only after a full one has succeeded. A failed or cancelled one must not begin again. */
-  #due({ opensMs }: Opening): Due | undefined {
+  /** One operation for each opening, and another only after a full one has reached its end. One that has stopped must not begin again. */
+  #due({ maxFailures: tolerated = 0 }: SignedWindow, { opensMs }: Opening): Due | undefined {
     const { items } = this.#components.operations.list({ subject: UPDATE_SUBJECT.id, limit: 50 });
     const started = items.filter(
       ({ createdAt, kind }) => kind === UPDATE_KIND && Date.parse(createdAt) >= opensMs,
     );
-    const except = new Set(started.flatMap(({ steps }) => steps.map(({ node }) => node)));
+    const steps = started.flatMap((operation) => operation.steps);
+    const except = new Set(steps.map(({ node }) => node));
+    const failed = new Set(steps.filter(({ state }) => state === "failed").map(({ node }) => node));
+    const maxFailures = tolerated - failed.size;
     const [latest] = started;
-    if (latest === undefined) return { fromMs: opensMs, except };
+    if (latest === undefined) return { fromMs: opensMs, except, maxFailures };
     const isFull = new Set(latest.steps.map(({ node }) => node)).size >= MAX_UPDATE_TURNS;
-    if (!isFull || (latest.state !== "running" && latest.state !== "done")) return undefined;
+    const isTolerated =
+      latest.state === "failed" &&
+      maxFailures >= 0 &&
+      steps.every(({ node, state }) => state === "done" || failed.has(node));
+    if (!isFull || !(latest.state === "running" || latest.state === "done" || isTolerated)) return undefined;
     return {
       fromMs: latest.endedAt === null ? Number.POSITIVE_INFINITY : Date.parse(latest.endedAt),
       except,
+      maxFailures,
     };
   }
 
@@ -136,11 +147,11 @@ export class WindowKeeper implements Service {
     return place < 0 ? Number.POSITIVE_INFINITY : place;
   }
 
-  async #startOperation(window: SignedWindow, opening: Opening, { except }: Due): Promise<void> {
+  async #startOperation(window: SignedWindow, opening: Opening, { except, maxFailures }: Due): Promise<void> {
     const { operations } = this.#components;
     try {
       const plan = await this.#work.plan(
-        { labels: window.labels, restart: window.restart, batchSize: window.batchSize, except },
+        { labels: window.labels, restart: window.restart, batchSize: window.batchSize, except, maxFailures },
         limitsOf(window, opening),
         opening.opensMs,
       );

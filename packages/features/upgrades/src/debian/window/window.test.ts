@@ -3,7 +3,12 @@ import type { OperationPlan } from "@pi-controller/operations";
 import { MINUTE_MS } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import type * as z from "zod";
-import { MAY_UPDATE, scheduleDebianUpdates, unscheduleDebianUpdates } from "../../contract/debian.ts";
+import {
+  MAY_UPDATE,
+  planDebianUpdates,
+  scheduleDebianUpdates,
+  unscheduleDebianUpdates,
+} from "../../contract/debian.ts";
 import { manifest } from "../../manifest.ts";
 import { NodeSystems } from "../../systems/node-systems.ts";
 import { saveBackupPart } from "../../testing/backup-part.ts";
@@ -52,6 +57,60 @@ describe("a window for many nodes", () => {
     expect(started().map(({ state }) => state)).toEqual(["done", "done"]);
     expect(changes().toSorted()).toEqual(names.map((name) => `install ${name}`).toSorted());
   }, 120_000);
+
+  it("follows a full operation in which a tolerated node has failed", async () => {
+    const names = Array.from({ length: MAX_UPDATE_TURNS + 2 }, (_, index) => `n${index}`);
+    const { changes, machine, pass } = await withWindow(names, { maxFailures: 1 });
+    for (const name of names) machine(name).installMs = 1_000;
+    machine("n9").failsIn = "download";
+    await pass(82);
+    expect(changes()).toHaveLength(names.length - 1);
+  }, 120_000);
+});
+
+describe("a window that tolerates one failure", () => {
+  /** @param failing the turns in which the installation fails, from 0 */
+  async function run(failing: readonly number[], options = {}) {
+    const world = await withWindow([..."abcde"], { maxFailures: 1 }, options);
+    await world.until(() => world.started().length > 0);
+    const installs = world.started()[0]?.steps.filter(({ id }) => id.startsWith("install")) ?? [];
+    const order = installs.map(({ node }) => world.mesh.node(node).name);
+    for (const turn of failing) world.machine(order[turn] ?? "").failsIn = "install";
+    await world.pass(30);
+    return { ...world, order, installed: () => world.changes().filter((line) => line.startsWith("install")) };
+  }
+
+  it("updates the other nodes after one has failed, and still raises an alert", async () => {
+    const { installed, mesh } = await run([1]);
+    expect(installed()).toHaveLength(5);
+    expect(mesh.events.filter(({ type }) => type === "operation.schedule.failed")).toHaveLength(1);
+  });
+
+  it("stops at the second failure", async () => {
+    expect((await run([1, 2])).installed()).toHaveLength(3);
+  });
+
+  it("stops if the first installation fails", async () => {
+    expect((await run([0])).installed()).toHaveLength(1);
+  });
+
+  it("stops at any failure if nodes are drained, so that a cluster loses only one", async () => {
+    expect((await run([1], { inCluster: true })).installed()).toHaveLength(2);
+  });
+
+  it("does not begin with the one node that has failed before, which would stop it every week", async () => {
+    const { mesh, order } = await run([0]);
+    const { steps } = await mesh.call(planDebianUpdates, { maxFailures: 1 });
+    expect(steps.findLast(({ id }) => id.startsWith("install"))?.node).toBe(mesh.node(order[0] ?? "").id);
+  });
+
+  it("is refused while a node runs 0.3.0", async () => {
+    const { mesh } = await startUpdateMesh(["a", "b"]);
+    await mesh.describe("b", { release: "0.3.0" });
+    await mesh.clock.advance(1_000);
+    const window = { days: ["thu" as const], at: "01:10", maxFailures: 1, password: TEST_PASSWORD };
+    await expect(mesh.call(scheduleDebianUpdates, window)).rejects.toThrow("maxFailures");
+  });
 });
 
 describe("a card with two systems", () => {

@@ -2,8 +2,9 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { seededRandom } from "@pi-controller/runtime";
 import type { Template } from "@pi-controller/templates/contract";
-import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
+import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { Wires } from "../../../packages/core/hardware/src/gpio/simulated/wires.ts";
 import { type FoundedMesh, foundMesh } from "./bad-days/founding.ts";
 import { Home } from "./bad-days/home.ts";
@@ -18,6 +19,7 @@ const heating = [
   { name: "heating", kind: "thermostat", sensor: "air", output: "heater", target: 35, minOffSeconds: 1 },
 ];
 const guard = { name: "guard", kind: "switch", virtual: true };
+const wish = { ...guard, name: "wish" };
 const lock = { name: "lock", while: { device: "guard", is: "off" }, block: ["pump"] };
 
 const io = new RealIo();
@@ -52,18 +54,119 @@ function expectNodes(...expected: object[]): Promise<void> {
   });
 }
 
+/** @returns the pins that went high at any moment of `work` */
+async function highDuring(work: () => Promise<unknown>): Promise<number[]> {
+  const setPad = vi.spyOn(Wires.prototype, "setPad");
+  try {
+    await work();
+    const high = setPad.mock.calls.filter(([, pad]) => pad.direction === "output" && pad.level === "high");
+    return [...new Set(high.map(([line]) => line))].toSorted((one, other) => one - other);
+  } finally {
+    setPad.mockRestore();
+  }
+}
+
 /** @returns the pins that were high at any moment after the node's return */
 async function highAfter(changeWhileOff: () => Promise<unknown>): Promise<number[]> {
   await expectNodes({ state: "applied" });
   await home.shed.powerOff();
   await changeWhileOff();
-  const setPad = vi.spyOn(Wires.prototype, "setPad");
-  onTestFinished(() => setPad.mockRestore());
-  await home.shed.boot();
-  await home.wait(40_000);
-  const high = setPad.mock.calls.filter(([, pad]) => pad.direction === "output" && pad.level === "high");
-  return [...new Set(high.map(([line]) => line))].toSorted((one, other) => one - other);
+  return highDuring(async () => {
+    await home.shed.boot();
+    await home.wait(40_000);
+  });
 }
+
+const stateOf = async (name: string) =>
+  (await home.send<{ state: { values: { on?: number } } }>(`GET devices/${name}`)).state.values.on;
+
+async function namesOf(kind: "devices" | "rules"): Promise<string[]> {
+  const { items } = await home.send<{ items: { name: string }[] }>(`GET ${kind}`);
+  return items.map(({ name }) => name).toSorted();
+}
+
+const OUTPUTS = [pump, lamp, { name: "fan", kind: "switch", gpio: 24 }];
+
+/** A template whose outputs are all wanted on, with random blocks. The switches that they read are always off. */
+function randomTemplate(pick: <Item>(items: readonly Item[]) => Item) {
+  const input = pick(["guard", "door"]);
+  const names = OUTPUTS.map(({ name }) => name);
+  const output = pick(names);
+  const blocks = ["a", "b", "c", "d"]
+    .filter(() => pick([true, true, true, false]))
+    .map((name) => ({
+      name,
+      while: { device: input, is: pick(["off", "off", "on"]) },
+      block: [pick([...names, "heating"])],
+    }));
+  const blocked = blocks.flatMap((rule) => (rule.while.is === "off" ? rule.block : []));
+  const keep = names.map((device) => ({ device, value: "on" }));
+  return {
+    entries: {
+      devices: [...OUTPUTS, wish, { ...guard, name: input }, heating[0], { ...heating[2], output }],
+      rules: [...blocks, { name: "run", while: { device: "wish", is: "off" }, keep }],
+    },
+    isBlocked: (name: string) => blocked.includes(name) || (name === output && blocked.includes("heating")),
+  };
+}
+
+const SEED = Number(process.env["SEED"] ?? 1);
+
+it(`no edit frees an output that is blocked before and after it, or holds one that is not (seed ${SEED})`, () =>
+  inLab(async () => {
+    const random = seededRandom(SEED);
+    const pick = <Item>(items: readonly Item[]) => items[Math.floor(random.next() * items.length)] as Item;
+    let before = randomTemplate(pick);
+    await save(before.entries);
+    await expectNodes({ state: "applied" });
+    for (let edit = 0; edit < 25; edit++) {
+      const after = randomTemplate(pick);
+      const high = await highDuring(async () => {
+        await save(after.entries);
+        await expectNodes({ state: "applied" });
+      });
+      const freed = OUTPUTS.filter(
+        ({ gpio, name }) => before.isBlocked(name) && after.isBlocked(name) && high.includes(gpio),
+      );
+      expect(freed, `edit ${edit}`).toEqual([]);
+      for (const { name } of OUTPUTS)
+        await home.until(async () =>
+          expect(await stateOf(`pi-b-${name}`), name).toBe(Number(!after.isBlocked(name))),
+        );
+      before = after;
+    }
+  }));
+
+it("an output whose next block cannot be saved stays off, also after a restart, until the template is corrected", () =>
+  inLab(async () => {
+    const run = { name: "run", while: lock.while, keep: [{ device: "pump", value: "on" }] };
+    const devices = [pump, lamp, guard];
+    await save({ devices, rules: [lock, run] });
+    await expectNodes({ state: "applied" });
+    const own = { name: "pi-b-dry", while: { device: "pi-b-guard", is: "on" }, block: ["pi-b-lamp"] };
+    await home.send("POST rules", own);
+    const moved = { ...lock, block: ["lamp"] };
+    const high = await highDuring(async () => {
+      await save({ devices, rules: [moved, { ...lock, name: "dry" }, run] });
+      await expectNodes({ state: "failed" });
+      await home.shed.powerOff();
+      await home.shed.boot();
+      await home.wait(40_000);
+    });
+    expect(high).not.toContain(pump.gpio);
+    await save({ devices, rules: [moved, run] });
+    await home.until(async () => expect(await stateOf("pi-b-pump")).toBe(1));
+  }));
+
+it("an edit of a block does not interrupt an output that it leaves free", () =>
+  inLab(async () => {
+    const clear = { ...lock, while: { device: "guard", is: "on" } };
+    await save({ devices: [pump, guard], rules: [clear] });
+    await home.until(() => home.send("POST devices/pi-b-pump/state", { value: "on" }));
+    const edited = { devices: [pump, guard], rules: [{ ...clear, offDelaySeconds: 5 }] };
+    expect(await highDuring(() => save(edited).then(() => home.wait(10_000)))).toEqual([]);
+    expect(await stateOf("pi-b-pump")).toBe(1);
+  }));
 
 it("a returning node switches on only the outputs that its template still has", () =>
   inLab(async () => {
@@ -90,7 +193,8 @@ it("a returning node obeys a new block that needs a new device", () =>
 it("a returning node obeys such a block although its output was edited too", () =>
   inLab(async () => {
     await save({ devices: [lamp, pump] });
-    const blocked = { devices: [lamp, { ...pump, displayName: "Pump" }, guard], rules: [lock] };
+    // A new name alone would not start it again.
+    const blocked = { devices: [lamp, { ...pump, maxOnSeconds: 600 }, guard], rules: [lock] };
     expect(await highAfter(() => save(blocked))).toEqual([lamp.gpio]);
     await expectNodes({ state: "applied" });
   }));

@@ -83,7 +83,7 @@ export class TemplateDevices {
   instancesOf(
     entries: readonly Entry[],
     renamings: readonly Renaming[],
-  ): (Instance & { outputs: string[]; isThermostat: boolean })[] {
+  ): (Instance & { outputs: string[] })[] {
     const devices = entries.map((entry) => {
       const { name, ...given } = parseInput(entrySchema, entry, "device");
       let settings: DeviceSettings = given;
@@ -98,7 +98,6 @@ export class TemplateDevices {
         name,
         content: settings,
         outputs: protectedOutputsOf(name, settings),
-        isThermostat: settings.kind === "thermostat",
       }),
     );
   }
@@ -139,12 +138,15 @@ export class TemplateDevices {
     const held = await this.#held(name);
     if (held !== undefined) return this.#update(held, settings, requester);
     demand(requester, { verb: "create", resource: "devices" });
-    const isProtected = blocks.length > 0 && settings.kind !== "thermostat";
-    const original = isProtected
-      ? { tripsByDefault: true as const, protection: { rules: [...blocks] } }
-      : undefined;
+    const original =
+      blocks.length > 0 ? { tripsByDefault: true as const, protection: { rules: [...blocks] } } : undefined;
     const { editor } = await this.#components.local();
     await editor.create(name, settings, { by: requester.userName, requester, original });
+  }
+
+  async hold(blocks: ReadonlyMap<string, readonly string[]>): Promise<void> {
+    const devices = await this.#components.local();
+    for (const [name, rules] of blocks) devices.hold(name, rules);
   }
 
   async stop(names: readonly string[], { requester }: Author): Promise<void> {
@@ -158,6 +160,7 @@ export class TemplateDevices {
       const { afterRestart = "off", ...settings } = record.settings;
       if (afterRestart !== "off") await this.#update(record, settings, requester);
       await switchOff(record);
+      devices.hold(record.name, []);
     };
     // An edit ends an output's wait at a start, so its thermostat has to be off by then.
     const thermostats = held.filter(({ settings }) => settings.kind === "thermostat");

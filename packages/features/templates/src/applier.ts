@@ -30,7 +30,7 @@ export interface ApplierComponents {
 
 export type Kind = "devices" | "rules";
 
-/** Every method stops at the first failure, and throws its MeshError. So nothing is switched before its blocks run. */
+/** Every method stops at the first failure, and throws its MeshError. An output whose blocks have not all been saved stays held. */
 export class Applier {
   readonly #components: ApplierComponents;
 
@@ -38,36 +38,31 @@ export class Applier {
     this.#components = components;
   }
 
-  /** Leaves an instance alone unless its entry has changed or it is missing, so an edit on one node stands. */
-  async apply(spec: Pick<TemplateSpec, Kind>, prefix: string): Promise<void> {
-    const { made } = this.#components;
-    const devices = this.#components.devices.instancesOf(
-      withPrefix(spec.devices, prefix),
-      renamingsOf(spec, prefix),
-    );
+  /**
+   * Leaves an instance alone unless its entry has changed or it is missing, so an edit on one node stands.
+   *
+   * @param options.isSignedAnew the rules have to run with the rights of the new signature's user
+   */
+  async apply(spec: Pick<TemplateSpec, Kind>, prefix: string, { isSignedAnew = false } = {}): Promise<void> {
+    const { author, made, ...ports } = this.#components;
+    const devices = ports.devices.instancesOf(withPrefix(spec.devices, prefix), renamingsOf(spec, prefix));
     const rules = this.#rulesOf(spec, prefix);
-    // A new block may take over an output that an edited one gives up.
-    const blocks = rules
-      .filter(isBlock)
-      .toSorted((one, other) => Number(made.rules.has(one.name)) - Number(made.rules.has(other.name)));
+    const hold = () => this.#hold(devices, rules);
+    await hold();
+    if (isSignedAnew) for (const name of made.rules.keys()) await ports.rules.renew(name, await author());
     const removedRules = removed(made.rules, rules);
     const disabled = rules.filter((rule) => !rule.isEnabled && isOutdated(made.rules, rule));
     await this.#stopRules([...removedRules, ...disabled.map(({ name }) => name)]);
     await this.#delete("devices", removed(made.devices, devices).toReversed());
-    // An edit ends an output's wait at a start, so a new block has to run by then.
-    const newlyBlocked = blocks.filter(({ name }) => !made.rules.has(name)).flatMap((block) => block.blocks);
-    const later = afterBlocks(devices, blocks);
-    const waiting = devices.filter(
-      (device) =>
-        later.includes(device) || (made.devices.has(device.name) && newlyBlocked.includes(device.name)),
-    );
-    for (const device of devices)
-      if (!waiting.includes(device)) await this.#saveDevice(device, devices, blocks);
-    for (const block of blocks) await this.#saveRule(block);
-    // A block that is replaced by another one ends only now.
+    for (const device of devices) {
+      const blocks = blocksOf(device.name, devices, rules).map(({ name }) => name);
+      if (await this.#save("devices", ports.devices, device, (by) => ports.devices.save(device, blocks, by)))
+        await hold();
+    }
+    for (const rule of rules.toSorted((one, other) => Number(isBlock(other)) - Number(isBlock(one))))
+      if (await this.#saveRule(rule)) await hold();
+    // Last, because the rules that have just been edited may have relied on a block among these.
     await this.#delete("rules", removedRules);
-    for (const device of waiting) await this.#saveDevice(device, devices, blocks);
-    for (const rule of rules) if (!blocks.includes(rule)) await this.#saveRule(rule);
   }
 
   /** The part of `apply` that a starting node does before its outputs run. It touches no device, since that would wait for them. */
@@ -76,8 +71,9 @@ export class Applier {
     const rules = this.#rulesOf(spec, prefix);
     const outdated = rules.filter((rule) => isOutdated(made.rules, rule));
     await this.#stopRules([...removed(made.rules, rules), ...outdated.map(({ name }) => name)]);
-    // One that needs a new device has to wait for `apply`.
-    await Promise.allSettled(outdated.filter(isBlock).map((block) => this.#saveRule(block)));
+    // An edit can end a block, and so has to wait for the holds of `apply`. So does a block that needs a new device.
+    const added = outdated.filter((rule) => isBlock(rule) && !made.rules.has(rule.name));
+    await Promise.allSettled(added.map((block) => this.#saveRule(block)));
   }
 
   /** Stops what the template has made, and leaves it to the node's owner. */
@@ -89,10 +85,23 @@ export class Applier {
     made.devices.clear();
   }
 
-  /** After a new signature, the rules run with the rights of its user. */
-  async renew(): Promise<void> {
-    const { author, made, rules } = this.#components;
-    for (const name of made.rules.keys()) await rules.renew(name, await author());
+  /**
+   * Holds each output until all its blocks, and the devices that those use, are as the template says. No order of the steps
+   * could do that, since two blocks can swap their outputs. It rests only on what is stored, so it also holds after a crash.
+   */
+  async #hold(devices: readonly DeviceInstance[], rules: readonly RuleInstance[]): Promise<void> {
+    const { made } = this.#components;
+    if (made.devices.size === 0) return;
+    const changing = devices.filter((device) => isOutdated(made.devices, device)).map(({ name }) => name);
+    const isDue = (block: RuleInstance) =>
+      isOutdated(made.rules, block) || block.uses.some((name) => changing.includes(name));
+    const holds = devices
+      .filter(({ name }) => made.devices.has(name))
+      .map(({ name }): [string, string[]] => {
+        const blocks = blocksOf(name, devices, rules);
+        return [name, blocks.some(isDue) ? blocks.map((block) => block.name) : []];
+      });
+    await this.#components.devices.hold(new Map(holds));
   }
 
   #rulesOf(spec: Pick<TemplateSpec, Kind>, prefix: string): RuleInstance[] {
@@ -115,33 +124,22 @@ export class Applier {
     }
   }
 
-  #saveDevice(
-    device: DeviceInstance,
-    all: readonly DeviceInstance[],
-    blocks: readonly RuleInstance[],
-  ): Promise<void> {
-    const { devices } = this.#components;
-    const targets = all.filter(({ outputs }) => outputs.includes(device.name)).map(({ name }) => name);
-    const awaited = blocks.filter((block) => block.blocks.some((each) => targets.includes(each)));
-    const names = awaited.map(({ name }) => name);
-    return this.#save("devices", devices, device, (author) => devices.save(device, names, author));
-  }
-
-  #saveRule(rule: RuleInstance): Promise<void> {
+  #saveRule(rule: RuleInstance): Promise<boolean> {
     const { rules } = this.#components;
     return this.#save("rules", rules, rule, (author) => rules.save(rule, author));
   }
 
+  /** @returns false if it was up to date */
   async #save<Each extends Instance>(
     kind: Kind,
     instances: Instances<Each>,
     instance: Each,
     save: (author: Author) => Promise<void>,
-  ): Promise<void> {
+  ): Promise<boolean> {
     const { author, ownerOf } = this.#components;
     const made = this.#components.made[kind];
     const { name } = instance;
-    if (!isOutdated(made, instance) && (await instances.has(name))) return;
+    if (!isOutdated(made, instance) && (await instances.has(name))) return false;
     const owner = ownerOf(kind, name);
     if (owner !== undefined)
       throw new MeshError("ALREADY_EXISTS", `${name} belongs to the template ${owner}`);
@@ -151,6 +149,7 @@ export class Applier {
       throw error instanceof MeshError ? new MeshError(error.code, `${name}: ${error.message}`) : error;
     });
     made.set(name, digestOf(instance));
+    return true;
   }
 }
 
@@ -165,11 +164,14 @@ function renamingsOf({ devices }: Pick<TemplateSpec, "devices">, prefix: string)
     .toSorted((one, other) => other.from.length - one.from.length);
 }
 
-/** A thermostat switches its output on, so it and the devices after it wait for the blocks, unless a block needs them. */
-function afterBlocks(devices: readonly DeviceInstance[], blocks: readonly RuleInstance[]): DeviceInstance[] {
-  const first = devices.findIndex(({ isThermostat }) => isThermostat);
-  const later = first === -1 ? [] : devices.slice(first);
-  return later.some(({ name }) => blocks.some(({ uses }) => uses.includes(name))) ? [] : later;
+/** The rules that block an output, directly or through its thermostat. */
+function blocksOf(
+  output: string,
+  devices: readonly DeviceInstance[],
+  rules: readonly RuleInstance[],
+): RuleInstance[] {
+  const targets = devices.filter(({ outputs }) => outputs.includes(output)).map(({ name }) => name);
+  return rules.filter(({ blocks }) => blocks.some((each) => targets.includes(each)));
 }
 
 function isBlock({ blocks }: RuleInstance): boolean {

@@ -164,8 +164,7 @@ export class Follower {
     const prefix = before?.prefix ?? (await this.#newPrefix(spec));
     const followed = { devices: [], rules: [], ...before, prefix, selector: inLabelSyntax(spec.labels) };
     await this.#change(record, followed, async (applier) => {
-      if (followed.signature !== record.signature) await applier.renew();
-      await applier.apply(spec, prefix);
+      await applier.apply(spec, prefix, { isSignedAnew: followed.signature !== record.signature });
       return { signature: record.signature };
     });
   }

@@ -41,7 +41,6 @@ export interface Instance {
 export interface DeviceInstance extends Instance {
   /** The outputs that a block of this device holds: itself, or those of a thermostat. */
   readonly outputs: readonly string[];
-  readonly isThermostat: boolean;
 }
 
 export interface RuleInstance extends Instance {
@@ -77,6 +76,12 @@ export interface DeviceInstances extends Instances<DeviceInstance> {
   ): Promise<{ readonly entries: Entry[]; readonly infos: DeviceInfo[] }>;
   /** @param blocks the rules that a new output has to wait for */
   save(instance: DeviceInstance, blocks: readonly string[], author: Author): Promise<void>;
+  /**
+   * Keeps outputs from going on while their blocks change. A restart forgets it.
+   *
+   * @param blocks by output, all rules that are going to block it. None ends its hold
+   */
+  hold(blocks: ReadonlyMap<string, readonly string[]>): Promise<void>;
   /** The prefix of this node's devices that are recognisably instances of the entries, as after a restore. */
   prefixOf(entries: readonly Entry[]): string | undefined;
 }

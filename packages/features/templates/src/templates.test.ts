@@ -107,15 +107,15 @@ describe("a template's labels", () => {
 });
 
 describe("applying a template", () => {
-  const devices = [{ name: "heater" }, { name: "heating", kind: "thermostat" }];
+  const devices = [{ name: "heater" }];
   const rules = [{ name: "boost" }, { name: "hot", block: ["heater"] }];
 
-  it("saves blocks before the thermostats and rules that switch their outputs", async () => {
+  it("saves blocks before the rules that switch their outputs", async () => {
     const { bench } = await startWith({ devices, rules });
-    expect(bench("b").steps).toEqual(["save b-heater", "save b-hot", "save b-heating", "save b-boost"]);
+    expect(bench("b").steps).toEqual(["save b-heater", "save b-hot", "save b-boost"]);
   });
 
-  it("starts no thermostat or rule while a block fails", async () => {
+  it("starts no other rule while a block fails", async () => {
     const { bench, save } = await startWith({});
     bench("b").refused.add("b-hot");
     const { nodes } = await save({ devices, rules });
@@ -128,13 +128,6 @@ describe("applying a template", () => {
     bench("b").refused.add("b-hotter");
     await save({ devices, rules: [{ name: "hotter", block: ["heater"] }] });
     expect(bench("b").held).toContain("b-hot");
-  });
-
-  it("saves a new block before it edits one, whose outputs the new one may take over", async () => {
-    const { bench, save } = await startWith({ devices, rules: [{ name: "hot", block: ["heater"] }] });
-    const edited = { name: "hot", block: ["fan"] };
-    await save({ devices, rules: [edited, { name: "hotter", block: ["heater"] }] });
-    expect(bench("b").steps.slice(-2)).toEqual(["save b-hotter", "save b-hot"]);
   });
 
   it("leaves the instances of unchanged entries alone", async () => {

@@ -284,6 +284,11 @@ export class LocalDevices implements Service {
     return strictestOf(records.filter(({ name }) => names.includes(name)).map(classOf));
   }
 
+  /** See `DeviceProtection.hold`. Does nothing for a device that is neither an output nor a cover. */
+  hold(name: string, rules: readonly string[]): void {
+    this.#protections.find(name)?.hold(rules, this.stateOf(name)?.status === "ok");
+  }
+
   running(name: string): Pick<RunningDevice, "catchUpOnOff" | "expectOff" | "lastCommand"> | undefined {
     return this.#running.get(name);
   }

@@ -42,12 +42,8 @@ class Bench {
         ...shared,
         check: async (entries) => ({ entries: [...entries], infos: [] }),
         prefixOf: () => undefined,
-        instancesOf: (entries) =>
-          entries.map((each) => ({
-            ...instanceOf(each),
-            outputs: [],
-            isThermostat: each["kind"] === "thermostat",
-          })),
+        hold: async () => {},
+        instancesOf: (entries) => entries.map((each) => ({ ...instanceOf(each), outputs: [] })),
       }),
       rules: async () => ({
         ...shared,

@@ -44,6 +44,7 @@ export class DeviceProtection {
   readonly #liftTimer: SingleTimer;
   readonly #onTripChanged: () => void;
   #setup: ProtectionSetup;
+  #hold: { readonly rules: readonly string[]; readonly mayRun: boolean } | undefined;
   #lockout: Lockout | undefined;
   #view: Protection | undefined;
   #enforce: (() => Promise<void>) | undefined;
@@ -110,6 +111,19 @@ export class DeviceProtection {
         ? { cause: "lost-rule", text, since, awaits: [...rules] }
         : { ...trip, thenAwaits: [...rules] },
     );
+    this.#update();
+  }
+
+  /**
+   * Keeps it off while its blocks are changed one by one. If it is free now, it carries on for as long as it has all of them.
+   *
+   * @param rules all that are going to block it. None ends the hold
+   * @param hasStarted false if it still waits for its first start, and so is not known to be free
+   */
+  hold(rules: readonly string[], hasStarted: boolean): void {
+    if (rules.length === 0 && this.#hold === undefined) return;
+    const mayRun = this.#hold?.mayRun ?? (hasStarted && this.#lockout === undefined);
+    this.#hold = rules.length === 0 ? undefined : { rules, mayRun };
     this.#update();
   }
 
@@ -202,6 +216,14 @@ export class DeviceProtection {
     return this.#setup.blocks.filter(({ rule }) => !this.#lifts.has(rule));
   }
 
+  #holdAsBlocks(): Block[] {
+    const { mayRun = true, rules = [] } = this.#hold ?? {};
+    const text = "its template, which has not finished changing its blocks";
+    return rules
+      .filter((rule) => !mayRun || !this.#hasBlock(rule))
+      .map((rule) => ({ rule, state: "unknown", text, latches: false, position: undefined }));
+  }
+
   #latchingBlock(): Block | undefined {
     return winnerOf(this.#unliftedBlocks().filter(({ latches, state }) => latches && state === "holds"));
   }
@@ -219,7 +241,7 @@ export class DeviceProtection {
       });
     const formerTrip = this.#view?.trip;
     const before = [this.#lockout, this.#view];
-    this.#lockout = lockoutOf(this.#unliftedBlocks(), this.#trip);
+    this.#lockout = lockoutOf([...this.#unliftedBlocks(), ...this.#holdAsBlocks()], this.#trip);
     this.#view = this.#currentView();
     if (!isDeepStrictEqual(before, [this.#lockout, this.#view])) this.#enforced = this.#enforce?.();
     if (!isDeepStrictEqual(formerTrip, this.#trip)) this.#onTripChanged();

@@ -80,9 +80,9 @@ async function highAfter(changeWhileOff: () => Promise<unknown>): Promise<number
 const stateOf = async (name: string) =>
   (await home.send<{ state: { values: { on?: number } } }>(`GET devices/${name}`)).state.values.on;
 
-async function namesOf(kind: "devices" | "rules"): Promise<string[]> {
-  const { items } = await home.send<{ items: { name: string }[] }>(`GET ${kind}`);
-  return items.map(({ name }) => name).toSorted();
+/** @param paths such as `devices/lamp` */
+async function expectGone(...paths: string[]): Promise<void> {
+  for (const path of paths) await home.until(() => expect(home.send(`GET ${path}`)).rejects.toThrow("404"));
 }
 
 const OUTPUTS = [pump, lamp, { name: "fan", kind: "switch", gpio: 24 }];
@@ -224,7 +224,13 @@ it("a node takes its devices and rules back when its label returns", () =>
 
 it("a replacement carries on with the old node's devices and rules", () =>
   inLab(async () => {
-    await save({ devices: [pump, ...heating, guard], rules: [lock] });
+    const valves = [5, 6].map((gpio) => ({
+      name: `valve-${gpio}`,
+      kind: "switch",
+      gpio,
+      interlock: "valves",
+    }));
+    await save({ devices: [pump, ...heating, guard, ...valves], rules: [lock] });
     await home.send(`PUT nodes/${home.shed.id}`, { name: "seat" });
     await expectNodes({ state: "applied" });
     await home.shed.powerOff();
@@ -259,9 +265,117 @@ it.each([
   }),
 );
 
-it("a template does not adopt a device whose name only ends like one of its entries", () =>
+it("a template does not adopt a device whose name only ends like its one entry", () =>
   inLab(async () => {
     await createOwn({ ...guard, name: "door-guard" });
-    await save({ devices: [guard, pump] });
-    await expectNodes({ state: "applied", devices: ["pi-b-guard", "pi-b-pump"] });
+    await save({ devices: [guard] });
+    await expectNodes({ state: "applied", devices: ["pi-b-guard"] });
   }));
+
+it("a deleted template leaves the devices and rules that it has adopted", () =>
+  inLab(async () => {
+    for (const device of [guard, pump]) await createOwn({ ...device, name: `pi-b-${device.name}` });
+    const own = { name: "pi-b-lock", while: { device: "pi-b-guard", is: "off" }, block: ["pi-b-pump"] };
+    await home.send("POST rules", own);
+    await save({ devices: [guard, pump, lamp], rules: [lock, { ...lock, name: "dark", block: ["lamp"] }] });
+    await expectNodes({ state: "applied" });
+    await home.send("DELETE node-templates/bench");
+    await expectNodes();
+    await expectGone("devices/pi-b-lamp", "rules/pi-b-dark");
+    for (const path of ["devices/pi-b-guard", "devices/pi-b-pump", "rules/pi-b-lock"])
+      await expect(home.send(`GET ${path}`), path).resolves.toBeDefined();
+  }));
+
+it("a template follows its renamed devices, until it deletes them", () =>
+  inLab(async () => {
+    const rules = [lock, { name: "run", while: lock.while, keep: [{ device: "pump", value: "on" }] }];
+    await save({ devices: [guard, pump], rules });
+    await expectNodes({ state: "applied" });
+    const high = await highDuring(async () => {
+      // The second new name is that of another entry.
+      for (const [name, newName] of Object.entries({ "pi-b-pump": "well", "pi-b-guard": "pump" }))
+        expect(await home.send(`POST devices/${name}/rename`, { newName })).not.toHaveProperty("warnings");
+      await expectNodes({ state: "applied", devices: ["pump", "well"] });
+      await save({ devices: [guard, { ...pump, room: "Lab" }], rules });
+      await label({});
+      await expectNodes();
+      await label(labels);
+      await expectNodes({ state: "applied", devices: ["pump", "well"] });
+    });
+    expect(high).toEqual([]);
+    expect(await home.send("GET devices/well")).toMatchObject({ settings: { room: "Lab" } });
+    expect(await home.send("GET rules/pi-b-lock")).toMatchObject({
+      status: "active",
+      while: { device: "pump" },
+    });
+    await home.send("DELETE node-templates/bench");
+    await expectGone("devices/well", "devices/pump", "devices/pi-b-guard");
+  }));
+
+it("a rename does not undo the owner's edit of a template's rule", () =>
+  inLab(async () => {
+    await save({ devices: [guard, pump], rules: [lock] });
+    await expectNodes({ state: "applied" });
+    const edited = { while: { device: "pi-b-guard", is: "on" }, block: ["pi-b-pump"] };
+    await home.send("PUT rules/pi-b-lock", edited);
+    await home.send("POST devices/pi-b-guard/rename", { newName: "door" });
+    await expectNodes({ state: "applied", devices: ["door", "pi-b-pump"] });
+    expect(await home.send("GET rules/pi-b-lock")).toMatchObject({ while: { device: "door", is: "on" } });
+  }));
+
+it("a node whose label returns takes an edit of the block that the template has left behind", () =>
+  inLab(async () => {
+    await save({ devices: [pump, lamp, guard], rules: [lock] });
+    await expectNodes({ state: "applied" });
+    await label({});
+    await expectNodes();
+    await save({ devices: [pump, lamp, guard], rules: [{ ...lock, block: ["lamp"] }] });
+    await label(labels);
+    await expectNodes({ state: "applied" });
+  }));
+
+const setting = (device: string, value: string | number) => ({ type: "set", device, value });
+const whenWished = { type: "change", device: "wish", to: "on" };
+
+it("a template's rule runs its sequences, whatever their order", () =>
+  inLab(async () => {
+    const rules = [
+      { name: "start", when: whenWished, actions: [setting("morning", "on")] },
+      { name: "morning", kind: "sequence", actions: [setting("light", "on")] },
+      { name: "light", kind: "sequence", actions: [setting("lamp", "on")] },
+    ];
+    await save({ devices: [lamp, wish], rules });
+    await expectNodes({ state: "applied" });
+    await home.send("POST devices/pi-b-wish/state", { value: "on" });
+    await home.until(async () => expect(await stateOf("pi-b-lamp")).toBe(1));
+    await home.send("DELETE node-templates/bench");
+    await expectGone("devices/pi-b-morning", "devices/pi-b-light");
+  }));
+
+it("a template's thermostat rule heats until its label goes", () =>
+  inLab(async () => {
+    const thermostat = { sensor: "air", output: "heater", mode: "heat", target: 35, hysteresis: 1 };
+    await save({ devices: heating.slice(0, 2), rules: [{ name: "frost", thermostat }] });
+    await home.until(async () => expect(await stateOf("pi-b-heater")).toBe(1));
+    await label({});
+    await expectNodes();
+    expect(await stateOf("pi-b-heater")).toBe(0);
+  }));
+
+it("a template's rule sets its thermostat", () =>
+  inLab(async () => {
+    const away = { name: "away", while: lock.while, keep: [{ device: "heating", value: 12 }] };
+    await save({ devices: [...heating, guard], rules: [away] });
+    await home.until(async () =>
+      expect(await home.send("GET devices/pi-b-heating")).toMatchObject({
+        state: { values: { target: 12 } },
+      }),
+    );
+  }));
+
+it.each([
+  ["a job", { rules: [{ name: "r", when: whenWished, actions: [{ type: "job", job: "copy" }] }] }],
+  ["a command", { devices: [{ name: "load", kind: "sensor", source: "command", command: "uptime" }] }],
+])("a template refuses %s, and says what to do instead", (_, entries) =>
+  inLab(() => expect(save({ devices: [wish], ...entries })).rejects.toThrow(/signed for one node.*Add/)),
+);

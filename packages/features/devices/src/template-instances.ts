@@ -1,4 +1,5 @@
 // The devices that node templates make on this node. It implements a port of the templates feature.
+import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import type { DeviceInfo, Renaming } from "@pi-controller/device-model";
 import { demand, type Requester } from "@pi-controller/procedures";
@@ -15,6 +16,7 @@ import { inOrderOfCreation } from "./creation-order.ts";
 import { demandEffects } from "./demand-effects.ts";
 import { infoOf } from "./device-info.ts";
 import { invalid } from "./kinds/kind.ts";
+import { sequencePlan } from "./kinds/sequence.ts";
 import { checkInterlockAmong } from "./local/check-interlock.ts";
 import { loadCodeFor } from "./local/lazy-code.ts";
 import type { LocalDevices } from "./local/local-devices.ts";
@@ -25,7 +27,7 @@ import { renamedSettings } from "./references.ts";
 import { withExplicitRemovals } from "./settings-update.ts";
 
 export interface TemplateDevicesComponents
-  extends Pick<DevicesContext, "network">,
+  extends Pick<DevicesContext, "network" | "newId">,
     Pick<DevicesPorts, "ruleUses" | "sensors"> {
   readonly catalog: DeviceCatalog;
   readonly local: () => Promise<LocalDevices>;
@@ -33,8 +35,11 @@ export interface TemplateDevicesComponents
 
 const entrySchema = createDevice.input.omit({ allowPending: true, node: true, secrets: true });
 
+/** Leaves a ULID its time, and 40 random bits. */
+const MARK_LENGTH = 8;
+
 type Entry = { readonly name: string };
-type Author = { readonly requester: Requester };
+type Author = { readonly requester: Requester; readonly template: string };
 
 interface Instance {
   readonly name: string;
@@ -52,6 +57,7 @@ export class TemplateDevices {
   /** Checks what can be checked without a node. The template's devices hide those of the mesh that have their names. */
   async check(
     entries: readonly Entry[],
+    sequences: readonly string[],
     requester: Requester,
   ): Promise<{ entries: Entry[]; infos: DeviceInfo[] }> {
     const { catalog, network, sensors } = this.#components;
@@ -77,20 +83,24 @@ export class TemplateDevices {
         planned.push({ ...plan, name });
       });
     }
-    return { entries: parsed, infos: infos() };
+    const ofSequences = sequences.map((name) => infoOf({ name, ...sequencePlan({ name }) }, node));
+    return { entries: parsed, infos: [...ofSequences, ...infos()] };
   }
 
   instancesOf(
     entries: readonly Entry[],
-    renamings: readonly Renaming[],
+    { prefix, renamings }: { readonly prefix: string; readonly renamings: readonly Renaming[] },
   ): (Instance & { outputs: string[] })[] {
     const devices = entries.map((entry) => {
       const { name, ...given } = parseInput(entrySchema, entry, "device");
       let settings: DeviceSettings = given;
       for (const renaming of renamings) settings = { ...settings, ...renamedSettings(settings, renaming) };
-      // An interlock cannot span nodes, so each node needs its own name for it.
+      // An interlock cannot span nodes, so each node needs its own name for it. A replacement keeps that with the prefix.
       if (settings.interlock !== undefined)
-        settings = { ...settings, interlock: this.#ownInterlock(settings.interlock) };
+        settings = {
+          ...settings,
+          interlock: `${prefix}-${settings.interlock}`.slice(0, 63).replace(/-+$/, ""),
+        };
       return { name, settings };
     });
     return inOrderOfCreation(devices, ({ name, settings }) => ({ ...settings, name })).map(
@@ -118,30 +128,31 @@ export class TemplateDevices {
     return differs || held.gpio !== wanted.gpio || Boolean(held.activeLow) !== Boolean(wanted.activeLow);
   }
 
-  prefixOf(entries: readonly Entry[]): string | undefined {
-    const { catalog, network } = this.#components;
-    const own = catalog.entries().flatMap(({ node, record }) => (node === network.self ? record : []));
-    const prefixes = entries.flatMap((entry) => {
-      const { name, ...settings } = parseInput(entrySchema, entry, "device");
-      return own
-        .filter((record) => record.name.endsWith(`-${name}`) && isDeepStrictEqual(record.settings, settings))
-        .map((record) => record.name.slice(0, -name.length - 1));
-    });
-    // One match alone may be the owner's own device. Two leave room for an entry that was added later.
-    const countOf = (prefix: string) =>
-      entries.filter(({ name }) => own.some((record) => record.name === `${prefix}-${name}`)).length;
-    return prefixes.find((prefix) => countOf(prefix) >= Math.min(2, entries.length));
+  async list(
+    template: string,
+    entries: readonly string[],
+  ): Promise<{ id: string; name: string; entry: string | undefined }[]> {
+    const byMark = new Map(entries.map((entry) => [markOf(template, entry), entry]));
+    return (await this.#components.local())
+      .listed()
+      .map(({ id, name }) => ({ id, name, entry: byMark.get(id.slice(-MARK_LENGTH)) }));
   }
 
-  async save({ content, name }: Instance, blocks: readonly string[], { requester }: Author): Promise<void> {
+  async save(
+    { content, entry, name }: Instance & { readonly entry: string },
+    blocks: readonly string[],
+    { requester, template }: Author,
+  ): Promise<string> {
     const settings = content as DeviceSettings;
     const held = await this.#held(name);
-    if (held !== undefined) return this.#update(held, settings, requester);
+    if (held !== undefined) return this.#update(held, settings, requester).then(() => held.id);
     demand(requester, { verb: "create", resource: "devices" });
+    const id = this.#components.newId().slice(0, -MARK_LENGTH) + markOf(template, entry);
     const original =
       blocks.length > 0 ? { tripsByDefault: true as const, protection: { rules: [...blocks] } } : undefined;
     const { editor } = await this.#components.local();
-    await editor.create(name, settings, { by: requester.userName, requester, original });
+    await editor.create(name, settings, { by: requester.userName, requester, original, arrival: { id } });
+    return id;
   }
 
   async hold(blocks: ReadonlyMap<string, readonly string[]>): Promise<void> {
@@ -199,17 +210,25 @@ export class TemplateDevices {
     const devices = await this.#components.local();
     return devices.listed().find((record) => record.name === name && record.isMissing !== true);
   }
+}
 
-  #ownInterlock(name: string): string {
-    return `${name.slice(0, 54)}-${this.#components.network.self.slice(-8).toLowerCase()}`;
-  }
+/**
+ * The end of the id of a device that a template creates. The id outlasts renames, backups and replacements, so it tells the
+ * template's devices from the owner's even if the node has lost everything else.
+ */
+function markOf(template: string, entry: string): string {
+  return hash("sha256", `${template}/${entry}`).slice(0, MARK_LENGTH).toUpperCase();
 }
 
 /** @throws MeshError INVALID_ARGUMENT for a setting that only one node can have */
 function checkRepeatable(settings: DeviceSettings, entries: readonly Entry[]): void {
-  if (settings.mqtt !== undefined) throw invalid("mqtt", "only one node can have a device on MQTT");
+  if (settings.mqtt !== undefined)
+    throw invalid("mqtt", "a device on MQTT is not part of a Pi. Add it once, outside the template");
   if (settings.source === "command")
-    throw invalid("source", "a template cannot have a sensor with a command");
+    throw invalid(
+      "source",
+      "a command must be signed for one node, so a template cannot have it. Add the sensor to each node, or use source: api and report its values from a job",
+    );
   const foreign = (["output", "heat", "cool"] as const).find(
     (field) => settings[field] !== undefined && !entries.some(({ name }) => name === settings[field]),
   );

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Renaming } from "@pi-controller/device-model";
 import type { CallContext } from "@pi-controller/procedures";
-import { errorMessage } from "@pi-controller/runtime";
+import { errorMessage, sleep } from "@pi-controller/runtime";
 import { MeshError, type NodeId, parseJson } from "@pi-controller/schema";
 import type { RuleState } from "./changes/progress.ts";
 import { blocksOf, createRule, devicesOf, ruleInTimeZone, updateRule } from "./contract/index.ts";
@@ -26,6 +26,9 @@ export interface DeviceChange {
   /** Set if the devices, and so their rules, were waiting for a node that has been removed. */
   readonly removedNode?: NodeId | undefined;
 }
+
+const TEMPLATE_FOLLOWS_WITHIN_MS = 3_000;
+const POLL_MS = 100;
 
 type Components = EditorComponents & Pick<RuleSignaturesContext, "signatures">;
 
@@ -51,6 +54,7 @@ export async function followDevices(
       changed.add(name);
   const tried = new Set<string>();
   const warnings: string[] = [];
+  const deadlineMs = components.clock.monotonic() + TEMPLATE_FOLLOWS_WITHIN_MS;
   const isDue = ({ name, intended }: RuleState) =>
     !tried.has(name) &&
     intended.some(
@@ -61,7 +65,11 @@ export async function followDevices(
   for (let due = states().filter(isDue); due.length > 0; due = states().filter(isDue)) {
     for (const state of due.toSorted((one, other) => Number(blocks(other)) - Number(blocks(one)))) {
       tried.add(state.name);
-      await saveAgain(components, state, renaming, call).catch((error: unknown) =>
+      const followed =
+        renaming !== undefined && state.intended.some(({ template }) => template !== undefined)
+          ? untilTemplateFollows(components, state.name, { ...renaming, deadlineMs })
+          : saveAgain(components, state, renaming, call);
+      await followed.catch((error: unknown) =>
         warnings.push(`The rule ${state.name} did not follow: ${errorMessage(error)}`),
       );
       // A thermostat or a sequence is a device too, which has moved with its rule.
@@ -69,6 +77,24 @@ export async function followDevices(
     }
   }
   return warnings;
+}
+
+/** A template's rule has no signature of its own, so only its node can save it again. */
+async function untilTemplateFollows(
+  { changes, clock }: Components,
+  rule: string,
+  { deadlineMs, from }: Renaming & { readonly deadlineMs: number },
+): Promise<void> {
+  const hasOldName = ({ intended, name }: RuleState) =>
+    name === rule && intended.some(({ spec }) => devicesOf(spec).includes(from));
+  while (changes.states().some(hasOldName)) {
+    if (clock.monotonic() >= deadlineMs)
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        `If its template has made ${from}, it follows once its node is up. Otherwise edit that template`,
+      );
+    await sleep(clock, POLL_MS);
+  }
 }
 
 function blocks({ intended }: RuleState): boolean {

@@ -17,7 +17,7 @@ import {
 import type { LocalRules } from "./node/local-rules.ts";
 import type { RulesComponents } from "./ports.ts";
 import { renameInRule } from "./renaming.ts";
-import { demandEffects } from "./rights.ts";
+import { demandEffects, deviceOfRule } from "./rights.ts";
 
 export interface TemplateRulesComponents extends RulesComponents {
   readonly local: () => Promise<LocalRules>;
@@ -75,14 +75,13 @@ export class TemplateRules {
 
   instancesOf(
     entries: readonly Entry[],
-    renamings: readonly Renaming[],
+    { renamings }: { readonly renamings: readonly Renaming[] },
   ): (Instance & { isEnabled: boolean; blocks: string[]; uses: string[] })[] {
-    return entries.map((entry) => {
-      // Renaming does not depend on the time zone, which is filled in only when the rule is saved.
-      const content = renamings.reduce(
-        renameInRule,
-        parseInput(ruleRequestSchema, entry, "rule") as RuleSpec,
-      );
+    // Renaming does not depend on the time zone, which is filled in only when the rule is saved.
+    const specs = entries.map((entry) =>
+      renamings.reduce(renameInRule, parseInput(ruleRequestSchema, entry, "rule") as RuleSpec),
+    );
+    return inOrderOfSaving(specs).map((content) => {
       const { enabled: isEnabled, name } = content;
       return { name, content, isEnabled, blocks: blockedOutputsOf(content), uses: devicesOf(content) };
     });
@@ -92,14 +91,10 @@ export class TemplateRules {
     return (await this.#components.local()).held(name) !== undefined;
   }
 
-  async isTaken({ content, name }: Instance): Promise<boolean> {
+  async isTaken({ content, name }: Instance, template: string): Promise<boolean> {
     const held = (await this.#components.local()).held(name);
-    if (held === undefined) return false;
-    // A template has left it behind, and its blocks still protect their outputs.
-    const wanted = blockedOutputsOf(content as RuleSpec);
-    if (held.template !== undefined)
-      return blockedOutputsOf(held.spec).some((each) => !wanted.includes(each));
-    // A user has saved it, perhaps by restoring it.
+    if (held === undefined || held.template === template) return false;
+    // A user has saved or restored it, or another template has left it behind.
     return meaningOf(held.spec) !== meaningOf(this.#specOf(content as RuleRequest));
   }
 
@@ -124,6 +119,17 @@ export class TemplateRules {
     await rules.renew(this.#submissionOf(held.spec, author), author);
   }
 
+  async rename(name: string, renamings: readonly Renaming[], author: Author): Promise<void> {
+    const rules = await this.#components.local();
+    const held = rules.held(name);
+    if (held?.template !== author.template) return;
+    const spec = renamings.reduce<RuleSpec>(renameInRule, held.spec);
+    if (canonicalJson(spec) === canonicalJson(held.spec)) return;
+    demand(author.requester, { verb: "update", resource: "rules", name });
+    const { followsZone } = held;
+    await rules.replace({ ...this.#submissionOf(spec, author), ...(followsZone && { followsZone }) }, author);
+  }
+
   async stop(names: readonly string[], { requester }: Author): Promise<void> {
     const rules = await this.#components.local();
     for (const name of names) {
@@ -137,8 +143,10 @@ export class TemplateRules {
   async delete(name: string, { requester }: Author): Promise<void> {
     if (!(await this.has(name))) return;
     demand(requester, { verb: "delete", resource: "rules", name });
+    const device = deviceOfRule(this.#components, name);
     await (await this.#components.local()).delete(name, { requester });
     await this.#components.endGrants?.("rules", name);
+    if (device !== undefined) await this.#components.endGrants?.("devices", device);
   }
 
   #specOf(request: RuleRequest): RuleSpec {
@@ -160,6 +168,19 @@ export class TemplateRules {
   }
 }
 
+/** A sequence comes before all that use it, and a block before whatever may switch its output. */
+function inOrderOfSaving(specs: readonly RuleSpec[]): RuleSpec[] {
+  const seen = new Set<RuleSpec>();
+  const sequences = specs.filter(({ kind }) => kind === "sequence");
+  const withNeeds = (spec: RuleSpec): RuleSpec[] => {
+    if (seen.has(spec)) return [];
+    seen.add(spec);
+    const used = devicesOf(spec);
+    return [...sequences.filter(({ name }) => used.includes(name)).flatMap(withNeeds), spec];
+  };
+  return [...specs.filter((spec) => blockedOutputsOf(spec).length > 0), ...specs].flatMap(withNeeds);
+}
+
 function meaningOf({ enabled: _enabled, node: _node, ...spec }: RuleSpec): string {
   return canonicalJson(spec);
 }
@@ -169,12 +190,12 @@ function checkRepeatable(spec: RuleSpec, own: readonly DeviceInfo[]): void {
   const invalid = (field: string, message: string) => fieldError("Invalid rule", field, message);
   const isOwn = (name: string) => own.some((device) => device.name === name);
   if (spec.node !== undefined) throw invalid("node", "a template's rule runs on each of its nodes");
-  if (spec.kind !== undefined) throw invalid("kind", "a template cannot have a sequence");
-  if (spec.thermostat !== undefined)
-    throw invalid("thermostat", "add a thermostat to the template's devices instead");
   // A user grants a job to one node, and nobody is there to do that for a new one.
   if (spec.actions?.some(({ type }) => type === "job"))
-    throw invalid("actions", "a template's rule cannot run a job");
+    throw invalid(
+      "actions",
+      "the right to run a job must be signed for one node, so a template cannot have it. Add this rule outside the template, where it can read the template's devices",
+    );
   const foreign = outputsOf(spec).find((name) => !isOwn(name));
   if (foreign !== undefined) throw invalid("", `it can set only the template's devices, and not ${foreign}`);
   if (!devicesOf(spec).some(isOwn)) throw invalid("", "it must use one of the template's devices");

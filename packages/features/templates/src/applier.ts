@@ -1,27 +1,33 @@
 // Makes this node's devices and rules match one template.
 import { hash } from "node:crypto";
-import type { Renaming } from "@pi-controller/device-model";
 import { canonicalJson } from "@pi-controller/document";
 import { MeshError } from "@pi-controller/schema";
 import type { Entry, TemplateSpec } from "./contract/index.ts";
+import { simultaneous } from "./names.ts";
 import type {
   Author,
   DeviceInstance,
   DeviceInstances,
+  HeldDevice,
   Instance,
-  Instances,
+  Naming,
   RuleInstance,
   RuleInstances,
 } from "./ports.ts";
+import type { MadeInstance } from "./records.ts";
+import { sequencesOf } from "./template.ts";
 
-/** The digest of each instance as it was made, by name, in the order of creation. */
-export type Made = Map<string, string>;
+/** By name, in the order of creation. */
+export type Made = Map<string, MadeInstance>;
 
 export interface ApplierComponents {
+  readonly template: string;
   readonly devices: DeviceInstances;
   readonly rules: RuleInstances;
   /** The applier updates it after each step, so it is also right after a failure. */
   readonly made: { readonly devices: Made; readonly rules: Made };
+  /** Stores `made`, if it has changed. */
+  readonly store: () => Promise<void>;
   /** Verifies the template's signature. It is called only for a change, so a lapsed one leaves everything running. */
   readonly author: () => Promise<Author>;
   /** The other template that has made something of this name. */
@@ -29,6 +35,13 @@ export interface ApplierComponents {
 }
 
 export type Kind = "devices" | "rules";
+type Entries = Pick<TemplateSpec, Kind>;
+type Wanted<Each extends Instance> = Each & Pick<MadeInstance, "digest" | "entry">;
+
+interface Plan {
+  readonly devices: readonly Wanted<DeviceInstance>[];
+  readonly rules: readonly Wanted<RuleInstance>[];
+}
 
 /** Every method stops at the first failure, and throws its MeshError. An output whose blocks have not all been saved stays held. */
 export class Applier {
@@ -43,69 +56,109 @@ export class Applier {
    *
    * @param options.isSignedAnew the rules have to run with the rights of the new signature's user
    */
-  async apply(spec: Pick<TemplateSpec, Kind>, prefix: string, { isSignedAnew = false } = {}): Promise<void> {
-    const { author, made, ...ports } = this.#components;
-    const devices = ports.devices.instancesOf(withPrefix(spec.devices, prefix), renamingsOf(spec, prefix));
-    const rules = this.#rulesOf(spec, prefix);
-    const hold = () => this.#hold(devices, rules);
-    await hold();
-    if (isSignedAnew) for (const name of made.rules.keys()) await ports.rules.renew(name, await author());
-    const removedRules = removed(made.rules, rules);
-    const disabled = rules.filter((rule) => !rule.isEnabled && isOutdated(made.rules, rule));
-    await this.#stopRules([...removedRules, ...disabled.map(({ name }) => name)]);
-    await this.#delete("devices", removed(made.devices, devices).toReversed());
-    for (const device of devices) {
-      const blocks = blocksOf(device.name, devices, rules).map(({ name }) => name);
-      if (await this.#save("devices", ports.devices, device, (by) => ports.devices.save(device, blocks, by)))
-        await hold();
-    }
-    for (const rule of rules.toSorted((one, other) => Number(isBlock(other)) - Number(isBlock(one))))
-      if (await this.#saveRule(rule)) await hold();
+  async apply(spec: Entries, prefix: string, { isSignedAnew = false } = {}): Promise<void> {
+    const { author, made, rules, store } = this.#components;
+    const plan = this.#plan(spec, prefix, await this.#findDevices(spec));
+    await this.#hold(plan);
+    // After a crash, the template may have gone back to what it was.
+    for (const kind of ["devices", "rules"] as const) forget(made[kind], outdated(made[kind], plan[kind]));
+    await store();
+    if (isSignedAnew) for (const name of made.rules.keys()) await rules.renew(name, await author());
+    await this.#renameInRules();
+    const removedRules = removed(made.rules, plan.rules);
+    const disabled = plan.rules.filter(({ isEnabled }) => !isEnabled);
+    await this.#stopRules([...removedRules, ...outdated(made.rules, disabled)]);
+    await this.#removeDevices(removed(made.devices, plan.devices).toReversed());
+    for (const device of plan.devices) if (await this.#saveDevice(device, plan)) await this.#hold(plan);
+    for (const rule of plan.rules) if (await this.#saveRule(rule)) await this.#hold(plan);
     // Last, because the rules that have just been edited may have relied on a block among these.
-    await this.#delete("rules", removedRules);
+    for (const name of removedRules) {
+      if (made.rules.get(name)?.isAdopted !== true) await rules.delete(name, await author());
+      made.rules.delete(name);
+    }
   }
 
   /** The part of `apply` that a starting node does before its outputs run. It touches no device, since that would wait for them. */
-  async prepare(spec: Pick<TemplateSpec, Kind>, prefix: string): Promise<void> {
+  async prepare(spec: Entries, prefix: string): Promise<void> {
     const { made } = this.#components;
-    const rules = this.#rulesOf(spec, prefix);
-    const outdated = rules.filter((rule) => isOutdated(made.rules, rule));
-    await this.#stopRules([...removed(made.rules, rules), ...outdated.map(({ name }) => name)]);
+    const { rules } = this.#plan(spec, prefix, []);
+    await this.#stopRules([...removed(made.rules, rules), ...outdated(made.rules, rules)]);
     // An edit can end a block, and so has to wait for the holds of `apply`. So does a block that needs a new device.
-    const added = outdated.filter((rule) => isBlock(rule) && !made.rules.has(rule.name));
+    const added = rules.filter(({ blocks, name }) => blocks.length > 0 && !made.rules.has(name));
     await Promise.allSettled(added.map((block) => this.#saveRule(block)));
   }
 
   /** Stops what the template has made, and leaves it to the node's owner. */
   async release(): Promise<void> {
     const { author, devices, made } = this.#components;
+    await this.#findDevices();
     await this.#stopRules([...made.rules.keys()]);
     if (made.devices.size > 0) await devices.stop([...made.devices.keys()], await author());
     made.rules.clear();
     made.devices.clear();
   }
 
+  /** Also notes which instances a user has renamed. */
+  async #findDevices(spec?: Entries): Promise<HeldDevice[]> {
+    const { devices, made, template } = this.#components;
+    const known = [...made.devices.values()];
+    const entries = [...known.map(({ entry }) => entry), ...(spec?.devices ?? []).map(({ name }) => name)];
+    const held = entries.length === 0 ? [] : await devices.list(template, entries);
+    made.devices.clear();
+    for (const each of known) {
+      const { name } = held.find(({ id }) => id === each.id) ?? each;
+      made.devices.set(name, name === each.name ? each : { formerName: each.name, ...each, name });
+    }
+    return held;
+  }
+
+  #plan(spec: Entries, prefix: string, held: readonly HeldDevice[]): Plan {
+    const { devices, made, rules } = this.#components;
+    const prefixed = (entry: string) => `${prefix}-${entry}`;
+    const known = [...made.devices.values(), ...held];
+    const deviceName = (entry: string) => known.find((each) => each.entry === entry)?.name ?? prefixed(entry);
+    const renamings = simultaneous([
+      ...spec.devices.map(({ name }) => ({ from: name, to: deviceName(name) })),
+      ...sequencesOf(spec).map((name) => ({ from: name, to: prefixed(name) })),
+    ]);
+    const naming: Naming = { prefix, renamings };
+    return {
+      devices: wanted(spec.devices, deviceName, (entries) => devices.instancesOf(entries, naming)),
+      rules: wanted(spec.rules, prefixed, (entries) => rules.instancesOf(entries, naming)),
+    };
+  }
+
   /**
    * Holds each output until all its blocks, and the devices that those use, are as the template says. No order of the steps
    * could do that, since two blocks can swap their outputs. It rests only on what is stored, so it also holds after a crash.
    */
-  async #hold(devices: readonly DeviceInstance[], rules: readonly RuleInstance[]): Promise<void> {
-    const { made } = this.#components;
+  async #hold(plan: Plan): Promise<void> {
+    const { devices, made } = this.#components;
     if (made.devices.size === 0) return;
-    const changing = devices.filter((device) => isOutdated(made.devices, device)).map(({ name }) => name);
-    const isDue = (block: RuleInstance) =>
+    const changing = outdated(made.devices, plan.devices);
+    const isDue = (block: Wanted<RuleInstance>) =>
       isOutdated(made.rules, block) || block.uses.some((name) => changing.includes(name));
-    const holds = devices
+    const holds = plan.devices
       .filter(({ name }) => made.devices.has(name))
       .map(({ name }): [string, string[]] => {
-        const blocks = blocksOf(name, devices, rules);
+        const blocks = blocksOf(name, plan);
         return [name, blocks.some(isDue) ? blocks.map((block) => block.name) : []];
       });
-    await this.#components.devices.hold(new Map(holds));
+    await devices.hold(new Map(holds));
   }
 
-  #rulesOf(spec: Pick<TemplateSpec, Kind>, prefix: string): RuleInstance[] {
-    return this.#components.rules.instancesOf(withPrefix(spec.rules, prefix), renamingsOf(spec, prefix));
+  /** The user who renames a device can save only the rules that users have signed. */
+  async #renameInRules(): Promise<void> {
+    const { author, made, rules } = this.#components;
+    const renamings = [...made.devices.values()].flatMap(({ formerName, name }) =>
+      formerName === undefined ? [] : { from: formerName, to: name },
+    );
+    if (renamings.length === 0) return;
+    const by = await author();
+    // One that cannot be saved as it is may need other changes of the template first.
+    for (const name of made.rules.keys())
+      await rules.rename(name, simultaneous(renamings), by).catch(() => forget(made.rules, [name]));
+    for (const [name, { formerName: _formerName, ...each }] of made.devices) made.devices.set(name, each);
   }
 
   async #stopRules(names: readonly string[]): Promise<void> {
@@ -113,79 +166,108 @@ export class Applier {
     const own = names.filter((name) => made.rules.has(name));
     if (own.length > 0) await rules.stop(own, await author());
     // So they are saved again if the template goes back to what it was.
-    for (const name of own) made.rules.set(name, "");
+    forget(made.rules, own);
   }
 
-  async #delete(kind: Kind, names: readonly string[]): Promise<void> {
-    const { author, made } = this.#components;
+  /** Deletes only what the template has created. The owner's devices are stopped, because they lose their rules. */
+  async #removeDevices(names: readonly string[]): Promise<void> {
+    if (names.length === 0) return;
+    const { author, devices, made } = this.#components;
+    const adopted = (await this.#adoptedDevices()).filter((name) => names.includes(name));
+    if (adopted.length > 0) await devices.stop(adopted, await author());
     for (const name of names) {
-      await this.#components[kind].delete(name, await author());
-      made[kind].delete(name);
+      if (!adopted.includes(name)) await devices.delete(name, await author());
+      made.devices.delete(name);
     }
   }
 
-  #saveRule(rule: RuleInstance): Promise<boolean> {
-    const { rules } = this.#components;
-    return this.#save("rules", rules, rule, (author) => rules.save(rule, author));
+  async #adoptedDevices(): Promise<string[]> {
+    const { devices, made, template } = this.#components;
+    const entries = [...made.devices.values()].map(({ entry }) => entry);
+    return (await devices.list(template, entries))
+      .filter(({ entry, name }) => entry === undefined && made.devices.has(name))
+      .map(({ name }) => name);
   }
 
-  /** @returns false if it was up to date */
-  async #save<Each extends Instance>(
+  #saveDevice(device: Wanted<DeviceInstance>, plan: Plan): Promise<boolean> {
+    return this.#save("devices", device, async (author) => {
+      const blocks = blocksOf(device.name, plan).map(({ name }) => name);
+      return { id: await this.#components.devices.save(device, blocks, author) };
+    });
+  }
+
+  /** A rule that a recovery has brought back looks like the owner's. So it counts as that only if it uses one of the owner's devices. */
+  #saveRule(rule: Wanted<RuleInstance>): Promise<boolean> {
+    const { made, rules } = this.#components;
+    return this.#save("rules", rule, async (author) => {
+      const isAdopted = made.rules.has(rule.name)
+        ? made.rules.get(rule.name)?.isAdopted
+        : (await rules.has(rule.name)) &&
+          (await this.#adoptedDevices()).some((name) => rule.uses.includes(name));
+      await rules.save(rule, author);
+      return isAdopted ? { isAdopted } : {};
+    });
+  }
+
+  /** @param save returns what else to remember of it @returns false if it was up to date */
+  async #save(
     kind: Kind,
-    instances: Instances<Each>,
-    instance: Each,
-    save: (author: Author) => Promise<void>,
+    instance: Wanted<Instance>,
+    save: (author: Author) => Promise<Partial<MadeInstance>>,
   ): Promise<boolean> {
-    const { author, ownerOf } = this.#components;
+    const { author, ownerOf, template } = this.#components;
+    const instances = this.#components[kind];
     const made = this.#components.made[kind];
-    const { name } = instance;
+    const { digest, entry, name } = instance;
     if (!isOutdated(made, instance) && (await instances.has(name))) return false;
     const owner = ownerOf(kind, name);
     if (owner !== undefined)
       throw new MeshError("ALREADY_EXISTS", `${name} belongs to the template ${owner}`);
-    if (!made.has(name) && (await instances.isTaken(instance)))
-      throw new MeshError("ALREADY_EXISTS", `The node already has a different ${name}. Delete that first`);
-    await save(await author()).catch((error: unknown) => {
+    if (!made.has(name) && (await instances.isTaken(instance, template)))
+      throw new MeshError("ALREADY_EXISTS", `The node already has a different ${name}. Edit or delete that`);
+    const facts = await save(await author()).catch((error: unknown) => {
       throw error instanceof MeshError ? new MeshError(error.code, `${name}: ${error.message}`) : error;
     });
-    made.set(name, digestOf(instance));
+    made.set(name, { name, entry, digest, ...facts });
     return true;
   }
 }
 
-function withPrefix(entries: readonly Entry[], prefix: string): Entry[] {
-  return entries.map((entry) => ({ ...entry, name: `${prefix}-${entry.name}` }));
-}
-
-/** The longest name comes first, so that no renaming applies to the result of an earlier one. */
-function renamingsOf({ devices }: Pick<TemplateSpec, "devices">, prefix: string): Renaming[] {
-  return devices
-    .map(({ name }) => ({ from: name, to: `${prefix}-${name}` }))
-    .toSorted((one, other) => other.from.length - one.from.length);
+/** The digest is that of the entry, so renaming a device does not undo the owner's edits of the instances that use it. */
+function wanted<Each extends Instance>(
+  entries: readonly Entry[],
+  nameOf: (entry: string) => string,
+  instancesOf: (named: Entry[]) => Each[],
+): Wanted<Each>[] {
+  const byName = new Map(entries.map((entry) => [nameOf(entry.name), entry]));
+  if (byName.size < entries.length)
+    throw new MeshError("ALREADY_EXISTS", "A renamed device has the name that another entry needs");
+  return instancesOf([...byName].map(([name, entry]) => ({ ...entry, name }))).map((instance) => {
+    const entry = byName.get(instance.name) ?? instance;
+    return { ...instance, entry: entry.name, digest: hash("sha256", canonicalJson(entry)).slice(0, 16) };
+  });
 }
 
 /** The rules that block an output, directly or through its thermostat. */
-function blocksOf(
-  output: string,
-  devices: readonly DeviceInstance[],
-  rules: readonly RuleInstance[],
-): RuleInstance[] {
+function blocksOf(output: string, { devices, rules }: Plan): Wanted<RuleInstance>[] {
   const targets = devices.filter(({ outputs }) => outputs.includes(output)).map(({ name }) => name);
   return rules.filter(({ blocks }) => blocks.some((each) => targets.includes(each)));
 }
 
-function isBlock({ blocks }: RuleInstance): boolean {
-  return blocks.length > 0;
+function removed(made: Made, instances: readonly Instance[]): string[] {
+  return [...made.keys()].filter((name) => !instances.some((each) => each.name === name));
 }
 
-function removed(made: Made, wanted: readonly Instance[]): string[] {
-  return [...made.keys()].filter((name) => !wanted.some((each) => each.name === name));
+function outdated(made: Made, instances: readonly Wanted<Instance>[]): string[] {
+  return instances.filter((instance) => isOutdated(made, instance)).map(({ name }) => name);
 }
 
-function isOutdated(made: Made, instance: Instance): boolean {
-  return made.get(instance.name) !== digestOf(instance);
+function isOutdated(made: Made, { digest, name }: Wanted<Instance>): boolean {
+  return made.get(name)?.digest !== digest;
 }
 
-function digestOf({ content }: Instance): string {
-  return hash("sha256", canonicalJson(content)).slice(0, 16);
+/** Makes them count as outdated. */
+function forget(made: Made, names: readonly string[]): void {
+  for (const each of made.values())
+    if (names.includes(each.name)) made.set(each.name, { ...each, digest: "" });
 }

@@ -7,13 +7,14 @@ import { type Labels, labelsSchema, MeshError, toNodeName } from "@pi-controller
 import * as z from "zod";
 import { Applier, type ApplierComponents, type Kind } from "./applier.ts";
 import { MAX_ENTRY_NAME_LENGTH, type TemplateSpec } from "./contract/index.ts";
+import { prefixAmong } from "./names.ts";
 import type { TemplatesComponents } from "./ports.ts";
-import { instancesCollection, type TemplateRecord } from "./records.ts";
+import { instancesCollection, madeInstanceSchema, type TemplateRecord } from "./records.ts";
 import type { SignedLabels } from "./signed-labels.ts";
 import { follows, inLabelSyntax, isListed, type NodeLabels } from "./targets.ts";
 import { digestOf, specOf, stampOf } from "./template.ts";
 
-const madeSchema = z.array(z.tuple([z.string(), z.string()]));
+const madeSchema = z.array(madeInstanceSchema);
 const followedSchema = z.object({
   /** Stays when the node is renamed, because rules, views and history refer to the instances' names. */
   prefix: z.string(),
@@ -184,17 +185,25 @@ export class Follower {
     followed: Followed,
     work: (applier: Applier) => Promise<Partial<Followed>>,
   ): Promise<void> {
-    const made = { devices: new Map(followed.devices), rules: new Map(followed.rules) };
+    const byName = (kind: Kind) => new Map(followed[kind].map((each) => [each.name, each]));
+    const made = { devices: byName("devices"), rules: byName("rules") };
     let result: Partial<Followed> = {};
-    try {
-      result = await work(await this.#applierFor(record, made));
-    } finally {
-      const after = { ...followed, ...result, devices: [...made.devices], rules: [...made.rules] };
+    const store = async (): Promise<void> => {
+      const instances = { devices: [...made.devices.values()], rules: [...made.rules.values()] };
+      const after = { ...followed, ...result, ...instances };
       if (!isDeepStrictEqual(after, this.#file.get(record.name))) await this.#file.set(record.name, after);
+    };
+    try {
+      result = await work(await this.#applierFor(record, { made, store }));
+    } finally {
+      await store();
     }
   }
 
-  async #applierFor(record: TemplateRecord, made: ApplierComponents["made"]): Promise<Applier> {
+  async #applierFor(
+    record: TemplateRecord,
+    memory: Pick<ApplierComponents, "made" | "store">,
+  ): Promise<Applier> {
     const { devices, evidence, rules } = this.#components;
     const { name: template, signature } = record;
     const ownerOf = (kind: Kind, name: string) => this.#ownerOf(kind, name, template);
@@ -203,19 +212,27 @@ export class Follower {
       signature,
       template,
     });
-    return new Applier({ devices: await devices(), rules: await rules(), made, author, ownerOf });
+    return new Applier({
+      devices: await devices(),
+      rules: await rules(),
+      ...memory,
+      template,
+      author,
+      ownerOf,
+    });
   }
 
   /** The template that has made a device or rule on this node. */
   #ownerOf(kind: Kind, name: string, except?: string): string | undefined {
     return [...this.#file.all()].find(
-      ([template, followed]) => template !== except && followed[kind].some(([each]) => each === name),
+      ([template, followed]) => template !== except && followed[kind].some((each) => each.name === name),
     )?.[0];
   }
 
-  async #newPrefix({ devices: entries }: TemplateSpec): Promise<string> {
+  async #newPrefix({ devices: entries, name: template }: TemplateSpec): Promise<string> {
     const { devices, nodes } = this.#components;
-    const name = (await devices()).prefixOf(entries) ?? nodes.nameOf(nodes.self);
+    const names = entries.map(({ name }) => name);
+    const name = prefixAmong(await (await devices()).list(template, names)) ?? nodes.nameOf(nodes.self);
     if (name.length <= MAX_PREFIX_LENGTH) return name;
     // Long names may differ only at their ends.
     return toNodeName(`${name.slice(0, MAX_PREFIX_LENGTH - 6)}-${nodes.self.slice(-5)}`);
@@ -228,8 +245,8 @@ export class Follower {
     for (const [name, { problem, record }] of outcomes) {
       const followed = this.#file.get(name);
       const instances = followed?.selector && {
-        devices: followed.devices.map(([each]) => each),
-        rules: followed.rules.map(([each]) => each),
+        devices: followed.devices.map((each) => each.name),
+        rules: followed.rules.map((each) => each.name),
       };
       if (instances !== undefined && !isDeepStrictEqual(instances, published.get(name)))
         await published.put(name, instances);

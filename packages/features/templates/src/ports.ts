@@ -50,18 +50,31 @@ export interface RuleInstance extends Instance {
   readonly uses: readonly string[];
 }
 
+export interface Naming {
+  readonly prefix: string;
+  /** For the devices that the entries refer to. They apply in this order. */
+  readonly renamings: readonly Renaming[];
+}
+
+/** One of this node's devices. */
+export interface HeldDevice {
+  readonly id: string;
+  readonly name: string;
+  /** Set if the template has created it, on this node or on one that it has replaced. */
+  readonly entry?: string | undefined;
+}
+
 /** This node's devices or rules. Changes throw a MeshError, as they do for a user. */
 export interface Instances<Made extends Instance> {
   /**
    * @param entries with their names on this node
-   * @param renamings for the devices that they refer to
    * @returns them in an order in which they can be made
    * @throws MeshError for an entry of a later release
    */
-  instancesOf(entries: readonly Entry[], renamings: readonly Renaming[]): Made[];
+  instancesOf(entries: readonly Entry[], naming: Naming): Made[];
   has(name: string): Promise<boolean>;
   /** Whether this node has something of that name which is not recognisably the same thing. */
-  isTaken(instance: Made): Promise<boolean>;
+  isTaken(instance: Instance, template: string): Promise<boolean>;
   /** Makes them do nothing by themselves: outputs go off and stay off, and rules other than blocks are disabled. */
   stop(names: readonly string[], author: Author): Promise<void>;
   /** Does nothing if it is gone. */
@@ -69,21 +82,26 @@ export interface Instances<Made extends Instance> {
 }
 
 export interface DeviceInstances extends Instances<DeviceInstance> {
-  /** @returns the entries with their defaults, and the devices that they make @throws MeshError that names the field */
+  /** @returns the entries with their defaults, and the devices that they and the sequences make @throws MeshError that names the field */
   check(
     entries: readonly Entry[],
+    sequences: readonly string[],
     requester: Requester,
   ): Promise<{ readonly entries: Entry[]; readonly infos: DeviceInfo[] }>;
-  /** @param blocks the rules that a new output has to wait for */
-  save(instance: DeviceInstance, blocks: readonly string[], author: Author): Promise<void>;
+  /** @param blocks the rules that a new output has to wait for @returns its id */
+  save(
+    instance: DeviceInstance & { readonly entry: string },
+    blocks: readonly string[],
+    author: Author,
+  ): Promise<string>;
   /**
    * Keeps outputs from going on while their blocks change. A restart forgets it.
    *
    * @param blocks by output, all rules that are going to block it. None ends its hold
    */
   hold(blocks: ReadonlyMap<string, readonly string[]>): Promise<void>;
-  /** The prefix of this node's devices that are recognisably instances of the entries, as after a restore. */
-  prefixOf(entries: readonly Entry[]): string | undefined;
+  /** All of this node's devices. @param entries the names of those to recognise */
+  list(template: string, entries: readonly string[]): Promise<HeldDevice[]>;
 }
 
 export interface RuleInstances extends Instances<RuleInstance> {
@@ -92,6 +110,8 @@ export interface RuleInstances extends Instances<RuleInstance> {
   save(instance: RuleInstance, author: Author): Promise<void>;
   /** Makes it run with this author's rights, and changes nothing else. */
   renew(name: string, author: Author): Promise<void>;
+  /** Gives it its devices' new names, unless a user has signed it. */
+  rename(name: string, renamings: readonly Renaming[], author: Author): Promise<void>;
 }
 
 export interface TemplatesPorts {

@@ -47,3 +47,19 @@ export const instancesCollection = defineCollection({
   backup: { omitted: "derived" },
   schema: z.object({ devices: names, rules: names }),
 });
+
+/** What a node remembers of a device or rule that it has made from a template. */
+export const madeInstanceSchema = z.object({
+  name: z.string(),
+  /** Its name in the template. */
+  entry: z.string(),
+  /** Of the entry as it was saved. Empty if it has to be saved again. */
+  digest: z.string(),
+  /** By which a device is found after a rename. */
+  id: z.string().optional(),
+  /** The name of a renamed device, for as long as the template's rules have it. */
+  formerName: z.string().optional(),
+  /** The rule was the owner's before, so the template never deletes it. */
+  isAdopted: z.boolean().optional(),
+});
+export type MadeInstance = z.infer<typeof madeInstanceSchema>;

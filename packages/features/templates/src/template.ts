@@ -24,3 +24,8 @@ export function specOf(record: TemplateRecord): TemplateSpec | undefined {
   const spec = specs.get(record);
   return spec?.name === record.name ? spec : undefined;
 }
+
+/** Each of these rules is a device too, to which the other rules refer by its name. */
+export function sequencesOf({ rules }: Pick<TemplateSpec, "rules">): string[] {
+  return rules.filter((rule) => rule["kind"] === "sequence").map(({ name }) => name);
+}

@@ -26,7 +26,7 @@ import {
 } from "./records.ts";
 import { type LabelChange, SignedLabels } from "./signed-labels.ts";
 import { inLabelSyntax, labelsToSign } from "./targets.ts";
-import { digestOf, specOf } from "./template.ts";
+import { digestOf, sequencesOf, specOf } from "./template.ts";
 
 export const templatesFormat = stateMap(templateRecordSchema);
 
@@ -199,7 +199,11 @@ export class Templates implements Service {
         throw fieldError("Invalid template", `${kind}[${index}].name`, `${names[index]} is used twice`);
       if (names.length > 0) demand(requester, { verb: "create", resource: kind });
     }
-    const { entries, infos } = await (await devices()).check(request.devices, requester);
+    const { entries, infos } = await (await devices()).check(
+      request.devices,
+      sequencesOf(request),
+      requester,
+    );
     return {
       ...request,
       devices: entries,

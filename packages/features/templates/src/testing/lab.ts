@@ -41,7 +41,8 @@ class Bench {
       devices: async () => ({
         ...shared,
         check: async (entries) => ({ entries: [...entries], infos: [] }),
-        prefixOf: () => undefined,
+        list: async () => [],
+        save: (instance) => shared.save(instance).then(() => instance.name),
         hold: async () => {},
         instancesOf: (entries) => entries.map((each) => ({ ...instanceOf(each), outputs: [] })),
       }),
@@ -49,6 +50,7 @@ class Bench {
         ...shared,
         check: async (entries) => [...entries],
         renew: async () => {},
+        rename: async () => {},
         instancesOf: (entries) =>
           entries.map((each) => ({
             ...instanceOf(each),

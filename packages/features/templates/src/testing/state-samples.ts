@@ -16,7 +16,12 @@ export const stateSamples: StateSamples<typeof manifest> = {
     { node: "12D3KooWNode000002", key: "room", value: null, ...signed },
   ]),
   instances: stateSample(followedFormat, [
-    { prefix: "pi-a", selector: { room: "lab" }, devices: [["pi-a-led", "digest"]], rules: [] },
+    {
+      prefix: "pi-a",
+      selector: { room: "lab" },
+      devices: [{ name: "pi-a-led", entry: "led", digest: "digest", id: "id" }],
+      rules: [],
+    },
     { prefix: "pi-a", devices: [], rules: [] },
   ]),
 };

@@ -17,3 +17,18 @@ it("takes the node's name off its own devices, and leaves the references to othe
     rules: [{ name: "light", when: { device: "bell" }, actions: [{ device: "led" }] }],
   });
 });
+
+it("takes the prefix off an interlock, and off a sequence that a rule starts", () => {
+  const valve = { name: "pi-1-valve", settings: { kind: "switch" as const, interlock: "pi-1-valves" } };
+  const starting = (name: string, device: string) => ({
+    name,
+    kind: "sequence" as const,
+    enabled: true,
+    actions: [{ type: "set" as const, device, value: "on" }],
+  });
+  const rules = [starting("pi-1-water", "pi-1-valve"), starting("pi-1-morning", "pi-1-water")];
+  expect(copiesOf("pi-1", [valve], rules)).toMatchObject({
+    devices: [{ interlock: "valves" }],
+    rules: [starting("water", "valve"), starting("morning", "water")],
+  });
+});

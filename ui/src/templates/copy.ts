@@ -17,12 +17,13 @@ export interface Copies {
 export function copiesOf(prefix: string, devices: readonly Model[], rules: readonly RuleSpec[]): Copies {
   const short = (name: string) => (name.startsWith(`${prefix}-`) ? name.slice(prefix.length + 1) : name);
   // The shortest name comes first, so that no renaming applies to the result of an earlier one.
-  const renamings: Renaming[] = devices
+  const renamings: Renaming[] = [...devices, ...rules.filter(({ kind }) => kind === "sequence")]
     .map(({ name }) => ({ from: name, to: short(name) }))
     .toSorted((one, other) => one.from.length - other.from.length);
   return {
     devices: devices.map(({ name, settings }) => {
       const entry = { ...settings, name: short(name) };
+      if (entry.interlock !== undefined) entry.interlock = short(entry.interlock);
       for (const renaming of renamings) Object.assign(entry, renamedSettings(entry, renaming));
       return entry;
     }),

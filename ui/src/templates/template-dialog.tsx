@@ -1,6 +1,6 @@
 import { type Device, listDevices } from "@pi-controller/devices/contract";
 import { listRules, type Rule, specOf } from "@pi-controller/rules/contract";
-import { fieldError, parseInput } from "@pi-controller/schema";
+import { fieldError, type Labels, parseInput, toLabelValue } from "@pi-controller/schema";
 import { type Entry, setTemplate, type Template } from "@pi-controller/templates/contract";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
@@ -10,7 +10,7 @@ import { Checkbox, Field, SelectField, toggledIn } from "../forms/fields.tsx";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { addRow, LabelEditor, labelsOf, repeatedKeys, rowsOf } from "../forms/label-editor.tsx";
 import { useCreatingSave, useRevisedSave } from "../forms/revision.tsx";
-import { useLoaded } from "../session/session-context.ts";
+import { useLoaded, useNodes } from "../session/session-context.ts";
 import { type Copies, copiesOf, withCopies } from "./copy.ts";
 
 interface Properties extends DialogCallbacks {
@@ -58,6 +58,7 @@ export function TemplateDialog({ revision, template, ...callbacks }: Properties)
         <Field label="Name" name="name" value={name} onInput={setName} placeholder="bench" autoFocus />
       )}
       <LabelEditor legend="For nodes with all these labels" rows={rows} onChange={setRows} />
+      <Targets labels={labelsOf(rows)} template={template} />
       <EntryList
         legend="Devices"
         entries={entries.devices}
@@ -73,6 +74,28 @@ export function TemplateDialog({ revision, template, ...callbacks }: Properties)
       )}
       <CopyFromNode template={template} onCopy={add} />
     </FormDialog>
+  );
+}
+
+/** Any member can write a node's labels, and saving signs those that nobody has signed. So the user has to see the nodes first. */
+function Targets({ labels, template }: Pick<Properties, "template"> & { readonly labels: Labels }) {
+  const all = useNodes();
+  const wanted = Object.entries(labels);
+  if (wanted.length === 0 || all.length === 0) return null;
+  const names = all
+    .filter((node) =>
+      wanted.every(([key, text]) => [text, toLabelValue(text)].some((each) => each === node.labels[key])),
+    )
+    .map(({ name }) => name)
+    .toSorted((one, other) => one.localeCompare(other, "en", { numeric: true }));
+  const leaving = (template?.nodes ?? []).map(({ name }) => name).filter((name) => !names.includes(name));
+  return (
+    <p class="notice" role="status">
+      {names.length === 0
+        ? "No node has these labels yet."
+        : `Saving confirms that it is for ${names.join(", ")}.`}
+      {leaving.length > 0 && ` It is no longer for ${leaving.join(", ")}.`}
+    </p>
   );
 }
 

@@ -26,6 +26,7 @@ import { ruleWarningsText } from "./rule-warnings.ts";
 import { rules, sections } from "./sections.ts";
 import { count, stepsOf } from "./steps.ts";
 import { suspendedJobsText } from "./suspended-jobs.ts";
+import { templateNodesText, templates } from "./templates.ts";
 import { type ListAlertChannels, unsentAlertsText } from "./unsent-alerts.ts";
 
 export interface ApplyComponents extends Environment {
@@ -76,6 +77,7 @@ export async function applyHome(
   if (others > 0)
     terminal.note(`Kept ${count(others, "item")} missing from the file; --prune deletes such items.\n`);
   const warning =
+    (await templateNodesText(caller, plan.of(templates))) +
     removedBlocksText(plan) +
     endedGrantsText(plan) +
     (await ruleWarningsText({ infos, mesh: caller, meshTimeZone }, plan)) +

@@ -1,4 +1,4 @@
-import type { Caller } from "@pi-controller/cli-kit";
+import { type Caller, plainText } from "@pi-controller/cli-kit";
 import { createDevice } from "@pi-controller/devices/contract";
 import { ruleRequestSchema } from "@pi-controller/rules/contract";
 import { MeshError } from "@pi-controller/schema";
@@ -37,6 +37,32 @@ export const templates: Section<TemplateSpec> = {
   save: (mesh, spec) => mesh.call(setTemplate, spec),
   remove: (mesh, name) => mesh.call(deleteTemplate, { name }),
 };
+
+/** Names the nodes of each template that the plan saves, because saving it signs their labels. */
+export async function templateNodesText(
+  mesh: Caller,
+  plan: {
+    readonly saves: readonly { readonly spec: TemplateSpec }[];
+    readonly deletions: readonly unknown[];
+  },
+): Promise<string> {
+  const unlessRoomIsMade = (error: unknown): undefined => {
+    const isFull = error instanceof MeshError && error.code === "RESOURCE_EXHAUSTED";
+    if (!isFull || plan.deletions.length === 0) throw error;
+  };
+  const lines: string[] = [];
+  for (const { spec } of plan.saves) {
+    // Its entries may read devices that the plan has yet to create.
+    const request = { name: spec.name, labels: spec.labels, dryRun: true };
+    const { nodes } = (await mesh.call(setTemplate, request).catch(unlessRoomIsMade)) ?? {};
+    if (nodes === undefined) continue;
+    const names = nodes.map(({ confirms, name }) =>
+      confirms === undefined ? name : `${name} (unsigned, you confirm ${confirms.join(", ")})`,
+    );
+    lines.push(`Nodes of template ${spec.name}, by their present labels: ${names.join(", ") || "none"}`);
+  }
+  return lines.map((line) => `${plainText(line)}\n`).join("");
+}
 
 /** @returns none if the node runs a release without templates, or the user may not list them */
 export async function templatesOf(mesh: Caller): Promise<readonly Template[]> {

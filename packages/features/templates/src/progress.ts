@@ -2,12 +2,19 @@
 import type { NodeStatuses } from "@pi-controller/feature/node-status";
 import type { Problem } from "@pi-controller/feature/problems";
 import { lacksCapability } from "@pi-controller/procedures";
-import { type NodeId, upgradeNeeded } from "@pi-controller/schema";
-import type { Template, TemplateNode } from "./contract/index.ts";
+import { type Labels, type NodeId, upgradeNeeded } from "@pi-controller/schema";
+import { labelText, type Template, type TemplateNode } from "./contract/index.ts";
 import type { TemplatesContext } from "./ports.ts";
 import { instancesCollection, type TemplateRecord } from "./records.ts";
-import type { SignedLabels } from "./signed-labels.ts";
-import { inLabelSyntax, isExcluded, isListed, isVouchedFor } from "./targets.ts";
+import type { LabelChange, SignedLabels } from "./signed-labels.ts";
+import {
+  contradictedKey,
+  inLabelSyntax,
+  isExcluded,
+  isListed,
+  isVouchedFor,
+  type NodeLabels,
+} from "./targets.ts";
 import { specOf, stampOf } from "./template.ts";
 
 export interface ProgressComponents extends Pick<TemplatesContext, "documents" | "membership" | "nodes"> {
@@ -15,20 +22,28 @@ export interface ProgressComponents extends Pick<TemplatesContext, "documents" |
   readonly statuses: NodeStatuses;
 }
 
-const UNSIGNED = {
-  state: "unsigned",
-  problem: "No user has signed the last change of its labels. Check them, and save the template again",
-} as const;
-
 const MAX_NAMED_NODES = 5;
 
-export function viewOf(components: ProgressComponents, record: TemplateRecord): Template {
+/** @param confirmed the labels that are signed with it. They count even if they are not stored, as in a dry run */
+export function viewOf(
+  components: ProgressComponents,
+  record: TemplateRecord,
+  confirmed: readonly LabelChange[] = [],
+): Template {
   const { documents, nodes } = components;
   const { content, name } = record;
   const entries = nodes.all().flatMap((node): TemplateNode[] => {
     const instances = documents.node(node).collection(instancesCollection).get(name);
     const state = stateAt(components, record, node, instances !== undefined);
-    return state ? [{ node, name: nodes.nameOf(node), ...state, devices: [], rules: [], ...instances }] : [];
+    if (state === undefined) return [];
+    const confirms = confirmed
+      .filter((each) => each.node === node)
+      .map(({ key, value }) => labelText(key, value));
+    const outcome =
+      confirms.length === 0
+        ? state
+        : { ...(state.state === "unsigned" ? { state: "pending" as const } : state), confirms };
+    return [{ node, name: nodes.nameOf(node), ...outcome, devices: [], rules: [], ...instances }];
   });
   return {
     ...(specOf(record) ?? { name, labels: {}, devices: [], rules: [] }),
@@ -52,13 +67,22 @@ function stateAt(
   if (!isListed(selector, own)) {
     if (!isFollowing) return undefined;
     if (status.state !== "applied") return status;
-    return isExcluded(selector, own) ? { state: "pending" } : UNSIGNED;
+    return isExcluded(selector, own) ? { state: "pending" } : unsigned(selector, own);
   }
   if (lacksCapability(membership, node, "node-templates"))
     return { state: "failed", problem: upgradeNeeded(nodes.nameOf(node), "follow a template").message };
   // Only the node knows the labels on its card.
   const mayFollow = isFollowing ? !isExcluded(selector, own) : isVouchedFor(selector, own);
-  return mayFollow || status.state === "failed" ? status : UNSIGNED;
+  return mayFollow || status.state === "failed" ? status : unsigned(selector, own);
+}
+
+function unsigned(selector: Labels, labels: NodeLabels): Pick<TemplateNode, "problem" | "state"> {
+  const key = contradictedKey(selector, labels);
+  const remedy =
+    key === undefined
+      ? "Check them, and save the template again"
+      : `A user had signed ${labelText(key, labels.signed(key))}. Set that again, and then make any change through an upgraded node`;
+  return { state: "unsigned", problem: `No user has signed the last change of its labels. ${remedy}` };
 }
 
 /** One for the whole template, because a wrong entry fails on all its nodes. */

@@ -49,20 +49,29 @@ export function follows(selector: Labels, node: NodeLabels, followed: Labels | u
 
 /**
  * The labels that a user has to sign so that a node follows a template exactly if the roster says so. A value that the template
- * does not ask for is signed as a removal, so that saving one template cannot confirm a forged label for another.
+ * does not ask for is signed as a removal, so that saving one template cannot confirm a forged label for another. There are
+ * none if the roster contradicts a signed label, because only an edit of the node may change that.
  */
 export function labelsToSign(
   selector: Labels,
   node: NodeLabels,
   isFollowing: boolean,
 ): [key: string, value: string | null][] {
+  if (contradictedKey(selector, node) !== undefined) return [];
   const wanted = Object.entries(selector);
   if (isListed(selector, node)) return wanted.filter(([key, value]) => vouchedValue(node, key) !== value);
   if (!isFollowing && !isVouchedFor(selector, node)) return [];
   return wanted
     .filter(([key, value]) => node.listed[key] !== value && (vouchedValue(node, key) ?? value) === value)
-    .filter(([key]) => node.signed(key) !== null)
+    .filter(([key]) => node.signed(key) === undefined)
     .map(([key]) => [key, null]);
+}
+
+/** A key for which the roster gives another answer to the selector than the user who has signed it. */
+export function contradictedKey(selector: Labels, { listed, signed }: NodeLabels): string | undefined {
+  return Object.entries(selector).find(
+    ([key, value]) => signed(key) !== undefined && (signed(key) === value) !== (listed[key] === value),
+  )?.[0];
 }
 
 function vouchedValue({ first, signed }: NodeLabels, key: string): string | null | undefined {

@@ -82,12 +82,43 @@ describe("a template's labels", () => {
     expect(bench("b").steps).toEqual(["save b-led"]);
   });
 
-  it("confirms unsigned labels when it is saved again", async () => {
+  it("confirms a label that nobody has signed when it is saved again, and says so", async () => {
     const { mesh, save, states } = await startWith();
+    await mesh.describe("c", { labels });
+    expect((await save()).nodes.map(({ confirms }) => confirms)).toEqual([undefined, ["room=lab"]]);
+    expect(await states()).toEqual(["b applied", "c applied"]);
+  });
+
+  it("shows in a dry run which labels it would confirm, and changes nothing", async () => {
+    const { mesh, states } = await startWith();
+    await mesh.describe("c", { labels });
+    expect((await mesh.call(setTemplate, { name, labels, dryRun: true })).nodes).toMatchObject([
+      { name: "b" },
+      { name: "c", state: "pending", confirms: ["room=lab"] },
+    ]);
+    expect(await states()).toEqual(["b applied", "c unsigned"]);
+    expect((await mesh.call(getTemplate, { name })).devices).toEqual([{ name: "led" }]);
+  });
+
+  it("overrides no label that a user has signed differently when it is saved", async () => {
+    const { bench, label, mesh, save, states } = await startWith();
+    await label("c", {}, { room: "attic" });
     await mesh.describe("b", { labels: {} });
     await mesh.describe("c", { labels });
-    await save();
-    expect(await states()).toEqual(["c applied"]);
+    expect((await save()).nodes).toMatchObject([
+      { problem: expect.stringContaining("signed room=lab") },
+      { problem: expect.stringContaining("signed room=attic") },
+    ]);
+    expect(await states()).toEqual(["b unsigned", "c unsigned"]);
+    expect([bench("b").steps, bench("c").steps]).toEqual([["save b-led"], []]);
+  });
+
+  it("takes a user's change of a signed label that no template used at the time", async () => {
+    const { label, mesh, save, states } = await startWith();
+    await mesh.call(deleteTemplate, { name });
+    await label("b", labels, { room: "attic" });
+    await save({ labels: { room: "attic" } });
+    expect(await states()).toEqual(["b applied"]);
   });
 
   it("stops the devices and deletes none when a user removes one", async () => {

@@ -148,7 +148,10 @@ export class Templates implements Service {
   }
 
   /** @throws MeshError INVALID_ARGUMENT, PERMISSION_DENIED, FAILED_PRECONDITION, RESOURCE_EXHAUSTED */
-  async set(request: TemplateSpec, call: CallContext): Promise<Template> {
+  async set(
+    { dryRun, ...request }: TemplateSpec & { readonly dryRun?: boolean | undefined },
+    call: CallContext,
+  ): Promise<Template> {
     const { name } = request;
     const content = JSON.stringify(await this.#checked(request, call));
     if (content.length > MAX_CONTENT_LENGTH)
@@ -156,12 +159,16 @@ export class Templates implements Service {
         "RESOURCE_EXHAUSTED",
         `A template can have at most ${MAX_CONTENT_LENGTH} characters`,
       );
-    const record = await this.#writes.run(() => {
+    const [record, confirmed] = await this.#writes.run(async () => {
       if (this.specs().filter((each) => each.name !== name).length >= MAX_TEMPLATES)
         throw new MeshError("RESOURCE_EXHAUSTED", `A mesh can have at most ${MAX_TEMPLATES} node templates`);
-      return this.#commit({ name, content }, this.#unsignedLabels(request), call);
+      const changes = this.#unsignedLabels(request);
+      for (const { node } of changes)
+        demand(call.requester, { verb: "update", resource: "nodes", name: node });
+      const draft = { name, content, version: 1, signature: "" };
+      return [dryRun ? draft : await this.#commit({ name, content }, changes, call), changes] as const;
     });
-    return this.#onceApplied(record, call);
+    return dryRun ? viewOf(this.#components, record, confirmed) : this.#onceApplied(record, call, confirmed);
   }
 
   /** Repeating it lets a user with more rights finish a deletion that has failed. @throws MeshError NOT_FOUND, PERMISSION_DENIED */
@@ -176,7 +183,7 @@ export class Templates implements Service {
   }
 
   /**
-   * Signs the labels that a user has just changed, as far as templates use them.
+   * Signs the labels that a user has just changed, as far as templates use them or have used them.
    *
    * @param before in Kubernetes syntax
    * @param typed all that the node has now
@@ -184,8 +191,11 @@ export class Templates implements Service {
    */
   signLabels(node: NodeId, before: Labels, typed: Labels, call: CallContext): Promise<void> {
     const after = inLabelSyntax(typed);
-    const keys = new Set(this.specs().flatMap(({ labels }) => Object.keys(labels)));
-    const changed = [...keys].filter((key) => before[key] !== after[key]);
+    const used = this.specs().flatMap(({ labels }) => Object.keys(labels));
+    const { signed } = this.labels.of(node);
+    const changed = Object.keys({ ...before, ...after }).filter(
+      (key) => before[key] !== after[key] && (used.includes(key) || signed(key) !== undefined),
+    );
     const changes = changed.map((key) => ({ node, key, value: after[key] ?? null }));
     return this.#writes.run(async () => this.labels.store(await this.labels.sign(changes, call)));
   }
@@ -232,7 +242,6 @@ export class Templates implements Service {
   ): Promise<TemplateRecord> {
     const { name } = draft;
     this.records.requireRevision(name, `The node template ${name}`, call);
-    for (const { node } of changes) demand(call.requester, { verb: "update", resource: "nodes", name: node });
     const labels = await this.labels.sign(changes, call);
     const record = await this.records.sign({ ...draft, version: this.records.newVersion(name) }, call);
     call.beginChange?.();
@@ -242,12 +251,16 @@ export class Templates implements Service {
     return record;
   }
 
-  async #onceApplied(record: TemplateRecord, call: CallContext): Promise<Template> {
+  async #onceApplied(
+    record: TemplateRecord,
+    call: CallContext,
+    confirmed: readonly LabelChange[] = [],
+  ): Promise<Template> {
     const { clock, nodes } = this.#components;
     const deadlineMs = clock.monotonic() + Math.min(APPLIED_WITHIN_MS, call.timeoutMs / 2);
     call.tell?.({ revision: this.records.revisionWith(record) });
     for (;;) {
-      const view = viewOf(this.#components, record);
+      const view = viewOf(this.#components, record, confirmed);
       const isAwaited = view.nodes.some(({ node, state }) => state === "pending" && nodes.isAlive(node));
       if (!isAwaited || clock.monotonic() >= deadlineMs) return view;
       await sleep(clock, POLL_MS);

@@ -22,15 +22,21 @@ export const cli: FeatureCli = {
         { title: "State", of: ({ state }) => state },
         { title: "Devices", of: ({ devices }) => devices.join(", ") },
         { title: "Rules", of: ({ rules }) => rules.join(", "), isOptional: true },
+        { title: "Confirms", of: ({ confirms }) => confirms?.join(", "), isOptional: true },
         { title: "Problem", of: ({ problem }) => problem, isOptional: true },
       ],
     }),
     command([contract.setTemplate, contract.deleteTemplate], {
       problems: contract.faultLines,
-      pending: async (_, { output }) => contract.pendingLines(output),
     }),
     command(contract.getTemplate, { example: "bench" }),
-    command(contract.setTemplate, { example: "bench room=lab --devices led,kind=switch,gpio=17" }),
-    command(contract.deleteTemplate, { example: "bench" }),
+    command(contract.setTemplate, {
+      example: "bench room=lab --devices led,kind=switch,gpio=17",
+      pending: async (_, { input, output }) => (input.dryRun === true ? [] : contract.pendingLines(output)),
+    }),
+    command(contract.deleteTemplate, {
+      example: "bench",
+      pending: async (_, { output }) => contract.pendingLines(output),
+    }),
   ],
 };

@@ -34,6 +34,8 @@ const templateNodeSchema = z.object({
   /** `unsigned`: no user has signed the last change of the node's labels, so the node ignores it. */
   state: z.enum(["applied", "pending", "failed", "unsigned"]),
   problem: z.string().optional(),
+  /** In the answer to a save: the labels that nobody had signed, such as `room=lab` or `no room`. The saver signs them. */
+  confirms: z.array(z.string()).optional(),
   /** The names of what the template has made there. */
   devices: z.array(z.string()),
   rules: z.array(z.string()),
@@ -77,7 +79,9 @@ export const setTemplate = procedure({
   summary: "Give devices and rules to every node with a label",
   description:
     "Nodes that are off, or get the label later, catch up by themselves. Nodes delete what you take out of a template. You also need the rights to its devices and rules.",
-  input: templateSpecSchema,
+  input: templateSpecSchema.extend({
+    dryRun: z.boolean().optional().describe("Only check it, and show its nodes"),
+  }),
   output: templateSchema,
   right: { verb: "update", resource: "node-templates", name: "name" },
   changes: "configuration",
@@ -111,6 +115,10 @@ export function progressText({ nodes }: Pick<Template, "nodes">): string {
     return count === 0 ? [] : `${count} ${state}`;
   });
   return counts.join(", ") || "none";
+}
+
+export function labelText(key: string, value: string | null | undefined): string {
+  return typeof value === "string" ? `${key}=${value}` : `no ${key}`;
 }
 
 /** A line for each node that will not catch up by itself. */

@@ -1,5 +1,5 @@
 import type { TypedNode } from "@pi-controller/runtime/yaml";
-import { type Labels, typedLabelsSchema } from "@pi-controller/schema";
+import { type Labels, listOf, typedLabelsSchema } from "@pi-controller/schema";
 import type { CardReader, Setting } from "./card-reader.ts";
 
 const EXPECTED = "labels: expected keys with values, each key once, such as room=lab, row=2";
@@ -10,7 +10,7 @@ export function labelsOf(node: TypedNode | undefined, reader: CardReader): Setti
   const pairs =
     node.kind === "map"
       ? node.entries.map(({ key, value }) => [key, value.kind === "scalar" ? value.text : undefined])
-      : reader.list(node, { expected: EXPECTED, parse: (text) => text.split(",") })?.value.map(pairOf);
+      : reader.list(node, { expected: EXPECTED, parse: (text) => listOf([text]) })?.value.map(pairOf);
   if (pairs === undefined) return undefined;
   const { data } = typedLabelsSchema.safeParse(Object.fromEntries(pairs));
   if (data === undefined || Object.keys(data).length < pairs.length) return reader.add(node.line, EXPECTED);

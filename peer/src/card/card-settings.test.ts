@@ -43,6 +43,7 @@ const expected = {
 describe("the labels on a card", () => {
   it.each([
     "labels: room=Lab 2, row=07",
+    "labels: room=Lab 2, row=07,",
     "labels: [room=Lab 2, row=07]",
     "labels:\n  room: Lab 2\n  row: 07",
     "labels: {room: Lab 2, row: 07}",

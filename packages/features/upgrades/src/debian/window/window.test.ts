@@ -58,6 +58,14 @@ describe("a window for many nodes", () => {
     expect(changes().toSorted()).toEqual(names.map((name) => `install ${name}`).toSorted());
   }, 120_000);
 
+  it("updates a hundred nodes in one opening, ten at a time", async () => {
+    const names = Array.from({ length: 100 }, (_, index) => `n${index}`);
+    const { changes, pass, started } = await withWindow(names, { batchSize: 10 });
+    await pass(86);
+    expect(started()).toMatchObject([{ state: "done" }]);
+    expect(changes()).toHaveLength(names.length);
+  }, 120_000);
+
   it("follows a full operation in which a tolerated node has failed", async () => {
     const names = Array.from({ length: MAX_UPDATE_TURNS + 2 }, (_, index) => `n${index}`);
     const { changes, machine, pass } = await withWindow(names, { maxFailures: 1 });

@@ -1,4 +1,9 @@
-import type { DebianUpdateList, NodeUpdatesView, UpdateWindowView } from "../contract/debian.ts";
+import {
+  type DebianUpdateList,
+  type NodeUpdatesView,
+  type UpdateWindowView,
+  updateWindowSchema,
+} from "../contract/debian.ts";
 import { hasSecondSystem } from "../systems/node-systems.ts";
 import type { DebianComponents } from "./components.ts";
 import { nodeUpdates } from "./node-updates.ts";
@@ -43,7 +48,7 @@ export function windowView(
   isInEffect: boolean,
   nowMs: number,
 ): UpdateWindowView {
-  const { at, days, hours, labels, restart, timeZone } = window;
   const nextAt = isInEffect ? new Date(nextOpeningMs(window, nowMs)).toISOString() : null;
-  return { days, at, hours, timeZone, restart, ...(labels !== undefined && { labels }), nextAt };
+  // Parsing drops the signature and its time.
+  return { ...updateWindowSchema.parse(window), nextAt };
 }

@@ -41,6 +41,12 @@ describe("a window for many nodes", () => {
     );
   });
 
+  it("is listed with its batch size and tolerated failures", async () => {
+    const wanted = { batchSize: 3, maxFailures: 2 };
+    const { list } = await withWindow(["a"], wanted);
+    expect((await list()).window).toMatchObject(wanted);
+  });
+
   it("drains only one node of a cluster at a time, whatever the batch size", async () => {
     const { changes, pass } = await withWindow("abcd".split(""), { batchSize: 3 }, { inCluster: true });
     await pass(80);

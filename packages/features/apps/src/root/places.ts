@@ -100,16 +100,19 @@ export interface TaskPlaces {
   readonly outcome: string;
   /** Exists once the task has ended in any way. systemd may keep a killed unit for as long as it believes that a process is left. */
   readonly ended: string;
+  /** Has the number of the attempt, from the second on. Each has a unit of its own. */
+  readonly attempt: string;
 }
 
-export function taskPlacesOf(id: string): TaskPlaces {
+export function taskPlacesOf(id: string, attempt = 1): TaskPlaces {
   const folder = `${TASKS_FOLDER}/${id}`;
   return {
-    unit: `pi-controller-app-task-${id}.service`,
+    unit: `pi-controller-app-task-${id}${attempt === 1 ? "" : `-${attempt}`}.service`,
     folder,
     input: `${folder}/input.json`,
     progress: `${folder}/progress`,
     outcome: `${folder}/outcome.json`,
     ended: `${folder}/ended`,
+    attempt: `${folder}/attempt`,
   };
 }

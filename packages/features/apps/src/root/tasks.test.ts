@@ -16,6 +16,27 @@ it.each([
   expect(await readTask(access as unknown as RootAccess, "task")).toMatchObject({ state });
 });
 
+it("a killed task is started again under another name while systemd keeps its unit", async () => {
+  const files = new Map([folder, UNIT_FILE, ended].map((path) => [path, ""]));
+  const commands: string[] = [];
+  const access = {
+    exists: async (path: string) => files.has(path),
+    read: async (path: string) => files.get(path),
+    write: async (path: string, content: string) => void files.set(path, content),
+    remove: async () => void files.delete(ended),
+    async run(program: string, [first = ""]: readonly string[]) {
+      commands.push(`${program} ${first}`);
+      if (program === "systemd-run") files.set(`/run/systemd/transient/${first.replace("--unit=", "")}`, "");
+      return { exitCode: 0, stdout: "", stderr: "" };
+    },
+  } as unknown as RootAccess;
+  await startTask(access, "task", { kind: "remove", app: "wiki", deleteData: false });
+  files.delete(UNIT_FILE);
+  expect(commands).not.toContain(`systemd-run --unit=${unit}`);
+  expect(commands).not.toContain("systemctl stop");
+  expect(await readTask(access, "task")).toMatchObject({ state: "running" });
+});
+
 it("a task is marked as ended even if its pod cannot be thawed", async () => {
   const args: string[] = [];
   const access = {

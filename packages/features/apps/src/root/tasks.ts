@@ -17,12 +17,13 @@ export async function startTask(access: RootAccess, id: string, task: AppTask): 
   else if (task.kind !== "remove" || task.deleteData) await requireAllowed(access);
   const { state } = await readTask(access, id);
   if (state === "running" || state === "succeeded") return;
-  const { ended, folder, input, unit } = taskPlacesOf(id);
-  // A task that has just written its outcome may not have exited yet.
-  if (state === "failed") await cancelTask(access, id);
+  const attempt = state === "failed" ? await nextAttempt(access, id) : 1;
+  const places = taskPlacesOf(id, attempt);
+  const { ended, folder, input, unit } = places;
   await access.remove(folder);
   await runChecked(access, "install", ["--directory", "--mode=0700", LOCKS_FOLDER, TASKS_FOLDER, folder]);
   await forgetOldTasks(access);
+  if (attempt > 1) await writeJson(access, places.attempt, attempt);
   await writeJson(access, input, task);
   await runChecked(access, "systemd-run", [
     ...[`--unit=${unit}`, `--description=Pi-Controller app task: ${summarizeTask(task)}`],
@@ -33,6 +34,17 @@ export async function startTask(access: RootAccess, id: string, task: AppTask): 
     `--property=ExecStopPost=/usr/bin/touch ${ended}`,
     ...["--", "flock", "--no-fork", lockOf(task, folder), ...APPS_PROGRAM, "task", id],
   ]);
+}
+
+/** systemd may keep a killed unit for many minutes. Until then, stopping it blocks, and its name is taken. */
+async function nextAttempt(access: RootAccess, id: string): Promise<number> {
+  // A task that has just written its outcome may not have exited yet.
+  if (!(await access.exists(taskPlacesOf(id).ended))) await cancelTask(access, id);
+  return (await attemptOf(access, id)) + 1;
+}
+
+async function attemptOf(access: RootAccess, id: string): Promise<number> {
+  return (await readJson<number>(access, taskPlacesOf(id).attempt)) ?? 1;
 }
 
 /** Whoever controls a node's cluster can already run a privileged pod there. */
@@ -61,8 +73,8 @@ export function lockOf(task: AppTask, ownFolder: string): string {
 }
 
 export async function readTask(access: RootAccess, id: string): Promise<TaskState> {
-  const places = taskPlacesOf(id);
-  if (!(await access.exists(places.folder))) return { state: "missing" };
+  if (!(await access.exists(taskPlacesOf(id).folder))) return { state: "missing" };
+  const places = taskPlacesOf(id, await attemptOf(access, id));
   // Checked first, because a task writes its outcome before it exits. The file exists while systemd knows the unit.
   const isKnown = await access.exists(`/run/systemd/transient/${places.unit}`);
   const isRunning = isKnown && !(await access.exists(places.ended));
@@ -74,7 +86,7 @@ export async function readTask(access: RootAccess, id: string): Promise<TaskStat
 
 /** Resolves when the task has ended. */
 export async function cancelTask(access: RootAccess, id: string): Promise<void> {
-  const { input, unit } = taskPlacesOf(id);
+  const { input, unit } = taskPlacesOf(id, await attemptOf(access, id));
   const timeoutMs = (CANCEL_WITHIN_SECONDS + 30) * 1_000;
   // Fails if the unit is gone already.
   await access.run("systemctl", ["stop", unit], { timeoutMs });

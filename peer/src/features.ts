@@ -7,7 +7,7 @@ import { type Member, openShared } from "./member/feature-context.ts";
 import type { FeatureSet, MemberPorts } from "./member/feature-ports.ts";
 import { createBackups, createFormerMesh } from "./wiring/backups.ts";
 import { createClusterFeatures } from "./wiring/clusters.ts";
-import { createHomeFeatures } from "./wiring/home.ts";
+import { createHomeFeatures, type HomeFeatures } from "./wiring/home.ts";
 import { createMachineFeatures, createPins } from "./wiring/machine.ts";
 import { createMeshFeatures, placeOf } from "./wiring/mesh.ts";
 import { createApps, createJobs } from "./wiring/programs.ts";
@@ -46,17 +46,20 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
     clusters,
     pins,
     terminals: jobs.terminals,
+    labels: () => home.templates.labels.load(),
+    isTakingOver: (): boolean => security.replacement.isTakingOver(),
   });
   const machine = createMachineFeatures(member, context, { address, apps, clusters, offers, pins });
   const mesh = createMeshFeatures(member, context, { features, locks, power: machine.power });
   const security = createSecurityFeatures(member, context, { apps, features, pins });
-  const home = createHomeFeatures(member, context, {
+  const home: HomeFeatures = createHomeFeatures(member, context, {
     jobs,
     pins: pins.local,
     findings: mesh.problems.findings,
     downtimeOf: machine.power.downtimeOf,
     isBeingReplaced: security.replacement.isBeingReplaced,
     isTakingOver: security.replacement.isTakingOver,
+    otherLabelKeys: apps.labelKeys,
   });
   return {
     files: {
@@ -77,6 +80,7 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
     ...mesh,
     ...security,
     ...home,
+    signedLabels: home.templates.labels,
     nodes: signingLabels(mesh.nodes, member, home.templates),
     security: signingLabels(security.security, member, home.templates),
   };

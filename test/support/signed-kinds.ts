@@ -93,7 +93,12 @@ functions:
 `;
 
 /** These need a node with Docker, or one of release 0.3.0. Their features' own tests cover a signature that is not valid. */
-export const kindsTestedElsewhere: readonly string[] = ["app", "device-deletion", "rule-withdrawal"];
+export const kindsTestedElsewhere: readonly string[] = [
+  "app",
+  "app-invitation",
+  "device-deletion",
+  "rule-withdrawal",
+];
 
 /** Records are made, and restored, in this order. */
 export const signedKinds: Readonly<Record<string, SignedKind>> = {

@@ -38,6 +38,7 @@ export interface HomePorts {
   readonly downtimeOf: AlertsPorts["downtimeOf"];
   readonly isBeingReplaced: (node: string) => boolean;
   readonly isTakingOver: () => boolean;
+  readonly otherLabelKeys: () => readonly string[];
 }
 
 export interface HomeFeatures {
@@ -56,7 +57,7 @@ export interface HomeFeatures {
 export function createHomeFeatures(
   member: Member,
   context: ContextFactory,
-  { downtimeOf, findings, isBeingReplaced, isTakingOver, pins, jobs }: HomePorts,
+  { downtimeOf, findings, isBeingReplaced, isTakingOver, otherLabelKeys, pins, jobs }: HomePorts,
 ): HomeFeatures {
   const sensors = sensorsFeature(context(manifests.sensors), { pins: pins.owner });
   const views: ViewsFeature = viewsFeature(context(manifests.views), {
@@ -126,7 +127,8 @@ export function createHomeFeatures(
     endGrants: endGrantsOf,
   };
   const rules: RulesFeature = rulesFeature(rulesContext, portsOfRules);
-  const templates: TemplatesFeature = createTemplates(member, context, { devices, isTakingOver, rules });
+  const needs = { devices, isTakingOver, otherLabelKeys, rules };
+  const templates: TemplatesFeature = createTemplates(member, context, needs);
   const mqttContext = context(manifests.mqtt);
   const portsOfMqtt = { alarms: rules.alarms, devices: devices.directory, isBeingReplaced };
   const mqtt: MqttFeature = mqttFeature({

@@ -41,7 +41,10 @@ export function createApps(
     clusters,
     pins,
     ...ports
-  }: { readonly clusters: Clusters; readonly pins: PinsFeature } & Pick<AppsPorts, "backups" | "terminals">,
+  }: { readonly clusters: Clusters; readonly pins: PinsFeature } & Pick<
+    AppsPorts,
+    "backups" | "isTakingOver" | "labels" | "terminals"
+  >,
 ): { readonly apps: AppsFeature; readonly deployments: DeploymentsFeature; readonly images: Feature } {
   const images = imagesFeature(
     context(manifests.images),

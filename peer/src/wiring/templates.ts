@@ -16,12 +16,13 @@ interface Needs {
   readonly devices: DevicesFeature;
   readonly rules: RulesFeature;
   readonly isTakingOver: () => boolean;
+  readonly otherLabelKeys: () => readonly string[];
 }
 
 export function createTemplates(
   member: Member,
   context: ContextFactory,
-  { devices, isTakingOver, rules }: Needs,
+  { devices, isTakingOver, otherLabelKeys, rules }: Needs,
 ): TemplatesFeature {
   const own = context(manifests.templates);
   return templatesFeature(own, {
@@ -29,6 +30,7 @@ export function createTemplates(
     rules: () => rules.forTemplates(),
     rulesStarted: () => rules.started(),
     isTakingOver,
+    otherLabelKeys,
     cardLabels: async () => (await import("../storage/card-labels.ts")).readCardLabels(member.config.dataDir),
     observeNode(listener) {
       const subscriptions = new Subscriptions();

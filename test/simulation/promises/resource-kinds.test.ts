@@ -38,6 +38,7 @@ const CONTRACTS: readonly (readonly [kind: string, title: string, file: string])
 
 /** The kinds by their reason. */
 const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
+  "It follows the app's record, which lists the lost edit": ["app-invitation"],
   "It is part of a rule-change": ["rule", "rule-job"],
   "It only confirms the roster, whose winner is listed as unsigned if the two differ": ["node-label"],
   "It is only for nodes of release 0.3.0": ["device-deletion", "rule-withdrawal"],

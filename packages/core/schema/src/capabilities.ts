@@ -34,6 +34,8 @@ export const ownCapabilities = [
   "blinking",
   /** Makes the devices and rules of the node templates for its labels. */
   "node-templates",
+  /** Deploys the Compose apps for its labels without a user, and gives their files to other such nodes. */
+  "app-catch-up",
 ] as const;
 
 export type Capability = (typeof ownCapabilities)[number];

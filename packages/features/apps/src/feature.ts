@@ -21,7 +21,7 @@ import * as here from "./node-procedures.ts";
 import type { AppsPorts } from "./ports.ts";
 import { type AppOversight, appOversight } from "./problems/app-oversight.ts";
 import { type AppProblemSource, appProblemSource } from "./problems/problem-source.ts";
-import { copyOn, repositoriesCollection } from "./records.ts";
+import { repositoriesCollection, termsOf } from "./records.ts";
 import { AppRegistry } from "./registry/app-registry.ts";
 import { appsBackupPart } from "./registry/backup-part.ts";
 import type { Requests } from "./requests.ts";
@@ -34,6 +34,8 @@ export interface AppsFeature extends Feature {
   readonly reservedHostNames: () => readonly string[];
   /** Renews the apps' CAs, as after a replacement of the mesh's root. Never rejects. @returns a message for each failure */
   readonly recertify: (password: string, call: CallContext) => Promise<readonly string[]>;
+  /** The keys of the labels by which apps choose their nodes. */
+  readonly labelKeys: () => readonly string[];
   readonly oversight: AppOversight;
   readonly clusterData: ClusterDataPort;
 }
@@ -51,7 +53,7 @@ interface Parts {
 
 /** Runs Compose apps. Everything but the signed records is imported on first use. */
 export function appsFeature(context: AppsContext, ports: AppsPorts, options: AppsOptions): AppsFeature {
-  const registry = new AppRegistry(context);
+  const registry = new AppRegistry(context, ports.labels);
   const components: AppsComponents = { ...context, ports, registry, root: context.rootClient(appActions) };
   const startedMs = context.clock.monotonic();
   const keeper = new LazyService("app backups", async () => {
@@ -88,14 +90,22 @@ export function appsFeature(context: AppsContext, ports: AppsPorts, options: App
     ],
     actions: steps.actions,
     backupParts: [appsBackupPart(components, async () => (await keeper.load()).use().heldPasswords())],
-    signedRecords: [registry.records],
+    signedRecords: [
+      registry.records,
+      {
+        kind: "app-invitation",
+        list: async () => (await registry.invitations.ifUsed())?.records.list() ?? [],
+      },
+    ],
     conflicts: () => registry.records.conflicts(),
     problems,
     oversight: appOversight(components),
     reservedHostNames: () => registry.hosts(),
+    labelKeys: () => labelKeysOf(registry),
     recertify: (password, call) => recertifyApps(components, password, call),
     services: [
       afterLoading([registry.file], registry),
+      registry.invitations,
       keeper,
       clusterData,
       node,
@@ -104,6 +114,13 @@ export function appsFeature(context: AppsContext, ports: AppsPorts, options: App
       steps.service,
     ],
   };
+}
+
+function labelKeysOf(registry: AppRegistry): string[] {
+  return registry
+    .all()
+    .flatMap(({ labels, state }) => (labels === null || state === "deleted" ? [] : termsOf(labels)))
+    .map(({ key }) => key);
 }
 
 /** An app that cannot be certified now keeps its old CA, and its node reports that before it matters. */
@@ -250,7 +267,7 @@ function loadOnDemand(
 ): Service {
   const { documents, network, nodes, operations, registry } = components;
   const hasCopies = (): boolean =>
-    registry.all().some((record) => copyOn(record, nodes.self) !== undefined) ||
+    registry.all().some((record) => registry.copyOn(record, nodes.self) !== undefined) ||
     components.state.exists("copies");
   return backgroundService("app watch", (subscriptions) => {
     const passes = new Reconciler(components, {
@@ -273,6 +290,7 @@ function loadOnDemand(
         (await clusterData.load()).answer(request),
       ),
       network.handle("apps.depart", async (request) => (await node.load()).fullSource.answer(request)),
+      network.handle("apps.invited-bundle", async (request) => (await node.load()).serveBundle(request)),
       ...QUESTIONS.map((question) =>
         operations.handle(question, async (payload, from) => {
           if (question === "apps.loan") return (await keeper.load()).lend(from);

@@ -9,10 +9,14 @@ import type { AppSummary } from "./contract/index.ts";
 export interface AppsPorts {
   /** Loaded on first use. */
   readonly names: () => Promise<NamesPort>;
+  /** Loaded once an app is deployed by labels. */
+  readonly labels: () => Promise<LabelsPort>;
   readonly images: ImagesPort;
   readonly backups: BackupsPort;
   readonly clusters: ClustersPort;
   readonly terminals: TerminalsPort;
+  /** Whether this node is replacing another one right now, which restores that node's apps here. */
+  readonly isTakingOver: () => boolean;
   /** Takes a deleted app's name out of all roles and token scopes, except those of one user. */
   readonly endGrants?: (name: string, exceptUser?: string) => Promise<void>;
 }
@@ -36,6 +40,15 @@ export interface NamesPort {
   chainOf(certificate: string): { readonly chain: string; readonly isOutdated: boolean };
   /** Answers mDNS queries for the host with this node's addresses, until the returned function is called. */
   announce(host: string): Unsubscribe;
+}
+
+/** The labels that every node can verify: those of a join token, and those that a user has signed. */
+export interface LabelsPort {
+  /** @param value undefined for any @returns false only if a user has signed something else; undefined if nobody has vouched for it */
+  has(node: NodeId, key: string, value: string | undefined): boolean | undefined;
+  /** Takes in the changes that have arrived. */
+  adopt(): Promise<void>;
+  observe(listener: () => void): Unsubscribe;
 }
 
 export interface UploadedImage {

@@ -36,7 +36,7 @@ export const appRecordSchema = z.object({
   revision: revisionSchema,
   /** What an undo returns to. */
   previous: revisionSchema.nullable(),
-  /** The selector from which the instances were chosen. It grants nothing, because any member can write labels. */
+  /** The selector from which the instances were chosen. It grants nothing: see `invitationSchema`. */
   labels: z.string().max(1_024).nullable(),
   /** A move or restore makes a new copy, so older data on the same node never counts as current. */
   instances: z.array(z.object({ node: nodeIdSchema, copy: ulidSchema })).max(500),
@@ -65,6 +65,50 @@ export function appDigest({ lineage: _lineage, ...record }: Omit<AppRecord, "sig
 export function copyOn(record: AppRecord | undefined, node: NodeId): string | undefined {
   return record?.state === "deleted" ? undefined : record?.instances.find((each) => each.node === node)?.copy;
 }
+
+/** The terms of a selector such as `room=garden,pump`. A term without a value matches any. */
+export function termsOf(labels: string): { readonly key: string; readonly value: string | undefined }[] {
+  return labels.split(",").map((term) => {
+    const [key = "", value] = term.split("=");
+    return { key, value };
+  });
+}
+
+/**
+ * Lets the nodes with an app's labels deploy one revision by themselves. It is separate from the app's record, which anybody who
+ * may stop the app can sign, and to which a new field would be a forgery for release 0.3.0.
+ */
+export const invitationSchema = z.object({
+  name: appNameSchema,
+  version: z.int().nonnegative(),
+  /** The digest of the record's labels and instances. Any other placement, as after a restore, ends the invitation. */
+  placement: sha256Schema,
+  /** The digest of the record's `revision`. */
+  revision: sha256Schema,
+  /** The id of the copy on each node that the record does not name. */
+  copy: ulidSchema,
+  /** The nodes that were listed with the labels during the deployment, but were down. */
+  nodes: z.array(nodeIdSchema).max(500),
+  /** The nodes that were not listed with the labels, although their tokens or older signatures gave them. */
+  excluded: z.array(nodeIdSchema).max(500),
+  /** The version of the last record that took newer images; 0 if there is none. */
+  imagesVersion: z.int().nonnegative(),
+  saveData: z.boolean(),
+  /** Set if the revision comes from an undo. */
+  undo: z.object({ keepData: z.boolean() }).nullable(),
+  /** Set when the app is deleted. */
+  isWithdrawn: z.boolean(),
+  signature: z.string().max(8_192),
+  ...lineageField,
+});
+export type Invitation = z.infer<typeof invitationSchema>;
+
+/** In the mesh document, by the app's name. */
+export const invitationsCollection = defineCollection({
+  name: "app-invitations",
+  backup: { part: "apps" },
+  schema: invitationSchema,
+});
 
 const instanceReportSchema = z.object({
   copy: ulidSchema,

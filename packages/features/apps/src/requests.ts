@@ -48,7 +48,7 @@ export function createRequests(components: AppsComponents, names: NamesPort): Re
     mounts: new MountRequests(components),
     backupFiles: new FileRequests(components),
     async variables(name, call) {
-      const { bundle } = await requireRevision(components, components.registry.require(name), call);
+      const { bundle } = await requireRevision(components, components.registry.requireWithGuests(name), call);
       return { items: listVariables(bundle) };
     },
     planMove: (request, call) => planMove(components, request, call),

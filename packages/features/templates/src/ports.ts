@@ -123,6 +123,8 @@ export interface TemplatesPorts {
   readonly rulesStarted: () => Promise<void>;
   /** The labels on this node's card. */
   readonly cardLabels: () => Promise<Labels>;
+  /** The keys of the labels by which other features choose nodes. Their changes are signed too. */
+  readonly otherLabelKeys: () => readonly string[];
   /** Whether this node is replacing another one right now. */
   readonly isTakingOver: () => boolean;
 }

@@ -4,10 +4,11 @@ import type { SignedRecord } from "@pi-controller/feature";
 import { type StateMap, stateMap } from "@pi-controller/feature/state";
 import { VersionedCollection } from "@pi-controller/feature/versioned-collection";
 import type { CallContext } from "@pi-controller/procedures";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { Emitter, type Service, type Unsubscribe } from "@pi-controller/runtime";
+import { type Labels, MeshError, type NodeId } from "@pi-controller/schema";
 import type { TemplatesContext } from "./ports.ts";
 import { type SignedLabel, signedLabelSchema, signedLabelsCollection } from "./records.ts";
-import { inLabelSyntax, type NodeLabels } from "./targets.ts";
+import { inLabelSyntax, type NodeLabels, verdictOn } from "./targets.ts";
 
 export const signedLabelsFormat = stateMap(signedLabelSchema);
 
@@ -15,15 +16,20 @@ export type LabelChange = Pick<SignedLabel, "key" | "node" | "value">;
 
 const keyOf = ({ key, node }: Pick<SignedLabel, "key" | "node">): string => `${node}/${key}`;
 
-/** The labels that users have signed. Only those that a template uses have a record. */
-export class SignedLabels {
+/** The labels that users have signed. Only those that a template or an app uses have a record. */
+export class SignedLabels implements Service {
+  readonly name = "signed labels";
   readonly records: VersionedCollection<SignedLabel>;
   readonly #components: TemplatesContext;
   readonly #file: StateMap<SignedLabel>;
+  readonly #changes: Emitter<void>;
   /** Saving a template can sign a label of every node, and those share one write. */
   readonly #unwritten = new Map<string, SignedLabel>();
 
-  constructor(components: TemplatesContext, onChange: () => void) {
+  constructor(components: TemplatesContext) {
+    this.#changes = new Emitter((error) =>
+      components.logger.error({ error }, "A listener for labels failed"),
+    );
     this.#components = components;
     this.#file = components.state.open("signedLabels", signedLabelsFormat);
     this.records = new VersionedCollection(components, {
@@ -45,13 +51,54 @@ export class SignedLabels {
       removerOf: () => undefined,
       // If the roster has kept the other edit, the node is listed as unsigned.
       conflicts: { contentOf: () => ({}), pageOf: () => "templates", isExempt: () => true },
-      onReconciled: async () => onChange(),
+      onReconciled: async () => this.#changes.emit(),
     });
   }
 
   async start(): Promise<void> {
     await this.#file.load();
     await this.records.start();
+  }
+
+  stop(): Promise<void> {
+    return this.records.stop();
+  }
+
+  /** Calls back when a label may have changed. */
+  observe(listener: () => void): Unsubscribe {
+    return this.#changes.on(listener);
+  }
+
+  /** Verifies and keeps the records that have arrived. */
+  adopt(): Promise<void> {
+    return this.records.adopt();
+  }
+
+  /** See `verdictOn`. */
+  has(node: NodeId, key: string, value: string | undefined): boolean | undefined {
+    return verdictOn(this.of(node), key, value);
+  }
+
+  /**
+   * Signs and stores the labels that a user has just changed, as far as they are in use or were signed before.
+   *
+   * @param change.before in Kubernetes syntax
+   * @param change.typed all that the node has now
+   * @param keys those that are in use
+   * @throws MeshError as `VersionedCollection.sign`
+   */
+  async signChanges(
+    { before, node, typed }: { readonly node: NodeId; readonly before: Labels; readonly typed: Labels },
+    keys: readonly string[],
+    call: CallContext,
+  ): Promise<void> {
+    const after = inLabelSyntax(typed);
+    const changed = Object.keys({ ...before, ...after }).filter(
+      (key) =>
+        before[key] !== after[key] && (keys.includes(key) || this.#get(keyOf({ key, node })) !== undefined),
+    );
+    const changes = changed.map((key) => ({ node, key, value: after[key] ?? null }));
+    await this.store(await this.sign(changes, call));
   }
 
   /** It lacks the labels on the node's card, which only that node can trust. */

@@ -36,6 +36,19 @@ export function isExcluded(selector: Labels, { signed }: NodeLabels): boolean {
 }
 
 /**
+ * Whether a node has one label. The roster does not count.
+ *
+ * @param typed the value as people write it; undefined for any value
+ * @returns true if it is vouched for, false if a user has signed something else, and otherwise undefined
+ */
+export function verdictOn(node: NodeLabels, key: string, typed: string | undefined): boolean | undefined {
+  const value = vouchedValue(node, key);
+  if (typeof value === "string" && (typed === undefined || value === inLabelSyntax({ [key]: typed })[key]))
+    return true;
+  return node.signed(key) === undefined ? undefined : false;
+}
+
+/**
  * Starting and stopping both need a user's signature. The roster can only keep a node from starting, which covers a first
  * label that was removed before any template used it.
  *

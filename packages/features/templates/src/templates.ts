@@ -5,7 +5,7 @@ import { type StateMap, stateMap } from "@pi-controller/feature/state";
 import { ownCopyIn, VersionedCollection } from "@pi-controller/feature/versioned-collection";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { SerialQueue, type Service, Subscriptions, sleep } from "@pi-controller/runtime";
-import { fieldError, type Labels, MeshError, type NodeId } from "@pi-controller/schema";
+import { fieldError, MeshError } from "@pi-controller/schema";
 import {
   deleteTemplate,
   MAX_TEMPLATES,
@@ -24,7 +24,7 @@ import {
   templateRecordSchema,
   templatesCollection,
 } from "./records.ts";
-import { type LabelChange, SignedLabels } from "./signed-labels.ts";
+import type { LabelChange, SignedLabels } from "./signed-labels.ts";
 import { inLabelSyntax, labelsToSign } from "./targets.ts";
 import { digestOf, sequencesOf, specOf } from "./template.ts";
 
@@ -45,11 +45,11 @@ export class Templates implements Service {
   readonly #writes = new SerialQueue();
   readonly #subscriptions = new Subscriptions();
 
-  constructor(components: TemplatesComponents) {
+  constructor(components: TemplatesComponents, labels: SignedLabels) {
     const { calls, state } = components;
     const follow = (): void => this.#follower.trigger();
     this.#file = state.open("templates", templatesFormat);
-    this.labels = new SignedLabels(components, follow);
+    this.labels = labels;
     const statuses = new NodeStatuses(components, templatesCollection);
     this.#components = { ...components, labels: this.labels, statuses };
     this.records = new VersionedCollection(components, {
@@ -91,16 +91,15 @@ export class Templates implements Service {
 
   async start(): Promise<void> {
     await this.#file.load();
-    await this.labels.start();
     await this.records.start();
-    this.#subscriptions.add(this.#components.observeNode(() => this.#follower.trigger()));
+    const follow = (): void => this.#follower.trigger();
+    this.#subscriptions.add(this.#components.observeNode(follow), this.labels.observe(follow));
   }
 
   async stop(): Promise<void> {
     this.#subscriptions.end();
     await this.#follower.stop();
     await this.records.stop();
-    await this.labels.records.stop();
   }
 
   /** See `Follower.prepare`. */
@@ -180,24 +179,6 @@ export class Templates implements Service {
       await this.#writes.run(() => this.#commit({ name, content: null }, [], call)),
       call,
     );
-  }
-
-  /**
-   * Signs the labels that a user has just changed, as far as templates use them or have used them.
-   *
-   * @param before in Kubernetes syntax
-   * @param typed all that the node has now
-   * @throws MeshError as `VersionedCollection.sign`
-   */
-  signLabels(node: NodeId, before: Labels, typed: Labels, call: CallContext): Promise<void> {
-    const after = inLabelSyntax(typed);
-    const used = this.specs().flatMap(({ labels }) => Object.keys(labels));
-    const { signed } = this.labels.of(node);
-    const changed = Object.keys({ ...before, ...after }).filter(
-      (key) => before[key] !== after[key] && (used.includes(key) || signed(key) !== undefined),
-    );
-    const changes = changed.map((key) => ({ node, key, value: after[key] ?? null }));
-    return this.#writes.run(async () => this.labels.store(await this.labels.sign(changes, call)));
   }
 
   async #checked(request: TemplateSpec, { requester }: CallContext): Promise<TemplateSpec> {

@@ -28,7 +28,10 @@ export class BackupRequests {
         const named = all.find(({ formerName, node }) => node === backup.node && formerName !== undefined);
         return members.includes(backup.node) ? backup : { ...backup, formerName: named?.formerName };
       }),
-      risks: record === undefined ? [] : backupRisksOf(this.#components, record),
+      risks:
+        record === undefined
+          ? []
+          : backupRisksOf(this.#components, this.#components.registry.withGuests(record)),
     };
   }
 
@@ -36,7 +39,7 @@ export class BackupRequests {
     { releaseLastGood, name, node, test }: z.infer<typeof backUpApp.input>,
     call: CallContext,
   ): Promise<OperationView> {
-    const record = this.#components.registry.require(name);
+    const record = this.#components.registry.requireWithGuests(name);
     if (record.backup === null)
       throw new MeshError("FAILED_PRECONDITION", `Backups of app ${name} are turned off`);
     const stages = liveNodesOf(this.#components, record, node).map((each) => [

@@ -66,7 +66,7 @@ export class FileRequests {
 
   async restore({ path, ...choice }: FileRequest, call: CallContext): Promise<OperationView> {
     const { name } = choice;
-    const record = this.#components.registry.require(name);
+    const record = this.#components.registry.requireWithGuests(name);
     requireIdle(this.#components, name);
     const { owner, ...source } = this.#find(choice);
     // Each instance has data of its own.

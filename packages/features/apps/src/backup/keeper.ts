@@ -53,6 +53,8 @@ export interface KeeperComponents extends Pick<AppsContext, "state"> {
   readonly nameOf?: (node: NodeId) => string | undefined;
   /** The newest record of an app that this node has verified. */
   readonly recordOf: (app: string) => Pick<AppRecord, "backup" | "instances" | "state"> | undefined;
+  /** Whether a node may run the app although the record does not name it. */
+  readonly isInvited?: (app: string, node: NodeId) => boolean;
 }
 
 export interface KeeperOptions {
@@ -298,7 +300,10 @@ export class Keeper {
   #targetFor(app: string, from: NodeId, isStandby: boolean): string | null {
     const record = this.#components.recordOf(app);
     const isInstance =
-      record?.state !== "deleted" && record?.instances.some(({ node }) => node === from) === true;
+      record?.state !== "deleted" &&
+      record !== undefined &&
+      (record.instances.some(({ node }) => node === from) ||
+        this.#components.isInvited?.(app, from) === true);
     if (isInstance && record.backup?.keeper === this.#components.self) return record.backup.target;
     const target = record?.backup?.target ?? null;
     if (isInstance && isStandby && target !== null) return target;

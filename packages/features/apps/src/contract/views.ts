@@ -194,6 +194,10 @@ export const appViewSchema = appSummarySchema.extend({
       node: nodeIdSchema,
       state: appStateSchema,
       problem: text.nullable(),
+      deployment: z
+        .enum(["applied", "pending", "failed"])
+        .optional()
+        .describe("For an app with labels: whether the node has the current revision"),
       services: z.array(serviceStatusSchema.extend(usage)),
       undoDataAt: timestampSchema.optional().describe("When the data that an undo returns to was saved"),
     }),

@@ -50,7 +50,8 @@ export class AppPlanner {
     const { now, registry } = this.#components;
     const { name } = request;
     if (request.domain) checkDomainCertificate(request.domain, now());
-    const record = registry.get(name);
+    const known = registry.get(name);
+    const record = known && registry.withGuests(known);
     const candidates = this.#candidatesFor(request, record);
     const running = record && (await findRevision(this.#components, record, call));
     const bundle = bundleFor(await withAdoptedFiles(this.#components, request, call), running?.bundle);

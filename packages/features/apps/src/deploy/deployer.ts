@@ -1,10 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
 import { deleterByName } from "@pi-controller/feature/signing";
 import type { OperationView } from "@pi-controller/operations";
-import type { CallContext } from "@pi-controller/procedures";
+import { type CallContext, hasCapability } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import { type Bundle, bundleDigest, hasSameFiles } from "../bundle.ts";
+import type { InvitedChange } from "../catch-up/invitations.ts";
 import type { AppsComponents } from "../components.ts";
 import type { certifyApp, deleteApp, deployApp, undoApp, updateApp } from "../contract/index.ts";
 import { remarksOnData } from "../mounts/mount-requests.ts";
@@ -43,6 +44,7 @@ interface Rollout {
   readonly record: AppRecord;
   readonly bundle: Bundle;
   readonly nodes: readonly NodeId[];
+  readonly downNodes?: readonly NodeId[];
   readonly takesNewest?: boolean;
   readonly saveData?: boolean;
   readonly adopt?: string | undefined;
@@ -65,7 +67,8 @@ export class Deployer {
     const { name } = request;
     requireIdle(this.#components, name);
     registry.records.requireRevision(name, `The app ${name}`, call);
-    const before = registry.get(name);
+    const known = registry.get(name);
+    const before = known && registry.withGuests(known);
     const { candidates, domain, running, view, ...planned } = await planner.plan(
       { ...request, saveData },
       call,
@@ -106,7 +109,17 @@ export class Deployer {
     // A caller that asked for no plan sees only these.
     const remarks = [...new Set([...view.nodes.flatMap((plan) => plan.remarks), ...view.remarks])];
     return this.#rollOut(
-      { kind: "apps.up", title, record, bundle, nodes: chosen, saveData, adopt: request.adopt, remarks },
+      {
+        kind: "apps.up",
+        title,
+        record,
+        bundle,
+        nodes: chosen,
+        downNodes: candidates.pending,
+        saveData,
+        adopt: request.adopt,
+        remarks,
+      },
       call,
     );
   }
@@ -148,7 +161,7 @@ export class Deployer {
 
   /** The undone revision becomes the previous one, so a second undo redoes the change. */
   async undo({ keepData, name }: Input<typeof undoApp>, call: CallContext): Promise<OperationView> {
-    const before = this.#components.registry.require(name);
+    const before = this.#components.registry.requireWithGuests(name);
     requireIdle(this.#components, name);
     const { revision } = before;
     const previous = await revisionToReturnTo(this.#components, before, call);
@@ -164,17 +177,19 @@ export class Deployer {
           "The current data is set aside. A second undo brings it back.",
           ...(await remarksOnData(this.#components, { name, nodes, action: "undo" }, call)),
         ];
-    return startOperation(
-      this.#components,
-      { kind: "apps.undo", name, title, stages: stagesOf(name, nodes, prepare), remarks },
-      call,
-    );
+    const stages = [
+      ...stagesOf(name, nodes, prepare),
+      ...(await this.#inviting(record, nodes, { undo: { keepData } }, call)),
+    ];
+    return startOperation(this.#components, { kind: "apps.undo", name, title, stages, remarks }, call);
   }
 
   async delete({ deleteData, name }: Input<typeof deleteApp>, call: CallContext): Promise<OperationView> {
     const { nodes, ports, registry } = this.#components;
     // The data of an app that is already deleted can still be deleted.
-    const before = (deleteData ? registry.get(name) : undefined) ?? registry.require(name);
+    const before = registry.withGuests(
+      (deleteData ? registry.get(name) : undefined) ?? registry.require(name),
+    );
     const members = before.instances.map(({ node }) => node).filter((node) => nodes.all().includes(node));
     if (deleteData) for (const node of members) requireAlive(this.#components, node);
     const alive = members.filter((node) => nodes.isAlive(node));
@@ -198,12 +213,13 @@ export class Deployer {
       { kind: "apps.delete", name, title, stages: [steps], remarks, access },
       call,
     );
+    await registry.invitations.loaded?.withdraw(name, call);
     await ports.endGrants?.(name, deleterByName(call, "apps"));
     return operation;
   }
 
   async #current(name: string, call: CallContext) {
-    const before = this.#components.registry.require(name);
+    const before = this.#components.registry.requireWithGuests(name);
     requireIdle(this.#components, name);
     const nodes = liveNodesOf(this.#components, before);
     return { before, nodes, running: await requireRevision(this.#components, before, call) };
@@ -241,7 +257,7 @@ export class Deployer {
     return { revision: { ...content, number, at }, previous: before?.revision ?? null };
   }
 
-  #rollOut(rollout: Rollout, call: CallContext): Promise<OperationView> {
+  async #rollOut(rollout: Rollout, call: CallContext): Promise<OperationView> {
     const { adopt, bundle, nodes, record, saveData = true, takesNewest = false } = rollout;
     const { name } = record;
     const input = {
@@ -253,12 +269,35 @@ export class Deployer {
       ...(adopt && { adopt }),
     };
     const prepare = (node: NodeId) => step(node, "apps.prepare", input, "Fetch the files and images");
+    const stages = [
+      ...stagesOf(name, nodes, prepare),
+      ...(await this.#inviting(record, nodes, rollout, call)),
+    ];
     this.#components.offers.add(bundle);
-    return startOperation(
-      this.#components,
-      { ...rollout, name, stages: stagesOf(name, nodes, prepare) },
+    return startOperation(this.#components, { ...rollout, name, stages }, call);
+  }
+
+  /** The last stage of a change of an app with labels. There is none if no node could pass its files on. */
+  async #inviting(
+    record: AppRecord,
+    nodes: readonly NodeId[],
+    change: InvitedChange,
+    call: CallContext,
+  ): Promise<AppStep[][]> {
+    const { membership, registry } = this.#components;
+    const { labels, name } = record;
+    const node = nodes.findLast((each) => hasCapability(membership, each, "app-catch-up"));
+    if (labels === null || node === undefined) return [];
+    const invitation = await (await registry.invitations.load()).sign(
+      record,
+      registry.get(name),
+      change,
       call,
     );
+    if (invitation === undefined) return [];
+    return [
+      [step(node, "apps.invite", { name, invitation }, "Offer the app to other nodes with its labels")],
+    ];
   }
 }
 

@@ -24,7 +24,7 @@ export class MountRequests {
   ): Promise<z.infer<typeof listAppMounts.output>> {
     const { calls, registry } = this.#components;
     const lists = await Promise.all(
-      liveNodesOf(this.#components, registry.require(name), chosen).map(async (node) => {
+      liveNodesOf(this.#components, registry.requireWithGuests(name), chosen).map(async (node) => {
         const { items } = await calls.call(readMountsHere, { node, name }, call);
         return items.map((mount) => ({ ...mount, node }));
       }),
@@ -37,7 +37,7 @@ export class MountRequests {
     call: CallContext,
   ): Promise<z.infer<typeof acceptAppLoss.output>> {
     const { calls, registry } = this.#components;
-    const record = registry.require(name);
+    const record = registry.requireWithGuests(name);
     requireIdle(this.#components, name);
     const sources: string[] = [];
     for (const node of liveNodesOf(this.#components, record, chosen))

@@ -31,7 +31,7 @@ async function survey(
 ) {
   const { calls, membership, nodes, registry } = components;
   const nameOf = (node: string): string => nodes.nameOf(node);
-  const before = registry.require(name);
+  const before = registry.requireWithGuests(name);
   requireIdle(components, name);
   requireAlive(components, to);
   if (before.instances.length > 1)

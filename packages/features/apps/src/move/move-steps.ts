@@ -12,7 +12,7 @@ import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import type { Changes } from "../node/changes.ts";
 import type { NodeComponents } from "../node/components.ts";
-import { type Change, pinsOf } from "../node/local-apps.ts";
+import { type Change, copyIn, pinsOf } from "../node/local-apps.ts";
 import type { handedOverSchema, Preparation } from "../node/preparation.ts";
 import { copyOn } from "../records.ts";
 import { askingStep, type StepInput } from "../step-inputs.ts";
@@ -95,7 +95,7 @@ export class MoveSteps {
     const record = registry.get(name);
     const copy = copyOn(fallback, nodes.self);
     const isOwn =
-      copy === copyOn(record, nodes.self) && copy === copyOn(apps.get(name).committed?.record, nodes.self);
+      copy === copyOn(record, nodes.self) && copy === copyIn(apps.get(name).committed, nodes.self);
     if (copy === undefined || record === undefined || record.version >= handOverVersion || !isOwn)
       throw new MeshError("ABORTED", `App ${name} has changed since the move was planned`);
     return copy;

@@ -48,7 +48,8 @@ export async function startRestore(
   if (kept !== undefined && !keptData.some(({ app, id }) => app === name && id === kept))
     throw new MeshError("NOT_FOUND", `${nodes.nameOf(node)} has no kept data ${kept} of app ${name}`);
   const source = kept === undefined ? await findSource(components, request, call) : undefined;
-  const before = registry.get(name) ?? source?.repository.record;
+  const known = registry.get(name);
+  const before = known === undefined ? source?.repository.record : registry.withGuests(known);
   if (before?.name !== name)
     throw new MeshError("NOT_FOUND", `The mesh does not know app ${name}. Give the emergency kit's key`);
 
@@ -159,7 +160,10 @@ async function findSource(
     key === undefined ? repositoriesOf(components, name) : await adopt(components, { ...request, key }, call);
   const all = backupsIn(repositories).filter((each) => each.id.startsWith(id ?? ""));
   // Each instance has data of its own, so take that of the one that is being replaced.
-  const instances = (registry.get(name)?.instances ?? []).map((each) => each.node);
+  const record = registry.get(name);
+  const instances = (record === undefined ? [] : registry.withGuests(record).instances).map(
+    (each) => each.node,
+  );
   const isReplaced = ({ node: owner }: ListedBackup): boolean =>
     instances.includes(node) ? owner === node : !nodes.isAlive(owner);
   const replaced = all.filter(isReplaced);

@@ -1,9 +1,12 @@
 // Connects the parts that run this node's own apps.
 
+import type { IncomingRequest } from "@pi-controller/mesh";
 import type { AskingNode } from "@pi-controller/operations";
 import { abortable, type Service, Subscriptions, sleepUntilWoken } from "@pi-controller/runtime";
 import { BackupReader } from "../backup/backup-reader.ts";
 import type { BackupSchedule } from "../backup/schedule.ts";
+import { CatchUp } from "../catch-up/catch-up.ts";
+import { serveBundle } from "../catch-up/sources.ts";
 import type { AppsComponents } from "../components.ts";
 import { FullSource } from "../move/full-source.ts";
 import { MoveSteps } from "../move/move-steps.ts";
@@ -50,6 +53,7 @@ export interface AppNode extends Service {
   readonly removal: Removal;
   readonly supervisor: Supervisor;
   readonly imageWatch: ImageWatch;
+  readonly serveBundle: (request: IncomingRequest) => Promise<Uint8Array>;
   readonly answers: Record<Exclude<Question, "apps.loan">, (payload: unknown, from: AskingNode) => unknown>;
 }
 
@@ -68,14 +72,8 @@ export async function createAppNode(
     if (problem === null) supervisor.trigger();
     else supervisor.recheck(app);
   });
-  const shared: NodeComponents = {
-    ...base,
-    apps,
-    tasks,
-    backups,
-    resolver: new Resolver(base),
-    transfers: base.keeper.transfers,
-  };
+  const [resolver, { transfers }] = [new Resolver(base), base.keeper];
+  const shared: NodeComponents = { ...base, apps, backups, resolver, tasks, transfers };
   const names = new NodeNames(shared, await base.ports.names());
   const reporter = new Reporter(shared, names);
   const imageWatch = new ImageWatch(shared);
@@ -99,6 +97,7 @@ export async function createAppNode(
     planner: new NodePlanner(shared),
     reader: new BackupReader({ ...shared, keeper: base.keeper }),
     preparation: new Preparation(shared),
+    onImagesFreed: () => void imageWatch.prune(),
   };
   const moves = new MoveSteps(parts);
   const fullSource = new FullSource({ ...parts, moves });
@@ -109,8 +108,8 @@ export async function createAppNode(
     removal,
     waitUntilSynced: (signal) => abortable(synced.promise, signal),
     recordToBackUp: (name) => recordToBackUp(shared, name),
-    onImagesFreed: () => void imageWatch.prune(),
   });
+  const catchUp = new CatchUp({ ...parts, steps, hasSynced: () => hasSynced });
   const subscriptions = new Subscriptions();
 
   return {
@@ -126,6 +125,7 @@ export async function createAppNode(
     mounts: new NodeMounts(parts),
     outage: () => reporter.outage,
     queries: new Queries({ ...parts, reporter }),
+    serveBundle: (request) => serveBundle(shared, request),
     answers: {
       "apps.bundle": (_, from) => moves.handOverFiles(from),
       "apps.export": (payload, from) => moves.export(payload, from),
@@ -133,7 +133,10 @@ export async function createAppNode(
     async start() {
       await Promise.all([apps.load(), backups.start()]);
       cancelOrphanedBackups(shared);
-      const trigger = (): void => supervisor.trigger();
+      const trigger = (): void => {
+        supervisor.trigger();
+        catchUp.trigger();
+      };
       subscriptions.add(base.registry.observe(trigger), base.membership.observe(trigger));
       trigger();
       void waitForSync(base, options.startedMs + SYNC_TIMEOUT_MS, stopped.signal).then(() => {
@@ -147,10 +150,10 @@ export async function createAppNode(
       subscriptions.end();
       tasks.stop();
       fullSource.stop();
-      await Promise.all([supervisor.stop(), schedule.stop()]);
+      await Promise.all([catchUp.stop(), supervisor.stop(), schedule.stop()]);
       await apps.settled();
       imageWatch.stop();
-      shared.resolver.stop();
+      resolver.stop();
       names.stop();
     },
   };
@@ -183,7 +186,7 @@ async function waitForSync(components: Components, deadlineMs: number, signal: A
     const leftMs = deadlineMs - clock.monotonic();
     if (leftMs > 0 && nodes.all().length > 1 && documentSync.syncedPeers.size === 0)
       await sleepUntilWoken(clock, leftMs, (wake) => documentSync.observeSyncedPeers(wake), signal);
-    await registry.records.adopt();
+    await registry.adopt();
   } catch (error) {
     if (!signal.aborted) logger.warn({ error }, "Could not store the newest records of apps");
   }

@@ -11,7 +11,14 @@ import type { LogLine } from "../root/index.ts";
 import type { TaskOptions } from "../root/task-client.ts";
 import type { NodeComponents } from "./components.ts";
 import { withImages } from "./images.ts";
-import type { Change, Deployment, InstalledImage, LocalApp } from "./local-apps.ts";
+import {
+  type Change,
+  copyIn,
+  type Deployment,
+  type InstalledImage,
+  type LocalApp,
+  type Placed,
+} from "./local-apps.ts";
 import { checkData } from "./node-mounts.ts";
 import type { NodeNames } from "./node-names.ts";
 import { stage } from "./revision-files.ts";
@@ -61,7 +68,7 @@ export class Changes {
     const { apps } = this.#components;
     const options = { signal, onProgress: (text: string) => report(apps.maskOf(name)(text)) };
     const { committed, current } = apps.get(name);
-    if (committed?.operation === operation) return this.#start(committed.record, options);
+    if (committed?.operation === operation) return this.#start(committed, options);
     let change = this.changeOf(name, operation);
     const { kind, record } = change;
     if (this.#needsNoRestart(name, change)) {
@@ -69,9 +76,9 @@ export class Changes {
       await this.#commit(
         name,
         change,
-        isInstalled ? current : await this.#install(change.next, record, options),
+        isInstalled ? current : await this.#install(change.next, change, options),
       );
-      return this.#start(record, options);
+      return this.#start(change, options);
     }
     if (!change.hasBegun) {
       change = { ...(await checkData(this.#components, change)), hasBegun: true };
@@ -84,7 +91,7 @@ export class Changes {
     if (commitsFirst) await this.#commit(name, change, installed);
     if (kind === "restore") await this.#awaitFencing(record, signal);
     try {
-      await this.#start(record, options, kind === "move" || commitsFirst ? "other" : "update");
+      await this.#start(change, options, kind === "move" || commitsFirst ? "other" : "update");
     } catch (error) {
       if (!commitsFirst && !signal.aborted)
         await apps.update(name, { change: { ...change, problem: errorMessage(error) } });
@@ -146,25 +153,26 @@ export class Changes {
       await sleep(clock, FENCING_POLL_MS, signal);
   }
 
-  #needsNoRestart(name: string, { formerCopy, incoming, next, record }: Change): boolean {
+  #needsNoRestart(name: string, change: Change): boolean {
+    const { formerCopy, incoming, next } = change;
     const { current, fenced } = this.#components.apps.get(name);
-    const isSameCopy = fenced === undefined && formerCopy === this.#copyIn(record);
+    const isSameCopy = fenced === undefined && formerCopy === this.#copyIn(change);
     return isSameCopy && incoming === null && current !== undefined && hasSameContainers(current, next);
   }
 
   /** Stops the app, saves its data, and installs the new revision. */
   async #replace(name: string, change: Change, options: TaskOptions): Promise<Deployment> {
     const { root, tasks } = this.#components;
-    const { incoming, kind, layout, next, record, saved } = change;
+    const { incoming, kind, layout, next, saved } = change;
     await tasks.cancelBackups(name);
     if (change.adoption)
       await tasks.run({ kind: "take-over", app: name, adoption: change.adoption }, options);
-    await root.setAppMode({ app: name, copy: this.#copyIn(record), mode: "held" });
+    await root.setAppMode({ app: name, copy: this.#copyIn(change), mode: "held" });
     if (saved !== null && incoming === null) {
       options.onProgress?.("Saving the data");
       await tasks.run({ kind: "save", app: name, kept: saved, reason: kind, next: layout }, options);
     }
-    const installed = await this.#install(next, record, options);
+    const installed = await this.#install(next, change, options);
     // After `install`, which would overwrite files that the app has edited.
     if (saved !== null && incoming !== null)
       await tasks.run(
@@ -175,7 +183,7 @@ export class Changes {
   }
 
   /** Stops what the change has started, durably. */
-  async #halt(app: string, { record }: Change): Promise<void> {
+  async #halt(app: string, change: Change): Promise<void> {
     const { apps, root } = this.#components;
     const lines = await root.readAppLogs({ app, limit: KEPT_LOG_LINES }).catch(() => []);
     // Masked here, because the rollback forgets the secrets of the new revision.
@@ -184,15 +192,15 @@ export class Changes {
       app,
       lines.map((line) => ({ ...line, text: mask(line.text) })),
     );
-    await root.setAppMode({ app, copy: this.#copyIn(record), mode: "held" });
+    await root.setAppMode({ app, copy: this.#copyIn(change), mode: "held" });
   }
 
   async #revert(app: string, change: Change, current: Deployment | undefined): Promise<void> {
     const { root, tasks } = this.#components;
-    const { formerCopy, record, rejected, saved } = change;
-    const copy = formerCopy ?? this.#copyIn(record);
+    const { formerCopy, rejected, saved } = change;
+    const copy = formerCopy ?? this.#copyIn(change);
     if (current !== undefined)
-      await withImages(this.#components, current, () => this.#install(current, record, {}));
+      await withImages(this.#components, current, () => this.#install(current, change, {}));
     if (saved !== null) {
       await tasks
         .run({ kind: "activate", app, kept: saved, setAsideAs: rejected, reason: "rollback" })
@@ -206,13 +214,12 @@ export class Changes {
     if (change.adoption) await tasks.run({ kind: "give-back", app, adoption: change.adoption });
   }
 
-  /** @param record names the copy */
-  async #install(deployment: Deployment, record: AppRecord, options: TaskOptions): Promise<Deployment> {
+  async #install(deployment: Deployment, change: Change, options: TaskOptions): Promise<Deployment> {
     const { ports, root, tasks } = this.#components;
     const { bundle, images, loopbackPort } = deployment;
     const { digest, web } = deployment.record.revision;
     const revision = {
-      app: record.name,
+      app: change.record.name,
       digest,
       composeFiles: bundle.composeFiles,
       profiles: bundle.profiles,
@@ -222,7 +229,7 @@ export class Changes {
       {
         kind: "install",
         ...revision,
-        copy: this.#copyIn(record),
+        copy: this.#copyIn(change),
         images: Object.fromEntries(Object.entries(images).map(([service, { id }]) => [service, id])),
         web: web && { ...web, loopbackPort },
         avoidNetworks: [...ports.clusters.reserved().networks],
@@ -232,21 +239,18 @@ export class Changes {
     return { ...deployment, upstreamPort };
   }
 
-  async #start(
-    record: AppRecord,
-    options: TaskOptions,
-    purpose: "update" | "other" = "other",
-  ): Promise<void> {
+  async #start(placed: Placed, options: TaskOptions, purpose: "update" | "other" = "other"): Promise<void> {
     const { apps, names, nodes, onStarted, registry, root, tasks } = this.#components;
+    const { record } = placed;
     const { name: app, waitSeconds } = record;
-    const copy = this.#copyIn(record);
+    const copy = this.#copyIn(placed);
     // The proxy starts while the containers do, unless it may have to give them a port first.
     const named = names.update().catch(() => undefined);
     const { change, current } = apps.get(app);
     if ((change?.next ?? current)?.ports.some(isProxyPort) === true) await named;
     const known = registry.get(app);
     const newest = known !== undefined && known.version > record.version ? known : record;
-    if (copyOn(newest, nodes.self) !== copy)
+    if (registry.copyOn(newest, nodes.self) !== copy)
       throw new MeshError("ABORTED", `App ${app} was deleted or given to another node meanwhile`);
     await root.setAppMode({ app, copy, mode: newest.state === "running" ? "active" : "stopped" });
     if (newest.state !== "running") return;
@@ -258,14 +262,14 @@ export class Changes {
   /** One write makes the change final. @param installed says where the proxy finds the app */
   async #commit(name: string, change: Change, { upstreamPort }: Deployment): Promise<void> {
     const { apps, backups, events, nodes, registry } = this.#components;
-    const { kind, next, operation, record, repository } = change;
+    const { copy, kind, next, operation, record, repository } = change;
     const before = apps.get(name);
     const isRestarted = !this.#needsNoRestart(name, change);
     const previous = isRestarted ? previousAfter(change, before) : before.previous;
     if (repository !== null) await backups.setRepository(name, repository);
     await apps.update(name, {
       current: { ...next, upstreamPort },
-      committed: { operation, record },
+      committed: { operation, record, copy },
       previous,
       change: undefined,
       fenced: undefined,
@@ -292,9 +296,10 @@ export class Changes {
       .catch(() => logger.info({ app, kept }, "Could not delete an app's obsolete copy of its data"));
   }
 
-  #copyIn(record: AppRecord): string {
-    const copy = copyOn(record, this.#components.nodes.self);
-    if (copy === undefined) throw new MeshError("ABORTED", `App ${record.name} does not belong on this node`);
+  #copyIn(change: Placed): string {
+    const copy = copyIn(change, this.#components.nodes.self);
+    if (copy === undefined)
+      throw new MeshError("ABORTED", `App ${change.record.name} does not belong on this node`);
     return copy;
   }
 }

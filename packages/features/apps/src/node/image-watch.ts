@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
 import { errorMessage, repeat, type Timer } from "@pi-controller/runtime";
-import { copyOn } from "../records.ts";
 import type { NodeComponents } from "./components.ts";
 import { usesDigestAsId } from "./images.ts";
 
@@ -27,7 +26,7 @@ export class ImageWatch {
       if (this.#isLastCheck) this.stop();
       await this.prune();
       for (const [name, { current }] of apps.all())
-        if (current !== undefined && copyOn(registry.get(name), nodes.self) !== undefined)
+        if (current !== undefined && registry.copyOn(registry.get(name), nodes.self) !== undefined)
           await this.check(name);
     };
     this.#timer ??= repeat(
@@ -71,7 +70,7 @@ export class ImageWatch {
     let hasFound = false;
     try {
       for (const [name, { current, failedImages = [], outdated = [] }] of apps.all()) {
-        if (apps.isBusy(name) || copyOn(registry.get(name), nodes.self) === undefined) continue;
+        if (apps.isBusy(name) || registry.copyOn(registry.get(name), nodes.self) === undefined) continue;
         for (const { reference, upload } of Object.values(current?.images ?? {})) {
           const failed = failedImages.find((each) => each.reference === reference)?.upload ?? null;
           const known = outdated.includes(reference) ? failed : upload;

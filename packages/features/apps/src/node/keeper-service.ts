@@ -45,6 +45,7 @@ export class KeeperService implements Service {
         reports: documents.own.collection(repositoriesCollection),
         nameOf: (node) => (nodes.all().includes(node) ? nodes.nameOf(node) : undefined),
         recordOf: (app) => registry.get(app),
+        isInvited: (app, node) => registry.copyOn(registry.get(app), node) !== undefined,
       },
       { folder: BACKUPS_FOLDER },
     );

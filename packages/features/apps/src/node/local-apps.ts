@@ -8,7 +8,7 @@ import type { AppsComponents } from "../components.ts";
 import { portSchema } from "../contract/index.ts";
 import { secretFilesOf } from "../files/index.ts";
 import { createMask, type Mask } from "../plan/index.ts";
-import { type AppRecord, appRecordSchema, copyOn } from "../records.ts";
+import { appRecordSchema, copyOn } from "../records.ts";
 import { adoptionSchema, layoutSchema } from "../root/inputs.ts";
 import { isUnwritable } from "../unwritable.ts";
 
@@ -45,6 +45,8 @@ const changeSchema = z.object({
   kind: z.enum(["update", "undo", "move", "restore"]),
   /** Published when the change takes effect. */
   record: appRecordSchema,
+  /** The id of this node's copy. It is left out where `record` names it. */
+  copy: ulidSchema.optional(),
   /** Published if it is rolled back. */
   fallback: appRecordSchema.nullable(),
   next: deploymentSchema,
@@ -77,7 +79,9 @@ export type Change = z.infer<typeof changeSchema>;
 const localAppSchema = z.object({
   current: deploymentSchema.optional(),
   /** The operation that made it current, and its record. */
-  committed: z.object({ operation: ulidSchema, record: appRecordSchema }).optional(),
+  committed: z
+    .object({ operation: ulidSchema, record: appRecordSchema, copy: changeSchema.shape.copy })
+    .optional(),
   /**
    * What an undo returns to, or what a failed move has brought here. Data that is only a copy from before an update is deleted by
    * the next update.
@@ -94,6 +98,8 @@ const localAppSchema = z.object({
   outdated: z.array(z.string()).optional(),
   /** The newer versions that an update has tried and rolled back. */
   failedImages: z.array(imageSchema).optional(),
+  /** The version of the invitation whose revision this node has tried and rolled back. */
+  failedInvitation: z.int().optional(),
   /** The id of the latest backup or trial restore, so that a peer can cancel it after a crash. */
   backupTask: ulidSchema.optional(),
 });
@@ -106,14 +112,21 @@ export function isHeld({ change, departure }: LocalApp): boolean {
   return change?.hasBegun === true || departure !== undefined;
 }
 
-/** Whether the record names this node's copy. On a full disk, the record may be older than the fence. */
+/** A change, or what remains of it after its commit. */
+export type Placed = Pick<Change, "copy" | "record">;
+
+/** The id of the copy that a change gives to this node. */
+export function copyIn(change: Placed | undefined, self: NodeId): string | undefined {
+  return change?.copy ?? copyOn(change?.record, self);
+}
+
+/** @param copy the one that this node may run. On a full disk, its record may be older than the fence */
 export function belongsHere(
   { committed, fenced }: LocalApp,
-  record: AppRecord | undefined,
+  copy: string | undefined,
   self: NodeId,
 ): boolean {
-  const copy = copyOn(record, self);
-  return copy !== undefined && copy === copyOn(committed?.record, self) && fenced === undefined;
+  return copy !== undefined && copy === copyIn(committed, self) && fenced === undefined;
 }
 
 export function pinsOf({ images }: Pick<Deployment, "images">): Pins {

@@ -19,7 +19,9 @@ export function recordToBackUp(
 ): AppRecord | undefined {
   const local = apps.get(name);
   const record = registry.get(name);
-  return belongsHere(local, record, nodes.self) && !isHeld(local) ? record : undefined;
+  return belongsHere(local, registry.copyOn(record, nodes.self), nodes.self) && !isHeld(local)
+    ? record
+    : undefined;
 }
 
 /** @param onOutcome gets the masked problem, or null after a successful backup */

@@ -58,9 +58,10 @@ export class NodeNames {
       const { change, current } = local;
       if (change?.hasBegun === true) reservedPorts.push(...change.next.ports);
       const record = registry.get(name);
-      if (!record || !current || !belongsHere(local, record, nodes.self)) continue;
+      if (!record || !current || !belongsHere(local, registry.copyOn(record, nodes.self), nodes.self))
+        continue;
       reservedPorts.push(...current.ports);
-      served.push(...this.#routeOf(record, current));
+      served.push(...this.#routeOf(registry.withGuests(record), current));
     }
     return { apps: served, reservedPorts };
   }

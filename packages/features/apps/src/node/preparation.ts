@@ -38,7 +38,7 @@ export interface Revision {
 }
 
 export type Intent = Pick<Change, "kind" | "record"> &
-  Partial<Pick<Change, "fallback" | "fullSourceVersion" | "incoming" | "repository">> & {
+  Partial<Pick<Change, "copy" | "fallback" | "fullSourceVersion" | "incoming" | "repository">> & {
     readonly saveData?: boolean;
     readonly adopted?: ForeignProject;
   };
@@ -64,16 +64,18 @@ export class Preparation {
     await this.prepare({ record, bundle }, choice, { kind: "update", record, saveData }, step);
   }
 
+  /** @param copy see `Change.copy` */
   async forUndo(
     { keepData, name, record }: StepInput<"apps.prepare-undo">,
     step: StepContext,
+    copy?: string,
   ): Promise<void> {
     const { apps, root } = this.#components;
     const { current, previous } = apps.get(name);
     const isWanted = (deployment: Deployment | undefined): deployment is Deployment =>
       deployment?.record.revision.number === record.revision.number;
     // The update never reached this node.
-    if (isWanted(current)) return this.#prepareAgain(current, { kind: "undo", record }, step);
+    if (isWanted(current)) return this.#prepareAgain(current, { kind: "undo", copy, record }, step);
     if (previous === undefined || !isWanted(previous))
       throw new MeshError(
         "FAILED_PRECONDITION",
@@ -87,7 +89,7 @@ export class Preparation {
       );
     }
     const incoming = kept === undefined ? null : { id: kept.id, isDuplicate: false };
-    await this.#prepareAgain(previous, { kind: "undo", record, incoming, saveData: true }, step);
+    await this.#prepareAgain(previous, { kind: "undo", copy, record, incoming, saveData: true }, step);
   }
 
   /** Restores data that this node has set aside, with the files that it was last used with. */
@@ -178,6 +180,7 @@ export class Preparation {
         layout: layoutOf(app, choicesIn(bundle.files)),
         operation: step.operation,
         record: intent.record,
+        copy: intent.copy,
         next: { record, bundle, images, ports, loopbackPort, upstreamPort: null },
         saved: isSaved ? newId() : null,
         // A rollback puts incoming data back where it was.

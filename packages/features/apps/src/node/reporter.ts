@@ -1,7 +1,7 @@
 import type { Collection } from "@pi-controller/document";
 import { expiryWarning } from "../names/domain-certificate.ts";
 import { isHookName } from "../plan/compose-config.ts";
-import { copyOn, type InstanceReport, instanceReportsCollection } from "../records.ts";
+import { type InstanceReport, instanceReportsCollection } from "../records.ts";
 import type { CopyStatus } from "../root/index.ts";
 import { type AppHealth, CrashDetector, healthOf, serviceStatusOf, worstOf } from "./app-health.ts";
 import type { NodeComponents } from "./components.ts";
@@ -75,7 +75,7 @@ export class Reporter {
     const names = new Set([...registry.all().map(({ name }) => name), ...apps.all().map(([name]) => name)]);
     for (const name of names) {
       const copy = copies.find(({ app }) => app === name);
-      if (copy !== undefined && copy.copy === copyOn(registry.get(name), nodes.self))
+      if (copy !== undefined && copy.copy === registry.copyOn(registry.get(name), nodes.self))
         await this.#put(name, this.#describe(copy));
       else if (!isHeld(apps.get(name)) && !apps.isBusy(name)) await this.#remove(name);
     }

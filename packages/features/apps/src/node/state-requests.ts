@@ -2,7 +2,6 @@ import { sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { reachState, restartHere } from "../node-procedures.ts";
-import { copyOn } from "../records.ts";
 import type { CopyStatus } from "../root/index.ts";
 import type { NodeComponents } from "./components.ts";
 import { withImages } from "./images.ts";
@@ -47,7 +46,7 @@ export class StateRequests {
       const { nodes, registry } = this.#components;
       const hasRecord = await this.#awaitRecord(goal);
       const record = registry.get(goal.name);
-      if (copyOn(record, nodes.self) === undefined || (hasRecord && record?.state !== goal.state))
+      if (registry.copyOn(record, nodes.self) === undefined || (hasRecord && record?.state !== goal.state))
         throw new MeshError("ABORTED", "Somebody has changed the app meanwhile");
       if (goal.state === "stopped") return this.#stop(goal.name);
       if (!hasRecord)

@@ -6,7 +6,7 @@ import { MeshError } from "@pi-controller/schema";
 import type { BackupReader } from "../backup/backup-reader.ts";
 import type { MoveSteps } from "../move/move-steps.ts";
 import { prepareRestore, type RestoreComponents } from "../move/restore-step.ts";
-import { type AppRecord, copyOn } from "../records.ts";
+import { type AppRecord } from "../records.ts";
 import type { StepInput, StepName } from "../step-inputs.ts";
 import type { Changes } from "./changes.ts";
 import { isHeld, type LocalApp } from "./local-apps.ts";
@@ -39,7 +39,7 @@ export class Steps {
   readonly #handlers: Handlers;
 
   constructor(components: StepsComponents) {
-    const { moves, preparation, removal, tasks } = components;
+    const { moves, preparation, registry, removal, tasks } = components;
     this.#components = components;
     this.#handlers = {
       "apps.setup": (_, { report, signal }) => tasks.run({ kind: "setup" }, { signal, onProgress: report }),
@@ -53,6 +53,7 @@ export class Steps {
       "apps.receive": this.#exclusive((input, step) => moves.receive(input, step)),
       "apps.hand-over": this.#exclusive((input, step) => moves.handOver(input, step)),
       "apps.apply": this.#lastStep((input, step) => this.#apply(input, step)),
+      "apps.invite": async ({ invitation }) => (await registry.invitations.load()).publish(invitation),
       "apps.remove": this.#lastStep(this.#unlessConflicting((input) => removal.remove(input))),
       "apps.restore-file": this.#lastStep((input, step) => components.reader.restore(input, step)),
       "apps.back-up": (input, step) => this.#backUp(input, step),
@@ -101,7 +102,9 @@ export class Steps {
     const [record, { current }] = [registry.get(app), apps.get(app)];
     const project = change?.adoption?.project;
     const runsHere =
-      current !== undefined && record?.state === "running" && copyOn(record, nodes.self) !== undefined;
+      current !== undefined &&
+      record?.state === "running" &&
+      registry.copyOn(record, nodes.self) !== undefined;
     const waitSeconds = (project === undefined ? record : change?.record)?.waitSeconds;
     if (waitSeconds === undefined || (project === undefined && !runsHere)) return undefined;
     const subject =

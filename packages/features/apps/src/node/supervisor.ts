@@ -185,18 +185,24 @@ export class Supervisor {
     const { change, committed } = apps.get(name);
     const record = registry.get(name);
     const signed = (change ?? committed)?.record.version ?? 0;
-    return record !== undefined && record.version > signed && copyOn(record, nodes.self) === undefined;
+    return (
+      record !== undefined && record.version > signed && registry.copyOn(record, nodes.self) === undefined
+    );
   }
 
   /** Undefined without a verified record, because then nobody has decided anything. */
   #wantedMode(status: CopyStatus): AppMode | undefined {
     const { app, copy, mode, overrules = 0 } = status;
-    const { nodes, registry } = this.#components;
+    const { apps, nodes, registry } = this.#components;
     const record = registry.get(app);
     if (record === undefined) return undefined;
+    // The same goes for a copy that the record has never named, while its invitation cannot be read.
+    const isGuest = apps.get(app).committed?.copy !== undefined && copyOn(record, nodes.self) === undefined;
+    if (isGuest && record.state !== "deleted" && registry.invitations.loaded?.get(app) === undefined)
+      return undefined;
     // A full disk may not have stored the record that has taken the app from here.
     const isOutdated = mode === "fenced" && record.version <= overrules;
-    if (isOutdated || copyOn(record, nodes.self) !== copy) return "fenced";
+    if (isOutdated || registry.copyOn(record, nodes.self) !== copy) return "fenced";
     return record.state === "stopped" || this.#overruledVersion(status) !== undefined ? "stopped" : "active";
   }
 

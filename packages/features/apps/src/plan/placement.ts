@@ -76,7 +76,7 @@ export function findCandidates<Node extends Member>(
     pending: down.map(({ id }) => id),
     labels,
     remarks: [
-      ...(down.length > 0 ? [`${areDown}. Deploy the app again later to bring it there.`] : []),
+      ...(down.length > 0 ? [`${areDown}. An upgraded node deploys the app by itself when it returns.`] : []),
       ...(left.length > 0 ? [`${name} will no longer run on ${namesOf(left)}. Its data stays there.`] : []),
     ],
   };

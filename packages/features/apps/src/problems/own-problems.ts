@@ -155,7 +155,7 @@ function backupFindings(components: Components, { label, record, report }: OwnAp
 /** One for each kind, so that a risk that the owner lives with does not hide a new one. */
 function riskFindings(components: Components, { label, record }: OwnApp): Finding[] {
   if (record.backup === null) return [];
-  const risks = backupRisksOf(components, record, components.nodes.self);
+  const risks = backupRisksOf(components, components.registry.withGuests(record), components.nodes.self);
   return backupRiskSchema.shape.kind.options.map((kind) => {
     const key = `app backup ${kind} ${record.name}`;
     const risk = risks.find((each) => each.kind === kind);

@@ -3,11 +3,11 @@ import type { AppsComponents } from "../components.ts";
 import type { BackupRisk } from "../contract/index.ts";
 import type { KeeperService } from "../node/keeper-service.ts";
 import type { LocalApps } from "../node/local-apps.ts";
-import { type AppRecord, backupRisksCollection, copyOn } from "../records.ts";
+import { type AppRecord, backupRisksCollection } from "../records.ts";
 import type { BackupResult } from "../root/snapshots.ts";
 import { mountRisks, roomRisk } from "./mount-risks.ts";
 
-type Components = Pick<AppsComponents, "documents" | "logger" | "nodes" | "root"> & {
+type Components = Pick<AppsComponents, "documents" | "logger" | "nodes" | "registry" | "root"> & {
   readonly apps: Pick<LocalApps, "maskOf">;
   readonly keeper: Pick<KeeperService, "diskOf">;
 };
@@ -43,10 +43,10 @@ export class RiskReporter {
   }
 
   async #report(record: AppRecord, result: BackupResult | undefined): Promise<void> {
-    const { apps, documents, keeper, nodes, root } = this.#components;
+    const { apps, documents, keeper, nodes, registry, root } = this.#components;
     const { backup, name, version } = record;
     const reports = documents.own.collection(backupRisksCollection);
-    const copy = copyOn(record, nodes.self);
+    const copy = registry.copyOn(record, nodes.self);
     if (backup === null || copy === undefined) return;
     const nodeName = nodes.nameOf(nodes.self);
     const backupDisk =

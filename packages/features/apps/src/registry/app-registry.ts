@@ -1,13 +1,24 @@
 import { isDeepStrictEqual } from "node:util";
+import { RecordLoader } from "@pi-controller/feature/lazy-service";
 import type { Signer } from "@pi-controller/feature/signing";
 import { type StateFormat, type StateMap, stateMap } from "@pi-controller/feature/state";
 import { ownCopyIn, VersionedCollection } from "@pi-controller/feature/versioned-collection";
 import { Emitter, type Service, type Unsubscribe } from "@pi-controller/runtime";
-import { MeshError } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { Invitations } from "../catch-up/invitations.ts";
 import type { AppsContext } from "../context.ts";
 import { deleteApp, startApp, stopApp } from "../contract/index.ts";
 import { hostsOf } from "../names/hosts.ts";
-import { type AppRecord, appDigest, appRecordSchema, appsCollection } from "../records.ts";
+import type { AppsPorts } from "../ports.ts";
+import {
+  type AppRecord,
+  appDigest,
+  appRecordSchema,
+  appsCollection,
+  copyOn,
+  instanceReportsCollection,
+  invitationsCollection,
+} from "../records.ts";
 
 export type AppDraft = Omit<AppRecord, "signature" | "version">;
 
@@ -21,6 +32,8 @@ export class AppRegistry implements Service {
   readonly name = "app records";
   readonly records: VersionedCollection<AppRecord>;
   readonly file: StateMap<AppRecord>;
+  /** A service of its own, which starts after this one. */
+  readonly invitations: RecordLoader<Invitations>;
   readonly #context: AppsContext;
   readonly #changes: Emitter<void>;
   /** By name. See `remember`. */
@@ -29,10 +42,22 @@ export class AppRegistry implements Service {
   /** The highest version signed here. An operation's records are signed long before they are published. */
   #lastSigned = 0;
 
-  constructor(context: AppsContext) {
+  constructor(context: AppsContext, labels: AppsPorts["labels"]) {
     this.#context = context;
     this.#changes = new Emitter((error) => context.logger.error({ error }, "A listener for apps failed"));
     this.file = context.state.open("records", recordsFormat);
+    this.invitations = new RecordLoader(
+      "app invitations",
+      {
+        logger: context.logger,
+        published: () => context.documents.mesh.collection(invitationsCollection),
+        isStored: () => context.state.exists("invitations"),
+      },
+      async () => {
+        const { Invitations } = await import("../catch-up/invitations.ts");
+        return new Invitations(context, await labels(), () => this.#changes.emit());
+      },
+    );
     this.records = new VersionedCollection(context, {
       kind: "app",
       collection: appsCollection,
@@ -89,6 +114,38 @@ export class AppRegistry implements Service {
   get(name: string): AppRecord | undefined {
     const stored = this.file.get(name);
     return stored && this.#newestOf(stored);
+  }
+
+  /** Takes in the records, invitations and labels that have arrived. */
+  async adopt(): Promise<void> {
+    await this.records.adopt();
+    await (await this.invitations.ifUsed())?.adopt();
+  }
+
+  /** The id of the copy that a node may run, because the record names the node, or the node is invited. */
+  copyOn(record: AppRecord | undefined, node: NodeId): string | undefined {
+    return record && (copyOn(record, node) ?? this.invitations.loaded?.copyOn(record, node));
+  }
+
+  /** Adds the invited nodes that have deployed the app by themselves. The result must be signed again before it is stored or sent. */
+  withGuests(record: AppRecord): AppRecord {
+    const { documents, nodes } = this.#context;
+    const invitations = this.invitations.loaded;
+    const copy = invitations?.for(record)?.copy;
+    if (copy === undefined) return record;
+    const guests = nodes
+      .all()
+      .filter(
+        (node) => documents.node(node).collection(instanceReportsCollection).get(record.name)?.copy === copy,
+      )
+      .filter((node) => this.copyOn(record, node) === copy && copyOn(record, node) === undefined)
+      .toSorted();
+    return { ...record, instances: [...record.instances, ...guests.map((node) => ({ node, copy }))] };
+  }
+
+  /** `require`, and then `withGuests`. */
+  requireWithGuests(name: string): AppRecord {
+    return this.withGuests(this.require(name));
   }
 
   /** Obeys a trusted record that a full disk cannot store, until the peer stops or stores a newer one. */

@@ -21,7 +21,7 @@ describeResourceContract("an app's record", async () => {
   const mesh = new TestMesh({
     manifests: [manifest],
     features(context) {
-      const registry = new AppRegistry(context);
+      const registry = new AppRegistry(context, () => Promise.reject(new Error("The app has no labels")));
       return { apps: { registry, services: [afterLoading([registry.file], registry)] } };
     },
   });

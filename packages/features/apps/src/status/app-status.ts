@@ -2,6 +2,7 @@ import { type CallContext, within } from "@pi-controller/procedures";
 import { labelMatcher } from "@pi-controller/roster";
 import type { NodeId } from "@pi-controller/schema";
 import { backupsIn, repositoriesOf } from "../backup/listed-backups.ts";
+import { catchUpOf } from "../catch-up/progress.ts";
 import type { AppsComponents } from "../components.ts";
 import type { AppSummary, AppView } from "../contract/index.ts";
 import { runningOperation } from "../deploy/app-operations.ts";
@@ -35,7 +36,7 @@ export class AppStatus {
   /** Asks the app's nodes for CPU and memory. A node that is too busy is shown without them. @throws MeshError NOT_FOUND */
   async get(name: string, call: CallContext): Promise<AppView> {
     const { calls, clock, nodes, registry } = this.#components;
-    const asked = registry.require(name).instances.filter(({ node }) => nodes.isAlive(node));
+    const asked = registry.requireWithGuests(name).instances.filter(({ node }) => nodes.isAlive(node));
     const measured = await Promise.all(
       asked.map(({ node }) => {
         const measurement = calls.call(readInstance, { node, name }, call);
@@ -50,11 +51,12 @@ export class AppStatus {
       const live = measured[asked.findIndex(({ node }) => node === instance.node)];
       if (live === undefined || instance.state === "pending") return instance;
       const problem = live.problem ?? (live.state === instance.state ? instance.problem : null);
-      return { ...live, node: instance.node, problem };
+      return { ...instance, ...live, node: instance.node, problem };
     });
     return this.viewOf(record, instances);
   }
 
+  /** @param record as it is signed */
   viewOf(record: AppRecord, instances: Instance[] = this.#instancesOf(record)): AppView {
     const { backup, labels, name, revision } = record;
     return {
@@ -64,14 +66,15 @@ export class AppStatus {
       web: revision.web,
       isCertified: revision.isCertified,
       backup,
-      backupRisks: backupRisksOf(this.#components, record),
+      backupRisks: backupRisksOf(this.#components, this.#components.registry.withGuests(record)),
       operation: runningOperation(this.#components, name)?.id ?? null,
       instances,
     };
   }
 
-  #summaryOf(record: AppRecord, instances: readonly Instance[]): AppSummary {
-    const { nodes } = this.#components;
+  #summaryOf(signed: AppRecord, instances: readonly Instance[]): AppSummary {
+    const { nodes, registry } = this.#components;
+    const record = registry.withGuests(signed);
     const { name } = record;
     // A node that only has the labels is no reason to doubt the copies that run.
     const worst = worstOf(instances.slice(0, record.instances.length));
@@ -96,16 +99,26 @@ export class AppStatus {
   }
 
   #instancesOf(record: AppRecord): Instance[] {
-    const { nodes, roster } = this.#components;
-    const { instances, labels, name } = record;
-    const labelled = labels === null ? [] : roster.all().filter(labelMatcher(labels));
-    const waiting = labelled
+    const { nodes, registry, roster } = this.#components;
+    const placed = registry.withGuests(record);
+    const { instances, labels, name } = placed;
+    const running = instances.map(({ node }) => this.#instanceOn(placed, node));
+    if (labels === null) return running;
+    const waiting = roster
+      .all()
+      .filter(labelMatcher(labels))
       .filter(({ id }) => nodes.all().includes(id) && !instances.some(({ node }) => node === id))
       .map(({ id }): Instance => {
         const problem = `${nodes.nameOf(id)} has the labels, but not the app. Run: pictl apps up --name ${name}`;
         return { node: id, state: "pending", problem, services: [] };
       });
-    return [...instances.map(({ node }) => this.#instanceOn(record, node)), ...waiting];
+    return [...running, ...waiting].map((instance): Instance => {
+      const report = this.#reportOf(placed, instance.node);
+      if (report?.revision === record.revision.number) return { ...instance, deployment: "applied" };
+      const progress = catchUpOf(this.#components, record, instance.node);
+      const problem = progress === undefined ? instance.problem : (report?.problem ?? progress.text);
+      return { ...instance, deployment: progress?.state ?? "pending", problem };
+    });
   }
 
   #instanceOn(record: AppRecord, node: NodeId): Instance {

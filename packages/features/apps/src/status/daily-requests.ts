@@ -46,7 +46,7 @@ export class DailyRequests {
     call: CallContext,
   ): Promise<null> {
     const { calls, nodes, registry } = this.#components;
-    const record = registry.require(name);
+    const record = registry.requireWithGuests(name);
     if (record.state === "stopped")
       throw new MeshError(
         "FAILED_PRECONDITION",
@@ -77,7 +77,7 @@ export class DailyRequests {
 
   async files(name: string, call: CallContext): Promise<z.infer<typeof getAppFiles.output>> {
     const { calls, registry } = this.#components;
-    const [node] = liveNodesOf(this.#components, registry.require(name));
+    const [node] = liveNodesOf(this.#components, registry.requireWithGuests(name));
     return calls.call(readFilesHere, { node, name }, call);
   }
 
@@ -88,7 +88,7 @@ export class DailyRequests {
   ): Promise<z.infer<typeof readAppLogs.output>> {
     const { calls, registry } = this.#components;
     const { cursor = "", limit, name, node: chosen, service, since } = input;
-    const record = registry.require(name);
+    const record = registry.requireWithGuests(name);
     const times = cursor.split(",");
     if (times.some((time) => time !== "" && !timestampSchema.safeParse(time).success))
       throw fieldError("Invalid request", "cursor", "must be the cursor of an earlier response");
@@ -122,9 +122,11 @@ export class DailyRequests {
     call: CallContext,
   ): Promise<z.infer<typeof openAppShell.output>> {
     const { ports, registry } = this.#components;
-    const record = registry.require(name);
+    const record = registry.requireWithGuests(name);
     const [node] = liveNodesOf(this.#components, record, chosen);
-    const services = this.#status.viewOf(record).instances.find((each) => each.node === node)?.services ?? [];
+    const services =
+      this.#status.viewOf(registry.require(name)).instances.find((each) => each.node === node)?.services ??
+      [];
     const inside = service ?? record.revision.web?.service ?? services[0]?.name;
     if (inside === undefined)
       throw new MeshError("FAILED_PRECONDITION", `App ${name} has no running service`);

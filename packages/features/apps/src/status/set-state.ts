@@ -32,8 +32,9 @@ export async function setState(
   const isRepeated = record.state === state;
   const version = isRepeated ? record.version : await publish(components, { ...record, state }, call);
   const outcomes = await Promise.allSettled(
-    record.instances
-      .filter(({ node }) => state === "running" || nodes.all().includes(node))
+    registry
+      .withGuests(record)
+      .instances.filter(({ node }) => state === "running" || nodes.all().includes(node))
       .map(({ node }) => confirmState(components, { name, node, state, version, isRepeated }, call)),
   );
   const failures = outcomes.flatMap((each) => (each.status === "rejected" ? errorMessage(each.reason) : []));

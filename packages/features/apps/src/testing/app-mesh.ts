@@ -1,5 +1,6 @@
 // The whole feature on a test mesh, with machines in memory.
 import "@pi-controller/trust/x509";
+import "../catch-up/invitations.ts";
 import "../node/app-node.ts";
 import "../node/keeper-service.ts";
 import "../problems/own-problems.ts";
@@ -138,6 +139,12 @@ export class AppMesh extends TestMesh<typeof manifest, { readonly apps: AppsFeat
     const peer = at === undefined ? this.peers[0] : this.peer(at);
     if (peer === undefined) throw new Error("No node is running");
     return peer.contextOf(manifest).operations;
+  }
+
+  /** Changes a node's label as a user does, who also signs it. @param value null removes it */
+  async label(name: string, key: string, value: string | null): Promise<void> {
+    await this.describe(name, { labels: value === null ? {} : { [key]: value } });
+    this.ports.signLabel(idOf(name), key, value);
   }
 
   /** Deploys or changes the app. @throws if that fails */

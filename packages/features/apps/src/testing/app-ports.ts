@@ -17,15 +17,27 @@ export class TestPorts {
   readonly uploads = new Map<string, string>();
   /** By host name, the deployment that has it. */
   readonly clusterHosts = new Map<string, string>();
+  /** The names of the nodes that are replacing others. */
+  readonly takingOver = new Set<string>();
   readonly endedGrants: string[] = [];
   /** Set it to make every terminal fail to open. */
   terminalRefusal: MeshError | undefined;
   /** The files of each target and of each node's own folder. */
   readonly storages = new Map<string, Map<string, Uint8Array>>();
 
+  /** By `NODE/KEY`; null for a removal. */
+  readonly #signedLabels = new Map<string, string | null>();
+  readonly #labelListeners = new Set<() => void>();
+
+  signLabel(node: NodeId, key: string, value: string | null): void {
+    this.#signedLabels.set(`${node}/${key}`, value);
+    for (const listener of this.#labelListeners) listener();
+  }
+
   /** @param signal ends the node's announcements */
   forNode(node: string, signal: AbortSignal): AppsPorts {
     return {
+      isTakingOver: () => this.takingOver.has(node),
       endGrants: async (name) => void this.endedGrants.push(name),
       names: async () => ({
         refusalOf: () => undefined,
@@ -40,6 +52,18 @@ export class TestPorts {
           this.announcements.add(announcement);
           signal.addEventListener("abort", end);
           return end;
+        },
+      }),
+      labels: async () => ({
+        has: (id, key, value) => {
+          const signed = this.#signedLabels.get(`${id}/${key}`);
+          return signed === undefined ? undefined : signed !== null && signed === (value ?? signed);
+        },
+        adopt: async () => {},
+        observe: (listener) => {
+          const notify = (): void => void (signal.aborted || listener());
+          this.#labelListeners.add(notify);
+          return () => void this.#labelListeners.delete(notify);
         },
       }),
       images: {

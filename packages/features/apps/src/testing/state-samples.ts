@@ -2,9 +2,10 @@ import { type StateSamples, stateSample } from "@pi-controller/feature/testing";
 import { sampleNodeId } from "@pi-controller/runtime/testing";
 import { repositoriesFormat } from "../backup/app-backups.ts";
 import { passwordsFormat } from "../backup/keeper.ts";
+import { invitationsFormat } from "../catch-up/invitations.ts";
 import type { manifest } from "../manifest.ts";
 import { copiesFormat } from "../node/local-apps.ts";
-import type { AppRecord } from "../records.ts";
+import type { AppRecord, Invitation } from "../records.ts";
 import { recordsFormat } from "../registry/app-registry.ts";
 
 const id = "01JAAAAAAAAAAAAAAAAAAAA001";
@@ -24,9 +25,18 @@ const record: AppRecord = {
   waitSeconds: 120,
   signature: "signature",
 };
+const invitation: Invitation = {
+  ...{ name: "wiki", version: 1, placement: "b".repeat(64), revision: "c".repeat(64), copy: id },
+  ...{ nodes: [sampleNodeId(3)], excluded: [], imagesVersion: 0, saveData: true, undo: null },
+  ...{ isWithdrawn: false, signature: "signature" },
+};
 
 export const stateSamples: StateSamples<typeof manifest> = {
   records: stateSample(recordsFormat, [record, { ...record, name: "photos", state: "stopped" }]),
+  invitations: stateSample(invitationsFormat, [
+    invitation,
+    { ...invitation, name: "photos", isWithdrawn: true },
+  ]),
   copies: stateSample(copiesFormat, [
     { committed: { operation: id, record }, outdated: ["wiki:1"] },
     { fenced: { copy: id, at, isDeleted: true } },

@@ -1,4 +1,5 @@
 // Templates on a test mesh. The real devices and rules are in `test/integration/templates.test.ts`.
+import "../signed-labels.ts";
 import "../templates.ts";
 import { TestMesh } from "@pi-controller/feature/testing";
 import { defineManifest, MeshError, writableByOperators } from "@pi-controller/schema";
@@ -61,6 +62,7 @@ class Bench {
       }),
       observeNode: () => () => {},
       rulesStarted: () => this.rulesStarted,
+      otherLabelKeys: () => [],
       cardLabels: async () => ({}),
       isTakingOver: () => this.isTakingOver,
     };
@@ -77,7 +79,10 @@ export async function startLab() {
   };
   const mesh = new TestMesh({
     manifests: [manifest, others],
-    features: (context) => ({ templates: templatesFeature(context, benchOf(context.nodes.self).ports()) }),
+    features(context) {
+      const templates = templatesFeature(context, benchOf(context.nodes.self).ports());
+      return { labels: templates.labels, templates };
+    },
   });
   await mesh.add("a", { name: "b", labels: { room: "lab" } }, "c");
   return { mesh, bench: (name: string) => benchOf(mesh.node(name).id) };

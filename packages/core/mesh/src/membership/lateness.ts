@@ -7,7 +7,8 @@ const LATE_MEMBERS = 3;
 const PROMPT_UNTIL_MS = 50;
 /** This many prompt answers in a row show that the late members had stalled on their own, or that the overload is over. */
 const PROMPT_ANSWERS = 10;
-const REMEMBERED_MS = 20_000;
+/** Slow turns give few answers. A shorter memory would run out of them, and bring back the pace that caused the overload. */
+const REMEMBERED_MS = 60_000;
 /** Keeps a verdict within two minutes or so, whatever the load. */
 const MAXIMUM_MS = 8_000;
 

@@ -1,7 +1,7 @@
 // Real peers in network namespaces, beside as many agents of Serf: `npm run bench -- fleet [--peers 100] [--at-once 4] [--minutes 15]`.
 //
 // They join with one token, idle with a lamp each, answer an emergency stop, and come back after a power cut. All share this machine's
-// cores, so times are pessimistic, while CPU times and counts carry over to real Pis. `--keep DIRECTORY` leaves their data and logs there.
+// cores, so times are pessimistic, while CPU times and counts carry over to real Pis. `--keep DIRECTORY` leaves their data, logs and login there.
 import { mkdtempSync, rmSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { capabilities } from "../capabilities.ts";
@@ -43,12 +43,17 @@ async function measureForming(fleet: Fleet): Promise<void> {
   record("join_cpu_s", meanCpuSeconds(fleet.members), 1);
 }
 
+/** Looks first, because an earlier attempt may have taken effect although it timed out. */
+async function ensureLamp(fleet: Fleet, peer: FleetPeer): Promise<unknown> {
+  const name = `lamp-${peer.name}`;
+  const { items } = await fleet.send<{ items: unknown[] }>(peer, "GET", `/devices?name=${name}`);
+  if (items.length > 0) return items;
+  const { node } = await fleet.send<{ node: string }>(peer, "GET", "/session");
+  return fleet.send(peer, "POST", "/devices", { name, node, kind: "switch", gpio: 17 });
+}
+
 async function measureIdling(fleet: Fleet): Promise<void> {
-  for (const peer of fleet.members) {
-    const { node } = await fleet.send<{ node: string }>(peer, "GET", "/mesh");
-    const lamp = { name: `lamp-${peer.name}`, node, kind: "switch", gpio: 17 };
-    await waitFor(`${peer.name} has a lamp`, () => fleet.send(peer, "POST", "/devices", lamp));
-  }
+  for (const peer of fleet.members) await waitFor(`${peer.name} has a lamp`, () => ensureLamp(fleet, peer));
   const { cpuPct, anonMb } = await idleCost(fleet.members);
   record("idle_cpu_pct", cpuPct, 2);
   record("anon_mb", anonMb);

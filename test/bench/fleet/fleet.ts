@@ -1,3 +1,5 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import {
   bearer,
   claimMesh,
@@ -36,6 +38,7 @@ export class Fleet {
     const founder = this.#plugIn();
     const code = await setupCodeIn(founder.dataDirectory);
     this.#access = await claimMesh(founder.ask, { code, meshName: "fleet" });
+    writeFileSync(join(this.#directory, "login.json"), JSON.stringify(this.#access), { mode: 0o600 });
     const joinToken = await createJoinToken(founder.ask, this.#access);
     this.members.push(founder);
     const addPeers = async () => {

@@ -27,8 +27,7 @@ export interface Names {
 
 /** A comma that starts neither a field nor decimals, as the first in `pump,awning,value=2,5`. */
 const BEFORE_NEXT_NAME = /,(?![^,]*=|\d+\s*%?(?:,|$))/;
-const BEFORE_NEXT_LABEL = /,(?=\s*[\w./-]+\s*=)/;
-const MISSING_COMMA = /=.*[^\s=][\s;]+[\w./-]+=/;
+const BEFORE_NEXT_LABEL = /,\s*(?=[\w./-]+=)/;
 const NULL_WORDS = /^(?:never|none|null|off)$/i;
 
 /** Whether `text` clears a field: `never` for a number, or an empty text where the field cannot be empty. */
@@ -205,19 +204,11 @@ export async function readPairs(
   { flag, type }: Field,
   names: Names,
 ): Promise<object> {
-  const pairs = flag === "labels" ? texts.flatMap(labelsIn) : texts;
+  const pairs = flag === "labels" ? texts.flatMap((text) => text.split(BEFORE_NEXT_LABEL)) : texts;
   return Object.assign(
     {},
     ...(await Promise.all(pairs.map((text) => readValue(text, type, names)))),
   ) as object;
-}
-
-/** @throws UsageError if two labels have no comma between them */
-function labelsIn(text: string): string[] {
-  const labels = text.replace(/,\s*$/, "").split(BEFORE_NEXT_LABEL);
-  if (labels.some((label) => MISSING_COMMA.test(label)))
-    throw new UsageError(`The labels “${text}” must be separated by commas, such as room=lab,row=2`);
-  return labels.map((label) => label.trim().replace(/\s*=\s*/, "="));
 }
 
 /** A list may be typed with commas, or in several arguments. */

@@ -238,6 +238,8 @@ it("a replacement carries on with the old node's devices and rules", () =>
     const newNode = home.pis[2]?.id;
     await home.send("POST replacements", { oldNode: home.shed.id, newNode, password: home.password });
     await expectNodes({ node: newNode, state: "applied", rules: ["pi-b-lock"] });
+    await home.send("DELETE node-templates/bench");
+    await expectGone("rules/pi-b-lock");
   }));
 
 it.each([
@@ -284,6 +286,20 @@ it("a deleted template leaves the devices and rules that it has adopted", () =>
     await expectGone("devices/pi-b-lamp", "rules/pi-b-dark");
     for (const path of ["devices/pi-b-guard", "devices/pi-b-pump", "rules/pi-b-lock"])
       await expect(home.send(`GET ${path}`), path).resolves.toBeDefined();
+  }));
+
+it("the owner's rule for a template's devices outlasts an entry that has adopted it", () =>
+  inLab(async () => {
+    await save({ devices: [guard, pump] });
+    await expectNodes({ state: "applied" });
+    const own = { name: "pi-b-lock", while: { device: "pi-b-guard", is: "off" }, block: ["pi-b-pump"] };
+    await home.send("POST rules", own);
+    await save({ devices: [guard, pump], rules: [lock] });
+    await expectNodes({ state: "applied", rules: ["pi-b-lock"] });
+    await save({ devices: [guard, pump] });
+    await expectNodes({ state: "applied", rules: [] });
+    await home.wait(5_000);
+    await expect(home.send("GET rules/pi-b-lock")).resolves.toBeDefined();
   }));
 
 it("a template follows its renamed devices, until it deletes them", () =>

@@ -91,6 +91,10 @@ export class TemplateRules {
     return (await this.#components.local()).held(name) !== undefined;
   }
 
+  async isFrom(name: string, template: string): Promise<boolean> {
+    return (await this.#components.local()).held(name)?.template === template;
+  }
+
   async isTaken({ content, name }: Instance, template: string): Promise<boolean> {
     const held = (await this.#components.local()).held(name);
     if (held === undefined || held.template === template) return false;

@@ -26,6 +26,8 @@ export interface ApplierComponents {
   readonly rules: RuleInstances;
   /** The applier updates it after each step, so it is also right after a failure. */
   readonly made: { readonly devices: Made; readonly rules: Made };
+  /** Whether this node has applied the template completely before. */
+  readonly hasApplied: boolean;
   /** Stores `made`, if it has changed. */
   readonly store: () => Promise<void>;
   /** Verifies the template's signature. It is called only for a change, so a lapsed one leaves everything running. */
@@ -196,17 +198,23 @@ export class Applier {
     });
   }
 
-  /** A rule that a recovery has brought back looks like the owner's. So it counts as that only if it uses one of the owner's devices. */
   #saveRule(rule: Wanted<RuleInstance>): Promise<boolean> {
     const { made, rules } = this.#components;
     return this.#save("rules", rule, async (author) => {
       const isAdopted = made.rules.has(rule.name)
         ? made.rules.get(rule.name)?.isAdopted
-        : (await rules.has(rule.name)) &&
-          (await this.#adoptedDevices()).some((name) => rule.uses.includes(name));
+        : await this.#isOwners(rule);
       await rules.save(rule, author);
       return isAdopted ? { isAdopted } : {};
     });
+  }
+
+  /** A rule that a recovery has brought back looks like the owner's. So at first, only one that uses the owner's devices counts. */
+  async #isOwners({ name, uses }: RuleInstance): Promise<boolean> {
+    const { hasApplied, rules, template } = this.#components;
+    if (!(await rules.has(name))) return false;
+    if (hasApplied && !(await rules.isFrom(name, template))) return true;
+    return (await this.#adoptedDevices()).some((device) => uses.includes(device));
   }
 
   /** @param save returns what else to remember of it @returns false if it was up to date */

@@ -194,7 +194,8 @@ export class Follower {
       if (!isDeepStrictEqual(after, this.#file.get(record.name))) await this.#file.set(record.name, after);
     };
     try {
-      result = await work(await this.#applierFor(record, { made, store }));
+      const hasApplied = followed.signature !== undefined;
+      result = await work(await this.#applierFor(record, { hasApplied, made, store }));
     } finally {
       await store();
     }
@@ -202,7 +203,7 @@ export class Follower {
 
   async #applierFor(
     record: TemplateRecord,
-    memory: Pick<ApplierComponents, "made" | "store">,
+    memory: Pick<ApplierComponents, "hasApplied" | "made" | "store">,
   ): Promise<Applier> {
     const { devices, evidence, rules } = this.#components;
     const { name: template, signature } = record;

@@ -108,6 +108,8 @@ export interface RuleInstances extends Instances<RuleInstance> {
   /** @param devices the template's @returns the entries with their defaults @throws MeshError that names the field */
   check(entries: readonly Entry[], devices: readonly DeviceInfo[], requester: Requester): Promise<Entry[]>;
   save(instance: RuleInstance, author: Author): Promise<void>;
+  /** Whether that template was the last to save it. */
+  isFrom(name: string, template: string): Promise<boolean>;
   /** Makes it run with this author's rights, and changes nothing else. */
   renew(name: string, author: Author): Promise<void>;
   /** Gives it its devices' new names, unless a user has signed it. */

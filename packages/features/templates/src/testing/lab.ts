@@ -50,6 +50,7 @@ class Bench {
       rules: async () => ({
         ...shared,
         check: async (entries) => [...entries],
+        isFrom: async () => true,
         renew: async () => {},
         rename: async () => {},
         instancesOf: (entries) =>

@@ -267,6 +267,15 @@ describe("without a valid signature", () => {
     expect(await askForFiles(await labelB(mesh))).toBe("sent");
   });
 
+  it("a node with such a label, as from its card, is told apart from one that will catch up", async () => {
+    const mesh = await onA();
+    await mesh.describe("b", { labels });
+    await settle(mesh);
+    const reason = expect.stringMatching(/will not deploy .* card/);
+    expect(await stateOfB(mesh)).toMatchObject({ problem: reason });
+    expect(await problemsOf(mesh)).toMatchObject([{ text: reason }]);
+  });
+
   it("a label that was removed before the deployment does not count when the roster lists it again", async () => {
     const mesh = await AppMesh.of([{ name: "a", labels }, "b", "c"]);
     mesh.ports.signLabel(idOf("b"), "room", "garden");

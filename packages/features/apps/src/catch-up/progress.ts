@@ -48,3 +48,14 @@ function conditionOf(components: ProgressComponents, record: AppRecord, node: No
   const alive = nodes.all().filter((each) => nodes.isAlive(each));
   return alive.length < Math.min(3, nodes.all().length) ? "once it has reached two other nodes" : "by itself";
 }
+
+/** @returns undefined unless the app reaches other nodes by itself, but not this one, which the roster lists with its labels */
+export function whyNotInvited(
+  { nodes, registry }: ProgressComponents,
+  record: AppRecord,
+  node: NodeId,
+): string | undefined {
+  if (registry.invitations.loaded?.openFor(record) === undefined) return undefined;
+  if (registry.copyOn(record, node) !== undefined) return undefined;
+  return `${nodes.nameOf(node)} will not deploy the app by itself. That needs labels from a join token or a user, not from a card`;
+}

@@ -3,7 +3,7 @@ import { nodeProblemKey, type Problem } from "@pi-controller/feature/problems";
 import { asSentence } from "@pi-controller/feature/sentence";
 import type { OperationView } from "@pi-controller/operations";
 import type { NodeId } from "@pi-controller/schema";
-import { catchUpOf } from "../catch-up/progress.ts";
+import { catchUpOf, whyNotInvited } from "../catch-up/progress.ts";
 import type { AppsComponents } from "../components.ts";
 import { runningOperation } from "../deploy/app-operations.ts";
 import { type AppRecord, copyOn, instanceReportsCollection } from "../records.ts";
@@ -79,11 +79,13 @@ function wrongCopy(components: Components, record: AppRecord, node: NodeId): Wor
       text: asSentence(progress.text),
       remedy: `Fix the cause. To try again at once, run pictl apps up --name ${name}.`,
     };
-  if (!hasCopy)
-    return {
-      title: `${nodes.nameOf(node)} does not have the app ${name}`,
-      remedy: "Deploy or restore it there.",
-    };
+  if (!hasCopy) {
+    const title = `${nodes.nameOf(node)} does not have the app ${name}`;
+    const reason = whyNotInvited(components, record, node);
+    return reason === undefined
+      ? { title, remedy: "Deploy or restore it there." }
+      : { title, text: asSentence(reason), remedy: `Run pictl apps up --name ${name}.` };
+  }
   return {
     title: `${nodes.nameOf(node)} does not run the current revision of the app ${name}`,
     remedy: "Deploy the app again.",

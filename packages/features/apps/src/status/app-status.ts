@@ -2,7 +2,7 @@ import { type CallContext, within } from "@pi-controller/procedures";
 import { labelMatcher } from "@pi-controller/roster";
 import type { NodeId } from "@pi-controller/schema";
 import { backupsIn, repositoriesOf } from "../backup/listed-backups.ts";
-import { catchUpOf } from "../catch-up/progress.ts";
+import { catchUpOf, whyNotInvited } from "../catch-up/progress.ts";
 import type { AppsComponents } from "../components.ts";
 import type { AppSummary, AppView } from "../contract/index.ts";
 import { runningOperation } from "../deploy/app-operations.ts";
@@ -109,7 +109,10 @@ export class AppStatus {
       .filter(labelMatcher(labels))
       .filter(({ id }) => nodes.all().includes(id) && !instances.some(({ node }) => node === id))
       .map(({ id }): Instance => {
-        const problem = `${nodes.nameOf(id)} has the labels, but not the app. Run: pictl apps up --name ${name}`;
+        const reason =
+          whyNotInvited(this.#components, record, id) ??
+          `${nodes.nameOf(id)} has the labels, but not the app`;
+        const problem = `${reason}. Run: pictl apps up --name ${name}`;
         return { node: id, state: "pending", problem, services: [] };
       });
     return [...running, ...waiting].map((instance): Instance => {

@@ -16,7 +16,7 @@ import { inspectAppNode, type restoreApp } from "../contract/index.ts";
 import { requireAlive, requireIdle, startOperation, step } from "../deploy/app-operations.ts";
 import { revisionToReturnTo } from "../deploy/revisions.ts";
 import { adoptBackups, findBackupDisk } from "../node-procedures.ts";
-import type { AppRecord } from "../records.ts";
+import { type AppRecord, copyOn } from "../records.ts";
 
 export type RestoreRequest = z.infer<typeof restoreApp.input>;
 
@@ -53,7 +53,11 @@ export async function startRestore(
   if (before?.name !== name)
     throw new MeshError("NOT_FOUND", `The mesh does not know app ${name}. Give the emergency kit's key`);
 
-  const staying = remainingInstances(components, before, node, source?.backup?.node);
+  const backedUp = source?.backup?.node;
+  const staying =
+    request.backup !== undefined && isLostGuest(components, before, backedUp)
+      ? before.instances.filter((each) => each.node !== node)
+      : remainingInstances(components, before, node, backedUp);
   const instances = [...staying, { node, copy: newId() }];
   const appNodes = instances.map((each) => each.node);
   const isOfPrevious = staying.length === 0 && source?.backup?.revision === before.previous?.number;
@@ -121,6 +125,12 @@ function sourceRemarks(source: Source | undefined): string[] {
   return [`The backup is from ${backup.at}.${reason ?? ""}`];
 }
 
+/** Whether a backup is of a lost node that the record does not name, as one that deployed the app by itself. It replaces no other. */
+function isLostGuest({ nodes }: AppsComponents, record: AppRecord, backedUp: NodeId | undefined): boolean {
+  if (backedUp === undefined || record.labels === null || record.state === "deleted") return false;
+  return !nodes.isAlive(backedUp) && copyOn(record, backedUp) === undefined;
+}
+
 /** The instances that stay. The restored one replaces the destination's own, or else one that is down or stopped. */
 function remainingInstances(
   { nodes }: AppsComponents,
@@ -168,7 +178,9 @@ async function findSource(
     instances.includes(node) ? owner === node : !nodes.isAlive(owner);
   const replaced = all.filter(isReplaced);
   const own = replaced.find((each) => instances.includes(each.node)) ?? replaced[0];
-  const newest = id === undefined && instances.length > 1 ? own : all[0];
+  // With labels, other nodes may have had instances that the record never named.
+  const hasOthers = instances.length > 1 || (typeof record?.labels === "string" && own !== undefined);
+  const newest = id === undefined && hasOthers ? own : all[0];
   const backup = id === undefined ? lastGoodOf(newest, all) : newest;
   if (newest && backup && Date.parse(newest.at) - Date.parse(backup.at) > MAX_SKIPPED_MS)
     throw refused(

@@ -6,7 +6,7 @@ import { MeshError } from "@pi-controller/schema";
 import type { BackupReader } from "../backup/backup-reader.ts";
 import type { MoveSteps } from "../move/move-steps.ts";
 import { prepareRestore, type RestoreComponents } from "../move/restore-step.ts";
-import { type AppRecord } from "../records.ts";
+import type { AppRecord } from "../records.ts";
 import type { StepInput, StepName } from "../step-inputs.ts";
 import type { Changes } from "./changes.ts";
 import { isHeld, type LocalApp } from "./local-apps.ts";

@@ -3,7 +3,7 @@ import type { HeldSecret } from "@pi-controller/feature/escrow";
 import type { NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import type { AppsComponents } from "../components.ts";
-import { type AppRecord, repositoriesCollection } from "../records.ts";
+import { type AppRecord, copyOn, repositoriesCollection } from "../records.ts";
 import { type SavedApp, savedAppSchema } from "./saved-app.ts";
 
 /** Saves which apps there are, and where their backups are. Their files and data are only in those backups. */
@@ -23,11 +23,13 @@ export function appsBackupPart(
           : [],
       );
   const deployed = () => registry.all().filter(({ state }) => state !== "deleted");
-  const nodesOf = ({ instances }: AppRecord): NodeId[] => instances.map(({ node }) => node);
+  const nodesOf = (record: AppRecord): NodeId[] =>
+    registry.withGuests(record).instances.map(({ node }) => node);
   const toSaved = (record: AppRecord, nodeIds: NodeId[]): SavedApp => ({
     name: record.name,
     nodes: nodeIds.map((node) => nodes.nameOf(node)),
     nodeIds,
+    ...guestsAmong(nodeIds, record),
     isStopped: record.state === "stopped",
     backup: record.backup && { keeper: nodes.nameOf(record.backup.keeper), target: record.backup.target },
     repositories: repositoriesOf(record.name),
@@ -51,10 +53,14 @@ export function appsBackupPart(
       return saved.length === 0 ? undefined : saved;
     },
 
-    // An app's record outlasts the revocation of its node, but the list of the repositories that the node kept does not.
+    // An app's record outlasts the revocation of its node, but the node's lists of its copies and repositories do not.
     ofNode: ({ id, name }, earlier = []) =>
       deployed()
-        .filter((record) => nodesOf(record).includes(id))
+        .filter(
+          (record) =>
+            nodesOf(record).includes(id) ||
+            earlier.some((app) => app.name === record.name && app.guestIds?.includes(id) === true),
+        )
         .map((record) => ({
           ...toSaved(record, [id]),
           nodes: [name],
@@ -65,4 +71,9 @@ export function appsBackupPart(
     compare: async (saved, request) =>
       (await import("./recovery.ts")).compareApps(components, saved, request),
   };
+}
+
+function guestsAmong(nodeIds: readonly NodeId[], record: AppRecord): Pick<SavedApp, "guestIds"> {
+  const guestIds = nodeIds.filter((node) => copyOn(record, node) === undefined);
+  return guestIds.length === 0 ? {} : { guestIds };
 }

@@ -2,8 +2,9 @@ import "./recovery.ts";
 import type { BackupPart, Difference, PartRestoreRequest } from "@pi-controller/feature/backup";
 import { applyAll, restoreRequest, savedBy } from "@pi-controller/feature/testing";
 import type { OperationView } from "@pi-controller/operations";
+import { MINUTE_MS } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import { deleteApp, stopApp } from "../contract/index.ts";
+import { deleteApp, restoreApp, stopApp } from "../contract/index.ts";
 import { AppMesh, idOf, WIKI, wikiFiles } from "../testing/app-mesh.ts";
 import { KIT_KEY } from "../testing/app-ports.ts";
 
@@ -266,5 +267,73 @@ describe("the replacement of a node", () => {
     await mesh.backUp();
     await mesh.succeed(deleteApp, WIKI);
     expect(await replaceA(mesh)).toEqual([]);
+  });
+});
+
+describe("an app that b has deployed by itself", () => {
+  const OLD_B = { id: idOf("b"), name: "b" };
+
+  /** Only the schedule has made backups, and the newest is of b. */
+  async function withGuest(): Promise<AppMesh> {
+    const mesh = await AppMesh.of([{ name: "a", labels: { room: "garden" } }, "b", "c"]);
+    mesh.ports.targets.set("nas", idOf("c"));
+    await mesh.up({ files: wikiFiles(), labels: "room=garden", backup: { target: "nas" } });
+    await mesh.clock.advance(5 * MINUTE_MS);
+    await mesh.label("b", "room", "garden");
+    await mesh.clock.advance(20 * MINUTE_MS);
+    return mesh;
+  }
+
+  async function replace(mesh: AppMesh, name: string, earlier?: unknown) {
+    const saved = await partAt(mesh, "c").ofNode({ id: idOf(name), name }, earlier);
+    return compare(mesh, "c", saved, { occasion: "replacement", successorOf: () => idOf("new") });
+  }
+
+  it.each(["down", "removed"])(
+    "comes back with b's data on the replacement of b, which is %s",
+    async (how) => {
+      const mesh = await withGuest();
+      const earlier = await partAt(mesh, "c").ofNode(OLD_B);
+      if (how === "down") mesh.powerOff("b");
+      else await mesh.remove("b");
+      await mesh.add("new");
+      await mesh.clock.advance(MINUTE_MS);
+      await carryOut(mesh, await replace(mesh, "b", earlier));
+      expect(mesh.serving()).toEqual(["a", "new"]);
+      expect(writersOn(mesh, "new")).toEqual(["b", "new"]);
+      expect(await replace(mesh, "b", earlier)).toEqual([]);
+    },
+  );
+
+  it("does not give b's data to the replacement of a", async () => {
+    const mesh = await withGuest();
+    await mesh.remove("a");
+    await mesh.add("new");
+    await mesh.clock.advance(MINUTE_MS);
+    await carryOut(mesh, await replace(mesh, "a"));
+    expect(mesh.serving()).toEqual(["b", "new"]);
+    expect(writersOn(mesh, "new")).toEqual(["a", "new"]);
+  });
+
+  it("does not give b's data to a when a is restored after b was removed", async () => {
+    const mesh = await withGuest();
+    await mesh.remove("b");
+    await mesh.succeed(restoreApp, { ...WIKI, node: idOf("a") });
+    expect(writersOn(mesh, "a")).toEqual(["a"]);
+  });
+
+  it("gives each instance its own data in a restore of the mesh", async () => {
+    const old = await withGuest();
+    const saved = await savedBy(partAt(old, "a"));
+    const mesh = await AppMesh.after(old, ["new-a", "new-b", "new-c"]);
+    mesh.ports.targets.set("nas", idOf("new-c"));
+    const successorOf = (_: string, name: string | undefined) => idOf(`new-${name}`);
+    const missing = () => compare(mesh, "new-a", saved, { kitKey: KIT_KEY, successorOf });
+    for (const difference of await missing()) await carryOut(mesh, [difference]);
+    expect([writersOn(mesh, "new-a"), writersOn(mesh, "new-b")]).toEqual([
+      ["a", "new-a"],
+      ["b", "new-b"],
+    ]);
+    expect([mesh.serving(), await missing()]).toEqual([["new-a", "new-b"], []]);
   });
 });

@@ -22,6 +22,8 @@ type Orphan = Omit<z.input<typeof adoptSavedBackups.input>, "node">;
 
 const NO_BACKUPS = "It had no backups. Deploy its Compose file again";
 const RUNS_ALREADY = "The new node runs this app already, and a restore would replace its data";
+const NO_LABELS =
+  "The app no longer has labels. Deploy it with --labels, and then restore this node's backup with --backup ID";
 
 export function compareApps(
   components: Components,
@@ -51,12 +53,33 @@ export function compareApps(
 function instancesOf(app: SavedApp, { occasion }: PartRestoreRequest): Instance[] {
   const { backup, nodeIds = [], nodes } = app;
   if (occasion !== "restore" || backup === null || nodeIds.length < 2) return [app];
-  return nodeIds.map((id, index) => ({
+  const instances = nodeIds.map((id, index) => ({
     ...app,
     nodeIds: [id],
     nodes: [nodes[index] ?? id],
     isOneOfSeveral: true,
   }));
+  // Guests come first, because restoring the only instance that a record names drops its labels.
+  return instances.toSorted((one, other) => Number(isGuest(other)) - Number(isGuest(one)));
+}
+
+/** @param instance of one node */
+function isGuest({ guestIds = [], nodeIds = [] }: Instance): boolean {
+  return nodeIds.some((id) => guestIds.includes(id));
+}
+
+/** Whether an instance of a known app has yet to come to the new node, and what prevents that. */
+function verdictOn(
+  { registry }: Components,
+  { app, record }: { readonly app: Instance; readonly record: AppRecord },
+  node: NodeId | undefined,
+): { readonly isMissing: boolean; readonly problem?: string | undefined } {
+  const [oldNode = ""] = app.nodeIds ?? [];
+  const isOnNewNode = (each: AppRecord) => node !== undefined && copyOn(each, node) !== undefined;
+  const isMissing = isGuest(app) ? !isOnNewNode(record) : copyOn(record, oldNode) !== undefined;
+  if (node === oldNode || !isMissing) return { isMissing: false };
+  if (isOnNewNode(registry.withGuests(record))) return { isMissing, problem: RUNS_ALREADY };
+  return { isMissing, problem: isGuest(app) && record.labels === null ? NO_LABELS : undefined };
 }
 
 /** @returns undefined if nothing is missing */
@@ -67,10 +90,8 @@ function planFor(components: Components, app: Instance, request: PartRestoreRequ
   // The restore of one instance has brought back the record, which still names the lost nodes of the others.
   const [oldNode = ""] = app.nodeIds ?? [];
   const node = request.successorOf(oldNode, app.nodes[0]);
-  if (node === oldNode || copyOn(record, oldNode) === undefined) return undefined;
-  return node !== undefined && copyOn(record, node) !== undefined
-    ? RUNS_ALREADY
-    : planForMissingApp(app, request);
+  const { isMissing, problem } = verdictOn(components, { app, record }, node);
+  return isMissing ? (problem ?? planForMissingApp(app, request)) : undefined;
 }
 
 function planForMissingApp(app: Instance, request: PartRestoreRequest): Plan {
@@ -126,8 +147,9 @@ function planForReplacedNode(
   const oldNode = app.nodeIds?.[0];
   if (request.occasion !== "replacement" || oldNode === undefined) return undefined;
   const node = request.successorOf(oldNode, app.nodes[0]);
-  if (node === undefined || node === oldNode || copyOn(record, oldNode) === undefined) return undefined;
-  if (copyOn(record, node) !== undefined) return RUNS_ALREADY;
+  const { isMissing, problem } = verdictOn(components, { app, record }, node);
+  if (node === undefined || !isMissing) return undefined;
+  if (problem !== undefined) return problem;
   if (request.suspects?.includes(app.name) === true)
     return "Its signature is no longer trusted. Delete it, or renew its signature if it is yours";
   const replacement = { record, oldNode, node };
@@ -181,10 +203,11 @@ function planFromBackups(
   { node, oldNode, record }: { readonly node: NodeId; readonly oldNode: NodeId; readonly record: AppRecord },
   repositories: readonly RepositoryReport[],
 ): Source | string {
-  const { backup: policy, instances, name } = record;
+  const { backup: policy, instances, labels, name } = record;
   const command = `pictl apps restore ${name} ${components.nodes.nameOf(node)}`;
-  // Each of several instances has data of its own.
-  const newest = backupsIn(repositories).find((each) => instances.length === 1 || each.node === oldNode);
+  // Each of several instances has data of its own, and with labels there may be more than the record names.
+  const isOnlyOne = instances.length === 1 && labels === null;
+  const newest = backupsIn(repositories).find((each) => isOnlyOne || each.node === oldNode);
   if (newest?.lastGood !== undefined) return chooseBackup(newest, command);
   if (newest !== undefined) return { node, backup: newest.id };
   if (policy === null) return NO_BACKUPS;

@@ -7,6 +7,8 @@ export const savedAppSchema = z.object({
   nodes: z.array(z.string()),
   /** Their ids, in the same order. Releases up to 0.3.0 saved neither these nor `isStopped`. */
   nodeIds: z.array(nodeIdSchema).optional(),
+  /** Those of them that had deployed it by themselves, and that its record did not name. */
+  guestIds: z.array(nodeIdSchema).optional(),
   isStopped: z.boolean().optional(),
   /** Where its own backups are; null if it has none. */
   backup: z.object({ keeper: z.string(), target: z.string().nullable() }).nullable(),

@@ -14,7 +14,7 @@ const applyFlags = {
 
 export const applyCommand: CustomCommand = {
   summary: "Create and update devices, rules, jobs and apps from a file",
-  description: "It checks the whole file before it changes anything, and deletes nothing without --prune.",
+  description: "It checks the whole file before it changes anything, and asks before it deletes anything.",
   flags: applyFlags,
   example: "-f home.yaml --dry-run",
   async run(args, { env, terminal, withMesh }) {

@@ -26,7 +26,7 @@ import { ruleWarningsText } from "./rule-warnings.ts";
 import { rules, sections } from "./sections.ts";
 import { count, stepsOf } from "./steps.ts";
 import { suspendedJobsText } from "./suspended-jobs.ts";
-import { templateNodesText, templates } from "./templates.ts";
+import { templateEffects } from "./template-plan.ts";
 import { type ListAlertChannels, unsentAlertsText } from "./unsent-alerts.ts";
 
 export interface ApplyComponents extends Environment {
@@ -68,16 +68,17 @@ export async function applyHome(
   const plan = await makePlan(caller, file, { prune, meshTimeZone, problems });
   const infos = await checkPlan({ meshTimeZone, env, mesh: caller, nodes, problems }, plan);
   if (rights !== undefined) await checkRights(caller, plan, { granted: rights, userName });
+  const ofTemplates = await templateEffects(caller, plan, nodes);
 
   const steps = stepsOf(plan, caller, { env, terminal });
-  terminal.print(planText(plan, nodeNames) || "Nothing to change.\n");
+  terminal.print(planText(plan, nodeNames) + ofTemplates.deletionsText || "Nothing to change.\n");
   const others = [...file.sections.keys()]
     .map((section) => plan.of(section))
     .reduce((sum, each) => sum + (each.prunable ?? each.others.length), 0);
   if (others > 0)
     terminal.note(`Kept ${count(others, "item")} missing from the file; --prune deletes such items.\n`);
   const warning =
-    (await templateNodesText(caller, plan.of(templates))) +
+    ofTemplates.nodesText +
     removedBlocksText(plan) +
     endedGrantsText(plan) +
     (await ruleWarningsText({ infos, mesh: caller, meshTimeZone }, plan)) +
@@ -96,9 +97,14 @@ export async function applyHome(
     terminal.note("This was a dry run. Nothing was changed.\n");
     return exitCodes.done;
   }
-  const deletions = sections.flatMap((section) => plan.of(section).deletions).length;
+  const deletions = sections.flatMap((section) => plan.of(section).deletions).length + ofTemplates.deletions;
   if (deletions > 0 && !yes) {
-    if (!terminal.isInteractive) throw new UsageError("apply --prune needs --yes when not run in a terminal");
+    if (!terminal.isInteractive)
+      throw new UsageError(
+        prune
+          ? "apply --prune needs --yes when not run in a terminal"
+          : "This plan deletes devices or rules, so apply needs --yes when not run in a terminal",
+      );
     if (!(await askYesOrNo(terminal, `Permanently delete ${count(deletions, "item")}?`))) {
       terminal.note("Nothing was changed.\n");
       return exitCodes.failed;

@@ -11,6 +11,7 @@ import { devicesOf, MAX_RULES_PER_NODE, type RuleSpec } from "@pi-controller/rul
 import { coreManifest, type Manifest, MeshError, type NodeView } from "@pi-controller/schema";
 import { MAX_VIEWS } from "@pi-controller/views/contract";
 import { checkPins } from "./check-pins.ts";
+import { checkTemplates } from "./check-templates.ts";
 import { checkViews } from "./check-views.ts";
 import { locationInMesh } from "./location.ts";
 import { nodes as labelledNodes } from "./nodes.ts";
@@ -59,6 +60,10 @@ export async function checkPlan(components: CheckComponents, plan: Plan): Promis
   const infos = [...planned, ...ofRules].map((device) => infoOf(device, device.node));
   await checkRules(components, plan, infos);
   await checkPlace(components, plan);
+  await checkTemplates({ ...components, knowing: (each) => knowing(components.nodes, each) }, plan, [
+    ...planned,
+    ...ofRules,
+  ]);
   await checkViews(components, plan.of(views), { planned: infos, deleted: deletedDevices(plan) });
   components.problems.throwIfAny();
   return infos;
@@ -199,14 +204,10 @@ async function checkPlace({ mesh, meshTimeZone, problems }: CheckComponents, pla
   for (const { problem, save } of find(hasLocation)) problems.addField(save, problem);
 }
 
-async function checkRules(
-  { nodes, problems }: CheckComponents,
-  plan: Plan,
-  infos: readonly DeviceInfo[],
-): Promise<void> {
-  const deviceOf = (name: string | undefined) => infos.find((each) => each.name === name);
-  const known = {
-    devices: { get: deviceOf, list: () => infos },
+/** What the checks of a rule need to know of the mesh. */
+function knowing(nodes: readonly NodeView[], infos: readonly DeviceInfo[]): Parameters<typeof checkRule>[0] {
+  return {
+    devices: { get: (name) => infos.find((each) => each.name === name), list: () => infos },
     eventLog: {
       types: () =>
         [coreManifest, ...Object.values<Manifest>(manifests)].flatMap(({ events = {} }) =>
@@ -218,6 +219,15 @@ async function checkRules(
       nameOf: (id: string) => nodes.find((node) => node.id === id)?.name ?? id,
     },
   };
+}
+
+async function checkRules(
+  { nodes, problems }: CheckComponents,
+  plan: Plan,
+  infos: readonly DeviceInfo[],
+): Promise<void> {
+  const deviceOf = (name: string | undefined) => infos.find((each) => each.name === name);
+  const known = knowing(nodes, infos);
   const nodeOf = (spec: RuleSpec): string => spec.node ?? deviceOf(devicesOf(spec)[0])?.node ?? "";
   checkCount({ problems }, plan.of(rules), MAX_RULES_PER_NODE, (spec) =>
     nodeOf(spec) === "" ? undefined : `rules on ${known.nodes.nameOf(nodeOf(spec))}`,

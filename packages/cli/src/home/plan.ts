@@ -199,7 +199,7 @@ export function planText(plan: Plan, nodeNames: ReadonlyMap<string, string>): st
       ...deletions.map((item) => `delete ${isSequence(item) ? "sequence" : section.noun} ${item.name}`),
       ...saves.flatMap(({ before, details, label, spec }) => [
         `${before === undefined ? "create" : "update"} ${label}${zoneText(spec)}`,
-        ...(details?.map((line) => `  ${withNames(line)}`) ??
+        ...((details ?? section.details?.(spec, before))?.map((line) => `  ${withNames(line)}`) ??
           (before === undefined ? [] : differences(before, spec, "", show))),
       ]),
     ];

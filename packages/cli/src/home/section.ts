@@ -27,6 +27,8 @@ export interface Section<Spec extends Item = Item> {
   inOrderOfSaving?<Entry extends { readonly spec: Spec }>(items: readonly Entry[]): Entry[];
   /** Whether a stored item stays as it is, although the file's differs from it. */
   satisfies?(stored: Spec, wanted: Spec): boolean;
+  /** Lines for the plan, in place of the fields that differ. @param before undefined for a new item */
+  details?(spec: Spec, before: Spec | undefined): string[];
   /** Leaves out of an export the settings that make no difference to this item. */
   shortened?(spec: Spec): Spec;
   /** By default, an export has every item. */

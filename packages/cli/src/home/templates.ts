@@ -1,10 +1,13 @@
-import { type Caller, plainText } from "@pi-controller/cli-kit";
+import { isDeepStrictEqual } from "node:util";
+import type { Caller } from "@pi-controller/cli-kit";
 import { createDevice } from "@pi-controller/devices/contract";
 import { ruleRequestSchema } from "@pi-controller/rules/contract";
 import { MeshError } from "@pi-controller/schema";
 import {
   deleteTemplate,
+  type Entry,
   listTemplates,
+  selectorText,
   setTemplate,
   type Template,
   type TemplateSpec,
@@ -18,6 +21,12 @@ export const templateDeviceSchema = createDevice.input.omit({
   node: true,
   secrets: true,
 });
+
+/** A template's lists, and what each calls an entry. */
+export const ENTRY_KINDS = [
+  ["devices", "device"],
+  ["rules", "rule"],
+] as const;
 
 export const templates: Section<TemplateSpec> = {
   key: "templates",
@@ -34,34 +43,37 @@ export const templates: Section<TemplateSpec> = {
     (await templatesOf(mesh))
       .filter(({ nodes }) => nodes.some(({ state }) => state === "unsigned"))
       .map(({ name }) => name),
+  details: changeLines,
   save: (mesh, spec) => mesh.call(setTemplate, spec),
   remove: (mesh, name) => mesh.call(deleteTemplate, { name }),
 };
 
-/** Names the nodes of each template that the plan saves, because saving it signs their labels. */
-export async function templateNodesText(
-  mesh: Caller,
-  plan: {
-    readonly saves: readonly { readonly spec: TemplateSpec }[];
-    readonly deletions: readonly unknown[];
-  },
-): Promise<string> {
-  const unlessRoomIsMade = (error: unknown): undefined => {
-    const isFull = error instanceof MeshError && error.code === "RESOURCE_EXHAUSTED";
-    if (!isFull || plan.deletions.length === 0) throw error;
-  };
-  const lines: string[] = [];
-  for (const { spec } of plan.saves) {
-    // Its entries may read devices that the plan has yet to create.
-    const request = { name: spec.name, labels: spec.labels, dryRun: true };
-    const { nodes } = (await mesh.call(setTemplate, request).catch(unlessRoomIsMade)) ?? {};
-    if (nodes === undefined) continue;
-    const names = nodes.map(({ confirms, name }) =>
-      confirms === undefined ? name : `${name} (unsigned, you confirm ${confirms.join(", ")})`,
-    );
-    lines.push(`Nodes of template ${spec.name}, by their present labels: ${names.join(", ") || "none"}`);
-  }
-  return lines.map((line) => `${plainText(line)}\n`).join("");
+/** Entries are matched by name, because their positions mean nothing. */
+function changeLines(spec: TemplateSpec, before: TemplateSpec | undefined): string[] {
+  const isRelabelled = before !== undefined && !isDeepStrictEqual(before.labels, spec.labels);
+  return [
+    ...(isRelabelled ? [`labels: ${selectorText(before.labels)} -> ${selectorText(spec.labels)}`] : []),
+    ...ENTRY_KINDS.flatMap(([kind, noun]) => entryLines(noun, before?.[kind] ?? [], spec[kind])),
+  ];
+}
+
+function entryLines(noun: string, before: readonly Entry[], after: readonly Entry[]): string[] {
+  return [...new Set([...before, ...after].map(({ name }) => name))].flatMap((name) => {
+    const [old, wanted] = [before, after].map((entries) => entries.find((each) => each.name === name));
+    if (old === undefined) return `add ${noun} ${name}`;
+    if (wanted === undefined) return `remove ${noun} ${name}`;
+    return Object.keys({ ...old, ...wanted })
+      .filter((key) => !isDeepStrictEqual(old[key], wanted[key]))
+      .map((key) => `${noun} ${name}: ${key}: ${valueText(old[key])} -> ${valueText(wanted[key])}`);
+  });
+}
+
+/** On one line, much as a file has it. */
+function valueText(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(valueText).join(", ")}]`;
+  if (typeof value !== "object" || value === null) return String(value ?? "(none)");
+  const fields = Object.entries(value).map(([key, each]) => `${key}: ${valueText(each)}`);
+  return `{${fields.join(", ")}}`;
 }
 
 /** @returns none if the node runs a release without templates, or the user may not list them */

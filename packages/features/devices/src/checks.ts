@@ -1,5 +1,6 @@
 // A node's device validation, exported for programs that check a whole file first.
 
+export { checkTemplateDevice } from "./check-template-device.ts";
 export { inOrderOfCreation } from "./creation-order.ts";
 export { infoOf } from "./device-info.ts";
 export { effectsOf, type PlacedDevice } from "./effects.ts";

@@ -5,6 +5,7 @@ import type { DeviceInfo, Renaming } from "@pi-controller/device-model";
 import { demand, type Requester } from "@pi-controller/procedures";
 import { inEntry, parseInput } from "@pi-controller/schema";
 import type { DeviceCatalog } from "./catalog.ts";
+import { checkTemplateDevice } from "./check-template-device.ts";
 import {
   createDevice,
   type DeviceSettings,
@@ -15,7 +16,6 @@ import {
 import { inOrderOfCreation } from "./creation-order.ts";
 import { demandEffects } from "./demand-effects.ts";
 import { infoOf } from "./device-info.ts";
-import { invalid } from "./kinds/kind.ts";
 import { sequencePlan } from "./kinds/sequence.ts";
 import { checkInterlockAmong } from "./local/check-interlock.ts";
 import { loadCodeFor } from "./local/lazy-code.ts";
@@ -73,7 +73,7 @@ export class TemplateDevices {
     for (const entry of inOrderOfCreation(parsed, (each) => each)) {
       const { name, ...settings } = entry;
       await inEntry("devices", parsed.indexOf(entry), async () => {
-        checkRepeatable(settings, entries);
+        checkTemplateDevice(settings, entries);
         demandEffects(this.#components, requester, { after: { name, node, settings } });
         await loadCodeFor(settings);
         const devices = () => [...infos(), ...shared.map(({ info }) => info)];
@@ -218,19 +218,4 @@ export class TemplateDevices {
  */
 function markOf(template: string, entry: string): string {
   return hash("sha256", `${template}/${entry}`).slice(0, MARK_LENGTH).toUpperCase();
-}
-
-/** @throws MeshError INVALID_ARGUMENT for a setting that only one node can have */
-function checkRepeatable(settings: DeviceSettings, entries: readonly Entry[]): void {
-  if (settings.mqtt !== undefined)
-    throw invalid("mqtt", "a device on MQTT is not part of a Pi. Add it once, outside the template");
-  if (settings.source === "command")
-    throw invalid(
-      "source",
-      "a command must be signed for one node, so a template cannot have it. Add the sensor to each node, or use source: api and report its values from a job",
-    );
-  const foreign = (["output", "heat", "cool"] as const).find(
-    (field) => settings[field] !== undefined && !entries.some(({ name }) => name === settings[field]),
-  );
-  if (foreign !== undefined) throw invalid(foreign, "must be a device of the template");
 }

@@ -1,7 +1,7 @@
 // The checks of a rule that its schema cannot make.
 
 import { commandsOf, type DeviceInfo, isDeviceName, regulatedBy } from "@pi-controller/device-model";
-import { MeshError, type NodeId, problemText } from "@pi-controller/schema";
+import { fieldError, MeshError, type NodeId, problemText } from "@pi-controller/schema";
 import { blockDeviceProblems, blockFormProblems } from "./check-block.ts";
 import {
   channelProblems,
@@ -18,6 +18,7 @@ import { triggerDeviceProblems, triggerFormProblems } from "./check-triggers.ts"
 import {
   type ActionOf,
   conditionOf,
+  devicesOf,
   inputsOf,
   isCommandWord,
   outputsOf,
@@ -75,6 +76,22 @@ export function checkRule(components: Components, spec: RuleSpec, others: readon
     throw new MeshError("FAILED_PRECONDITION", `The thermostat ${rival.name} already controls ${output}`, {
       manual: "reference/rules#thermostat-rules",
     });
+}
+
+/** @throws MeshError INVALID_ARGUMENT for a rule that cannot run on each node by itself */
+export function checkTemplateRule(spec: RuleSpec, own: readonly DeviceInfo[]): void {
+  const invalid = (field: string, message: string) => fieldError("Invalid rule", field, message);
+  const isOwn = (name: string) => own.some((device) => device.name === name);
+  if (spec.node !== undefined) throw invalid("node", "a template's rule runs on each of its nodes");
+  // A user grants a job to one node, and nobody is there to do that for a new one.
+  if (spec.actions?.some(({ type }) => type === "job"))
+    throw invalid(
+      "actions",
+      "the right to run a job must be signed for one node, so a template cannot have it. Add this rule outside the template, where it can read the template's devices",
+    );
+  const foreign = outputsOf(spec).find((name) => !isOwn(name));
+  if (foreign !== undefined) throw invalid("", `it can set only the template's devices, and not ${foreign}`);
+  if (!devicesOf(spec).some(isOwn)) throw invalid("", "it must use one of the template's devices");
 }
 
 function* formProblems(components: Components, spec: RuleSpec): Problems {

@@ -4,10 +4,9 @@ import { canonicalJson } from "@pi-controller/document";
 import { demand, type Requester } from "@pi-controller/procedures";
 import { fieldError, inEntry, MeshError, parseInput, problemText } from "@pi-controller/schema";
 import { blockedOutputsOf } from "./changes/change.ts";
-import { checkFormulas, checkRule, placeProblems } from "./check-rule.ts";
+import { checkFormulas, checkRule, checkTemplateRule, placeProblems } from "./check-rule.ts";
 import {
   devicesOf,
-  outputsOf,
   type RuleRequest,
   type RuleSpec,
   ruleRequestSchema,
@@ -54,7 +53,7 @@ export class TemplateRules {
       await inEntry("rules", index, async () => {
         const request = parseInput(ruleRequestSchema, entry, "rule");
         const spec = this.#specOf(request);
-        checkRepeatable(spec, own);
+        checkTemplateRule(spec, own);
         demandEffects(this.#components, requester, { after: spec });
         await checkFormulas(devices, spec);
         checkRule(
@@ -187,20 +186,4 @@ function inOrderOfSaving(specs: readonly RuleSpec[]): RuleSpec[] {
 
 function meaningOf({ enabled: _enabled, node: _node, ...spec }: RuleSpec): string {
   return canonicalJson(spec);
-}
-
-/** @throws MeshError INVALID_ARGUMENT for a rule that cannot run on each node by itself */
-function checkRepeatable(spec: RuleSpec, own: readonly DeviceInfo[]): void {
-  const invalid = (field: string, message: string) => fieldError("Invalid rule", field, message);
-  const isOwn = (name: string) => own.some((device) => device.name === name);
-  if (spec.node !== undefined) throw invalid("node", "a template's rule runs on each of its nodes");
-  // A user grants a job to one node, and nobody is there to do that for a new one.
-  if (spec.actions?.some(({ type }) => type === "job"))
-    throw invalid(
-      "actions",
-      "the right to run a job must be signed for one node, so a template cannot have it. Add this rule outside the template, where it can read the template's devices",
-    );
-  const foreign = outputsOf(spec).find((name) => !isOwn(name));
-  if (foreign !== undefined) throw invalid("", `it can set only the template's devices, and not ${foreign}`);
-  if (!devicesOf(spec).some(isOwn)) throw invalid("", "it must use one of the template's devices");
 }

@@ -6,12 +6,12 @@ import { abortable, Reconciler, unlessLate } from "@pi-controller/runtime";
 import { type Labels, labelsSchema, MeshError, toNodeName } from "@pi-controller/schema";
 import * as z from "zod";
 import { Applier, type ApplierComponents, type Kind } from "./applier.ts";
-import { MAX_ENTRY_NAME_LENGTH, type TemplateSpec } from "./contract/index.ts";
+import { inLabelSyntax, MAX_ENTRY_NAME_LENGTH, type TemplateSpec } from "./contract/index.ts";
 import { prefixAmong } from "./names.ts";
 import type { TemplatesComponents } from "./ports.ts";
 import { instancesCollection, madeInstanceSchema, type TemplateRecord } from "./records.ts";
 import type { SignedLabels } from "./signed-labels.ts";
-import { follows, inLabelSyntax, isListed, type NodeLabels } from "./targets.ts";
+import { follows, isListed, type NodeLabels } from "./targets.ts";
 import { digestOf, specOf, stampOf } from "./template.ts";
 
 const madeSchema = z.array(madeInstanceSchema);

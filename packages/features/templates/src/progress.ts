@@ -3,18 +3,11 @@ import type { NodeStatuses } from "@pi-controller/feature/node-status";
 import type { Problem } from "@pi-controller/feature/problems";
 import { lacksCapability } from "@pi-controller/procedures";
 import { type Labels, type NodeId, upgradeNeeded } from "@pi-controller/schema";
-import { labelText, type Template, type TemplateNode } from "./contract/index.ts";
+import { inLabelSyntax, labelText, type Template, type TemplateNode } from "./contract/index.ts";
 import type { TemplatesContext } from "./ports.ts";
 import { instancesCollection, type TemplateRecord } from "./records.ts";
 import type { LabelChange, SignedLabels } from "./signed-labels.ts";
-import {
-  contradictedKey,
-  inLabelSyntax,
-  isExcluded,
-  isListed,
-  isVouchedFor,
-  type NodeLabels,
-} from "./targets.ts";
+import { contradictedKey, isExcluded, isListed, isVouchedFor, type NodeLabels } from "./targets.ts";
 import { specOf, stampOf } from "./template.ts";
 
 export interface ProgressComponents extends Pick<TemplatesContext, "documents" | "membership" | "nodes"> {

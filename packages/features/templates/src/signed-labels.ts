@@ -6,9 +6,10 @@ import { VersionedCollection } from "@pi-controller/feature/versioned-collection
 import type { CallContext } from "@pi-controller/procedures";
 import { Emitter, type Service, type Unsubscribe } from "@pi-controller/runtime";
 import { type Labels, MeshError, type NodeId } from "@pi-controller/schema";
+import { inLabelSyntax } from "./contract/index.ts";
 import type { TemplatesContext } from "./ports.ts";
 import { type SignedLabel, signedLabelSchema, signedLabelsCollection } from "./records.ts";
-import { inLabelSyntax, type NodeLabels, verdictOn } from "./targets.ts";
+import { type NodeLabels, verdictOn } from "./targets.ts";
 
 export const signedLabelsFormat = stateMap(signedLabelSchema);
 

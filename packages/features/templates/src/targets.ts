@@ -1,5 +1,6 @@
 // Which nodes follow a template. These are pure functions.
-import { type Labels, labelsSchema, toLabelValue } from "@pi-controller/schema";
+import type { Labels } from "@pi-controller/schema";
+import { inLabelSyntax } from "./contract/index.ts";
 
 /** What is known of a node's labels. All values are in Kubernetes syntax. */
 export interface NodeLabels {
@@ -9,16 +10,6 @@ export interface NodeLabels {
   readonly first: Labels;
   /** The last value that a user has signed for a key; null for a removal. */
   readonly signed: (key: string) => string | null | undefined;
-}
-
-/** @param typed values as people write them */
-export function inLabelSyntax(typed: Labels): Labels {
-  return Object.fromEntries(
-    Object.entries(typed).map(([key, text]) => [
-      key,
-      labelsSchema.safeParse({ [key]: text }).success ? text : toLabelValue(text),
-    ]),
-  );
 }
 
 export function isListed(selector: Labels, { listed }: NodeLabels): boolean {

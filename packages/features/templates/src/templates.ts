@@ -8,6 +8,7 @@ import { SerialQueue, type Service, Subscriptions, sleep } from "@pi-controller/
 import { fieldError, MeshError } from "@pi-controller/schema";
 import {
   deleteTemplate,
+  inLabelSyntax,
   MAX_TEMPLATES,
   selectorText,
   setTemplate,
@@ -25,7 +26,7 @@ import {
   templatesCollection,
 } from "./records.ts";
 import type { LabelChange, SignedLabels } from "./signed-labels.ts";
-import { inLabelSyntax, labelsToSign } from "./targets.ts";
+import { labelsToSign } from "./targets.ts";
 import { digestOf, sequencesOf, specOf } from "./template.ts";
 
 export const templatesFormat = stateMap(templateRecordSchema);

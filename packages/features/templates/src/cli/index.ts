@@ -17,6 +17,7 @@ export const cli: FeatureCli = {
     }),
     command([contract.getTemplate, contract.setTemplate, contract.deleteTemplate], {
       rows: ({ nodes }) => nodes,
+      emptyText: "No node follows this template.",
       columns: [
         { title: "Node", of: ({ name }) => name },
         { title: "State", of: ({ state }) => state },

@@ -1,5 +1,12 @@
 import { procedure } from "@pi-controller/procedures/contract";
-import { dnsLabelSchema, type Labels, nodeIdSchema, typedLabelsSchema } from "@pi-controller/schema";
+import {
+  dnsLabelSchema,
+  type Labels,
+  labelsSchema,
+  nodeIdSchema,
+  toLabelValue,
+  typedLabelsSchema,
+} from "@pi-controller/schema";
 import * as z from "zod";
 
 export const MAX_TEMPLATES = 20;
@@ -101,6 +108,16 @@ export const deleteTemplate = procedure({
   errors: ["NOT_FOUND"],
   http: { method: "DELETE", path: `${path}/{name}` },
 });
+
+/** @param typed values as people write them */
+export function inLabelSyntax(typed: Labels): Labels {
+  return Object.fromEntries(
+    Object.entries(typed).map(([key, text]) => [
+      key,
+      labelsSchema.safeParse({ [key]: text }).success ? text : toLabelValue(text),
+    ]),
+  );
+}
 
 export function selectorText(labels: Labels): string {
   return Object.entries(labels)

@@ -1,0 +1,142 @@
+import type { Mesh, Terminal } from "@pi-controller/cli-kit";
+import { testTerminal } from "@pi-controller/cli-kit/testing";
+import { MeshError } from "@pi-controller/schema";
+import type { TemplateSpec } from "@pi-controller/templates/contract";
+import { describe, expect, it } from "vitest";
+import { type ApplyOptions, applyHome } from "./apply.ts";
+import { createMesh, nodes } from "./testing/test-mesh.ts";
+
+const LAMP = "      - { name: lamp, kind: switch, gpio: 23 }\n";
+const HOME = `devices:
+  - { name: closed, node: pi-a, kind: switch, virtual: true }
+templates:
+  - name: bench
+    labels: { role: bench }
+    devices:
+${LAMP}      - { name: door, kind: contact, gpio: 27 }
+      - { name: iron, kind: switch, gpio: 22 }
+    rules:
+      - name: night
+        while: { device: closed, is: on }
+        block: [iron]
+`;
+
+/** Both nodes have the label `role=bench`, and follow whatever template is saved. */
+function createLab(refusal?: MeshError) {
+  const { mesh: plain, writes } = createMesh();
+  const labelled = nodes.map((node) => ({ ...node, labels: { role: "bench" } }));
+  const saved = new Map<string, TemplateSpec>();
+  const viewOf = (spec: TemplateSpec) => ({
+    ...spec,
+    nodes: nodes.map(({ id, name }) => {
+      const named = (kind: "devices" | "rules") => (spec[kind] ?? []).map((each) => `${name}-${each.name}`);
+      return { node: id, name, state: "applied", devices: named("devices"), rules: named("rules") };
+    }),
+  });
+  async function call(
+    procedure: { name: string },
+    input: TemplateSpec & { dryRun?: true },
+  ): Promise<unknown> {
+    if (procedure.name === "nodes.list") return { items: labelled, nextCursor: null };
+    if (procedure.name === "node-templates.list") return { items: [...saved.values()].map(viewOf) };
+    if (procedure.name !== "node-templates.set") return plain.call(procedure as never, input as never);
+    if (refusal !== undefined && input.devices !== undefined) throw refusal;
+    if (input.dryRun !== true) saved.set(input.name, input);
+    return viewOf(input);
+  }
+  const mesh = { ...plain, call, nodes: async () => labelled } as unknown as Mesh;
+  async function apply(text: string, options: Partial<ApplyOptions> = {}, answers: Partial<Terminal> = {}) {
+    const { notes, printed, terminal } = testTerminal(answers);
+    const all = { dryRun: false, prune: false, yes: false, ...options };
+    await applyHome({ env: {}, mesh, terminal }, { name: "home.yaml", text }, all);
+    return [...printed, ...notes].join("");
+  }
+  return { apply, writes, devices: () => saved.get("bench")?.devices.map(({ name }) => name) };
+}
+
+async function planOf(text: string, options: Partial<ApplyOptions> = {}): Promise<string> {
+  const { apply } = createLab();
+  await apply(HOME);
+  return apply(text, { dryRun: true, ...options });
+}
+
+describe("the nodes in a template's plan", () => {
+  it("are none for a mistyped label, and those that stop following are named", async () => {
+    const plan = await planOf(HOME.replace("role: bench", "role: bnech"));
+    expect(plan).toContain("Warning: no node has the labels of template bench: role=bnech\n");
+    expect(plan).toContain("Warning: pi-a, pi-b will stop following template bench.");
+    expect(plan).not.toContain("Nodes of template");
+  });
+
+  it("go by the labels that the file gives them, even if the template is unchanged", async () => {
+    const plan = await planOf(`${HOME}nodes: [{ name: pi-b, labels: { role: bnech } }]`);
+    expect(plan).toContain("Nodes of template bench: pi-a\n");
+    expect(plan).toContain("Warning: pi-b will stop following template bench.");
+  });
+});
+
+describe("taking an entry out of a template", () => {
+  const without = HOME.replace(LAMP, "");
+
+  it("is planned as a deletion on each node", async () => {
+    expect(await planOf(without)).toContain(
+      "update template bench\n  remove device lamp\ndelete device lamp of template bench on pi-a, pi-b\n",
+    );
+  });
+
+  it("is planned for all entries when the template is pruned", async () => {
+    expect(await planOf("templates: []", { prune: true })).toContain(
+      "delete rule night of template bench on pi-a, pi-b\n",
+    );
+  });
+
+  it("deletes nothing on a node that stops following", async () => {
+    expect(await planOf(without.replace("role: bench", "role: desk"))).not.toContain("delete device");
+  });
+
+  it.each([
+    ["n", ["lamp", "door", "iron"]],
+    ["y", ["door", "iron"]],
+  ])("follows the answer %s", async (answer, left) => {
+    const { apply, devices } = createLab();
+    await apply(HOME);
+    await apply(without, {}, { ask: async () => answer });
+    expect(devices()).toEqual(left);
+  });
+
+  it("needs --yes in a script", async () => {
+    const { apply, devices } = createLab();
+    await apply(HOME);
+    await expect(apply(without, {}, { isInteractive: false })).rejects.toThrow("needs --yes");
+    await apply(without, { yes: true }, { isInteractive: false });
+    expect(devices()).toEqual(["door", "iron"]);
+  });
+});
+
+it("names the entries that an edit of a template changes", async () => {
+  expect(await planOf(HOME.replace("gpio: 22", "gpio: 24").replace("[iron]", "[lamp, iron]"))).toContain(
+    "  device iron: gpio: 22 -> 24\n  rule night: block: [iron] -> [lamp, iron]\n",
+  );
+});
+
+describe("a faulty template changes nothing", () => {
+  it.each([
+    ["device: closed", "device: shut", /line 12: template bench: rule night: while.device: .*shut/],
+    ["[iron]", "[irn]", /template bench: rule night: .*irn/],
+    ["[iron]", "[door]", /line 13: template bench: rule night: block/],
+    ["[iron]", "[closed]", /rule night: it can set only the template's devices/],
+    ["is: on", "is: banana", /line 12: template bench: rule night: while.is/],
+    ["gpio: 22", "gpio: 23", /line 9: template bench: device iron: gpio: GPIO23 is used by the device lamp/],
+    ["name: door", "name: lamp", /line 8: template bench: device lamp: name: is already used on line 7/],
+  ])("with %s as %s", async (right, wrong, problem) => {
+    const { apply, writes } = createLab();
+    await expect(apply(HOME.replace(right, wrong))).rejects.toThrow(problem);
+    expect(writes).toEqual([]);
+  });
+
+  it("if the user lacks a right to its entries", async () => {
+    const { apply, writes } = createLab(new MeshError("PERMISSION_DENIED", "You may not create rules"));
+    await expect(apply(HOME)).rejects.toThrow("You may not create rules");
+    expect(writes).toEqual([]);
+  });
+});

@@ -328,6 +328,18 @@ it("a template follows its renamed devices, until it deletes them", () =>
     await expectGone("devices/well", "devices/pump", "devices/pi-b-guard");
   }));
 
+it("a node shows as edited while its block is disabled, or its device differs", () =>
+  inLab(async () => {
+    await save({ devices: [guard, { ...pump, displayName: "Pump" }], rules: [lock] });
+    await expectNodes({ state: "applied" });
+    await home.send("POST rules/pi-b-lock/disable", {});
+    await expectNodes({ state: "edited", edited: ["pi-b-lock"] });
+    await home.send("POST rules/pi-b-lock/enable", {});
+    await expectNodes({ state: "applied" });
+    await home.send("PUT devices/pi-b-pump", { ...pump, name: undefined, displayName: "Well" });
+    await expectNodes({ state: "edited", edited: ["pi-b-pump"] });
+  }));
+
 it("a rename does not undo the owner's edit of a template's rule", () =>
   inLab(async () => {
     await save({ devices: [guard, pump], rules: [lock] });
@@ -335,7 +347,7 @@ it("a rename does not undo the owner's edit of a template's rule", () =>
     const edited = { while: { device: "pi-b-guard", is: "on" }, block: ["pi-b-pump"] };
     await home.send("PUT rules/pi-b-lock", edited);
     await home.send("POST devices/pi-b-guard/rename", { newName: "door" });
-    await expectNodes({ state: "applied", devices: ["door", "pi-b-pump"] });
+    await expectNodes({ state: "edited", edited: ["pi-b-lock"], devices: ["door", "pi-b-pump"] });
     expect(await home.send("GET rules/pi-b-lock")).toMatchObject({ while: { device: "door", is: "on" } });
   }));
 

@@ -32,3 +32,8 @@ it("takes the prefix off an interlock, and off a sequence that a rule starts", (
     rules: [starting("water", "valve"), starting("morning", "water")],
   });
 });
+
+it("takes the node's name off a display name", () => {
+  const iron = { name: "pi-1-iron", settings: { kind: "switch" as const, displayName: "Iron (pi-1)" } };
+  expect(copiesOf("pi-1", [iron], []).devices).toMatchObject([{ displayName: "Iron" }]);
+});

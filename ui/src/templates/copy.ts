@@ -4,7 +4,7 @@ import type { Device } from "@pi-controller/devices/contract";
 import { renamedSettings } from "@pi-controller/devices/references";
 import type { RuleSpec } from "@pi-controller/rules/contract";
 import { renameInRule } from "@pi-controller/rules/renaming";
-import type { Entry } from "@pi-controller/templates/contract";
+import { displaySuffix, type Entry } from "@pi-controller/templates/contract";
 
 type Model = Pick<Device, "name" | "settings">;
 
@@ -25,13 +25,23 @@ export function copiesOf(prefix: string, devices: readonly Model[], rules: reado
       const entry = { ...settings, name: short(name) };
       if (entry.interlock !== undefined) entry.interlock = short(entry.interlock);
       for (const renaming of renamings) Object.assign(entry, renamedSettings(entry, renaming));
-      return entry;
+      return withoutSuffix(entry, prefix);
     }),
     rules: rules.map(({ node: _node, ...rule }) => ({
-      ...renamings.reduce(renameInRule, rule),
+      ...withoutSuffix(renamings.reduce(renameInRule, rule), prefix),
       name: short(rule.name),
     })),
   };
+}
+
+function withoutSuffix<Copy extends { readonly displayName?: string | undefined }>(
+  copy: Copy,
+  prefix: string,
+): Copy {
+  const suffix = displaySuffix(prefix);
+  return copy.displayName?.endsWith(suffix)
+    ? { ...copy, displayName: copy.displayName.slice(0, -suffix.length) }
+    : copy;
 }
 
 /** A copy replaces the entry of its name. */

@@ -90,8 +90,10 @@ function TemplateSection({ onDone, template }: { readonly template: Template; re
           { label: "Node", cell: (node) => <b>{node.name}</b> },
           {
             label: "State",
-            cell: ({ problem, state }) =>
-              problem === undefined ? state : <span class="problem">{problem}</span>,
+            cell: ({ edited = [], problem, state }) => {
+              const text = state === "edited" ? `edited or disabled: ${edited.join(", ")}` : problem;
+              return text === undefined ? state : <span class="problem">{text}</span>;
+            },
           },
           { label: "Devices", cell: ({ devices }) => devices.join(", ") || "none" },
           { label: "Rules", cell: ({ rules }) => rules.join(", ") || "none" },

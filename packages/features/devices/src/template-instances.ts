@@ -2,6 +2,7 @@
 import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import type { DeviceInfo, Renaming } from "@pi-controller/device-model";
+import { canonicalJson } from "@pi-controller/document";
 import { demand, type Requester } from "@pi-controller/procedures";
 import { inEntry, parseInput } from "@pi-controller/schema";
 import type { DeviceCatalog } from "./catalog.ts";
@@ -126,6 +127,11 @@ export class TemplateDevices {
       ([key, value]) => value !== undefined && !isDeepStrictEqual(value, wanted[key as keyof DeviceSettings]),
     );
     return differs || held.gpio !== wanted.gpio || Boolean(held.activeLow) !== Boolean(wanted.activeLow);
+  }
+
+  async differs({ content, name }: Instance): Promise<boolean> {
+    const held = (await this.#held(name))?.settings;
+    return held !== undefined && canonicalJson(held) !== canonicalJson(content);
   }
 
   async list(

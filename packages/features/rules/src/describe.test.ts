@@ -134,6 +134,20 @@ it.each<[string | undefined, Body]>([
   expect(describeFallback(specNamed("rule", body), names)).toBe(text);
 });
 
+it("says that a virtual device on another node keeps its last value", () => {
+  const spec = specNamed("rule", block(is("lock", "on"), "pump"));
+  const withLockOn = (node: string) => ({
+    device(name: string) {
+      const info = deviceOf(name);
+      return info && name === "lock" ? { ...info, node, virtual: true as const } : info;
+    },
+  });
+  expect(describeFallback(spec, withLockOn("node"))).toBe("If the condition is unknown, the block applies.");
+  expect(describeFallback(spec, withLockOn("other"))).toBe(
+    "If the condition is unknown, the block applies. While its node is out of reach, lock counts with its last known value.",
+  );
+});
+
 it("names the nodes on which a rule may keep running", () => {
   expect(describeUnreachable()).toBeNull();
   expect(describeUnreachable(["a"])).toMatch(/on a until .* that node/);

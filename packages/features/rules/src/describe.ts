@@ -127,7 +127,20 @@ function describeStandingFallback(spec: RuleSpec, names: Names): string | undefi
     ...(kept.length === 0 ? [] : [`keep ${list(kept)}`]),
   ];
   const otherwise = switched.length === 0 ? "change nothing" : "the rule does not apply";
-  return `If the condition is unknown, ${outcomes.join("; ") || otherwise}.`;
+  return `If the condition is unknown, ${outcomes.join("; ") || otherwise}.${describeLastValues(spec, names)}`;
+}
+
+/** A virtual device does not become unknown with its node. Empty, or a sentence with a space before it. */
+function describeLastValues(spec: RuleSpec, names: Names): string {
+  const nodes = outputsOf(spec).flatMap((name) => names.device?.(name)?.node ?? []);
+  const labels = inputsOf(spec)
+    .filter((name) => {
+      const device = names.device?.(name);
+      return device?.virtual === true && nodes.some((node) => node !== device.node);
+    })
+    .map((name) => labelOf(name, names));
+  if (labels.length === 0) return "";
+  return ` While its node is out of reach, ${describeChoices(labels)} counts with its last known value.`;
 }
 
 /** Such as "block Pump and hold Awning closed". Empty for a rule without a block. */

@@ -101,6 +101,13 @@ export class TemplateRules {
     return meaningOf(held.spec) !== meaningOf(this.#specOf(content as RuleRequest));
   }
 
+  async differs({ content, name }: Instance): Promise<boolean> {
+    const held = (await this.#components.local()).held(name)?.spec;
+    if (held === undefined) return false;
+    const wanted = this.#specOf(content as RuleRequest);
+    return held.enabled !== wanted.enabled || meaningOf(held) !== meaningOf(wanted);
+  }
+
   async save({ content, name }: Instance, author: Author): Promise<void> {
     const request = content as RuleRequest;
     const rules = await this.#components.local();
@@ -184,6 +191,6 @@ function inOrderOfSaving(specs: readonly RuleSpec[]): RuleSpec[] {
   return [...specs.filter((spec) => blockedOutputsOf(spec).length > 0), ...specs].flatMap(withNeeds);
 }
 
-function meaningOf({ enabled: _enabled, node: _node, ...spec }: RuleSpec): string {
+function meaningOf({ displayName: _displayName, enabled: _enabled, node: _node, ...spec }: RuleSpec): string {
   return canonicalJson(spec);
 }

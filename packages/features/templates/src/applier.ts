@@ -3,7 +3,7 @@ import { hash } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
 import { MeshError } from "@pi-controller/schema";
 import type { Entry, TemplateSpec } from "./contract/index.ts";
-import { simultaneous } from "./names.ts";
+import { simultaneous, withOwnDisplayName } from "./names.ts";
 import type {
   Author,
   DeviceInstance,
@@ -57,8 +57,9 @@ export class Applier {
    * Leaves an instance alone unless its entry has changed or it is missing, so an edit on one node stands.
    *
    * @param options.isSignedAnew the rules have to run with the rights of the new signature's user
+   * @returns the names of the instances that have such edits
    */
-  async apply(spec: Entries, prefix: string, { isSignedAnew = false } = {}): Promise<void> {
+  async apply(spec: Entries, prefix: string, { isSignedAnew = false } = {}): Promise<string[]> {
     const { author, made, rules, store } = this.#components;
     const plan = this.#plan(spec, prefix, await this.#findDevices(spec));
     await this.#hold(plan);
@@ -78,6 +79,7 @@ export class Applier {
       if (made.rules.get(name)?.isAdopted !== true) await rules.delete(name, await author());
       made.rules.delete(name);
     }
+    return this.#edited(plan);
   }
 
   /** The part of `apply` that a starting node does before its outputs run. It touches no device, since that would wait for them. */
@@ -98,6 +100,14 @@ export class Applier {
     if (made.devices.size > 0) await devices.stop([...made.devices.keys()], await author());
     made.rules.clear();
     made.devices.clear();
+  }
+
+  async #edited(plan: Plan): Promise<string[]> {
+    const names: string[] = [];
+    for (const kind of ["devices", "rules"] as const)
+      for (const instance of plan[kind])
+        if (await this.#components[kind].differs(instance)) names.push(instance.name);
+    return names;
   }
 
   /** Also notes which instances a user has renamed. */
@@ -124,9 +134,10 @@ export class Applier {
       ...sequencesOf(spec).map((name) => ({ from: name, to: prefixed(name) })),
     ]);
     const naming: Naming = { prefix, renamings };
+    const shown = (entries: Entry[]) => entries.map((entry) => withOwnDisplayName(entry, prefix));
     return {
-      devices: wanted(spec.devices, deviceName, (entries) => devices.instancesOf(entries, naming)),
-      rules: wanted(spec.rules, prefixed, (entries) => rules.instancesOf(entries, naming)),
+      devices: wanted(spec.devices, deviceName, (entries) => devices.instancesOf(shown(entries), naming)),
+      rules: wanted(spec.rules, prefixed, (entries) => rules.instancesOf(shown(entries), naming)),
     };
   }
 

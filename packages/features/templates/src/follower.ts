@@ -51,6 +51,8 @@ export class Follower {
   readonly #file: StateMap<Followed>;
   /** By template: the record that was tried last, and why it has failed. */
   readonly #outcomes = new Map<string, { readonly record: TemplateRecord; readonly problem?: string }>();
+  /** By template: the instances that differed from it after the last pass. */
+  readonly #edited = new Map<string, string[]>();
   readonly #passes: Reconciler;
   /** Separate, because a write to the document can wait for other nodes, and outputs wait for a pass. */
   readonly #reports: Reconciler;
@@ -165,7 +167,8 @@ export class Follower {
     const prefix = before?.prefix ?? (await this.#newPrefix(spec));
     const followed = { devices: [], rules: [], ...before, prefix, selector: inLabelSyntax(spec.labels) };
     await this.#change(record, followed, async (applier) => {
-      await applier.apply(spec, prefix, { isSignedAnew: followed.signature !== record.signature });
+      const isSignedAnew = followed.signature !== record.signature;
+      this.#edited.set(record.name, await applier.apply(spec, prefix, { isSignedAnew }));
       return { signature: record.signature };
     });
   }
@@ -245,9 +248,11 @@ export class Follower {
     const outcomes = new Map([...this.#outcomes, ...(await this.#unverified())]);
     for (const [name, { problem, record }] of outcomes) {
       const followed = this.#file.get(name);
+      const edited = this.#edited.get(name) ?? [];
       const instances = followed?.selector && {
         devices: followed.devices.map((each) => each.name),
         rules: followed.rules.map((each) => each.name),
+        ...(edited.length > 0 && { edited }),
       };
       if (instances !== undefined && !isDeepStrictEqual(instances, published.get(name)))
         await published.put(name, instances);

@@ -1,7 +1,19 @@
 // The names that a template's entries have on this node. These are pure functions.
 import type { Renaming } from "@pi-controller/device-model";
-import { MAX_ENTRY_NAME_LENGTH } from "./contract/index.ts";
+import { displaySuffix, type Entry, MAX_ENTRY_NAME_LENGTH } from "./contract/index.ts";
 import type { HeldDevice } from "./ports.ts";
+
+const MAX_DISPLAY_NAME_LENGTH = 64;
+
+/** An entry without a display name is shown by its name, which has the prefix already. */
+export function withOwnDisplayName(entry: Entry, prefix: string): Entry {
+  const { displayName } = entry;
+  if (typeof displayName !== "string") return entry;
+  const suffix = displaySuffix(prefix);
+  // The cut may leave half an emoji.
+  const start = displayName.slice(0, MAX_DISPLAY_NAME_LENGTH - suffix.length).replace(/\p{Surrogate}$/u, "");
+  return { ...entry, displayName: start + suffix };
+}
 
 /** Renamings apply one after the other, and a user may give a device the name of another entry. So each goes by way of a name of its own. */
 export function simultaneous(renamings: readonly Renaming[]): Renaming[] {

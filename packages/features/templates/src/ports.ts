@@ -75,6 +75,8 @@ export interface Instances<Made extends Instance> {
   has(name: string): Promise<boolean>;
   /** Whether this node has something of that name which is not recognisably the same thing. */
   isTaken(instance: Instance, template: string): Promise<boolean>;
+  /** Whether this node has it, but edited or disabled. */
+  differs(instance: Instance): Promise<boolean>;
   /** Makes them do nothing by themselves: outputs go off and stay off, and rules other than blocks are disabled. */
   stop(names: readonly string[], author: Author): Promise<void>;
   /** Does nothing if it is gone. */

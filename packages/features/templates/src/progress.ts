@@ -36,7 +36,8 @@ export function viewOf(
       confirms.length === 0
         ? state
         : { ...(state.state === "unsigned" ? { state: "pending" as const } : state), confirms };
-    return [{ node, name: nodes.nameOf(node), ...outcome, devices: [], rules: [], ...instances }];
+    const view = { node, name: nodes.nameOf(node), ...outcome, devices: [], rules: [], ...instances };
+    return [view.state === "applied" && view.edited !== undefined ? { ...view, state: "edited" } : view];
   });
   return {
     ...(specOf(record) ?? { name, labels: {}, devices: [], rules: [] }),

@@ -45,7 +45,7 @@ const names = z.array(dnsLabelSchema).max(2 * MAX_TEMPLATE_ENTRIES);
 export const instancesCollection = defineCollection({
   name: "template-instances",
   backup: { omitted: "derived" },
-  schema: z.object({ devices: names, rules: names }),
+  schema: z.object({ devices: names, rules: names, edited: names.optional() }),
 });
 
 /** What a node remembers of a device or rule that it has made from a template. */

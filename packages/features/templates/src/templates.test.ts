@@ -162,6 +162,24 @@ describe("applying a template", () => {
     expect(bench("b").steps).toEqual(["save b-led", "save b-fan"]);
   });
 
+  it.each([
+    ["Soldering iron", "Soldering iron (b)"],
+    ["x".repeat(64), `${"x".repeat(60)} (b)`],
+    [`x${"🔥".repeat(31)}`, `x${"🔥".repeat(29)} (b)`],
+  ])("adds the node to the display name %s", async (displayName, shown) => {
+    const { bench } = await startWith({ devices: [{ name: "iron", displayName }] });
+    expect(bench("b").contents.get("b-iron")).toMatchObject({ displayName: shown });
+  });
+
+  it("shows which instances the owner has edited, until they match again", async () => {
+    const { bench, mesh, save, states } = await startWith({ devices, rules });
+    bench("b").edited.add("b-hot");
+    expect((await save()).nodes).toMatchObject([{ state: "edited", edited: ["b-hot"] }]);
+    bench("b").edited.clear();
+    await mesh.restart("b");
+    expect(await states()).toEqual(["b applied"]);
+  });
+
   it("refuses to share a name with another template", async () => {
     const { mesh } = await startWith();
     const { nodes } = await mesh.call(setTemplate, { name: "desk", labels, devices: [{ name: "led" }] });

@@ -69,7 +69,12 @@ export const blinkNode = procedure({
   description: "Returns at once. Afterwards, the LED shows what it showed before.",
   input: z.strictObject({
     id: nodeIdSchema,
-    durationMs: z.int().min(0).max(600_000).default(60_000).describe("How long it blinks; 0 stops it"),
+    durationMs: z
+      .int()
+      .min(0)
+      .max(600_000)
+      .default(60_000)
+      .describe("How long it blinks, at most 10 minutes; 0 stops it"),
   }),
   output: z.object({
     isBlinking: z.boolean(),

@@ -81,7 +81,7 @@ describe("choosing the LED", () => {
   });
 
   it("says so if the machine has none", async () => {
-    await expect(blinked({})).rejects.toThrow("no activity LED");
+    await expect(blinked({})).rejects.toThrow("That node has no activity LED");
   });
 
   it("says so if the kernel cannot blink it", async () => {

@@ -65,7 +65,7 @@ async function findLed(access: RootAccess): Promise<string> {
       "This machine's kernel cannot blink an LED: it lacks ledtrig-timer",
     );
   }
-  throw new MeshError("FAILED_PRECONDITION", "This machine has no activity LED in /sys/class/leds");
+  throw new MeshError("FAILED_PRECONDITION", "That node has no activity LED in /sys/class/leds");
 }
 
 function hasTimer(triggers = ""): boolean {

@@ -395,7 +395,13 @@ export class ConditionTracker {
   }
 
   #detailOf(part: Part): string | undefined {
-    const detail = part.predicate?.detail();
+    const { device } = part.condition;
+    const value = part.predicate?.detail();
+    const isOld =
+      value !== undefined &&
+      device !== undefined &&
+      this.#components.devices.stateOf(device).lastValues !== undefined;
+    const detail = isOld ? `${value} (last known value, because its node is out of reach)` : value;
     if (!isTooRecent(part)) return detail;
     const seconds = Math.floor((this.#components.clock.monotonic() - (part.sinceMs ?? 0)) / 1_000);
     const soFar = `only for ${describeSeconds(seconds < 120 ? seconds : seconds - (seconds % 60))} so far`;

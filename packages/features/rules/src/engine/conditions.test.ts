@@ -32,6 +32,14 @@ async function homeWith(rule?: Body): Promise<TestHome> {
   return home;
 }
 
+it("explains that a value is the last known one while its node is out of reach", async () => {
+  const home = await homeWith({ while: { device: "pump", is: "on" }, block: ["lamp"] });
+  home.setState("pump", { status: "unknown", values: {}, lastValues: { on: 0 } });
+  expect((await explanationOf(home)).condition).toMatchObject([
+    { holds: false, detail: expect.stringContaining("last known value, because its node is out of reach") },
+  ]);
+});
+
 describe("a standing rule", () => {
   it("holds until the reading has gone back by the hysteresis", async () => {
     const home = await homeWith(keepLamp(hot));

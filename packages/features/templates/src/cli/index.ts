@@ -23,6 +23,7 @@ export const cli: FeatureCli = {
         { title: "State", of: ({ state }) => state },
         { title: "Devices", of: ({ devices }) => devices.join(", ") },
         { title: "Rules", of: ({ rules }) => rules.join(", "), isOptional: true },
+        { title: "Edited", of: ({ edited }) => edited?.join(", "), isOptional: true },
         { title: "Confirms", of: ({ confirms }) => confirms?.join(", "), isOptional: true },
         { title: "Problem", of: ({ problem }) => problem, isOptional: true },
       ],

@@ -38,14 +38,19 @@ export type TemplateSpec = z.infer<typeof templateSpecSchema>;
 const templateNodeSchema = z.object({
   node: nodeIdSchema,
   name: z.string(),
-  /** `unsigned`: no user has signed the last change of the node's labels, so the node ignores it. */
-  state: z.enum(["applied", "pending", "failed", "unsigned"]),
+  /**
+   * `edited`: it has applied the template, but a user has since edited or disabled some instances there.
+   * `unsigned`: no user has signed the last change of the node's labels, so the node ignores it.
+   */
+  state: z.enum(["applied", "edited", "pending", "failed", "unsigned"]),
   problem: z.string().optional(),
   /** In the answer to a save: the labels that nobody had signed, such as `room=lab` or `no room`. The saver signs them. */
   confirms: z.array(z.string()).optional(),
   /** The names of what the template has made there. */
   devices: z.array(z.string()),
   rules: z.array(z.string()),
+  /** Those among them that differ from the template. */
+  edited: z.array(z.string()).optional(),
 });
 export type TemplateNode = z.infer<typeof templateNodeSchema>;
 
@@ -119,6 +124,11 @@ export function inLabelSyntax(typed: Labels): Labels {
   );
 }
 
+/** What a node adds to the display names of its instances, so that people can tell them from other nodes'. */
+export function displaySuffix(prefix: string): string {
+  return ` (${prefix})`;
+}
+
 export function selectorText(labels: Labels): string {
   return Object.entries(labels)
     .map((pair) => pair.join("="))
@@ -149,4 +159,13 @@ export function faultLines({ name, nodes }: Template): string[] {
 export function pendingLines({ name, nodes }: Template): string[] {
   const names = nodes.filter(({ state }) => state === "pending").map((node) => node.name);
   return names.length === 0 ? [] : [`Template ${name} is pending on ${names.join(", ")}`];
+}
+
+/** A line for each node whose instances differ from the template. */
+export function editedLines({ name, nodes }: Template): string[] {
+  return nodes.flatMap((node) =>
+    node.edited === undefined
+      ? []
+      : `Template ${name} on ${node.name}: edited or disabled there: ${node.edited.join(", ")}`,
+  );
 }

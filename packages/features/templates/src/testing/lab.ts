@@ -16,6 +16,10 @@ const others = defineManifest({
 /** What a node has, and what was done to it. */
 class Bench {
   readonly held = new Set<string>();
+  /** What was last saved under each name. */
+  readonly contents = new Map<string, object>();
+  /** The names of those that the owner has edited. */
+  readonly edited = new Set<string>();
   readonly steps: string[] = [];
   /** The names that it refuses to save. */
   readonly refused = new Set<string>();
@@ -31,9 +35,11 @@ class Bench {
         this.held.delete(name);
         this.steps.push(`delete ${name}`);
       },
-      save: async ({ name }: Instance) => {
+      differs: async ({ name }: Instance) => this.edited.has(name),
+      save: async ({ content, name }: Instance) => {
         if (this.refused.has(name)) throw new MeshError("FAILED_PRECONDITION", "Its pin is taken");
         this.held.add(name);
+        this.contents.set(name, content);
         this.steps.push(`save ${name}`);
       },
     };

@@ -9,7 +9,7 @@ import {
   inOrderOfCreation,
   sequencePlan,
 } from "@pi-controller/devices/checks";
-import { listDevices, type NewDevice } from "@pi-controller/devices/contract";
+import { listDevices } from "@pi-controller/devices/contract";
 import { checkFormulas, checkRule, checkTemplateRule, placeProblems } from "@pi-controller/rules/checks";
 import { type RuleRequest, type RuleSpec, ruleWithTimeZone } from "@pi-controller/rules/contract";
 import { matchKey } from "@pi-controller/runtime/yaml";
@@ -20,7 +20,7 @@ import { deletedDevices, type Plan } from "./plan.ts";
 import { type PlannedDevice, plannedDevice } from "./planned-device.ts";
 import type { Place, Problems } from "./problems.ts";
 import type { FileItem } from "./read-home.ts";
-import { ENTRY_KINDS, templates } from "./templates.ts";
+import { ENTRY_KINDS, templateDeviceSchema, templates } from "./templates.ts";
 
 interface Components {
   readonly mesh: Caller;
@@ -89,7 +89,7 @@ async function checkDevices(
   template: FileItem<TemplateSpec>,
   shared: readonly PlannedDevice[],
 ): Promise<PlannedDevice[]> {
-  const entries = template.spec.devices as readonly Omit<NewDevice, "node">[];
+  const entries = template.spec.devices.map((entry) => templateDeviceSchema.parse(entry));
   const own: PlannedDevice[] = [];
   for (const entry of inOrderOfCreation(entries, (each) => each)) {
     const { name, ...settings } = entry;

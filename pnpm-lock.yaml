@@ -830,6 +830,12 @@ importers:
       '@pi-controller/catalog':
         specifier: workspace:*
         version: link:../../catalog
+      '@pi-controller/device-model':
+        specifier: workspace:*
+        version: link:../../core/device-model
+      '@pi-controller/devices':
+        specifier: workspace:*
+        version: link:../../features/devices
       '@pi-controller/feature':
         specifier: workspace:*
         version: link:../../core/feature
@@ -845,6 +851,9 @@ importers:
       '@pi-controller/roster':
         specifier: workspace:*
         version: link:../../core/roster
+      '@pi-controller/rules':
+        specifier: workspace:*
+        version: link:../../features/rules
       '@pi-controller/runtime':
         specifier: workspace:*
         version: link:../../core/runtime

@@ -9,8 +9,6 @@ const MAX_LINES = 12;
 const PEERS = 3;
 const DEVICES = 14;
 const RULES = 3;
-/** Without it, lists have only what released clients can read. */
-const accept = "application/vnd.pi-controller.v2+json";
 
 // If this program is killed, the demo stops because its output has been closed.
 const child = spawn("npm", ["start", "--silent"], { stdio: ["ignore", "pipe", "pipe"], detached: true });
@@ -48,14 +46,14 @@ async function tryPages() {
     const page = await fetch(url);
     if (!page.ok || !(await page.text()).includes("<html")) throw new Error(`${url} does not serve the UI`);
   }
-  const stranger = await fetch(`${urls[0]}/api/v1/nodes`);
+  const stranger = await fetch(`${urls[0]}/api/v2/nodes`);
   if (stranger.status !== 401) throw new Error(`a stranger was answered ${stranger.status}, not 401`);
   const [, password] = /with the password (\S+)/.exec(output) ?? [];
   const cookies = await Promise.all(urls.map((url) => logIn(url, password)));
   for (let left = POLLS; ; left--) {
     const answers = await Promise.all(
       urls.map(async (url, index) =>
-        (await fetch(`${url}/api/v1/nodes?state=alive`, { headers: { cookie: cookies[index] } })).json(),
+        (await fetch(`${url}/api/v2/nodes?state=alive`, { headers: { cookie: cookies[index] } })).json(),
       ),
     );
     if (answers.every(({ total }) => total === PEERS)) break;
@@ -96,7 +94,7 @@ function checkQuiet() {
 
 async function tryDemo(url, cookie) {
   const list = async (what) =>
-    (await (await fetch(`${url}/api/v1/${what}`, { headers: { accept, cookie } })).json()).items;
+    (await (await fetch(`${url}/api/v2/${what}`, { headers: { cookie } })).json()).items;
   for (let left = POLLS; ; left--) {
     const [devices, rules, jobs] = await Promise.all(["devices", "rules", "jobs"].map(list));
     const working = devices.filter(({ state }) => state.status === "ok");
@@ -111,7 +109,7 @@ async function tryDemo(url, cookie) {
 
 /** As printed for people: one password for every peer. */
 async function logIn(url, password) {
-  const answer = await fetch(`${url}/api/v1/session`, {
+  const answer = await fetch(`${url}/api/v2/session`, {
     method: "POST",
     headers: { "content-type": "application/json" },
     body: JSON.stringify({ userName: "admin", password }),

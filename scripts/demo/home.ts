@@ -188,7 +188,7 @@ const job = {
 export async function createDemoHome(house: AskApi, greenhouse: AskApi, access: MeshAccess): Promise<void> {
   const send = async (ask: AskApi, method: string, path: string, body: object): Promise<void> => {
     const headers = { "content-type": "application/json", ...bearer(access) };
-    const answer = await ask(`/api/v1/${path}`, { method, headers, body: JSON.stringify(body) });
+    const answer = await ask(`/api/v2/${path}`, { method, headers, body: JSON.stringify(body) });
     const exists = answer.status === 409 && (answer.body as { code?: string }).code === "ALREADY_EXISTS";
     if (answer.status >= 300 && !exists)
       throw new Error(`${method} ${path}: ${answer.status} ${JSON.stringify(answer.body)}`);
@@ -196,7 +196,7 @@ export async function createDemoHome(house: AskApi, greenhouse: AskApi, access: 
   const post = (ask: AskApi, path: string, body: object) => send(ask, "POST", path, body);
   // Each node is asked itself, because the others may not have connected to it yet.
   const addDevices = async (ask: AskApi, devices: readonly object[]): Promise<void> => {
-    const { node } = (await ask("/api/v1/session")).body as { node: string };
+    const { node } = (await ask("/api/v2/session")).body as { node: string };
     for (const device of devices) await post(ask, "devices", { ...device, node });
   };
   // A machine in UTC gives its mesh no zone, and the thermostat's schedule needs one.
@@ -210,7 +210,7 @@ export async function createDemoHome(house: AskApi, greenhouse: AskApi, access: 
   await post(house, "jobs", job);
   // The view's chart needs a device of the other node.
   const hasArrived = async () =>
-    (await house("/api/v1/devices/greenhouse-air", { headers: bearer(access) })).status === 200;
+    (await house("/api/v2/devices/greenhouse-air", { headers: bearer(access) })).status === 200;
   for (let tries = 0; tries < 150 && !(await hasArrived()); tries++) await sleep(200);
   await send(house, "PUT", "views/everyday", view);
 }

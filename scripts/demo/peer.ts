@@ -93,7 +93,7 @@ export class DemoPeer {
     this.#release();
     const deadlineMs = performance.now() + READY_WITHIN_MS;
     while (performance.now() < deadlineMs && this.isRunning) {
-      const session = await this.ask("/api/v1/session").catch(() => undefined);
+      const session = await this.ask("/api/v2/session").catch(() => undefined);
       if (session?.status === 200) return (session.body as { state: "member" | "unclaimed" }).state;
       await sleep(READY_POLL_MS);
     }

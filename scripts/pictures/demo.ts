@@ -16,7 +16,7 @@ export interface Demo {
   readonly url: string;
   readonly directory: string;
   readonly access: MeshAccess;
-  /** Asks pi-a as the admin. @param path below `/api/v1/` @throws Error if the request is refused */
+  /** Asks pi-a as the admin. @param path below `/api/v2/` @throws Error if the request is refused */
   api<Answer>(method: string, path: string, body?: object): Promise<Answer>;
 }
 
@@ -46,7 +46,7 @@ export async function startDemo(cleanup: Cleanup): Promise<Demo> {
   const access = { userName, password, apiToken: readFileSync(join(directory, "api-token"), "utf8") };
   const api = async <Answer>(method: string, path: string, body?: object): Promise<Answer> => {
     const headers = { "content-type": "application/json", ...bearer(access) };
-    const answer = await fetch(`${url}/api/v1/${path}`, {
+    const answer = await fetch(`${url}/api/v2/${path}`, {
       method,
       headers,
       body: body ? JSON.stringify(body) : null,

@@ -111,7 +111,7 @@ export const scenes: Readonly<Record<string, Scene>> = {
 
   async overview(camera) {
     const [, main] = await Promise.all([
-      camera.page.waitForResponse(/\/api\/v1\/problems/),
+      camera.page.waitForResponse(/\/api\/v2\/problems/),
       camera.visit(""),
     ]);
     await main.getByText("Sprinkler").waitFor();

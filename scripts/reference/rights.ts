@@ -30,7 +30,7 @@ const CHECKED_BY_HANDLERS: readonly Use[] = [
   [gatewayRights.get, "reading an app's objects"],
   [gatewayRights.put, "writing an app's objects"],
   [gatewayRights.delete, "deleting an app's objects"],
-  [{ verb: "watch", resource: "events" }, "following events on the WebSocket `/api/v1/events`"],
+  [{ verb: "watch", resource: "events" }, "following events on the WebSocket `/api/v2/events`"],
   [{ verb: "get", resource: "health" }, "seeing each check in the answer of `/healthz` and `/readyz`"],
 ];
 

@@ -30,6 +30,6 @@ export function routeTable(): string {
 }
 
 function withoutSchemas({ http, name }: Route): object {
-  const { basic, mediaType, method, optIn, path } = http ?? {};
-  return { name, http: { method, path, basic: basic && {}, optIn, mediaType } };
+  const { mediaType, method, path } = http ?? {};
+  return { name, http: { method, path, mediaType } };
 }

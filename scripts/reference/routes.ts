@@ -25,7 +25,7 @@ interface DocumentedRoute {
 }
 
 const INTRODUCTION = `Every route of the REST API. [API](api.md) has examples and the conventions, and each peer describes all fields and answers at
-\`/api/v1/openapi.json\`.
+\`/api/v2/openapi.json\`.
 
 - **Needs** is the [right](rights.md) that the caller must have. "Login" means any user, and "nothing" means that no login is needed. Some
   requests need more, depending on what they ask for: submitting a job also needs the right to run commands.
@@ -33,11 +33,11 @@ const INTRODUCTION = `Every route of the REST API. [API](api.md) has examples an
 - **Takes** lists the parameters other than those in the path. They go in the query for \`GET\` and \`DELETE\`, and in the body for \`POST\`
   and \`PUT\`.
 - Lists of sessions and tokens show your own. Add \`?all=true\` to see everybody's, if you have that right.
-- The routes that end in \`/changes\` are WebSockets, which stream changes as they happen. \`/api/v1/events\` is also one.
+- The routes that end in \`/changes\` are WebSockets, which stream changes as they happen. \`/api/v2/events\` is also one.
 - The routes below \`/api/class/\` call your apps and reach their objects. They are not listed here.`;
 
 /** The prefix of the procedures that exist only in the tests of the HTTP edge. */
-const TEST_ROUTES = "/api/v1/things";
+const TEST_ROUTES = "/api/v2/things";
 
 export function routesPage(): string {
   const features = Object.entries(contracts).map(([name, contract]) => {

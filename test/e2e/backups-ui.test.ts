@@ -60,7 +60,7 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
       trial: { state: "passed", at, problem: null },
       holders: [],
     }));
-    await page.route("**/api/v1/backups", (route) => route.fulfill({ json: { ...list, clusters, targets } }));
+    await page.route("**/api/v2/backups", (route) => route.fulfill({ json: { ...list, clusters, targets } }));
     await page.reload();
     await page.getByRole("rowheader", { name: "lab simulated" }).waitFor();
     await expectFits(page, "backups-failing-target");
@@ -84,10 +84,10 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
       remarks: [],
       needsKit: true,
     };
-    await page.route("**/api/v1/backups", (route) =>
+    await page.route("**/api/v2/backups", (route) =>
       route.fulfill({ json: { ...list, hasRestoreStatus: true } }),
     );
-    await page.route("**/api/v1/restore", (route) => route.fulfill({ json }));
+    await page.route("**/api/v2/restore", (route) => route.fulfill({ json }));
     await page.goto(`${peer.url}/backups`);
     await page.getByText("Its secrets were not saved").waitFor();
     await expectFits(page, "backups-unfinished-restore");

@@ -89,7 +89,7 @@ describe.skipIf(skipWithout(capabilities.browser))("clusters in the web UI", () 
 
     // A plan is valid only for its input. After a change, there is none until the peer has answered.
     const answer = Promise.withResolvers<void>();
-    await page.route("**/api/v1/clusters", async (route) => {
+    await page.route("**/api/v2/clusters", async (route) => {
       await answer.promise;
       await route.continue();
     });

@@ -14,7 +14,7 @@ const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
 const ANN = { userName: "ann", password: "tomatoes-need-water-daily" };
-const LIST = /\/api\/v1\/problems\?/;
+const LIST = /\/api\/v2\/problems\?/;
 
 const attention = (page: Page) => page.getByRole("region", { name: "Needs attention" });
 const entries = (page: Page, hasText: string | RegExp) =>

@@ -15,7 +15,7 @@ afterAll(() => cleanup.run());
 const BUDGET = { requests: 28, bytes: 180_000 };
 /** The requests that the first tile may wait for: the document, the files that it names, the session and the devices. */
 const BEFORE_FIRST_TILE =
-  /^\/(assets\/(start|page|rolldown-runtime)-[\w-]{8}\.(js|css)|api\/v1\/(session|devices|views))?$/;
+  /^\/(assets\/(start|page|rolldown-runtime)-[\w-]{8}\.(js|css)|api\/v2\/(session|devices|views))?$/;
 
 /** Preact runs effects after a frame, and an effect may render something that has effects of its own. */
 const AFTER_EFFECTS = `(async () => {
@@ -101,7 +101,7 @@ describe.skipIf(skipWithout(capabilities.browser))("a user with a phone", () => 
     // Routing also disables the cache.
     await page.route("**", async (route) => {
       const { pathname } = new URL(route.request().url());
-      if (pathname === "/api/v1/devices") askedEarly.resolve();
+      if (pathname === "/api/v2/devices") askedEarly.resolve();
       // The devices must be requested without the main script.
       if (pathname.startsWith("/assets/page-") && pathname.endsWith(".js")) await askedEarly.promise;
       if (!BEFORE_FIRST_TILE.test(pathname)) await tileShown.promise;
@@ -128,7 +128,7 @@ describe.skipIf(skipWithout(capabilities.browser))("a user with a phone", () => 
     await notices.waitFor();
     const finalTop = await tileTop();
     const measured = Promise.withResolvers<void>();
-    await page.route("**/api/v1/problems?*", (route) => measured.promise.then(() => route.continue()));
+    await page.route("**/api/v2/problems?*", (route) => measured.promise.then(() => route.continue()));
     await page.reload({ waitUntil: "commit" });
     expect(await tileTop()).toBe(finalTop);
     measured.resolve();
@@ -137,7 +137,7 @@ describe.skipIf(skipWithout(capabilities.browser))("a user with a phone", () => 
   });
 
   it("can still switch when another release's response lacks what a notice needs", async () => {
-    await page.route("**/api/v1/problems?*", (route) => route.fulfill({ json: { items: [null] } }));
+    await page.route("**/api/v2/problems?*", (route) => route.fulfill({ json: { items: [null] } }));
     await Promise.all([page.waitForEvent("pageerror"), page.reload()]);
     await toggle(false).click();
     await toggle(true).waitFor();

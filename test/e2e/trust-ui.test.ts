@@ -216,7 +216,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     const page = await visitAsAdmin(first, "/security/join-tokens");
     // These nodes are reachable only from their own machine, so they offer no install command for another one.
     const installation = { url: "https://192.168.1.20:8080", publicKey: `sha256//${"A".repeat(43)}=` };
-    await page.route("**/api/v1/installation", (route) => route.fulfill({ json: installation }));
+    await page.route("**/api/v2/installation", (route) => route.fulfill({ json: installation }));
     await page.getByRole("button", { name: "New join token" }).click();
     const dialog = page.getByRole("dialog");
     await dialog.getByLabel("Label (optional)").fill("greenhouse");

@@ -85,7 +85,7 @@ it("takes a deleted device out of the roles on another node", async () => {
   await admin.call(deleteDevice, { name: "away" });
   const guest = async () =>
     (await clientOf(b).call(listRoles, {})).items.find(({ name }) => name === "guest");
-  await expect.poll(async () => (await guest())?.extraRules).toEqual(familyRules(["pump"]));
+  await expect.poll(async () => (await guest())?.rules).toEqual(familyRules(["pump"]));
 });
 
 it("shows a reading in /metrics, and notifies the mesh when the sensor fails", async () => {

@@ -2,7 +2,7 @@
 // One record of every signed kind passes from a user to a token, to a login on another node, and to the admin.
 // Each test builds on the one before it.
 import { listRoles, type Removal } from "@pi-controller/access/contract";
-import { joinRules, type NewApiToken } from "@pi-controller/schema";
+import { type NewApiToken } from "@pi-controller/schema";
 import { listSignatures, planRemoval, type RemovalPlan } from "@pi-controller/signatures/contract";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { addUser, bearerOf, logIn, nodeOf } from "../support/acts.ts";
@@ -88,7 +88,7 @@ it("does not give a new device the rights to the retired node's device of that n
   await send("PUT", "roles/guest", { description: "", rules, password: home.access.password });
   await waitFor("the name is free", () => addBell(homeId).catch(() => undefined));
   const guest = async () =>
-    (await clientOf(home).call(listRoles, {})).items.map(joinRules).find(({ name }) => name === "guest");
+    (await clientOf(home).call(listRoles, {})).items.find(({ name }) => name === "guest");
   await expect.poll(guest).toMatchObject({ rules: [{ names: ["lamp"] }] });
 });
 

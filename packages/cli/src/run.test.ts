@@ -75,18 +75,18 @@ async function node(status: number, body: unknown) {
 describe("the API request", () => {
   const id = `manual-${"0".repeat(36)}`;
   it.each([
-    ["get nodes --search pi", /^\/api\/v1\/nodes\?.*search=pi/],
-    ["nodes get --search pi -o json", /^\/api\/v1\/nodes\?.*search=pi/],
-    ["nodes --search pi", /^\/api\/v1\/nodes\?.*search=pi/],
-    ["ls -l room=garden -l floor", /^\/api\/v1\/nodes\?.*label=room%3Dgarden%2Cfloor/],
-    ["events --since 10m", /^\/api\/v1\/events\?.*since=\d{4}-/],
-    ["nodes -o json", /^\/api\/v1\/nodes(\?|$)/],
-    ["-o json nodes", /^\/api\/v1\/nodes(\?|$)/],
-    ["security audit", /^\/api\/v1\/audit/],
-    ["events --limit 2", /^\/api\/v1\/events\?.*limit=2/],
-    [`get node ${id}`, new RegExp(`^/api/v1/nodes/${id}$`)],
-    [`get node --id ${id}`, new RegExp(`^/api/v1/nodes/${id}$`)],
-    [`nodes -o json get ${id}`, new RegExp(`^/api/v1/nodes/${id}$`)],
+    ["get nodes --search pi", /^\/api\/v2\/nodes\?.*search=pi/],
+    ["nodes get --search pi -o json", /^\/api\/v2\/nodes\?.*search=pi/],
+    ["nodes --search pi", /^\/api\/v2\/nodes\?.*search=pi/],
+    ["ls -l room=garden -l floor", /^\/api\/v2\/nodes\?.*label=room%3Dgarden%2Cfloor/],
+    ["events --since 10m", /^\/api\/v2\/events\?.*since=\d{4}-/],
+    ["nodes -o json", /^\/api\/v2\/nodes(\?|$)/],
+    ["-o json nodes", /^\/api\/v2\/nodes(\?|$)/],
+    ["security audit", /^\/api\/v2\/audit/],
+    ["events --limit 2", /^\/api\/v2\/events\?.*limit=2/],
+    [`get node ${id}`, new RegExp(`^/api/v2/nodes/${id}$`)],
+    [`get node --id ${id}`, new RegExp(`^/api/v2/nodes/${id}$`)],
+    [`nodes -o json get ${id}`, new RegExp(`^/api/v2/nodes/${id}$`)],
   ])("for %s has the expected path and query", async (typed, path) => {
     const asked: string[] = [];
     const { url } = await listening(
@@ -267,7 +267,7 @@ it("writes a download to stdout unchanged, but not to a terminal", async () => {
   const saved = testTerminal({ isAnimated: true });
   expect(await run(typed, { terminal: saved.terminal, env })).toBe(0);
   expect(Buffer.from(saved.printed.join(""), "latin1").equals(content)).toBe(true);
-  expect(asked.at(-1)).toBe(`/api/v1/cluster-backups/${typed[2]}/file`);
+  expect(asked.at(-1)).toBe(`/api/v2/cluster-backups/${typed[2]}/file`);
 });
 
 it("sends the name of an uploaded file only if the route needs it", async () => {
@@ -283,8 +283,8 @@ it("sends the name of an uploaded file only if the route needs it", async () => 
     expect(await run([...words.split(" "), config], { terminal, env: { PICTL_CONFIG: config } })).toBe(5);
   }
   expect(asked.filter((path) => path?.startsWith("/api/"))).toEqual([
-    "/api/v1/cluster-backups/lab",
-    "/api/v1/k3s-releases/v1.37.2%2Bk3s1/config.json",
+    "/api/v2/cluster-backups/lab",
+    "/api/v2/k3s-releases/v1.37.2%2Bk3s1/config.json",
   ]);
 });
 

@@ -8,8 +8,6 @@ import {
   type ClientCertificateRequest,
   type Confirmation,
   type JoinTokenRequest,
-  joinRules,
-  joinScope,
   type LoginApproval,
   type NodeId,
   newTerminalLoginSchema,
@@ -45,7 +43,7 @@ export interface OwnOrAll {
 
 export type SessionClient = ReturnType<typeof sessionClient>;
 
-const TERMINAL_LOGINS = "/api/v1/terminal-logins";
+const TERMINAL_LOGINS = "/api/v2/terminal-logins";
 
 /**
  * Logins, sessions, API tokens, and the set-up of a new node. Logging in and setting up are plain HTTP routes and not
@@ -60,7 +58,7 @@ export function sessionClient(http: HttpConnection, { callVoid, call }: Procedur
         callVoid(contract.changePassword, change, options),
       /** Resets an admin with the emergency kit. Needs no login. @throws MeshError INVALID_ARGUMENT naming what is wrong */
       recover: (body: RecoveryRequest, options?: CallOptions) =>
-        http.read({ method: "POST", path: "/api/v1/recovery", body }, recoveryResultSchema, {
+        http.read({ method: "POST", path: "/api/v2/recovery", body }, recoveryResultSchema, {
           timeoutMs: RESTORE_TIMEOUT_MS,
           ...options,
         }),
@@ -98,10 +96,10 @@ export function sessionClient(http: HttpConnection, { callVoid, call }: Procedur
     },
     apiTokens: {
       list: async (query?: OwnOrAll, options?: CallOptions) =>
-        (await call(contract.listApiTokens, queryOf(query), options)).items.map(joinScope),
+        (await call(contract.listApiTokens, queryOf(query), options)).items,
       /** The token is returned only this once. */
       create: async (request: ApiTokenRequest, options?: CallOptions) =>
-        joinScope(await call(contract.createApiToken, request, options)),
+        await call(contract.createApiToken, request, options),
       /** @throws MeshError NOT_FOUND */
       revoke: (id: string, confirmation: Confirmation, options?: CallOptions) =>
         callVoid(contract.revokeApiToken, { ...confirmation, id }, options),
@@ -112,15 +110,15 @@ export function sessionClient(http: HttpConnection, { callVoid, call }: Procedur
      * @throws MeshError INVALID_ARGUMENT with the field `piPassword`, RESOURCE_EXHAUSTED, FAILED_PRECONDITION
      */
     setupCode: async (body: PiLogin, options?: CallOptions) =>
-      (await http.read({ method: "POST", path: "/api/v1/setup/code", body }, revealedCodeSchema, options))
+      (await http.read({ method: "POST", path: "/api/v2/setup/code", body }, revealedCodeSchema, options))
         .code,
     /** Creates a mesh, on a node that is not set up yet. @throws MeshError INVALID_ARGUMENT with the field `code` */
     setup: (body: SetupRequest, options?: CallOptions) =>
-      http.read({ method: "POST", path: "/api/v1/setup", body }, setupResultSchema, options),
+      http.read({ method: "POST", path: "/api/v2/setup", body }, setupResultSchema, options),
     /** Shows what `restore` would restore. @throws MeshError INVALID_ARGUMENT naming `code`, `backup` or `key` */
     previewBackup: (body: BackupPreviewRequest, options?: CallOptions) =>
       http.read(
-        { method: "POST", path: "/api/v1/setup/preview-backup", body, bearer: encodeURIComponent(body.code) },
+        { method: "POST", path: "/api/v2/setup/preview-backup", body, bearer: encodeURIComponent(body.code) },
         backupPreviewSchema,
         { timeoutMs: RESTORE_TIMEOUT_MS, ...options },
       ),
@@ -128,7 +126,7 @@ export function sessionClient(http: HttpConnection, { callVoid, call }: Procedur
     restore: (body: RestoreRequest, options?: CallOptions) =>
       http.read(
         // The node accepts a large body only if the set-up code is in the header.
-        { method: "POST", path: "/api/v1/setup/restore", body, bearer: encodeURIComponent(body.code) },
+        { method: "POST", path: "/api/v2/setup/restore", body, bearer: encodeURIComponent(body.code) },
         setupResultSchema,
         { timeoutMs: RESTORE_TIMEOUT_MS, ...options },
       ),
@@ -139,7 +137,7 @@ function queryOf({ all }: OwnOrAll = {}): { readonly all?: "true" } {
   return all === true ? { all: "true" } : {};
 }
 
-/** The query of `GET /api/v1/audit`. */
+/** The query of `GET /api/v2/audit`. */
 export type AuditListQuery = Partial<AuditQuery>;
 
 export type PeopleClient = ReturnType<typeof peopleClient>;
@@ -161,11 +159,10 @@ export function peopleClient({ callVoid, call }: ProcedureCalls) {
         callVoid(contract.removeUser, { ...confirmation, id }, options),
     },
     roles: {
-      list: async (options?: CallOptions) =>
-        (await call(contract.listRoles, {}, options)).items.map(joinRules),
+      list: async (options?: CallOptions) => (await call(contract.listRoles, {}, options)).items,
       /** Creates or replaces the role. @throws MeshError FAILED_PRECONDITION for a built-in one */
       put: async (name: string, change: RoleChange, options?: CallOptions) =>
-        joinRules(await call(contract.putRole, { ...change, name }, options)),
+        await call(contract.putRole, { ...change, name }, options),
       /** @throws MeshError NOT_FOUND, FAILED_PRECONDITION while users have it */
       remove: (name: string, confirmation: Confirmation, options?: CallOptions) =>
         callVoid(contract.removeRole, { ...confirmation, name }, options),

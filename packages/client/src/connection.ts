@@ -1,3 +1,4 @@
+import { v1Path } from "@pi-controller/procedures/v1";
 import type { pinEventStreamMessageSchema } from "@pi-controller/schema";
 import type * as z from "zod";
 import { authorizationOf, type ClientCredentials } from "./credentials.ts";
@@ -32,6 +33,11 @@ export interface ClientOptions {
   readonly retryMaximumMs?: number;
   /** Without it, a change that needs a code of the second factor fails with PERMISSION_DENIED. */
   readonly onCodeNeeded?: CodePrompt;
+  /**
+   * By default, the client uses `/api/v2`, and falls back to `/api/v1` on an older node. A page cannot do that across origins, so it
+   * sets 1 if the node may be older.
+   */
+  readonly apiVersion?: 1 | 2;
   readonly clock?: ClientClock;
   readonly random?: ClientRandom;
 }
@@ -54,7 +60,13 @@ export function connectionTo(options: ClientOptions) {
       clock,
       onCodeNeeded: options.onCodeNeeded,
     },
-    { baseUrl: new URL(options.baseUrl), timeoutMs, passwordTimeoutMs, credentials: options.credentials },
+    {
+      baseUrl: new URL(options.baseUrl),
+      timeoutMs,
+      passwordTimeoutMs,
+      credentials: options.credentials,
+      apiVersion: options.apiVersion,
+    },
   );
   const procedures = procedureCalls(http);
   const sockets = (): SocketComponents => ({
@@ -63,7 +75,9 @@ export function connectionTo(options: ClientOptions) {
     random: options.random ?? hostRandom,
   });
   const linkTo = (path: string): SocketLink => ({
-    url: (query) => http.url({ path, query }),
+    // A WebSocket hides why its handshake failed, so every second attempt allows for a node without /api/v2.
+    url: (query, failures) =>
+      http.url({ path: http.isOnV1 || failures % 2 === 1 ? v1Path(path) : path, query }),
     authorization: () => authorizationOf(options.credentials),
     timing: {
       connectTimeoutMs: timeoutMs,
@@ -85,7 +99,7 @@ export function connectionTo(options: ClientOptions) {
     streamOptions: EventStreamOptions,
     schema?: typeof pinEventStreamMessageSchema,
   ): EventStream {
-    return openSoon(eventStream(sockets(), { ...streamOptions, ...linkTo("/api/v1/events") }, schema));
+    return openSoon(eventStream(sockets(), { ...streamOptions, ...linkTo("/api/v2/events") }, schema));
   }
 
   return { follow, followEvents, http, linkTo, procedures, sockets, timeoutMs };

@@ -18,7 +18,7 @@ import { nodesClient } from "./nodes-client.ts";
 import { operationsClient } from "./operations-client.ts";
 import { type PinChannel, type PinChannelOptions, pinChannel } from "./pin-channel.ts";
 
-/** The query of `GET /api/v1/events`. */
+/** The query of `GET /api/v2/events`. */
 export type EventListQuery = Partial<EventQuery>;
 
 /**

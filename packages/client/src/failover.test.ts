@@ -38,7 +38,7 @@ class FakeMesh {
 
   readonly fetch: ClientFetch = async ({ origin, pathname }, { headers, signal }) => {
     const fault = this.faults.get(origin);
-    const isProbe = pathname.endsWith("/api/v1/session");
+    const isProbe = pathname.endsWith("/api/v2/session");
     if (fault === "refuses") throw socketError("connect");
     if (!isProbe) this.reached.push(origin);
     if ("authorization" in headers) this.sawToken.add(origin);

@@ -21,12 +21,12 @@ import type { GpioStream, GpioStreamHandlers } from "./gpio-stream.ts";
 import type { PinChannel, PinChannelOptions } from "./pin-channel.ts";
 import type { ProcedureCalls } from "./procedure-client.ts";
 
-/** The query of `GET /api/v1/gpio`; omitted fields get the server's defaults. */
+/** The query of `GET /api/v2/pins`; omitted fields get the server's defaults. */
 export type GpioListQuery = Partial<Omit<z.input<typeof gpioQuerySchema>, "limit">> & {
   readonly limit?: number;
 };
 
-/** The body of `POST /api/v1/gpio`. Only node, resource and mode are required. */
+/** The body of `POST /api/v2/pins`. Only node, resource and mode are required. */
 export type ReservationTerms = z.input<typeof reservationRequestSchema>;
 
 export type GpioClient = ReturnType<typeof gpioClient>;

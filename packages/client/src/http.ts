@@ -3,7 +3,7 @@ import {
   type OutgoingRelayRequest,
   type ReceivedRelayResponse,
 } from "@pi-controller/procedures/relay";
-import { EXTENDED_JSON, JSON_LINES } from "@pi-controller/procedures/route";
+import { type HttpMethod, JSON_LINES } from "@pi-controller/procedures/route";
 import {
   fieldProblems,
   issueMessage,
@@ -17,12 +17,13 @@ import type { CallOptions } from "./call-options.ts";
 import { authorizationOf, type ClientCredentials } from "./credentials.ts";
 import type { ClientFetch, ClientRequest, ClientResponse } from "./fetch-types.ts";
 import { jsonLines } from "./json-lines.ts";
+import { lacksV2, v1Request, withWholeRights } from "./older-nodes.ts";
 import { errorOfAnswer } from "./problem.ts";
 import { RequestTimeout } from "./request-timeout.ts";
 import type { ClientClock } from "./time.ts";
 
 export interface HttpRequest {
-  readonly method: "GET" | "POST" | "PUT" | "DELETE";
+  readonly method: HttpMethod;
   /** Below the base URL, with a leading slash, already encoded. */
   readonly path: string;
   readonly query?: Readonly<Record<string, string | number | boolean | readonly string[] | undefined>>;
@@ -35,8 +36,6 @@ export interface HttpRequest {
   readonly bearer?: string;
   /** Media type of a text response; JSON by default. */
   readonly accept?: string | undefined;
-  /** Asks for JSON that includes the newer kinds of devices and rules. */
-  readonly acceptsExtended?: boolean;
   /** Statuses besides 2xx that do not count as errors. */
   readonly alsoAccept?: readonly number[];
 }
@@ -87,6 +86,7 @@ interface HttpOptions {
   /** Replaces `timeoutMs` for a request that carries a password. */
   readonly passwordTimeoutMs?: number;
   readonly credentials: ClientCredentials | undefined;
+  readonly apiVersion?: 1 | 2 | undefined;
 }
 
 /** Sends requests to one peer's API, and turns every failure into a MeshError. */
@@ -95,10 +95,17 @@ export class HttpConnection {
   readonly #options: HttpOptions;
   /** Changes that are refused together share one prompt, because a code works only once. */
   #prompt: Promise<unknown> | undefined;
+  #isOnV1: boolean;
 
   constructor(components: HttpComponents, options: HttpOptions) {
     this.#components = components;
     this.#options = options;
+    this.#isOnV1 = options.apiVersion === 1;
+  }
+
+  /** True once a node has lacked /api/v2. It stays so, because every node serves /api/v1. */
+  get isOnV1(): boolean {
+    return this.#isOnV1;
   }
 
   /**
@@ -135,7 +142,8 @@ export class HttpConnection {
   ): Promise<HttpAnswer<z.infer<Schema>>> {
     const readAll = async (response: ClientResponse) => ({ response, text: await response.text() });
     const { response, text } = await this.#exchange(request, call, readAll);
-    const body = response.ok && request.accept !== undefined ? text : parseJson(text || "null");
+    const sent = response.ok && request.accept !== undefined ? text : parseJson(text || "null");
+    const body = this.#isOnV1 ? withWholeRights(sent) : sent;
     if (!response.ok && !request.alsoAccept?.includes(response.status)) throw errorOf(response, body);
     const parsed = schema?.safeParse(body, { error: issueMessage });
     // A proxy or a captive portal may answer with a page of its own, or with nothing.
@@ -237,7 +245,7 @@ export class HttpConnection {
     { signal, timeoutMs = this.#timeoutOf(request) }: CallOptions,
     consume: (response: ClientResponse, timeout: RequestTimeout) => Promise<T>,
   ): Promise<T> {
-    const { clock, fetch } = this.#components;
+    const { clock } = this.#components;
     const { baseUrl, credentials } = this.#options;
     const authorization = await authorizationOf(
       request.bearer === undefined ? credentials : { bearer: request.bearer },
@@ -245,22 +253,39 @@ export class HttpConnection {
     const timeout = new RequestTimeout(clock, timeoutMs, signal);
     timeout.start();
     try {
-      const response = await fetch(this.url(request), {
-        method: request.method,
-        headers: headersOf(request, authorization),
-        body: request.file ?? (request.body === undefined ? null : JSON.stringify(request.body)),
-        signal: timeout.signal,
-        cache: "no-store",
-        credentials: "same-origin",
-        redirect: request.redirect ?? "error",
-      });
-      return await consume(response, timeout);
+      return await consume(await this.#respond(request, authorization, timeout.signal), timeout);
     } catch (error) {
       if (error instanceof MeshError) throw error;
       throw timeout.errorOf(error, `The peer at ${baseUrl.host} cannot be reached`);
     } finally {
       timeout.stop();
     }
+  }
+
+  /** Sends a request in the newest version of the API that the node serves. */
+  async #respond(
+    request: AnyRequest,
+    authorization: string | undefined,
+    signal: AbortSignal,
+  ): Promise<ClientResponse> {
+    const send = (sent: AnyRequest) =>
+      this.#components.fetch(this.url(sent), {
+        method: sent.method,
+        headers: headersOf(sent, authorization),
+        body: sent.file ?? (sent.body === undefined ? null : JSON.stringify(sent.body)),
+        signal,
+        cache: "no-store",
+        credentials: "same-origin",
+        redirect: sent.redirect ?? "error",
+      });
+    if (this.#isOnV1) return send(v1Request(request));
+    const response = await send(request);
+    if (!lacksV2(request.path, response)) return response;
+    await response.text();
+    const fromV1 = await send(v1Request(request));
+    // The same refusal may mean that a proxy has removed the header.
+    this.#isOnV1 ||= fromV1.status !== response.status;
+    return fromV1;
   }
 }
 
@@ -285,10 +310,7 @@ async function readAllBytes({ body }: ClientResponse): Promise<Uint8Array> {
 function headersOf(request: AnyRequest, authorization: string | undefined): Record<string, string> {
   if (request.headers !== undefined)
     return { ...request.headers, ...(authorization !== undefined && { authorization }) };
-  // The revision tells the peer that this client reads every rule, and that a replacement leaves out a protection on purpose.
-  const extended = `${EXTENDED_JSON}; revision=2`;
-  const json = request.acceptsExtended === true ? `${extended}, application/json` : "application/json";
-  const headers: Record<string, string> = { accept: request.accept ?? json };
+  const headers: Record<string, string> = { accept: request.accept ?? "application/json" };
   if (request.body !== undefined) headers["content-type"] = "application/json";
   if (request.file !== undefined) headers["content-type"] = "application/octet-stream";
   if (request.ifMatch !== undefined) headers["if-match"] = `"${request.ifMatch}"`;

@@ -4,7 +4,7 @@ import type * as z from "zod";
 import type { CallOptions } from "./call-options.ts";
 import type { ProcedureCalls } from "./procedure-client.ts";
 
-/** The query of `GET /api/v1/nodes`; omitted fields get the server's defaults. */
+/** The query of `GET /api/v2/nodes`; omitted fields get the server's defaults. */
 export type NodeListQuery = Partial<Omit<z.input<typeof nodeQuerySchema>, "limit">> & {
   readonly limit?: number;
 };

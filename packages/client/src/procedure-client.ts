@@ -1,5 +1,5 @@
 import type { DownloadDefinition } from "@pi-controller/procedures/download";
-import { pathFields, type Route } from "@pi-controller/procedures/route";
+import { hasBody, pathFields, type Route } from "@pi-controller/procedures/route";
 import type { UploadDefinition } from "@pi-controller/procedures/upload";
 import { fieldError, MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
@@ -107,10 +107,10 @@ export function procedureCalls(http: HttpConnection): ProcedureCalls {
 
 function requestOf({ name, http }: Route, input: Readonly<Record<string, unknown>>): HttpRequest {
   if (http === undefined) throw new MeshError("UNIMPLEMENTED", `${name} is not available over HTTP`);
-  const { basic, method, mediaType } = http;
+  const { method, mediaType } = http;
   const { others, path } = pathOf(name, http.path, input);
-  const fields = method === "POST" || method === "PUT" ? { body: others } : { query: others };
-  return { method, path, ...fields, accept: mediaType, acceptsExtended: basic !== undefined };
+  const fields = hasBody(method) ? { body: others } : { query: others };
+  return { method, path, ...fields, accept: mediaType };
 }
 
 /** @returns the path with its fields filled in, and the remaining fields */

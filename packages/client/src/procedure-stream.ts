@@ -2,6 +2,7 @@ import type { Batch, Poll } from "@pi-controller/procedures/contract";
 import type { Route } from "@pi-controller/procedures/route";
 import type { NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
+import { v1StreamQueries } from "./older-nodes.ts";
 import {
   messageOf,
   ReconnectingSocket,
@@ -65,7 +66,7 @@ export function procedureStream<Input extends z.ZodObject, Change>(
   options: ProcedureStreamHandlers<Change> & SocketLink,
 ): ReconnectingSocket<LiveStream> {
   const { onChanges, onInterruption, ...link } = options;
-  const optIns = definition.http?.optIn ?? [];
+  const optIns = v1StreamQueries(definition.name);
   let refusals = 0;
   const socket = new ReconnectingSocket<LiveStream>(components, {
     ...link,

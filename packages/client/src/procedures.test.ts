@@ -49,6 +49,6 @@ describe("the generated client methods", () => {
   it("accept no input if nothing is required, and send optional fields in the query", async () => {
     const { mesh, requests } = emptyMesh();
     await Promise.allSettled([mesh.joinTokens.list(), mesh.nodes.list({ search: "pi" })]);
-    expect(requests).toEqual(["GET /api/v1/join-tokens", "GET /api/v1/nodes?search=pi"]);
+    expect(requests).toEqual(["GET /api/v2/join-tokens", "GET /api/v2/nodes?search=pi"]);
   });
 });

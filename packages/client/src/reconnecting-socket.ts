@@ -18,7 +18,8 @@ interface SocketTiming {
 
 export interface SocketLink {
   readonly timing: SocketTiming;
-  readonly url: (query: Readonly<Record<string, string | number | undefined>>) => URL;
+  /** @param failures the attempts that have failed since the last connection */
+  readonly url: (query: Readonly<Record<string, string | number | undefined>>, failures: number) => URL;
   /** Value of the `Authorization` header; undefined when there is none to send. */
   readonly authorization: () => string | undefined | Promise<string>;
 }
@@ -44,6 +45,8 @@ export class ReconnectingSocket<Live extends { readonly state: "live" }> {
   #timer: { cancel(): void } | undefined;
   #status: LinkStatus<Live> = { state: "connecting", attempt: 1 };
   #failures = 0;
+  /** If so, the first failure was the loss of a connection, and no attempt. */
+  #wasLive = false;
 
   constructor(components: SocketComponents, options: Options<Live>) {
     this.#components = components;
@@ -74,6 +77,7 @@ export class ReconnectingSocket<Live extends { readonly state: "live" }> {
 
   markLive(status: Live): void {
     this.#failures = 0;
+    this.#wasLive = true;
     this.#report(status);
   }
 
@@ -97,7 +101,7 @@ export class ReconnectingSocket<Live extends { readonly state: "live" }> {
   }
 
   #connectAs(authorization: string | undefined): void {
-    const url = this.#options.url(this.#options.query());
+    const url = this.#options.url(this.#options.query(), this.#failures - Number(this.#wasLive));
     url.protocol = url.protocol === "https:" ? "wss:" : "ws:";
     const socket = this.#newSocket(url, authorization);
     if (socket === undefined) return;

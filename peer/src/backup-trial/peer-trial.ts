@@ -63,15 +63,15 @@ async function restoreAt(
   { backup, key, userName }: TrialRequest,
 ): Promise<TrialOutcome> {
   const password = randomBytes(18).toString("base64url");
-  await peer.until(() => peer.ask("GET", "/api/v1/session"));
+  await peer.until(() => peer.ask("GET", "/api/v2/session"));
   const restore = { code, backup, key, userName, newPassword: password, replaces: null };
-  await peer.ask("POST", "/api/v1/setup/restore", { body: restore, bearer: code });
+  await peer.ask("POST", "/api/v2/setup/restore", { body: restore, bearer: code });
   const isMember = async () => {
-    const { body } = await peer.ask("GET", "/api/v1/session");
+    const { body } = await peer.ask("GET", "/api/v2/session");
     return (body as { state: string }).state === "member" ? true : undefined;
   };
   await peer.until(isMember);
   const outcome = await peer.until(async () => peer.outcome);
-  await peer.until(() => peer.ask("POST", "/api/v1/session", { body: { userName, password } }));
+  await peer.until(() => peer.ask("POST", "/api/v2/session", { body: { userName, password } }));
   return outcome;
 }

@@ -54,7 +54,7 @@ export function describeOverview(ui: () => TwoNodeUi): void {
       const { page, complaints } = await openAsAdmin(cleanup, browser, first);
       // These nodes listen on loopback only, so they have no address to offer to another machine.
       const installation = { url: "https://192.168.1.20:8080", publicKey: `sha256//${"A".repeat(43)}=` };
-      await page.route("**/api/v1/installation", (route) => route.fulfill({ json: installation }));
+      await page.route("**/api/v2/installation", (route) => route.fulfill({ json: installation }));
       await page.getByRole("button", { name: "Add node" }).click();
       const dialog = page.getByRole("dialog");
       await dialog.getByLabel("Your password", { exact: true }).fill(first.access.password);

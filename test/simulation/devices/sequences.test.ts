@@ -337,14 +337,6 @@ describe.each([1, 2])("a sequence with afterRestart: rerun, on %i nodes", (nodes
   });
 });
 
-it("is left out of the lists of a 0.2.0 client, which would reject them whole", async () => {
-  const { home } = await garden();
-  const context = { ...contextOf(), isFromOlderClient: true };
-  expect(await home.names()).toContain("run");
-  expect((await home.call(listDevices, {}, { context })).items).toHaveLength(3);
-  expect((await home.call(listRules, {}, { context })).items).toEqual([]);
-});
-
 describe("rights", () => {
   it("lets a user start it who may operate only the sequence", async () => {
     const { home, onAfter } = await garden();

@@ -32,7 +32,7 @@ export function DownloadButton({ path, text, of }: Properties) {
  */
 export async function linkTo(path: string): Promise<string> {
   try {
-    const response = await pageFetch(`${ownUrl}/api/v1/session/link`, {
+    const response = await pageFetch(`${ownUrl}/api/v2/session/link`, {
       method: "POST",
       headers: { "content-type": "application/json" },
       body: JSON.stringify({ path }),

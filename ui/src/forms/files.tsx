@@ -60,7 +60,7 @@ export function UploadDialog({ uploads, onDone, children, ...dialog }: Propertie
 /**
  * Uploads a file as a request body. Uses XMLHttpRequest, because `fetch` does not report upload progress.
  *
- * @param path an API path, such as `/api/v1/...`
+ * @param path an API path, such as `/api/v2/...`
  * @param onProgress called with a ratio from 0 to 1
  * @throws MeshError from the peer; UNAVAILABLE if it cannot be reached; CANCELLED
  */

@@ -36,8 +36,8 @@ function world(initial: SessionStatus) {
   const answer = (method: string, path: string): Response => {
     if (peer.away) throw new TypeError("connection refused");
     const headers = { date: "Sat, 21 Nov 2026 12:00:00 GMT" };
-    if (path === "/api/v1/setup") return Response.json({ meshId: "m", node: peer.status.node }, { headers });
-    if (path !== "/api/v1/session") {
+    if (path === "/api/v2/setup") return Response.json({ meshId: "m", node: peer.status.node }, { headers });
+    if (path !== "/api/v2/session") {
       const signedIn = peer.status.principal !== null;
       return new Response(null, { status: signedIn ? 204 : 401, headers });
     }

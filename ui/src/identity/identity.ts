@@ -217,7 +217,7 @@ export class Identity {
       this.peerClock.value = { reportedMs: peerTimeMs, receivedAt: this.#components.clock.monotonic() };
     }
     // A failed login says nothing about the current session. Uses `endsWith` because a proxy may add a prefix.
-    if (path.endsWith("/api/v1/session") && method !== "DELETE") return;
+    if (path.endsWith("/api/v2/session") && method !== "DELETE") return;
     const sinceRefreshMs = this.#components.clock.monotonic() - this.#refreshedAt;
     // A wrong password also gives a 401, so ask the peer whether the session is still valid.
     if (status === 401 && this.principal.value !== null) void this.refresh();

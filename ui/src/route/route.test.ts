@@ -5,7 +5,7 @@ import { isPage, mayOpen } from "./route.ts";
 describe("isPage", () => {
   it("leaves files and the API to the browser", () => {
     expect(["/", "/security/users", "nodes/12D3KooW"].every(isPage)).toBe(true);
-    expect(["/root.crt", "/icon.svg", "/api/v1/oidc/login"].some(isPage)).toBe(false);
+    expect(["/root.crt", "/icon.svg", "/api/v2/oidc/login"].some(isPage)).toBe(false);
   });
 });
 

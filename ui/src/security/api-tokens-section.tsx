@@ -8,7 +8,6 @@ import {
 import {
   type ApiTokenView,
   apiTokenRequestSchema,
-  joinScope,
   type NewApiToken,
   parseInput,
   type TerminalLoginView,
@@ -41,8 +40,7 @@ export function ApiTokensSection() {
   const mayRevokeAll = useMayWithAuthority()("revoke", "api-tokens");
   const [all, setAll] = useState(false);
   const loaded = useLoaded(
-    async (peer, call) =>
-      (await peer.call(listApiTokens, all ? { all: "true" } : {}, call)).items.map(joinScope),
+    async (peer, call) => (await peer.call(listApiTokens, all ? { all: "true" } : {}, call)).items,
     [all],
   );
   const [creating, setCreating] = useState(false);
@@ -96,7 +94,7 @@ export function ApiTokensSection() {
         <TerminalLoginDialog onDone={loaded.reload} onClose={() => replaceQuery({ terminal: null })} />
       )}
       <div>
-        <DownloadButton path="/api/v1/openapi.json" text="OpenAPI document" />
+        <DownloadButton path="/api/v2/openapi.json" text="OpenAPI document" />
       </div>
       {creating && <CreateApiTokenDialog onDone={loaded.reload} onClose={() => setCreating(false)} />}
       {revoking !== null && (
@@ -144,7 +142,7 @@ function CreateApiTokenDialog({ onDone, onClose }: DialogCallbacks) {
       password,
     };
     const parsed = parseInput(apiTokenRequestSchema, request, "API token");
-    setCreated(joinScope(await client.call(createApiToken, parsed, CONFIRMED)));
+    setCreated(await client.call(createApiToken, parsed, CONFIRMED));
     onDone();
   };
   if (created !== null) return <CreatedDialog token={created} onClose={onClose} />;
@@ -191,7 +189,7 @@ function CreatedDialog({ token, onClose }: { readonly token: NewApiToken; readon
     >
       <p>Programs send it with every request:</p>
       <p>
-        <code class="block">curl -H "Authorization: Bearer $TOKEN" {ownUrl}/api/v1/nodes</code>
+        <code class="block">curl -H "Authorization: Bearer $TOKEN" {ownUrl}/api/v2/nodes</code>
       </p>
     </ShownOnceDialog>
   );

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { EarlyRequests } from "./early-requests.ts";
 
-const DEVICES = "https://pi-a/api/v1/devices";
+const DEVICES = "https://pi-a/api/v2/devices";
 const headers = { accept: "application/json" };
 
 function sendEarly(response = Promise.resolve(new Response("early"))) {
@@ -53,7 +53,7 @@ describe("EarlyRequests", () => {
 
   it("discards a response from before a login", () => {
     const { requests } = sendEarly();
-    expect(requests.take("https://pi-a/api/v1/session", { method: "POST" })).toBeUndefined();
+    expect(requests.take("https://pi-a/api/v2/session", { method: "POST" })).toBeUndefined();
     expect(requests.take(DEVICES, { headers })).toBeUndefined();
   });
 

@@ -4,7 +4,7 @@ import { listViews } from "@pi-controller/views/contract";
 import { afterEach, describe, expect, it, vi } from "vitest";
 
 const BASE = "https://proxy/pi/";
-const [SESSION, DEVICES] = [`${BASE}api/v1/session`, `${BASE}api/v1/devices`];
+const [SESSION, DEVICES] = [`${BASE}api/v2/session`, `${BASE}api/v2/devices`];
 
 afterEach(() => void vi.unstubAllGlobals());
 
@@ -44,7 +44,7 @@ describe("prefetch", () => {
       client.call(listDevices, {}),
       client.call(listViews, {}),
     ]);
-    expect(taken).toEqual([SESSION, DEVICES, `${BASE}api/v1/views`]);
+    expect(taken).toEqual([SESSION, DEVICES, `${BASE}api/v2/views`]);
   });
 
   it("does not request the devices on a first visit", async () => {

@@ -3,8 +3,6 @@ import { EarlyRequests } from "./early-requests.ts";
 import { pageFetch } from "./page-key.ts";
 import { withStorage } from "./storage.ts";
 
-/** A copy of the `Accept` header with which the SDK lists devices. A unit test keeps the two equal. */
-const ALL_KINDS = "application/vnd.pi-controller.v2+json; revision=2, application/json";
 /** One proxy may serve several meshes, each under its own path. */
 const LISTS_DEVICES = `lists-devices:${document.baseURI}`;
 /** Set while this browser is paired as a wall tablet. */
@@ -31,13 +29,12 @@ export const earlyRequests = new EarlyRequests({
  * @param section the first segment of the page's path
  */
 export function prefetch(section: string): void {
-  const send = (path: string, accept: string) =>
-    earlyRequests.send(new URL(path, document.baseURI).href, accept);
-  send("api/v1/session", "application/json");
+  const send = (path: string) => earlyRequests.send(new URL(path, document.baseURI).href, "application/json");
+  send("api/v2/session");
   const showsDevices = section === "" || section === "devices";
   if (!showsDevices || withStorage((storage) => storage.getItem(LISTS_DEVICES)) !== "true") return;
-  send("api/v1/devices", ALL_KINDS);
-  if (section === "") send("api/v1/views", "application/json");
+  send("api/v2/devices");
+  if (section === "") send("api/v2/views");
 }
 
 /**

@@ -87,7 +87,7 @@ export class FakePeer {
   }
 
   #answer(url: URL): Response {
-    const list = url.pathname === "/api/v1/nodes";
+    const list = url.pathname === "/api/v2/nodes";
     if (list) this.listCalls += 1;
     if (this.#away) throw new TypeError("connection refused");
     if (this.#status !== 200) {

@@ -9,7 +9,7 @@ import { connectTo } from "./connect.ts";
 /** A member that answers every request with this status, except for that of its session. */
 async function nodeAnswering(status: number) {
   const server = createServer(({ url }, response) =>
-    url === "/api/v1/session" ? response.end(JSON.stringify(memberStatus)) : response.writeHead(status).end(),
+    url === "/api/v2/session" ? response.end(JSON.stringify(memberStatus)) : response.writeHead(status).end(),
   );
   await once(server.listen(0, "127.0.0.1"), "listening");
   const stop = () => void server.close();

@@ -20,7 +20,7 @@ async function startNode(nodes: object[]) {
   const seen: string[] = [];
   const answer = { status: 204 };
   const server = createServer(newCertificate(), ({ url }, response) => {
-    const isStatus = url === "/api/v1/session";
+    const isStatus = url === "/api/v2/session";
     seen.push(isStatus ? "status" : "change");
     if (isStatus) response.end(JSON.stringify({ ...memberStatus, nodes }));
     // The connection ends with the command, as it does when pictl exits.

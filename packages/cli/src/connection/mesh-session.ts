@@ -1,7 +1,7 @@
 import { allPages, type Mesh, type Terminal } from "@pi-controller/cli-kit";
 import type { Client } from "@pi-controller/client";
 import { getTimeZone, listNodes } from "@pi-controller/nodes/contract";
-import { joinRules, MeshError, manualUrl, type NodeView, type Rule } from "@pi-controller/schema";
+import { MeshError, manualUrl, type NodeView, type Rule } from "@pi-controller/schema";
 import { MeshNames } from "../names/mesh-names.ts";
 import { once } from "../once.ts";
 import { addAdvice, isConnectionError } from "./advice.ts";
@@ -85,7 +85,7 @@ export class MeshSession implements Mesh {
 
   async rights(): Promise<readonly Rule[] | undefined> {
     const { principal } = await (await this.client()).session.status();
-    return principal === null ? undefined : joinRules(principal).rules;
+    return principal === null ? undefined : principal.rules;
   }
 
   /**

@@ -132,7 +132,7 @@ export class NodeDirectory {
     signal?: AbortSignal,
   ): Promise<SessionStatus> {
     const options = { baseUrl: new URL(url), credentials, timeoutMs: this.#options.probeTimeoutMs };
-    const request = { method: "GET", path: "/api/v1/session" } as const;
+    const request = { method: "GET", path: "/api/v2/session" } as const;
     return new HttpConnection(this.#components, options).read(
       request,
       sessionStatusSchema,

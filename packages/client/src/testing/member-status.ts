@@ -1,6 +1,6 @@
 import type { SessionStatus } from "@pi-controller/schema";
 
-/** A member's answer to `GET /api/v1/session` with a valid token. */
+/** A member's answer to `GET /api/v2/session` with a valid token. */
 export const memberStatus: SessionStatus = {
   state: "member",
   node: "12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN",

@@ -38,8 +38,6 @@ export interface Arrival {
 export interface CallContext extends CallOrigin {
   /** Undefined if another node forwarded the call. */
   readonly arrival?: Arrival | undefined;
-  /** Set for a client of 0.2.0 or earlier. It drops the fields that it does not know, and fails on new forms of the others. */
-  readonly isFromOlderClient?: boolean | undefined;
   /** Deadline for the whole call, however many peers take part. */
   readonly timeoutMs: number;
   /** Set in the context that a handler receives, so that its own calls get their own idempotency keys. */

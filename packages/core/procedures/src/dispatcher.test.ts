@@ -421,11 +421,11 @@ describe("a streaming procedure", () => {
 });
 
 describe("a procedure definition", () => {
-  const given = { ...paint, http: { method: "PUT", path: "/api/v1/walls/{node}" } } as const;
+  const given = { ...paint, http: { method: "PUT", path: "/api/v2/walls/{node}" } } as const;
   it("throws on load if it is inconsistent", () => {
     expect(() => procedure(given)).not.toThrow();
     expect(() => procedure({ ...given, name: "paint" })).toThrow("a name such as");
-    expect(() => procedure({ ...given, http: { method: "PUT", path: "/api/v1/walls/{id}" } })).toThrow("id");
-    expect(() => procedure({ ...given, http: { method: "PUT", path: "/api/v1/walls" } })).toThrow("node");
+    expect(() => procedure({ ...given, http: { method: "PUT", path: "/api/v2/walls/{id}" } })).toThrow("id");
+    expect(() => procedure({ ...given, http: { method: "PUT", path: "/api/v2/walls" } })).toThrow("node");
   });
 });

@@ -8,9 +8,9 @@ import {
   type Verb,
 } from "@pi-controller/schema";
 import * as z from "zod";
-import { pathFields } from "./route.ts";
+import { type HttpMethod, pathFields } from "./route.ts";
 
-export { EXTENDED_JSON, JSON_LINES, pathFields } from "./route.ts";
+export { type HttpMethod, hasBody, JSON_LINES, pathFields } from "./route.ts";
 
 export interface Right {
   readonly verb: Verb;
@@ -68,23 +68,13 @@ export interface Continuation {
 }
 
 export interface HttpBinding<Output extends z.ZodType = z.ZodType> {
-  readonly method: "GET" | "POST" | "PUT" | "DELETE";
+  /** PUT replaces an object, and PATCH changes only the fields that are given. */
+  readonly method: HttpMethod;
   /**
-   * Input fields go in braces, as in `/api/v1/clusters/{id}`. The other fields go in the query for GET and DELETE, and in the
-   * body for POST and PUT.
+   * Input fields go in braces, as in `/api/v2/clusters/{id}`. The other fields go in the query for GET and DELETE, and in the
+   * body otherwise.
    */
   readonly path: string;
-  /** What released clients can read of an output that has gained new values. The whole output is sent as `EXTENDED_JSON`. */
-  readonly basic?: {
-    readonly output: z.ZodType;
-    /** @returns the part that fits `output`, or undefined if there is none */
-    narrow(output: z.output<Output>): unknown;
-  };
-  /**
-   * For a WebSocket, which has no `Accept` header: input that asks for what released clients cannot read. The client adds the
-   * first, and connects again with the next, or with none, if the peer is too old to know it.
-   */
-  readonly optIn?: readonly Readonly<Record<string, string>>[];
   /** For senders that cannot shape their request: a query, and a body in any other format, are read as the entries of this field. */
   readonly looseField?: string;
   /** Schema of the body, if it has a name or rules of its own. */

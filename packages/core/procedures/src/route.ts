@@ -1,12 +1,11 @@
 // The part of a procedure's definition that a client needs. It loads no schemas.
 import type * as z from "zod";
 
+export type HttpMethod = "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
+
 export interface HttpRoute {
-  readonly method: "GET" | "POST" | "PUT" | "DELETE";
+  readonly method: HttpMethod;
   readonly path: string;
-  /** Present if the whole output has to be requested as `EXTENDED_JSON`. */
-  readonly basic?: object;
-  readonly optIn?: readonly Readonly<Record<string, string>>[];
   readonly mediaType?: string;
 }
 
@@ -23,12 +22,14 @@ export interface Route<Input extends z.ZodObject = z.ZodObject, Output extends z
   readonly mediaType?: never;
 }
 
-/** The media type of JSON responses that may have kinds of devices and rules which released clients reject. */
-export const EXTENDED_JSON = "application/vnd.pi-controller.v2+json";
-
 /** The media type of a response that has one JSON value on each line; see `HttpBinding.continuation`. */
 export const JSON_LINES = "application/x-ndjson";
 
 export function pathFields(path: string): readonly string[] {
   return [...path.matchAll(/\{([^}]+)\}/g)].map(([, name = ""]) => name);
+}
+
+/** Whether the input fields that are not in the path go in the body. Otherwise they go in the query. */
+export function hasBody(method: HttpMethod): boolean {
+  return method !== "GET" && method !== "DELETE";
 }

@@ -94,7 +94,7 @@ const pageQuery = {
   cursor: z.string().max(256).optional().describe("Continue after the page that returned this nextCursor"),
 };
 
-/** Query of `GET /api/v1/nodes`. */
+/** Query of `GET /api/v2/nodes`. */
 export const nodeQuerySchema = z.strictObject({
   ...pageQuery,
   state: z
@@ -122,7 +122,7 @@ export const nodeQuerySchema = z.strictObject({
 });
 export type NodeQuery = z.infer<typeof nodeQuerySchema>;
 
-/** Body of `POST /api/v1/nodes`. If a peer answers at the address, it joins. Otherwise the machine is only recorded. */
+/** Body of `POST /api/v2/nodes`. If a peer answers at the address, it joins. Otherwise the machine is only recorded. */
 export const nodeRegistrationSchema = z.strictObject({
   address: z
     .string()
@@ -136,7 +136,7 @@ export const nodeRegistrationSchema = z.strictObject({
 });
 export type NodeRegistration = z.infer<typeof nodeRegistrationSchema>;
 
-/** Body of `PUT /api/v1/nodes/{id}`. Omitted fields are unchanged. */
+/** Body of `PATCH /api/v2/nodes/{id}`. Omitted fields are unchanged. */
 export const nodeUpdateSchema = z
   .strictObject({
     name: nodeNameSchema.optional().describe("Name of the node"),
@@ -150,7 +150,7 @@ export const nodeUpdateSchema = z
   .refine((update) => Object.keys(update).length > 0, "must contain name, displayName or labels");
 export type NodeUpdate = z.infer<typeof nodeUpdateSchema>;
 
-/** Response of `GET /api/v1/nodes/{id}/metrics`. */
+/** Response of `GET /api/v2/nodes/{id}/metrics`. */
 export const nodeMetricsSchema = z.object({
   node: nodeIdSchema,
   last: remoteValueSchema(metricsSampleSchema),
@@ -179,7 +179,7 @@ const eventFilter = {
     .describe("Only entries caused by the request with this correlation id"),
 };
 
-/** Query of `GET /api/v1/events`: newest first. */
+/** Query of `GET /api/v2/events`: newest first. */
 export const eventQuerySchema = z.strictObject({
   ...pageQuery,
   ...eventFilter,
@@ -188,7 +188,7 @@ export const eventQuerySchema = z.strictObject({
 });
 export type EventQuery = z.infer<typeof eventQuerySchema>;
 
-/** Query of the WebSocket on `/api/v1/events`. */
+/** Query of the WebSocket on `/api/v2/events`. */
 export const eventStreamQuerySchema = z.strictObject({
   ...eventFilter,
   /** The last sequence number that the client received. Later events are replayed first. */
@@ -272,7 +272,7 @@ export const healthSchema = z.object({
 });
 export type Health = z.infer<typeof healthSchema>;
 
-/** Response of `GET /api/v1/mesh`: how the mesh looks from this peer. */
+/** Response of `GET /api/v2/mesh`: how the mesh looks from this peer. */
 export const meshViewSchema = z.object({
   node: nodeIdSchema,
   name: nodeNameSchema,

@@ -102,7 +102,7 @@ export function rootEndorsementText(certificate: string): string {
 }
 
 /**
- * Body of `POST /api/v1/client-certificates`, which issues a certificate that a program can log in with as the user.
+ * Body of `POST /api/v2/client-certificates`, which issues a certificate that a program can log in with as the user.
  */
 export const clientCertificateRequestSchema = z.strictObject({
   userId: z.string(),

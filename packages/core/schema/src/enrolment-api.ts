@@ -31,7 +31,7 @@ export type PendingNode = z.infer<typeof pendingNodeSchema>;
 export const pendingNodeListSchema = z.object({ items: z.array(pendingNodeSchema) });
 export type PendingNodeList = z.infer<typeof pendingNodeListSchema>;
 
-/** Body of `POST /api/v1/pending-nodes`: looks for a pending node where multicast does not reach. */
+/** Body of `POST /api/v2/pending-nodes`: looks for a pending node where multicast does not reach. */
 export const pendingNodeLookupSchema = z.strictObject({
   address: z
     .string("enter an address")
@@ -41,7 +41,7 @@ export const pendingNodeLookupSchema = z.strictObject({
 });
 export type PendingNodeLookup = z.infer<typeof pendingNodeLookupSchema>;
 
-/** Body of `POST /api/v1/pending-nodes/{id}/approve`. */
+/** Body of `POST /api/v2/pending-nodes/{id}/approve`. */
 export const approvalSchema = z.strictObject({
   code: setupCodeSchema.describe("The node's set-up code"),
   name: nodeNameSchema.optional().describe("Name to give the node"),
@@ -50,7 +50,7 @@ export const approvalSchema = z.strictObject({
 });
 export type Approval = z.infer<typeof approvalSchema>;
 
-/** Body of `POST /api/v1/pending-nodes/{id}/approve-with-login`. */
+/** Body of `POST /api/v2/pending-nodes/{id}/approve-with-login`. */
 export const loginApprovalSchema = piLoginSchema.extend(approvalSchema.omit({ code: true }).shape);
 export type LoginApproval = z.infer<typeof loginApprovalSchema>;
 
@@ -86,7 +86,7 @@ export const planIdSchema = z
   .optional()
   .describe("Take over only if this plan is still current. pictl sends the one that it has shown");
 
-/** Body of `POST /api/v1/nodes/{id}/revoke`. */
+/** Body of `POST /api/v2/nodes/{id}/revoke`. */
 export const revocationRequestSchema = z.strictObject({
   reason: z
     .string()
@@ -103,7 +103,7 @@ export const revocationRequestSchema = z.strictObject({
 export type RevocationRequest = z.infer<typeof revocationRequestSchema>;
 
 /**
- * Body of `POST /api/v1/enrolment/knock`: a join request from a node that has a join token but is out of multicast
+ * Body of `POST /api/v2/enrolment/knock`: a join request from a node that has a join token but is out of multicast
  * range. It needs no login and contains no secret. If the signature is valid, the member dials the node.
  */
 export const enrolmentKnockSchema = z.strictObject({
@@ -123,7 +123,7 @@ export const enrolmentKnockSchema = z.strictObject({
 export type EnrolmentKnock = z.infer<typeof enrolmentKnockSchema>;
 
 /**
- * Query of `GET /api/v1/enrolment/revocation`, with which a node that all members refuse asks whether it was revoked.
+ * Query of `GET /api/v2/enrolment/revocation`, with which a node that all members refuse asks whether it was revoked.
  * It needs no login.
  */
 export const revocationQuestionSchema = z.strictObject({

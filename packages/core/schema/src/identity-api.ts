@@ -35,7 +35,7 @@ export const dismissalSchema = z.object({
 });
 export type Dismissal = z.infer<typeof dismissalSchema>;
 
-/** Query of `GET /api/v1/enrolment/sign-of-life`, which a machine sends to another that seems to have its identity. */
+/** Query of `GET /api/v2/enrolment/sign-of-life`, which a machine sends to another that seems to have its identity. */
 export const signOfLifeQuestionSchema = z.strictObject({
   challenge: z.string().regex(/^[0-9a-f]{64}$/, "must be 64 hexadecimal digits"),
   /** The challenge, signed with the shared node key. Other callers get no answer. */

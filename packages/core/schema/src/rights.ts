@@ -22,15 +22,3 @@ function includes(allowed: readonly string[], item: string): boolean {
 function isAmong(allowed: readonly string[] | undefined, item: string | undefined): boolean {
   return allowed === undefined || (item !== undefined && allowed.includes(item));
 }
-
-interface ViewWithRules {
-  readonly rules: readonly Rule[];
-  readonly laterRules?: readonly Rule[] | undefined;
-  readonly extraRules?: readonly Rule[] | undefined;
-}
-
-/** Undoes `splitRules`: returns the response with all rules in `rules`. */
-export function joinRules<View extends ViewWithRules>(view: View): View & { rules: Rule[] } {
-  const { laterRules = [], extraRules = [], ...rest } = view;
-  return { ...rest, rules: [...view.rules, ...laterRules, ...extraRules] } as View & { rules: Rule[] };
-}

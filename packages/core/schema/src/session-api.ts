@@ -1,6 +1,5 @@
 import * as z from "zod";
 import { ruleSchema, userNameSchema } from "./access.ts";
-import { releasedRuleSchema, splitRulesShape } from "./compat/released-rules.ts";
 import { newPasswordSchema, oneTimeCodeSchema, passwordSchema, setupCodeSchema } from "./credentials.ts";
 import { membershipStateSchema } from "./membership.ts";
 import {
@@ -14,7 +13,7 @@ import {
 
 // Set-up, session status and login.
 
-/** Body of `POST /api/v1/setup`, which creates a mesh on an unclaimed node. */
+/** Body of `POST /api/v2/setup`, which creates a mesh on an unclaimed node. */
 export const setupRequestSchema = z.strictObject({
   code: setupCodeSchema,
   meshName: nodeNameSchema,
@@ -29,15 +28,15 @@ export const setupRequestSchema = z.strictObject({
 });
 export type SetupRequest = z.infer<typeof setupRequestSchema>;
 
-/** Response of `POST /api/v1/setup`. The node serves the new mesh shortly afterwards, at the same address. */
+/** Response of `POST /api/v2/setup`. The node serves the new mesh shortly afterwards, at the same address. */
 export const setupResultSchema = z.object({ meshId: z.string(), node: nodeIdSchema });
 export type SetupResult = z.infer<typeof setupResultSchema>;
 
-/** Response of `POST /api/v1/setup/code`, which takes the Pi's own login. */
+/** Response of `POST /api/v2/setup/code`, which takes the Pi's own login. */
 export const revealedCodeSchema = z.object({ code: z.string() });
 export type RevealedCode = z.infer<typeof revealedCodeSchema>;
 
-/** Body of `POST /api/v1/recovery`, which resets an admin's password and second factor. */
+/** Body of `POST /api/v2/recovery`, which resets an admin's password and second factor. */
 export const recoveryRequestSchema = z.strictObject({
   resetCode: z
     .string()
@@ -53,7 +52,7 @@ export type RecoveryRequest = z.infer<typeof recoveryRequestSchema>;
 export const recoveryResultSchema = z.object({ userName: z.string() });
 export type RecoveryResult = z.infer<typeof recoveryResultSchema>;
 
-/** Body of `POST /api/v1/setup/preview-backup`. */
+/** Body of `POST /api/v2/setup/preview-backup`. */
 export const backupPreviewRequestSchema = z.strictObject({
   code: setupCodeSchema,
   backup: z.string("choose a backup").min(1, "choose a backup").describe("Contents of the backup file"),
@@ -76,7 +75,7 @@ export const backupPreviewSchema = z.object({
 });
 export type BackupPreview = z.infer<typeof backupPreviewSchema>;
 
-/** Body of `POST /api/v1/setup/restore`, which creates a mesh from a backup on an unclaimed node. */
+/** Body of `POST /api/v2/setup/restore`, which creates a mesh from a backup on an unclaimed node. */
 export const restoreRequestSchema = z
   .strictObject({
     ...backupPreviewRequestSchema.shape,
@@ -115,7 +114,7 @@ export const principalViewSchema = z.object({
   displayName: z.string().optional(),
   roles: z.array(z.string()),
   /** The effective rules: those of all roles, narrowed by the credential's scope. */
-  ...splitRulesShape,
+  rules: z.array(ruleSchema),
   via: z.enum(["session", "api-token", "jwt", "client-certificate", "oidc"]),
   /** When the session expires unless it is used. Null for other credentials. */
   idleExpiresAt: timestampSchema.nullable(),
@@ -144,7 +143,7 @@ const entryNodeSchema = z.object({
 });
 export type EntryNode = z.infer<typeof entryNodeSchema>;
 
-/** Response of `GET /api/v1/session`, which needs no login. The web UI chooses its first page from it. */
+/** Response of `GET /api/v2/session`, which needs no login. The web UI chooses its first page from it. */
 export const sessionStatusSchema = z.object({
   /** An `unclaimed` node belongs to no mesh yet, and shows only its set-up page. */
   state: z.enum(["unclaimed", "member"]),
@@ -184,7 +183,7 @@ export const sessionStatusSchema = z.object({
 });
 export type SessionStatus = z.infer<typeof sessionStatusSchema>;
 
-/** Body of `POST /api/v1/session`. */
+/** Body of `POST /api/v2/session`. */
 export const loginRequestSchema = z.strictObject({
   userName: z.string("enter your user name").min(1, "enter your user name").max(64),
   password: passwordSchema,
@@ -237,12 +236,12 @@ export const sessionListSchema = z.object({
 });
 export type SessionList = z.infer<typeof sessionListSchema>;
 
-/** Request and response of `POST /api/v1/session/link`. */
+/** Request and response of `POST /api/v2/session/link`. */
 export const pageLinkSchema = z.object({
   path: z.string().max(4_096).startsWith("/api/"),
 });
 
-/** Response of `POST /api/v1/session/jwt`: a token that every node of the mesh accepts for a few minutes. */
+/** Response of `POST /api/v2/session/jwt`: a token that every node of the mesh accepts for a few minutes. */
 export const jwtSchema = z.object({ token: z.string(), expiresAt: timestampSchema });
 export type Jwt = z.infer<typeof jwtSchema>;
 
@@ -263,10 +262,8 @@ export const apiTokenViewSchema = z.object({
   name: z.string(),
   userId: z.string(),
   userName: z.string(),
-  /** Null if the token has all rights of its user. Split like `splitRulesShape`; `joinScope` reassembles it. */
-  scope: z.array(releasedRuleSchema).nullable(),
-  laterScope: splitRulesShape.laterRules,
-  extraScope: splitRulesShape.extraRules,
+  /** Null if the token has all rights of its user. */
+  scope: z.array(ruleSchema).nullable(),
   createdAt: timestampSchema,
   expiresAt: timestampSchema,
   node: nodeIdSchema,
@@ -277,11 +274,6 @@ export const apiTokenListSchema = z.object({ items: z.array(apiTokenViewSchema) 
 /** The only response that contains the token itself. */
 export const newApiTokenSchema = apiTokenViewSchema.extend({ token: z.string() });
 export type NewApiToken = z.infer<typeof newApiTokenSchema>;
-
-/** Returns an API token with its whole scope in `scope`. */
-export function joinScope<View extends ApiTokenView>({ laterScope = [], extraScope = [], ...view }: View) {
-  return { ...view, scope: view.scope && [...view.scope, ...laterScope, ...extraScope] };
-}
 
 /** The largest backup that can be restored. A backup is ASCII text. */
 export const MAX_BACKUP_FILE_BYTES = 24 * 1024 ** 2;

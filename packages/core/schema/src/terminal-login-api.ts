@@ -4,7 +4,7 @@ import { countSchema, timestampSchema } from "./primitives.ts";
 
 // Logging in from a terminal: the user approves the request on a node's web page.
 
-/** Body of `POST /api/v1/terminal-logins`. The secret half of the key never leaves the terminal. */
+/** Body of `POST /api/v2/terminal-logins`. The secret half of the key never leaves the terminal. */
 export const terminalLoginRequestSchema = z.strictObject({
   name: z.string().min(1).max(100),
   publicKey: z.string().regex(/^[A-Za-z0-9_-]{43}$/, "must be an Ed25519 public key in base64url"),

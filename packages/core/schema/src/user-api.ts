@@ -1,6 +1,5 @@
 import * as z from "zod";
 import { roleNameSchema, ruleSchema, userNameSchema } from "./access.ts";
-import { splitRulesShape } from "./compat/released-rules.ts";
 import {
   newPasswordSchema,
   oneTimeCodeSchema,
@@ -30,7 +29,7 @@ export type UserView = z.infer<typeof userViewSchema>;
 export const userListSchema = z.object({ items: z.array(userViewSchema) });
 export type UserList = z.infer<typeof userListSchema>;
 
-/** Body of `POST /api/v1/users`. As in all requests, `password` is the caller's own. */
+/** Body of `POST /api/v2/users`. As in all requests, `password` is the caller's own. */
 export const userCreationSchema = z.strictObject({
   name: userNameSchema.describe("Login name"),
   displayName: displayNameSchema.optional().describe("Name to show to people; may have any characters"),
@@ -48,7 +47,7 @@ export const userCreationSchema = z.strictObject({
 export type UserCreation = z.infer<typeof userCreationSchema>;
 
 /**
- * Body of `PUT /api/v1/users/{id}`. Omitted fields are unchanged. `newPassword` also ends the user's tokens and
+ * Body of `PATCH /api/v2/users/{id}`. Omitted fields are unchanged. `newPassword` also ends the user's tokens and
  * sessions.
  */
 export const userChangeSchema = z.strictObject({
@@ -71,7 +70,7 @@ export const userChangeSchema = z.strictObject({
 });
 export type UserChange = z.infer<typeof userChangeSchema>;
 
-/** Body of `PUT /api/v1/session/password`. The change ends the caller's other sessions on all nodes. */
+/** Body of `PUT /api/v2/session/password`. The change ends the caller's other sessions on all nodes. */
 export const passwordChangeSchema = z.strictObject({
   password: passwordSchema,
   newPassword: newPasswordSchema,
@@ -124,13 +123,13 @@ export type SecondFactorPolicyChange = z.infer<typeof secondFactorPolicyChangeSc
 export const roleViewSchema = z.object({
   name: roleNameSchema,
   description: z.string(),
-  ...splitRulesShape,
+  rules: z.array(ruleSchema),
   builtIn: z.boolean(),
 });
 export type RoleView = z.infer<typeof roleViewSchema>;
 export const roleListSchema = z.object({ items: z.array(roleViewSchema) });
 export type RoleList = z.infer<typeof roleListSchema>;
-/** Body of `PUT /api/v1/roles/{name}`, which creates or replaces the role. */
+/** Body of `PUT /api/v2/roles/{name}`, which creates or replaces the role. */
 export const roleChangeSchema = z.strictObject({
   description: z.string().max(200).optional().describe("Free text about the role"),
   rules: z.array(ruleSchema).max(64).describe("What the role allows"),

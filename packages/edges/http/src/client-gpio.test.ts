@@ -58,10 +58,8 @@ describe("the GPIO client", () => {
     expect((await pins.setPolicy({ onUnderVoltage: "stop" })).clear).toBe("by-hand");
     expect((await pins.policy()).onUnderVoltage).toBe("stop");
     await pins.release(view.id, { token: TOKEN });
-    // PUT does the same as POST, so one call is enough.
-    const twin = "PUT /api/v1/gpio/batch";
-    const ofPins = memberRoutes().filter(({ tag }) => tag === "gpio");
-    expect([...asked, twin].sort()).toEqual(ofPins.map(nameOf).sort());
+    const ofPins = memberRoutes().filter(({ tag }) => tag.startsWith("pin"));
+    expect([...asked].sort()).toEqual(ofPins.map(nameOf).sort());
   });
 
   it("throws the error of the pin's owner", async () => {

@@ -30,7 +30,7 @@ describe("the client's security API", () => {
     const { url } = await startApi();
     const asked = new Set<string>();
     const names = memberRoutes()
-      .filter(({ tag }) => tag !== "gpio")
+      .filter(({ tag }) => !tag.startsWith("pin"))
       .map(nameOf);
     const client = createClient({
       baseUrl: url,
@@ -118,33 +118,33 @@ describe("the client's security API", () => {
     }
     const others = names.filter((name) => !asked.has(name));
     expect(others).toEqual([
-      "GET /api/v1/nodes",
-      "POST /api/v1/nodes",
-      "GET /api/v1/nodes/{id}",
-      "PUT /api/v1/nodes/{id}",
-      "DELETE /api/v1/nodes/{id}",
-      "GET /api/v1/nodes/{id}/metrics",
-      "GET /api/v1/nodes/{id}/time",
-      "GET /api/v1/nodes/{id}/wear",
-      "GET /api/v1/events",
-      "GET /api/v1/mesh",
-      "GET /api/v1/openapi.json",
+      "GET /api/v2/nodes",
+      "POST /api/v2/nodes",
+      "GET /api/v2/nodes/{id}",
+      "PATCH /api/v2/nodes/{id}",
+      "DELETE /api/v2/nodes/{id}",
+      "GET /api/v2/nodes/{id}/metrics",
+      "GET /api/v2/nodes/{id}/time",
+      "GET /api/v2/nodes/{id}/wear",
+      "GET /api/v2/events",
+      "GET /api/v2/mesh",
+      "GET /api/v2/openapi.json",
       "GET /metrics",
-      "GET /api/v1/protos",
-      "GET /api/v1/protos/{fileName}",
+      "GET /api/v2/protos",
+      "GET /api/v2/protos/{fileName}",
       "GET /healthz",
       "GET /readyz",
-      "GET /api/v1/oidc/callback",
+      "GET /api/v2/oidc/callback",
       // Called by nodes that have a join token, which do not use the client.
-      "POST /api/v1/enrolment/knock",
+      "POST /api/v2/enrolment/knock",
       // The same goes for revoked nodes.
-      "GET /api/v1/enrolment/revocation",
+      "GET /api/v2/enrolment/revocation",
       // And for two machines with the same identity.
-      "GET /api/v1/enrolment/sign-of-life",
+      "GET /api/v2/enrolment/sign-of-life",
       // And for machines that install themselves.
-      "POST /api/v1/installation/script",
-      "POST /api/v1/installation/package",
-      "GET /api/v1/certificates/root",
+      "POST /api/v2/installation/script",
+      "POST /api/v2/installation/package",
+      "GET /api/v2/certificates/root",
     ]);
   });
 

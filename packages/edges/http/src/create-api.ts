@@ -16,9 +16,10 @@ import {
   RequestMetrics,
 } from "./prometheus/peer-metrics.ts";
 import { prometheusText } from "./prometheus/text.ts";
-import { createRoutes, type RouteComponents } from "./routes/create-routes.ts";
+import { createRoutes, describeRoutes, type RouteComponents } from "./routes/create-routes.ts";
 import { isOAuthPath, mcpRoute, noOAuth } from "./routes/mcp-route.ts";
 import { reportRoute } from "./routes/peer-routes.ts";
+import type { Route } from "./routes/route.ts";
 import { pageLinkRoute } from "./routes/session-routes.ts";
 import { channelSources } from "./stream/channel-sources.ts";
 import { type EventSources, eventStreams } from "./stream/event-streams.ts";
@@ -83,19 +84,29 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
     ]);
   const { version } = options;
   const links = new PageLinks(clock);
-  // The OpenAPI document leaves out the last three: MCP describes itself, links are for the web UI, and report URLs for devices.
-  const routes = [
-    ...createRoutes(components, { version, metricsText }),
+  // The OpenAPI document leaves these out: MCP describes itself, links are for the web UI, and report URLs for devices.
+  const described = createRoutes(components, { version, metricsText });
+  const undescribed = [
     mcpRoute({ gateway, clock, logger, version }),
     pageLinkRoute(links),
     ...(components.acceptKeyedReport === undefined ? [] : [reportRoute(components.acceptKeyedReport)]),
   ];
+  const routes = [...described, ...undescribed];
+  async function loadV1Routes(): Promise<readonly Route[]> {
+    const [{ v1Routes }, { adaptedRoutes }] = await Promise.all([
+      import("./v1/routes.ts"),
+      import("./v1/adapter.ts"),
+    ]);
+    const describe = (some: readonly Route[]) => describeRoutes(some, security, version);
+    return [...v1Routes(described, { gateway, procedures, describe }), ...adaptedRoutes(undescribed)];
+  }
   const isStopping = (): boolean => edge.isStopping();
   const edge = createEdge(
     {
       ...components,
       requestFilter,
       routes,
+      loadV1Routes,
       audit: auditRequests(gateway),
       access: requireAccess({ gateway, links, node }),
       metrics: requests,

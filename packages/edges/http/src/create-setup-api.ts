@@ -24,11 +24,13 @@ export function createSetupApi(components: SetupApiComponents, options: ApiOptio
   const { setup } = components;
   const health = components.health ?? (() => ({ live: true, ready: true, checks: [] }));
   const settings = settingsOf({ ...options, limits: { ...setupLimits, ...options.limits } });
+  const routes = [...setupRoutes({ setup }), ...healthRoutes(health, () => false)];
   const edge = createEdge(
     {
       ...components,
       requestFilter: createRequestFilter(components, settings),
-      routes: [...setupRoutes({ setup }), ...healthRoutes(health, () => false)],
+      routes,
+      loadV1Routes: async () => (await import("./v1/adapter.ts")).adaptedRoutes(routes),
       access: strangersOnly(),
       metrics: new RequestMetrics(),
       ui: uiFiles(options.uiDirectory, SETUP_UI_NOT_BUILT),

@@ -20,7 +20,7 @@ const downloadThing = downloadProcedure({
   summary: "Give a thing",
   input: z.strictObject({ name: z.string().regex(/^[a-z]+$/) }),
   right: { verb: "get", resource: "backups" },
-  http: { method: "GET", path: "/api/v1/things/{name}/file" },
+  http: { method: "GET", path: "/api/v2/things/{name}/file" },
   mediaType: "application/octet-stream",
 });
 
@@ -52,7 +52,7 @@ describe("a download", () => {
   it("is delivered in full with its size and name, and is audited", async () => {
     const { downloads } = giving();
     const { fetch, security, url } = await startApi({ downloads });
-    const answer = await fetch(`${url}/api/v1/things/jar/file`);
+    const answer = await fetch(`${url}/api/v2/things/jar/file`);
     expect(Object.fromEntries(answer.headers)).toMatchObject({
       "content-length": String(10 * CHUNK.byteLength),
       "content-type": "application/octet-stream",
@@ -68,7 +68,7 @@ describe("a download", () => {
   it("returns only its size for HEAD", async () => {
     const { downloads, signals } = giving();
     const { fetch, url } = await startApi({ downloads });
-    const answer = await fetch(`${url}/api/v1/things/jar/file`, { method: "HEAD" });
+    const answer = await fetch(`${url}/api/v2/things/jar/file`, { method: "HEAD" });
     expect([answer.status, answer.headers.get("content-length")]).toEqual([
       200,
       String(10 * CHUNK.byteLength),
@@ -79,7 +79,7 @@ describe("a download", () => {
   it("is rejected without the right or with an invalid name", async () => {
     const { downloads, signals } = giving();
     const { fetch, url } = await startApi({ downloads });
-    const path = `${url}/api/v1/things/jar/file`;
+    const path = `${url}/api/v2/things/jar/file`;
     expect((await globalThis.fetch(path)).status).toBe(401);
     expect((await fetch(path, { headers: asUser("mona") })).status).toBe(403);
     expect((await fetch(path.replace("jar", "JAR"))).status).toBe(400);
@@ -92,7 +92,7 @@ describe("a download", () => {
     const socket = rawSocket(url);
     const { authorization } = asUser("ada");
     const head = [
-      "GET /api/v1/things/jar/file HTTP/1.1",
+      "GET /api/v2/things/jar/file HTTP/1.1",
       "Host: localhost",
       `Authorization: ${authorization}`,
     ];
@@ -109,7 +109,7 @@ describe("a download over HTTP/2", () => {
   async function download(options: Parameters<typeof giving>[0], method = "GET") {
     const { downloads, ...source } = giving(options);
     const { url } = await startApi({ ...overTls, downloads });
-    const headers = { ":method": method, ":path": "/api/v1/things/jar/file", ...asUser("ada") };
+    const headers = { ":method": method, ":path": "/api/v2/things/jar/file", ...asUser("ada") };
     return { ...source, stream: http2Session(url).request(headers) };
   }
 

@@ -20,7 +20,7 @@ function follow(
   options: { origin?: string; autoPong?: boolean; headers?: Record<string, string> } = {},
 ): Follower {
   const headers = asUser("ada");
-  const socket = new WebSocket(`${url.replace("http", "ws")}/api/v1/events${query}`, { headers, ...options });
+  const socket = new WebSocket(`${url.replace("http", "ws")}/api/v2/events${query}`, { headers, ...options });
   onTestFinished(() => socket.terminate());
   const messages: EventStreamMessage[] = [];
   socket.on("message", (data: Buffer) => {
@@ -207,9 +207,9 @@ describe("the event stream", () => {
 
   it("rejects other origins, host names and paths", async () => {
     const { url } = await startApi();
-    expect(await refusal(url, "/api/v1/events", { origin: "http://evil.example" })).toBe(403);
-    expect(await refusal(url, "/api/v1/events", { headers: { host: "evil.example" } })).toBe(403);
-    expect(await refusal(url, "/api/v1/nodes")).toBe(404);
+    expect(await refusal(url, "/api/v2/events", { origin: "http://evil.example" })).toBe(403);
+    expect(await refusal(url, "/api/v2/events", { headers: { host: "evil.example" } })).toBe(403);
+    expect(await refusal(url, "/api/v2/nodes")).toBe(404);
     const same = follow(url, "", { origin: url });
     await vi.waitUntil(() => same.messages.length === 1);
   });
@@ -221,7 +221,7 @@ describe("the event stream", () => {
     expect((await follow(url, "", { headers: { origin: url } }).closed).code).toBe(4401);
     const noRight = await follow(url, "", { headers: { ...headers, ...asUser("nemo") } }).closed;
     expect(noRight).toEqual({ code: 4403, reason: "nemo may not watch events" });
-    expect(await refusal(url, "/api/v1/events", { headers: { ...headers, host: "evil.example" } })).toBe(403);
+    expect(await refusal(url, "/api/v2/events", { headers: { ...headers, host: "evil.example" } })).toBe(403);
   });
 
   it("closes by the next heartbeat when the user loses access", async () => {

@@ -36,7 +36,7 @@ const rest: Send = async ({ url }, definition, user, body = {}) => {
   const response = await fetch(url + pathOf(definition), {
     method,
     headers: { "content-type": "application/json", ...(user && asUser(user)) },
-    body: method === "POST" || method === "PUT" ? JSON.stringify(body) : null,
+    body: ["POST", "PUT", "PATCH"].includes(method) ? JSON.stringify(body) : null,
   });
   await response.arrayBuffer();
   return response.status;

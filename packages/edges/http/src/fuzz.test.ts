@@ -49,9 +49,9 @@ async function expectSensible(response: Response): Promise<void> {
 
 describe("fuzzing", () => {
   it.each([
-    ["/api/v1/nodes", Object.keys(nodeQuerySchema.shape)],
-    ["/api/v1/events", Object.keys(eventQuerySchema.shape)],
-    [`/api/v1/nodes/${nodeId(1)}/metrics`, Object.keys(metricsQuerySchema.shape)],
+    ["/api/v2/nodes", Object.keys(nodeQuerySchema.shape)],
+    ["/api/v2/events", Object.keys(eventQuerySchema.shape)],
+    [`/api/v2/nodes/${nodeId(1)}/metrics`, Object.keys(metricsQuerySchema.shape)],
   ])("handles random queries for %s", async (path, fields) => {
     const { url, events, fetch } = await startApi({ limits });
     events.append(meshEvent(1));
@@ -77,8 +77,8 @@ describe("fuzzing", () => {
       nasty,
     );
     const target = fc.constantFrom(
-      { method: "POST", path: "/api/v1/nodes" },
-      { method: "PUT", path: `/api/v1/nodes/${nodeId(1)}` },
+      { method: "POST", path: "/api/v2/nodes" },
+      { method: "PATCH", path: `/api/v2/nodes/${nodeId(1)}` },
     );
     await fc.assert(
       fc.asyncProperty(target, body, async ({ method, path }, text) => {
@@ -132,7 +132,7 @@ describe("fuzzing", () => {
     );
     await fc.assert(
       fc.asyncProperty(header, async (headers) => {
-        const response = await fetch(`${url}/api/v1/nodes`, { headers });
+        const response = await fetch(`${url}/api/v2/nodes`, { headers });
         if (response.ok) throw new Error("Somebody got in");
         await expectSensible(response);
       }),
@@ -143,11 +143,11 @@ describe("fuzzing", () => {
   it("handles random queries for the security and GPIO routes", async () => {
     const { url, fetch } = await startApi({ limits });
     const path = fc.constantFrom(
-      "/api/v1/audit",
-      "/api/v1/sessions",
-      "/api/v1/api-tokens",
-      "/api/v1/oidc/callback",
-      "/api/v1/gpio",
+      "/api/v2/audit",
+      "/api/v2/sessions",
+      "/api/v2/api-tokens",
+      "/api/v2/oidc/callback",
+      "/api/v2/pins",
     );
     const field = fc.oneof(
       fc.constantFrom("all", "node", "actor", "outcome", "limit", "cursor", "code", "resource", "namespace"),
@@ -168,8 +168,8 @@ describe("fuzzing", () => {
     const { url, fetch } = await startApi({ limits });
     const segment = nasty.map((text) => encodeURIComponent(text.toWellFormed()));
     const path = fc.oneof(
-      segment.map((id) => `/api/v1/nodes/${id}`),
-      segment.map((id) => `/api/v1/nodes/${id}/metrics`),
+      segment.map((id) => `/api/v2/nodes/${id}`),
+      segment.map((id) => `/api/v2/nodes/${id}/metrics`),
       fc.array(segment, { maxLength: 6 }).map((segments) => `/${segments.join("/")}`),
     );
     const method = fc.constantFrom("GET", "PUT", "DELETE", "OPTIONS", "PATCH");

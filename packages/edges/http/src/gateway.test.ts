@@ -20,7 +20,7 @@ describe("the gateway", () => {
   it("names the edge and the client in the audit log", async () => {
     const { fetch, security, url } = await startApi();
     const headers = { "content-type": "application/json" };
-    await fetch(`${url}/api/v1/things/jar`, { method: "PUT", headers, body: '{"size":1}' });
+    await fetch(`${url}/api/v2/things/jar`, { method: "PUT", headers, body: '{"size":1}' });
     expect(security.records).toMatchObject([
       { actor: "ada", address: "127.0.0.1", action: "things.make", target: "jar", detail: "201" },
     ]);
@@ -39,8 +39,8 @@ describe("the gateway", () => {
     const { fetch, url } = await startApi({
       limits: { requestBurstOfUser: 1, requestsPerSecondOfUser: 0.001 },
     });
-    expect((await fetch(`${url}/api/v1/things`)).status).toBe(200);
-    expect(await handshake(url, "/api/v1/events", asUser("ada"))).toBe(429);
+    expect((await fetch(`${url}/api/v2/things`)).status).toBe(200);
+    expect(await handshake(url, "/api/v2/events", asUser("ada"))).toBe(429);
   });
 
   it("does not offer a procedure that only peers may call", async () => {

@@ -9,7 +9,7 @@ import { nodeId } from "./testing/samples.ts";
 import { startApi } from "./testing/start-api.ts";
 
 const limits = { requestBurst: 1e6, requestBurstOfUser: 1e6 };
-const routes = memberRoutes().filter(({ tag }) => tag === "gpio");
+const routes = memberRoutes().filter(({ tag }) => tag.startsWith("pin"));
 
 type Body = Readonly<Record<string, unknown>>;
 
@@ -39,7 +39,7 @@ const terms = {
 
 /** Valid bodies that together cover every field of their routes, and every variant of each field. */
 const bodies: Readonly<Record<string, readonly Body[]>> = {
-  "POST /api/v1/gpio": [
+  "POST /api/v2/pins": [
     {
       ...terms,
       mode: { kind: "input", pull: "up", activeLow: false, edges: "both", debounceMs: 5 },
@@ -52,13 +52,13 @@ const bodies: Readonly<Record<string, readonly Body[]>> = {
     { ...terms, resource: "i2c-1:0x48", mode: { kind: "i2c" } },
     { ...terms, resource: "spi-0.0", mode: { kind: "spi" } },
   ],
-  "PUT /api/v1/gpio/{id}": [
+  "PUT /api/v2/pins/{id}": [
     { token: TOKEN, value: { level: "high" }, applyWithinMs: 1_000 },
     { token: TOKEN, value: { dutyCycle: 0.5, frequencyHz: 50 }, applyWithinMs: 1_000 },
   ],
-  "POST /api/v1/gpio/{id}/renew": [{ token: TOKEN, ttlMs: 1_000 }],
-  "POST /api/v1/gpio/{id}/transfer": [{ token: TOKEN, to: "mona", purpose: "her turn" }],
-  "POST /api/v1/gpio/{id}/i2c": [
+  "POST /api/v2/pins/{id}/renew": [{ token: TOKEN, ttlMs: 1_000 }],
+  "POST /api/v2/pins/{id}/transfer": [{ token: TOKEN, to: "mona", purpose: "her turn" }],
+  "POST /api/v2/pins/{id}/i2c": [
     {
       token: TOKEN,
       operations: [
@@ -69,7 +69,7 @@ const bodies: Readonly<Record<string, readonly Body[]>> = {
       ],
     },
   ],
-  "POST /api/v1/gpio/{id}/spi": [
+  "POST /api/v2/pins/{id}/spi": [
     { token: TOKEN, mode: 0, speedHz: 10_000, bitsPerWord: 8, transfers: [{ bytes: [1] }] },
   ],
 };
@@ -78,27 +78,27 @@ const bodiesOf = (name: string) => bodies[name] ?? [routeRequests[name]?.body as
 /** Invalid values for every path and query parameter, by route. */
 const badTargets: readonly (readonly [route: string, target: string, field: string])[] = [
   ...["GET", "PUT", "DELETE"].map(
-    (method) => [`${method} /api/v1/gpio/{id}`, "/api/v1/gpio/GPIO18", "id"] as const,
+    (method) => [`${method} /api/v2/pins/{id}`, "/api/v2/pins/GPIO18", "id"] as const,
   ),
-  ["GET /api/v1/gpio/{id}", `/api/v1/gpio/${reservationId(0).toUpperCase()}`, "id"],
-  ["GET /api/v1/gpio/{id}", `/api/v1/gpio/${reservationId(0)}0`, "id"],
+  ["GET /api/v2/pins/{id}", `/api/v2/pins/${reservationId(0).toUpperCase()}`, "id"],
+  ["GET /api/v2/pins/{id}", `/api/v2/pins/${reservationId(0)}0`, "id"],
   ...["renew", "transfer", "i2c", "spi"].map(
-    (act) => [`POST /api/v1/gpio/{id}/${act}`, `/api/v1/gpio/batch/${act}`, "id"] as const,
+    (act) => [`POST /api/v2/pins/{id}/${act}`, `/api/v2/pins/batch/${act}`, "id"] as const,
   ),
-  ["GET /api/v1/nodes/{id}/gpio", "/api/v1/nodes/a%20b/gpio", "id"],
-  ["POST /api/v1/nodes/{id}/gpio-stop", "/api/v1/nodes/a%20b/gpio-stop", "id"],
-  ["DELETE /api/v1/nodes/{id}/gpio-stop", "/api/v1/nodes/a%20b/gpio-stop", "id"],
-  ["POST /api/v1/nodes/{id}/i2c/{bus}/scan", "/api/v1/nodes/a%20b/i2c/1/scan", "id"],
+  ["GET /api/v2/nodes/{id}/pins", "/api/v2/nodes/a%20b/pins", "id"],
+  ["POST /api/v2/nodes/{id}/pin-stop", "/api/v2/nodes/a%20b/pin-stop", "id"],
+  ["DELETE /api/v2/nodes/{id}/pin-stop", "/api/v2/nodes/a%20b/pin-stop", "id"],
+  ["POST /api/v2/nodes/{id}/i2c/{bus}/scan", "/api/v2/nodes/a%20b/i2c/1/scan", "id"],
   ...["", "-1", "01", "100", "0x1", "1.0", "one"].map(
     (bus) =>
       [
-        "POST /api/v1/nodes/{id}/i2c/{bus}/scan",
-        `/api/v1/nodes/${nodeId(1)}/i2c/${bus}/scan`,
+        "POST /api/v2/nodes/{id}/i2c/{bus}/scan",
+        `/api/v2/nodes/${nodeId(1)}/i2c/${bus}/scan`,
         "bus",
       ] as const,
   ),
-  ["PUT /api/v1/gpio-quotas/{namespace}", "/api/v1/gpio-quotas/Plant", "namespace"],
-  ["DELETE /api/v1/gpio-quotas/{namespace}", `/api/v1/gpio-quotas/${"a".repeat(64)}`, "namespace"],
+  ["PUT /api/v2/pin-quotas/{namespace}", "/api/v2/pin-quotas/Plant", "namespace"],
+  ["DELETE /api/v2/pin-quotas/{namespace}", `/api/v2/pin-quotas/${"a".repeat(64)}`, "namespace"],
   ...[
     ["node=a%20b", "node"],
     [`node=${nodeId(1)}&node=${nodeId(2)}`, "node"],
@@ -112,7 +112,7 @@ const badTargets: readonly (readonly [route: string, target: string, field: stri
     ["limit=many", "limit"],
     [`cursor=${"a".repeat(257)}`, "cursor"],
     ["extra=1", "extra"],
-  ].map(([query, field]) => ["GET /api/v1/gpio", `/api/v1/gpio?${query}`, field ?? ""] as const),
+  ].map(([query, field]) => ["GET /api/v2/pins", `/api/v2/pins?${query}`, field ?? ""] as const),
   ...[
     ["token=3", "token"],
     ["token=03.17", "token"],
@@ -121,7 +121,7 @@ const badTargets: readonly (readonly [route: string, target: string, field: stri
     ["extra=1", "extra"],
   ].map(
     ([query, field]) =>
-      ["DELETE /api/v1/gpio/{id}", `/api/v1/gpio/${reservationId(0)}?${query}`, field ?? ""] as const,
+      ["DELETE /api/v2/pins/{id}", `/api/v2/pins/${reservationId(0)}?${query}`, field ?? ""] as const,
   ),
 ];
 

@@ -9,7 +9,7 @@ import { asUser, startApi, type TestApi } from "./testing/start-api.ts";
 
 const json = { "content-type": "application/json" };
 const terms = { node: nodeId(1), resource: "GPIO4", mode: { kind: "output" } };
-const pin = `/api/v1/gpio/${reservationId(0)}`;
+const pin = `/api/v2/pins/${reservationId(0)}`;
 
 function send({ url, fetch }: TestApi, method: string, path: string, body?: unknown, headers = {}) {
   return fetch(url + path, {
@@ -24,11 +24,11 @@ const codeOf = async (response: Response) => problemSchema.parse(await response.
 describe("the GPIO routes", () => {
   it("return 201 for a granted and 202 for a queued reservation, with a Location", async () => {
     const api = await startApi();
-    const granted = await send(api, "POST", "/api/v1/gpio", terms);
+    const granted = await send(api, "POST", "/api/v2/pins", terms);
     const view = gpioViewSchema.parse(await granted.json());
-    expect([granted.status, granted.headers.get("location")]).toEqual([201, `/api/v1/gpio/${view.id}`]);
+    expect([granted.status, granted.headers.get("location")]).toEqual([201, `/api/v2/pins/${view.id}`]);
     expect(view).toMatchObject({ state: "granted", ttlMs: 60_000, onExpire: "input", keep: false });
-    const waiting = await send(api, "POST", "/api/v1/gpio", { ...terms, waitMs: 5_000 });
+    const waiting = await send(api, "POST", "/api/v2/pins", { ...terms, waitMs: 5_000 });
     expect(waiting.status).toBe(202);
     expect(await waiting.json()).toMatchObject({ state: "waiting", position: 1 });
     expect(waiting.headers.get("location")).not.toBeNull();
@@ -36,19 +36,19 @@ describe("the GPIO routes", () => {
 
   it("return the status that matches the error", async () => {
     const api = await startApi();
-    const taken = await send(api, "POST", "/api/v1/gpio", { ...terms, resource: "GPIO18" });
+    const taken = await send(api, "POST", "/api/v2/pins", { ...terms, resource: "GPIO18" });
     expect([taken.status, await codeOf(taken)]).toEqual([409, "ALREADY_EXISTS"]);
     const stale = await send(api, "PUT", pin, { token: STALE_TOKEN, value: { level: "high" } });
     expect([stale.status, await codeOf(stale)]).toEqual([409, "ABORTED"]);
-    const gone = await send(api, "POST", "/api/v1/gpio", { ...terms, node: nodeId(9) });
+    const gone = await send(api, "POST", "/api/v2/pins", { ...terms, node: nodeId(9) });
     expect([gone.status, await codeOf(gone)]).toEqual([503, "UNAVAILABLE"]);
-    expect((await send(api, "GET", `/api/v1/gpio/${reservationId(99)}`)).status).toBe(404);
+    expect((await send(api, "GET", `/api/v2/pins/${reservationId(99)}`)).status).toBe(404);
   });
 
   it("return 202 for a write that is deferred until the owner returns", async () => {
     const api = await startApi();
     api.gpio.put({ ...gpioView(7), node: nodeId(9) });
-    const path = `/api/v1/gpio/${reservationId(7)}`;
+    const path = `/api/v2/pins/${reservationId(7)}`;
     const write = { token: TOKEN, value: { level: "high" } };
     expect((await send(api, "PUT", path, write)).status).toBe(503);
     const left = await send(api, "PUT", path, { ...write, applyWithinMs: 60_000 });
@@ -58,7 +58,7 @@ describe("the GPIO routes", () => {
 
   it("document every status of the owner in the OpenAPI document", async () => {
     const api = await startApi();
-    const document = (await (await send(api, "GET", "/api/v1/openapi.json")).json()) as {
+    const document = (await (await send(api, "GET", "/api/v2/openapi.json")).json()) as {
       readonly paths: Record<string, Record<string, { readonly responses: Record<string, unknown> }>>;
     };
     const statusesOf = (method: string, path: string) =>
@@ -66,8 +66,8 @@ describe("the GPIO routes", () => {
     // Source: the table of refusals of `gpio.call` in docs/internals/protocol/pins.md.
     const ofAll = [400, 401, 403, 404, 429, 503, 504];
     const changes = [...ofAll, 409, 412, 501];
-    const one = "/api/v1/gpio/{id}";
-    expect(statusesOf("post", "/api/v1/gpio")).toEqual(expect.arrayContaining(changes));
+    const one = "/api/v2/pins/{id}";
+    expect(statusesOf("post", "/api/v2/pins")).toEqual(expect.arrayContaining(changes));
     expect(statusesOf("put", one)).toEqual(expect.arrayContaining(changes));
     for (const bus of ["i2c", "spi"]) {
       expect(statusesOf("post", `${one}/${bus}`)).toEqual(expect.arrayContaining(changes));
@@ -77,20 +77,20 @@ describe("the GPIO routes", () => {
     }
     expect(statusesOf("delete", one)).toEqual(expect.arrayContaining([...ofAll, 409]));
     expect(statusesOf("get", one)).toEqual(expect.arrayContaining(ofAll));
-    const scan = "/api/v1/nodes/{id}/i2c/{bus}/scan";
+    const scan = "/api/v2/nodes/{id}/i2c/{bus}/scan";
     expect(statusesOf("post", scan)).toEqual(expect.arrayContaining([...ofAll, 412, 501]));
   });
 
   it("accept an emergency stop without a body", async () => {
     const api = await startApi();
-    const stopped = await send(api, "POST", "/api/v1/gpio-stops");
+    const stopped = await send(api, "POST", "/api/v2/pin-stops");
     expect(stopped.status).toBe(200);
     expect(await stopped.json()).toMatchObject({ mesh: [{ reason: "" }], unconfirmed: [nodeId(9)] });
-    const ofNode = await send(api, "POST", `/api/v1/nodes/${nodeId(1)}/gpio-stop`);
+    const ofNode = await send(api, "POST", `/api/v2/nodes/${nodeId(1)}/pin-stop`);
     expect(ofNode.status).toBe(200);
-    const text = await send(api, "POST", "/api/v1/gpio-stops", undefined, { "content-type": "text/plain" });
+    const text = await send(api, "POST", "/api/v2/pin-stops", undefined, { "content-type": "text/plain" });
     expect(text.status).toBe(200);
-    const wrong = await fetch(`${api.url}/api/v1/gpio-stops`, {
+    const wrong = await fetch(`${api.url}/api/v2/pin-stops`, {
       method: "POST",
       headers: { ...asUser("ada"), "content-type": "text/plain" },
       body: "smoke",
@@ -101,10 +101,10 @@ describe("the GPIO routes", () => {
   it("accept an emergency stop from a user who is rate limited", async () => {
     const api = await startApi({ limits: { requestBurstOfUser: 1, requestsPerSecondOfUser: 0.001 } });
     const statuses = [];
-    for (const path of ["/api/v1/gpio-policy", "/api/v1/gpio-policy"]) {
+    for (const path of ["/api/v2/pin-policy", "/api/v2/pin-policy"]) {
       statuses.push((await send(api, "GET", path)).status);
     }
-    for (const path of ["/api/v1/gpio-stops", `/api/v1/nodes/${nodeId(1)}/gpio-stop`]) {
+    for (const path of ["/api/v2/pin-stops", `/api/v2/nodes/${nodeId(1)}/pin-stop`]) {
       statuses.push((await send(api, "POST", path)).status);
     }
     expect(statuses).toEqual([200, 429, 200, 200]);
@@ -187,12 +187,12 @@ describe("the GPIO audit log", () => {
 
   it("records reservations, releases and transfers with their node and namespace", async () => {
     const api = await startApi();
-    const granted = await send(api, "POST", "/api/v1/gpio", { ...terms, namespace: "plant" });
+    const granted = await send(api, "POST", "/api/v2/pins", { ...terms, namespace: "plant" });
     const { id } = gpioViewSchema.parse(await granted.json());
-    await send(api, "POST", `/api/v1/gpio/${id}/transfer`, { token: TOKEN, to: "mona" });
-    await send(api, "DELETE", `/api/v1/gpio/${id}?token=${TOKEN}`);
-    await send(api, "POST", "/api/v1/gpio", { ...terms, resource: "GPIO18" });
-    await send(api, "POST", "/api/v1/gpio-stops", { reason: "smoke" });
+    await send(api, "POST", `/api/v2/pins/${id}/transfer`, { token: TOKEN, to: "mona" });
+    await send(api, "DELETE", `/api/v2/pins/${id}?token=${TOKEN}`);
+    await send(api, "POST", "/api/v2/pins", { ...terms, resource: "GPIO18" });
+    await send(api, "POST", "/api/v2/pin-stops", { reason: "smoke" });
     expect(told(api)).toEqual([
       `create gpio ${id} (GPIO4 of pi-1 in plant): allowed 201`,
       `transfer gpio ${id} (GPIO4 of pi-1 in plant) to mona: allowed 200`,
@@ -208,7 +208,7 @@ describe("the GPIO audit log", () => {
     api.gpio.put({ ...gpioView(7), namespace: "plant" });
     const write = (...ids: readonly string[]) => {
       const writes = ids.map((id) => ({ id, token: TOKEN, value: { level: "high" } }));
-      return send(api, "POST", "/api/v1/gpio/batch", { writes }, asUser("tess"));
+      return send(api, "POST", "/api/v2/pins/batch", { writes }, asUser("tess"));
     };
     for (const ids of [[mine], [mine, reservationId(0)], [reservationId(0)], [mine]]) {
       expect((await write(...ids)).status).toBe(200);

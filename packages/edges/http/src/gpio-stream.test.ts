@@ -10,7 +10,7 @@ import { nodeId } from "./testing/samples.ts";
 import { asUser, startApi } from "./testing/start-api.ts";
 
 function follow(url: string, query = "", headers: Record<string, string> = asUser("ada")) {
-  const socket = new WebSocket(`${url.replace("http", "ws")}/api/v1/gpio/changes${query}`, { headers });
+  const socket = new WebSocket(`${url.replace("http", "ws")}/api/v2/pins/changes${query}`, { headers });
   onTestFinished(() => socket.terminate());
   const messages: GpioStreamMessage[] = [];
   socket.on("message", (data: Buffer) => {
@@ -153,7 +153,7 @@ describe("the GPIO change stream", () => {
     const metrics = await (await fetch(`${url}/metrics`)).text();
     expect(metrics).toContain("picontroller_gpio_streams 1");
     expect(metrics).toContain("picontroller_event_streams 0");
-    const events = new WebSocket(`${url.replace("http", "ws")}/api/v1/events`, { headers: asUser("ada") });
+    const events = new WebSocket(`${url.replace("http", "ws")}/api/v2/events`, { headers: asUser("ada") });
     const code = await new Promise((resolve) => void events.on("close", resolve));
     expect(code).toBe(1013);
   });

@@ -23,10 +23,10 @@ describe("the server", () => {
       "GET / HTTP/9.9\r\n\r\n",
       "NONSENSE\r\n\r\n",
       "\u0016\u0003\u0001\u0002\u0000\u0001\u0000\u0001\u00fc\u0003\u0003",
-      "GET /api/v1/mesh HTTP/1.1\r\nHost: a\r\nHost: b\r\nConnection: close\r\n\r\n",
-      "POST /api/v1/nodes HTTP/1.1\r\nHost: localhost\r\nContent-Length: 5\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n",
-      "POST /api/v1/nodes HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n",
-      "GET http://localhost/api/v1/mesh HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n",
+      "GET /api/v2/mesh HTTP/1.1\r\nHost: a\r\nHost: b\r\nConnection: close\r\n\r\n",
+      "POST /api/v2/nodes HTTP/1.1\r\nHost: localhost\r\nContent-Length: 5\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n",
+      "POST /api/v2/nodes HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n",
+      "GET http://localhost/api/v2/mesh HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n",
       "CONNECT evil.example:443 HTTP/1.1\r\nHost: localhost\r\n\r\n",
     ];
     for (const bytes of garbage) {
@@ -34,7 +34,7 @@ describe("the server", () => {
       socket.end(bytes);
       expect(await untilClosed(socket)).not.toMatch(/^HTTP\/1\.1 [25]\d\d/);
     }
-    expect((await fetch(`${url}/api/v1/mesh`)).status).toBe(200);
+    expect((await fetch(`${url}/api/v2/mesh`)).status).toBe(200);
   });
 
   it("ignores an h2c upgrade offer, such as curl sends", async () => {
@@ -47,7 +47,7 @@ describe("the server", () => {
 
   it("returns 431 for headers that are too large", async () => {
     const { url } = await startApi();
-    const answer = await sendRaw(url, get("/api/v1/mesh", `X-Large: ${"x".repeat(20_000)}\r\n`));
+    const answer = await sendRaw(url, get("/api/v2/mesh", `X-Large: ${"x".repeat(20_000)}\r\n`));
     expect(answer).toMatch(/^HTTP\/1\.1 431 /);
     expect(answer).toContain("application/problem+json");
   });
@@ -55,24 +55,24 @@ describe("the server", () => {
   it("returns 408 for slow headers or a slow body", async () => {
     const { url, fetch } = await startApi({ limits: { headersTimeoutMs: 200, requestTimeoutMs: 400 } });
     const slowHeaders = rawSocket(url);
-    slowHeaders.write("GET /api/v1/mesh HTTP/1.1\r\nHost: localhost\r\nX-");
+    slowHeaders.write("GET /api/v2/mesh HTTP/1.1\r\nHost: localhost\r\nX-");
     const slowBody = rawSocket(url);
     slowBody.write(
-      "POST /api/v1/nodes HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer token-ada\r\nContent-Type: application/json\r\nContent-Length: 50\r\n\r\n{",
+      "POST /api/v2/nodes HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer token-ada\r\nContent-Type: application/json\r\nContent-Length: 50\r\n\r\n{",
     );
     const answers = await Promise.all([untilClosed(slowHeaders), untilClosed(slowBody)]);
     expect(answers[0]).toMatch(/^HTTP\/1\.1 408 /);
     expect(answers[1]).toMatch(/^HTTP\/1\.1 408 /);
-    expect((await fetch(`${url}/api/v1/mesh`)).status).toBe(200);
+    expect((await fetch(`${url}/api/v2/mesh`)).status).toBe(200);
   });
 
   it("limits the number of connections", async () => {
     const { url } = await startApi({ limits: { maxConnections: 3 } });
     const held = [rawSocket(url), rawSocket(url), rawSocket(url)];
     await Promise.all(held.map((socket) => once(socket, "connect")));
-    await vi.waitUntil(async () => (await sendRaw(url, get("/api/v1/mesh"))) === "");
+    await vi.waitUntil(async () => (await sendRaw(url, get("/api/v2/mesh"))) === "");
     for (const socket of held) socket.destroy();
-    await vi.waitUntil(async () => (await sendRaw(url, get("/api/v1/mesh"))).startsWith("HTTP/1.1 200"));
+    await vi.waitUntil(async () => (await sendRaw(url, get("/api/v2/mesh"))).startsWith("HTTP/1.1 200"));
   });
 
   it("limits the request rate per address, and sends Retry-After", async () => {
@@ -103,7 +103,7 @@ describe("a cross-origin page", () => {
   it("is rejected under an unknown host name, as after DNS rebinding", async () => {
     const { url } = await startApi({ hostNames: ["pi.local"] });
     const as = (host: string) =>
-      sendRaw(url, `GET /api/v1/mesh HTTP/1.1\r\nHost: ${host}\r\n${AS_ADMIN}Connection: close\r\n\r\n`);
+      sendRaw(url, `GET /api/v2/mesh HTTP/1.1\r\nHost: ${host}\r\n${AS_ADMIN}Connection: close\r\n\r\n`);
     expect(await as("evil.example:8080")).toMatch(/^HTTP\/1\.1 403 /);
     expect(await as("pi.local:8080")).toMatch(/^HTTP\/1\.1 200 /);
     expect(await sendRaw(url, "GET /healthz HTTP/1.0\r\n\r\n")).toMatch(/^HTTP\/1\.1 403 /);
@@ -112,13 +112,13 @@ describe("a cross-origin page", () => {
   it("cannot write, and gets no CORS headers", async () => {
     const { url, nodes, fetch } = await startApi();
     const origin = { origin: "http://evil.example" };
-    const remove = await fetch(`${url}/api/v1/nodes/${nodeId(4)}`, { method: "DELETE", headers: origin });
+    const remove = await fetch(`${url}/api/v2/nodes/${nodeId(4)}`, { method: "DELETE", headers: origin });
     expect(remove.status).toBe(403);
     expect(nodes.get(nodeId(4)).value.id).toBe(nodeId(4));
-    const preflight = await fetch(`${url}/api/v1/nodes`, { method: "OPTIONS", headers: origin });
+    const preflight = await fetch(`${url}/api/v2/nodes`, { method: "OPTIONS", headers: origin });
     expect(preflight.ok).toBe(false);
     expect(preflight.headers.get("access-control-allow-origin")).toBeNull();
-    const read = await fetch(`${url}/api/v1/mesh`, { headers: origin });
+    const read = await fetch(`${url}/api/v2/mesh`, { headers: origin });
     expect(read.headers.get("access-control-allow-origin")).toBeNull();
     expect(read.headers.get("cross-origin-resource-policy")).toBe("same-origin");
   });
@@ -127,7 +127,7 @@ describe("a cross-origin page", () => {
     const { url } = await startApi();
     const sharedWith = async (credentials: object) => {
       const headers = { origin: "http://evil.example", "content-type": "application/json", ...credentials };
-      const response = await fetch(`${url}/api/v1/gpio-stops`, { method: "POST", headers, body: "{}" });
+      const response = await fetch(`${url}/api/v2/pin-stops`, { method: "POST", headers, body: "{}" });
       return response.headers.get("access-control-allow-origin");
     };
     expect([await sharedWith({}), await sharedWith(asUser("ada"))]).toEqual([null, "*"]);
@@ -138,7 +138,7 @@ describe("responses", () => {
   it("are compressed when they are large, with the same content", async () => {
     const { url, fetch } = await startApi({ nodeCount: 100 });
     const get = async (encoding: string) => {
-      const response = await fetch(`${url}/api/v1/nodes`, { headers: { "accept-encoding": encoding } });
+      const response = await fetch(`${url}/api/v2/nodes`, { headers: { "accept-encoding": encoding } });
       return { encoding: response.headers.get("content-encoding"), text: await response.text() };
     };
     const [plain, zipped] = [await get("identity"), await get("gzip")];
@@ -214,8 +214,8 @@ function newApi(where: { readonly host: string; readonly port: number }) {
 }
 
 function put(url: string, name: string): Promise<Response> {
-  return fetchAs("ada")(`${url}/api/v1/nodes/${nodeId(1)}`, {
-    method: "PUT",
+  return fetchAs("ada")(`${url}/api/v2/nodes/${nodeId(1)}`, {
+    method: "PATCH",
     headers: { "content-type": "application/json" },
     body: JSON.stringify({ name }),
   });

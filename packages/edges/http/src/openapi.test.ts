@@ -83,7 +83,7 @@ describe("the OpenAPI document", () => {
 
   it("lists a route's error statuses", () => {
     const { paths } = document;
-    const update = paths["/api/v1/nodes/{id}"]?.["put"];
+    const update = paths["/api/v2/nodes/{id}"]?.["patch"];
     expect(Object.keys(update?.["responses"] ?? {})).toEqual([
       "200",
       "400",
@@ -106,7 +106,7 @@ describe("the OpenAPI document", () => {
     const { session: cookie } = cookieNames(nodeId(0), false);
     // Logging out needs a session, and the previous request may have ended the last one.
     const headersOf = (route: string): Record<string, string> =>
-      route === "DELETE /api/v1/session"
+      route === "DELETE /api/v2/session"
         ? { cookie: `${cookie}=${security.openSession("ada").secret}` }
         : asUser("ada");
     const check = documentCheck();

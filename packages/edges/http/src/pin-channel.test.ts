@@ -120,7 +120,7 @@ describe("the pin channel", () => {
   it("limits the request size and the number of channels per user", async () => {
     const { url } = await started();
     function open(): WebSocket {
-      const socket = new WebSocket(`${url.replace("http", "ws")}/api/v1/gpio/channel`, {
+      const socket = new WebSocket(`${url.replace("http", "ws")}/api/v2/pins/channel`, {
         headers: asUser("ada"),
       });
       onTestFinished(() => socket.terminate());

@@ -12,18 +12,18 @@ import { asUser, startApi } from "./testing/start-api.ts";
 describe("a procedure's route", () => {
   it("merges path, query and body into the input, and responds as defined", async () => {
     const { url, fetch } = await startApi();
-    const made = await fetch(`${url}/api/v1/things/jar`, {
+    const made = await fetch(`${url}/api/v2/things/jar`, {
       method: "PUT",
       headers: { "content-type": "application/json" },
       body: '{"size":12}',
     });
     expect([made.status, await made.json()]).toEqual([201, { id: "jar", size: 12, by: "ada" }]);
-    const list = await fetch(`${url}/api/v1/things?size=2&large=true`);
+    const list = await fetch(`${url}/api/v2/things?size=2&large=true`);
     expect(await list.json()).toEqual({ items: [{ id: "jar", size: 12, by: "ada" }] });
-    const text = await fetch(`${url}/api/v1/things/jar/text`);
+    const text = await fetch(`${url}/api/v2/things/jar/text`);
     expect(text.headers.get("content-type")).toMatch(/^application\/yaml/);
     expect(await text.text()).toBe("size: 12\n");
-    const removed = await fetch(`${url}/api/v1/things/jar?force=true`, { method: "DELETE" });
+    const removed = await fetch(`${url}/api/v2/things/jar?force=true`, { method: "DELETE" });
     expect([removed.status, await removed.text()]).toEqual([204, ""]);
   });
 
@@ -36,12 +36,12 @@ describe("a procedure's route", () => {
       input: z.strictObject({}),
       output: z.null(),
       right: { verb: "update", resource: "jobs" },
-      http: { method: "POST", path: "/api/v1/wait" },
+      http: { method: "POST", path: "/api/v2/wait" },
     });
     const more = [implement(wait, (_, context) => (called.resolve(context), done.promise))];
     const { url, fetch } = await startApi({ more });
     const client = new AbortController();
-    const response = fetch(`${url}/api/v1/wait`, { method: "POST", signal: client.signal });
+    const response = fetch(`${url}/api/v2/wait`, { method: "POST", signal: client.signal });
     const { isAbandoned } = await called.promise;
     expect(isAbandoned?.()).toBe(false);
     client.abort();
@@ -58,7 +58,7 @@ describe("a procedure's route", () => {
       input: z.strictObject({}),
       output: z.null(),
       right: { verb: "update", resource: "jobs" },
-      http: { method: "POST", path: "/api/v1/knock" },
+      http: { method: "POST", path: "/api/v2/knock" },
     });
     const answer = implement(knock, (_, { arrival, tell }) => {
       arrivals.push(arrival);
@@ -69,7 +69,7 @@ describe("a procedure's route", () => {
     const agent = new Agent({ keepAlive: true, maxSockets: 1 });
     onTestFinished(() => agent.destroy());
     for (let round = 0; round < 3; round++) {
-      const sent = request(`${url}/api/v1/knock`, { method: "POST", agent, headers: asUser("ada") }).end();
+      const sent = request(`${url}/api/v2/knock`, { method: "POST", agent, headers: asUser("ada") }).end();
       const [response] = (await once(sent, "response")) as [IncomingMessage];
       expect(response.statusCode).toBe(204);
       await once(response.resume(), "end");
@@ -82,8 +82,8 @@ describe("a procedure's route", () => {
 
   it("audits who read a secret", async () => {
     const { url, fetch, security } = await startApi();
-    await fetch(`${url}/api/v1/things`);
-    await fetch(`${url}/api/v1/things/box/text`);
+    await fetch(`${url}/api/v2/things`);
+    await fetch(`${url}/api/v2/things/box/text`);
     expect(security.records).toMatchObject([
       { actor: "ada", action: "things.print", target: "box", outcome: "allowed" },
     ]);
@@ -94,7 +94,7 @@ describe("a procedure's route", () => {
     const problemOf = async (method: string, path: string, body?: string) => {
       const headers: Record<string, string> =
         body === undefined ? {} : { "content-type": "application/json" };
-      const answer = await fetch(`${url}/api/v1/${path}`, { method, headers, body: body ?? null });
+      const answer = await fetch(`${url}/api/v2/${path}`, { method, headers, body: body ?? null });
       expect(answer.status).toBe(400);
       return ((await answer.json()) as Problem).fields?.map(({ field }) => field);
     };
@@ -112,7 +112,7 @@ describe("a procedure's route", () => {
 
   it("checks the right before the body, and audits the denial", async () => {
     const { url, security } = await startApi();
-    const answer = await fetch(`${url}/api/v1/things/jar`, {
+    const answer = await fetch(`${url}/api/v2/things/jar`, {
       method: "PUT",
       headers: { ...asUser("nemo"), "content-type": "text/plain" },
       body: "no JSON",
@@ -126,7 +126,7 @@ describe("a procedure's route", () => {
   it("runs a repeated change once, and repeats its status and entity tag", async () => {
     const { url, fetch, nodes } = await startApi();
     const register = async () => {
-      const answer = await fetch(`${url}/api/v1/nodes`, {
+      const answer = await fetch(`${url}/api/v2/nodes`, {
         method: "POST",
         headers: { "content-type": "application/json", "idempotency-key": "key-0001" },
         body: '{"address":"roof.local"}',
@@ -142,8 +142,8 @@ describe("a procedure's route", () => {
   it("accepts the malformed and reused idempotency keys that a released route accepted", async () => {
     const { url, fetch, nodes } = await startApi();
     for (const name of ["roof", "shed"]) {
-      const answer = await fetch(`${url}/api/v1/nodes/${nodeId(1)}`, {
-        method: "PUT",
+      const answer = await fetch(`${url}/api/v2/nodes/${nodeId(1)}`, {
+        method: "PATCH",
         headers: { "content-type": "application/json", "idempotency-key": "x" },
         body: JSON.stringify({ name }),
       });

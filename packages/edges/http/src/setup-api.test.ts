@@ -14,7 +14,7 @@ describe("a node that is not set up", () => {
     for (const route of memberRoutes()
       .map(nameOf)
       .filter((name) => !publicSetupRoutes.includes(name))) {
-      if (route.endsWith("/api/v1/session")) continue;
+      if (route.endsWith("/api/v2/session")) continue;
       const refused = await ask(url, route, asUser("ada"));
       expect([route, refused.status]).toEqual([route, 403]);
       expect(await refused.json()).toMatchObject({
@@ -22,13 +22,13 @@ describe("a node that is not set up", () => {
         detail: "This node is not set up yet",
       });
     }
-    expect(await handshake(url, "/api/v1/events", {})).toBe(403);
+    expect(await handshake(url, "/api/v2/events", {})).toBe(403);
   });
 
   it("can only be set up with the right set-up code", async () => {
     const url = await startSetupApi();
     const setUp = (code: string) =>
-      fetch(`${url}/api/v1/setup`, {
+      fetch(`${url}/api/v2/setup`, {
         method: "POST",
         headers: { "content-type": "application/json" },
         body: JSON.stringify({ code, meshName: "home", userName: "ada", password: PASSWORD }),
@@ -36,7 +36,7 @@ describe("a node that is not set up", () => {
     const wrong = await setUp("ABCDE-ABCDE-ABCDE-ABCDE");
     expect(wrong.status).toBe(400);
     expect(await wrong.json()).toMatchObject({ fields: [{ field: "code" }] });
-    const status = await (await fetch(`${url}/api/v1/session`)).json();
+    const status = await (await fetch(`${url}/api/v2/session`)).json();
     expect(status).toMatchObject({ state: "unclaimed", lockedUntil: "2026-11-21T10:01:00.000Z" });
     expect((await setUp(SETUP_CODE)).status).toBe(201);
   });
@@ -46,7 +46,7 @@ describe("a node that is not set up", () => {
     const login = { piUser: "ann", piPassword: PASSWORD };
     expect(await createClient({ baseUrl: url }).setupCode(login)).toBe(SETUP_CODE);
     const post = (body: object) =>
-      fetch(`${url}/api/v1/setup/code`, {
+      fetch(`${url}/api/v2/setup/code`, {
         method: "POST",
         headers: { "content-type": "application/json" },
         body: JSON.stringify(body),
@@ -59,7 +59,7 @@ describe("a node that is not set up", () => {
   it("rejects oversized bodies and cross-origin requests", async () => {
     const url = await startSetupApi();
     const post = (headers: Record<string, string>, body: string) =>
-      fetch(`${url}/api/v1/setup`, {
+      fetch(`${url}/api/v2/setup`, {
         method: "POST",
         headers: { "content-type": "application/json", ...headers },
         body,
@@ -73,7 +73,7 @@ describe("a node that is not set up", () => {
     const url = await startSetupApi({ limits: { requestTimeoutMs: 60_000 } });
     const backup = "x".repeat(22 * 1024 ** 2);
     const restore = (code: string, headers: Record<string, string> = {}) =>
-      fetch(`${url}/api/v1/setup/restore`, {
+      fetch(`${url}/api/v2/setup/restore`, {
         method: "POST",
         headers: { "content-type": "application/json", ...headers },
         body: JSON.stringify({ code, backup, key: "key", userName: "ada", password: PASSWORD }),
@@ -97,7 +97,7 @@ describe("a node that is not set up", () => {
 
   it("explains how to set it up even without the UI", async () => {
     const page = await (await fetch(`${await startSetupApi()}/`)).text();
-    expect(page).toContain("/api/v1/setup");
+    expect(page).toContain("/api/v2/setup");
     expect(page).toContain("set-up code");
   });
 });

@@ -18,7 +18,7 @@ const uploadThing = uploadProcedure({
   input: z.strictObject({ name: z.string().regex(/^[a-z]+$/), label: z.string().max(5).optional() }),
   output: resultSchema,
   right: { verb: "create", resource: "k3s-releases" },
-  http: { method: "PUT", path: "/api/v1/things/{name}/file", status: 201 },
+  http: { method: "PUT", path: "/api/v2/things/{name}/file", status: 201 },
   maxBytes: 20 * MEGABYTE,
 });
 
@@ -45,7 +45,7 @@ function taking() {
 }
 
 const head = (headers: readonly string[]) =>
-  ["PUT /api/v1/things/jar/file HTTP/1.1", "Host: localhost", ...headers, "", ""].join("\r\n");
+  ["PUT /api/v2/things/jar/file HTTP/1.1", "Host: localhost", ...headers, "", ""].join("\r\n");
 const bearer = `Authorization: ${asUser("ada").authorization}`;
 
 describe("an upload", () => {
@@ -53,7 +53,7 @@ describe("an upload", () => {
     const { uploads } = taking();
     const { url, fetch } = await startApi({ uploads });
     const body = Buffer.alloc(10 * MEGABYTE, "abc");
-    const answer = await fetch(`${url}/api/v1/things/jar/file?label=jam`, { method: "PUT", body });
+    const answer = await fetch(`${url}/api/v2/things/jar/file?label=jam`, { method: "PUT", body });
     expect(answer.status).toBe(201);
     const sha256 = createHash("sha256").update(body).digest("hex");
     expect(await answer.json()).toEqual({ name: "jar", label: "jam", bytes: body.byteLength, sha256 });
@@ -73,7 +73,7 @@ describe("an upload", () => {
       // The body was never requested, or a 100 response would come first.
       expect(await untilClosed(socket)).toMatch(new RegExp(`^HTTP/1\\.1 ${status} `));
     }
-    const wrong = await fetch(`${url}/api/v1/things/JAR/file`, { method: "PUT", body: "x" });
+    const wrong = await fetch(`${url}/api/v2/things/JAR/file`, { method: "PUT", body: "x" });
     expect(wrong.status).toBe(400);
     expect(began).not.toHaveBeenCalled();
   });

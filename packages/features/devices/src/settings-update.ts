@@ -3,6 +3,7 @@ import {
   type DeviceSettings,
   type DeviceUpdate,
   originOf,
+  PROTECTING_SETTINGS,
   pinSettings,
   type SettingName,
   settingsOfKind,
@@ -13,18 +14,7 @@ import {
 import { PIN_SETTINGS } from "./kinds/outputs.ts";
 import { settingsOnMqtt } from "./mqtt/address.ts";
 
-/** Clients and nodes of 0.2.0 drop these from what they read, so only `unset` removes them, and `replace` does not. */
-const PROTECTING_SETTINGS: readonly SettingName[] = [
-  "afterMaxOn",
-  "riseWithinSeconds",
-  "minRise",
-  "unattendedSeconds",
-  "paths",
-  "ranges",
-  "maxPerHour",
-];
-
-/** Makes a replacement also remove the protecting settings that it leaves out. Only for a client that knows them. */
+/** Makes a replacement also remove the protecting settings that it leaves out. */
 export function withExplicitRemovals(current: DeviceSettings, update: DeviceUpdate): DeviceUpdate {
   const omitted = PROTECTING_SETTINGS.filter(
     (name) => current[name] !== undefined && update[name] === undefined,

@@ -253,7 +253,6 @@ export class Editor {
     const { nodes, timeZone } = this.#components;
     const [latest] = latestFirst(state.intended);
     const before = latest && currentSpec(latest, timeZone());
-    if (before !== undefined && call.isFromOlderClient === true) checkNothingDropped(before, request);
     const spec = await this.checked(request, call, before);
     this.#demandControl(state, call, spec);
     const signed = await this.#placeAndSign(spec, latest?.node ?? nodes.self, call);
@@ -392,16 +391,6 @@ export function verifiedTextOf({ change, intended }: RuleState): PlacedSpec | un
     (copy) => targetsOf(change).includes(copy.node) && fingerprintOf(copy.spec) === fingerprintOf(spec),
   );
   return isCurrent ? spec : undefined;
-}
-
-/** A client of 0.2.0 drops these fields from a rule that it reads. @throws MeshError FAILED_PRECONDITION */
-function checkNothingDropped(before: RuleSpec, request: RuleRequest): void {
-  const dropped = (["block", "orWhen", "remindEverySeconds"] as const).find(
-    (field) => before[field] !== undefined && request[field] === undefined,
-  );
-  if (dropped === undefined) return;
-  const message = `Saving ${before.name} with an older client would remove its ${dropped}. Upgrade the client, or use the page`;
-  throw new MeshError("FAILED_PRECONDITION", message, { manual: "reference/mixed-versions#earlier-clients" });
 }
 
 function notFound(name: string): MeshError {

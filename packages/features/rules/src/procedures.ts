@@ -25,7 +25,6 @@ export function ruleProcedures(
     implement(contract.listRules, async ({ device }, call) => {
       const rules = await registry();
       const { deleting, items } = await rules.list(device, call);
-      if (call.isFromOlderClient === true) return { items: await rules.described(withoutNewer(items), call) };
       return { items: await rules.described(items, call), ...(deleting.length > 0 && { deleting }) };
     }),
     implement(contract.getRule, ({ name }, call) => described(call, (rules) => rules.get(name, call))),

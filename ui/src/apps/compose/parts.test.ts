@@ -8,7 +8,7 @@ it("links to an app without opener or referrer", () => {
   });
 });
 
-it.each(["javascript:alert(1)", "data:text/html,x", "/api/v1/nodes"])(
+it.each(["javascript:alert(1)", "data:text/html,x", "/api/v2/nodes"])(
   "shows the address %s as text",
   (url) => {
     expect(AppLink({ url })).toMatchObject({ type: "span", props: { children: url } });

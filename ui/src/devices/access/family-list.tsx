@@ -6,7 +6,6 @@ import {
   removeUser,
   type Takeover,
 } from "@pi-controller/access/contract";
-import { joinRules } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
 import { LoadedTable } from "../../components/list-table.tsx";
@@ -40,7 +39,7 @@ export function FamilyList({ devices }: { readonly devices: readonly ListedDevic
         client.call(listUsers, {}, call),
         client.call(listRoles, {}, call),
       ]);
-      return familyMembers(users.items, roles.items.map(joinRules));
+      return familyMembers(users.items, roles.items);
     },
     [changes],
   );

@@ -8,7 +8,7 @@ export function ReportPanel({ device: { channels, name } }: { readonly device: L
   const samples = channels.map((channel) => [channel.name, channel.type === "binary" ? 1 : 21.5] as const);
   const pictl = `pictl devices report ${name} ${samples.map((sample) => sample.join("=")).join(" ")}`;
   const curl = [
-    `curl ${location.origin}/api/v1/devices/${name}/readings`,
+    `curl ${location.origin}/api/v2/devices/${name}/readings`,
     '-H "Authorization: Bearer $TOKEN"',
     '-H "Content-Type: application/json"',
     `-d '${JSON.stringify({ values: Object.fromEntries(samples) })}'`,

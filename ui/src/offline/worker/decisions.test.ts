@@ -14,8 +14,8 @@ describe("kindOf", () => {
   );
 
   it.each([
-    "api/v1/oidc/login",
-    "api/v1/backups/1/file",
+    "api/v2/oidc/login",
+    "api/v2/backups/1/file",
     "manual/",
     "root.crt",
     "metrics",
@@ -34,7 +34,7 @@ describe("kindOf", () => {
       "assets/page-12345678.js",
       "icon.svg",
       "",
-      "api/v1/devices",
+      "api/v2/devices",
       "manual/assets/a.css",
       "sw.js",
     ];

@@ -186,7 +186,7 @@ function IssuedDialog({ certificate, onClose }: IssuedProperties) {
         <p>
           <code class="block">
             curl --cert client.pem --key client.key --cacert pi-controller-root.pem {ownUrl}
-            /api/v1/nodes
+            /api/v2/nodes
           </code>
         </p>
         <div class="actions">

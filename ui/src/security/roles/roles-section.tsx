@@ -1,11 +1,5 @@
 import { listRoles, putRole, removeRole } from "@pi-controller/access/contract";
-import {
-  joinRules,
-  parseInput,
-  type RoleView,
-  roleChangeSchema,
-  roleNameSchema,
-} from "@pi-controller/schema";
+import { parseInput, type RoleView, roleChangeSchema, roleNameSchema } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import * as z from "zod";
 import { Button } from "../../components/button.tsx";
@@ -29,7 +23,7 @@ import { addDraft, draftsOf, rulesOf, ruleText } from "./rules.ts";
 /** Built-in and custom roles. */
 export function RolesSection() {
   const client = useClient();
-  const loaded = useLoaded(async (peer, call) => (await peer.call(listRoles, {}, call)).items.map(joinRules));
+  const loaded = useLoaded(async (peer, call) => (await peer.call(listRoles, {}, call)).items);
   const [editing, setEditing] = useState<RoleView | "new" | null>(null);
   const [removing, setRemoving] = useState<RoleView | null>(null);
   const may = useMayWithAuthority();

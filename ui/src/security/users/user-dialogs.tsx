@@ -1,7 +1,6 @@
 import { createUser, getUser, listRoles, updateUser } from "@pi-controller/access/contract";
 import {
   displayNameSchema,
-  joinRules,
   parseInput,
   type UserChange,
   type UserView,
@@ -182,7 +181,7 @@ interface RoleChoiceProperties {
 }
 
 function RoleChoice({ chosen, onChange }: RoleChoiceProperties) {
-  const loaded = useLoaded(async (peer, call) => (await peer.call(listRoles, {}, call)).items.map(joinRules));
+  const loaded = useLoaded(async (peer, call) => (await peer.call(listRoles, {}, call)).items);
   const problem = useProblems("roles").problemUnder("roles");
   const known = loaded.value ?? [];
   // Lists deleted roles that the user still has, so that they can be unticked.

@@ -1,6 +1,6 @@
 import "./edit.css";
 import { listRoles, listUsers } from "@pi-controller/access/contract";
-import { fieldError, joinRules } from "@pi-controller/schema";
+import { fieldError } from "@pi-controller/schema";
 import { setView, type View } from "@pi-controller/views/contract";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
@@ -94,9 +94,7 @@ function HiddenDevices({ devices, rows, users }: HiddenProperties) {
     ]);
     return people.items.map((user) => ({
       user,
-      rules: roles.items
-        .filter(({ name }) => user.roles.includes(name))
-        .flatMap((role) => joinRules(role).rules),
+      rules: roles.items.filter(({ name }) => user.roles.includes(name)).flatMap((role) => role.rules),
     }));
   });
   return (

@@ -5,7 +5,6 @@ import {
   type PrincipalView,
   type Rule,
   type SessionStatus,
-  splitRules,
 } from "@pi-controller/schema";
 import {
   fingerprintOf,
@@ -182,6 +181,6 @@ export function principalView(
     // Released clients do not know these kinds. They can tell by the name's prefix: `unix:`, `job:` or `tablet:`.
     via: via === "unix-group" ? "session" : via === "job" || via === "tablet" ? "jwt" : via,
     roles: [...roles],
-    ...splitRules(rules),
+    rules: [...rules],
   };
 }

@@ -19,7 +19,7 @@ export const listAuditRecords = procedure({
   at: ({ node }) => node,
   isUntimed: true,
   errors: ["NOT_FOUND", "UNAVAILABLE"],
-  http: { method: "GET", path: "/api/v1/audit" },
+  http: { method: "GET", path: "/api/v2/audit" },
 });
 
 const meshAuditQuerySchema = auditQuerySchema.omit({ node: true }).extend({
@@ -45,7 +45,7 @@ export const listMeshAuditRecords = procedure({
   returns: "One page of records, and the nodes that did not answer",
   right: { verb: "list", resource: "audit" },
   isUntimed: true,
-  http: { method: "GET", path: "/api/v1/audit/all" },
+  http: { method: "GET", path: "/api/v2/audit/all" },
 });
 
 /** Why a page of all nodes' records is incomplete or doubtful, as sentences. */
@@ -65,5 +65,5 @@ export const getInventory = procedure({
   returns: "The inventory",
   right: { verb: "get", resource: "inventory" },
   errors: [],
-  http: { method: "GET", path: "/api/v1/inventory" },
+  http: { method: "GET", path: "/api/v2/inventory" },
 });

@@ -12,9 +12,9 @@ import * as z from "zod";
 import { confirmedByPassword } from "./confirmation.ts";
 import { ownOrAllSchema } from "./logins.ts";
 
-const certificates = "/api/v1/certificates";
-const rootCertificate = "/api/v1/root-certificate";
-const clientCertificates = "/api/v1/client-certificates";
+const certificates = "/api/v2/certificates";
+const rootCertificate = "/api/v2/root-certificate";
+const clientCertificates = "/api/v2/client-certificates";
 
 export const listCertificates = procedure({
   name: "certificates.list",

@@ -16,8 +16,8 @@ import * as z from "zod";
 import { confirmedByPassword } from "./confirmation.ts";
 import { tokenFields } from "./logins.ts";
 
-const pendingNodes = "/api/v1/pending-nodes";
-const joinTokens = "/api/v1/join-tokens";
+const pendingNodes = "/api/v2/pending-nodes";
+const joinTokens = "/api/v2/join-tokens";
 const node = { id: nodeIdSchema };
 
 export const listPendingNodes = procedure({
@@ -120,7 +120,7 @@ export const revokeNode = procedure({
   returns: "The node is revoked",
   right: { verb: "revoke", resource: "nodes", name: "id" },
   errors: ["NOT_FOUND"],
-  http: { method: "POST", path: "/api/v1/nodes/{id}/revoke", body: revocationRequestSchema },
+  http: { method: "POST", path: "/api/v2/nodes/{id}/revoke", body: revocationRequestSchema },
 });
 
 export const REPLACE_INSTEAD_OF_LEAVING =
@@ -138,5 +138,5 @@ export const leaveMesh = procedure({
   // Leaving is revoking this node.
   right: { verb: "revoke", resource: "nodes" },
   errors: [],
-  http: { method: "POST", path: "/api/v1/mesh/leave" },
+  http: { method: "POST", path: "/api/v2/mesh/leave" },
 });

@@ -10,7 +10,7 @@ import * as z from "zod";
 import { confirmedByPassword } from "./confirmation.ts";
 import { userIdSchema } from "./users.ts";
 
-export const INVITATIONS_PATH = "/api/v1/invitations";
+export const INVITATIONS_PATH = "/api/v2/invitations";
 export const INVITATION_DAYS = { usual: 7, longest: 30 } as const;
 
 /** The token is in the fragment, which a browser sends to no server. @param baseUrl of any node, without a trailing `/` */
@@ -81,5 +81,5 @@ export const reinviteUser = procedure({
   right: { verb: "update", resource: "users", name: "id" },
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
   meanings: { FAILED_PRECONDITION: "The user is an admin, or is disabled" },
-  http: { method: "POST", path: "/api/v1/users/{id}/reinvite", body: termsSchema },
+  http: { method: "POST", path: "/api/v2/users/{id}/reinvite", body: termsSchema },
 });

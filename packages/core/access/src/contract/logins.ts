@@ -20,10 +20,10 @@ import * as z from "zod";
 import { confirmedByPassword } from "./confirmation.ts";
 import { takeoverFields } from "./removal.ts";
 
-const session = "/api/v1/session";
+const session = "/api/v2/session";
 const secondFactor = `${session}/second-factor`;
-const sessions = "/api/v1/sessions";
-const apiTokens = "/api/v1/api-tokens";
+const sessions = "/api/v2/sessions";
+const apiTokens = "/api/v2/api-tokens";
 /** The id of an API token or a join token. */
 export const tokenFields = { id: z.string().regex(/^[a-z0-9]{1,32}$/, "must be the id of a token") };
 /** The query for a list of the caller's own objects. `all=true` lists those of all users, and needs a right. */
@@ -287,7 +287,7 @@ export const findTerminalLogin = procedure({
   effect: "read",
   // The code is a secret, so the audit log shows who tried one.
   isSecret: true,
-  http: { method: "POST", path: "/api/v1/terminal-logins/find" },
+  http: { method: "POST", path: "/api/v2/terminal-logins/find" },
 });
 
 export const approveTerminalLogin = procedure({
@@ -301,5 +301,5 @@ export const approveTerminalLogin = procedure({
   changes: "credentials",
   announcement: "gave a program an API token",
   isUntimed: true,
-  http: { method: "POST", path: "/api/v1/terminal-logins/approve" },
+  http: { method: "POST", path: "/api/v2/terminal-logins/approve" },
 });

@@ -46,7 +46,7 @@ export const listLogins = procedure({
   allUsersRight: { verb: "list", resource: "sessions" },
   effect: "read",
   errors: [],
-  http: { method: "GET", path: "/api/v1/logins" },
+  http: { method: "GET", path: "/api/v2/logins" },
 });
 
 export const listNodeSessions = procedure({
@@ -90,7 +90,7 @@ export const logOutEverywhere = procedure({
   output: logoutResultSchema,
   right: "authenticated",
   effect: "destructive",
-  http: { method: "POST", path: "/api/v1/logins/revoke-all" },
+  http: { method: "POST", path: "/api/v2/logins/revoke-all" },
 });
 
 export const logOutToken = procedure({
@@ -106,7 +106,7 @@ export const logOutToken = procedure({
   idempotency: "none",
   isUntimed: true,
   errors: ["FAILED_PRECONDITION"],
-  http: { method: "POST", path: "/api/v1/api-tokens/log-out" },
+  http: { method: "POST", path: "/api/v2/api-tokens/log-out" },
 });
 
 export const logOutUser = procedure({
@@ -120,7 +120,7 @@ export const logOutUser = procedure({
   right: { verb: "update", resource: "users", name: "id" },
   effect: "destructive",
   errors: ["NOT_FOUND"],
-  http: { method: "POST", path: "/api/v1/users/{id}/log-out", body: logoutRequestSchema },
+  http: { method: "POST", path: "/api/v2/users/{id}/log-out", body: logoutRequestSchema },
 });
 
 /** Explains why a list lacks a node's sessions. */

@@ -3,7 +3,7 @@ import { confirmationSchema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { confirmedByPassword } from "./confirmation.ts";
 
-const providers = "/api/v1/oidc-providers";
+const providers = "/api/v2/oidc-providers";
 
 const providerSchema = z.object({
   id: z.string(),

@@ -17,9 +17,9 @@ import * as z from "zod";
 import { confirmedByPassword } from "./confirmation.ts";
 import { takeoverFields } from "./removal.ts";
 
-const users = "/api/v1/users";
-const secondFactorPolicy = "/api/v1/second-factor-policy";
-const roles = "/api/v1/roles";
+const users = "/api/v2/users";
+const secondFactorPolicy = "/api/v2/second-factor-policy";
+const roles = "/api/v2/roles";
 /** Strict, because the audit log stores valid ids from the path, and must not store a token pasted by mistake. */
 export const userIdSchema = z.string().regex(/^user-[a-z0-9]{1,64}$/, "must be the id of a user");
 const user = { id: userIdSchema };
@@ -58,7 +58,7 @@ export const listUserNames = procedure({
   right: "authenticated",
   effect: "read",
   errors: [],
-  http: { method: "GET", path: "/api/v1/user-names" },
+  http: { method: "GET", path: "/api/v2/user-names" },
 });
 
 export const createUser = procedure({
@@ -99,7 +99,7 @@ export const updateUser = procedure({
   right: { verb: "update", resource: "users", name: "id" },
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
   isRevised: true,
-  http: { method: "PUT", path: `${users}/{id}`, body: change },
+  http: { method: "PATCH", path: `${users}/{id}`, body: change },
 });
 
 export const removeUser = procedure({

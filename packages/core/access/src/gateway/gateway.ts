@@ -58,9 +58,7 @@ export interface KnownCaller extends Pick<AuditedRequest, "edge" | "origin"> {
 }
 
 export interface GatewayCallOptions
-  extends Partial<
-    Pick<CallContext, "arrival" | "idempotencyKey" | "ifMatch" | "isAbandoned" | "isFromOlderClient" | "tell">
-  > {
+  extends Partial<Pick<CallContext, "arrival" | "idempotencyKey" | "ifMatch" | "isAbandoned" | "tell">> {
   /** Time that the request has already taken. It counts against the deadline. */
   readonly elapsedMs?: number;
   /** What is left of the client's own deadline. It can only shorten the gateway's. */

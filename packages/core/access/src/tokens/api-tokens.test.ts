@@ -77,13 +77,9 @@ describe("ApiTokens", () => {
     }
   });
 
-  it("returns scope rules that the first release does not know in a separate field", async () => {
-    const rule = { verbs: ["get" as const], names: ["home"] };
-    const scope = [{ ...rule, resources: ["nodes" as const, "clusters" as const] }];
-    expect(await here.apiTokens.create({ ...request, scope }, bob)).toMatchObject({
-      scope: [{ ...rule, resources: ["nodes"] }],
-      laterScope: [{ ...rule, resources: ["clusters"] }],
-    });
+  it("returns a scope as it was written", async () => {
+    const scope = [{ verbs: ["get" as const], names: ["home"], resources: ["nodes", "clusters"] }];
+    expect(await here.apiTokens.create({ ...request, scope }, bob)).toMatchObject({ scope });
   });
 
   it("issues a token that works on every node, within its scope and its user's rights", async () => {

@@ -7,7 +7,6 @@ import {
   type NewApiToken,
   type NodeId,
   requireKnownResources,
-  splitRules,
 } from "@pi-controller/schema";
 import {
   datedBy,
@@ -144,23 +143,13 @@ export class ApiTokens {
       name,
       userId: user,
       userName: trust.view.users.get(user)?.name ?? "",
-      ...splitScope(scope),
+      scope,
       createdAt,
       expiresAt,
       node,
       state: credentialState(token, trust.view, trust.now()),
     };
   }
-}
-
-function splitScope(scope: ApiToken["scope"]): Pick<ApiTokenView, "scope" | "laterScope" | "extraScope"> {
-  if (scope === null) return { scope };
-  const { rules, laterRules, extraRules } = splitRules(scope);
-  return {
-    scope: rules,
-    ...(laterRules && { laterScope: laterRules }),
-    ...(extraRules && { extraScope: extraRules }),
-  };
 }
 
 function requireUser({ principal }: Acting): string {

@@ -5,7 +5,7 @@ import {
   describeChanges,
   type PartRestoreRequest,
 } from "@pi-controller/feature/backup";
-import { fieldError, joinRules, type RoleView, splitRules, type UserView } from "@pi-controller/schema";
+import { fieldError, type RoleView, type UserView } from "@pi-controller/schema";
 import { type StatementOf, savedStatements, type Trust, verifySaved } from "@pi-controller/trust";
 import * as z from "zod";
 import { createUser, listRoles, listUsers, putRole, updateUser } from "../contract/index.ts";
@@ -46,9 +46,7 @@ function compareRole(
   request: PartRestoreRequest,
 ): Difference | undefined {
   const current = roles.find((role) => role.name === name);
-  // A listed role has its rules in three fields, by the release that introduced their resources.
-  const hasSameRights =
-    current && isDeepStrictEqual(joinRules(current).rules, joinRules(splitRules(rules)).rules);
+  const hasSameRights = isDeepStrictEqual(current?.rules, rules);
   const changes =
     current === undefined
       ? ["Add the role again"]

@@ -8,7 +8,6 @@ import {
   type RoleView,
   requireKnownResources,
   roleNameSchema,
-  splitRules,
 } from "@pi-controller/schema";
 import {
   type AuthorityKey,
@@ -34,13 +33,13 @@ export function listRoles({ accessModel, roles }: Pick<TrustView, "accessModel" 
   const builtIn = Object.entries(accessModel.builtInRoles).map(([name, { description, rules }]) => ({
     name,
     description,
-    ...splitRules(rules),
+    rules: [...rules],
     builtIn: true,
   }));
   const custom = [...roles.values()]
     .filter(({ name }) => !isReservedRole(name))
     .toSorted((one, other) => (one.name < other.name ? -1 : 1))
-    .map(({ name, description, rules }) => ({ name, description, ...splitRules(rules), builtIn: false }));
+    .map(({ name, description, rules }) => ({ name, description, rules, builtIn: false }));
   return [...builtIn.filter(({ name }) => isReservedRole(name) || !roles.has(name)), ...custom];
 }
 
@@ -67,7 +66,7 @@ export async function putRole(
     await publishRole(trust, { name, description, rules: change.rules, deleted: false }, authority);
     return description;
   });
-  return { name, description, ...splitRules(change.rules), builtIn: false };
+  return { name, description, rules: change.rules, builtIn: false };
 }
 
 export async function removeRole(

@@ -345,8 +345,7 @@ describe("Roles", () => {
       { field: "rules[0].resources[0]", message: expect.stringContaining("fans") },
     ]);
     expect(here.users.roles().at(-1)).toMatchObject({
-      rules: [],
-      extraRules: [{ verbs: ["get"], resources: ["fans"] }],
+      rules: [{ verbs: ["get"], resources: ["fans"] }],
     });
   });
 

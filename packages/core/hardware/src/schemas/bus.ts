@@ -50,7 +50,7 @@ export function isI2cWrite({ op }: I2cOperation): boolean {
   return op === "write" || op === "write-register";
 }
 
-/** Body of `POST /api/v1/gpio/{id}/i2c`. The operations run in order, with exclusive use of the bus. */
+/** Body of `POST /api/v2/pins/{id}/i2c`. The operations run in order, with exclusive use of the bus. */
 export const i2cTransactionSchema = z.strictObject({
   token: fencingTokenSchema,
   operations: z.array(i2cOperationSchema).min(1).max(64).describe("The reads and writes, in order"),
@@ -61,7 +61,7 @@ export type I2cTransaction = z.infer<typeof i2cTransactionSchema>;
 export const busResultSchema = z.object({ results: z.array(z.array(z.int()).nullable()) });
 export type BusResult = z.infer<typeof busResultSchema>;
 
-/** Body of `POST /api/v1/gpio/{id}/spi`: the chip stays selected over all transfers. */
+/** Body of `POST /api/v2/pins/{id}/spi`: the chip stays selected over all transfers. */
 export const spiTransactionSchema = z.strictObject({
   token: fencingTokenSchema,
   mode: z

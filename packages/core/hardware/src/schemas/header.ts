@@ -48,7 +48,7 @@ export const pwmChannelSchema = z.object({
   fixedFunction: z.boolean().optional(),
 });
 
-/** Response of `GET /api/v1/nodes/{id}/gpio`: a node's pins, their capabilities and their reservations. */
+/** Response of `GET /api/v2/nodes/{id}/pins`: a node's pins, their capabilities and their reservations. */
 export const nodeGpioSchema = z.object({
   node: nodeIdSchema,
   nodeName: z.string(),

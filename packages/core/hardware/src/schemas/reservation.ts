@@ -72,7 +72,7 @@ const terms = {
     .describe("Keep the value across a restart (default: only if the lease never ends)"),
 } as const;
 
-/** Body of `POST /api/v1/gpio`: a claim on one pin or device of one node. */
+/** Body of `POST /api/v2/pins`: a claim on one pin or device of one node. */
 export const reservationRequestSchema = z.strictObject({
   node: nodeIdSchema,
   resource: gpioResourceTextSchema.describe(

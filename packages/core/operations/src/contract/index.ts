@@ -77,7 +77,7 @@ export const operationPageSchema = z.object({
 });
 export type OperationPage = z.infer<typeof operationPageSchema>;
 
-const operations = "/api/v1/operations";
+const operations = "/api/v2/operations";
 
 export const listOperations = procedure({
   name: "operations.list",

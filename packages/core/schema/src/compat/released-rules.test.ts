@@ -1,7 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { Rule } from "../access.ts";
 import { accessModelOf } from "../manifest/access-model.ts";
-import { joinRules } from "../rights.ts";
 import { releasedRuleSchema, splitRules } from "./released-rules.ts";
 
 describe("splitRules", () => {
@@ -15,7 +14,6 @@ describe("splitRules", () => {
       rules: [{ verbs: ["get"], resources: ["nodes"], names: ["home"] }, rules[1]],
       laterRules: [{ verbs: ["get"], resources: ["clusters"], names: ["home"] }],
     });
-    expect(joinRules(split).rules).toHaveLength(3);
   });
 
   it("adds no fields for rules that every release knows", () => {
@@ -31,6 +29,5 @@ describe("splitRules", () => {
       extraRules: [{ verbs: ["get"], resources: ["fans"], namespaces: ["home"] }],
     });
     expect(releasedRuleSchema.safeParse(split.extraRules?.[0]).success).toBe(false);
-    expect(joinRules(split)).toEqual({ rules: [split.laterRules?.[0], split.extraRules?.[0]] });
   });
 });

@@ -47,7 +47,7 @@ export const releasedResources: readonly Resource[] = [...firstResources, ...lat
 /** A rule in the response fields that those releases read. */
 export const releasedRuleSchema = ruleSchemaWith(z.enum([...firstResources, ...laterResources]));
 
-/** The fields of a response that hold rules. `joinRules` reassembles them. */
+/** The fields that hold rules in a response of /api/v1. */
 export const splitRulesShape = {
   rules: z.array(releasedRuleSchema),
   laterRules: z

@@ -1,6 +1,7 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { accessText, jsonSchemaOf } from "@pi-controller/http";
 import { type Batch, type CallFacts, type ProcedureDefinition, subjectOf } from "@pi-controller/procedures";
+import { v1Method, v1Path } from "@pi-controller/procedures/v1";
 import { MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
 import { LOGGED_IN } from "../call.ts";
@@ -77,6 +78,6 @@ function summaryOf(definition: ProcedureDefinition): MessageInitShape<typeof Pro
     right: accessText(right, withForce),
     effect: toEnum(EffectSchema, effect),
     streaming: yields === true,
-    route: `${http?.method} ${http?.path}`,
+    route: `${v1Method(http?.method ?? "")} ${v1Path(http?.path ?? "")}`,
   };
 }

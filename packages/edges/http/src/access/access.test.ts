@@ -1,3 +1,4 @@
+import { V1, V2 } from "@pi-controller/procedures/v1";
 import { describe, expect, it } from "vitest";
 import { ask, handshake, memberRoutes, nameOf } from "../testing/ask.ts";
 import { publicRoutes } from "../testing/public-routes.ts";
@@ -71,30 +72,30 @@ describe("the route table", () => {
       if (status !== 403) allowed.push(nameOf(route));
     }
     expect(allowed.sort()).toEqual([
-      "DELETE /api/v1/session",
-      "DELETE /api/v1/sessions/{id}",
-      "POST /api/v1/api-tokens",
-      "POST /api/v1/api-tokens/{id}/revoke",
-      "POST /api/v1/enrolment/knock",
-      "POST /api/v1/installation/package",
-      "POST /api/v1/installation/script",
-      "POST /api/v1/invitations/accept",
-      "POST /api/v1/invitations/find",
-      "POST /api/v1/recovery",
-      "POST /api/v1/session",
-      "POST /api/v1/session/failover-pass",
-      "POST /api/v1/session/jwt",
-      "POST /api/v1/session/stop-pass",
-      "POST /api/v1/terminal-logins",
-      "POST /api/v1/terminal-logins/approve",
-      "POST /api/v1/terminal-logins/find",
-      "PUT /api/v1/session/password",
+      "DELETE /api/v2/session",
+      "DELETE /api/v2/sessions/{id}",
+      "POST /api/v2/api-tokens",
+      "POST /api/v2/api-tokens/{id}/revoke",
+      "POST /api/v2/enrolment/knock",
+      "POST /api/v2/installation/package",
+      "POST /api/v2/installation/script",
+      "POST /api/v2/invitations/accept",
+      "POST /api/v2/invitations/find",
+      "POST /api/v2/recovery",
+      "POST /api/v2/session",
+      "POST /api/v2/session/failover-pass",
+      "POST /api/v2/session/jwt",
+      "POST /api/v2/session/stop-pass",
+      "POST /api/v2/terminal-logins",
+      "POST /api/v2/terminal-logins/approve",
+      "POST /api/v2/terminal-logins/find",
+      "PUT /api/v2/session/password",
     ]);
   });
 
   it("refuses HEAD wherever it refuses GET", async () => {
     const { url } = await startApi();
-    expect((await fetch(`${url}/api/v1/nodes`, { method: "HEAD" })).status).toBe(401);
+    expect((await fetch(`${url}/api/v2/nodes`, { method: "HEAD" })).status).toBe(401);
   });
 });
 
@@ -113,14 +114,14 @@ describe("a tenant", () => {
     // The sample requests target another namespace, which only the pin's owner can know.
     const byOwner = ofTenant.filter((route) => refused.includes(nameOf(route))).map(nameOf);
     expect(byOwner.sort()).toEqual([
-      "DELETE /api/v1/gpio/{id}",
-      "GET /api/v1/gpio/{id}",
-      "POST /api/v1/gpio",
-      "POST /api/v1/gpio/{id}/i2c",
-      "POST /api/v1/gpio/{id}/renew",
-      "POST /api/v1/gpio/{id}/spi",
-      "POST /api/v1/gpio/{id}/transfer",
-      "PUT /api/v1/gpio/{id}",
+      "DELETE /api/v2/pins/{id}",
+      "GET /api/v2/pins/{id}",
+      "POST /api/v2/pins",
+      "POST /api/v2/pins/{id}/i2c",
+      "POST /api/v2/pins/{id}/renew",
+      "POST /api/v2/pins/{id}/spi",
+      "POST /api/v2/pins/{id}/transfer",
+      "PUT /api/v2/pins/{id}",
     ]);
     const others = restricted.filter((route) => !ofTenant.includes(route)).map(nameOf);
     expect(refused.filter((name) => !byOwner.includes(name)).sort()).toEqual(others.sort());
@@ -129,20 +130,20 @@ describe("a tenant", () => {
   it("can reserve only in their namespace, and cannot raise their quota", async () => {
     const { url } = await startApi();
     const reserve = (namespace: string) =>
-      fetch(`${url}/api/v1/gpio`, {
+      fetch(`${url}/api/v2/pins`, {
         method: "POST",
         headers: { ...asUser("tess"), "content-type": "application/json" },
         body: JSON.stringify({ node: nodeId(1), resource: "GPIO4", mode: { kind: "input" }, namespace }),
       });
     expect((await reserve("plant")).status).toBe(201);
     expect((await reserve("default")).status).toBe(403);
-    expect((await ask(url, "PUT /api/v1/gpio-quotas/{namespace}", asUser("tess"))).status).toBe(403);
-    expect(await handshake(url, "/api/v1/gpio/changes", asUser("tess"))).toBe(101);
-    expect(await handshake(url, "/api/v1/events", asUser("tess"))).toBe(403);
+    expect((await ask(url, "PUT /api/v2/pin-quotas/{namespace}", asUser("tess"))).status).toBe(403);
+    expect(await handshake(url, "/api/v2/pins/changes", asUser("tess"))).toBe(101);
+    expect(await handshake(url, "/api/v2/events", asUser("tess"))).toBe(403);
   });
 });
 
-const sockets = ["/api/v1/events", "/api/v1/gpio/changes"];
+const sockets = ["/api/v2/events", "/api/v2/pins/changes"];
 
 describe("WebSockets", () => {
   it.each(sockets)("require credentials and the right at %s", async (path) => {
@@ -157,22 +158,29 @@ describe("WebSockets", () => {
 describe("the inventory", () => {
   it("lists routes, streams and peer requests with their required rights", async () => {
     const { url } = await startApi();
-    const { items } = (await (await ask(url, "GET /api/v1/inventory", asUser("ada"))).json()) as {
+    const { items } = (await (await ask(url, "GET /api/v2/inventory", asUser("ada"))).json()) as {
       items: { protocol: string; name: string; access: string }[];
     };
     // The other three are /mcp, the page's links, and a request between peers.
-    expect(items).toHaveLength(routes.length + sockets.length + 3);
+    expect(items.filter(({ name }) => !name.includes(V1))).toHaveLength(routes.length + sockets.length + 3);
     expect(items).toContainEqual({
       protocol: "rest",
-      name: "DELETE /api/v1/nodes/{id}",
+      name: "PUT /api/v1/nodes/{id}",
+      access: "update nodes",
+    });
+    expect(items).toContainEqual({
+      protocol: "rest",
+      name: "DELETE /api/v2/nodes/{id}",
       access: "delete nodes",
     });
-    expect(items).toContainEqual({ protocol: "websocket", name: "/api/v1/events", access: "watch events" });
-    const ofPins = { protocol: "websocket", name: "/api/v1/gpio/changes" };
+    expect(items).toContainEqual({ protocol: "websocket", name: "/api/v2/events", access: "watch events" });
+    const ofPins = { protocol: "websocket", name: "/api/v2/pins/changes" };
     expect(items).toContainEqual({ ...ofPins, access: "watch gpio in its namespace" });
     expect(items).toContainEqual({ protocol: "request", name: "documents.sync", access: "member" });
     const open = items.filter(({ access }) => access === "public").map(({ name }) => name);
-    expect(open.sort()).toEqual([...publicRoutes].sort());
+    expect(open.sort()).toEqual(
+      [...new Set(publicRoutes.flatMap((name) => [name, name.replace(V2, V1)]))].sort(),
+    );
   });
 });
 
@@ -201,7 +209,7 @@ describe("the rate limit", () => {
     const cookie = { cookie: `session-${nodeId(0).slice(-8)}=${secret}` };
     const statuses = [];
     for (const headers of [asUser("mona"), cookie, asUser("mona"), cookie, asUser("ada")]) {
-      statuses.push((await fetch(`${url}/api/v1/mesh`, { headers })).status);
+      statuses.push((await fetch(`${url}/api/v2/mesh`, { headers })).status);
     }
     expect(statuses).toEqual([200, 200, 200, 429, 200]);
   });

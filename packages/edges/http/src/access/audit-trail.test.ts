@@ -41,8 +41,8 @@ describe("the audit log", () => {
 
   it("records the actor, action and target", async () => {
     const { url, security } = await startApi();
-    await ask(url, "POST /api/v1/nodes/{id}/revoke", { ...asUser("ada"), "x-correlation-id": "id-1" });
-    await ask(url, "PUT /api/v1/roles/{name}", asUser("mona"));
+    await ask(url, "POST /api/v2/nodes/{id}/revoke", { ...asUser("ada"), "x-correlation-id": "id-1" });
+    await ask(url, "PUT /api/v2/roles/{name}", asUser("mona"));
     expect(security.records).toEqual([
       {
         actor: "ada",
@@ -68,7 +68,7 @@ describe("the audit log", () => {
   it("records every login attempt, but names only existing users", async () => {
     const { url, security } = await startApi();
     const login = (userName: string, password: string) =>
-      fetch(`${url}/api/v1/session`, {
+      fetch(`${url}/api/v2/session`, {
         method: "POST",
         headers: { "content-type": "application/json" },
         body: JSON.stringify({ userName, password }),
@@ -94,7 +94,7 @@ describe("the audit log", () => {
     const note = (fields: object) => void logged.push(fields);
     const logger = { debug: note, info: note, warn: note, error: note };
     const { url, security } = await startApi({ logger });
-    const path = `/api/v1/api-tokens/pic_t0ken0000000000a_${SECRET}/revoke`;
+    const path = `/api/v2/api-tokens/pic_t0ken0000000000a_${SECRET}/revoke`;
     for (const headers of [{}, asUser("ada")]) await fetch(url + path, { method: "POST", headers });
     expect(security.records).toHaveLength(2);
     expect(JSON.stringify(security.records)).not.toContain(SECRET);
@@ -104,11 +104,11 @@ describe("the audit log", () => {
 
   it("records requests denied before routing, and denied WebSocket handshakes", async () => {
     const { url, security } = await startApi();
-    await fetch(`${url}/api/v1/nodes/${nodeId(4)}`, {
+    await fetch(`${url}/api/v2/nodes/${nodeId(4)}`, {
       method: "DELETE",
       headers: { origin: "http://evil.example" },
     });
-    await handshake(url, "/api/v1/events", {});
+    await handshake(url, "/api/v2/events", {});
     await vi.waitUntil(() => security.records.length === 2);
     expect(security.records).toMatchObject([
       { action: "delete nodes", target: nodeId(4), outcome: "denied" },

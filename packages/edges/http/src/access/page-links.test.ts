@@ -10,7 +10,7 @@ const KEY = "k".repeat(32);
 async function startWithLink(path: string) {
   const { security, url } = await startApi();
   const cookie = `${cookieNames(nodeId(0), false).session}=${security.openSession("ada").secret}`;
-  const response = await fetch(`${url}/api/v1/session/link`, {
+  const response = await fetch(`${url}/api/v2/session/link`, {
     method: "POST",
     headers: { cookie, "content-type": "application/json", "x-page-key": KEY },
     body: JSON.stringify({ path }),
@@ -20,7 +20,7 @@ async function startWithLink(path: string) {
 }
 
 describe("a page's link", () => {
-  it.each(["/api/v1/nodes", "/api/v1/nodes?state=alive"])(
+  it.each(["/api/v2/nodes", "/api/v2/nodes?state=alive"])(
     "stands in for the page key at %s",
     async (path) => {
       const { headers, link, presentedKey } = await startWithLink(path);
@@ -29,7 +29,7 @@ describe("a page's link", () => {
   );
 
   it("is refused without the cookie", async () => {
-    const { link } = await startWithLink("/api/v1/nodes");
+    const { link } = await startWithLink("/api/v2/nodes");
     expect((await fetch(link)).status).toBe(401);
   });
 
@@ -37,7 +37,7 @@ describe("a page's link", () => {
     ["GET", "users"],
     ["POST", "nodes"],
   ])("to the nodes does not count for %s %s", async (method, resource) => {
-    const { headers, link, presentedKey } = await startWithLink("/api/v1/nodes");
+    const { headers, link, presentedKey } = await startWithLink("/api/v2/nodes");
     await fetch(link.replace("nodes", resource), { method, headers });
     expect(presentedKey()).toBeUndefined();
   });
@@ -45,7 +45,7 @@ describe("a page's link", () => {
   it("expires after a minute", () => {
     let nowMs = 0;
     const links = new PageLinks({ monotonic: () => nowMs });
-    const link = links.create("/api/v1/nodes", KEY);
+    const link = links.create("/api/v2/nodes", KEY);
     nowMs = 60_000;
     expect(links.find(link)).toBeUndefined();
   });

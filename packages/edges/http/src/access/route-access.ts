@@ -1,8 +1,10 @@
 import type { Endpoint } from "@pi-controller/access";
 import type { Right } from "@pi-controller/procedures";
+import { v1Path } from "@pi-controller/procedures/v1";
 import type { Inventory } from "@pi-controller/schema";
 import type { RouteAccess, RouteSpec } from "../routes/route.ts";
 import type { StreamSource } from "../stream/stream-sockets.ts";
+import { v1Bindings } from "../v1/bindings.ts";
 
 /**
  * Describes who may use a route, for the inventory and OpenAPI: `public`, `authenticated`, `delete nodes`, or `delete gpio in
@@ -33,9 +35,10 @@ export function endpointOf(route: RouteSpec): Endpoint {
   return endpoint;
 }
 
+/** An action is named after /api/v1, so that the audit log is the same for both versions. */
 function createEndpoint({ access, action, method, path, policy }: RouteSpec): Endpoint {
   return {
-    name: action ?? (typeof access === "string" ? `${method} ${path}` : rightText(access)),
+    name: action ?? (typeof access === "string" ? `${method} ${v1Path(path)}` : rightText(access)),
     right: access,
     ...policy,
     effect: method === "GET" ? "read" : (policy?.effect ?? "write"),
@@ -51,15 +54,19 @@ export function inventoryOf(
   webSockets: readonly Pick<StreamSource, "access" | "path">[],
   peerProtocols: readonly PeerProtocol[],
 ): Inventory {
-  const rest = routes.map(({ method, path, access, policy }) => ({
-    protocol: "rest" as const,
-    name: `${method} ${path}`,
-    access: accessText(access, policy?.withForce),
-  }));
-  const streams = webSockets.map(({ path, access }) => ({
-    protocol: "websocket" as const,
-    name: path,
-    access: accessText(access),
-  }));
+  const rest = routes.flatMap((route) =>
+    [route, ...v1Bindings(route)].map(({ method, path }) => ({
+      protocol: "rest" as const,
+      name: `${method} ${path}`,
+      access: accessText(route.access, route.policy?.withForce),
+    })),
+  );
+  const streams = webSockets.flatMap(({ path, access }) =>
+    [path, v1Path(path)].map((name) => ({
+      protocol: "websocket" as const,
+      name,
+      access: accessText(access),
+    })),
+  );
   return { items: [...rest, ...streams, ...peerProtocols] };
 }

@@ -12,7 +12,7 @@ const NAME = cookieNames(nodeId(0), false).session;
 const json = { "content-type": "application/json" };
 
 function logIn(url: string, headers: Record<string, string> = {}): Promise<Response> {
-  return fetch(`${url}/api/v1/session`, {
+  return fetch(`${url}/api/v2/session`, {
     method: "POST",
     headers: { ...json, ...headers },
     body: JSON.stringify({ userName: "ada", password: PASSWORD }),
@@ -28,13 +28,13 @@ function cookieOf(response: Response): string {
 }
 
 async function status(url: string, headers: Record<string, string> = {}): Promise<SessionStatus> {
-  return sessionStatusSchema.parse(await (await fetch(`${url}/api/v1/session`, { headers })).json());
+  return sessionStatusSchema.parse(await (await fetch(`${url}/api/v2/session`, { headers })).json());
 }
 
 describe("a browser session", () => {
   it.each([
-    ["POST /api/v1/nodes", { address: "10.0.0.7" }],
-    ["POST /api/v1/nodes/{id}/revoke", { password: PASSWORD }],
+    ["POST /api/v2/nodes", { address: "10.0.0.7" }],
+    ["POST /api/v2/nodes/{id}/revoke", { password: PASSWORD }],
   ])("is rejected at %s if the user was locked out while sending the request", async (name, content) => {
     const { url, security, nodes } = await startApi();
     const [method = "", path = ""] = name.replace("{id}", nodeId(4)).split(" ");
@@ -60,11 +60,11 @@ describe("a browser session", () => {
     expect(await login.json()).toMatchObject({ principal: { userName: "ada", via: "session" } });
     const cookie = cookieOf(login);
     expect((await status(url, { cookie })).principal?.userName).toBe("ada");
-    expect((await fetch(`${url}/api/v1/nodes`, { headers: { cookie } })).status).toBe(200);
-    const logout = await fetch(`${url}/api/v1/session`, { method: "DELETE", headers: { cookie } });
+    expect((await fetch(`${url}/api/v2/nodes`, { headers: { cookie } })).status).toBe(200);
+    const logout = await fetch(`${url}/api/v2/session`, { method: "DELETE", headers: { cookie } });
     expect(logout.status).toBe(204);
     expect(logout.headers.getSetCookie()).toEqual([expect.stringMatching(`^${NAME}=;.*Max-Age=0$`)]);
-    expect((await fetch(`${url}/api/v1/nodes`, { headers: { cookie } })).status).toBe(401);
+    expect((await fetch(`${url}/api/v2/nodes`, { headers: { cookie } })).status).toBe(401);
   });
 
   it("uses an HttpOnly, SameSite cookie whose name is specific to the node", async () => {
@@ -84,10 +84,10 @@ describe("a browser session", () => {
   it("has its cookie cleared once it is no longer valid", async () => {
     const { url } = await startApi();
     const cookie = `${NAME}=long-gone`;
-    const asked = await fetch(`${url}/api/v1/session`, { headers: { cookie } });
+    const asked = await fetch(`${url}/api/v2/session`, { headers: { cookie } });
     expect(await asked.json()).toMatchObject({ principal: null });
     expect(asked.headers.getSetCookie()).toEqual([expect.stringMatching(`^${NAME}=;`)]);
-    const refused = await fetch(`${url}/api/v1/nodes`, { headers: { cookie } });
+    const refused = await fetch(`${url}/api/v2/nodes`, { headers: { cookie } });
     expect(refused.status).toBe(401);
     expect(refused.headers.getSetCookie()).toEqual([expect.stringMatching(`^${NAME}=;`)]);
     expect((await logIn(url, { cookie })).status).toBe(200);
@@ -110,20 +110,20 @@ describe("a browser session", () => {
       `${NAME}=a b`,
       `${NAME}=${"x".repeat(300)}`,
     ]) {
-      expect((await fetch(`${url}/api/v1/nodes`, { headers: { cookie } })).status).toBe(401);
+      expect((await fetch(`${url}/api/v2/nodes`, { headers: { cookie } })).status).toBe(401);
     }
     const others = `theme=dark; session-OtherOne=1; ${NAME}=${secret}; x`;
-    expect((await fetch(`${url}/api/v1/nodes`, { headers: { cookie: others } })).status).toBe(200);
+    expect((await fetch(`${url}/api/v2/nodes`, { headers: { cookie: others } })).status).toBe(200);
     const secureName = cookieNames(nodeId(0), true).session;
     expect(
-      (await fetch(`${url}/api/v1/nodes`, { headers: { cookie: `${secureName}=${secret}` } })).status,
+      (await fetch(`${url}/api/v2/nodes`, { headers: { cookie: `${secureName}=${secret}` } })).status,
     ).toBe(401);
   });
 
   it("survives a wrong confirmation password", async () => {
     const { url, security } = await startApi();
     const cookie = `${NAME}=${security.openSession("ada").secret}`;
-    const refused = await fetch(`${url}/api/v1/mesh/leave`, {
+    const refused = await fetch(`${url}/api/v2/mesh/leave`, {
       method: "POST",
       headers: { ...json, cookie },
       body: JSON.stringify({ password: "wrong" }),
@@ -131,7 +131,7 @@ describe("a browser session", () => {
     expect(refused.status).toBe(401);
     expect(refused.headers.getSetCookie()).toEqual([]);
     expect(await refused.json()).toMatchObject({ code: "UNAUTHENTICATED", fields: [{ field: "password" }] });
-    const login = await fetch(`${url}/api/v1/session`, {
+    const login = await fetch(`${url}/api/v2/session`, {
       method: "POST",
       headers: json,
       body: JSON.stringify({ userName: "ada", password: "wrong" }),
@@ -147,7 +147,7 @@ describe("a cross-site page", () => {
     const { url, security, nodes } = await startApi();
     const cookie = `${NAME}=${security.openSession("ada").secret}`;
     const remove = (headers: Record<string, string>) =>
-      fetch(`${url}/api/v1/nodes/${nodeId(4)}`, { method: "DELETE", headers: { cookie, ...headers } });
+      fetch(`${url}/api/v2/nodes/${nodeId(4)}`, { method: "DELETE", headers: { cookie, ...headers } });
     expect((await remove({ "sec-fetch-site": site })).status).toBe(403);
     expect((await remove({ origin: "http://evil.example" })).status).toBe(403);
     expect((await remove({ origin: "null" })).status).toBe(403);
@@ -160,9 +160,9 @@ describe("a cross-site page", () => {
     expect((await logIn(url, { "sec-fetch-site": "cross-site" })).status).toBe(403);
     expect((await logIn(url, { origin: "http://evil.example" })).status).toBe(403);
     const cookie = `${NAME}=${security.openSession("ada").secret}`;
-    expect(await handshake(url, "/api/v1/events", { cookie, origin: "http://evil.example" })).toBe(403);
-    expect(await handshake(url, "/api/v1/events", { cookie, "sec-fetch-site": "cross-site" })).toBe(403);
-    expect(await handshake(url, "/api/v1/events", { cookie, origin: url })).toBe(101);
+    expect(await handshake(url, "/api/v2/events", { cookie, origin: "http://evil.example" })).toBe(403);
+    expect(await handshake(url, "/api/v2/events", { cookie, "sec-fetch-site": "cross-site" })).toBe(403);
+    expect(await handshake(url, "/api/v2/events", { cookie, origin: url })).toBe(101);
   });
 });
 
@@ -171,7 +171,7 @@ describe("API clients", () => {
     "get a Bearer challenge when they send %j",
     async (authorization) => {
       const { url } = await startApi();
-      const refused = await fetch(`${url}/api/v1/nodes`, { headers: { authorization } });
+      const refused = await fetch(`${url}/api/v2/nodes`, { headers: { authorization } });
       expect(refused.status).toBe(401);
       expect(refused.headers.get("www-authenticate")).toBe("Bearer");
     },
@@ -179,7 +179,7 @@ describe("API clients", () => {
 
   it("have no session to end", async () => {
     const { url } = await startApi();
-    expect((await ask(url, "DELETE /api/v1/session", asUser("ada"))).status).toBe(412);
+    expect((await ask(url, "DELETE /api/v2/session", asUser("ada"))).status).toBe(412);
   });
 });
 
@@ -188,7 +188,7 @@ describe("an OIDC login", () => {
 
   it("redirects to the provider and back, and creates a session", async () => {
     const { url } = await startApi();
-    const begun = await fetch(`${url}/api/v1/oidc/login`, { redirect: "manual" });
+    const begun = await fetch(`${url}/api/v2/oidc/login`, { redirect: "manual" });
     expect(begun.status).toBe(302);
     const location = begun.headers.get("location") ?? "";
     expect(new URL(location).searchParams.get("redirect_uri")).toBe(url + callback);
@@ -204,7 +204,7 @@ describe("an OIDC login", () => {
 
   it("redirects to the UI with an error code on failure, and is audited", async () => {
     const { url, security } = await startApi();
-    const begun = await fetch(`${url}/api/v1/oidc/login`, { redirect: "manual" });
+    const begun = await fetch(`${url}/api/v2/oidc/login`, { redirect: "manual" });
     const follow = async (query: string, cookie: string) =>
       (await fetch(`${url}${callback}${query}`, { headers: { cookie }, redirect: "manual" })).headers.get(
         "location",
@@ -222,7 +222,7 @@ describe("an OIDC login", () => {
 describe("the page key", () => {
   const key = "k".repeat(32);
   const finish = (url: string, headers: Record<string, string>) =>
-    fetch(`${url}/api/v1/oidc/callback?code=good`, {
+    fetch(`${url}/api/v2/oidc/callback?code=good`, {
       redirect: "manual",
       headers: { ...headers, cookie: `${cookieNames(nodeId(0), false).oidcState}=state${SECRET}` },
     });

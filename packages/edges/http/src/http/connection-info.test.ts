@@ -62,7 +62,7 @@ async function logIn(url: string, headers: Readonly<Record<string, string>>): Pr
     ...headers,
   }).map(([name, value]) => `${name}: ${value}`);
   const socket = connect(Number(port), hostname);
-  socket.end(`POST /api/v1/session HTTP/1.1\r\n${lines.join("\r\n")}\r\n\r\n${body}`);
+  socket.end(`POST /api/v2/session HTTP/1.1\r\n${lines.join("\r\n")}\r\n\r\n${body}`);
   return (await socket.toArray()).join("");
 }
 
@@ -83,7 +83,7 @@ describe("behind a TLS-terminating proxy", () => {
   it("a WebSocket stream can be opened", async () => {
     const { url } = await startApi();
     const { host } = new URL(url);
-    const socket = new WebSocket(`ws://${host}/api/v1/events`, {
+    const socket = new WebSocket(`ws://${host}/api/v2/events`, {
       headers: { ...asUser("ada"), origin: `https://${host}`, "x-forwarded-proto": "https" },
     });
     await new Promise((resolve, reject) => socket.once("message", resolve).once("error", reject));
@@ -93,7 +93,7 @@ describe("behind a TLS-terminating proxy", () => {
   it("the client address comes from X-Forwarded-For only for trusted proxies", async () => {
     const addressOf = async (trustedProxies: readonly string[], forwardedFor: string) => {
       const { url, security } = await startApi({ trustedProxies });
-      const path = `${url}/api/v1/nodes/${nodeId(4)}`;
+      const path = `${url}/api/v2/nodes/${nodeId(4)}`;
       await fetch(path, { method: "DELETE", headers: { ...asUser("ada"), "x-forwarded-for": forwardedFor } });
       return security.records.at(-1)?.address;
     };

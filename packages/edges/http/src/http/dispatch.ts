@@ -8,7 +8,7 @@ import * as z from "zod";
 import type { Caller } from "../access/caller.ts";
 import { cookieNames, setCookieHeaders } from "../access/cookies.ts";
 import type { Route, RouteAnswer } from "../routes/route.ts";
-import { createRouter, parseTarget } from "../routes/router.ts";
+import { type FindRoute, parseTarget } from "../routes/router.ts";
 import type { UiFiles } from "../ui/ui-files.ts";
 import {
   bodyTooLarge,
@@ -26,12 +26,11 @@ import { hasGivenUp, methodNotAllowed } from "./problem.ts";
 import { dataHeaders, uiHeaders } from "./security-headers.ts";
 
 /** Matches a request to a route. An unknown path is reported later, after the access checks. */
-export function matchRoute(routes: readonly Route[]): Middleware {
-  const match = createRouter(routes);
+export function matchRoute(findRoute: FindRoute): Middleware {
   return async (ctx, next) => {
     const state = stateOf(ctx);
     state.target = parseTarget(ctx.req.url ?? "");
-    state.match = match(ctx.method, state.target.path);
+    state.match = await findRoute(ctx.method, state.target.path);
     if (state.match.kind === "route") state.route = state.match.route.path;
     await next();
   };

@@ -4,6 +4,7 @@ import Koa, { type Middleware } from "koa";
 import type { ApiSettings } from "../options.ts";
 import type { RequestMetrics } from "../prometheus/peer-metrics.ts";
 import type { Route } from "../routes/route.ts";
+import { versionedRouter } from "../routes/router.ts";
 import { type Answering, answerRequests, matchRoute } from "./dispatch.ts";
 import { HttpServer } from "./http-server.ts";
 import {
@@ -23,6 +24,8 @@ interface Components extends Answering, Omit<ServerComponents, "onRequest"> {
   readonly clock: Clock;
   readonly requestFilter: RequestFilter;
   readonly routes: readonly Route[];
+  /** Called by the first request for /api/v1. */
+  readonly loadV1Routes: () => Promise<readonly Route[]>;
   /** Records the outcome of a request. It wraps every layer that can refuse one. */
   readonly audit?: Middleware;
   /** Authenticates and authorizes. */
@@ -32,7 +35,8 @@ interface Components extends Answering, Omit<ServerComponents, "onRequest"> {
 
 /** Creates the server that both APIs use, with the layers that a request passes through, in this order. */
 export function createEdge(components: Components, settings: ApiSettings): HttpServer {
-  const { access, audit, logger, requestFilter, routes } = components;
+  const { access, audit, loadV1Routes, logger, requestFilter, routes } = components;
+  const findRoute = versionedRouter(routes, loadV1Routes);
   const koa = new Koa();
   koa.on("error", (error: Error) => {
     // `withProblems` reports all other errors to the client; this one occurred while the response was being sent.
@@ -41,8 +45,8 @@ export function createEdge(components: Components, settings: ApiSettings): HttpS
   koa.use(measureRequests(components, () => server.isStopping()));
   koa.use(withProblems(components));
   koa.use(compressResponse);
-  koa.use(matchRoute(routes));
-  koa.use(allowOtherNodes(requestFilter, routes));
+  koa.use(matchRoute(findRoute));
+  koa.use(allowOtherNodes(requestFilter, findRoute));
   if (audit !== undefined) koa.use(audit);
   koa.use(filterRequests(requestFilter));
   koa.use(access);

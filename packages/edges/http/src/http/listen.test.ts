@@ -14,7 +14,7 @@ function socketFor(userOf: () => string) {
 
 async function ask(socketPath: string, headers: Readonly<Record<string, string>> = {}): Promise<void> {
   await new Promise((resolve, reject) => {
-    const options = { socketPath, path: "/api/v1/nodes", headers: { host: "localhost", ...headers } };
+    const options = { socketPath, path: "/api/v2/nodes", headers: { host: "localhost", ...headers } };
     request(options, (answer) => void json(answer).then(resolve, reject))
       .once("error", reject)
       .end();
@@ -34,7 +34,7 @@ describe("the socket for local users", () => {
     expect(await presented()).toEqual({ unixUser: "mona" });
     expect(await presented({ "x-forwarded-for": "192.0.2.1" })).toEqual({});
     expect(await presented(asUser("ada"))).toEqual({ bearer: "token-ada" });
-    await fetch(`${url}/api/v1/nodes`);
+    await fetch(`${url}/api/v2/nodes`);
     expect(security.presented.at(-1)).not.toHaveProperty("unixUser");
   });
 
@@ -46,7 +46,7 @@ describe("the socket for local users", () => {
     await expect(ask(unknown.path)).rejects.toThrow();
     const nowhere = { ...unknown, path: "/nowhere/users.sock" };
     const { fetch, url } = await startApi({ userSocket: nowhere });
-    expect((await fetch(`${url}/api/v1/nodes`)).status).toBe(200);
+    expect((await fetch(`${url}/api/v2/nodes`)).status).toBe(200);
   });
 
   it("is removed when the API stops", async () => {

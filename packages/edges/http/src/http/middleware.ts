@@ -1,11 +1,12 @@
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
+import { V2, VERSION_HEADER } from "@pi-controller/procedures/v1";
 import type { Clock, Logger, Random } from "@pi-controller/runtime";
 import type { Context, Middleware, Next } from "koa";
 import type { Caller } from "../access/caller.ts";
 import type { RequestMetrics } from "../prometheus/peer-metrics.ts";
-import type { Route, RouteAnswer } from "../routes/route.ts";
-import { createRouter, type RequestTarget, type RouteMatch } from "../routes/router.ts";
+import type { RouteAnswer } from "../routes/route.ts";
+import { type FindRoute, type RequestTarget, type RouteMatch } from "../routes/router.ts";
 import { acceptsEncoding } from "../ui/ui-files.ts";
 import { correlationIdOf, loggedProblem } from "./problem.ts";
 import type { RequestFilter, Traffic } from "./request-filter.ts";
@@ -81,6 +82,7 @@ export function withProblems(components: { readonly logger: Logger; readonly ran
       ctx.status = problem.status;
       ctx.body = JSON.stringify(problem);
       ctx.set({ ...dataHeaders, ...headers });
+      if (ctx.url.startsWith(V2)) ctx.set(VERSION_HEADER, "2");
     }
   };
 }
@@ -108,14 +110,12 @@ const REMEMBERED_S = 600;
  * another node. Any origin is accepted: only a bearer token counts, which a browser never adds by itself, and responses are
  * shared only with requests that carry no cookie.
  */
-export function allowOtherNodes(requestFilter: RequestFilter, routes: readonly Route[]): Middleware {
-  const match = createRouter(routes.filter(({ fromOtherNodes }) => fromOtherNodes === true));
+export function allowOtherNodes(requestFilter: RequestFilter, findRoute: FindRoute): Middleware {
   return async (ctx, next) => {
     if (ctx.headers.origin === undefined) return next();
     const isPreflight = ctx.method === "OPTIONS";
     const method = isPreflight ? ctx.get("access-control-request-method") : ctx.method;
-    const isShared = match(method, stateOf(ctx).target.path).kind === "route";
-    if (!isShared) return next();
+    if (!isShared(await findRoute(method, stateOf(ctx).target.path))) return next();
     // Some browsers present a client certificate even with a request that should have no credentials.
     if (!isPreflight && ctx.headers.authorization === undefined) return next();
     ctx.set("access-control-allow-origin", "*");
@@ -132,9 +132,11 @@ export function allowOtherNodes(requestFilter: RequestFilter, routes: readonly R
 
 /** Whether a request may come from another origin's page, which requires a bearer token. */
 export function mayComeFromOtherNodes(ctx: Context): boolean {
-  const { match } = stateOf(ctx);
-  const isShared = match.kind === "route" && match.route.fromOtherNodes === true;
-  return isShared && ctx.headers.authorization !== undefined;
+  return isShared(stateOf(ctx).match) && ctx.headers.authorization !== undefined;
+}
+
+function isShared(match: RouteMatch): boolean {
+  return match.kind === "route" && match.route.fromOtherNodes === true;
 }
 
 const gzipped = promisify(gzip);

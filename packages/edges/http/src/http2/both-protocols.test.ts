@@ -4,19 +4,19 @@ import { asUser, startApi, startSetupApi } from "../testing/start-api.ts";
 import { overTls, protocols } from "../testing/tls-clients.ts";
 
 const ada = asUser("ada");
-const NODE = `/api/v1/nodes/${nodeId(1)}`;
+const NODE = `/api/v2/nodes/${nodeId(1)}`;
 
 describe.each(protocols)("%s over TLS", (_name, send) => {
   it("reads a body that has no length", async () => {
     const { url } = await startApi(overTls);
-    const answer = await send(url + NODE, { method: "PUT", headers: ada, body: { name: "roof" } });
+    const answer = await send(url + NODE, { method: "PATCH", headers: ada, body: { name: "roof" } });
     expect(JSON.parse(answer.text)).toMatchObject({ name: "roof" });
   });
 
   it("limits a body that has no length", async () => {
     const { url } = await startApi({ ...overTls, limits: { maxBodyBytes: 100 } });
     const body = { name: "x".repeat(100) };
-    expect((await send(url + NODE, { method: "PUT", headers: ada, body })).status).toBe(413);
+    expect((await send(url + NODE, { method: "PATCH", headers: ada, body })).status).toBe(413);
   });
 
   it("limits the size of the headers", async () => {
@@ -34,7 +34,8 @@ describe.each(protocols)("%s over TLS", (_name, send) => {
   it("accepts a write only from its own origin", async () => {
     const { url } = await startApi(overTls);
     const statusFrom = async (origin: string) =>
-      (await send(url + NODE, { method: "PUT", headers: { ...ada, origin }, body: { name: "roof" } })).status;
+      (await send(url + NODE, { method: "PATCH", headers: { ...ada, origin }, body: { name: "roof" } }))
+        .status;
     expect([await statusFrom(url), await statusFrom("https://evil.example")]).toEqual([200, 403]);
   });
 
@@ -61,7 +62,7 @@ describe.each(protocols)("%s over TLS", (_name, send) => {
 
   it("answers 204 without a body", async () => {
     const { url } = await startApi(overTls);
-    const answer = await send(`${url}/api/v1/nodes/${nodeId(4)}`, { method: "DELETE", headers: ada });
+    const answer = await send(`${url}/api/v2/nodes/${nodeId(4)}`, { method: "DELETE", headers: ada });
     expect([answer.status, answer.text]).toEqual([204, ""]);
   });
 
@@ -90,6 +91,6 @@ describe.each(protocols)("%s over TLS", (_name, send) => {
 
   it("serves an unclaimed node", async () => {
     const url = await startSetupApi(overTls);
-    expect((await send(`${url}/api/v1/session`)).status).toBe(200);
+    expect((await send(`${url}/api/v2/session`)).status).toBe(200);
   });
 });

@@ -1,5 +1,6 @@
 import { STATUS_CODES } from "node:http";
-import { EXTENDED_JSON, JSON_LINES } from "@pi-controller/procedures/contract";
+import { JSON_LINES } from "@pi-controller/procedures/contract";
+import { EXTENDED_JSON } from "@pi-controller/procedures/v1";
 import { mapInTurns, nextTurn } from "@pi-controller/runtime/turns";
 import { type ErrorCode, idempotencyKeySchema, statusOfCode } from "@pi-controller/schema";
 import type * as z from "zod";

@@ -3,13 +3,14 @@ import * as pins from "@pi-controller/pins/contract";
 import { mapInTurns } from "@pi-controller/runtime/turns";
 import * as schemas from "@pi-controller/schema";
 import * as z from "zod";
+import * as split from "../v1/rights.ts";
 
 export type JsonSchema = Record<string, unknown>;
 
 /** The released names in `components.schemas`, which generated clients use as type names. Other schemas are inlined. */
 const answers: Readonly<Record<string, z.ZodType>> = {
-  ApiTokenList: schemas.apiTokenListSchema,
-  ApiTokenView: schemas.apiTokenViewSchema,
+  ApiTokenList: split.apiTokenListSchema,
+  ApiTokenView: split.apiTokenViewSchema,
   AuditPage: schemas.auditPageSchema,
   AuditRecord: schemas.auditRecordSchema,
   Board: schemas.boardSchema,
@@ -39,7 +40,7 @@ const answers: Readonly<Record<string, z.ZodType>> = {
   Jwt: schemas.jwtSchema,
   MeshView: schemas.meshViewSchema,
   MetricsSample: schemas.metricsSampleSchema,
-  NewApiToken: schemas.newApiTokenSchema,
+  NewApiToken: split.newApiTokenSchema,
   NewClientCertificate: schemas.newClientCertificateSchema,
   NewJoinToken: schemas.newJoinTokenSchema,
   NodeGpio: pins.nodeGpioSchema,
@@ -48,12 +49,12 @@ const answers: Readonly<Record<string, z.ZodType>> = {
   NodeView: schemas.nodeViewSchema,
   PendingNode: schemas.pendingNodeSchema,
   PendingNodeList: schemas.pendingNodeListSchema,
-  Principal: schemas.principalViewSchema,
+  Principal: split.principalViewSchema,
   Problem: schemas.problemSchema,
-  RoleList: schemas.roleListSchema,
-  RoleView: schemas.roleViewSchema,
+  RoleList: split.roleListSchema,
+  RoleView: split.roleViewSchema,
   SessionList: schemas.sessionListSchema,
-  SessionStatus: schemas.sessionStatusSchema,
+  SessionStatus: split.sessionStatusSchema,
   SessionView: schemas.sessionViewSchema,
   UserList: schemas.userListSchema,
   UserView: schemas.userViewSchema,

@@ -61,19 +61,19 @@ describe("/metrics", () => {
 
   it("counts requests by route, and events by type", async () => {
     const { url, events, fetch } = await startApi();
-    await fetch(`${url}/api/v1/nodes/${nodeId(1)}`);
-    await fetch(`${url}/api/v1/nodes/${nodeId(2)}`);
-    await fetch(`${url}/api/v1/nodes/${nodeId(99)}`);
-    await fetch(`${url}/api/v1/anything`, { method: "PURGE" });
+    await fetch(`${url}/api/v2/nodes/${nodeId(1)}`);
+    await fetch(`${url}/api/v2/nodes/${nodeId(2)}`);
+    await fetch(`${url}/api/v2/nodes/${nodeId(99)}`);
+    await fetch(`${url}/api/v2/anything`, { method: "PURGE" });
     events.append(meshEvent(1), meshEvent(2), meshEvent(3, "vendor.thing.done"));
     const samples = parse(await (await fetch(`${url}/metrics`)).text());
     const requests = (method: string, route: string, status: number) =>
       samples.get(`picontroller_http_requests_total{method="${method}",route="${route}",status="${status}"}`);
-    expect(requests("GET", "/api/v1/nodes/{id}", 200)).toBe(2);
-    expect(requests("GET", "/api/v1/nodes/{id}", 404)).toBe(1);
+    expect(requests("GET", "/api/v2/nodes/{id}", 200)).toBe(2);
+    expect(requests("GET", "/api/v2/nodes/{id}", 404)).toBe(1);
     expect(requests("other", "none", 404)).toBe(1);
     const durations =
-      'picontroller_http_request_duration_seconds_bucket{method="GET",route="/api/v1/nodes/{id}"';
+      'picontroller_http_request_duration_seconds_bucket{method="GET",route="/api/v2/nodes/{id}"';
     expect(samples.get(`${durations},le="+Inf"}`)).toBe(3);
     expect(samples.get('picontroller_events_total{type="cluster.node.alive"}')).toBe(2);
     expect(samples.get('picontroller_events_total{type="other"}')).toBe(1);

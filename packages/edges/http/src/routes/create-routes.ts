@@ -56,21 +56,11 @@ export function createRoutes(
   const maySeeChecks = ({ principal }: Caller) =>
     principal !== undefined && security.authorize(principal, healthAccess) === undefined;
   let document: Promise<unknown> | undefined;
-  const openApi = async () => {
-    const { openApiDocument } = await import("../openapi/document.ts");
-    const sessionCookie = cookieNames(security.status(undefined).node, true).session;
-    document ??= openApiDocument(routes, { version: options.version, sessionCookie });
-    return document;
-  };
+  const openApi = () => (document ??= describeRoutes(routes, security, options.version));
   const routes: readonly Route[] = [
     // First, because the router searches in order, and these get the most requests.
     ...relayRoutes(components.relays ?? [], gateway),
-    ...procedureRoutes(procedures, gateway).flatMap((each) =>
-      // The released API also accepts a batch by PUT, like a single write.
-      each.operationId === "writeGpioBatch"
-        ? [each, { ...each, method: "PUT", operationId: "putGpioBatch" } as const]
-        : [each],
-    ),
+    ...procedureRoutes(procedures, gateway),
     ...peerRoutes({ metricsText: options.metricsText, openApi }),
     ...protoRoutes(components.protoFiles ?? (async () => ({}))),
     ...healthRoutes(health, maySeeChecks),
@@ -87,4 +77,15 @@ export function createRoutes(
     ...(components.uploads ?? []).map((upload) => uploadRoute(upload, gateway)),
   ];
   return routes;
+}
+
+/** Builds the OpenAPI document of some routes. */
+export async function describeRoutes(
+  routes: readonly Route[],
+  security: Pick<SecurityUseCases, "status">,
+  version: string,
+): Promise<unknown> {
+  const { openApiDocument } = await import("../openapi/document.ts");
+  const sessionCookie = cookieNames(security.status(undefined).node, true).session;
+  return openApiDocument(routes, { version, sessionCookie });
 }

@@ -18,7 +18,7 @@ export function enrolmentRoutes(enrolment: Pick<Enrolment, "knock" | "revocation
     // Called by a node that is not a member yet. The join token's signature authenticates it.
     route({
       method: "POST",
-      path: "/api/v1/enrolment/knock",
+      path: "/api/v2/enrolment/knock",
       operationId: "knock",
       tag: "enrolment",
       summary: "Report the address of a node that is waiting to join with a join token",
@@ -42,7 +42,7 @@ export function enrolmentRoutes(enrolment: Pick<Enrolment, "knock" | "revocation
     // Called by a revoked node. Members refuse its mesh connections, so it cannot find out in any other way.
     route({
       method: "GET",
-      path: "/api/v1/enrolment/revocation",
+      path: "/api/v2/enrolment/revocation",
       operationId: "getOwnRevocation",
       tag: "enrolment",
       summary: "Get the proof of a node's revocation; only that node can ask",
@@ -69,7 +69,7 @@ export function identityRoutes(identity: OwnIdentityPort): readonly Route[] {
   return [
     route({
       method: "GET",
-      path: "/api/v1/enrolment/sign-of-life",
+      path: "/api/v2/enrolment/sign-of-life",
       operationId: "getSignOfLife",
       tag: "enrolment",
       summary: "Identify this run of the node to a machine that has the same identity",
@@ -108,7 +108,7 @@ export function installationRoutes(installation: InstallationPort): readonly Rou
   return [
     route({
       ...shared,
-      path: "/api/v1/installation/script",
+      path: "/api/v2/installation/script",
       operationId: "getInstallScript",
       summary: "Get the script that installs the peer, with a join token",
       action: "get install script",
@@ -120,7 +120,7 @@ export function installationRoutes(installation: InstallationPort): readonly Rou
     }),
     route({
       ...shared,
-      path: "/api/v1/installation/package",
+      path: "/api/v2/installation/package",
       operationId: "getInstallPackage",
       summary: "Get the peer's Debian package, with a join token",
       action: "get install package",

@@ -4,7 +4,7 @@ import { ROOT_PEM } from "../testing/security-samples.ts";
 import { startApi } from "../testing/start-api.ts";
 
 describe("the root certificate", () => {
-  it.each(["/api/v1/certificates/root", "/root.pem"])("is public at %s, as PEM", async (path) => {
+  it.each(["/api/v2/certificates/root", "/root.pem"])("is public at %s, as PEM", async (path) => {
     const { url } = await startApi();
     const response = await fetch(url + path);
     expect(response.headers.get("content-type")).toBe("application/x-pem-file");

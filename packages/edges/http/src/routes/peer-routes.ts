@@ -19,7 +19,7 @@ export function peerRoutes({ metricsText, openApi }: Components): readonly Route
   return [
     route({
       method: "GET",
-      path: "/api/v1/openapi.json",
+      path: "/api/v2/openapi.json",
       operationId: "getOpenApi",
       access: "authenticated",
       tag: "peer",
@@ -119,7 +119,7 @@ export function certificateRoutes(
       }),
     });
   return [
-    pemRoute("/api/v1/certificates/root", "getRootCertificate"),
+    pemRoute("/api/v2/certificates/root", "getRootCertificate"),
     pemRoute("/root.pem", "downloadRootCertificatePem"),
     route({
       method: "GET",

@@ -1,5 +1,4 @@
 import { STATUS_CODES } from "node:http";
-import { isDeepStrictEqual } from "node:util";
 import type { Gateway } from "@pi-controller/access";
 import {
   type CallFacts,
@@ -9,7 +8,7 @@ import {
   pathFields,
   takesKey,
 } from "@pi-controller/procedures";
-import { EXTENDED_JSON, JSON_LINES } from "@pi-controller/procedures/contract";
+import { hasBody, JSON_LINES } from "@pi-controller/procedures/contract";
 import { type ErrorCode, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { clientHas, entityTag, revisionsOfIfMatch } from "../http/entity-tag.ts";
@@ -66,7 +65,6 @@ function routeOf(definition: ProcedureDefinition, http: HttpBinding, gateway: Ga
         arrival: request.arrival,
         elapsedMs: request.elapsedMs(),
         isAbandoned: request.isAbandoned,
-        ...(isFromOlderClient(http, request.rawHeaders.accept) && { isFromOlderClient: true }),
         idempotencyKey: idempotencyKeyOf(definition, request, input),
         ...(definition.isRevised === true ? { ifMatch: revisionsOfIfMatch(request.ifMatch) } : {}),
         tell(told) {
@@ -75,8 +73,7 @@ function routeOf(definition: ProcedureDefinition, http: HttpBinding, gateway: Ga
         },
       });
       const answer = answerOf(http, success, { output, facts, ifNoneMatch: request.ifNoneMatch });
-      if (http.continuation === undefined || !request.rawHeaders.accept?.includes(JSON_LINES))
-        return negotiated(answer, http, request.rawHeaders);
+      if (http.continuation === undefined || !request.rawHeaders.accept?.includes(JSON_LINES)) return answer;
       const next = http.continuation(output);
       return (await import("./continued-answer.ts")).continuedAnswer({ gateway, request }, answer, next);
     },
@@ -130,39 +127,6 @@ function answerOf(
   };
 }
 
-/** Clients of 0.2.0 and earlier send no version, but exactly one of these headers. */
-function isFromOlderClient({ basic, method }: HttpBinding, accept: string | undefined): boolean {
-  if (basic === undefined) return false;
-  return (
-    (method === "PUT" && accept === "application/json") || accept === `${EXTENDED_JSON}, application/json`
-  );
-}
-
-/** Tools that have no schema to fail on, whatever they accept. */
-const GENERIC_CLIENT = /^(curl|wget|httpie|python-requests|postman)/i;
-
-/**
- * Plain JSON has only what released clients can read, and anything more is sent as `EXTENDED_JSON`. A program that does not ask
- * for it may have been written against a release, so its lists are narrowed.
- */
-function negotiated(
-  answer: RouteAnswer,
-  { basic }: HttpBinding,
-  { accept = "", "user-agent": userAgent = "" }: RawRequest["rawHeaders"],
-): RouteAnswer {
-  if (basic === undefined || answer.body === undefined) return answer;
-  const body = accept.toLowerCase().includes(EXTENDED_JSON) ? undefined : basic.narrow(answer.body);
-  const headers = { ...answer.headers, vary: "Accept" };
-  if (isDeepStrictEqual(body, answer.body)) return { ...answer, headers };
-  if (body === undefined || GENERIC_CLIENT.test(userAgent))
-    return { ...answer, headers: { ...headers, "content-type": EXTENDED_JSON } };
-  return {
-    ...answer,
-    body,
-    headers: { ...headers, "x-omitted": `Newer items. For all, send Accept: ${EXTENDED_JSON}` },
-  };
-}
-
 function specOf(definition: ProcedureDefinition, http: HttpBinding): RequestSpec {
   const { input, right, effect, withForce, allUsersRight, isUrgent, isSecret, isFrequent, isSampled } =
     definition;
@@ -170,8 +134,7 @@ function specOf(definition: ProcedureDefinition, http: HttpBinding): RequestSpec
   const inPath = pathFields(path);
   const rest = Object.keys(input.shape).filter((field) => !inPath.includes(field));
   const others = rest.length === 0 ? undefined : fieldsOf(input, rest);
-  const hasBody = method === "POST" || method === "PUT";
-  const body = http.body ?? (hasBody ? others : undefined);
+  const body = http.body ?? (hasBody(method) ? others : undefined);
   return {
     method,
     path,
@@ -194,7 +157,7 @@ function specOf(definition: ProcedureDefinition, http: HttpBinding): RequestSpec
     },
     fromOtherNodes: http.fromOtherNodes,
     params: inPath.length === 0 ? undefined : fieldsOf(input, inPath),
-    query: hasBody ? undefined : others,
+    query: hasBody(method) ? undefined : others,
     body,
     maxBodyBytes: http.maxBodyBytes,
     headers: headersOf(definition, method),
@@ -207,7 +170,7 @@ function headersOf(definition: ProcedureDefinition, method: string): RouteSpec["
   const { http, isRevised } = definition;
   const headers = [
     ...(http?.isConditional === true ? (["If-None-Match"] as const) : []),
-    ...(isRevised === true && ["PUT", "DELETE"].includes(method) ? (["If-Match"] as const) : []),
+    ...(isRevised === true && ["PUT", "PATCH", "DELETE"].includes(method) ? (["If-Match"] as const) : []),
     ...(takesKey(definition) ? (["Idempotency-Key"] as const) : []),
   ];
   return headers.length === 0 ? undefined : headers;
@@ -217,14 +180,13 @@ function answersOf(
   { output, isRevised, returns }: ProcedureDefinition,
   http: HttpBinding,
 ): RouteSpec["answers"] {
-  const { basic, isConditional, isLocated, mediaType, otherwise } = http;
+  const { isConditional, isLocated, mediaType, otherwise } = http;
   const isEmpty = output instanceof z.ZodNull;
   const etag = isRevised === true && !isEmpty ? (["ETag"] as const) : [];
   const success = successOf(output, http);
   const answer = (description: string): AnswerSpec => ({
     description,
-    body: isEmpty ? null : (mediaType ?? basic?.output ?? output),
-    ...(basic && { extendedBody: output }),
+    body: isEmpty ? null : (mediaType ?? output),
     isStreamable: http.continuation !== undefined,
     headers: [...etag, ...(isLocated === true ? (["Location"] as const) : [])],
   });

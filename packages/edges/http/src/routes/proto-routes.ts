@@ -8,7 +8,7 @@ export function protoRoutes(load: () => Promise<Readonly<Record<string, string>>
   return [
     route({
       ...shared,
-      path: "/api/v1/protos",
+      path: "/api/v2/protos",
       operationId: "listProtoFiles",
       summary: "List the .proto files of the gRPC API",
       answers: { 200: { description: "Their names", body: z.object({ items: z.array(z.string()) }) } },
@@ -16,7 +16,7 @@ export function protoRoutes(load: () => Promise<Readonly<Record<string, string>>
     }),
     route({
       ...shared,
-      path: "/api/v1/protos/{fileName}",
+      path: "/api/v2/protos/{fileName}",
       operationId: "getProtoFile",
       summary: "Get a .proto file of the gRPC API",
       description: "The files import each other from the directory `pi_controller/v1`.",

@@ -14,7 +14,7 @@ export interface RecoveryPort {
 export function recoveryRoute(recovery: RecoveryPort): Route {
   return route({
     method: "POST",
-    path: "/api/v1/recovery",
+    path: "/api/v2/recovery",
     operationId: "recoverAdmin",
     tag: "session",
     summary: "Reset an admin's password and second factor, with the emergency kit and this node's reset code",

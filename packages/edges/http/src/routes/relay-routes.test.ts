@@ -110,8 +110,8 @@ describe("a relay", () => {
       "clear-site-data": '"*"',
       "access-control-allow-origin": "*",
       "service-worker-allowed": "/",
-      "x-accel-redirect": "/api/v1/users",
-      refresh: "0; url=/api/v1/session",
+      "x-accel-redirect": "/api/v2/users",
+      refresh: "0; url=/api/v2/session",
       etag: "a\r\nset-cookie: b",
     };
     const overridden = { "content-security-policy": "script-src *", "cache-control": "public" };
@@ -132,11 +132,11 @@ describe("a relay", () => {
     ["/login?next=1", `${PATH}/login?next=1`],
     ["other", `${PATH}/items/other`],
     [`${PATH}/own`, `${PATH}/own`],
-    ["../../../../api/v1/users", `${PATH}/api/v1/users`],
-    [`${PATH}/%2e%2e/%2e%2e/v1/users`, `${PATH}/api/v1/users`],
+    ["../../../../api/v2/users", `${PATH}/api/v2/users`],
+    [`${PATH}/%2e%2e/%2e%2e/v2/users`, `${PATH}/api/v2/users`],
     ["/..%2f..%2fv1/users", undefined],
-    ["//127.0.0.1/api/v1/users", undefined],
-    ["https://127.0.0.1/api/v1/users", undefined],
+    ["//127.0.0.1/api/v2/users", undefined],
+    ["https://127.0.0.1/api/v2/users", undefined],
     ["blob:http://program.invalid/../../../../v1/users", undefined],
   ])("keeps a redirect to %s under the program's own path", async (location, expected) => {
     const { send } = await startRelay(() => ({ status: 307, headers: { location } }));
@@ -149,7 +149,7 @@ describe("a relay", () => {
       headers: { location: `http://${headers["x-forwarded-host"]}${query}` },
     }));
     expect((await send(`${PATH}?${PATH}/login`)).headers.location).toBe(`${PATH}/login`);
-    expect((await send(`${PATH}?/api/v1/users`)).headers.location).toBe(`${PATH}/api/v1/users`);
+    expect((await send(`${PATH}?/api/v2/users`)).headers.location).toBe(`${PATH}/api/v2/users`);
   });
 
   it("does not pass on a content type whose parts have headers of their own", async () => {
@@ -216,7 +216,7 @@ describe("a relay", () => {
       ["programs.call shop: 200", "programs.call shop: 200, 19 more times since the last record"],
     );
     expect((await send(PATH)).status).toBe(429);
-    expect((await fetch(`${url}/api/v1/nodes`)).status).toBe(200);
+    expect((await fetch(`${url}/api/v2/nodes`)).status).toBe(200);
   });
 
   it("leaves the API usable while slow programs fill its slots", async () => {
@@ -226,7 +226,7 @@ describe("a relay", () => {
     const first = send(PATH);
     await vi.waitUntil(() => received.length === 1, { timeout: 20_000 });
     expect((await send(PATH)).status).toBe(429);
-    expect((await fetch(`${url}/api/v1/nodes`)).status).toBe(200);
+    expect((await fetch(`${url}/api/v2/nodes`)).status).toBe(200);
     slow.resolve({});
     expect((await first).status).toBe(200);
   });
@@ -240,6 +240,6 @@ describe("a relay", () => {
     expect(record.mock.calls[0]?.[0]).toMatchObject({ actor: pod.userName, via: "service-account" });
     expect((await send("/api/programs/bank", POD_TOKEN)).status).toBe(403);
     expect((await send(PATH, { authorization: "Bearer pod.forged" })).status).toBe(401);
-    expect((await send("/api/v1/nodes", POD_TOKEN, "GET")).status).toBe(401);
+    expect((await send("/api/v2/nodes", POD_TOKEN, "GET")).status).toBe(401);
   });
 });

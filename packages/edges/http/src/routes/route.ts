@@ -1,15 +1,13 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { Acting, Endpoint, Principal } from "@pi-controller/access";
 import { notLoggedIn } from "@pi-controller/access/errors";
-import type { Arrival, Right } from "@pi-controller/procedures";
+import type { Arrival, HttpMethod, Right } from "@pi-controller/procedures";
 import type { RelayImplementation } from "@pi-controller/procedures/relay";
 import type { UploadedFile } from "@pi-controller/procedures/upload";
 import { type ErrorCode, type MeshError, parseInput } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { Caller } from "../access/caller.ts";
 import type { HoldBytes } from "../http/body.ts";
-
-export type Method = "GET" | "POST" | "PUT" | "DELETE";
 
 /** Who may use a route: anybody, any logged-in user (for their own data), or users with a right. */
 export type RouteAccess = "public" | "authenticated" | Right;
@@ -18,7 +16,7 @@ export interface AnswerSpec {
   readonly description: string;
   /** The schema of a JSON body, the media type of another body, or null for none. */
   readonly body: z.ZodType | string | null;
-  /** The schema of a body of the type `EXTENDED_JSON`. */
+  /** Only in /api/v1: the schema of a body of the type `EXTENDED_JSON`. */
   readonly extendedBody?: z.ZodType;
   /** Whether a client can ask for `JSON_LINES` instead. */
   readonly isStreamable?: boolean;
@@ -30,8 +28,8 @@ export interface RouteSpec {
   readonly access: RouteAccess;
   /** How the gateway limits, authorizes and audits it, beyond `access`. */
   readonly policy?: Partial<Omit<Endpoint, "name" | "right">>;
-  readonly method: Method;
-  /** With parameters in braces, such as `/api/v1/nodes/{id}`. */
+  readonly method: HttpMethod;
+  /** With parameters in braces, such as `/api/v2/nodes/{id}`. */
   readonly path: string;
   /** Also matches every other method, and every path below this one. */
   readonly isPrefix?: true | undefined;

@@ -1,3 +1,4 @@
+import { V1 } from "@pi-controller/procedures/v1";
 import { MeshError } from "@pi-controller/schema";
 import type { Route } from "./route.ts";
 
@@ -15,7 +16,7 @@ export interface RequestTarget {
  */
 export function parseTarget(target: string): RequestTarget {
   if (!target.startsWith("/"))
-    throw new MeshError("INVALID_ARGUMENT", "The request must be for a path such as /api/v1/nodes");
+    throw new MeshError("INVALID_ARGUMENT", "The request must be for a path such as /api/v2/nodes");
   const mark = target.indexOf("?");
   if (mark === -1) return { path: target, query: {} };
   const search = new URLSearchParams(target.slice(mark + 1));
@@ -68,6 +69,22 @@ export function createRouter(routes: readonly Route[]): (method: string, path: s
         return { kind: "route", route, params: paramsOf(route, segments) };
     }
     return { kind: "other-method", allowed: [...new Set(found.flatMap(({ route }) => methodsOf(route)))] };
+  };
+}
+
+export type FindRoute = (method: string, path: string) => RouteMatch | Promise<RouteMatch>;
+
+/** Like `createRouter`, with the routes of /api/v1, which cost nothing until they are asked for. */
+export function versionedRouter(
+  routes: readonly Route[],
+  loadV1Routes: () => Promise<readonly Route[]>,
+): FindRoute {
+  const match = createRouter(routes);
+  let matchV1: Promise<typeof match> | undefined;
+  return (method, path) => {
+    if (!path.startsWith(V1)) return match(method, path);
+    matchV1 ??= loadV1Routes().then(createRouter);
+    return matchV1.then((loaded) => loaded(method, path));
   };
 }
 

@@ -1,4 +1,5 @@
 import type { SecurityUseCases } from "@pi-controller/access";
+import { v1Path } from "@pi-controller/procedures/v1";
 import {
   loginRequestSchema,
   MeshError,
@@ -13,7 +14,7 @@ import { type Caller, isBrowser, pageKeyOf } from "../access/caller.ts";
 import type { PageLinks } from "../access/page-links.ts";
 import { type Route, type RouteAnswer, route } from "./route.ts";
 
-export const SESSION_PATH = "/api/v1/session";
+export const SESSION_PATH = "/api/v2/session";
 
 export function pageLinkRoute(links: Pick<PageLinks, "create">): Route {
   return route({
@@ -103,7 +104,7 @@ export function sessionRoutes(security: Pick<SecurityUseCases, "sessions" | "sta
   ];
 }
 
-const TERMINAL_LOGINS_PATH = "/api/v1/terminal-logins";
+const TERMINAL_LOGINS_PATH = "/api/v2/terminal-logins";
 
 /** Public, because the program has no login yet. A user approves its request through a procedure. */
 export function terminalLoginRoutes(terminalLogins: SecurityUseCases["terminalLogins"]): readonly Route[] {
@@ -139,7 +140,9 @@ export function terminalLoginRoutes(terminalLogins: SecurityUseCases["terminalLo
   ];
 }
 
-const CALLBACK_PATH = "/api/v1/oidc/callback";
+const CALLBACK_PATH = "/api/v2/oidc/callback";
+/** The one that owners have registered with their providers. */
+const REDIRECT_PATH = v1Path(CALLBACK_PATH);
 
 /**
  * Login through an OpenID provider. The browser follows redirects, so a failure leads back to the UI with the error code in the
@@ -152,7 +155,7 @@ export function oidcRoutes({
   return [
     route({
       method: "GET",
-      path: "/api/v1/oidc/login",
+      path: "/api/v2/oidc/login",
       operationId: "beginOidcLogin",
       tag: "session",
       summary: "Begin a login at the OpenID provider",
@@ -167,7 +170,7 @@ export function oidcRoutes({
       },
       handle: ({ caller }) =>
         orBackToUi(caller, async () => {
-          const begun = await oidc.begin(caller.origin, caller.url + CALLBACK_PATH);
+          const begun = await oidc.begin(caller.origin, caller.url + REDIRECT_PATH);
           return { status: 302, headers: { location: begun.location }, oidcState: begun.state };
         }),
     }),

@@ -41,7 +41,7 @@ export function setupRoutes({ setup }: { readonly setup: UnclaimedUseCases }): r
     }),
     route({
       method: "POST",
-      path: "/api/v1/setup/code",
+      path: "/api/v2/setup/code",
       operationId: "revealSetupCode",
       tag: "enrolment",
       summary: "Get the set-up code for the user and password that you gave Raspberry Pi Imager",
@@ -57,7 +57,7 @@ export function setupRoutes({ setup }: { readonly setup: UnclaimedUseCases }): r
     }),
     route({
       method: "POST",
-      path: "/api/v1/setup",
+      path: "/api/v2/setup",
       operationId: "setUp",
       tag: "enrolment",
       summary: "Create a mesh with this node and its first admin",
@@ -90,7 +90,7 @@ function restoreRoutes(setup: UnclaimedUseCases): readonly Route[] {
   return [
     route({
       ...withBackup,
-      path: "/api/v1/setup/preview-backup",
+      path: "/api/v2/setup/preview-backup",
       operationId: "previewBackup",
       summary: "Show which mesh and nodes a backup contains, before restoring it",
       action: "preview backup",
@@ -103,7 +103,7 @@ function restoreRoutes(setup: UnclaimedUseCases): readonly Route[] {
     }),
     route({
       ...withBackup,
-      path: "/api/v1/setup/restore",
+      path: "/api/v2/setup/restore",
       operationId: "restoreMesh",
       summary: "Create a mesh from a backup, with this node as its first",
       action: "restore mesh",

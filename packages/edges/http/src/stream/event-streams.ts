@@ -37,7 +37,7 @@ export function eventStreams(
 ): StreamSource & { wake(): void } {
   const streams = new Set<Stream>();
   return {
-    path: "/api/v1/events",
+    path: "/api/v2/events",
     access: { verb: "watch", resource: "events" },
     wake() {
       for (const stream of streams) stream.drained();

@@ -10,6 +10,7 @@ import { rightText } from "../access/route-access.ts";
 import { answerOnSocket, correlationIdOf, loggedProblem } from "../http/problem.ts";
 import type { RequestFilter } from "../http/request-filter.ts";
 import { parseTarget } from "../routes/router.ts";
+import { v1Source } from "../v1/streams.ts";
 import type { Handshake, StreamSockets, StreamSource } from "./stream-sockets.ts";
 
 interface Components extends IdentifyComponents {
@@ -39,7 +40,7 @@ async function admit(components: Components, handshake: Handshake, correlationId
   const { request } = handshake;
   const { gateway, isStopping, requestFilter, streams } = components;
   const { path, query } = parseTarget(request.url ?? "");
-  const source = streams.sources.find((each) => each.path === path);
+  const source = streams.sources.find((each) => each.path === path) ?? v1Source(streams.sources, path);
   const refuseWhileStopping = () => {
     if (isStopping()) throw new MeshError("UNAVAILABLE", "The node is shutting down");
   };

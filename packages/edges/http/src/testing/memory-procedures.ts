@@ -28,7 +28,7 @@ export const listThings = procedure({
   output: z.object({ items: z.array(thing) }),
   right: { verb: "list", resource: "jobs" },
   effect: "read",
-  http: { method: "GET", path: "/api/v1/things" },
+  http: { method: "GET", path: "/api/v2/things" },
 });
 export const makeThing = procedure({
   name: "things.make",
@@ -37,7 +37,7 @@ export const makeThing = procedure({
   output: thing,
   right: { verb: "update", resource: "jobs", name: "id" },
   effect: "write",
-  http: { method: "PUT", path: "/api/v1/things/{id}", status: 201 },
+  http: { method: "PUT", path: "/api/v2/things/{id}", status: 201 },
 });
 export const printThing = procedure({
   name: "things.print",
@@ -47,7 +47,7 @@ export const printThing = procedure({
   right: { verb: "get", resource: "jobs", name: "id" },
   effect: "read",
   isSecret: true,
-  http: { method: "GET", path: "/api/v1/things/{id}/text", mediaType: "application/yaml" },
+  http: { method: "GET", path: "/api/v2/things/{id}/text", mediaType: "application/yaml" },
 });
 export const removeThing = procedure({
   name: "things.remove-it",
@@ -56,7 +56,7 @@ export const removeThing = procedure({
   output: z.null(),
   right: { verb: "delete", resource: "jobs", name: "id" },
   effect: "destructive",
-  http: { method: "DELETE", path: "/api/v1/things/{id}" },
+  http: { method: "DELETE", path: "/api/v2/things/{id}" },
 });
 
 const unknownWear = {

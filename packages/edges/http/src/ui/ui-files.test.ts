@@ -89,7 +89,7 @@ describe("the UI", () => {
   it("serves the page for client-side routes, but not for files or the API", async () => {
     const { url, fetch } = await startApi({ uiDirectory: await builtUi() });
     expect(await (await fetch(`${url}/nodes/12D3KooWNode000001`)).text()).toContain("<title>UI</title>");
-    for (const path of ["/assets/gone-12345678.js", "/api", "/api/v2/nodes", "/api/v1/nodes/x/y"]) {
+    for (const path of ["/assets/gone-12345678.js", "/api", "/api/v3/nodes", "/api/v2/nodes/x/y"]) {
       expect((await fetch(url + path)).status, path).toBe(404);
     }
     expect((await fetch(`${url}/nodes`, { method: "POST" })).status).toBe(405);

@@ -55,7 +55,7 @@ ${body}
 
 /** Shown instead of the UI if it has not been built. */
 export const UI_NOT_BUILT = page(
-  `<p>This node is running and serves its API: see <a href="/api/v1/openapi.json">the OpenAPI document</a> once you are
+  `<p>This node is running and serves its API: see <a href="/api/v2/openapi.json">the OpenAPI document</a> once you are
 logged in.</p>`,
 );
 
@@ -70,7 +70,7 @@ export const SETUP_UI_NOT_BUILT =
   "password": "at least 12 characters"
 }</pre>
 <p>to a file <code>setup.json</code> and send it to this address:</p>
-<pre>curl --json @setup.json http://127.0.0.1:8080/api/v1/setup</pre>
+<pre>curl --json @setup.json http://127.0.0.1:8080/api/v2/setup</pre>
 <p>To add this node to an existing mesh, approve it on any of the mesh's nodes, with the same code.</p>`);
 
 /**

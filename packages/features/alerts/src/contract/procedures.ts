@@ -11,7 +11,7 @@ import {
   testResultSchema,
 } from "./channel.ts";
 
-const channelsPath = "/api/v1/alert-channels";
+const channelsPath = "/api/v2/alert-channels";
 const name = channelNameSchema.describe("The channel's name");
 const settings = {
   displayName: displayNameSchema.nullable().optional().describe("The name that people see, such as My phone"),
@@ -25,7 +25,7 @@ export const listAlerts = procedure({
   input: z.strictObject({}),
   output: z.object({ items: z.array(alertViewSchema) }),
   right: { verb: "list", resource: "alerts" },
-  http: { method: "GET", path: "/api/v1/alerts" },
+  http: { method: "GET", path: "/api/v2/alerts" },
 });
 
 export const sendAlert = procedure({
@@ -43,7 +43,7 @@ export const sendAlert = procedure({
   changes: "state",
   errors: ["FAILED_PRECONDITION"],
   meanings: { FAILED_PRECONDITION: "No channel would deliver it" },
-  http: { method: "POST", path: "/api/v1/alerts", status: 202 },
+  http: { method: "POST", path: "/api/v2/alerts", status: 202 },
 });
 
 export const listChannels = procedure({
@@ -94,7 +94,7 @@ export const updateChannel = procedure({
   isUntimed: true,
   isRevised: true,
   errors: ["NOT_FOUND"],
-  http: { method: "PUT", path: `${channelsPath}/{name}` },
+  http: { method: "PATCH", path: `${channelsPath}/{name}` },
 });
 export type ChannelUpdate = z.infer<typeof updateChannel.input>;
 

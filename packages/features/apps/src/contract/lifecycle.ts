@@ -17,7 +17,7 @@ export const listApps = procedure({
   input: z.strictObject({}),
   output: z.object({ items: z.array(appSummarySchema) }),
   right: { verb: "list", resource: "apps" },
-  http: { method: "GET", path: "/api/v1/apps" },
+  http: { method: "GET", path: "/api/v2/apps" },
 });
 
 export const getApp = procedure({

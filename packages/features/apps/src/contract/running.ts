@@ -6,7 +6,7 @@ import { appPath, instanceSchema } from "./named.ts";
 import { serviceNameSchema } from "./settings.ts";
 import { appLogLineSchema, appNodeSchema } from "./views.ts";
 
-const nodePath = "/api/v1/nodes/{node}/apps";
+const nodePath = "/api/v2/nodes/{node}/apps";
 const onNodeSchema = z.strictObject({ node: nodeIdSchema.describe("The node") });
 const serviceSchema = instanceSchema.extend({
   service: serviceNameSchema.optional().describe("Which service"),

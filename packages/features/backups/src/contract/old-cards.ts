@@ -3,7 +3,7 @@ import { nodeIdSchema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { partRestoreResultSchema, partRestoreSchema } from "./part.ts";
 
-const oldCards = "/api/v1/old-cards";
+const oldCards = "/api/v2/old-cards";
 
 export const listOldCards = procedure({
   name: "old-cards.list",

@@ -23,7 +23,7 @@ import { clusterBackupViewSchema, MAX_CLUSTER_FILE_BYTES, savedClusterIdSchema }
 import { partRestoreResultSchema, partRestoreSchema } from "./part.ts";
 import { targetAdditionResultSchema, targetAdditionSchema, targetRemovalSchema } from "./target.ts";
 
-const backups = "/api/v1/backups";
+const backups = "/api/v2/backups";
 
 export const listBackups = procedure({
   name: "backups.list",
@@ -82,7 +82,7 @@ export const createKit = procedure({
   isSecret: true,
   idempotency: "none",
   isUntimed: true,
-  http: { method: "POST", path: "/api/v1/backup-kit", status: 201, mediaType: "text/plain; charset=utf-8" },
+  http: { method: "POST", path: "/api/v2/backup-kit", status: 201, mediaType: "text/plain; charset=utf-8" },
 });
 
 export const confirmKit = procedure({
@@ -98,7 +98,7 @@ export const confirmKit = procedure({
   effect: "write",
   idempotency: "none",
   isUntimed: true,
-  http: { method: "POST", path: "/api/v1/backup-kit/confirm" },
+  http: { method: "POST", path: "/api/v2/backup-kit/confirm" },
 });
 
 export const scheduleBackups = procedure({
@@ -110,7 +110,7 @@ export const scheduleBackups = procedure({
   changes: "configuration",
   effect: "write",
   isRevised: true,
-  http: { method: "PUT", path: "/api/v1/backup-schedule" },
+  http: { method: "PUT", path: "/api/v2/backup-schedule" },
 });
 
 export const replaceLostNode = procedure({
@@ -123,7 +123,7 @@ export const replaceLostNode = procedure({
   right: { verb: "update", resource: "backups" },
   changes: "configuration",
   effect: "write",
-  http: { method: "POST", path: "/api/v1/lost-nodes/{lostNode}/replace" },
+  http: { method: "POST", path: "/api/v2/lost-nodes/{lostNode}/replace" },
 });
 
 export const forgetLostNode = procedure({
@@ -133,7 +133,7 @@ export const forgetLostNode = procedure({
   output: z.null(),
   right: { verb: "delete", resource: "backups" },
   changes: "configuration",
-  http: { method: "DELETE", path: "/api/v1/lost-nodes/{lostNode}" },
+  http: { method: "DELETE", path: "/api/v2/lost-nodes/{lostNode}" },
 });
 
 export const addBackupTarget = procedure({
@@ -150,7 +150,7 @@ export const addBackupTarget = procedure({
   at: ({ node }) => node,
   effect: "write",
   isUntimed: true,
-  http: { method: "POST", path: "/api/v1/nodes/{node}/backup-targets" },
+  http: { method: "POST", path: "/api/v2/nodes/{node}/backup-targets" },
 });
 
 export const removeBackupTarget = procedure({
@@ -163,7 +163,7 @@ export const removeBackupTarget = procedure({
   changes: "configuration",
   // Only the node that the user has called can sign a pending removal.
   at: ({ allowPending, node }) => (allowPending === undefined ? node : undefined),
-  http: { method: "DELETE", path: "/api/v1/nodes/{node}/backup-targets/{id}" },
+  http: { method: "DELETE", path: "/api/v2/nodes/{node}/backup-targets/{id}" },
 });
 
 export const keepBackupTarget = procedure({
@@ -175,7 +175,7 @@ export const keepBackupTarget = procedure({
   changes: "configuration",
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
   effect: "write",
-  http: { method: "POST", path: "/api/v1/nodes/{node}/backup-targets/{id}/keep" },
+  http: { method: "POST", path: "/api/v2/nodes/{node}/backup-targets/{id}/keep" },
 });
 
 export const deleteBackup = procedure({
@@ -197,7 +197,7 @@ export const downloadClusterBackup = downloadProcedure({
   description: "An age file of up to 2 GB, which the emergency kit's key decrypts.",
   input: backupIdInputSchema,
   right: { verb: "get", resource: "backups", name: "id" },
-  http: { method: "GET", path: "/api/v1/cluster-backups/{id}/file" },
+  http: { method: "GET", path: "/api/v2/cluster-backups/{id}/file" },
   mediaType: "application/octet-stream",
 });
 
@@ -213,7 +213,7 @@ export const uploadClusterBackup = uploadProcedure({
   output: clusterBackupViewSchema,
   right: { verb: "create", resource: "backups" },
   changes: "configuration",
-  http: { method: "PUT", path: "/api/v1/cluster-backups/{cluster}", status: 201 },
+  http: { method: "PUT", path: "/api/v2/cluster-backups/{cluster}", status: 201 },
   maxBytes: MAX_CLUSTER_FILE_BYTES,
 });
 
@@ -232,7 +232,7 @@ export const restoreBackupPart = procedure({
   http: { method: "POST", path: `${backups}/{id}/restore-part` },
 });
 
-const restore = "/api/v1/restore";
+const restore = "/api/v2/restore";
 
 export const getRestore = procedure({
   name: "backups.restore-status",
@@ -277,7 +277,7 @@ export const dismissRestore = procedure({
   http: { method: "DELETE", path: restore },
 });
 
-const rekeying = "/api/v1/key-replacement";
+const rekeying = "/api/v2/key-replacement";
 
 export const planRekeying = procedure({
   name: "keys.plan",

@@ -259,7 +259,7 @@ export const clusterKubeconfigInputSchema = z.strictObject({
     ),
 });
 
-const clusters = "/api/v1/clusters";
+const clusters = "/api/v2/clusters";
 
 export const listClusters = procedure({
   name: "clusters.list",

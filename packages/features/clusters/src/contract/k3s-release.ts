@@ -76,7 +76,7 @@ export const releaseListSchema = z.object({
 });
 export type ReleaseList = z.infer<typeof releaseListSchema>;
 
-const releases = "/api/v1/k3s-releases";
+const releases = "/api/v2/k3s-releases";
 const version = k3sVersionSchema.describe("K3s version, such as v1.37.2+k3s1");
 const architectures = z
   .array(z.enum(releaseArchitectures))
@@ -98,7 +98,7 @@ export const downloadRelease = procedure({
   name: "k3s-releases.download",
   summary: "Download a K3s release to this node",
   description:
-    "Returns at once; `GET /api/v1/k3s-releases` shows the progress. Other nodes fetch the files from this one.",
+    "Returns at once; `GET /api/v2/k3s-releases` shows the progress. Other nodes fetch the files from this one.",
   input: z.strictObject({ version, architectures }),
   output: z.object({ transfers: z.array(releaseTransferSchema) }),
   right: { verb: "create", resource: "k3s-releases" },
@@ -110,7 +110,7 @@ export const importRelease = procedure({
   name: "k3s-releases.import",
   summary: "Import a K3s release from this node's import directory",
   description:
-    "For files that you copied there, for example from a USB drive. Returns at once; `GET /api/v1/k3s-releases` shows the " +
+    "For files that you copied there, for example from a USB drive. Returns at once; `GET /api/v2/k3s-releases` shows the " +
     "progress.",
   input: z.strictObject({ version }),
   output: z.object({ transfers: z.array(releaseTransferSchema) }),
@@ -156,7 +156,7 @@ export const uploadReleaseFile = uploadProcedure({
   name: "k3s-releases.upload",
   summary: "Upload a file of a K3s release",
   description:
-    "The body is the file, for example from `curl -T k3s-arm64 https://pi-a.local:8080/api/v1/k3s-releases/v1.37.2+k3s1/`.",
+    "The body is the file, for example from `curl -T k3s-arm64 https://pi-a.local:8080/api/v2/k3s-releases/v1.37.2+k3s1/`.",
   input: z.strictObject({
     version,
     fileName: releaseFileNameSchema.describe("The file to upload"),

@@ -4,7 +4,7 @@ import { clusterChangeSchema, clusterNodeRemovalSchema, clusterNodeViewSchema } 
 
 const nodeInput = clusterNodeRemovalSchema.pick({ id: true, node: true });
 const right = { verb: "update", resource: "clusters", name: "id" } as const;
-const nodePath = "/api/v1/clusters/{id}/nodes/{node}";
+const nodePath = "/api/v2/clusters/{id}/nodes/{node}";
 
 export const cordonNode = procedure({
   name: "clusters.cordon",
@@ -60,7 +60,7 @@ export const removeUnknownNode = procedure({
   right,
   changes: "configuration",
   effect: "destructive",
-  http: { method: "DELETE", path: "/api/v1/clusters/{id}/unknown-nodes/{name}", status: 202 },
+  http: { method: "DELETE", path: "/api/v2/clusters/{id}/unknown-nodes/{name}", status: 202 },
 });
 
 /** Tells the user which keys of a stolen server remain valid after a rotation, and what to do about them. */
@@ -82,7 +82,7 @@ export const rotateClusterTokens = procedure({
   changes: "configuration",
   announcement: "began to replace a cluster's tokens",
   effect: "destructive",
-  http: { method: "POST", path: "/api/v1/clusters/{id}/rotate-tokens", status: 202 },
+  http: { method: "POST", path: "/api/v2/clusters/{id}/rotate-tokens", status: 202 },
 });
 
 export const recoverCluster = procedure({
@@ -100,5 +100,5 @@ export const recoverCluster = procedure({
   right,
   changes: "configuration",
   effect: "destructive",
-  http: { method: "POST", path: "/api/v1/clusters/{id}/recover", status: 202 },
+  http: { method: "POST", path: "/api/v2/clusters/{id}/recover", status: 202 },
 });

@@ -40,7 +40,7 @@ export const appliedTemplateSchema = z.object({
 });
 export type AppliedTemplate = z.infer<typeof appliedTemplateSchema>;
 
-const path = "/api/v1/cluster-templates";
+const path = "/api/v2/cluster-templates";
 const nameInput = z.strictObject({ name: templateNameSchema.describe("Name of the template") });
 
 export const listTemplates = procedure({
@@ -115,5 +115,5 @@ export const setClusterTemplate = procedure({
   output: clusterChangeSchema,
   right: { verb: "update", resource: "clusters", name: "id" },
   changes: "configuration",
-  http: { method: "POST", path: "/api/v1/clusters/{id}/template", status: 202 },
+  http: { method: "POST", path: "/api/v2/clusters/{id}/template", status: 202 },
 });

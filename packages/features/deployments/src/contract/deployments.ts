@@ -117,7 +117,7 @@ const overruledId = z
   .max(64)
   .optional()
   .describe("The id of an overruled revision, instead of a number");
-const path = "/api/v1/deployments";
+const path = "/api/v2/deployments";
 const create = { verb: "create", resource: "deployments" } as const;
 
 export const listDeployments = procedure({

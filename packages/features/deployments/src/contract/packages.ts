@@ -69,7 +69,7 @@ export type AppliedPackage = z.infer<typeof appliedPackageSchema>;
 
 const id = z.string().min(1).max(63).describe("The package's name");
 const version = z.string().min(1).max(40).optional();
-const path = "/api/v1/packages";
+const path = "/api/v2/packages";
 
 export const listPackages = procedure({
   name: "packages.list",

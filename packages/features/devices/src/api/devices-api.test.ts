@@ -230,11 +230,11 @@ it("stores virtual devices in a form that a released node does not run", async (
   });
 });
 
-it("leaves virtual devices out of the stream unless it is asked for all kinds", async () => {
+it("leaves virtual devices out of the stream only if it is asked for the basic kinds", async () => {
   const home = await DeviceMesh.start();
   await home.add("holiday", virtualSwitch);
-  const watched = async (filter: { kinds?: "all" }) =>
+  const watched = async (filter: { kinds?: "basic" }) =>
     (await home.mesh.call(watchDevices, filter)).changes[0]?.devices;
-  expect(await watched({})).toEqual([]);
-  expect(await watched({ kinds: "all" })).toMatchObject([{ name: "holiday" }]);
+  expect(await watched({ kinds: "basic" })).toEqual([]);
+  expect(await watched({})).toMatchObject([{ name: "holiday" }]);
 });

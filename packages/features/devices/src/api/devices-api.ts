@@ -37,11 +37,10 @@ export class DevicesApi implements Service {
 
   async list(
     filter: contract.DeviceFilter,
-    { isFromOlderClient, requester }: CallContext,
+    { requester }: CallContext,
   ): Promise<z.infer<typeof contract.listDevices.output>> {
     const { catalog, changes } = this.#components;
-    const kinds = isFromOlderClient === true ? "all" : "latest";
-    const visible = visibleDevices(catalog, { ...filter, kinds }, { requester, verb: "list" });
+    const visible = visibleDevices(catalog, filter, { requester, verb: "list" });
     const links = ruleLinksOf(this.#components.ruleUses());
     const devices = await this.#withStates(visible);
     const unlisted = (changes.loaded?.unlisted(filter.node) ?? []).filter(

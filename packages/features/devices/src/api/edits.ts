@@ -98,8 +98,7 @@ export class DeviceEdits {
       ?.find(({ node }) => node === request.node);
     const current = named ?? this.#stranded(name) ?? lookup.resolve(name);
     requireRevision(revisionOf({ ...current.record, node: current.node }), `The device ${name}`, call);
-    const update =
-      call.isFromOlderClient === true ? request : withExplicitRemovals(current.record.settings, request);
+    const update = withExplicitRemovals(current.record.settings, request);
     const { node = current.node } = update;
     const settings = updatedSettings(current.record.settings, update);
     const before = lookup.placed(current);

@@ -5,8 +5,8 @@ import { headerOf } from "@pi-controller/hardware";
 import type { Requester } from "@pi-controller/procedures";
 import type { Board } from "@pi-controller/schema";
 import type { DeviceCatalog, Namesakes } from "../catalog.ts";
-import { hasNewerClass, isNewerThermostat, needsNewerClient } from "../contract/compatibility.ts";
-import type { Device, DeviceFilter, DeviceSettings } from "../contract/index.ts";
+import { isOfKinds } from "../contract/compatibility.ts";
+import type { Device, DeviceFilter } from "../contract/index.ts";
 import { bootWarningOf, type HeaderPulls } from "../kinds/boot.ts";
 import type { DevicesContext } from "../ports.ts";
 
@@ -81,18 +81,10 @@ export function visibleDevices(
     wanted === undefined || wanted === actual;
   return [...catalog.all().values()].filter(
     ([{ info, record }]) =>
-      canRead(filter, record.settings) &&
+      isOfKinds(filter.kinds, record.settings) &&
       matches(filter.name, info.name) &&
       matches(filter.node, info.node) &&
       matches(filter.room, info.room) &&
       requester.refusal({ verb, resource: "devices", name: info.name }) === undefined,
   );
-}
-
-/** A released client rejects a whole list with a kind that it does not know. That of 0.2.0 asks for `all`. */
-function canRead({ kinds }: DeviceFilter, settings: DeviceSettings): boolean {
-  if (kinds === "latest") return true;
-  return kinds === "all"
-    ? settings.kind !== "sequence" && !isNewerThermostat(settings) && !hasNewerClass(settings)
-    : !needsNewerClient(settings);
 }

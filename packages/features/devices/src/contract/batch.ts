@@ -36,5 +36,5 @@ export const saveBatch = procedure({
   changes: "configuration",
   isUntimed: true,
   errors: [],
-  http: { method: "POST", path: "/api/v1/save-batches", maxBodyBytes: LARGE_BODY_BYTES },
+  http: { method: "POST", path: "/api/v2/save-batches", maxBodyBytes: LARGE_BODY_BYTES },
 });

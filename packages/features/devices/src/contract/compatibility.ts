@@ -21,6 +21,17 @@ const DEFINING_SETTINGS: readonly SettingName[] = ["virtual", "expander", "mqtt"
 /** Without one of these, it would be the same device, but unsafe. */
 const SAFETY_SETTINGS: readonly SettingName[] = ["interlock"];
 
+/** Release 0.2.0 drops these from what it reads. So between nodes, only `unset` removes them, and `replace` does not. */
+export const PROTECTING_SETTINGS: readonly SettingName[] = [
+  "afterMaxOn",
+  "riseWithinSeconds",
+  "minRise",
+  "unattendedSeconds",
+  "paths",
+  "ranges",
+  "maxPerHour",
+];
+
 /** Whether released clients would fail on the device, or export it wrongly. They are not shown it. */
 export function needsNewerClient(settings: DeviceSettings): boolean {
   return !RELEASED_KINDS.some((kind) => kind === settings.kind) || hasAny(settings, DEFINING_SETTINGS);
@@ -43,6 +54,15 @@ export function isNewerThermostat(settings: DeviceSettings): boolean {
 /** Whether release 0.2.0 would fail on the device's class. */
 export function hasNewerClass(settings: Pick<DeviceSettings, "class">): boolean {
   return NEWER_CLASSES.some((each) => each === settings.class);
+}
+
+/** Whether a device passes the filter `kinds` of `devices.watch`. */
+export function isOfKinds(kinds: "all" | "basic" | "latest" | undefined, settings: DeviceSettings): boolean {
+  if (kinds === "basic") return !needsNewerClient(settings);
+  return (
+    kinds !== "all" ||
+    !(settings.kind === "sequence" || isNewerThermostat(settings) || hasNewerClass(settings))
+  );
 }
 
 function hasAny(settings: DeviceSettings, names: readonly SettingName[]): boolean {

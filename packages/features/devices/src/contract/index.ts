@@ -13,13 +13,12 @@ import {
   timestampSchema,
 } from "@pi-controller/schema";
 import * as z from "zod";
-import { hasNewerClass, NEWER_CLASSES, needsNewerClient, RELEASED_KINDS } from "./compatibility.ts";
 import { pendingChangeSchema } from "./pending.ts";
 import { deviceSettingsSchema, durationSecondsSchema, MAX_LIFT_SECONDS, REPORT_RATE } from "./settings.ts";
-import { basicScheduleSchema } from "./thermostat.ts";
 
 export { commandsOf } from "@pi-controller/device-model";
 export * from "./batch.ts";
+export * from "./compatibility.ts";
 export * from "./cover.ts";
 export * from "./kind-advice.ts";
 export * from "./pending.ts";
@@ -72,7 +71,7 @@ export const deviceValueSchema = z.union(
 );
 export type DeviceValue = z.infer<typeof deviceValueSchema>;
 
-const path = "/api/v1/devices";
+const path = "/api/v2/devices";
 const name = deviceNameSchema.describe("The device's name, such as garden-pump");
 const whichNode = nodeIdSchema.optional().describe("Its node, if two nodes have a device of this name");
 
@@ -96,29 +95,10 @@ const watchFilterSchema = deviceFilterSchema.extend({
     .enum(["all", "basic", "latest"])
     .optional()
     .describe(
-      "Basic leaves out what older clients cannot read, such as thermostats, and all leaves out sequences; the SDK and pictl ask for latest",
+      "Only the kinds of devices that release 0.1.0 (basic) or 0.2.0 (all) knew; by default every kind",
     ),
 });
 export type DeviceFilter = z.infer<typeof watchFilterSchema>;
-
-const isBasic = ({ settings }: Device): boolean => !needsNewerClient(settings) && !hasNewerClass(settings);
-// Lazy, because only the OpenAPI document needs it.
-const basicDeviceSchema = z.lazy(() => {
-  const kind = z.enum(RELEASED_KINDS);
-  const { settings } = deviceSchema.shape;
-  return deviceSchema.extend({
-    kind,
-    settings: settings.extend({
-      kind,
-      class: settings.shape.class.unwrap().exclude(NEWER_CLASSES).optional(),
-      schedule: basicScheduleSchema.optional(),
-    }),
-  });
-});
-const basic = {
-  output: basicDeviceSchema,
-  narrow: (device: Device) => (isBasic(device) ? device : undefined),
-};
 
 export const listDevices = procedure({
   name: "devices.list",
@@ -136,15 +116,7 @@ export const listDevices = procedure({
       .optional(),
   }),
   right: { verb: "list", resource: "devices", anyName: true },
-  http: {
-    method: "GET",
-    path,
-    fromOtherNodes: true,
-    basic: {
-      output: z.object({ items: z.array(basicDeviceSchema) }),
-      narrow: ({ items }) => ({ items: items.filter(isBasic) }),
-    },
-  },
+  http: { method: "GET", path, fromOtherNodes: true },
 });
 
 export const getDevice = procedure({
@@ -155,7 +127,7 @@ export const getDevice = procedure({
   right: { verb: "get", resource: "devices", name: "name" },
   isRevised: true,
   errors: ["NOT_FOUND"],
-  http: { method: "GET", path: `${path}/{name}`, basic },
+  http: { method: "GET", path: `${path}/{name}` },
 });
 
 export const createDevice = procedure({
@@ -175,7 +147,7 @@ export const createDevice = procedure({
   right: { verb: "create", resource: "devices" },
   changes: "configuration",
   errors: ["NOT_FOUND", "ALREADY_EXISTS", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
-  http: { method: "POST", path, status: 201, basic },
+  http: { method: "POST", path, status: 201 },
 });
 export type NewDevice = Omit<z.infer<typeof createDevice.input>, "allowPending" | "secrets">;
 
@@ -198,7 +170,7 @@ export const updateDevice = procedure({
   changes: "configuration",
   isRevised: true,
   errors: ["NOT_FOUND", "ALREADY_EXISTS", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
-  http: { method: "PUT", path: `${path}/{name}`, basic },
+  http: { method: "PATCH", path: `${path}/{name}` },
 });
 export type DeviceUpdate = Omit<z.infer<typeof updateDevice.input>, "allowPending" | "secrets">;
 
@@ -357,7 +329,7 @@ export const watchDevices = procedure({
   output: batchSchema(deviceChangeSchema),
   right: { verb: "watch", resource: "devices", anyName: true },
   yields: true,
-  http: { method: "GET", path: "/api/v1/device-changes", optIn: [{ kinds: "latest" }, { kinds: "all" }] },
+  http: { method: "GET", path: "/api/v2/device-changes" },
 });
 
 const urlPath = `${path}/{name}/report-url`;
@@ -436,5 +408,5 @@ export const discoverDevices = procedure({
   right: { verb: "create", resource: "devices" },
   changes: "state",
   errors: ["FAILED_PRECONDITION", "UNAVAILABLE"],
-  http: { method: "POST", path: "/api/v1/mqtt/discover" },
+  http: { method: "POST", path: "/api/v2/mqtt/discover" },
 });

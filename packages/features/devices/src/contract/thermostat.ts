@@ -1,9 +1,4 @@
-import {
-  channelNameSchema,
-  clockTimeSchema,
-  deviceNameSchema,
-  triggerTimeSchema,
-} from "@pi-controller/device-model";
+import { channelNameSchema, deviceNameSchema, triggerTimeSchema } from "@pi-controller/device-model";
 import { withStandardMidnight } from "@pi-controller/schema";
 import * as z from "zod";
 
@@ -14,7 +9,7 @@ const secondsSchema = z.number().min(0).max(WEEK_SECONDS);
 const targetSchema = z.number().min(-1e12).max(1e12);
 
 /** From this time on, the thermostat keeps this target. */
-const switchPointSchema = z.strictObject({
+export const switchPointSchema = z.strictObject({
   at: triggerTimeSchema.describe("Such as 07:30, sunrise or sunset-30m"),
   days: z.array(z.enum(scheduleDays)).min(1).max(7).optional().describe("By default, every day"),
   target: z
@@ -22,12 +17,6 @@ const switchPointSchema = z.strictObject({
     .describe("The value to keep from then on, or off"),
 });
 export type SwitchPoint = z.infer<typeof switchPointSchema>;
-
-/** A schedule as released clients know it. */
-export const basicScheduleSchema = z
-  .array(switchPointSchema.extend({ at: clockTimeSchema, target: targetSchema }))
-  .min(1)
-  .max(56);
 
 const pidSchema = z.strictObject({
   band: z

@@ -74,7 +74,7 @@ export const firewallPreviewSchema = z.object({
 });
 export type FirewallPreview = z.infer<typeof firewallPreviewSchema>;
 
-const firewall = "/api/v1/firewall";
+const firewall = "/api/v2/firewall";
 
 export const listFirewalls = procedure({
   name: "firewall.list",
@@ -92,7 +92,7 @@ export const previewFirewall = procedure({
   output: firewallPreviewSchema,
   right: { verb: "get", resource: "firewall", name: "id" },
   at: ({ id }) => id,
-  http: { method: "POST", path: "/api/v1/nodes/{id}/firewall/preview" },
+  http: { method: "POST", path: "/api/v2/nodes/{id}/firewall/preview" },
 });
 
 export const tryFirewall = procedure({

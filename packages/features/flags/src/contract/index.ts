@@ -16,8 +16,8 @@ import {
 
 export * from "./schemas.ts";
 
-const path = "/api/v1/flags";
-const valuesPath = "/api/v1/flag-values";
+const path = "/api/v2/flags";
+const valuesPath = "/api/v2/flag-values";
 const name = flagNameSchema.describe("The flag's name");
 const mayRead = { verb: "get", resource: "flags", name: "name" } as const;
 const mayUpdate = { verb: "update", resource: "flags", name: "name" } as const;
@@ -206,5 +206,5 @@ export const signFlags = procedure({
   right: { verb: "update", resource: "flags" },
   changes: "configuration",
   isUntimed: true,
-  http: { method: "POST", path: "/api/v1/flag-signatures" },
+  http: { method: "POST", path: "/api/v2/flag-signatures" },
 });

@@ -42,7 +42,7 @@ export const getDeviceHistory = procedure({
   right: { verb: "get", resource: "devices", name: "name" },
   at: (input) => input.node,
   errors: ["NOT_FOUND"],
-  http: { method: "GET", path: "/api/v1/devices/{name}/history", fromOtherNodes: true },
+  http: { method: "GET", path: "/api/v2/devices/{name}/history", fromOtherNodes: true },
 });
 
 export const getNodeHistory = procedure({
@@ -55,7 +55,7 @@ export const getNodeHistory = procedure({
   right: { verb: "get", resource: "metrics", name: "node" },
   at: (input) => input.node,
   errors: ["NOT_FOUND"],
-  http: { method: "GET", path: "/api/v1/nodes/{node}/history" },
+  http: { method: "GET", path: "/api/v2/nodes/{node}/history" },
 });
 
 export const exportDeviceHistory = downloadProcedure({
@@ -64,7 +64,7 @@ export const exportDeviceHistory = downloadProcedure({
   description: ROWS,
   input: deviceQuerySchema.extend({ locale }),
   right: { verb: "get", resource: "devices", name: "name" },
-  http: { method: "GET", path: "/api/v1/devices/{name}/history/csv" },
+  http: { method: "GET", path: "/api/v2/devices/{name}/history/csv" },
   mediaType: "text/csv",
 });
 
@@ -74,7 +74,7 @@ export const exportNodeHistory = downloadProcedure({
   description: ROWS,
   input: nodeQuerySchema.extend({ locale }),
   right: { verb: "get", resource: "metrics", name: "node" },
-  http: { method: "GET", path: "/api/v1/nodes/{node}/history/csv" },
+  http: { method: "GET", path: "/api/v2/nodes/{node}/history/csv" },
   mediaType: "text/csv",
 });
 
@@ -90,7 +90,7 @@ export const listDeviceChanges = procedure({
   right: { verb: "get", resource: "devices", name: "name" },
   at: (input) => input.node,
   errors: ["NOT_FOUND"],
-  http: { method: "GET", path: "/api/v1/devices/{name}/changes" },
+  http: { method: "GET", path: "/api/v2/devices/{name}/changes" },
 });
 
 export const exportDeviceChanges = downloadProcedure({
@@ -99,7 +99,7 @@ export const exportDeviceChanges = downloadProcedure({
   description: "One row for each change, oldest first. A file has the newest 100,000 of the period.",
   input: z.strictObject({ name, ...changesPeriodSchema.shape, node: formerNode, locale }),
   right: { verb: "get", resource: "devices", name: "name" },
-  http: { method: "GET", path: "/api/v1/devices/{name}/changes/csv" },
+  http: { method: "GET", path: "/api/v2/devices/{name}/changes/csv" },
   mediaType: "text/csv",
 });
 
@@ -125,7 +125,7 @@ export const correctDay = procedure({
   at: (input) => input.node,
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
   meanings: { FAILED_PRECONDITION: "The node's clock is not set" },
-  http: { method: "POST", path: "/api/v1/devices/{name}/history/corrections" },
+  http: { method: "POST", path: "/api/v2/devices/{name}/history/corrections" },
 });
 
 export const storedHistorySchema = z.object({
@@ -145,7 +145,7 @@ export const listHistory = procedure({
   right: { verb: "list", resource: "devices", anyName: true },
   at: (input) => input.node,
   errors: ["NOT_FOUND"],
-  http: { method: "GET", path: "/api/v1/nodes/{node}/device-history" },
+  http: { method: "GET", path: "/api/v2/nodes/{node}/device-history" },
 });
 
 export const deleteHistory = procedure({
@@ -159,5 +159,5 @@ export const deleteHistory = procedure({
   changes: "configuration",
   at: (input) => input.node,
   errors: ["NOT_FOUND"],
-  http: { method: "DELETE", path: "/api/v1/nodes/{node}/device-history/{name}" },
+  http: { method: "DELETE", path: "/api/v2/nodes/{node}/device-history/{name}" },
 });

@@ -22,5 +22,5 @@ export const keepMachine = procedure({
   announcement: "chose the machine that keeps a node's identity",
   effect: "destructive",
   isUntimed: true,
-  http: { method: "POST", path: "/api/v1/nodes/{id}/keep-machine" },
+  http: { method: "POST", path: "/api/v2/nodes/{id}/keep-machine" },
 });

@@ -43,7 +43,7 @@ export type Image = z.infer<typeof imageSchema>;
 const imageListSchema = z.object({ items: z.array(imageSchema) });
 export type ImageList = z.infer<typeof imageListSchema>;
 
-const path = "/api/v1/images";
+const path = "/api/v2/images";
 const reference = z.string().min(1).max(512);
 
 export const listImages = procedure({

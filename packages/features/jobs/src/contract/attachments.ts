@@ -79,7 +79,7 @@ export const uploadJobFile = uploadProcedure({
   output: inputFileSchema,
   right: { verb: "create", resource: "job-execution" },
   changes: "state",
-  http: { method: "PUT", path: "/api/v1/job-files/{fileName}", status: 201 },
+  http: { method: "PUT", path: "/api/v2/job-files/{fileName}", status: 201 },
   maxBytes: MAX_JOB_FILE_BYTES,
 });
 
@@ -101,7 +101,7 @@ export const listOutputFiles = procedure({
   right: { verb: "get", resource: "job-execution" },
   at: ({ node }) => node,
   errors: ["NOT_FOUND", "UNAVAILABLE"],
-  http: { method: "GET", path: "/api/v1/nodes/{node}/job-runs/{run}/files" },
+  http: { method: "GET", path: "/api/v2/nodes/{node}/job-runs/{run}/files" },
 });
 
 export const downloadOutputFile = downloadProcedure({
@@ -109,6 +109,6 @@ export const downloadOutputFile = downloadProcedure({
   summary: "Download an output file of a finished run",
   input: runReferenceSchema.extend({ name: jobFileNameSchema.describe("The name of the file") }),
   right: { verb: "get", resource: "job-execution" },
-  http: { method: "GET", path: "/api/v1/nodes/{node}/job-runs/{run}/files/{name}" },
+  http: { method: "GET", path: "/api/v2/nodes/{node}/job-runs/{run}/files/{name}" },
   mediaType: "application/octet-stream",
 });

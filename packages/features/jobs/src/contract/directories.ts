@@ -5,7 +5,7 @@ import { RUN_JOBS } from "./jobs.ts";
 import { jobNameSchema } from "./spec.ts";
 import { unreachableSchema } from "./views.ts";
 
-const path = "/api/v1/job-directories";
+const path = "/api/v2/job-directories";
 
 export const jobDirectorySchema = z.object({
   name: jobNameSchema.describe("The job's name"),

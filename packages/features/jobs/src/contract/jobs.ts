@@ -36,7 +36,7 @@ export const jobSignalSchema = z.enum([
 ]);
 export type JobSignal = z.infer<typeof jobSignalSchema>;
 
-const path = "/api/v1/jobs";
+const path = "/api/v2/jobs";
 const id = jobIdSchema.describe("The job's id or name");
 const limit = z.coerce.number().int().min(1).max(200).default(50);
 const waitMs = z.coerce

@@ -50,7 +50,7 @@ export const terminalEndReasons: Readonly<Record<TerminalEnd["reason"], string>>
 
 /** Every request needs it, so a user who loses the right loses their open terminals too. */
 export const terminalRight = { verb: "create", resource: "terminals", name: "node" } as const;
-const terminals = "/api/v1/nodes/{node}/terminals";
+const terminals = "/api/v2/nodes/{node}/terminals";
 
 export const openTerminal = procedure({
   name: "terminals.open",

@@ -69,5 +69,5 @@ export const listClusterPins = procedure({
   output: clusterPinsSchema,
   right: listClusterPinsRight,
   errors: ["NOT_FOUND"],
-  http: { method: "GET", path: "/api/v1/clusters/{id}/pins" },
+  http: { method: "GET", path: "/api/v2/clusters/{id}/pins" },
 });

@@ -70,7 +70,7 @@ const cluster = z
   .max(128)
   .optional()
   .describe("Keep the lock in a Kubernetes Lease of this cluster");
-const path = "/api/v1/locks";
+const path = "/api/v2/locks";
 
 export const listLocks = procedure({
   name: "locks.list",
@@ -178,7 +178,7 @@ export const listVoters = procedure({
   input: z.strictObject({}),
   output: votersSchema,
   right: { verb: "list", resource: "locks" },
-  http: { method: "GET", path: "/api/v1/lock-voters" },
+  http: { method: "GET", path: "/api/v2/lock-voters" },
 });
 
 export const resetVoters = procedure({
@@ -195,5 +195,5 @@ export const resetVoters = procedure({
   isUntimed: true,
   errors: ["FAILED_PRECONDITION", "UNAVAILABLE"],
   meanings: { FAILED_PRECONDITION: "A majority of the voters is still available" },
-  http: { method: "POST", path: "/api/v1/lock-voters/reset" },
+  http: { method: "POST", path: "/api/v2/lock-voters/reset" },
 });

@@ -53,7 +53,7 @@ export const forwarderStatusSchema = z.object({
 });
 export type ForwarderStatus = z.infer<typeof forwarderStatusSchema>;
 
-const path = "/api/v1/log-forwarding";
+const path = "/api/v2/log-forwarding";
 
 export const getForwarding = procedure({
   name: "log-forwarding.get",

@@ -74,7 +74,7 @@ export const journalPageSchema = z.object({
 });
 export type JournalPage = z.infer<typeof journalPageSchema>;
 
-const path = "/api/v1/nodes/{id}/journal";
+const path = "/api/v2/nodes/{id}/journal";
 const common = {
   right: { verb: "get", resource: "journal", name: "id" },
   at: ({ id }: { readonly id?: string | undefined }) => id,
@@ -105,7 +105,7 @@ export const followJournal = procedure({
   right: { verb: "get", resource: "journal" },
   output: batchSchema(journalEntrySchema),
   yields: true,
-  http: { method: "GET", path: "/api/v1/journal/changes" },
+  http: { method: "GET", path: "/api/v2/journal/changes" },
 });
 
 export const listJournalUnits = procedure({

@@ -81,5 +81,5 @@ export const showLog = procedure({
   right: { verb: "get", resource: "logs", name: "id" },
   at: ({ id }) => id,
   errors: ["FAILED_PRECONDITION", "UNAVAILABLE"],
-  http: { method: "GET", path: "/api/v1/nodes/{id}/logs" },
+  http: { method: "GET", path: "/api/v2/nodes/{id}/logs" },
 });

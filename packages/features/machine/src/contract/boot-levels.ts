@@ -25,7 +25,7 @@ export const nodeBootLevelsSchema = z.object({
 });
 export type NodeBootLevels = z.infer<typeof nodeBootLevelsSchema>;
 
-const path = "/api/v1/nodes/{id}/boot-levels";
+const path = "/api/v2/nodes/{id}/boot-levels";
 const right = { verb: "update", resource: "machines", name: "id" } as const;
 const changeSchema = z.strictObject({
   id: nodeIdSchema,

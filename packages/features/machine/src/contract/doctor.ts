@@ -30,7 +30,7 @@ export const diagnosisSchema = z.object({
 });
 export type Diagnosis = z.infer<typeof diagnosisSchema>;
 
-const node = "/api/v1/nodes/{id}";
+const node = "/api/v2/nodes/{id}";
 
 export const diagnoseNode = procedure({
   name: "nodes.doctor",

@@ -13,7 +13,7 @@ export const nodeProtectionSchema = systemProtectionSchema.extend({
 });
 export type NodeProtection = z.infer<typeof nodeProtectionSchema>;
 
-const node = "/api/v1/nodes/{id}";
+const node = "/api/v2/nodes/{id}";
 const right = { verb: "update", resource: "machines", name: "id" } as const;
 
 export const showProtection = procedure({

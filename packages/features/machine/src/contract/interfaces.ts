@@ -16,7 +16,7 @@ export const nodeInterfacesSchema = z.object({
 });
 export type NodeInterfaces = z.infer<typeof nodeInterfacesSchema>;
 
-const path = "/api/v1/nodes/{id}/interfaces";
+const path = "/api/v2/nodes/{id}/interfaces";
 const right = { verb: "update", resource: "machines", name: "id" } as const;
 
 export const showInterfaces = procedure({

@@ -19,7 +19,7 @@ export const meshAddressSchema = z.object({
 });
 export type MeshAddress = z.infer<typeof meshAddressSchema>;
 
-const http = { path: "/api/v1/mesh/address" } as const;
+const http = { path: "/api/v2/mesh/address" } as const;
 
 export const getMeshAddress = procedure({
   name: "mesh-address.get",

@@ -92,7 +92,7 @@ export type BridgeStatus = z.infer<typeof bridgeStatusSchema>;
 export const mqttNodeStatusSchema = bridgeStatusSchema.extend({ node: nodeIdSchema, name: z.string() });
 export type MqttNodeStatus = z.infer<typeof mqttNodeStatusSchema>;
 
-const path = "/api/v1/mqtt";
+const path = "/api/v2/mqtt";
 
 export const getMqtt = procedure({
   name: "mqtt.get",

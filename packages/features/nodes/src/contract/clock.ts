@@ -9,7 +9,7 @@ import {
 } from "@pi-controller/schema";
 import * as z from "zod";
 
-const path = "/api/v1/mesh/clock";
+const path = "/api/v2/mesh/clock";
 const right = { verb: "update", resource: "mesh" } as const;
 
 export const timePolicySchema = z.enum(TIME_POLICIES);

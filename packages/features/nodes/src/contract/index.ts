@@ -22,7 +22,7 @@ export * from "./replacement.ts";
 export * from "./texts.ts";
 export * from "./time-zone.ts";
 
-const nodes = "/api/v1/nodes";
+const nodes = "/api/v2/nodes";
 const nodeInputSchema = z.strictObject({ id: nodeIdSchema });
 
 export const listNodes = procedure({
@@ -92,7 +92,7 @@ export const updateNode = procedure({
   isRevised: true,
   isUntimed: true,
   errors: ["NOT_FOUND", "ALREADY_EXISTS", "FAILED_PRECONDITION"],
-  http: { method: "PUT", path: `${nodes}/{id}`, body: nodeUpdateSchema },
+  http: { method: "PATCH", path: `${nodes}/{id}`, body: nodeUpdateSchema },
 });
 
 export const removeNode = procedure({
@@ -148,7 +148,7 @@ export const getMesh = procedure({
   returns: "This peer's view",
   right: { verb: "get", resource: "mesh" },
   errors: [],
-  http: { method: "GET", path: "/api/v1/mesh" },
+  http: { method: "GET", path: "/api/v2/mesh" },
 });
 
 export const listEvents = procedure({
@@ -166,5 +166,5 @@ export const listEvents = procedure({
   returns: "One page of events",
   right: { verb: "list", resource: "events" },
   errors: [],
-  http: { method: "GET", path: "/api/v1/events" },
+  http: { method: "GET", path: "/api/v2/events" },
 });

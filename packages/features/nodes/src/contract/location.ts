@@ -2,7 +2,7 @@ import { procedure } from "@pi-controller/procedures/contract";
 import { locationSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
-const path = "/api/v1/mesh/location";
+const path = "/api/v2/mesh/location";
 
 const locationViewSchema = z.object({
   location: locationSchema.nullable(),

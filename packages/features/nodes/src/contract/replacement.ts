@@ -44,7 +44,7 @@ const requestSchema = oldNodeSchema.extend({
 export type ReplacementRequest = z.infer<typeof requestSchema>;
 
 export const REPLACE_NODES = { verb: "revoke", resource: "nodes" } as const;
-const path = "/api/v1/replacements";
+const path = "/api/v2/replacements";
 
 export const planReplacement = procedure({
   name: "replacements.plan",

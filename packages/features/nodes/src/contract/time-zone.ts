@@ -2,7 +2,7 @@ import { procedure } from "@pi-controller/procedures/contract";
 import { timeZoneSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
-const path = "/api/v1/mesh/time-zone";
+const path = "/api/v2/mesh/time-zone";
 
 /** A schedule or a time rule. Each has a time zone of its own. */
 const zonedItemSchema = z.object({ kind: z.enum(["job", "rule"]), name: z.string(), timeZone: z.string() });

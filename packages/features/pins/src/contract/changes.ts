@@ -25,5 +25,5 @@ export const watchPins = procedure({
   right: { verb: "watch", resource: "gpio", namespace: { any: true, field: "namespace" } },
   at: ({ node }) => node,
   yields: true,
-  http: { method: "GET", path: "/api/v1/gpio/changes" },
+  http: { method: "GET", path: "/api/v2/pins/changes" },
 });

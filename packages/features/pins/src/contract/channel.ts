@@ -17,7 +17,7 @@ export const openPinChannel = procedure({
   at: ({ node }) => node,
   isPart: true,
   channel: {
-    path: "/api/v1/gpio/channel",
+    path: "/api/v2/pins/channel",
     equivalents: {
       read: getReservation,
       write: writePin,

@@ -19,7 +19,7 @@ import {
   transferSchema,
 } from "./schemas/reservations.ts";
 
-const gpio = "/api/v1/gpio";
+const pins = "/api/v2/pins";
 
 export const showPins = procedure({
   name: "pins.show",
@@ -29,7 +29,7 @@ export const showPins = procedure({
   returns: "The header and its limits",
   right: pinRight("get"),
   errors: ["NOT_FOUND", "DEADLINE_EXCEEDED"],
-  http: { method: "GET", path: "/api/v1/nodes/{id}/gpio" },
+  http: { method: "GET", path: "/api/v2/nodes/{id}/pins" },
 });
 
 export const listReservations = procedure({
@@ -43,7 +43,7 @@ export const listReservations = procedure({
   returns: "One page of reservations",
   right: pinRight("list"),
   errors: [],
-  http: { method: "GET", path: gpio },
+  http: { method: "GET", path: pins },
 });
 
 export const reservePin = procedure({
@@ -63,7 +63,7 @@ export const reservePin = procedure({
   meanings: pinMeanings,
   http: {
     method: "POST",
-    path: gpio,
+    path: pins,
     status: 201,
     otherwise: {
       status: 202,
@@ -83,7 +83,7 @@ export const getReservation = procedure({
   right: reservationRight("get"),
   errors: ["NOT_FOUND", "DEADLINE_EXCEEDED"],
   meanings: pinMeanings,
-  http: { method: "GET", path: `${gpio}/{id}` },
+  http: { method: "GET", path: `${pins}/{id}` },
 });
 
 export const releasePin = procedure({
@@ -103,7 +103,7 @@ export const releasePin = procedure({
   idempotency: "handler",
   errors: ["NOT_FOUND", "ABORTED", "DEADLINE_EXCEEDED"],
   meanings: pinMeanings,
-  http: { method: "DELETE", path: `${gpio}/{id}` },
+  http: { method: "DELETE", path: `${pins}/{id}` },
 });
 
 export const renewPin = procedure({
@@ -118,7 +118,7 @@ export const renewPin = procedure({
   idempotency: "handler",
   errors: ["NOT_FOUND", "ABORTED", "DEADLINE_EXCEEDED"],
   meanings: pinMeanings,
-  http: { method: "POST", path: `${gpio}/{id}/renew`, body: renewalSchema },
+  http: { method: "POST", path: `${pins}/{id}/renew`, body: renewalSchema },
 });
 
 export const setPinMode = procedure({
@@ -143,7 +143,7 @@ export const setPinMode = procedure({
     ...hardwareErrors,
   ],
   meanings: pinMeanings,
-  http: { method: "PUT", path: `${gpio}/{id}/mode`, body: modeChangeSchema },
+  http: { method: "PUT", path: `${pins}/{id}/mode`, body: modeChangeSchema },
 });
 
 export const transferPin = procedure({
@@ -158,5 +158,5 @@ export const transferPin = procedure({
   idempotency: "handler",
   errors: ["NOT_FOUND", "ABORTED", "FAILED_PRECONDITION", "DEADLINE_EXCEEDED"],
   meanings: pinMeanings,
-  http: { method: "POST", path: `${gpio}/{id}/transfer`, body: transferSchema },
+  http: { method: "POST", path: `${pins}/{id}/transfer`, body: transferSchema },
 });

@@ -12,10 +12,10 @@ import {
   stopRequestSchema,
 } from "./schemas/safety.ts";
 
-const stops = "/api/v1/gpio-stops";
-const stopOfNode = "/api/v1/nodes/{id}/gpio-stop";
-const quotas = "/api/v1/gpio-quotas";
-const policy = "/api/v1/gpio-policy";
+const stops = "/api/v2/pin-stops";
+const stopOfNode = "/api/v2/nodes/{id}/pin-stop";
+const quotas = "/api/v2/pin-quotas";
+const policy = "/api/v2/pin-policy";
 const meanings = {
   UNAVAILABLE: "the node cannot be reached",
   DEADLINE_EXCEEDED: "the node did not answer in time; the change may have been made",

@@ -16,7 +16,7 @@ import {
 } from "./definitions.ts";
 import { gpioBatchResultSchema, gpioBatchSchema, gpioWriteSchema, i2cScanSchema } from "./schemas/writes.ts";
 
-const gpio = "/api/v1/gpio";
+const pins = "/api/v2/pins";
 /** The fields that writes to pins and to bus devices share. */
 const write = {
   right: reservationRight("update"),
@@ -40,7 +40,7 @@ export const writePin = procedure({
   changes: "state",
   http: {
     method: "PUT",
-    path: `${gpio}/{id}`,
+    path: `${pins}/{id}`,
     body: gpioWriteSchema,
     otherwise: {
       status: 202,
@@ -65,7 +65,7 @@ export const writePins = procedure({
   idempotency: "handler",
   errors: ["DEADLINE_EXCEEDED"],
   meanings: pinMeanings,
-  http: { method: "POST", path: `${gpio}/batch` },
+  http: { method: "POST", path: `${pins}/batch` },
 });
 
 export const transferI2c = procedure({
@@ -77,7 +77,7 @@ export const transferI2c = procedure({
   output: busResultSchema,
   returns: "The bytes read by each operation; null for a write",
   changes: "state",
-  http: { method: "POST", path: `${gpio}/{id}/i2c`, body: i2cTransactionSchema },
+  http: { method: "POST", path: `${pins}/{id}/i2c`, body: i2cTransactionSchema },
 });
 
 export const transferSpi = procedure({
@@ -89,7 +89,7 @@ export const transferSpi = procedure({
   output: busResultSchema,
   returns: "The bytes received in each transfer",
   changes: "state",
-  http: { method: "POST", path: `${gpio}/{id}/spi`, body: spiTransactionSchema },
+  http: { method: "POST", path: `${pins}/{id}/spi`, body: spiTransactionSchema },
 });
 
 export const scanI2c = procedure({
@@ -112,5 +112,5 @@ export const scanI2c = procedure({
   changes: "state",
   errors: ["NOT_FOUND", "FAILED_PRECONDITION", "DEADLINE_EXCEEDED", ...hardwareErrors],
   meanings: pinMeanings,
-  http: { method: "POST", path: "/api/v1/nodes/{id}/i2c/{bus}/scan" },
+  http: { method: "POST", path: "/api/v2/nodes/{id}/i2c/{bus}/scan" },
 });

@@ -65,7 +65,7 @@ const selectionSchema = z.strictObject({
 export type NodeSelection = z.infer<typeof selectionSchema>;
 
 const confirmedSelectionSchema = selectionSchema.extend({ password: passwordSchema });
-const path = "/api/v1/power";
+const path = "/api/v2/power";
 
 export const listPower = procedure({
   name: "power.list",

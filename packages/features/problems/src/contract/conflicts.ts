@@ -13,7 +13,7 @@ export const conflictViewSchema = z.object({
 });
 export type ConflictView = z.infer<typeof conflictViewSchema>;
 
-const path = "/api/v1/conflicts";
+const path = "/api/v2/conflicts";
 const id = z.string().trim().min(1).max(64).describe("The conflict's id");
 const password = passwordSchema.optional().describe("Your own password, if the edit changes who has access");
 

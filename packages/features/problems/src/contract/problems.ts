@@ -38,10 +38,10 @@ export const listProblems = procedure({
   isFilteredByRights: true,
   effect: "read",
   isUntimed: true,
-  http: { method: "GET", path: "/api/v1/problems", fromOtherNodes: true },
+  http: { method: "GET", path: "/api/v2/problems", fromOtherNodes: true },
 });
 
-const dismissalPath = "/api/v1/problems/{id}/dismissal";
+const dismissalPath = "/api/v2/problems/{id}/dismissal";
 const changeOfDismissal = {
   input: z.strictObject({ id: z.string().trim().min(1).max(500).describe("The problem's id or key") }),
   output: z.null(),

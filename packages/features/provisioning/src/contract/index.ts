@@ -78,7 +78,7 @@ export const provisionNode = procedure({
   announcement: null,
   effect: "write",
   isUntimed: true,
-  http: { method: "POST", path: "/api/v1/nodes/{id}/provision" },
+  http: { method: "POST", path: "/api/v2/nodes/{id}/provision" },
 });
 
 export const deprovisionNode = procedure({
@@ -93,7 +93,7 @@ export const deprovisionNode = procedure({
   announcement: null,
   effect: "destructive",
   isUntimed: true,
-  http: { method: "POST", path: "/api/v1/nodes/{id}/deprovision" },
+  http: { method: "POST", path: "/api/v2/nodes/{id}/deprovision" },
 });
 
 export const installationPageSchema = z.object({
@@ -111,7 +111,7 @@ export const getInstallation = procedure({
   output: installationPageSchema,
   right: { verb: "create", resource: "join-tokens" },
   changes: "state",
-  http: { method: "GET", path: "/api/v1/installation" },
+  http: { method: "GET", path: "/api/v2/installation" },
 });
 
 export const findMachinesInputSchema = z.strictObject({
@@ -162,7 +162,7 @@ export const findMachines = procedure({
   right: { verb: "create", resource: "nodes" },
   effect: "read",
   at: ({ node }) => node,
-  http: { method: "POST", path: "/api/v1/machines/find" },
+  http: { method: "POST", path: "/api/v2/machines/find" },
 });
 
 /** The command that installs the peer on a new machine. It pins this node's key, and keeps the token out of the URL. */

@@ -12,7 +12,7 @@ export const olderListAtNode = procedure({
   at: ({ node }) => node,
 });
 
-/** Nodes and clients of 0.2.0 drop a whole list that has a rule which they cannot read. */
+/** Nodes of 0.2.0 drop a whole list that has a rule which they cannot read. */
 export function withoutNewer(rules: readonly Rule[]): Rule[] {
   return rules.filter((rule) => newerFeatureOf(rule) === undefined);
 }

@@ -1,13 +1,12 @@
 import "@pi-controller/device-model/formula";
 import { refusal } from "@pi-controller/feature/testing";
 import { expect, it } from "vitest";
-import { deleteRule, disableRule, listRules, updateRule } from "../contract/index.ts";
+import { deleteRule, disableRule, listRules } from "../contract/index.ts";
 import { type Body, block, is, keep, set } from "../testing/sample-rules.ts";
 import { HOUSE, SHED, TestHome } from "../testing/test-home.ts";
 import { olderListAtNode } from "./older-lists.ts";
 
 const closed = is("door", "on");
-const alarm = { while: closed, alert: { title: "Look" } };
 
 it.each<[string, Body]>([
   ["a rule", block(closed, "pump")],
@@ -40,25 +39,10 @@ it("lists, disables and deletes a rule on a node of 0.2.0", async () => {
   expect(home.disks.size).toBe(0);
 });
 
-it.each<Body>([{ block: ["lamp"] }, { remindEverySeconds: 60 }])(
-  "lets only a current client remove %j",
-  async (field) => {
-    const home = await TestHome.start();
-    const older = { context: { isFromOlderClient: true } } as const;
-    await home.create({ ...alarm, ...field });
-    await home.call(updateRule, { name: "rule", ...alarm, ...field }, older);
-    await expect(home.call(updateRule, { name: "rule", ...alarm }, older)).rejects.toThrow(
-      refusal("FAILED_PRECONDITION", "older client would remove"),
-    );
-    await home.call(updateRule, { name: "rule", ...alarm });
-  },
-);
-
 it("leaves a rule with a formula out of the lists for release 0.2.0", async () => {
   const home = await TestHome.start();
   await home.create(keep({ device: "air", above: "air - 1" }));
   expect((await home.call(listRules, {})).items).toHaveLength(1);
-  expect(await home.call(listRules, {}, { context: { isFromOlderClient: true } })).toEqual({ items: [] });
   expect(await home.call(olderListAtNode, { node: HOUSE })).toEqual([]);
 });
 

@@ -2,8 +2,7 @@ import { deviceNameSchema } from "@pi-controller/device-model";
 import { LARGE_BODY_BYTES, procedure } from "@pi-controller/procedures/contract";
 import * as z from "zod";
 import { explanationSchema } from "./explanation.ts";
-import { basicRuleSchema, type Rule, ruleBodySchema, ruleSchema, ruleSpecSchema } from "./schemas.ts";
-import { isBasicRule } from "./uses.ts";
+import { ruleBodySchema, ruleSchema, ruleSpecSchema } from "./schemas.ts";
 
 export * from "./as-block.ts";
 export * from "./conditions.ts";
@@ -13,7 +12,7 @@ export * from "./schemas.ts";
 export * from "./triggers.ts";
 export * from "./uses.ts";
 
-const path = "/api/v1/rules";
+const path = "/api/v2/rules";
 const byName = z.strictObject({ name: ruleSpecSchema.shape.name });
 const mayUpdate = { verb: "update", resource: "rules", name: "name" } as const;
 const pendingField = {
@@ -24,7 +23,6 @@ const pendingField = {
 };
 const saveSchema = ruleBodySchema.extend(pendingField);
 const MAY_PEND = "A node that is down applies the change when it is back";
-const basic = { output: basicRuleSchema, narrow: (rule: Rule) => (isBasicRule(rule) ? rule : undefined) };
 
 export const listRules = procedure({
   name: "rules.list",
@@ -38,14 +36,7 @@ export const listRules = procedure({
     deleting: z.array(ruleSchema).optional(),
   }),
   right: { verb: "list", resource: "rules" },
-  http: {
-    method: "GET",
-    path,
-    basic: {
-      output: z.object({ items: z.array(basicRuleSchema) }),
-      narrow: ({ items }) => ({ items: items.filter(isBasicRule) }),
-    },
-  },
+  http: { method: "GET", path },
 });
 
 export const getRule = procedure({
@@ -56,7 +47,7 @@ export const getRule = procedure({
   right: { verb: "get", resource: "rules", name: "name" },
   isRevised: true,
   errors: ["NOT_FOUND"],
-  http: { method: "GET", path: `${path}/{name}`, basic },
+  http: { method: "GET", path: `${path}/{name}` },
 });
 
 export const explainRule = procedure({
@@ -79,7 +70,7 @@ export const previewRule = procedure({
   right: { verb: "list", resource: "rules" },
   effect: "read",
   errors: ["FAILED_PRECONDITION"],
-  http: { method: "POST", path: "/api/v1/rule-previews", maxBodyBytes: LARGE_BODY_BYTES },
+  http: { method: "POST", path: "/api/v2/rule-previews", maxBodyBytes: LARGE_BODY_BYTES },
 });
 
 export const createRule = procedure({
@@ -93,7 +84,7 @@ export const createRule = procedure({
   right: { verb: "create", resource: "rules" },
   changes: "configuration",
   errors: ["ALREADY_EXISTS", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
-  http: { method: "POST", path, status: 201, basic, maxBodyBytes: LARGE_BODY_BYTES },
+  http: { method: "POST", path, status: 201, maxBodyBytes: LARGE_BODY_BYTES },
 });
 
 export const updateRule = procedure({
@@ -107,7 +98,7 @@ export const updateRule = procedure({
   changes: "configuration",
   isRevised: true,
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
-  http: { method: "PUT", path: `${path}/{name}`, basic, maxBodyBytes: LARGE_BODY_BYTES },
+  http: { method: "PUT", path: `${path}/{name}`, maxBodyBytes: LARGE_BODY_BYTES },
 });
 
 export const enableRule = procedure({
@@ -119,7 +110,7 @@ export const enableRule = procedure({
   right: mayUpdate,
   changes: "configuration",
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
-  http: { method: "POST", path: `${path}/{name}/enable`, basic },
+  http: { method: "POST", path: `${path}/{name}/enable` },
 });
 
 export const disableRule = procedure({
@@ -131,7 +122,7 @@ export const disableRule = procedure({
   right: mayUpdate,
   changes: "configuration",
   errors: ["NOT_FOUND"],
-  http: { method: "POST", path: `${path}/{name}/disable`, basic },
+  http: { method: "POST", path: `${path}/{name}/disable` },
 });
 
 export const deleteRule = procedure({

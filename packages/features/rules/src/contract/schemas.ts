@@ -15,11 +15,9 @@ import {
 } from "@pi-controller/schema";
 import * as z from "zod";
 import {
-  clockTimeSchema,
   conditionSchema,
   DAY_SECONDS,
   daysSchema,
-  durationSchema as duration,
   durationOrFormulaSchema,
   hysteresisSchema,
   monthsSchema,
@@ -371,52 +369,6 @@ export const ruleSchema = z.object({
   text: z.string().optional(),
 });
 export type Rule = z.infer<typeof ruleSchema>;
-
-/** A rule as released clients know it; see `isBasicRule`. Lazy, because only the OpenAPI document needs it. */
-export const basicRuleSchema = z.lazy(() => {
-  const [set, job, alert] = actionSchema.options;
-  const when = z.discriminatedUnion("type", [
-    changeTrigger
-      .omit({ press: true })
-      .extend({ to: z.enum(["on", "off"]).optional(), forSeconds: duration.optional() }),
-    readingTrigger.extend({
-      above: z.number().optional(),
-      below: z.number().optional(),
-      hysteresis: z.number().min(0).default(0),
-      forSeconds: duration.optional(),
-    }),
-    eventTrigger,
-    timeTrigger.omit({ months: true, everySeconds: true, startDate: true }).extend({ at: clockTimeSchema }),
-  ]);
-  const value = z.union([z.enum(["on", "off", "toggle"]), z.number()]);
-  const action = z.discriminatedUnion("type", [
-    set.omit({ overSeconds: true, wait: true }).extend({ value, forSeconds: duration.optional() }),
-    job,
-    alert,
-  ]);
-  return ruleSchema
-    .omit({
-      kind: true,
-      room: true,
-      confirm: true,
-      afterRestart: true,
-      nodes: true,
-      needsSaving: true,
-      unreachableNodes: true,
-      orWhen: true,
-      if: true,
-      while: true,
-      keep: true,
-      block: true,
-      reset: true,
-      whileUnknown: true,
-      remindEverySeconds: true,
-      alert: true,
-      alarm: true,
-      offDelaySeconds: true,
-    })
-    .extend({ when: when.optional(), actions: z.array(action).min(1).max(MAX_RELEASED_ACTIONS).optional() });
-});
 
 /** The part of a rule that `rules.create` and `rules.update` accept. */
 export function specOf(rule: Rule): RuleSpec {

@@ -68,7 +68,7 @@ export const listChips = procedure({
   input: z.strictObject({}),
   output: z.object({ items: z.array(chipSchema) }),
   right: { verb: "list", resource: "sensors" },
-  http: { method: "GET", path: "/api/v1/sensors/chips" },
+  http: { method: "GET", path: "/api/v2/sensors/chips" },
 });
 
 export const scanSensors = procedure({
@@ -92,5 +92,5 @@ export const scanSensors = procedure({
   at: ({ node }) => node,
   effect: "write",
   errors: ["FAILED_PRECONDITION", "UNAVAILABLE"],
-  http: { method: "POST", path: "/api/v1/nodes/{node}/sensors/scan" },
+  http: { method: "POST", path: "/api/v2/nodes/{node}/sensors/scan" },
 });

@@ -2,7 +2,7 @@ import { procedure } from "@pi-controller/procedures/contract";
 import { signatureProblemSchema, timestampSchema, userNameSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
-const path = "/api/v1/signatures";
+const path = "/api/v2/signatures";
 /** That many ids take 27 kB, and a request's body may have 64 KiB. */
 const MAX_IDS = 1_000;
 

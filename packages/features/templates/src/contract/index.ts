@@ -14,7 +14,7 @@ export const MAX_TEMPLATE_ENTRIES = 40;
 /** Leaves 32 of a name's 63 characters for the node's name. */
 export const MAX_ENTRY_NAME_LENGTH = 30;
 
-const path = "/api/v1/node-templates";
+const path = "/api/v2/node-templates";
 const name = dnsLabelSchema.describe("The template's name");
 
 /** The devices and the rules features check the other fields. */

@@ -96,7 +96,7 @@ export const getRing = procedure({
     ),
   }),
   right: mayListNodes,
-  http: { method: "GET", path: "/api/v1/ring" },
+  http: { method: "GET", path: "/api/v2/ring" },
 });
 
 export const lookUpKey = procedure({
@@ -114,7 +114,7 @@ export const lookUpKey = procedure({
     owners: z.array(z.object(nodeSummaryShape)),
   }),
   right: mayListNodes,
-  http: { method: "GET", path: "/api/v1/ring/owners" },
+  http: { method: "GET", path: "/api/v2/ring/owners" },
 });
 
 export const getTopology = procedure({
@@ -124,7 +124,7 @@ export const getTopology = procedure({
   output: topologySchema,
   right: { verb: "get", resource: "topology" },
   isRevised: true,
-  http: { method: "GET", path: "/api/v1/topology", isConditional: true },
+  http: { method: "GET", path: "/api/v2/topology", isConditional: true },
 });
 
 export const watchTopology = procedure({
@@ -135,5 +135,5 @@ export const watchTopology = procedure({
   output: batchSchema(topologyChangeSchema),
   right: { verb: "watch", resource: "topology" },
   yields: true,
-  http: { method: "GET", path: "/api/v1/topology/changes" },
+  http: { method: "GET", path: "/api/v2/topology/changes" },
 });

@@ -57,7 +57,7 @@ export const getLinks = procedure({
   input: z.strictObject({ node: nodeIdSchema.optional().describe("Only this node and its links") }),
   output: linkMapSchema,
   right: mayGetTopology,
-  http: { method: "GET", path: "/api/v1/topology/links" },
+  http: { method: "GET", path: "/api/v2/topology/links" },
 });
 
 const pairShape = {
@@ -79,7 +79,7 @@ export const probeLink = procedure({
   }),
   right: mayGetTopology,
   at: ({ from }) => from,
-  http: { method: "GET", path: "/api/v1/topology/probe" },
+  http: { method: "GET", path: "/api/v2/topology/probe" },
 });
 export type ProbeResult = z.infer<typeof probeLink.output>;
 
@@ -117,7 +117,7 @@ export const testBandwidth = procedure({
   changes: "state",
   errors: ["RESOURCE_EXHAUSTED"],
   meanings: { RESOURCE_EXHAUSTED: "One of the nodes is busy with another test" },
-  http: { method: "POST", path: "/api/v1/topology/bandwidth-tests" },
+  http: { method: "POST", path: "/api/v2/topology/bandwidth-tests" },
 });
 export type BandwidthTest = z.infer<typeof testBandwidth.input>;
 export type BandwidthResult = z.infer<typeof testBandwidth.output>;

@@ -113,7 +113,7 @@ const selectionSchema = z.strictObject({
 });
 export type UpdateSelection = z.infer<typeof selectionSchema>;
 
-const path = "/api/v1/debian-updates";
+const path = "/api/v2/debian-updates";
 const mayList = { verb: "list", resource: "upgrades" } as const;
 /** The right to check for updates, to install them, and to set the window. */
 export const MAY_UPDATE = { verb: "create", resource: "upgrades" } as const;

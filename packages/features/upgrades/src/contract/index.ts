@@ -70,7 +70,7 @@ export function catchUpText({ catchUp, packages }: UpgradeList): string | undefi
 /** The subject of the operations that upgrade the mesh. */
 export const UPGRADE_SUBJECT = "pi-controller";
 
-const upgrades = "/api/v1/upgrades";
+const upgrades = "/api/v2/upgrades";
 const wanted = {
   version: packageVersionSchema
     .optional()
@@ -152,7 +152,7 @@ export const uploadPackage = uploadProcedure({
   summary: "Upload a Debian package of Pi-Controller",
   description:
     "The body is the file, for example from `curl -T pi-controller_0.3.0_arm64.deb " +
-    "https://pi-a.local:8080/api/v1/upgrades/packages/`. The version and architecture are read from it.",
+    "https://pi-a.local:8080/api/v2/upgrades/packages/`. The version and architecture are read from it.",
   input: z.strictObject({
     fileName: z
       .string()

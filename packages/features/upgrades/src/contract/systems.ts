@@ -21,7 +21,7 @@ export const nodeSystemViewSchema = z.object({
 });
 export type NodeSystemView = z.infer<typeof nodeSystemViewSchema>;
 
-const systems = "/api/v1/upgrades/systems";
+const systems = "/api/v2/upgrades/systems";
 const wanted = {
   release: debianReleaseSchema
     .optional()

@@ -67,7 +67,7 @@ export function updateSummary({ enabled, release }: Pick<UpdateStatus, "enabled"
   return `No node is older than the latest release, ${release.version}.`;
 }
 
-const path = "/api/v1/updates";
+const path = "/api/v2/updates";
 const mayUpgrade = { verb: "create", resource: "upgrades" } as const;
 const wanted = {
   version: packageVersionSchema.optional().describe("Refuse unless this is the latest release"),

@@ -59,7 +59,7 @@ const viewSchema = storedViewSchema.extend({
 });
 export type View = z.infer<typeof viewSchema>;
 
-const path = "/api/v1/views";
+const path = "/api/v2/views";
 
 export const listViews = procedure({
   name: "views.list",
@@ -124,7 +124,7 @@ const tabletSchema = z.object({
 });
 export type Tablet = z.infer<typeof tabletSchema>;
 
-const tabletsPath = "/api/v1/tablets";
+const tabletsPath = "/api/v2/tablets";
 
 export const listTablets = procedure({
   name: "tablets.list",

@@ -43,7 +43,7 @@ export const readPodLog = procedure({
   }),
   right: { verb: "get", resource: "pod-logs", name: "cluster" },
   errors: ["NOT_FOUND", "FAILED_PRECONDITION", "UNAVAILABLE"],
-  http: { method: "GET", path: "/api/v1/clusters/{cluster}/namespaces/{namespace}/pods/{pod}/logs" },
+  http: { method: "GET", path: "/api/v2/clusters/{cluster}/namespaces/{namespace}/pods/{pod}/logs" },
 });
 export type PodLogQuery = z.infer<typeof readPodLog.input>;
 export type PodLog = z.infer<typeof readPodLog.output>;

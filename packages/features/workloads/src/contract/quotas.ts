@@ -32,7 +32,7 @@ const target = z.strictObject({
   cluster: clusterSchema,
   namespace: dnsLabelSchema.describe("A Kubernetes namespace"),
 });
-const path = "/api/v1/clusters/{cluster}/namespaces/{namespace}/quota";
+const path = "/api/v2/clusters/{cluster}/namespaces/{namespace}/quota";
 
 export const listQuotas = procedure({
   name: "quotas.list",
@@ -41,7 +41,7 @@ export const listQuotas = procedure({
   output: z.object({ items: z.array(quotaSchema), unreachable: unreachableSchema }),
   right: { verb: "list", resource: "quotas" },
   errors: ["NOT_FOUND", "UNAVAILABLE"],
-  http: { method: "GET", path: "/api/v1/quotas" },
+  http: { method: "GET", path: "/api/v2/quotas" },
 });
 
 export const setQuota = procedure({

@@ -59,7 +59,7 @@ const serviceOfferSchema = z.object({
 });
 export type ServiceOffer = z.infer<typeof serviceOfferSchema>;
 
-const path = "/api/v1/clusters/{cluster}/namespaces/{namespace}/services/{service}/offers/{to}";
+const path = "/api/v2/clusters/{cluster}/namespaces/{namespace}/services/{service}/offers/{to}";
 
 export const listServiceOffers = procedure({
   name: "service-offers.list",
@@ -70,7 +70,7 @@ export const listServiceOffers = procedure({
   output: z.object({ items: z.array(serviceOfferSchema) }),
   right: { verb: "list", resource: "service-offers" },
   errors: ["NOT_FOUND"],
-  http: { method: "GET", path: "/api/v1/service-offers" },
+  http: { method: "GET", path: "/api/v2/service-offers" },
 });
 
 export const setServiceOffer = procedure({

@@ -62,6 +62,6 @@ export const listWorkloads = procedure({
   }),
   right: { verb: "list", resource: "workloads" },
   errors: ["NOT_FOUND", "FAILED_PRECONDITION", "UNAVAILABLE"],
-  http: { method: "GET", path: "/api/v1/workloads" },
+  http: { method: "GET", path: "/api/v2/workloads" },
 });
 export type WorkloadQuery = z.infer<typeof listWorkloads.input>;

@@ -95,10 +95,3 @@ it("eases off while the reading rises, if it has a derivative time", async () =>
   await home.run(20 * MINUTE_MS);
   expect(home.state("climate").values["power"]).toBe(40);
 });
-
-it("hides a schedule with off from clients of 0.2.0, which would reject the whole list", async () => {
-  const home = await DeviceMesh.start(heating);
-  await home.update("climate", { schedule: [{ at: "22:00", target: "off" }] });
-  const { items } = await home.mesh.call(listDevices, {}, { context: { isFromOlderClient: true } });
-  expect(items.map(({ name }) => name).sort()).toEqual(["heater", "probe"]);
-});

@@ -35,7 +35,7 @@ export const gpioStreamQuerySchema = z.strictObject({
 });
 export type GpioStreamQuery = z.infer<typeof gpioStreamQuerySchema>;
 
-/** A server message on the WebSocket `/api/v1/gpio/changes`. */
+/** A server message on the WebSocket `/api/v2/pins/changes`. */
 export const gpioStreamMessageSchema = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("hello"), node: nodeIdSchema }),
   z.object({

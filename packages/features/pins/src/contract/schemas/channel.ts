@@ -13,7 +13,7 @@ import { gpioBatchSchema } from "./writes.ts";
 export const MAX_PINS = 64;
 const id = reservationIdSchema;
 
-/** A message from the client on `/api/v1/gpio/channel`. */
+/** A message from the client on `/api/v2/pins/channel`. */
 export const pinRequestSchema = z.discriminatedUnion("op", [
   z.strictObject({ op: z.literal("read"), ids: z.array(id).min(1).max(MAX_PINS) }),
   z.strictObject({ op: z.literal("write"), writes: gpioBatchSchema.shape.writes.max(MAX_PINS) }),

@@ -25,7 +25,7 @@ export type GpioQuery = z.infer<typeof gpioQuerySchema>;
 export const gpioPageSchema = pageSchema(gpioViewSchema);
 export type GpioPage = z.infer<typeof gpioPageSchema>;
 
-/** Body of `POST /api/v1/gpio/{id}/renew`. Without `ttlMs`, the lease keeps its length. */
+/** Body of `POST /api/v2/pins/{id}/renew`. Without `ttlMs`, the lease keeps its length. */
 export const renewalSchema = z.strictObject({
   token: fencingTokenSchema,
   ttlMs: ttlMsSchema.optional().describe("Length of the lease"),
@@ -39,14 +39,14 @@ export const renewedSchema = z.object({
 });
 export type Renewed = z.infer<typeof renewedSchema>;
 
-/** Body of `PUT /api/v1/gpio/{id}/mode`. */
+/** Body of `PUT /api/v2/pins/{id}/mode`. */
 export const modeChangeSchema = z.strictObject({
   token: fencingTokenSchema,
   mode: gpioModeSchema.describe("How the pin is used from now on"),
 });
 export type ModeChange = z.infer<typeof modeChangeSchema>;
 
-/** Body of `POST /api/v1/gpio/{id}/transfer`. The pin keeps its state, and the old token becomes invalid. */
+/** Body of `POST /api/v2/pins/{id}/transfer`. The pin keeps its state, and the old token becomes invalid. */
 export const transferSchema = z.strictObject({
   token: fencingTokenSchema,
   to: userNameSchema.describe("Name of the user who holds it from now on"),
@@ -54,7 +54,7 @@ export const transferSchema = z.strictObject({
 });
 export type Transfer = z.infer<typeof transferSchema>;
 
-/** Query of `DELETE /api/v1/gpio/{id}`. */
+/** Query of `DELETE /api/v2/pins/{id}`. */
 export const releaseQuerySchema = z.strictObject({
   /** Not needed to leave the queue. */
   token: fencingTokenSchema.optional(),

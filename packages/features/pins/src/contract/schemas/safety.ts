@@ -58,7 +58,7 @@ export const unprotectedDeviceSchema = z.object({
 });
 export type UnprotectedDevice = z.infer<typeof unprotectedDeviceSchema>;
 
-/** Response of `GET /api/v1/gpio-stops`, and of setting or clearing a stop. */
+/** Response of `GET /api/v2/pin-stops`, and of setting or clearing a stop. */
 export const stopListSchema = z.object({
   /** What has happened to the outputs, and then whether the stop is saved. Only in the response to setting a stop. */
   summary: z.string().optional(),

@@ -7,7 +7,7 @@ import {
 import { nodeIdSchema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
-/** Body of `PUT /api/v1/gpio/{id}`. */
+/** Body of `PUT /api/v2/pins/{id}`. */
 export const gpioWriteSchema = z.strictObject({
   token: fencingTokenSchema,
   value: gpioValueSchema.describe("A level, or the duty cycle and frequency of PWM"),
@@ -20,7 +20,7 @@ export const gpioWriteSchema = z.strictObject({
 });
 export type GpioWrite = z.infer<typeof gpioWriteSchema>;
 
-/** Body of `POST /api/v1/gpio/batch`. */
+/** Body of `POST /api/v2/pins/batch`. */
 export const gpioBatchSchema = z.strictObject({
   writes: z
     .array(z.strictObject({ id: reservationIdSchema, token: fencingTokenSchema, value: gpioValueSchema }))

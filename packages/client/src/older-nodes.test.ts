@@ -1,0 +1,53 @@
+import { VERSION_HEADER } from "@pi-controller/procedures/v1";
+import { expect, it } from "vitest";
+import { createCoreClient } from "./core-client.ts";
+import * as routes from "./generated/routes.ts";
+
+const PROBLEM = { "content-type": "application/problem+json" };
+
+/** A client whose requests for /api/v2 get a 404 with these headers, and all others get `body`. */
+function refusedWith(headers: Record<string, string>, body: object = {}) {
+  const requests: string[] = [];
+  const client = createCoreClient({
+    baseUrl: "http://127.0.0.1",
+    async fetch({ pathname }, { method }) {
+      requests.push(`${method} ${pathname}`);
+      return pathname.startsWith("/api/v2/")
+        ? new Response("{}", { status: 404, headers })
+        : Response.json(body);
+    },
+  });
+  return { client, requests };
+}
+
+it("falls back to /api/v1 once, and then stays there", async () => {
+  const { client, requests } = refusedWith(PROBLEM);
+  await client.call(routes.updateDevice, { name: "pins", room: "Shed" });
+  await client.call(routes.listStops, {});
+  expect(requests).toEqual([
+    "PATCH /api/v2/devices/pins",
+    "PUT /api/v1/devices/pins",
+    "GET /api/v1/gpio-stops",
+  ]);
+});
+
+it.each([
+  ["a node that serves /api/v2", { ...PROBLEM, [VERSION_HEADER]: "2" }],
+  ["a proxy", { "content-type": "text/html" }],
+])("does not repeat a request that %s has refused", async (_who, headers) => {
+  const { client, requests } = refusedWith(headers);
+  await expect(client.call(routes.listStops, {})).rejects.toMatchObject({ code: "NOT_FOUND" });
+  expect(requests).toHaveLength(1);
+});
+
+it("joins the rights that an older node has split", async () => {
+  const [nodes, logs, devices] = ["nodes", "logs", "devices"].map((resource) => ({
+    verbs: ["get"],
+    resources: [resource],
+  }));
+  const role = { name: "family", rules: [nodes], laterRules: [logs], extraRules: [devices] };
+  const { client } = refusedWith(PROBLEM, { items: [role] });
+  expect(await client.call(routes.listRoles, {})).toEqual({
+    items: [{ name: "family", rules: [nodes, logs, devices] }],
+  });
+});

@@ -1,0 +1,20 @@
+import { V2, v1Method, v1Path } from "@pi-controller/procedures/v1";
+import type { RouteSpec } from "../routes/route.ts";
+import { releasedNames } from "./operation-ids.ts";
+
+export type Binding = Pick<RouteSpec, "method" | "operationId" | "path" | "tag">;
+
+/** Where, and under which names, /api/v1 serves a route. Empty for a route outside /api/v2. */
+export function v1Bindings({ method, operationId, path, tag }: RouteSpec): readonly Binding[] {
+  if (!path.startsWith(V2)) return [];
+  const binding = {
+    method: v1Method(method),
+    path: v1Path(path),
+    operationId,
+    tag,
+    ...releasedNames[operationId],
+  };
+  // A batch was also accepted by PUT, like a single write.
+  if (operationId !== "pinsWriteBatch") return [binding];
+  return [binding, { ...binding, method: "PUT", operationId: "putGpioBatch" }];
+}

@@ -1,0 +1,74 @@
+import { clockTimeSchema } from "@pi-controller/device-model";
+import {
+  type Device,
+  deviceSchema,
+  getDevice,
+  hasNewerClass,
+  isOfKinds,
+  listDevices,
+  NEWER_CLASSES,
+  PROTECTING_SETTINGS,
+  RELEASED_KINDS,
+  settingsOfKind,
+  switchPointSchema,
+  updateDevice,
+} from "@pi-controller/devices/contract";
+import * as z from "zod";
+import type { RawRequest } from "../routes/route.ts";
+import type { Adapters, Peek } from "./adapter.ts";
+import { isFromOlderClient, negotiating } from "./negotiation.ts";
+
+/** Lazy, because only the OpenAPI document needs it. */
+const basicDeviceSchema = z.lazy(() => {
+  const kind = z.enum(RELEASED_KINDS);
+  const { settings } = deviceSchema.shape;
+  const switchPoint = switchPointSchema.extend({
+    at: clockTimeSchema,
+    target: switchPointSchema.shape.target.options[0],
+  });
+  return deviceSchema.extend({
+    kind,
+    settings: settings.extend({
+      kind,
+      class: settings.shape.class.unwrap().exclude(NEWER_CLASSES).optional(),
+      schedule: z.array(switchPoint).min(1).max(56).optional(),
+    }),
+  });
+});
+
+const isBasic = ({ settings }: Device): boolean => isOfKinds("basic", settings) && !hasNewerClass(settings);
+
+export function deviceAdapters(peek: Peek): Adapters {
+  const one = negotiating({
+    whole: deviceSchema,
+    basic: basicDeviceSchema,
+    toBasic: (device) => (isBasic(device) ? device : undefined),
+  });
+  return {
+    devicesList: negotiating({
+      whole: listDevices.output,
+      basic: z.object({ items: z.array(basicDeviceSchema) }),
+      toBasic: ({ items }) => ({ items: items.filter(isBasic) }),
+      toOlder: (list) => ({
+        ...list,
+        items: list.items.filter(({ settings }) => isOfKinds("all", settings)),
+      }),
+    }),
+    devicesGet: one,
+    devicesCreate: one,
+    devicesUpdate: { ...one, body: (body, request) => withProtections(body, request, peek) },
+  };
+}
+
+/** Adds the protections that an older client has dropped from a replacement. */
+async function withProtections(body: unknown, request: RawRequest, peek: Peek): Promise<unknown> {
+  if (!isFromOlderClient(request)) return body;
+  const update = updateDevice.input.safeParse({ ...(body as object), ...request.params }).data;
+  if (update?.replace !== true) return body;
+  const { settings } = await peek(request, getDevice);
+  const { kind = settings.kind, unset = [] } = update;
+  const kept = PROTECTING_SETTINGS.filter(
+    (name) => settingsOfKind[kind].includes(name) && !unset.includes(name),
+  );
+  return { ...Object.fromEntries(kept.map((name) => [name, settings[name]])), ...(body as object) };
+}

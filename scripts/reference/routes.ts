@@ -7,6 +7,7 @@ import {
   type Right,
   subjectOf,
 } from "../../packages/core/procedures/src/procedure.ts";
+import { resources } from "../../packages/edges/http/src/resources/resources.ts";
 import { setupRoutes } from "../../packages/edges/http/src/routes/setup-routes.ts";
 import { memberRoutes } from "../../packages/edges/http/src/testing/ask.ts";
 import { memorySetup } from "../../packages/edges/http/src/testing/memory-acts.ts";
@@ -30,8 +31,7 @@ const INTRODUCTION = `Every route of the REST API. [API](api.md) has examples an
 - **Needs** is the [right](rights.md) that the caller must have. "Login" means any user, and "nothing" means that no login is needed. Some
   requests need more, depending on what they ask for: submitting a job also needs the right to run commands.
 - **Changes** names the kind of [sensitive change](../concepts/rights.md#sensitive-changes) that it makes, if any.
-- **Takes** lists the parameters other than those in the path. They go in the query for \`GET\` and \`DELETE\`, and in the body for \`POST\`
-  and \`PUT\`.
+- **Takes** lists the parameters other than those in the path. They go in the query for \`GET\` and \`DELETE\`, and in the body otherwise.
 - Lists of sessions and tokens show your own. Add \`?all=true\` to see everybody's, if you have that right.
 - The routes that end in \`/changes\` are WebSockets, which stream changes as they happen. \`/api/v2/events\` is also one.
 - The routes below \`/api/class/\` call your apps and reach their objects. They are not listed here.`;
@@ -48,7 +48,18 @@ export function routesPage(): string {
   const sections = [...features, { title: "Logins, setup and other routes", routes: plainRoutes() }]
     .filter(({ routes }) => routes.length > 0)
     .map(({ title, routes }) => section(title, tableOf(routes)));
-  return page("Routes", INTRODUCTION, ...sections);
+  return page("Routes", INTRODUCTION, resourcesSection(), ...sections);
+}
+
+function resourcesSection(): string {
+  const paths = resources.map(
+    ({ save }) => definitions.find(({ name }) => name === save)?.http?.path ?? save,
+  );
+  const note = "With `?shallow=true`, a `PATCH` that is listed below does not merge nested objects.";
+  return section(
+    "Resources",
+    `These all take \`GET\`, \`PUT\` and \`PATCH\`: ${codeList(paths.toSorted())}. ${note}`,
+  );
 }
 
 export function routeOf(definition: Definition): DocumentedRoute {

@@ -384,7 +384,7 @@ async function createCluster({ home, homeId, shed, shedId }: Scene): Promise<voi
 }
 
 /** Waits until a change of a cluster has succeeded. */
-async function finish(send: Send, change: unknown): Promise<void> {
+export async function finish(send: Send, change: unknown): Promise<void> {
   const read = async () =>
     (await send("GET", `operations/${(change as ClusterChange).operation.id}`)) as OperationView;
   expect(await endOf(read, 3 * PATIENCE_MS)).toMatchObject({ state: "done", problem: null });
@@ -395,7 +395,7 @@ function deploy({ send }: Scene, name: string): Promise<unknown> {
 }
 
 /** A neighbour of this machine's address. Simulated nodes only record it, and neither probe nor take it. */
-function otherAddress(): string {
+export function otherAddress(): string {
   const own = Object.values(networkInterfaces())
     .flatMap((addresses = []) => addresses)
     .find(({ family, internal }) => family === "IPv4" && !internal);

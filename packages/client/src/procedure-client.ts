@@ -1,5 +1,5 @@
 import type { DownloadDefinition } from "@pi-controller/procedures/download";
-import { hasBody, pathFields, type Route } from "@pi-controller/procedures/route";
+import { hasBody, pathFields, type Route, SHALLOW } from "@pi-controller/procedures/route";
 import type { UploadDefinition } from "@pi-controller/procedures/upload";
 import { fieldError, MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
@@ -110,7 +110,13 @@ function requestOf({ name, http }: Route, input: Readonly<Record<string, unknown
   const { method, mediaType } = http;
   const { others, path } = pathOf(name, http.path, input);
   const fields = hasBody(method) ? { body: others } : { query: others };
-  return { method, path, ...fields, accept: mediaType };
+  return {
+    method,
+    path,
+    ...fields,
+    ...(method === "PATCH" && { query: { [SHALLOW]: true } }),
+    accept: mediaType,
+  };
 }
 
 /** @returns the path with its fields filled in, and the remaining fields */

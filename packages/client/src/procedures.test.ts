@@ -31,7 +31,9 @@ describe("the generated client methods", () => {
       const file = "maxBytes" in definition ? new Blob(["content"]) : undefined;
       const answer = (mesh as unknown as AnyMethods)[noun]?.[verb]?.(input, file);
       await expect(answer).rejects.toMatchObject({ code: "NOT_FOUND" });
-      expect(requests).toEqual([`${method} ${path.replace(/[{}]/g, "")}`]);
+      expect(requests).toEqual([
+        `${method} ${path.replace(/[{}]/g, "")}${method === "PATCH" ? "?shallow=true" : ""}`,
+      ]);
     },
   );
 

@@ -7,6 +7,7 @@ import {
   type ProcedureDefinition,
   type Procedures,
   type Requester,
+  withDryRun,
 } from "@pi-controller/procedures";
 import { type Access, fieldError, type Inventory, MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
@@ -35,7 +36,7 @@ export interface SecurityProceduresComponents extends Pick<MeshAuditComponents, 
   >;
   readonly procedures: Pick<Procedures, "call">;
   /** Lists every entry point of this peer. */
-  readonly inventory: () => Inventory;
+  readonly inventory: () => Inventory | Promise<Inventory>;
   /** Has features renew the CAs that they keep. Never rejects. @returns a message for each failure */
   readonly recertify?: (password: string, call: CallContext) => Promise<readonly string[]>;
   /** Makes the caller the author of whatever depends on a user, token or node. @throws MeshError if the removal must not follow */
@@ -79,7 +80,16 @@ export function securityProcedures(components: SecurityProceduresComponents): re
       return users.get(id, by);
     }),
     implement(contract.listRoles, () => ({ items: [...users.roles()] })),
-    local(contract.putRole, ({ name, ...change }, by) => users.putRole(name, change, by)),
+    implement(contract.getRole, ({ name }) => {
+      const role = users.roles().find((each) => each.name === name);
+      if (role === undefined) throw new MeshError("NOT_FOUND", `Role ${name} not found`);
+      return role;
+    }),
+    withDryRun(
+      local(contract.putRole, ({ name, ...change }, by, _, { isDryRun }) =>
+        users.putRole(name, { ...change, isDryRun }, by),
+      ),
+    ),
     local(contract.removeRole, ({ name, ...confirmation }, by) => users.removeRole(name, confirmation, by)),
     implement(contract.listOidcProviders, () => ({ items: [...oidcProviders.list()] })),
     local(contract.trustOidcProvider, (confirmation, by) => oidcProviders.trust(confirmation, by)),
@@ -138,18 +148,24 @@ function removalProcedures(components: SecurityProceduresComponents): Implementa
   const acting = (removal: contract.Removal & contract.Takeover, by: Acting, call: CallContext): Acting =>
     removal.takeOver ? { ...by, beforeRemoval: async () => components.takeOver?.(removal, call) } : by;
   return [
-    local(contract.updateUser, async ({ id, planId, takeOver, ...change }, by, _, call) => {
-      if (takeOver && change.disabled !== true)
-        throw fieldError(
-          "Invalid change: takeOver",
-          "takeOver",
-          "is only possible when you disable the user",
+    withDryRun(
+      local(contract.updateUser, async ({ id, planId, takeOver, ...change }, by, _, call) => {
+        if (takeOver && change.disabled !== true)
+          throw fieldError(
+            "Invalid change: takeOver",
+            "takeOver",
+            "is only possible when you disable the user",
+          );
+        const admin = acting({ kind: "user", id, planId, takeOver }, by, call);
+        const user = await users.change(
+          id,
+          { ...change, ifMatch: call.ifMatch, isDryRun: call.isDryRun },
+          admin,
         );
-      const admin = acting({ kind: "user", id, planId, takeOver }, by, call);
-      const user = await users.change(id, { ...change, ifMatch: call.ifMatch }, admin);
-      call.tell?.({ revision: users.revisionOf(id) });
-      return user;
-    }),
+        call.tell?.({ revision: users.revisionOf(id) });
+        return user;
+      }),
+    ),
     local(contract.removeUser, ({ password, ...removal }, by, _, call) =>
       users.remove(removal.id, { password }, acting({ kind: "user", ...removal }, by, call)),
     ),

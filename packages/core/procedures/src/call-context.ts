@@ -48,6 +48,12 @@ export interface CallContext extends CallOrigin {
   readonly isAbandoned?: (() => boolean) | undefined;
   /** Revisions that the call may change; any other gives FAILED_PRECONDITION. Undefined allows all. */
   readonly ifMatch?: readonly string[] | undefined;
+  /** Runs before the handler, but not again for a repeated idempotency key. @throws MeshError to refuse the call */
+  readonly precondition?: (() => Promise<void>) | undefined;
+  /** For an input that the edge has derived from the current state: the request that an idempotency key stands for. */
+  readonly asSent?: object | undefined;
+  /** The call only checks, and always ends with an error: `DryRunPassed` if nothing objects. See `withDryRun`. */
+  readonly isDryRun?: true | undefined;
   /** Reports facts that are not part of the output to the edge. */
   readonly tell?: (facts: CallFacts) => void;
   /**
@@ -129,6 +135,20 @@ export interface Implementation {
   run(input: unknown, context: CallContext): Promise<unknown>;
   /** Checks that another node's output matches the input. Output that does not is rejected. */
   isAnswer?(output: unknown, input: unknown): boolean;
+  readonly hasDryRun?: true;
+}
+
+/** Ends a dry run whose checks have passed. It is thrown, so that nothing that follows a change can run. */
+export class DryRunPassed extends Error {}
+
+/** Lets a handler run in a dry run. It must call `endDryRun` on every path, before its first effect. Other handlers are skipped. */
+export function withDryRun(implementation: Implementation): Implementation {
+  return { ...implementation, hasDryRun: true };
+}
+
+/** Marks the end of a handler's checks. @throws DryRunPassed in a dry run */
+export function endDryRun({ isDryRun }: Pick<CallContext, "isDryRun">): void {
+  if (isDryRun === true) throw new DryRunPassed();
 }
 
 /**

@@ -2,7 +2,7 @@ import type { Network } from "@pi-controller/mesh";
 import { type Clock, errorCode, type Logger, type Random, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, parseInput, storageAdvice } from "@pi-controller/schema";
 import type * as z from "zod";
-import type { CallContext, Implementation } from "./call-context.ts";
+import { type CallContext, DryRunPassed, type Implementation } from "./call-context.ts";
 import { guardChange } from "./change-guard.ts";
 import { Follower, type FollowingComponents, type StreamReader } from "./following.ts";
 import { Idempotency, nestedKey } from "./idempotency.ts";
@@ -100,15 +100,25 @@ export class Dispatcher implements Procedures {
     const parsed = parseInput(definition.input, input, `request ${name}`);
     const context = given.isNested ? nested(given, definition, parsed) : given;
     const node = definition.at?.(parsed);
-    if (node === undefined || node === this.#components.network.self) {
+    const isLocal = node === undefined || node === this.#components.network.self;
+    if (context.isDryRun === true && definition.effect !== "read") {
+      // Other nodes are not told of a dry run, and a handler that calls for another change has finished its checks.
+      const runsHandler = isLocal && !given.isNested && this.#implementations.get(name)?.hasDryRun === true;
+      await this.#inTime(definition, { ...context, idempotencyKey: undefined }, async (guarded) =>
+        runsHandler ? this.#run(definition, parsed, guarded) : guarded.precondition?.(),
+      );
+      throw new DryRunPassed();
+    }
+    if (isLocal) {
       const run = (guarded: CallContext) => this.#run(definition, parsed, guarded);
       return (await this.#inTime(definition, context, run)) as z.output<Output>;
     }
     const isAnswer = (output: unknown) =>
       this.#implementations.get(name)?.isAnswer?.(output, parsed) !== false;
-    return this.#inTime(definition, context, (guarded) =>
-      this.#forward(definition, { input, node, context: guarded, isAnswer }),
-    );
+    return this.#inTime(definition, context, async (guarded) => {
+      if (guarded.precondition !== undefined) await guarded.precondition();
+      return this.#forward(definition, { input, node, context: guarded, isAnswer });
+    });
   }
 
   follow<Input extends z.ZodObject, Change>(
@@ -138,7 +148,8 @@ export class Dispatcher implements Procedures {
       throw new MeshError("UNIMPLEMENTED", `This node does not support ${name}`);
     }
     const { definition } = implementation;
-    const answer = async (given: CallContext): Promise<unknown> => {
+    const answer = async ({ precondition, ...given }: CallContext): Promise<unknown> => {
+      if (precondition !== undefined) await precondition();
       try {
         return await implementation.run(input, { ...given, isNested: true });
       } catch (error) {
@@ -156,8 +167,8 @@ export class Dispatcher implements Procedures {
 
   /** Runs a request once per idempotency key. A repeated request gets the same output and the same facts, such as the revision. */
   async #once(request: object, context: CallContext, run: (context: CallContext) => Promise<unknown>) {
-    const { ifMatch = null, tell } = context;
-    const result = await this.#idempotency.once(context, { ...request, ifMatch }, async () => {
+    const { asSent, ifMatch = null, tell } = context;
+    const result = await this.#idempotency.once(context, asSent ?? { ...request, ifMatch }, async () => {
       const facts: CallFacts = {};
       const output = await run({
         ...context,
@@ -188,7 +199,7 @@ export class Dispatcher implements Procedures {
 
 /** The context for a call that a handler makes. It gets its own idempotency key, and no preconditions or facts of the outer call. */
 function nested(
-  { idempotencyKey: key, ifMatch: _ifMatch, tell: _tell, ...context }: CallContext,
+  { idempotencyKey: key, asSent: _asSent, ifMatch: _ifMatch, tell: _tell, ...context }: CallContext,
   { name, isPart }: Pick<ProcedureDefinition, "name" | "isPart">,
   input: unknown,
 ): CallContext {

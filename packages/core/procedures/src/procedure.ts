@@ -50,6 +50,8 @@ export interface CallFacts {
   readonly revision?: string;
   /** False if nothing was created because the object already existed. */
   readonly isNew?: boolean;
+  /** The change is saved, but a node that is down has yet to apply it. */
+  readonly isPending?: boolean;
   /** The edge closes the connection after this response. */
   readonly endsConnection?: true;
   /** For the audit log: the object, if the path does not name it. */
@@ -96,6 +98,13 @@ export interface HttpBinding<Output extends z.ZodType = z.ZodType> {
   continuation?(output: z.output<Output>): Continuation | undefined;
   /** For a GET with `isRevised`: it answers `If-None-Match` with 304. A released route must not gain that status. */
   readonly isConditional?: true;
+  /**
+   * Instead of `isRevised`, for a GET and for the change that returns the same: picks what can be changed, and the edge makes a
+   * revision of that. It suits settings that have no record, or whose handler runs on another node.
+   */
+  revisedPart?(output: z.output<Output>): unknown;
+  /** The handler may report `CallFacts.isPending`, which gives the status 202. */
+  readonly mayBePending?: true;
   /** The response has a `Location` header: the path followed by the output's `id`. */
   readonly isLocated?: true;
   /** Media type of an output that is text instead of JSON, such as `application/yaml`. */

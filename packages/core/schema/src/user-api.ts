@@ -129,7 +129,7 @@ export const roleViewSchema = z.object({
 export type RoleView = z.infer<typeof roleViewSchema>;
 export const roleListSchema = z.object({ items: z.array(roleViewSchema) });
 export type RoleList = z.infer<typeof roleListSchema>;
-/** Body of `PUT /api/v2/roles/{name}`, which creates or replaces the role. */
+/** Body of `PATCH /api/v2/roles/{name}`, which creates or replaces the role. */
 export const roleChangeSchema = z.strictObject({
   description: z.string().max(200).optional().describe("Free text about the role"),
   rules: z.array(ruleSchema).max(64).describe("What the role allows"),

@@ -5,6 +5,7 @@ import {
   createFailoverPass,
   findTerminalLogin,
   finishRootReplacement,
+  getRole,
   getRootStatus,
   listOidcProviders,
   replaceRoot,
@@ -76,6 +77,7 @@ describe("the client's security API", () => {
     expect(await users.list()).toHaveLength(2);
     await roles.put("gardener", { rules: [], ...confirmation });
     expect(await roles.list()).toHaveLength(1);
+    expect(await client.call(getRole, { name: "gardener" })).toMatchObject({ rules: [] });
     await roles.remove("gardener", confirmation);
     const [pending] = await pendingNodes.list();
     await pendingNodes.lookUp({ address: "192.168.1.27" });

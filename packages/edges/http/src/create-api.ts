@@ -16,7 +16,12 @@ import {
   RequestMetrics,
 } from "./prometheus/peer-metrics.ts";
 import { prometheusText } from "./prometheus/text.ts";
-import { createRoutes, describeRoutes, type RouteComponents } from "./routes/create-routes.ts";
+import {
+  createRoutes,
+  describeRoutes,
+  loadWithResources,
+  type RouteComponents,
+} from "./routes/create-routes.ts";
 import { isOAuthPath, mcpRoute, noOAuth } from "./routes/mcp-route.ts";
 import { reportRoute } from "./routes/peer-routes.ts";
 import type { Route } from "./routes/route.ts";
@@ -42,7 +47,7 @@ export interface Api extends Service {
   /** Such as `http://127.0.0.1:8080`. @throws MeshError FAILED_PRECONDITION before the start */
   url(): string;
   /** Every entry point of this peer, with the right that it needs. */
-  inventory(): Inventory;
+  inventory(): Promise<Inventory>;
 }
 
 /** Creates a member's HTTP edge: REST, WebSockets and the web UI on one port. */
@@ -107,6 +112,7 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
       requestFilter,
       routes,
       loadV1Routes,
+      loadResourceRoutes: () => loadWithResources(routes, components),
       audit: auditRequests(gateway),
       access: requireAccess({ gateway, links, node }),
       metrics: requests,
@@ -139,6 +145,7 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
       await Promise.all([streams.stop(), edge.stop()]);
     },
     url: () => edge.url(),
-    inventory: () => inventoryOf(routes, sources, components.peerProtocols?.() ?? []),
+    inventory: async () =>
+      inventoryOf(await loadWithResources(routes, components), sources, components.peerProtocols?.() ?? []),
   };
 }

@@ -33,7 +33,7 @@ const pathOf = ({ http }: Definition) => (http?.path ?? "").replaceAll(/\{[^}]+\
 
 const rest: Send = async ({ url }, definition, user, body = {}) => {
   const method = definition.http?.method ?? "";
-  const response = await fetch(url + pathOf(definition), {
+  const response = await fetch(url + pathOf(definition) + (method === "PATCH" ? "?shallow=true" : ""), {
     method,
     headers: { "content-type": "application/json", ...(user && asUser(user)) },
     body: ["POST", "PUT", "PATCH"].includes(method) ? JSON.stringify(body) : null,

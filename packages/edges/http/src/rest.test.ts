@@ -176,7 +176,7 @@ describe("REST API errors", () => {
     expect((await problem(await fetch(`${url}/api/v2/nothing`))).code).toBe("NOT_FOUND");
     const response = await fetch(`${url}/api/v2/nodes/${nodeId(1)}`, { method: "POST" });
     expect(response.status).toBe(405);
-    expect(response.headers.get("allow")).toBe("GET, HEAD, PATCH, DELETE");
+    expect(response.headers.get("allow")).toBe("GET, HEAD, PUT, PATCH, DELETE");
   });
 
   it("carry the correlation id of the request, or a new one", async () => {

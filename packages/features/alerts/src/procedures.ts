@@ -1,4 +1,10 @@
-import { type CallContext, type Implementation, implement, procedure } from "@pi-controller/procedures";
+import {
+  type CallContext,
+  type Implementation,
+  implement,
+  procedure,
+  withDryRun,
+} from "@pi-controller/procedures";
 import { MeshError, nodeIdSchema } from "@pi-controller/schema";
 import type { Alerting } from "./alerting.ts";
 import {
@@ -53,11 +59,13 @@ export function alertProcedures(
       call.tell?.({ target: input.name });
       return views.channel(input.name);
     }),
-    implement(updateChannel, async (input, call) => {
-      const loaded = await alerting.load();
-      await loaded.editor.update(input, call);
-      return withRevision(loaded, input.name, call);
-    }),
+    withDryRun(
+      implement(updateChannel, async (input, call) => {
+        const loaded = await alerting.load();
+        await loaded.editor.update(input, call);
+        return withRevision(loaded, input.name, call);
+      }),
+    ),
     implement(deleteChannel, async ({ name }, call) => (await alerting.load()).editor.delete(name, call)),
     implement(testChannel, async ({ name }, call) => {
       const loaded = await alerting.load();

@@ -113,6 +113,7 @@ export function removalProcedures(
       } catch (error) {
         if (!allowPending || !isAway(error, membership.stateOf(target.node))) throw error;
         await (await removals.load()).request(target, call);
+        call.tell?.({ isPending: true });
       }
     }),
     implement(contract.keepBackupTarget, async (target, call) =>

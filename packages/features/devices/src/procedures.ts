@@ -1,6 +1,6 @@
 // Connects the feature's procedures to the code that is loaded on their first use.
 import type { LazyService } from "@pi-controller/feature/lazy-service";
-import { demand, type Implementation, implement } from "@pi-controller/procedures";
+import { demand, type Implementation, implement, withDryRun } from "@pi-controller/procedures";
 import type { DevicesApi } from "./api/devices-api.ts";
 import * as contract from "./contract/index.ts";
 import type { LocalDevices } from "./local/local-devices.ts";
@@ -46,8 +46,12 @@ export function publicProcedures(api: LazyService<DevicesApi>): Implementation[]
     implement(contract.listDevices, async (filter, call) => (await api.load()).list(filter, call)),
     implement(contract.getDevice, async ({ name }, call) => (await api.load()).get(name, call)),
     implement(contract.createDevice, async (input, call) => (await api.load()).edits.create(input, call)),
-    implement(contract.updateDevice, async (input, call) => (await api.load()).edits.update(input, call)),
-    implement(contract.deleteDevice, async (input, call) => (await api.load()).edits.delete(input, call)),
+    withDryRun(
+      implement(contract.updateDevice, async (input, call) => (await api.load()).edits.update(input, call)),
+    ),
+    withDryRun(
+      implement(contract.deleteDevice, async (input, call) => (await api.load()).edits.delete(input, call)),
+    ),
     implement(contract.renameDevice, async (input, call) => (await api.load()).edits.rename(input, call)),
     implement(contract.cancelDeviceChange, async (input, call) =>
       (await api.load()).edits.cancel(input, call),

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { MeshContext } from "@pi-controller/feature";
 import { deleterByName } from "@pi-controller/feature/signing";
-import { type CallContext, demand } from "@pi-controller/procedures";
+import { type CallContext, demand, endDryRun, requireRevision } from "@pi-controller/procedures";
 import { SerialQueue } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { type FlagDefinition, MAX_FLAGS } from "./contract/index.ts";
@@ -64,9 +64,7 @@ export class FlagEditor {
     const definition = edit(history);
     // An undo can delete the flag, which its own right does not cover.
     demand(call.requester, accessFor({ name, definition }));
-    if (call.ifMatch !== undefined && !call.ifMatch.some((id) => id === current?.id)) {
-      throw new MeshError("FAILED_PRECONDITION", `The flag ${name} has changed since you read it`);
-    }
+    requireRevision(current?.id ?? "none", `The flag ${name}`, call);
     const latest = latestRevision(state, name);
     const isUnchanged =
       current !== undefined &&
@@ -76,6 +74,7 @@ export class FlagEditor {
     if (definition !== null && !current?.definition && existingFlags(state).length >= MAX_FLAGS) {
       throw new MeshError("RESOURCE_EXHAUSTED", `A mesh can have at most ${MAX_FLAGS} flags`);
     }
+    endDryRun(call);
 
     const changedBy = call.requester.userName;
     const changedAt = new Date(now()).toISOString();

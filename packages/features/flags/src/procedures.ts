@@ -1,5 +1,11 @@
 import type { MeshContext, SignedRecord } from "@pi-controller/feature";
-import { type CallContext, type Implementation, implement, pollState } from "@pi-controller/procedures";
+import {
+  type CallContext,
+  type Implementation,
+  implement,
+  pollState,
+  withDryRun,
+} from "@pi-controller/procedures";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import * as contract from "./contract/index.ts";
@@ -88,10 +94,12 @@ export function writeProcedures({
     flagView(requireFlag(name, await editor.change(name, edit, call)));
 
   return [
-    implement(contract.setFlag, async ({ force = false, name, ...update }, call) => {
-      const set: Edit = (history) => withUpdate(history?.[0].definition ?? undefined, update);
-      return flagView(requireFlag(name, await editor.change(name, set, call, { force })));
-    }),
+    withDryRun(
+      implement(contract.setFlag, async ({ force = false, name, ...update }, call) => {
+        const set: Edit = (history) => withUpdate(history?.[0].definition ?? undefined, update);
+        return flagView(requireFlag(name, await editor.change(name, set, call, { force })));
+      }),
+    ),
     implement(contract.overrideFlag, ({ name, ...override }, call) => {
       if (override.node !== undefined) nodeOf(override.node);
       return change(name, call, (history) => withOverride(definitionIn(name, history), override));
@@ -99,13 +107,15 @@ export function writeProcedures({
     implement(contract.removeOverride, ({ name, ...target }, call) =>
       change(name, call, (history) => withoutOverride(definitionIn(name, history), target)),
     ),
-    implement(contract.deleteFlag, async ({ name }, call) => {
-      const remove: Edit = (history) => {
-        requireFlag(name, history?.[0]);
-        return null;
-      };
-      await editor.change(name, remove, call);
-    }),
+    withDryRun(
+      implement(contract.deleteFlag, async ({ name }, call) => {
+        const remove: Edit = (history) => {
+          requireFlag(name, history?.[0]);
+          return null;
+        };
+        await editor.change(name, remove, call);
+      }),
+    ),
     implement(contract.undoFlag, async ({ name, to }, call) => {
       const undo: Edit = (history) => undoTarget(requireHistory(name, history), to);
       return historyEntry(await editor.change(name, undo, call), "current");

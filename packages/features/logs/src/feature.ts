@@ -1,5 +1,5 @@
 import type { Feature } from "@pi-controller/feature";
-import { implement } from "@pi-controller/procedures";
+import { endDryRun, implement, withDryRun } from "@pi-controller/procedures";
 import type { Service, Unsubscribe } from "@pi-controller/runtime";
 import type { JournalComponents, JournalContext } from "./components.ts";
 import {
@@ -68,11 +68,14 @@ export function logsFeature(context: LogsContext): Feature {
         tell?.({ revision: isForwardingWanted() ? await (await load()).forwarding.revision() : "none" });
         return { settings: await currentSettings() };
       }),
-      implement(setForwarding, async (typed, call) => {
-        const settings = toStoredSettings(typed);
-        await (await load()).forwarding.change(settings, call);
-        return { settings };
-      }),
+      withDryRun(
+        implement(setForwarding, async (typed, call) => {
+          const settings = toStoredSettings(typed);
+          endDryRun(call);
+          await (await load()).forwarding.change(settings, call);
+          return { settings };
+        }),
+      ),
       implement(disableForwarding, async (_input, call) => (await load()).forwarding.change(null, call)),
       implement(listForwarders, async (_input, call) => {
         const { nodeStatuses } = await import("./forwarding/node-statuses.ts");

@@ -3,7 +3,7 @@ import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import { afterLoading } from "@pi-controller/feature/state";
 import { serveMethod } from "@pi-controller/mesh";
-import { implement } from "@pi-controller/procedures";
+import { implement, withDryRun } from "@pi-controller/procedures";
 import { backgroundService, Emitter } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { mqttBackupPart } from "./backup-part.ts";
@@ -79,7 +79,7 @@ export function mqttFeature(components: MqttComponents): MqttFeature {
         call.tell?.({ revision: "none" });
         return { connection: null, nodes: [] };
       }),
-      implement(setMqtt, async (change, call) => (await service.load()).set(change, call)),
+      withDryRun(implement(setMqtt, async (change, call) => (await service.load()).set(change, call))),
       implement(deleteMqtt, async (_, call) => (await inUse()).delete(call)),
       implement(getBridgeStatus, async () => (await ifUsed())?.status() ?? idleStatus("off")),
     ],

@@ -1,7 +1,7 @@
 import type { SignedRecord } from "@pi-controller/feature";
 import type { Conflict } from "@pi-controller/feature/conflicts";
 import type { Finding, Problem } from "@pi-controller/feature/problems";
-import { type CallContext, demand } from "@pi-controller/procedures";
+import { type CallContext, demand, endDryRun } from "@pi-controller/procedures";
 import { errorMessage, Reconciler, type Service } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { Bridge } from "./bridge.ts";
@@ -127,6 +127,7 @@ export class MqttService implements Service {
       meshName: trust.view.meshName,
       hasRole: (role) => hasRole(trust.view, role),
     });
+    endDryRun(call);
     if (change.skipTest !== true) await this.#test(access);
     await this.#store.set(access, call);
     call.tell?.({ revision: this.#store.revision });

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { defineCollection } from "@pi-controller/document";
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import type { BackupPart } from "@pi-controller/feature/backup";
-import { type CallContext, implement } from "@pi-controller/procedures";
+import { type CallContext, endDryRun, implement, withDryRun } from "@pi-controller/procedures";
 import type { manifest } from "@pi-controller/roster/manifest";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import {
@@ -64,12 +64,16 @@ export function locationFeature(context: FeatureContext<typeof manifest>): Locat
         setting.tellRevision(call);
         return view();
       }),
-      implement(setLocation, async (input, call) => {
-        const location = readLocation(input.location);
-        if (location === undefined) throw fieldError("Invalid location: location", "location", LOCATION_FORM);
-        await set(location, call);
-        return view();
-      }),
+      withDryRun(
+        implement(setLocation, async (input, call) => {
+          const location = readLocation(input.location);
+          if (location === undefined)
+            throw fieldError("Invalid location: location", "location", LOCATION_FORM);
+          endDryRun(call);
+          await set(location, call);
+          return view();
+        }),
+      ),
       implement(clearLocation, (_, call) => set(undefined, call)),
     ],
     services: setting.services,

@@ -2,7 +2,7 @@ import { defineCollection } from "@pi-controller/document";
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import type { BackupPart } from "@pi-controller/feature/backup";
 import type { Problem } from "@pi-controller/feature/problems";
-import { type CallContext, implement } from "@pi-controller/procedures";
+import { type CallContext, endDryRun, implement, withDryRun } from "@pi-controller/procedures";
 import type { manifest } from "@pi-controller/roster/manifest";
 import { isTimeZone, type Unsubscribe } from "@pi-controller/runtime";
 import { fieldError, standardTimeZone, TIME_ZONE_FORM, timeZoneSchema } from "@pi-controller/schema";
@@ -60,6 +60,7 @@ export function timeZoneFeature(
   async function set(typed: string, call: CallContext): Promise<string> {
     const timeZone = standardTimeZone(typed);
     if (!isTimeZone(timeZone)) throw fieldError("Invalid time zone: timeZone", "timeZone", TIME_ZONE_FORM);
+    endDryRun(call);
     const isChanged = timeZone !== current();
     await setting.set({ timeZone }, call);
     const data = { timeZone, by: call.requester.userName };
@@ -76,14 +77,16 @@ export function timeZoneFeature(
         setting.tellRevision(call);
         return { timeZone: current() ?? null };
       }),
-      implement(setTimeZone, async (input, call) => {
-        const timeZone = await set(input.timeZone, call);
-        // The schedules that follow the zone have revisions of their own.
-        const { ifMatch: _ifMatch, tell: _tell, ...follower } = call;
-        for (const feature of features()) await feature.followTimeZone?.(timeZone, follower);
-        const items = await zonedItems(call);
-        return { timeZone, inOtherZones: items.filter((item) => item.timeZone !== timeZone) };
-      }),
+      withDryRun(
+        implement(setTimeZone, async (input, call) => {
+          const timeZone = await set(input.timeZone, call);
+          // The schedules that follow the zone have revisions of their own.
+          const { ifMatch: _ifMatch, tell: _tell, ...follower } = call;
+          for (const feature of features()) await feature.followTimeZone?.(timeZone, follower);
+          const items = await zonedItems(call);
+          return { timeZone, inOtherZones: items.filter((item) => item.timeZone !== timeZone) };
+        }),
+      ),
     ],
     problems: { current: () => (current() === undefined ? [NO_TIME_ZONE] : []) },
     services: setting.services,

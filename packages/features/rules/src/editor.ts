@@ -3,6 +3,7 @@ import { followsAfterSave } from "@pi-controller/feature/zone-followers";
 import {
   type CallContext,
   demand,
+  endDryRun,
   hasCapability,
   requireCapability,
   requireRevision,
@@ -152,6 +153,7 @@ export class Editor {
         `${nothingChanged(nodes, copies[0].node)}. Delete the rule when it is back`,
         NEEDS_PENDING,
       );
+    endDryRun(call);
     const end = async (): Promise<void> => {
       await endGrants?.("rules", name);
       if (device !== undefined) await endGrants?.("devices", device);
@@ -174,6 +176,7 @@ export class Editor {
       throw error;
     }
     if (!endsFirst) await end();
+    call.tell?.({ isPending: needsRecord && changes.stateOf(name).waiting.length > 0 });
   }
 
   /** Goes back to what all nodes ran before the pending change. */
@@ -255,6 +258,7 @@ export class Editor {
     const before = latest && currentSpec(latest, timeZone());
     const spec = await this.checked(request, call, before);
     this.#demandControl(state, call, spec);
+    endDryRun(call);
     const signed = await this.#placeAndSign(spec, latest?.node ?? nodes.self, call);
     const rule = this.#followsZone(signed, request, latest)
       ? { ...signed, followsZone: true as const }

@@ -1,4 +1,4 @@
-import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
+import { type CallContext, type Implementation, implement, withDryRun } from "@pi-controller/procedures";
 import type { Answers } from "./changes/delivery.ts";
 import type { RuleChanges } from "./changes/rule-changes.ts";
 import { olderListAtNode, withoutNewer } from "./compat/older-lists.ts";
@@ -37,9 +37,11 @@ export function ruleProcedures(
         editor.create(contract.withoutDefaultOnStale(spec), { allowPending }, call),
       ),
     ),
-    implement(contract.updateRule, ({ allowPending, ...spec }, call) =>
-      edited(spec.name, call, (editor) =>
-        editor.update(contract.withoutDefaultOnStale(spec), { allowPending }, call),
+    withDryRun(
+      implement(contract.updateRule, ({ allowPending, ...spec }, call) =>
+        edited(spec.name, call, (editor) =>
+          editor.update(contract.withoutDefaultOnStale(spec), { allowPending }, call),
+        ),
       ),
     ),
     implement(contract.enableRule, ({ allowPending, name }, call) =>
@@ -48,8 +50,10 @@ export function ruleProcedures(
     implement(contract.disableRule, ({ name }, call) =>
       edited(name, call, (editor) => editor.disable(name, call)),
     ),
-    implement(contract.deleteRule, async ({ allowPending, name }, call) =>
-      (await registry()).editor.delete(name, { allowPending }, call),
+    withDryRun(
+      implement(contract.deleteRule, async ({ allowPending, name }, call) =>
+        (await registry()).editor.delete(name, { allowPending }, call),
+      ),
     ),
     implement(contract.cancelRuleChange, async ({ name }, call) =>
       (await registry()).editor.cancel(name, call),

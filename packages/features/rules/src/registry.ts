@@ -81,6 +81,7 @@ export class Registry {
       if (answers.has(node)) return [answers.get(node) ?? null];
       throw new MeshError("UNAVAILABLE", "it has not confirmed the change");
     });
+    call.tell?.({ isPending: rule.pending !== undefined });
     const absent = rule.pending?.nodes.filter(({ node }) => !nodes.isAlive(node)).map((each) => each.name);
     return rule.pending?.change === "disable"
       ? { ...rule, problem: describeUnreachable(absent) ?? rule.problem }

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Feature } from "@pi-controller/feature";
 import type { BackupPart } from "@pi-controller/feature/backup";
 import { RecordLoader } from "@pi-controller/feature/lazy-service";
-import { type CallContext, implement } from "@pi-controller/procedures";
+import { type CallContext, implement, withDryRun } from "@pi-controller/procedures";
 import { backgroundService, SerialQueue } from "@pi-controller/runtime";
 import type { Labels, NodeId } from "@pi-controller/schema";
 import * as z from "zod";
@@ -54,8 +54,14 @@ export function templatesFeature(context: TemplatesContext, ports: TemplatesPort
     procedures: [
       implement(contract.listTemplates, async () => ({ items: (await loader.ifUsed())?.list() ?? [] })),
       implement(contract.getTemplate, async ({ name }, call) => (await loader.load()).get(name, call)),
-      implement(contract.setTemplate, async (spec, call) => (await loader.load()).set(spec, call)),
-      implement(contract.deleteTemplate, async ({ name }, call) => (await loader.load()).delete(name, call)),
+      withDryRun(
+        implement(contract.setTemplate, async (spec, call) => (await loader.load()).set(spec, call)),
+      ),
+      withDryRun(
+        implement(contract.deleteTemplate, async ({ name }, call) =>
+          (await loader.load()).delete(name, call),
+        ),
+      ),
     ],
     signedRecords: [
       { kind: "node-template", list: async () => (await loader.ifUsed())?.signedRecords() ?? [] },

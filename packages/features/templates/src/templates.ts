@@ -3,7 +3,7 @@ import { NodeStatuses } from "@pi-controller/feature/node-status";
 import type { Problem } from "@pi-controller/feature/problems";
 import { type StateMap, stateMap } from "@pi-controller/feature/state";
 import { ownCopyIn, VersionedCollection } from "@pi-controller/feature/versioned-collection";
-import { type CallContext, demand } from "@pi-controller/procedures";
+import { type CallContext, demand, endDryRun } from "@pi-controller/procedures";
 import { SerialQueue, type Service, Subscriptions, sleep } from "@pi-controller/runtime";
 import { fieldError, MeshError } from "@pi-controller/schema";
 import {
@@ -165,6 +165,7 @@ export class Templates implements Service {
       const changes = this.#unsignedLabels(request);
       for (const { node } of changes)
         demand(call.requester, { verb: "update", resource: "nodes", name: node });
+      this.records.requireRevision(name, `The node template ${name}`, call);
       const draft = { name, content, version: 1, signature: "" };
       return [dryRun ? draft : await this.#commit({ name, content }, changes, call), changes] as const;
     });
@@ -224,6 +225,7 @@ export class Templates implements Service {
   ): Promise<TemplateRecord> {
     const { name } = draft;
     this.records.requireRevision(name, `The node template ${name}`, call);
+    endDryRun(call);
     const labels = await this.labels.sign(changes, call);
     const record = await this.records.sign({ ...draft, version: this.records.newVersion(name) }, call);
     call.beginChange?.();
@@ -244,7 +246,10 @@ export class Templates implements Service {
     for (;;) {
       const view = viewOf(this.#components, record, confirmed);
       const isAwaited = view.nodes.some(({ node, state }) => state === "pending" && nodes.isAlive(node));
-      if (!isAwaited || clock.monotonic() >= deadlineMs) return view;
+      if (!isAwaited || clock.monotonic() >= deadlineMs) {
+        call.tell?.({ isPending: view.nodes.some(({ state }) => state === "pending") });
+        return view;
+      }
       await sleep(clock, POLL_MS);
     }
   }

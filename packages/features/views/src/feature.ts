@@ -1,7 +1,7 @@
 import type { Feature } from "@pi-controller/feature";
 import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
 import { LazyService } from "@pi-controller/feature/lazy-service";
-import { type FindTablet, implement } from "@pi-controller/procedures";
+import { type FindTablet, implement, withDryRun } from "@pi-controller/procedures";
 import { Emitter, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import * as z from "zod";
 import * as contract from "./contract/index.ts";
@@ -35,11 +35,13 @@ export function viewsFeature(context: ViewsContext, ports: ViewsPorts): ViewsFea
         items: (await loader.ifUsed())?.views.list(requester) ?? [],
       })),
       implement(contract.getView, async ({ name }, call) => (await views()).get(name, call)),
-      implement(contract.setView, async (spec, call) => (await views()).set(spec, call)),
-      implement(contract.deleteView, async ({ name }, call) => {
-        (await tablets()).requireUnused(name);
-        await (await views()).store.write(name, null, call);
-      }),
+      withDryRun(implement(contract.setView, async (spec, call) => (await views()).set(spec, call))),
+      withDryRun(
+        implement(contract.deleteView, async ({ name }, call) => {
+          (await tablets()).requireUnused(name);
+          await (await views()).store.write(name, null, call);
+        }),
+      ),
       implement(contract.listTablets, async () => ({ items: (await loader.ifUsed())?.tablets.list() ?? [] })),
       implement(contract.pairTablet, async (request, call) => (await tablets()).pair(request, call)),
       implement(contract.deleteTablet, async ({ name }, call) =>

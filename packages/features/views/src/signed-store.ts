@@ -2,7 +2,7 @@ import { hash } from "node:crypto";
 import { type CollectionDefinition, canonicalJson } from "@pi-controller/document";
 import type { StateMap } from "@pi-controller/feature/state";
 import { VersionedCollection } from "@pi-controller/feature/versioned-collection";
-import type { CallContext } from "@pi-controller/procedures";
+import { type CallContext, endDryRun } from "@pi-controller/procedures";
 import { SerialQueue, Subscriptions } from "@pi-controller/runtime";
 import { type Access, MeshError, parseJson } from "@pi-controller/schema";
 import type * as z from "zod";
@@ -144,6 +144,7 @@ export class SignedStore<Value extends { readonly name: string }> {
       if (value === null) this.require(name);
       else if (this.find(name) === undefined && this.all().length >= limit)
         throw new MeshError("RESOURCE_EXHAUSTED", `There can be at most ${limit} ${kind}s`);
+      endDryRun(call);
       const version = this.records.newVersion(name);
       const record = await this.records.sign(
         { name, version, content: value && JSON.stringify(value) },

@@ -143,7 +143,7 @@ export const getSecondFactorPolicy = procedure({
   output: secondFactorPolicySchema,
   right: { verb: "list", resource: "users" },
   isUntimed: true,
-  http: { method: "GET", path: secondFactorPolicy },
+  http: { method: "GET", path: secondFactorPolicy, revisedPart: ({ requiredOf }) => requiredOf },
 });
 
 export const requireSecondFactor = procedure({
@@ -158,7 +158,7 @@ export const requireSecondFactor = procedure({
   right: { verb: "update", resource: "users" },
   errors: ["FAILED_PRECONDITION"],
   meanings: { FAILED_PRECONDITION: "You have no second factor yourself, or a node runs an earlier release" },
-  http: { method: "PUT", path: secondFactorPolicy },
+  http: { method: "PUT", path: secondFactorPolicy, revisedPart: ({ requiredOf }) => requiredOf },
 });
 
 export const listRoles = procedure({
@@ -172,6 +172,17 @@ export const listRoles = procedure({
   http: { method: "GET", path: roles },
 });
 
+export const getRole = procedure({
+  name: "roles.get",
+  summary: "Show one role",
+  input: z.strictObject(role),
+  output: roleViewSchema,
+  returns: "The role",
+  right: { verb: "get", resource: "roles", name: "name" },
+  errors: ["NOT_FOUND"],
+  http: { method: "GET", path: `${roles}/{name}`, revisedPart: (view) => view },
+});
+
 export const putRole = procedure({
   ...confirmedByPassword,
   name: "roles.put",
@@ -182,7 +193,7 @@ export const putRole = procedure({
   returns: "The saved role",
   right: { verb: "update", resource: "roles", name: "name" },
   errors: ["FAILED_PRECONDITION"],
-  http: { method: "PUT", path: `${roles}/{name}`, body: roleChangeSchema },
+  http: { method: "PATCH", path: `${roles}/{name}`, body: roleChangeSchema, revisedPart: (view) => view },
 });
 
 export const removeRole = procedure({

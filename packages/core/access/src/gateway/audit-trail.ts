@@ -32,6 +32,7 @@ export interface AuditedRequest {
   readonly status?: number;
   /** Record a read even though it was allowed, as for a login that a link leads to. */
   readonly always?: boolean;
+  readonly isDryRun?: boolean;
 }
 
 interface AuditTrailComponents {
@@ -129,9 +130,9 @@ function entryOf(request: AuditedRequest): AuditEntry {
 }
 
 /** For example `via mcp NOT_FOUND, token "laptop", client "inspector 1.2"`. It omits the error's message, which may quote input. */
-function detailOf({ actor, client, code, edge, status }: AuditedRequest): string {
+function detailOf({ actor, client, code, edge, isDryRun, status }: AuditedRequest): string {
   const failure = code === undefined ? "" : ` ${code}`;
-  if (status !== undefined) return `${status}${failure}`;
+  if (status !== undefined) return `${status}${failure}${isDryRun === true ? " dry run" : ""}`;
   const parts = [`via ${edge}${failure}`];
   if (actor?.credentialName !== undefined) {
     const kind = actor.via === "client-certificate" ? "certificate" : "token";

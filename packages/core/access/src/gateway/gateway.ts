@@ -58,7 +58,19 @@ export interface KnownCaller extends Pick<AuditedRequest, "edge" | "origin"> {
 }
 
 export interface GatewayCallOptions
-  extends Partial<Pick<CallContext, "arrival" | "idempotencyKey" | "ifMatch" | "isAbandoned" | "tell">> {
+  extends Partial<
+    Pick<
+      CallContext,
+      | "arrival"
+      | "asSent"
+      | "idempotencyKey"
+      | "ifMatch"
+      | "isAbandoned"
+      | "isDryRun"
+      | "precondition"
+      | "tell"
+    >
+  > {
   /** Time that the request has already taken. It counts against the deadline. */
   readonly elapsedMs?: number;
   /** What is left of the client's own deadline. It can only shorten the gateway's. */

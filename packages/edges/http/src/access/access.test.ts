@@ -1,6 +1,8 @@
 import { V1, V2 } from "@pi-controller/procedures/v1";
 import { describe, expect, it } from "vitest";
+import { loadWithResources } from "../routes/create-routes.ts";
 import { ask, handshake, memberRoutes, nameOf } from "../testing/ask.ts";
+import { memoryComponents } from "../testing/memory-components.ts";
 import { publicRoutes } from "../testing/public-routes.ts";
 import { routeRequests } from "../testing/route-requests.ts";
 import { nodeId } from "../testing/samples.ts";
@@ -162,7 +164,8 @@ describe("the inventory", () => {
       items: { protocol: string; name: string; access: string }[];
     };
     // The other three are /mcp, the page's links, and a request between peers.
-    expect(items.filter(({ name }) => !name.includes(V1))).toHaveLength(routes.length + sockets.length + 3);
+    const all = await loadWithResources(routes, memoryComponents());
+    expect(items.filter(({ name }) => !name.includes(V1))).toHaveLength(all.length + sockets.length + 3);
     expect(items).toContainEqual({
       protocol: "rest",
       name: "PUT /api/v1/nodes/{id}",

@@ -42,7 +42,7 @@ describe("the audit log", () => {
   it("records the actor, action and target", async () => {
     const { url, security } = await startApi();
     await ask(url, "POST /api/v2/nodes/{id}/revoke", { ...asUser("ada"), "x-correlation-id": "id-1" });
-    await ask(url, "PUT /api/v2/roles/{name}", asUser("mona"));
+    await ask(url, "PATCH /api/v2/roles/{name}", asUser("mona"));
     expect(security.records).toEqual([
       {
         actor: "ada",

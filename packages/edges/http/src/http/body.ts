@@ -5,6 +5,9 @@ import { MeshError } from "@pi-controller/schema";
 import { jsonErrorOffset } from "./json-position.ts";
 import { clientGone, HttpRejection } from "./problem.ts";
 
+const JSON_TYPE = /^application\/json\s*(;|$)/i;
+const PATCH_TYPE = /^application\/(merge-patch\+)?json\s*(;|$)/i;
+
 /**
  * Reads the JSON body of a request.
  *
@@ -13,7 +16,8 @@ import { clientGone, HttpRejection } from "./problem.ts";
  */
 export async function readJsonBody(request: IncomingMessage, maxBytes: number): Promise<unknown> {
   const { "content-type": contentType = "none" } = request.headers;
-  if (!/^application\/json\s*(;|$)/i.test(contentType)) throw unsupportedMediaType(contentType.slice(0, 100));
+  const accepted = request.method === "PATCH" ? PATCH_TYPE : JSON_TYPE;
+  if (!accepted.test(contentType)) throw unsupportedMediaType(contentType.slice(0, 100));
   checkBodyHeaders(request, maxBytes);
   return parseJson(await readBytes(request, maxBytes));
 }

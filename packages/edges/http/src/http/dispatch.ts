@@ -1,8 +1,9 @@
 import type { IncomingMessage } from "node:http";
 import { Readable } from "node:stream";
 import { notLoggedIn } from "@pi-controller/access/errors";
+import { V2 } from "@pi-controller/procedures/v1";
 import type { Clock } from "@pi-controller/runtime";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import type { Context, Middleware } from "koa";
 import * as z from "zod";
 import type { Caller } from "../access/caller.ts";
@@ -60,6 +61,7 @@ export function answerRequests(components: Answering, maxBodyBytes: number): Mid
     if (match.kind === "none") return answerFromUi(ctx, components, target.path);
     if (caller === undefined) throw notLoggedIn();
     const { route, params } = match;
+    refuseUnknownDryRun(ctx, route);
     let isBodyRead = false;
     const asksForPassword = () => isBodyRead && caller.principal !== undefined && takesPassword(route);
     const answer = await withPasswordField(asksForPassword, () =>
@@ -113,6 +115,15 @@ export function answerRequests(components: Answering, maxBodyBytes: number): Mid
     setCookies(ctx, answer, caller, node);
     send(ctx, route, answer);
   };
+}
+
+/** Most routes with a body ignore the query, and would make the change that the caller only meant to try. */
+function refuseUnknownDryRun(ctx: Context, { body, path, query }: Route): void {
+  const { dryRun = "false" } = stateOf(ctx).target.query;
+  if (dryRun === "false" || isRead(ctx) || !path.startsWith(V2) || "dryRun" in (query?.shape ?? {})) return;
+  const isInBody = body instanceof z.ZodObject && "dryRun" in body.shape;
+  const message = isInBody ? "belongs in the body of this request" : "is not supported by this request";
+  throw fieldError("Invalid query: dryRun", "dryRun", message);
 }
 
 /**

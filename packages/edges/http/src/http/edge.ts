@@ -4,7 +4,7 @@ import Koa, { type Middleware } from "koa";
 import type { ApiSettings } from "../options.ts";
 import type { RequestMetrics } from "../prometheus/peer-metrics.ts";
 import type { Route } from "../routes/route.ts";
-import { versionedRouter } from "../routes/router.ts";
+import { type LazyRoutes, versionedRouter } from "../routes/router.ts";
 import { type Answering, answerRequests, matchRoute } from "./dispatch.ts";
 import { HttpServer } from "./http-server.ts";
 import {
@@ -20,12 +20,10 @@ import type { ServerComponents } from "./request-parser.ts";
 /** The components that both the member's API and the set-up API need. */
 export type EdgeBasics = Pick<ServerComponents, "clock" | "logger" | "ownCertificates" | "random" | "tls">;
 
-interface Components extends Answering, Omit<ServerComponents, "onRequest"> {
+interface Components extends Answering, LazyRoutes, Omit<ServerComponents, "onRequest"> {
   readonly clock: Clock;
   readonly requestFilter: RequestFilter;
   readonly routes: readonly Route[];
-  /** Called by the first request for /api/v1. */
-  readonly loadV1Routes: () => Promise<readonly Route[]>;
   /** Records the outcome of a request. It wraps every layer that can refuse one. */
   readonly audit?: Middleware;
   /** Authenticates and authorizes. */
@@ -35,8 +33,8 @@ interface Components extends Answering, Omit<ServerComponents, "onRequest"> {
 
 /** Creates the server that both APIs use, with the layers that a request passes through, in this order. */
 export function createEdge(components: Components, settings: ApiSettings): HttpServer {
-  const { access, audit, loadV1Routes, logger, requestFilter, routes } = components;
-  const findRoute = versionedRouter(routes, loadV1Routes);
+  const { access, audit, logger, requestFilter, routes } = components;
+  const findRoute = versionedRouter(routes, components);
   const koa = new Koa();
   koa.on("error", (error: Error) => {
     // `withProblems` reports all other errors to the client; this one occurred while the response was being sent.

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { Revised } from "@pi-controller/roster";
-import { fieldError } from "@pi-controller/schema";
+import { fieldError, MeshError, REVISION_FIELD } from "@pi-controller/schema";
 
 interface EntityTag {
   readonly isWeak: boolean;
@@ -18,8 +18,7 @@ const MAX_TAGS = 64;
  * the only part that `If-Match` compares, because measured values change all the time.
  */
 export function entityTag({ value, revision }: Revised<unknown>): string {
-  const shown = createHash("sha256").update(JSON.stringify(value)).digest("hex").slice(0, 16);
-  return `"${revision}${SEPARATOR}${shown}"`;
+  return `"${revision}${SEPARATOR}${revisionOf(value)}"`;
 }
 
 /**
@@ -36,6 +35,19 @@ export function revisionsOfIfMatch(header: string | undefined): readonly string[
     throw fieldError("Invalid header: If-Match", "If-Match", message);
   }
   return tags.flatMap(({ isWeak, value }) => (isWeak ? [] : [value.split(SEPARATOR, 1)[0] ?? ""]));
+}
+
+/** The error for an `If-Match` that cannot be compared with anything. Ignoring it would promise a check that was not made. */
+export function noRevision(): MeshError {
+  const fields = [{ field: REVISION_FIELD, message: "is not supported by this request" }];
+  return new MeshError("FAILED_PRECONDITION", "This request has no revision to compare: leave out If-Match", {
+    fields,
+  });
+}
+
+/** A revision that stands for some JSON. */
+export function revisionOf(value: unknown): string {
+  return createHash("sha256").update(JSON.stringify(value)).digest("hex").slice(0, 16);
 }
 
 /** Whether `If-None-Match` lists this tag, so that the client's copy is current (RFC 9110 section 13.1.2). */

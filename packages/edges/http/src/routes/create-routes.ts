@@ -56,7 +56,10 @@ export function createRoutes(
   const maySeeChecks = ({ principal }: Caller) =>
     principal !== undefined && security.authorize(principal, healthAccess) === undefined;
   let document: Promise<unknown> | undefined;
-  const openApi = () => (document ??= describeRoutes(routes, security, options.version));
+  const openApi = () =>
+    (document ??= loadWithResources(routes, components).then((all) =>
+      describeRoutes(all, security, options.version),
+    ));
   const routes: readonly Route[] = [
     // First, because the router searches in order, and these get the most requests.
     ...relayRoutes(components.relays ?? [], gateway),
@@ -77,6 +80,14 @@ export function createRoutes(
     ...(components.uploads ?? []).map((upload) => uploadRoute(upload, gateway)),
   ];
   return routes;
+}
+
+/** Completes a member's routes with those that are derived for resources. /api/v1 has none of these. */
+export async function loadWithResources(
+  routes: readonly Route[],
+  components: Pick<RouteComponents, "gateway" | "procedures">,
+): Promise<readonly Route[]> {
+  return (await import("../resources/routes.ts")).withResources(routes, components);
 }
 
 /** Builds the OpenAPI document of some routes. */

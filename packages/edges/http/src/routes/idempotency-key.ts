@@ -13,7 +13,7 @@ const headerSchema = z.object({ "Idempotency-Key": idempotencyKeySchema });
  */
 export function idempotencyKeyOf(
   definition: ProcedureDefinition,
-  { idempotencyKey: header, ifMatch = "" }: Pick<RawRequest, "idempotencyKey" | "ifMatch">,
+  { call, idempotencyKey: header, ifMatch = "" }: Pick<RawRequest, "call" | "idempotencyKey" | "ifMatch">,
   input: unknown,
 ): string | undefined {
   if (header === undefined || !takesKey(definition)) return undefined;
@@ -22,7 +22,7 @@ export function idempotencyKeyOf(
   const key = alias?.acceptsAnyKey === true ? header : parseKey(header);
   if (alias === undefined || idempotency === "handler") return key;
   // Released programs may send one key with different requests to these routes, so a key only matches an identical request.
-  return nestedKey(key, { name, input: [input, ifMatch] });
+  return nestedKey(key, { name, input: call?.asSent ?? [input, ifMatch] });
 }
 
 function parseKey(header: string): string {

@@ -1,5 +1,5 @@
 import { STATUS_CODES } from "node:http";
-import type { Gateway } from "@pi-controller/access";
+import type { Gateway, GatewayCallOptions } from "@pi-controller/access";
 import {
   type CallFacts,
   type HttpBinding,
@@ -11,17 +11,22 @@ import {
 import { hasBody, JSON_LINES } from "@pi-controller/procedures/contract";
 import { type ErrorCode, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
-import { clientHas, entityTag, revisionsOfIfMatch } from "../http/entity-tag.ts";
+import { clientHas, entityTag, revisionOf, revisionsOfIfMatch } from "../http/entity-tag.ts";
 import { jsonSchemaOf } from "../openapi/schemas.ts";
 import { idempotencyKeyOf } from "./idempotency-key.ts";
+import type { RevisionComponents } from "./revisions.ts";
 import { type AnswerSpec, type RawRequest, type Route, type RouteAnswer, type RouteSpec } from "./route.ts";
 import { routeNames } from "./route-names.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
+interface Components extends RevisionComponents {
+  readonly gateway: Gateway;
+}
 type RequestSpec = Omit<RouteSpec, "answers">;
 
 const READ_ERRORS: readonly ErrorCode[] = ["NOT_FOUND", "FAILED_PRECONDITION", "DEADLINE_EXCEEDED"];
 const WRITE_ERRORS: readonly ErrorCode[] = [...READ_ERRORS, "ALREADY_EXISTS", "ABORTED"];
+const PENDING = "Saved. A node that is down applies it when it is back";
 const NOT_MODIFIED: AnswerSpec = {
   description: "The client's copy is current",
   body: null,
@@ -30,16 +35,18 @@ const NOT_MODIFIED: AnswerSpec = {
 
 /** Creates a route for each procedure that has an HTTP binding, except those that are WebSockets. */
 export function procedureRoutes(
-  procedures: Pick<Procedures, "definitions">,
+  procedures: Pick<Procedures, "call" | "definitions">,
   gateway: Gateway,
 ): readonly Route[] {
+  const components = { gateway, procedures };
   return procedures.definitions.flatMap((definition) => {
     const { http, yields } = definition;
-    return http === undefined || yields === true ? [] : [routeOf(definition, http, gateway)];
+    return http === undefined || yields === true ? [] : [routeOf(definition, http, components)];
   });
 }
 
-function routeOf(definition: ProcedureDefinition, http: HttpBinding, gateway: Gateway): Route {
+function routeOf(definition: ProcedureDefinition, http: HttpBinding, components: Components): Route {
+  const { gateway } = components;
   const spec = specOf(definition, http);
   // Found on first use: doing so for every route would slow the peer's start.
   let queryTypes: Fields | undefined;
@@ -61,23 +68,35 @@ function routeOf(definition: ProcedureDefinition, http: HttpBinding, gateway: Ga
       queryTypes ??= typesOf(spec.query);
       const input = await inputOf(withLooseBody(request, definition), spec, queryTypes);
       let facts: CallFacts = {};
-      const output = await gateway.dispatch(request.caller, definition, input, {
-        arrival: request.arrival,
-        elapsedMs: request.elapsedMs(),
-        isAbandoned: request.isAbandoned,
-        idempotencyKey: idempotencyKeyOf(definition, request, input),
-        ...(definition.isRevised === true ? { ifMatch: revisionsOfIfMatch(request.ifMatch) } : {}),
-        tell(told) {
-          facts = { ...facts, ...told };
-          if (told.target !== undefined) request.nameTarget(told.target);
-        },
-      });
+      const dispatch = (options?: GatewayCallOptions) =>
+        gateway.dispatch(request.caller, definition, input, {
+          arrival: request.arrival,
+          elapsedMs: request.elapsedMs(),
+          isAbandoned: request.isAbandoned,
+          idempotencyKey: idempotencyKeyOf(definition, request, input),
+          ...(definition.isRevised === true ? { ifMatch: revisionsOfIfMatch(request.ifMatch) } : {}),
+          ...request.call,
+          ...options,
+          tell(told) {
+            facts = { ...facts, ...told };
+            if (told.target !== undefined) request.nameTarget(told.target);
+          },
+        });
+      const output = await (hasCondition(definition, request)
+        ? (await import("./revisions.ts")).changeIfCurrent(components, { definition, request }, dispatch)
+        : dispatch());
       const answer = answerOf(http, success, { output, facts, ifNoneMatch: request.ifNoneMatch });
       if (http.continuation === undefined || !request.rawHeaders.accept?.includes(JSON_LINES)) return answer;
       const next = http.continuation(output);
       return (await import("./continued-answer.ts")).continuedAnswer({ gateway, request }, answer, next);
     },
   };
+}
+
+/** An emergency stop runs whatever its headers say. */
+function hasCondition({ effect, isUrgent }: ProcedureDefinition, { ifMatch, method }: RawRequest): boolean {
+  const isChange = effect !== "read" && method !== "GET" && isUrgent !== true;
+  return isChange && revisionsOfIfMatch(ifMatch) !== undefined;
 }
 
 function withLooseBody(request: RawRequest, { http, input }: ProcedureDefinition): RawRequest {
@@ -106,17 +125,23 @@ async function inputOf(request: RawRequest, spec: RequestSpec, queryTypes: Field
 }
 
 function answerOf(
-  { path, otherwise, isConditional, isLocated }: HttpBinding,
+  { path, otherwise, isConditional, isLocated, mayBePending, revisedPart }: HttpBinding,
   success: number,
   { output, facts, ifNoneMatch }: { output: unknown; facts: CallFacts; ifNoneMatch: string | undefined },
 ): RouteAnswer {
-  const { endsConnection, revision, refusal } = facts;
+  const {
+    endsConnection,
+    isPending,
+    refusal,
+    revision = revisedPart && revisionOf(revisedPart(output)),
+  } = facts;
   const etag = revision === undefined ? undefined : entityTag({ value: output, revision });
   if (isConditional === true && etag !== undefined && clientHas(ifNoneMatch, etag)) {
     return { status: 304, headers: { etag } };
   }
+  const usual = mayBePending === true && isPending === true ? 202 : success;
   return {
-    status: otherwise?.applies(output, facts) === true ? otherwise.status : success,
+    status: otherwise?.applies(output, facts) === true ? otherwise.status : usual,
     body: output,
     headers: {
       ...(etag === undefined ? {} : { etag }),
@@ -167,10 +192,11 @@ function specOf(definition: ProcedureDefinition, http: HttpBinding): RequestSpec
 }
 
 function headersOf(definition: ProcedureDefinition, method: string): RouteSpec["headers"] {
-  const { http, isRevised } = definition;
+  const { http } = definition;
+  const isRevised = definition.isRevised === true || http?.revisedPart !== undefined;
   const headers = [
     ...(http?.isConditional === true ? (["If-None-Match"] as const) : []),
-    ...(isRevised === true && ["PUT", "PATCH", "DELETE"].includes(method) ? (["If-Match"] as const) : []),
+    ...(isRevised && ["PUT", "PATCH", "DELETE"].includes(method) ? (["If-Match"] as const) : []),
     ...(takesKey(definition) ? (["Idempotency-Key"] as const) : []),
   ];
   return headers.length === 0 ? undefined : headers;
@@ -180,9 +206,9 @@ function answersOf(
   { output, isRevised, returns }: ProcedureDefinition,
   http: HttpBinding,
 ): RouteSpec["answers"] {
-  const { isConditional, isLocated, mediaType, otherwise } = http;
+  const { isConditional, isLocated, mayBePending, mediaType, otherwise, revisedPart } = http;
   const isEmpty = output instanceof z.ZodNull;
-  const etag = isRevised === true && !isEmpty ? (["ETag"] as const) : [];
+  const etag = (isRevised === true || revisedPart !== undefined) && !isEmpty ? (["ETag"] as const) : [];
   const success = successOf(output, http);
   const answer = (description: string): AnswerSpec => ({
     description,
@@ -193,6 +219,7 @@ function answersOf(
   return {
     [success]: answer(returns ?? STATUS_CODES[success] ?? "Done"),
     ...(otherwise === undefined ? {} : { [otherwise.status]: answer(otherwise.returns) }),
+    ...(mayBePending === true ? { 202: { ...answer(PENDING), isPending: true } } : {}),
     ...(isConditional === true ? { 304: NOT_MODIFIED } : {}),
   };
 }

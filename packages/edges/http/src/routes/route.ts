@@ -1,13 +1,14 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { Acting, Endpoint, Principal } from "@pi-controller/access";
 import { notLoggedIn } from "@pi-controller/access/errors";
-import type { Arrival, HttpMethod, Right } from "@pi-controller/procedures";
+import type { Arrival, CallContext, HttpMethod, Right } from "@pi-controller/procedures";
 import type { RelayImplementation } from "@pi-controller/procedures/relay";
 import type { UploadedFile } from "@pi-controller/procedures/upload";
 import { type ErrorCode, type MeshError, parseInput } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { Caller } from "../access/caller.ts";
 import type { HoldBytes } from "../http/body.ts";
+import { noRevision, revisionsOfIfMatch } from "../http/entity-tag.ts";
 
 /** Who may use a route: anybody, any logged-in user (for their own data), or users with a right. */
 export type RouteAccess = "public" | "authenticated" | Right;
@@ -20,6 +21,8 @@ export interface AnswerSpec {
   readonly extendedBody?: z.ZodType;
   /** Whether a client can ask for `JSON_LINES` instead. */
   readonly isStreamable?: boolean;
+  /** The answer for a pending change, which /api/v1 does not tell from an applied one. */
+  readonly isPending?: true;
   readonly headers?: readonly ("ETag" | "Location" | "Set-Cookie")[];
 }
 
@@ -38,6 +41,8 @@ export interface RouteSpec {
   /** Passes bytes to a user's program, and answers with that program's status and body. */
   readonly isRelay?: true;
   readonly operationId: string;
+  /** It adds a method to a resource, which /api/v1 lacks. */
+  readonly isDerived?: true;
   /** The OpenAPI tag, such as `nodes`. */
   readonly tag: string;
   readonly summary: string;
@@ -83,6 +88,8 @@ export interface RouteAnswer {
    * For the audit log: a failure that the status does not show, such as a redirect to an error page, or a partly refused batch.
    */
   readonly failure?: MeshError;
+  /** For the audit log. */
+  readonly isDryRun?: true;
 }
 
 /** An authorized request whose input has not been validated. */
@@ -112,6 +119,8 @@ export interface RawRequest {
   readonly arrival: Arrival;
   /** For the audit log: names an object that is not in the path, such as the user who logs in. */
   readonly nameTarget: (target: string) => void;
+  /** Set by the route of a resource, for the route of the procedure that does its work. */
+  readonly call?: Pick<CallContext, "asSent" | "isDryRun" | "precondition">;
 }
 
 export interface Route extends RouteSpec {
@@ -159,6 +168,8 @@ export function route<
     async answer(request) {
       const { readBody, ...rest } = request;
       const acting = actingOf(request.caller, definition.access);
+      const isChange = definition.method !== "GET" && definition.isRelay !== true;
+      if (isChange && revisionsOfIfMatch(request.ifMatch) !== undefined) throw noRevision();
       const params = parsed(definition.params, request.params, "path");
       // A route without a query schema ignores the query, so a cache buster such as `?_=1` is harmless.
       const query = parsed(definition.query, request.query, "query");
@@ -184,4 +195,13 @@ function parsed<Schema extends z.ZodType | undefined>(
   what: string,
 ): Parsed<Schema> {
   return (schema === undefined ? undefined : parseInput(schema, input, what)) as Parsed<Schema>;
+}
+
+/** Unlike a spread, this does not evaluate a route's lazy properties. */
+export function overlay(route: Route, changes: Partial<Route>): Route {
+  const properties = {
+    ...Object.getOwnPropertyDescriptors(route),
+    ...Object.getOwnPropertyDescriptors(changes),
+  };
+  return Object.defineProperties({}, properties as PropertyDescriptorMap) as Route;
 }

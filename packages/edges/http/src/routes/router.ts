@@ -1,4 +1,4 @@
-import { V1 } from "@pi-controller/procedures/v1";
+import { V1, V2 } from "@pi-controller/procedures/v1";
 import { MeshError } from "@pi-controller/schema";
 import type { Route } from "./route.ts";
 
@@ -74,18 +74,33 @@ export function createRouter(routes: readonly Route[]): (method: string, path: s
 
 export type FindRoute = (method: string, path: string) => RouteMatch | Promise<RouteMatch>;
 
-/** Like `createRouter`, with the routes of /api/v1, which cost nothing until they are asked for. */
+/** Routes that cost nothing until they are asked for. */
+export interface LazyRoutes {
+  readonly loadV1Routes: () => Promise<readonly Route[]>;
+  /** Loads the whole table of /api/v2, with what is derived for resources. An unclaimed node has none. */
+  readonly loadResourceRoutes?: () => Promise<readonly Route[]>;
+}
+
+/** Like `createRouter`, with the lazy routes. */
 export function versionedRouter(
   routes: readonly Route[],
-  loadV1Routes: () => Promise<readonly Route[]>,
+  { loadResourceRoutes, loadV1Routes }: LazyRoutes,
 ): FindRoute {
   const match = createRouter(routes);
-  let matchV1: Promise<typeof match> | undefined;
+  const matchV1 = lazyRouter(loadV1Routes);
+  const matchResource = loadResourceRoutes && lazyRouter(loadResourceRoutes);
   return (method, path) => {
-    if (!path.startsWith(V1)) return match(method, path);
-    matchV1 ??= loadV1Routes().then(createRouter);
-    return matchV1.then((loaded) => loaded(method, path));
+    if (path.startsWith(V1)) return matchV1(method, path);
+    const found = match(method, path);
+    if (matchResource === undefined || !path.startsWith(V2) || found.kind === "none") return found;
+    const isFinal = found.kind === "route" && ["GET", "POST"].includes(found.route.method);
+    return isFinal ? found : matchResource(method, path);
   };
+}
+
+function lazyRouter(load: () => Promise<readonly Route[]>): FindRoute {
+  let loading: Promise<ReturnType<typeof createRouter>> | undefined;
+  return async (method, path) => (await (loading ??= load().then(createRouter)))(method, path);
 }
 
 function emptyNode(): PathNode {

@@ -85,7 +85,11 @@ export const routeRequests: Readonly<Record<string, RouteRequest>> = {
   "PATCH /api/v2/users/{id}": { path: `/api/v2/users/${ADA}`, body: { roles: ["admin"], ...confirmation } },
   "POST /api/v2/users/{id}/remove": { path: `/api/v2/users/${ADA}/remove`, body: confirmation },
   "GET /api/v2/roles": { path: "/api/v2/roles" },
-  "PUT /api/v2/roles/{name}": { path: "/api/v2/roles/gardener", body: { rules, ...confirmation } },
+  "GET /api/v2/roles/{name}": { path: "/api/v2/roles/gardener" },
+  "PATCH /api/v2/roles/{name}": {
+    path: "/api/v2/roles/gardener?shallow=true",
+    body: { rules, ...confirmation },
+  },
   "POST /api/v2/roles/{name}/remove": { path: "/api/v2/roles/gardener/remove", body: confirmation },
   "GET /api/v2/oidc-providers": { path: "/api/v2/oidc-providers" },
   "POST /api/v2/oidc-providers/trust": { path: "/api/v2/oidc-providers/trust", body: confirmation },

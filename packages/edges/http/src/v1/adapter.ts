@@ -1,7 +1,7 @@
 import type { ProcedureDefinition } from "@pi-controller/procedures";
 import { v1Path } from "@pi-controller/procedures/v1";
 import type * as z from "zod";
-import type { AnswerSpec, RawRequest, Route, RouteAnswer } from "../routes/route.ts";
+import { type AnswerSpec, overlay, type RawRequest, type Route, type RouteAnswer } from "../routes/route.ts";
 import { v1Bindings } from "./bindings.ts";
 
 /** Reads what a request is about to change. The caller needs no right to that, so the result must not be shown. */
@@ -33,30 +33,31 @@ function adapt(route: Route, { answer, body, schemas }: Adapter): Route {
   let answers: Route["answers"] | undefined;
   return overlay(route, {
     get answers() {
-      return (answers ??= schemas === undefined ? route.answers : withSchemas(route.answers, schemas));
+      return (answers ??= releasedAnswers(route.answers, schemas));
     },
     async answer(request) {
-      const readBody = async () => (body === undefined ? request.readBody() : body(await request.readBody(), request));
-      const current = withV1Location(await route.answer({ ...request, readBody }));
+      const readBody = async () =>
+        body === undefined ? request.readBody() : body(await request.readBody(), request);
+      const current = withV1Location(asApplied(await route.answer({ ...request, readBody }), route));
       return answer?.(current, request) ?? current;
     },
   });
 }
 
-function withSchemas(answers: Route["answers"], schemas: Adapter["schemas"]): Route["answers"] {
-  return Object.fromEntries(Object.entries(answers).map(([status, spec]) => [status, { ...spec, ...schemas }]));
+function releasedAnswers(answers: Route["answers"], schemas: Adapter["schemas"]): Route["answers"] {
+  const released = Object.entries(answers).filter(([, { isPending }]) => isPending !== true);
+  return Object.fromEntries(released.map(([status, spec]) => [status, { ...spec, ...schemas }]));
+}
+
+/** Gives a pending change the status of an applied one. */
+function asApplied(answer: RouteAnswer, { answers }: Route): RouteAnswer {
+  if (answers[answer.status]?.isPending !== true) return answer;
+  return { ...answer, status: Number(Object.keys(releasedAnswers(answers, undefined))[0]) };
 }
 
 function withV1Location(answer: RouteAnswer): RouteAnswer {
   const location = answer.headers?.["location"];
-  return location === undefined ? answer : { ...answer, headers: { ...answer.headers, location: v1Path(location) } };
-}
-
-/** Unlike a spread, this does not evaluate a route's lazy properties. */
-function overlay(route: Route, changes: Partial<Route>): Route {
-  const properties = {
-    ...Object.getOwnPropertyDescriptors(route),
-    ...Object.getOwnPropertyDescriptors(changes),
-  };
-  return Object.defineProperties({}, properties as PropertyDescriptorMap) as Route;
+  return location === undefined
+    ? answer
+    : { ...answer, headers: { ...answer.headers, location: v1Path(location) } };
 }

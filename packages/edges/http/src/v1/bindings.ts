@@ -4,9 +4,9 @@ import { releasedNames } from "./operation-ids.ts";
 
 export type Binding = Pick<RouteSpec, "method" | "operationId" | "path" | "tag">;
 
-/** Where, and under which names, /api/v1 serves a route. Empty for a route outside /api/v2. */
-export function v1Bindings({ method, operationId, path, tag }: RouteSpec): readonly Binding[] {
-  if (!path.startsWith(V2)) return [];
+/** Where, and under which names, /api/v1 serves a route. Empty for a route outside /api/v2, or one that only v2 has. */
+export function v1Bindings({ isDerived, method, operationId, path, tag }: RouteSpec): readonly Binding[] {
+  if (!path.startsWith(V2) || isDerived === true || operationId === "rolesGet") return [];
   const binding = {
     method: v1Method(method),
     path: v1Path(path),

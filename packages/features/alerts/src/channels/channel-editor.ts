@@ -1,5 +1,5 @@
 import type { Signer } from "@pi-controller/feature/signing";
-import { type CallContext, type CallOrigin, demand } from "@pi-controller/procedures";
+import { type CallContext, type CallOrigin, demand, endDryRun } from "@pi-controller/procedures";
 import { SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import {
@@ -20,7 +20,7 @@ import { basicTopicsOf } from "./topics.ts";
 
 const DEFAULTS: ChannelOptions = { topics: [...TOPICS], delaySeconds: DEFAULT_DELAY_SECONDS, paused: false };
 
-type Caller = Pick<CallOrigin, "beginChange"> & Pick<CallContext, "ifMatch"> & Signer;
+type Caller = Pick<CallOrigin, "beginChange"> & Pick<CallContext, "ifMatch" | "isDryRun"> & Signer;
 type Draft = Omit<ChannelRecord, "signature" | "topics" | "version"> &
   ChannelOptions & { readonly displayName: string | null };
 type GivenOptions = Pick<ChannelUpdate, keyof ChannelOptions>;
@@ -73,6 +73,7 @@ export class ChannelEditor {
         ...(displayName !== undefined && { displayName }),
         ...(secret && describe(secret)),
       };
+      endDryRun(call);
       await this.#save({ ...record, ...changes, verb: "update" }, call, secret);
     });
   }

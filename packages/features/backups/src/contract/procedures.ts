@@ -163,7 +163,7 @@ export const removeBackupTarget = procedure({
   changes: "configuration",
   // Only the node that the user has called can sign a pending removal.
   at: ({ allowPending, node }) => (allowPending === undefined ? node : undefined),
-  http: { method: "DELETE", path: "/api/v2/nodes/{node}/backup-targets/{id}" },
+  http: { method: "DELETE", path: "/api/v2/nodes/{node}/backup-targets/{id}", mayBePending: true },
 });
 
 export const keepBackupTarget = procedure({

@@ -276,7 +276,11 @@ export const getCluster = procedure({
   input: clusterIdInputSchema,
   output: clusterViewSchema,
   right: { verb: "get", resource: "clusters", name: "id" },
-  http: { method: "GET", path: `${clusters}/{id}` },
+  http: {
+    method: "GET",
+    path: `${clusters}/{id}`,
+    revisedPart: ({ createdAt, description }) => [createdAt, description],
+  },
 });
 
 export const createCluster = procedure({
@@ -311,7 +315,11 @@ export const updateCluster = procedure({
   output: clusterViewSchema,
   right: { verb: "update", resource: "clusters", name: "id" },
   changes: "configuration",
-  http: { method: "PUT", path: `${clusters}/{id}` },
+  http: {
+    method: "PUT",
+    path: `${clusters}/{id}`,
+    revisedPart: ({ createdAt, description }) => [createdAt, description],
+  },
 });
 
 export const listClusterNodes = procedure({

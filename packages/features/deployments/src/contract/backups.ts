@@ -117,7 +117,7 @@ export const setDataBackupPolicy = procedure({
   changes: "configuration",
   errors: ["NOT_FOUND"],
   isRevised: true,
-  http: { method: "PUT", path: `${path}/backup-policy` },
+  http: { method: "PATCH", path: `${path}/backup-policy` },
 });
 
 export const findDataBackups = procedure({

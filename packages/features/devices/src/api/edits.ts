@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { type CallContext, requireRevision } from "@pi-controller/procedures";
+import { type CallContext, endDryRun, requireRevision } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { CatalogEntry } from "../catalog.ts";
@@ -54,23 +54,27 @@ export class DeviceEdits {
 
   async update(request: InputOf<"updateDevice">, call: CallContext): Promise<contract.Device> {
     const device = await this.#update(request, call);
-    call.tell?.({ revision: revisionOf(device) });
+    call.tell?.({ revision: revisionOf(device), isPending: isPending(device) });
     return device;
   }
 
   async rename(request: InputOf<"renameDevice">, call: CallContext): Promise<contract.Device> {
     const { renameDevice } = await import("./rename.ts");
-    return renameDevice(this.#components, request, call);
+    const device = await renameDevice(this.#components, request, call);
+    call.tell?.({ isPending: isPending(device) });
+    return device;
   }
 
   async delete({ force, name, node }: InputOf<"deleteDevice">, call: CallContext): Promise<void> {
     const { catalog, endGrants, logger, lookup } = this.#components;
     const entry = this.#stranded(name, node) ?? lookup.resolve(name, node);
+    requireRevision(revisionOf({ ...entry.record, node: entry.node }), `The device ${name}`, call);
     const before = lookup.placed(entry);
     checkRemoval(entry);
     demandEffects(this.#components, call.requester, { before });
     const endsGrants = (catalog.all().get(name)?.length ?? 0) <= 1;
     const removeCommand = await prepareCommand(this.#components, { request: { name }, before }, call);
+    endDryRun(call);
     await removeDevice(this.#components, entry, { isForced: force === true, endsGrants }, call);
     // The grants have already ended, unless the device's node runs a release before 0.3.0 or has not heard of a new grant yet.
     if (endsGrants)
@@ -106,6 +110,9 @@ export class DeviceEdits {
     demandEffects(this.#components, call.requester, { before, after, setsCount: setsCount(update) });
     const change = { request: update, secrets, before, after: { node, settings } };
     const updateCommand = await prepareCommand(this.#components, change, call);
+    if (call.isDryRun === true && node === current.node)
+      await (await import("./pending.ts")).checkedPlan(this.#components, { ...after, allowPending, current });
+    endDryRun(call);
     if (node !== current.node) {
       const { moveDevice } = await import("./move.ts");
       const destination = {
@@ -164,6 +171,7 @@ export class DeviceEdits {
     const { saveAsPending } = await import("./pending.ts");
     const device = await saveAsPending(this.#components, wanted, refusal, call);
     await afterSaving();
+    call.tell?.({ isPending: true });
     return lookup.viewOf(device, await lookup.stateOf(device));
   }
 
@@ -180,4 +188,8 @@ export class DeviceEdits {
         logger.warn({ device: place.name, error }, "Could not drop a failed change"),
       );
   }
+}
+
+function isPending({ pending }: contract.Device): boolean {
+  return pending?.state === "pending";
 }

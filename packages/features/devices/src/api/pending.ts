@@ -39,14 +39,26 @@ export async function saveAsPending(
   refusal: unknown,
   call: CallContext,
 ): Promise<CatalogEntry> {
-  const { catalog, changes, lookup, membership, newId, sensors } = components;
-  const { allowPending, current, move, movedFrom, name, node, settings } = wanted;
+  const { changes, lookup, membership, newId } = components;
+  const { allowPending, current, move, movedFrom, name, node } = wanted;
   const isUnavailable = refusal instanceof MeshError && refusal.code === "UNAVAILABLE";
   if (!isUnavailable || lacksCapability(membership, node, "device-changes") || (await lookup.answers(node)))
     throw refusal;
   if (allowPending !== true)
     throw new MeshError("UNAVAILABLE", refusal.message, { ...refusal.details, ...NEEDS_PENDING });
   if (movedFrom !== undefined && move?.from !== node) checkBlocks(components, name);
+  const plan = await checkedPlan(components, wanted);
+  const id = current?.record.id ?? move?.belongings.arrival?.id ?? newId();
+  await (await changes.load()).save({ name, node }, { ...plan, id, move }, call);
+  return lookup.resolve(name, node);
+}
+
+/** Checks what can be checked without the device's node, and changes nothing. @throws MeshError as `devices.update` */
+export async function checkedPlan(
+  components: EditComponents,
+  { current, movedFrom, name, node, settings }: Wanted,
+): Promise<DevicePlan> {
+  const { catalog, changes, membership, sensors } = components;
   const all = catalog.entries();
   const others = all.filter((each) => each.node === node && each !== current).map(({ record }) => record);
   const there = { catalog, membership, network: { self: node } };
@@ -61,9 +73,7 @@ export async function saveAsPending(
   checkPins(plan, components.boardOf(node));
   checkWiring(plan, others);
   checkInterlock(there, plan, { others, movedFrom });
-  const id = current?.record.id ?? move?.belongings.arrival?.id ?? newId();
-  await (await changes.load()).save({ name, node }, { ...plan, id, move }, call);
-  return lookup.resolve(name, node);
+  return plan;
 }
 
 /** @throws MeshError INVALID_ARGUMENT for a pin that the board's header lacks */

@@ -40,6 +40,7 @@ export async function removeDevice(
     if (!(error instanceof MeshError) || !codes.includes(error.code)) throw error;
     if (!removal.isForced) throw isGone(membership, node) ? needsForce(components, entry) : error;
     await removeLater(components, entry, removal, call);
+    call.tell?.({ isPending: true });
   }
   await lookup.until(record.name, (namesakes) =>
     namesakes.every((each) => each.node !== node || each.record.id !== record.id),

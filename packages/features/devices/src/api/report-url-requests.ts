@@ -58,6 +58,7 @@ export class ReportUrlRequests {
       if (!allowPending) throw new MeshError("UNAVAILABLE", errorMessage(error), NEEDS_PENDING);
       // A node that is only cut off may have a newer key than its copy shows.
       await urls.revocations.add(this.#sensor.record, Math.max(now(), Date.parse(createdAt)), call);
+      call.tell?.({ isPending: true });
     }
   }
 

@@ -147,7 +147,7 @@ export const createDevice = procedure({
   right: { verb: "create", resource: "devices" },
   changes: "configuration",
   errors: ["NOT_FOUND", "ALREADY_EXISTS", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
-  http: { method: "POST", path, status: 201 },
+  http: { method: "POST", path, status: 201, mayBePending: true },
 });
 export type NewDevice = Omit<z.infer<typeof createDevice.input>, "allowPending" | "secrets">;
 
@@ -170,7 +170,7 @@ export const updateDevice = procedure({
   changes: "configuration",
   isRevised: true,
   errors: ["NOT_FOUND", "ALREADY_EXISTS", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
-  http: { method: "PATCH", path: `${path}/{name}` },
+  http: { method: "PATCH", path: `${path}/{name}`, mayBePending: true },
 });
 export type DeviceUpdate = Omit<z.infer<typeof updateDevice.input>, "allowPending" | "secrets">;
 
@@ -196,7 +196,7 @@ export const renameDevice = procedure({
   idempotency: "none",
   isUntimed: true,
   errors: ["NOT_FOUND", "ALREADY_EXISTS", "FAILED_PRECONDITION"],
-  http: { method: "POST", path: `${path}/{name}/rename` },
+  http: { method: "POST", path: `${path}/{name}/rename`, mayBePending: true },
 });
 
 export const cancelDeviceChange = procedure({
@@ -225,8 +225,9 @@ export const deleteDevice = procedure({
   output: z.null(),
   right: { verb: "delete", resource: "devices", name: "name" },
   changes: "configuration",
+  isRevised: true,
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
-  http: { method: "DELETE", path: `${path}/{name}` },
+  http: { method: "DELETE", path: `${path}/{name}`, mayBePending: true },
 });
 
 export const setDevice = procedure({
@@ -386,7 +387,7 @@ export const revokeReportUrl = procedure({
   idempotency: "none",
   at: ({ node }) => node,
   errors: ["NOT_FOUND"],
-  http: { method: "DELETE", path: urlPath },
+  http: { method: "DELETE", path: urlPath, mayBePending: true },
 });
 
 export const foundDeviceSchema = z.object({

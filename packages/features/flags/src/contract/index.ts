@@ -87,7 +87,7 @@ export const setFlag = procedure({
   changes: "configuration",
   isRevised: true,
   errors: ["FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
-  http: { method: "PUT", path: `${path}/{name}` },
+  http: { method: "PATCH", path: `${path}/{name}` },
 });
 export type FlagUpdate = Omit<z.infer<typeof setFlag.input>, "name" | "force">;
 

@@ -40,7 +40,7 @@ export const showBootLevels = procedure({
   right: { verb: "get", resource: "nodes", name: "id" },
   at: ({ id }) => id,
   errors: ["UNAVAILABLE"],
-  http: { method: "GET", path },
+  http: { method: "GET", path, revisedPart: ({ enabled }) => enabled },
 });
 
 export const setBootLevels = procedure({
@@ -56,7 +56,7 @@ export const setBootLevels = procedure({
   effect: "write",
   errors: ["FAILED_PRECONDITION", "UNAVAILABLE"],
   isUntimed: true,
-  http: { method: "PUT", path },
+  http: { method: "PUT", path, revisedPart: ({ enabled }) => enabled },
 });
 
 /** Called by the node that has checked the user's password. */

@@ -25,7 +25,7 @@ export const showProtection = procedure({
   right: { verb: "get", resource: "nodes", name: "id" },
   at: ({ id }) => id,
   errors: ["UNAVAILABLE"],
-  http: { method: "GET", path: `${node}/protection` },
+  http: { method: "GET", path: `${node}/protection`, revisedPart: ({ afterRestart }) => afterRestart },
 });
 
 export const protectNode = procedure({
@@ -45,7 +45,7 @@ export const protectNode = procedure({
   effect: "write",
   errors: ["FAILED_PRECONDITION", "UNAVAILABLE"],
   isUntimed: true,
-  http: { method: "PUT", path: `${node}/protection` },
+  http: { method: "PUT", path: `${node}/protection`, revisedPart: ({ afterRestart }) => afterRestart },
 });
 
 export const restartNode = procedure({

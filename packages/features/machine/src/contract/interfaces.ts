@@ -27,7 +27,7 @@ export const showInterfaces = procedure({
   right: { verb: "get", resource: "nodes", name: "id" },
   at: ({ id }) => id,
   errors: ["UNAVAILABLE"],
-  http: { method: "GET", path },
+  http: { method: "GET", path, revisedPart: ({ items }) => items.map(({ afterRestart }) => afterRestart) },
 });
 
 export const setInterface = procedure({
@@ -47,7 +47,7 @@ export const setInterface = procedure({
   effect: "write",
   errors: ["FAILED_PRECONDITION", "UNAVAILABLE"],
   isUntimed: true,
-  http: { method: "PUT", path },
+  http: { method: "PUT", path, revisedPart: ({ items }) => items.map(({ afterRestart }) => afterRestart) },
 });
 
 /** Called by the node that has checked the user's password. */

@@ -140,7 +140,7 @@ export const setMqtt = procedure({
     FAILED_PRECONDITION: "The connection test failed, or the connection has changed since it was read",
   },
   isRevised: true,
-  http: { method: "PUT", path },
+  http: { method: "PATCH", path },
 });
 export type MqttChange = z.infer<typeof setMqtt.input>;
 

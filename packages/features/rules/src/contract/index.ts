@@ -84,7 +84,7 @@ export const createRule = procedure({
   right: { verb: "create", resource: "rules" },
   changes: "configuration",
   errors: ["ALREADY_EXISTS", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
-  http: { method: "POST", path, status: 201, maxBodyBytes: LARGE_BODY_BYTES },
+  http: { method: "POST", path, status: 201, maxBodyBytes: LARGE_BODY_BYTES, mayBePending: true },
 });
 
 export const updateRule = procedure({
@@ -98,7 +98,7 @@ export const updateRule = procedure({
   changes: "configuration",
   isRevised: true,
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
-  http: { method: "PUT", path: `${path}/{name}`, maxBodyBytes: LARGE_BODY_BYTES },
+  http: { method: "PUT", path: `${path}/{name}`, maxBodyBytes: LARGE_BODY_BYTES, mayBePending: true },
 });
 
 export const enableRule = procedure({
@@ -110,7 +110,7 @@ export const enableRule = procedure({
   right: mayUpdate,
   changes: "configuration",
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
-  http: { method: "POST", path: `${path}/{name}/enable` },
+  http: { method: "POST", path: `${path}/{name}/enable`, mayBePending: true },
 });
 
 export const disableRule = procedure({
@@ -122,7 +122,7 @@ export const disableRule = procedure({
   right: mayUpdate,
   changes: "configuration",
   errors: ["NOT_FOUND"],
-  http: { method: "POST", path: `${path}/{name}/disable` },
+  http: { method: "POST", path: `${path}/{name}/disable`, mayBePending: true },
 });
 
 export const deleteRule = procedure({
@@ -138,8 +138,9 @@ export const deleteRule = procedure({
   output: z.null(),
   right: { verb: "delete", resource: "rules", name: "name" },
   changes: "configuration",
+  isRevised: true,
   errors: ["NOT_FOUND"],
-  http: { method: "DELETE", path: `${path}/{name}` },
+  http: { method: "DELETE", path: `${path}/{name}`, mayBePending: true },
 });
 
 export const cancelRuleChange = procedure({

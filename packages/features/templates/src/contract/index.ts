@@ -99,7 +99,7 @@ export const setTemplate = procedure({
   changes: "configuration",
   isRevised: true,
   errors: ["FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
-  http: { method: "PUT", path: `${path}/{name}` },
+  http: { method: "PUT", path: `${path}/{name}`, mayBePending: true },
 });
 
 export const deleteTemplate = procedure({
@@ -111,7 +111,7 @@ export const deleteTemplate = procedure({
   changes: "configuration",
   isRevised: true,
   errors: ["NOT_FOUND"],
-  http: { method: "DELETE", path: `${path}/{name}` },
+  http: { method: "DELETE", path: `${path}/{name}`, mayBePending: true },
 });
 
 /** @param typed values as people write them */

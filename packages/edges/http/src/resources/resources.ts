@@ -1,0 +1,154 @@
+// Everything that can be read and saved again. Procedures are given by name, so that this module loads no feature.
+import { isDeepStrictEqual } from "node:util";
+import { type Fields, isFields } from "./merge-patch.ts";
+
+export interface Resource {
+  readonly read: string;
+  /** It merges if it is bound to PATCH, and replaces if it is bound to PUT. The edge derives the other method. */
+  readonly save: string;
+  readonly remove?: string;
+  /** Saving creates it. */
+  readonly isCreated?: true;
+  /** It is this field of what `read` returns, and the edge derives its GET. */
+  readonly within?: string;
+  /** GET shows its settings in this field, and a body may have them there or at the top. */
+  readonly nested?: string;
+  /** The field that GET shows as null while nothing is set. */
+  readonly unsetBy?: string;
+  /**
+   * Translates the fields that GET shows differently from how they are saved. It is pure, and keeps null and unknown fields.
+   *
+   * @param body any part of what GET shows, or of the input
+   * @param current what GET shows now; empty if the request has not needed it
+   */
+  translate?(body: Fields, current: Fields): Fields;
+  /** For a procedure that merges: the value that removes a field, if it is not null. With undefined, a PUT may leave the field out. */
+  readonly cleared?: Fields;
+  /** Instead of `cleared`: makes the procedure remove some fields. */
+  remover?(input: Fields, names: readonly string[]): Fields;
+  /** Instead of `cleared`: the fields that make the procedure replace. */
+  readonly replacing?: Fields;
+}
+
+export const resources: readonly Resource[] = [
+  {
+    read: "alerts.get-channel",
+    save: "alerts.update-channel",
+    remove: "alerts.delete-channel",
+    translate: channelFields,
+    cleared: { delaySeconds: 60, paused: false },
+  },
+  { read: "backups.list", within: "schedule", save: "backups.schedule" },
+  { read: "clock.get", save: "clock.after-boot" },
+  { read: "clusters.get", save: "clusters.update" },
+  {
+    read: "debian-updates.list",
+    within: "window",
+    save: "debian-updates.schedule",
+    remove: "debian-updates.unschedule",
+    isCreated: true,
+  },
+  { read: "deployments.backups", within: "policy", save: "deployments.set-backups" },
+  {
+    read: "devices.get",
+    save: "devices.update",
+    remove: "devices.delete",
+    nested: "settings",
+    translate: deviceFields,
+    remover: (input, names) => ({ ...input, unset: [input["unset"] ?? [], names].flat() }),
+    replacing: { replace: true },
+  },
+  {
+    read: "flags.get",
+    save: "flags.set",
+    remove: "flags.delete",
+    isCreated: true,
+    cleared: { type: undefined, value: undefined, description: "", overrides: [] },
+  },
+  {
+    read: "location.get",
+    save: "location.set",
+    remove: "location.clear",
+    unsetBy: "location",
+    translate: locationFields,
+  },
+  {
+    read: "log-forwarding.get",
+    save: "log-forwarding.set",
+    remove: "log-forwarding.disable",
+    nested: "settings",
+    unsetBy: "settings",
+  },
+  { read: "mesh-address.get", save: "mesh-address.set", remove: "mesh-address.remove", unsetBy: "address" },
+  { read: "mqtt.get", save: "mqtt.set", remove: "mqtt.delete", nested: "connection", unsetBy: "connection" },
+  {
+    read: "node-templates.get",
+    save: "node-templates.set",
+    remove: "node-templates.delete",
+    isCreated: true,
+  },
+  { read: "nodes.boot-levels", save: "nodes.set-boot-levels" },
+  { read: "nodes.get", save: "nodes.update", remove: "nodes.remove", cleared: { labels: {} } },
+  { read: "pin-policy.get", save: "pin-policy.set" },
+  { read: "pin-quotas.get", save: "pin-quotas.set", remove: "pin-quotas.remove", isCreated: true },
+  { read: "roles.get", save: "roles.put", isCreated: true, cleared: { description: "" } },
+  { read: "rules.get", save: "rules.update", remove: "rules.delete" },
+  { read: "second-factor.get-policy", save: "second-factor.require" },
+  { read: "time-zone.get", save: "time-zone.set", unsetBy: "timeZone" },
+  { read: "users.get", save: "users.update", cleared: { roles: [], disabled: false } },
+  { read: "views.get", save: "views.set", remove: "views.delete", isCreated: true },
+];
+
+/** A device shows these both at the top and in its settings, and either may be edited. */
+const MIRRORED = ["displayName", "room", "class", "confirm"];
+/** The other settings that a device also shows at the top, where they are read-only, and some have another shape. */
+const SUMMARISED = [
+  "kind",
+  "channels",
+  "interlock",
+  "meter",
+  "source",
+  "formula",
+  "intervalSeconds",
+  "virtual",
+  "mqtt",
+];
+
+function deviceFields(body: Fields, current: Fields): Fields {
+  const { settings } = body;
+  if (!isFields(settings)) return body;
+  const before = isFields(current["settings"]) ? current["settings"] : {};
+  const isEdit = (name: string) =>
+    body[name] !== current[name] && [before[name], undefined].includes(settings[name]);
+  const isKept = (name: string) => (MIRRORED.includes(name) ? isEdit(name) : !SUMMARISED.includes(name));
+  return Object.fromEntries(Object.entries(body).filter(([name]) => isKept(name)));
+}
+
+/** The fields of a destination that GET hides. With any of them, a body replaces the whole destination. */
+const SECRET = ["url", "host"];
+
+function channelFields({ allTopics, format, to, ...body }: Fields, current: Fields): Fields {
+  const isNew = SECRET.some((name) => name in body);
+  const isGiven = (name: string, value: unknown) =>
+    ![undefined, null].includes(value as null) &&
+    !isDeepStrictEqual(value, []) &&
+    (isNew || !isDeepStrictEqual(value, current[name]));
+  // `topics` leaves out the newer ones, so it counts only if it was edited.
+  const areTopicsEdited =
+    "topics" in body &&
+    !isDeepStrictEqual(body["topics"], current["topics"]) &&
+    isDeepStrictEqual(allTopics, current["allTopics"]);
+  return {
+    ...body,
+    ...(allTopics !== undefined && !areTopicsEdited && { topics: allTopics }),
+    ...(isGiven("format", format) && { format }),
+    ...(isGiven("to", to) && { to }),
+  };
+}
+
+function locationFields(body: Fields, current: Fields): Fields {
+  const { location } = body;
+  if (!isFields(location)) return body;
+  const { latitude, longitude, ...unknown } = { ...(current["location"] as Fields | null), ...location };
+  return Object.keys(unknown).length > 0 ? body : { ...body, location: `${latitude}, ${longitude}` };
+}

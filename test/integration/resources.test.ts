@@ -1,0 +1,272 @@
+// Every resource behaves alike. The tests of one resource continue from each other, and so do the resources.
+// Features: all
+import { type Definition, definitions } from "@pi-controller/client/procedures";
+import { v1Method, v1Path } from "@pi-controller/procedures/v1";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { resources } from "../../packages/edges/http/src/resources/resources.ts";
+import { startK3sMirror } from "../k3s/mirror.ts";
+import { addUser, logIn, nodeOf } from "../support/acts.ts";
+import { startMesh } from "../support/meshes.ts";
+import { pacedFetch } from "../support/paced-fetch.ts";
+import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
+import { commands, type Fields, type House, samples } from "../support/resource-samples.ts";
+import { sendWith } from "../support/signed-kinds.ts";
+import { startSink } from "../support/signed-scene.ts";
+
+const STALE = { "if-match": '"0123456789abcdef"' };
+
+const cleanup = new Cleanup();
+let peer: PeerProcess;
+let house: House;
+let login: Readonly<Record<string, string>>;
+
+beforeAll(async () => {
+  const mirror = await startK3sMirror(cleanup.temporaryDirectory(), ["v1.37.2+k3s1"]);
+  cleanup.add(() => mirror.stop());
+  [peer] = await startMesh(cleanup, 1, { flags: mirror.flags });
+  login = await logIn(peer, peer.access);
+  house = { peer, node: await nodeOf(peer), send: sendWith(peer, login), sinkPort: await startSink(cleanup) };
+});
+afterAll(() => cleanup.run());
+
+async function ask(method: string, path: string, body?: object, headers: Record<string, string> = {}) {
+  const response = await pacedFetch(peer.url + (path.startsWith("/") ? path : `/api/v2/${path}`), {
+    method,
+    headers: { ...login, ...(body && { "content-type": "application/json" }), ...headers },
+    body: body === undefined ? null : JSON.stringify(body),
+  });
+  const text = await response.text();
+  const etag = response.headers.get("etag") ?? "";
+  return { status: response.status, text, etag, body: JSON.parse(text || "{}") as Fields };
+}
+
+async function must(...request: Parameters<typeof ask>) {
+  const answer = await ask(...request);
+  expect(answer.status, answer.text).toBeLessThan(300);
+  return answer;
+}
+
+const definitionOf = (name: string) => definitions.find((each) => each.name === name) as Definition;
+const revisionIn = ({ etag }: { readonly etag: string }) => etag.split(".")[0];
+
+it("declares every PUT and PATCH as a resource, or lists it as a command", () => {
+  const saves = definitions.filter(({ http }) => ["PUT", "PATCH"].includes(http?.method ?? ""));
+  const known = [...resources.map(({ save }) => save), ...Object.keys(commands)];
+  expect(saves.map(({ name }) => name).sort()).toEqual(known.sort());
+});
+
+it("has a sample of every resource", () => {
+  expect(Object.keys(samples).sort()).toEqual(resources.map(({ save }) => save).sort());
+});
+
+describe.each(Object.entries(samples))("%s", (name, { make, patch, shows = patch, fields, isFixed }) => {
+  const { nested, remove, unsetBy } = resources.find(({ save }) => save === name) ?? {};
+  const { http, input } = definitionOf(name);
+  let path: string;
+  let extras: Fields;
+  /** The fields that the sample has set. */
+  const read = async () => {
+    const answer = await must("GET", path);
+    const all = (nested === undefined ? answer.body : answer.body[nested]) as Fields;
+    const settings = Object.fromEntries(fields.map((field) => [field, all[field]]));
+    return { ...answer, settings, state: { settings, revision: revisionIn(answer) } };
+  };
+
+  beforeAll(() => {
+    extras = {
+      ...("password" in input.shape && { password: peer.access.password }),
+      ...("skipTest" in input.shape && { skipTest: true }),
+    };
+  });
+
+  if (unsetBy !== undefined && remove !== undefined) {
+    it("can be saved as it was read while it is not set", async () => {
+      const { body, etag } = await must("GET", http?.path ?? "");
+      expect((await ask("PUT", http?.path ?? "", body, { "if-match": etag })).status).toBe(204);
+    });
+  }
+
+  it("stays the same when what was read is saved", async () => {
+    path = `/api/v2/${await make(house)}`;
+    const before = await read();
+    expect(Object.values(before.settings)).not.toContain(undefined);
+    await must("PUT", path, { ...before.body, ...extras }, { "if-match": before.etag });
+    expect((await read()).settings).toEqual(before.settings);
+  });
+
+  it("refuses an unknown field", async () => {
+    const { body } = await read();
+    for (const [method, sent] of [
+      ["PUT", { ...body, colour: "red" }],
+      ["PATCH", { colour: "red" }],
+    ] as const) {
+      const answer = await ask(method, path, { ...sent, ...extras });
+      expect([answer.status, answer.text]).toEqual([400, expect.stringContaining("colour")]);
+    }
+  });
+
+  it("refuses a stale revision in both versions", async () => {
+    const before = await read();
+    const released = { ...before.settings, ...patch, ...extras };
+    const answers = [
+      await ask("PUT", path, { ...before.body, ...extras }, STALE),
+      await ask("PATCH", path, { ...patch, ...extras }, STALE),
+      await ask("PATCH", `${path}?dryRun=true`, { ...patch, ...extras }, STALE),
+      await ask(v1Method("PATCH"), v1Path(path), onlyIn(input.shape, released), STALE),
+      ...(remove === undefined
+        ? []
+        : [await ask("DELETE", path, undefined, STALE), await ask("DELETE", v1Path(path), undefined, STALE)]),
+    ];
+    for (const { text } of answers) expect(text).toMatch(/changed (since you read it|in the meantime)/);
+    expect(answers.map(({ status }) => status)).toEqual(answers.map(() => 412));
+    expect((await read()).state).toEqual(before.state);
+  });
+
+  it("stays the same in a dry run", async () => {
+    const before = await read();
+    const answers = [
+      await ask("PUT", `${path}?dryRun=true`, { ...before.body, ...extras }),
+      await ask("PATCH", `${path}?dryRun=true`, { ...patch, ...extras }, { "if-match": before.etag }),
+      ...(remove === undefined ? [] : [await ask("DELETE", `${path}?dryRun=true`)]),
+    ];
+    expect(answers.map(({ status, text }) => text || status)).toEqual(answers.map(() => 204));
+    expect((await read()).state).toEqual(before.state);
+  });
+
+  it("keeps the other fields in a PATCH, which gives it a new revision", async () => {
+    const before = await read();
+    const headers = { "if-match": before.etag, "content-type": "application/merge-patch+json" };
+    await must("PATCH", path, { ...patch, ...extras }, headers);
+    const after = await read();
+    expect(after.settings).toEqual({ ...before.settings, ...shows });
+    if (isFixed === undefined) expect(after.state.revision).not.toBe(before.state.revision);
+  });
+
+  // A member cannot be removed from the list.
+  if (remove !== undefined && remove !== "nodes.remove") {
+    it("is deleted with its current revision", async () => {
+      await must("DELETE", path, undefined, { "if-match": (await read()).etag });
+    });
+  }
+});
+
+function onlyIn(shape: object, fields: Fields): Fields {
+  return Object.fromEntries(
+    Object.entries(fields).filter(([field, value]) => field in shape && value !== null),
+  );
+}
+
+describe("a device", () => {
+  const settings = async () => (await must("GET", "devices/heater")).body["settings"];
+  beforeAll(() =>
+    must("POST", "devices", {
+      name: "heater",
+      node: house.node,
+      kind: "switch",
+      gpio: 23,
+      room: "Hall",
+      maxOnSeconds: 60,
+    }),
+  );
+
+  it("takes an edit of the room that it shows at the top", async () => {
+    await must("PUT", "devices/heater", { ...(await must("GET", "devices/heater")).body, room: "Shed" });
+    expect(await settings()).toMatchObject({ room: "Shed", maxOnSeconds: 60 });
+  });
+
+  it("loses a setting that is patched with null", async () => {
+    await must("PATCH", "devices/heater", { settings: { maxOnSeconds: null } });
+    expect(await settings()).not.toHaveProperty("maxOnSeconds");
+  });
+
+  it("loses the settings that a PUT leaves out", async () => {
+    await must("PUT", "devices/heater", { kind: "switch", gpio: 23 });
+    expect(await settings()).not.toHaveProperty("room");
+  });
+
+  it("refuses a body with another name", async () => {
+    expect((await ask("PUT", "devices/heater", { name: "lamp", kind: "switch", gpio: 23 })).status).toBe(400);
+  });
+
+  it("has its wiring checked in a dry run", async () => {
+    await must("POST", "devices", { name: "fan", node: house.node, kind: "switch", gpio: 24 });
+    expect((await ask("PATCH", "devices/heater?dryRun=true", { gpio: 24 })).text).toContain("fan");
+  });
+
+  it("takes only one of two saves with the same revision", async () => {
+    const headers = { "if-match": (await must("GET", "devices/heater")).etag };
+    const answers = await Promise.all(
+      ["A", "B"].map((room) => ask("PUT", "/api/v1/devices/heater", { room }, headers)),
+    );
+    expect(answers.map(({ status }) => status).sort()).toEqual([200, 412]);
+  });
+
+  it("compares its revision before a command", async () => {
+    const { etag } = await must("GET", "devices/heater");
+    expect((await ask("POST", "devices/heater/rename", { newName: "stove" }, STALE)).status).toBe(412);
+    await must("POST", "devices/heater/rename", { newName: "stove" }, { "if-match": etag });
+  });
+});
+
+describe("a PATCH", () => {
+  it("loses no concurrent edit", async () => {
+    await must("PUT", "pin-quotas/lab", { pins: 1 });
+    const patches = [{ pwm: 2 }, { i2cDevices: 3 }, { spiDevices: 4 }];
+    await Promise.all(patches.map((patch) => must("PATCH", "pin-quotas/lab", patch)));
+    expect((await must("GET", "pin-quotas/lab")).body).toMatchObject(Object.assign({ pins: 1 }, ...patches));
+  });
+
+  it("runs once for an idempotency key", async () => {
+    const headers = { "idempotency-key": "patch-once" };
+    const first = await must("PATCH", "pin-quotas/lab", { pins: 5 }, headers);
+    await must("PATCH", "pin-quotas/lab", { pins: 6, pwm: null });
+    expect((await must("PATCH", "pin-quotas/lab", { pins: 5 }, headers)).body).toEqual(first.body);
+    expect((await must("GET", "pin-quotas/lab")).body).toMatchObject({ pins: 6 });
+  });
+
+  it("merges labels, unless it is shallow like those of the SDK", async () => {
+    const labelsAfter = async (query: string, labels: object) =>
+      (await must("PATCH", `nodes/${house.node}${query}`, { labels })).body["labels"];
+    expect(await labelsAfter("?shallow=true", { a: "1", b: "2" })).toEqual({ a: "1", b: "2" });
+    expect(await labelsAfter("", { a: null, c: "3" })).toEqual({ b: "2", c: "3" });
+  });
+
+  it("needs only the right of its procedure", async () => {
+    const rules = [{ verbs: ["create"], resources: ["gpio-quotas"] }];
+    await must("PUT", "roles/setter", { rules, password: peer.access.password });
+    const setter = await logIn(peer, await addUser(peer, "sam", ["setter"]));
+    expect((await ask("PATCH", "pin-quotas/lab", { pins: 7 }, setter)).status).toBe(200);
+    expect((await ask("PATCH", "pin-policy?dryRun=true", {}, setter)).status).toBe(403);
+  });
+});
+
+describe("a change that is no resource", () => {
+  it.each(["v1", "v2"])("refuses If-Match in %s if it has no revision, but takes *", async (version) => {
+    const path = `/api/${version}/upgrades/catch-up`;
+    expect((await ask("DELETE", path, undefined, STALE)).status).toBe(412);
+    await must("DELETE", path, undefined, { "if-match": "*" });
+  });
+
+  it("refuses a dry run instead of running", async () => {
+    const device = { name: "trial", node: house.node, kind: "switch", virtual: true };
+    expect((await ask("POST", "devices?dryRun=true", device)).status).toBe(400);
+    expect((await ask("GET", "devices/trial")).status).toBe(404);
+  });
+});
+
+it("answers 202 for a pending change, but only in /api/v2", async () => {
+  const [home, shed] = await startMesh(cleanup, 2);
+  await home.send("POST", "/api/v2/devices", {
+    name: "pump",
+    node: await nodeOf(shed),
+    kind: "switch",
+    gpio: 17,
+  });
+  const change = (room: string) => ({ room, allowPending: true });
+  expect((await home.send("PATCH", "/api/v2/devices/pump", change("Yard"))).status).toBe(200);
+  await shed.kill("SIGTERM");
+  await expect.poll(() => home.stateOf(shed.name), { timeout: 60_000 }).not.toBe("alive");
+  expect((await home.send("PATCH", "/api/v2/devices/pump", change("Shed"))).status).toBe(202);
+  expect((await home.send("PUT", "/api/v1/devices/pump", change("Barn"))).status).toBe(200);
+  expect((await home.request("/api/v2/devices/pump?force=true", { method: "DELETE" })).status).toBe(202);
+});

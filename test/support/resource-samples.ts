@@ -1,0 +1,246 @@
+// One sample of every resource, and the reasons why the other PUT routes are not resources.
+import { dockerFiles, tarOf } from "../../packages/features/images/src/testing/archives.ts";
+import { prepareForStandIn } from "../k3s/simulated-machine.ts";
+import { addUser } from "./acts.ts";
+import type { PeerProcess } from "./peer-process.ts";
+import { finish, otherAddress, type Send } from "./signed-kinds.ts";
+
+export type Fields = Readonly<Record<string, unknown>>;
+
+export interface House {
+  readonly peer: PeerProcess;
+  readonly node: string;
+  /** Calls /api/v1. */
+  readonly send: Send;
+  /** A port on 127.0.0.1 that accepts connections and never answers. */
+  readonly sinkPort: number;
+}
+
+export interface Sample {
+  /** @returns its path below /api/v2 */
+  make(house: House): Promise<string>;
+  /** The settings that the tests compare. */
+  readonly fields: readonly string[];
+  readonly patch: Fields;
+  /** How GET shows the patch, if differently. */
+  readonly shows?: Fields;
+  /** Why the patch repeats the only value that this house can have. */
+  readonly isFixed?: string;
+}
+
+const UPLOAD = "It uploads a file";
+const ONLY_LISTED = "It has no GET of its own";
+
+/** By procedure. */
+export const commands: Readonly<Record<string, string>> = {
+  "apps.up": "It starts a deployment from files that GET does not show, and `apps.plan` is its dry run",
+  "backups.upload-cluster": UPLOAD,
+  "images.upload": UPLOAD,
+  "job-files.upload": UPLOAD,
+  "k3s-releases.upload": UPLOAD,
+  "nodes.protect": "It takes effect after a restart, so saving what GET shows would undo it",
+  "nodes.set-interface": "It switches one of the interfaces that GET lists",
+  "pins.set-mode": "It operates a pin",
+  "pins.write": "It operates a pin",
+  "power.protect": ONLY_LISTED,
+  "problems.dismiss": "It has no fields",
+  "quotas.set": "Kubernetes keeps the quota, and it has no GET of its own",
+  "service-offers.set": ONLY_LISTED,
+  "session.change-password": "A password cannot be read",
+  "updates.enable":
+    "GET shows the source that is in effect and a fingerprint, not the address and key that were chosen",
+  "upgrades.enable-catch-up": ONLY_LISTED,
+  "upgrades.upload": UPLOAD,
+};
+
+/** A sample that one PUT makes. */
+function saved(path: string, body: Fields, patch: Fields, more: Partial<Sample> = {}): Sample {
+  const make = async ({ send }: House) => {
+    await send("PUT", path.replace("pin-", "gpio-"), body);
+    return path;
+  };
+  return { make, fields: Object.keys({ ...body, ...patch }), patch, ...more };
+}
+
+const rules = [{ verbs: ["get"], resources: ["nodes", "devices"] }];
+
+/** By the procedure that saves it. */
+export const samples: Readonly<Record<string, Sample>> = {
+  "time-zone.set": saved("mesh/time-zone", { timeZone: "Europe/Berlin" }, { timeZone: "Asia/Tokyo" }),
+  "clock.after-boot": saved("mesh/clock", { afterBoot: "wait" }, { afterBoot: "continue" }),
+  "location.set": saved(
+    "mesh/location",
+    { location: "52.52, 13.41" },
+    { location: "1.5, -2.5" },
+    { shows: { location: { latitude: 1.5, longitude: -2.5 } } },
+  ),
+  "backups.schedule": saved("backup-schedule", { everyHours: 12, keep: 5 }, { keep: 6 }),
+  "flags.set": saved(
+    "flags/holiday",
+    { value: true, description: "Away", overrides: [{ labels: "room=hall", value: false }] },
+    { description: "Gone" },
+  ),
+  "pin-policy.set": saved(
+    "pin-policy",
+    { onUnderVoltage: "stop", boardMilliwatts: 900 },
+    { boardMilliwatts: 800 },
+  ),
+  "pin-quotas.set": saved("pin-quotas/garden", { pins: 3, pwm: 1 }, { pins: 4 }),
+  "views.set": saved(
+    "views/hall",
+    { displayName: "Hall", items: [{ heading: "Lights" }] },
+    { displayName: "Porch" },
+  ),
+  "node-templates.set": saved(
+    "node-templates/bench",
+    { labels: { bench: "one" }, devices: [{ name: "led", kind: "switch", gpio: 5 }] },
+    { labels: { bench: "two" } },
+  ),
+  "devices.update": {
+    async make({ node, send }) {
+      await send("POST", "devices", {
+        name: "pump",
+        node,
+        kind: "switch",
+        gpio: 17,
+        room: "Yard",
+        maxOnSeconds: 60,
+        afterMaxOn: "trip",
+      });
+      return "devices/pump";
+    },
+    fields: ["kind", "gpio", "room", "maxOnSeconds", "afterMaxOn"],
+    patch: { room: "Shed" },
+  },
+  "rules.update": {
+    async make({ node, send }) {
+      await send("POST", "devices", { name: "lamp", node, kind: "switch", gpio: 18 });
+      const actions = [{ type: "set", device: "lamp", value: "on" }];
+      await send("POST", "rules", {
+        name: "morning",
+        displayName: "Early",
+        enabled: false,
+        when: { type: "time", at: "06:00" },
+        actions,
+      });
+      return "rules/morning";
+    },
+    fields: ["displayName", "enabled", "when", "actions", "onStale"],
+    patch: { displayName: "Dawn" },
+  },
+  "alerts.update-channel": {
+    async make({ send, sinkPort }) {
+      const destination = { kind: "webhook", url: `http://127.0.0.1:${sinkPort}/home` };
+      await send("POST", "alert-channels", {
+        name: "phone",
+        ...destination,
+        topics: ["security"],
+        delaySeconds: 5,
+        paused: true,
+      });
+      return "alert-channels/phone";
+    },
+    fields: ["allTopics", "delaySeconds", "paused", "senders"],
+    patch: { delaySeconds: 9 },
+  },
+  "mqtt.set": {
+    async make({ send, sinkPort }) {
+      await send("PUT", "mqtt", {
+        url: `mqtt://127.0.0.1:${sinkPort}`,
+        userName: "pis",
+        brokerPassword: "secret",
+        skipTest: true,
+      });
+      return "mqtt";
+    },
+    fields: ["url", "userName", "hasPassword", "role", "baseTopic"],
+    patch: { baseTopic: "house" },
+  },
+  "log-forwarding.set": {
+    async make({ send, sinkPort }) {
+      await send("PUT", "log-forwarding", {
+        host: "127.0.0.1",
+        port: sinkPort,
+        transport: "tcp",
+        units: ["ssh.service"],
+      });
+      return "log-forwarding";
+    },
+    fields: ["host", "port", "transport", "units"],
+    patch: { units: ["cron.service"] },
+  },
+  "mesh-address.set": saved(
+    "mesh/address",
+    { address: otherAddress() },
+    { address: otherAddress() },
+    { isFixed: "The network may have no third address" },
+  ),
+  "nodes.update": {
+    async make({ node, send }) {
+      await send("PUT", `nodes/${node}`, { displayName: "Kitchen", labels: { room: "Küche oben" } });
+      return `nodes/${node}`;
+    },
+    fields: ["name", "displayName", "labels", "labelTexts"],
+    patch: { displayName: "Pantry" },
+  },
+  "nodes.set-boot-levels": {
+    make: async ({ node }) => `nodes/${node}/boot-levels`,
+    fields: ["enabled"],
+    patch: { enabled: true },
+  },
+  "roles.put": {
+    async make({ peer, send }) {
+      await send("PUT", "roles/family", { description: "At home", rules, password: peer.access.password });
+      return "roles/family";
+    },
+    fields: ["description", "rules"],
+    patch: { description: "Everybody" },
+  },
+  "users.update": {
+    make: async ({ peer }) => `users/${(await addUser(peer, "bob", ["monitor"])).id}`,
+    fields: ["roles", "disabled", "oidcSubject"],
+    patch: { disabled: true },
+  },
+  "second-factor.require": {
+    make: async () => "second-factor-policy",
+    fields: ["requiredOf"],
+    patch: { requiredOf: "nobody" },
+    isFixed: "Its admin has no second factor",
+  },
+  "debian-updates.schedule": {
+    async make({ peer, send }) {
+      const window = { days: ["sun"], at: "03:00", hours: 2, batchSize: 2 };
+      await send("PUT", "debian-updates/window", { ...window, password: peer.access.password });
+      return "debian-updates/window";
+    },
+    fields: ["days", "at", "hours", "timeZone", "batchSize"],
+    patch: { hours: 3 },
+  },
+  "clusters.update": {
+    async make({ node, peer, send }) {
+      prepareForStandIn(peer.dataDirectory);
+      await finish(
+        send,
+        await send("POST", "clusters", {
+          id: "lab",
+          description: "Trials",
+          nodes: [{ node, role: "server" }],
+        }),
+      );
+      return "clusters/lab";
+    },
+    fields: ["description"],
+    patch: { description: "Work" },
+  },
+  "deployments.set-backups": {
+    async make({ send }) {
+      const architecture = process.arch === "x64" ? "amd64" : process.arch;
+      await send("PUT", "images", await tarOf(dockerFiles({ names: ["hello:1.0"], architecture })));
+      await send("POST", "deployments", { source: "name: hello\nimage: hello:1.0\nport: 8080\n" });
+      await send("PUT", "deployments/hello/backup-policy", { keep: 3, everyHours: 6 });
+      return "deployments/hello/backup-policy";
+    },
+    fields: ["enabled", "keeper", "target", "everyHours", "keep"],
+    patch: { keep: 4 },
+  },
+};

@@ -87,7 +87,7 @@ describe("completion", () => {
 
   it.each([
     ["users ro", ["roles"]],
-    ["users roles ", ["delete", "list", "set"]],
+    ["users roles ", ["delete", "get", "list", "set"]],
     ["--context home updates debian i", ["install"]],
     ["debian-updates st", ["start"]],
     ["updates debian install --rest", ["--restart"]],

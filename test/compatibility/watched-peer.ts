@@ -81,7 +81,10 @@ async function reserveLamp(peer: PeerProcess): Promise<Names> {
 async function noted(request: IncomingMessage): Promise<SentRequest> {
   const url = new URL(request.url ?? "/", "http://localhost");
   url.searchParams.sort();
-  const ask = `${v1Method(request.method ?? "")} ${v1Path(url.pathname)}${url.search}`;
+  // Only a shallow PATCH means what the PUT of /api/v1 did.
+  const isShallow = url.searchParams.get("shallow") === "true";
+  url.searchParams.delete("shallow");
+  const ask = `${isShallow ? v1Method(request.method ?? "") : request.method} ${v1Path(url.pathname)}${url.search}`;
   const body = await text(request);
   if (body === "") return { ask };
   return { ask, body: request.headers["content-type"]?.includes("json") ? JSON.parse(body) : body };

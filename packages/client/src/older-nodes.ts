@@ -20,7 +20,10 @@ export function v1Request<Request extends { method: string; path: string; accept
   request: Request,
 ): Request {
   const { accept = ACCEPTS_EVERYTHING, method, path } = request;
-  return path.startsWith(V2) ? { ...request, method: v1Method(method), path: v1Path(path), accept } : request;
+  if (!path.startsWith(V2)) return request;
+  // The only query of a PATCH is `SHALLOW`, which is what a PUT in /api/v1 means.
+  const query = method === "PATCH" && { query: {} };
+  return { ...request, ...query, method: v1Method(method), path: v1Path(path), accept };
 }
 
 /** The queries that ask a stream of /api/v1 for everything, newest first. An older node refuses those that it does not know. */

@@ -20,6 +20,8 @@ export interface Roster extends Service {
   peers(): readonly NodeId[];
   /** A node's name; undefined if it is not in the roster. */
   nameOf(id: NodeId): string | undefined;
+  /** The listed nodes with that name. A partition can leave several. */
+  idsOf(name: string): readonly NodeId[];
 }
 
 /**
@@ -72,5 +74,13 @@ export function createRoster(components: RosterComponents, { self }: { readonly 
     for (const announcement of announcements().all()) learnAddresses(announcement);
     update();
   });
-  return { ...service, peers: () => members.all(), nameOf: (id) => nodes().get(id)?.name };
+  return {
+    ...service,
+    peers: () => members.all(),
+    nameOf: (id) => nodes().get(id)?.name,
+    idsOf: (name) =>
+      nodes()
+        .all()
+        .flatMap((record) => (record.name === name && isListed(record, members) ? record.id : [])),
+  };
 }

@@ -1,4 +1,5 @@
 // This file does not import zod, so that small programs can throw errors without loading it.
+import type { ErrorReason } from "./error-reasons.ts";
 import type { ManualPlace } from "./manual.ts";
 
 /** A validation error for one input field. */
@@ -31,6 +32,8 @@ export const errorCodes = [
 export type ErrorCode = (typeof errorCodes)[number];
 
 export interface ErrorDetails {
+  /** More specific than the code. The SDK sets it on every error that a node has sent in a response. */
+  readonly reason?: ErrorReason;
   /** The invalid fields, for a validation error. */
   readonly fields?: readonly FieldProblem[];
   /** How long to wait before retrying. */

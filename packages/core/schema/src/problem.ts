@@ -14,8 +14,13 @@ export const problemSchema = z.object({
   type: z.literal("about:blank"),
   title: z.string(),
   status: z.int(),
-  /** The code that programs should look at. */
+  /** The class of the error. */
   code: errorCodeSchema,
+  reason: z
+    .string()
+    .describe(
+      "For programs: a stable, specific cause such as STALE_REVISION, or else the code. New ones may appear",
+    ),
   detail: z.string(),
   /** Identifies the request in the logs and events of every peer that handled it. */
   correlationId: z.string(),

@@ -8,6 +8,7 @@ import { inventoryOf } from "./access/route-access.ts";
 import { createEdge, type EdgeBasics } from "./http/edge.ts";
 import { createRequestFilter } from "./http/request-filter.ts";
 import type { LoadGrpc } from "./http2/grpc-handover.ts";
+import { type NamedKind, Names } from "./names/names.ts";
 import { type ApiOptions, settingsOf } from "./options.ts";
 import {
   EventCounter,
@@ -40,6 +41,8 @@ interface ApiComponents extends RouteComponents, EdgeBasics, EventSources {
   readonly metrics?: readonly MetricsCollector[];
   /** Loads the gRPC edge for its first call. */
   readonly loadGrpc?: LoadGrpc | undefined;
+  /** The objects whose names are accepted in place of their ids. */
+  readonly namedKinds?: readonly NamedKind[];
   readonly openTunnel?: OpenTunnel | undefined;
 }
 
@@ -73,7 +76,8 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
     ...procedureStreams(procedures, gateway),
     ...channelSources({ ...components, node }),
   ];
-  const streams = streamSockets({ sources, clock, logger }, settings.limits);
+  const names = new Names(components.namedKinds ?? []);
+  const streams = streamSockets({ sources, names, clock, logger }, settings.limits);
   const requests = new RequestMetrics();
   const eventCounter = new EventCounter();
   const statistics: EdgeStatistics = {
@@ -114,7 +118,7 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
       loadV1Routes,
       loadResourceRoutes: () => loadWithResources(routes, components),
       audit: auditRequests(gateway),
-      access: requireAccess({ gateway, links, node }),
+      access: requireAccess({ gateway, links, names, node }),
       metrics: requests,
       ui: uiFiles(options.uiDirectory, UI_NOT_BUILT),
       node,

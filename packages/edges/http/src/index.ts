@@ -8,6 +8,7 @@ export type {
   LoadGrpc,
   SharedPort,
 } from "./http2/grpc-handover.ts";
+export type { NamedKind } from "./names/names.ts";
 export { jsonSchemaOf } from "./openapi/schemas.ts";
 export type { ApiLimits, ApiOptions } from "./options.ts";
 export type { InstallationPort } from "./routes/enrolment-routes.ts";

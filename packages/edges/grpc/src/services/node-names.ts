@@ -11,9 +11,10 @@ import { invalidField } from "../convert.ts";
  */
 export async function nodeIdOf(call: Call, node: string): Promise<NodeId> {
   if (node === "") return call.self;
-  const id = nodeIdSchema.safeParse(node);
-  if (id.success) return id.data;
-  if (!nodeNameSchema.safeParse(node).success) throw invalidField("node", "must be the name or id of a node");
+  // A name of eight characters or more also has the form of an id.
+  const isName = nodeNameSchema.safeParse(node).success && !/^manual-[0-9a-f-]{36}$/.test(node);
+  if (!isName && nodeIdSchema.safeParse(node).success) return node;
+  if (!isName) throw invalidField("node", "must be the name or id of a node");
   const { items } = await call.run(listNodes, { name: node });
   const [found, other] = items.filter(({ name }) => name === node);
   if (found === undefined) throw new MeshError("NOT_FOUND", `Node ${node} not found`);

@@ -1,11 +1,13 @@
 import type { Gateway } from "@pi-controller/access";
 import { PAGE_KEY_HEADER } from "@pi-controller/access/contract";
 import type { Requester } from "@pi-controller/procedures";
+import { V2 } from "@pi-controller/procedures/v1";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { Context, Middleware } from "koa";
 import { connectionInfo } from "../http/connection-info.ts";
 import { isRead, mayComeFromOtherNodes, stateOf } from "../http/middleware.ts";
 import { statusOf } from "../http/problem.ts";
+import type { Names } from "../names/names.ts";
 import type { Route } from "../routes/route.ts";
 import { parseTarget } from "../routes/router.ts";
 import { bearerOf, type Caller, provesSessionEnded, refuseOtherSites } from "./caller.ts";
@@ -15,8 +17,10 @@ import { type PageLinks, TICKET_PARAMETER } from "./page-links.ts";
 import { endpointOf } from "./route-access.ts";
 
 /** Authenticates and authorizes a request before its body is read. */
-export function requireAccess(components: IdentifyComponents & { readonly links: PageLinks }): Middleware {
-  const { gateway, links, node } = components;
+export function requireAccess(
+  components: IdentifyComponents & { readonly links: PageLinks; readonly names: Names },
+): Middleware {
+  const { gateway, links, names, node } = components;
   return async (ctx, next) => {
     if (!isRead(ctx) && !mayComeFromOtherNodes(ctx)) refuseOtherSites(ctx.headers);
     followLink(ctx, links);
@@ -39,7 +43,15 @@ export function requireAccess(components: IdentifyComponents & { readonly links:
       }
       if (state.caller.staleSession) clearSession(ctx, node);
       const { all, force } = target.query;
-      gateway.authorize(state.caller.principal, endpoint, { all, force, ...match.params });
+      const { caller } = state;
+      const { params, route } = match;
+      const authorize = (ids: object) =>
+        gateway.authorize(caller.principal, endpoint, { all, force, ...ids });
+      if (route.path.startsWith(V2)) {
+        names.resolvePath(route, params, caller, authorize);
+        names.resolve(route, "query", target.query, caller);
+        state.resolveNames = (body) => names.resolve(route, "body", body, caller);
+      } else authorize(params);
     }
     await next();
   };

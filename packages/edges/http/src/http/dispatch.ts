@@ -74,9 +74,11 @@ export function answerRequests(components: Answering, maxBodyBytes: number): Mid
           sendContinue(ctx);
           const body = await (route.bodyOptional ? readOptionalJsonBody : readJsonBody)(ctx.req, maxBytes);
           recheck(caller);
+          state.resolveNames?.(body);
           isBodyRead = true;
           return body;
         },
+        resolveNames: state.resolveNames,
         async readBytes(maxBytes, hold) {
           if (hasNoBody(ctx.req)) return new Uint8Array();
           if (Number(ctx.headers["content-length"] ?? 0) > maxBytes) throw bodyTooLarge(maxBytes);

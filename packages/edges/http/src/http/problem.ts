@@ -58,12 +58,13 @@ export function statusOf(error: MeshError): number {
 export function problemOf(error: unknown, correlationId: string): ProblemAnswer {
   const shown = error instanceof MeshError ? error : new MeshError("INTERNAL", HIDDEN);
   const status = statusOf(shown);
-  const { fields, manual, retryAfterMs } = shown.details;
+  const { fields, manual, reason = shown.code, retryAfterMs } = shown.details;
   const problem: Problem = {
     type: "about:blank",
     title: STATUS_CODES[status] ?? shown.code,
     status,
     code: shown.code,
+    reason,
     detail: shown.message,
     correlationId,
     ...(fields === undefined ? {} : { fields: [...fields] }),

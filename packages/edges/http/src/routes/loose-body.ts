@@ -2,7 +2,7 @@
 import { MAX_PAYLOAD_BYTES, type PayloadFields, parsePayload } from "@pi-controller/schema/payload";
 import type { RawRequest } from "./route.ts";
 
-type Request = Pick<RawRequest, "readBytes" | "target">;
+type Request = Pick<RawRequest, "readBytes" | "resolveNames" | "target">;
 
 /**
  * Reads the fields of a request's query and body into the entries of `field`. A JSON body may have that field already.
@@ -22,8 +22,9 @@ export async function readLooseBody(
     name.startsWith(prefix) ? [[name.slice(prefix.length), value] as const] : [],
   );
   if (wrapped.length > 0) {
-    const others = body.filter(([name]) => siblings.includes(name));
-    return { entries: Object.fromEntries(wrapped), others: Object.fromEntries(others) };
+    const others = Object.fromEntries(body.filter(([name]) => siblings.includes(name)));
+    request.resolveNames?.(others);
+    return { entries: Object.fromEntries(wrapped), others };
   }
   // The first Shelly sensors add a question mark even to a URL that has one, and some weather stations add none.
   const query = parsePayload(request.target.split(/[?&]/).slice(1).join("&"));

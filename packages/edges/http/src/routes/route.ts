@@ -98,6 +98,8 @@ export interface RawRequest {
   readonly params: Readonly<Record<string, string>>;
   readonly query: Readonly<Record<string, unknown>>;
   readonly readBody: () => Promise<unknown>;
+  /** Replaces names with ids in a body that `readBody` has not read. @throws MeshError */
+  readonly resolveNames?: ((body: unknown) => void) | undefined;
   /** Reads a body of any type, as it was sent. */
   readonly readBytes: (maxBytes: number, hold: HoldBytes) => Promise<Uint8Array>;
   /** Streams the body of a route with `upload`. */

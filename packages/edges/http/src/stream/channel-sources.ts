@@ -80,6 +80,7 @@ export function channelSources(components: Components): readonly StreamSource[] 
       {
         path: channel.path,
         access: right,
+        query: querySchema,
         takesRequests: true,
         open: (socket, request) => open(definition as ChannelDefinition, channel, socket, request),
       },

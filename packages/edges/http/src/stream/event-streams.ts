@@ -39,6 +39,7 @@ export function eventStreams(
   return {
     path: "/api/v2/events",
     access: { verb: "watch", resource: "events" },
+    query: eventStreamQuerySchema,
     wake() {
       for (const stream of streams) stream.drained();
     },

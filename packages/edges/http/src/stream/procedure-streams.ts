@@ -26,6 +26,7 @@ export function procedureStreams(procedures: Procedures, gateway: Gateway): read
     const source: StreamSource = {
       path: http.path,
       access: right,
+      query: definition.input,
       open(socket, { query, caller }) {
         parseInput(subjectOf(definition), query, "query");
         const context = gateway.contextOf(caller);

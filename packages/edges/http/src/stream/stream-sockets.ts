@@ -4,8 +4,10 @@ import type { Right } from "@pi-controller/procedures";
 import type { Clock, Logger } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { type WebSocket, WebSocketServer } from "ws";
+import type * as z from "zod";
 import type { Caller } from "../access/caller.ts";
 import { connectionInfo } from "../http/connection-info.ts";
+import type { Names } from "../names/names.ts";
 import type { ApiLimits } from "../options.ts";
 import { closeSocket, type Stream, StreamSocket, shownError } from "./stream-socket.ts";
 
@@ -27,6 +29,8 @@ export interface StreamRequest {
 export interface StreamSource {
   readonly path: string;
   readonly access: Right;
+  /** Shows which fields of the query take ids. `open` validates it. */
+  readonly query: z.ZodObject;
   /** Its clients send messages. */
   readonly takesRequests?: true;
   /** @throws MeshError INVALID_ARGUMENT for an invalid query */
@@ -35,6 +39,7 @@ export interface StreamSource {
 
 interface Components {
   readonly sources: readonly StreamSource[];
+  readonly names: Names;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -50,7 +55,7 @@ const GOODBYE_MS = 1_000;
 export type StreamSockets = ReturnType<typeof streamSockets>;
 
 /** Manages all open WebSockets, with limits in total and per address. */
-export function streamSockets({ sources, clock, logger }: Components, options: Options) {
+export function streamSockets({ sources, names, clock, logger }: Components, options: Options) {
   const { maxStreams, maxStreamsPerAddress, streamHeartbeatMs: heartbeatMs } = options;
   const oneWay = serverFor(MAX_CLIENT_MESSAGE_BYTES);
   const twoWay = serverFor(MAX_REQUEST_BYTES);
@@ -93,6 +98,8 @@ export function streamSockets({ sources, clock, logger }: Components, options: O
   ): void {
     take(source.takesRequests === true ? twoWay : oneWay, handshake, (socket, address) => {
       expectRoom(address);
+      // In /api/v1 too, because the SDK tries the other version after a failure.
+      names.resolve(source, "query", request.query, request.caller);
       const streamSocket = new StreamSocket({ socket, clock, logger }, { heartbeatMs, objection });
       const opened = source.open(streamSocket, request);
       streamSockets.set(streamSocket, { path: source.path, address });

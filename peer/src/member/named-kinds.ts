@@ -1,0 +1,123 @@
+// The objects whose names the API accepts in place of their ids. Jobs and replacements look up names themselves.
+import type { Acting, SecurityUseCases } from "@pi-controller/access";
+import {
+  issueClientCertificate,
+  listApiTokens,
+  listClientCertificates,
+  tokenFields,
+  userIdSchema,
+} from "@pi-controller/access/contract";
+import type { Documents } from "@pi-controller/document";
+import { reservationIdSchema } from "@pi-controller/hardware/schemas";
+import type { NamedKind } from "@pi-controller/http";
+import { reservationsIn } from "@pi-controller/pins";
+import type { ProcedureDefinition } from "@pi-controller/procedures";
+import type { Roster } from "@pi-controller/roster";
+import { nodeIdSchema, sha256Schema } from "@pi-controller/schema";
+import type { Trust } from "@pi-controller/trust";
+
+interface Components {
+  readonly documents: Documents;
+  readonly roster: Pick<Roster, "idsOf" | "peers">;
+  readonly security: SecurityUseCases;
+  readonly trust: Pick<Trust, "view">;
+}
+
+/** `nodeIdSchema` also accepts most names, so this leaves out the two forms that real ids have. */
+const NODE_NAME = /^(?!12D3KooW\w{44}$|manual-[0-9a-f-]{36}$)[A-Za-z0-9-]{1,128}$/;
+const USER_NAME = /^(?!user-[a-z0-9]{16}$)[a-z][a-z0-9._-]{0,31}$/;
+const RESERVATION_NAME = /^(?![0-9a-f]{8}-[0-9A-Z]{26}$).{1,63}$/;
+/** Short enough that an error does not repeat a token that was pasted by mistake. */
+const LABEL = /^.{1,64}$/;
+
+export function namedKinds(components: Components): readonly NamedKind[] {
+  const { roster, security, trust } = components;
+  const node: NamedKind = {
+    noun: "node",
+    schemas: [nodeIdSchema],
+    isName: (text) => NODE_NAME.test(text),
+    idsOf: (name) => roster.idsOf(name),
+  };
+  const pendingNode: NamedKind = {
+    ...node,
+    noun: "pending node",
+    under: "/api/v2/pending-nodes/",
+    idsOf: (name) => idsNamed(name, security.enrolment.pending()),
+  };
+  const user: NamedKind = {
+    noun: "user",
+    schemas: [userIdSchema, issueClientCertificate.input.shape.userId],
+    isName: (text) => USER_NAME.test(text),
+    idsOf: (name) => [...trust.view.users].flatMap(([id, each]) => (each.name === name ? id : [])),
+  };
+  return [pendingNode, node, user, reservations(components), ...credentials(components)];
+}
+
+function reservations({ documents, roster, security }: Components): NamedKind {
+  return {
+    noun: "reservation",
+    schemas: [reservationIdSchema],
+    isName: (text) => RESERVATION_NAME.test(text),
+    idsOf(name, { principal }, right) {
+      const verbs = typeof right === "string" ? [] : [right.verb, "list" as const];
+      const mayKnow = ({ id, namespace }: { readonly id: string; readonly namespace: string }) =>
+        verbs.some((verb) => !security.authorize(principal, { verb, resource: "gpio", namespace, name: id }));
+      return roster
+        .peers()
+        .flatMap((node) => reservationsIn(documents.node(node), node))
+        .filter((record) => record.name === name && mayKnow(record))
+        .map(({ id }) => id);
+    },
+  };
+}
+
+/** A name can look like the id of a token, so only ids that exist count as such. */
+function credentials({ security, trust }: Components): readonly NamedKind[] {
+  const { apiTokens, certificates, enrolment } = security;
+  /** Searches other users' credentials only if the caller has none of that name, and may list them. */
+  function ownOrAll(by: Acting, list: ProcedureDefinition, search: (all: boolean) => readonly string[]) {
+    const own = search(false);
+    const mayListAll = list.allUsersRight && !security.authorize(by.principal, list.allUsersRight);
+    return own.length === 0 && mayListAll ? search(true) : own;
+  }
+  return [
+    {
+      noun: "API token",
+      schemas: [tokenFields.id],
+      under: "/api/v2/api-tokens/",
+      isName: (text) => LABEL.test(text) && !trust.view.apiTokens.has(text),
+      idsOf: (name, by) =>
+        ownOrAll(by, listApiTokens, (all) => idsNamed(name, apiTokens.list(by, all).filter(isNotRevoked))),
+    },
+    {
+      noun: "join token",
+      schemas: [tokenFields.id],
+      under: "/api/v2/join-tokens/",
+      isName: (text) => LABEL.test(text) && !trust.view.joinTokens.has(text),
+      idsOf: (name) =>
+        enrolment
+          .joinTokens()
+          .flatMap((token) => (token.label === name && isNotRevoked(token) ? token.id : [])),
+    },
+    {
+      noun: "client certificate",
+      schemas: [sha256Schema],
+      under: "/api/v2/client-certificates/",
+      isName: (text) => LABEL.test(text) && !sha256Schema.safeParse(text).success,
+      idsOf: (name, by) =>
+        ownOrAll(by, listClientCertificates, (all) =>
+          certificates
+            .clientCertificates(by, all)
+            .flatMap((each) => (each.name === name && isNotRevoked(each) ? each.fingerprint : [])),
+        ),
+    },
+  ];
+}
+
+function idsNamed(name: string, all: readonly { readonly id: string; readonly name: unknown }[]): string[] {
+  return all.flatMap((each) => (each.name === name ? each.id : []));
+}
+
+function isNotRevoked({ state }: { readonly state: string }): boolean {
+  return state !== "revoked";
+}

@@ -5,6 +5,7 @@ import { dirname, join } from "node:path";
 import { repositoryRoot } from "./processes.ts";
 import { commandsPage } from "./reference/commands.ts";
 import { customResourceFiles } from "./reference/custom-resources.ts";
+import { errorsPage } from "./reference/errors.ts";
 import { eventsPage } from "./reference/events.ts";
 import { fileFormatsPage, schemaFiles } from "./reference/file-formats.ts";
 import { limitsPage } from "./reference/limits.ts";
@@ -16,6 +17,7 @@ import { settingsPage } from "./reference/settings.ts";
 const files: Readonly<Record<string, string>> = {
   "docs/reference/all-settings.md": settingsPage(),
   "docs/reference/commands.md": commandsPage(),
+  "docs/reference/errors.md": errorsPage(),
   "docs/reference/events.md": eventsPage(),
   "docs/reference/file-formats.md": fileFormatsPage(),
   "docs/reference/limits.md": limitsPage(),

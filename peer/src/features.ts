@@ -98,6 +98,7 @@ function portsOf(named: ReturnType<typeof createNamedFeatures>): MemberPorts {
     observeTablets: named.views.observeTablets,
     openTunnel: named.clusters.openTunnel,
     pinEvents: named.pins.pinEvents,
+    reservationsNamed: named.pins.reservationsNamed,
     place: placeOf(named),
     recovery: named.backups.recovery,
     reservedHostNames: named.apps.reservedHostNames,

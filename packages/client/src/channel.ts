@@ -119,9 +119,10 @@ export class Channel {
     const request = this.#unanswered.shift();
     if (message.kind === "result") request?.resolve(message.result);
     else {
-      const { code, detail, manual, retryAfterMs } = message;
+      const { code, detail, manual, reason = code, retryAfterMs } = message;
       request?.reject(
         new MeshError(code, detail, {
+          reason,
           ...(retryAfterMs !== undefined && { retryAfterMs }),
           ...(manual !== undefined && { manual }),
         }),

@@ -24,9 +24,11 @@ export function errorOfAnswer(status: number, body: unknown, retryAfter: string 
   if (!isProblem(body)) {
     return new MeshError(codeFor(status), `The peer responded with status ${status}`, retry);
   }
-  const { code, detail, correlationId, fields, manual } = body;
+  // Nodes up to 0.3.0 send no reason.
+  const { code, detail, correlationId, fields, manual, reason = code } = body;
   return new MeshError(code, detail, {
     ...retry,
+    reason,
     correlationId,
     ...(fields === undefined ? {} : { fields }),
     ...(manual === undefined ? {} : { manual }),
@@ -35,9 +37,22 @@ export function errorOfAnswer(status: number, body: unknown, retryAfter: string 
 
 /** Checks the fields that are used, without `problemSchema`, which would load zod. */
 function isProblem(body: unknown): body is Problem {
-  const { code, correlationId, detail, fields = [], manual = "" } = (body ?? {}) as Partial<Problem>;
+  const {
+    code,
+    correlationId,
+    detail,
+    fields = [],
+    manual = "",
+    reason = "",
+  } = (body ?? {}) as Partial<Problem>;
   if (code === undefined || !errorCodes.includes(code) || !Array.isArray(fields)) return false;
-  const texts = [correlationId, detail, manual, ...fields.flatMap((each) => [each?.field, each?.message])];
+  const texts = [
+    correlationId,
+    detail,
+    manual,
+    reason,
+    ...fields.flatMap((each) => [each?.field, each?.message]),
+  ];
   return texts.every((text) => typeof text === "string");
 }
 

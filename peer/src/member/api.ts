@@ -75,7 +75,7 @@ export function createMemberApi(config: Config, components: MemberApiComponents)
       acceptKeyedReport: ports.acceptKeyedReport,
       relays: features.flatMap(({ relays = [] }) => relays),
       metrics: features.flatMap(({ metrics = [] }) => metrics),
-      namedKinds: namedKinds({ documents, roster, security: security.useCases, trust }),
+      namedKinds: namedKinds({ ports, roster, security: security.useCases, trust }),
       openTunnel: ports.openTunnel,
       peerProtocols,
       tls: security.certificates,

@@ -49,6 +49,7 @@ interface ApiPorts {
   readonly observeTablets: (listener: () => void) => Unsubscribe;
   readonly openTunnel: OpenTunnel;
   readonly pinEvents: PinsFeature["pinEvents"];
+  readonly reservationsNamed: PinsFeature["reservationsNamed"];
   readonly recovery: BackupsFeature["recovery"];
 }
 

@@ -7,18 +7,17 @@ import {
   tokenFields,
   userIdSchema,
 } from "@pi-controller/access/contract";
-import type { Documents } from "@pi-controller/document";
 import { reservationIdSchema } from "@pi-controller/hardware/schemas";
 import type { NamedKind } from "@pi-controller/http";
-import { reservationsIn } from "@pi-controller/pins";
 import type { ProcedureDefinition } from "@pi-controller/procedures";
 import type { Roster } from "@pi-controller/roster";
 import { nodeIdSchema, sha256Schema } from "@pi-controller/schema";
 import type { Trust } from "@pi-controller/trust";
+import type { MemberPorts } from "./feature-ports.ts";
 
 interface Components {
-  readonly documents: Documents;
-  readonly roster: Pick<Roster, "idsOf" | "peers">;
+  readonly ports: Pick<MemberPorts, "reservationsNamed">;
+  readonly roster: Pick<Roster, "idsOf">;
   readonly security: SecurityUseCases;
   readonly trust: Pick<Trust, "view">;
 }
@@ -53,7 +52,7 @@ export function namedKinds(components: Components): readonly NamedKind[] {
   return [pendingNode, node, user, reservations(components), ...credentials(components)];
 }
 
-function reservations({ documents, roster, security }: Components): NamedKind {
+function reservations({ ports, security }: Components): NamedKind {
   return {
     noun: "reservation",
     schemas: [reservationIdSchema],
@@ -62,10 +61,9 @@ function reservations({ documents, roster, security }: Components): NamedKind {
       const verbs = typeof right === "string" ? [] : [right.verb, "list" as const];
       const mayKnow = ({ id, namespace }: { readonly id: string; readonly namespace: string }) =>
         verbs.some((verb) => !security.authorize(principal, { verb, resource: "gpio", namespace, name: id }));
-      return roster
-        .peers()
-        .flatMap((node) => reservationsIn(documents.node(node), node))
-        .filter((record) => record.name === name && mayKnow(record))
+      return ports
+        .reservationsNamed(name)
+        .filter(mayKnow)
         .map(({ id }) => id);
     },
   };

@@ -12,6 +12,7 @@ export function diskError(error: unknown): unknown {
     return new MeshError("RESOURCE_EXHAUSTED", "The disk is full", {
       cause: error,
       manual: "guides/disks#full-or-read-only",
+      reason: "DISK_FULL",
     });
   if (READ_ONLY.has(code)) {
     const message = `Cannot write to the disk (${code}): it is read-only, or belongs to another user`;

@@ -220,6 +220,7 @@ function explainDiskError(error: unknown, nodeName: string): unknown {
     `The disk of ${nodeName} ${is}. ${remedy}`,
     {
       cause: error,
+      ...(isFull && { reason: "DISK_FULL" }),
       manual: "guides/disks#full-or-read-only",
     },
   );

@@ -319,6 +319,8 @@ export const channelAnswerSchema = z.discriminatedUnion("kind", [
   z.object({
     kind: z.literal("error"),
     code: errorCodeSchema.catch("INTERNAL"),
+    /** Nodes up to 0.3.0 send none. */
+    reason: z.string().optional(),
     detail: z.string(),
     retryAfterMs: z.number().optional(),
     manual: z.string().optional(),
@@ -335,5 +337,6 @@ export type ChannelDefinition = ProcedureDefinition<
 >;
 
 export function errorAnswer({ code, details, message }: MeshError): ChannelAnswer {
-  return { kind: "error", code, detail: message, retryAfterMs: details.retryAfterMs, manual: details.manual };
+  const { manual, reason = code, retryAfterMs } = details;
+  return { kind: "error", code, reason, detail: message, retryAfterMs, manual };
 }

@@ -30,7 +30,10 @@ export function requireRevision(
 ): void {
   if (ifMatch === undefined || ifMatch.includes(revision)) return;
   const fields = [{ field: REVISION_FIELD, message: "is not the current revision" }];
-  throw new MeshError("FAILED_PRECONDITION", `${subject} has changed since you read it`, { fields });
+  throw new MeshError("FAILED_PRECONDITION", `${subject} has changed since you read it`, {
+    fields,
+    reason: "STALE_REVISION",
+  });
 }
 
 /**

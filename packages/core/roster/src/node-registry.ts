@@ -394,6 +394,7 @@ function requireRevision(
     throw new MeshError(
       "FAILED_PRECONDITION",
       `${record.name} was changed in the meantime: reload it and try again`,
+      { reason: "STALE_REVISION" },
     );
   }
 }

@@ -58,7 +58,7 @@ export function announcedCapabilities(announcement: {
   return announcement.capabilities ?? PAST_RELEASES.get(announcement.version.split(".", 2).join("."));
 }
 
-/** Also identifies the error, because `manual` is a detail that nodes and HTTP clients already pass on. */
+/** Also identifies the error, because a node of 0.3.0 passes on `manual`, but not `reason`. */
 const UPGRADE_FIRST: ManualPlace = "reference/compatibility#upgrade-it-first";
 
 /**
@@ -68,7 +68,7 @@ const UPGRADE_FIRST: ManualPlace = "reference/compatibility#upgrade-it-first";
  */
 export function upgradeNeeded(nodeName: string, ability = "do this"): MeshError {
   const message = `${nodeName} runs an older version, which cannot ${ability}: upgrade it first`;
-  return new MeshError("UNIMPLEMENTED", message, { manual: UPGRADE_FIRST });
+  return new MeshError("UNIMPLEMENTED", message, { manual: UPGRADE_FIRST, reason: "NODE_TOO_OLD" });
 }
 
 /** Whether an error comes from `upgradeNeeded`, on this node or another. */

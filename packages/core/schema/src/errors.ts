@@ -9,7 +9,11 @@ import { type ErrorCode, type FieldProblem, MeshError } from "./mesh-error.ts";
  * @throws MeshError RESOURCE_EXHAUSTED with `retryAfterMs`
  */
 export function requireNoWait(waitMs: number, message: string): void {
-  if (waitMs > 0) throw new MeshError("RESOURCE_EXHAUSTED", message, { retryAfterMs: Math.ceil(waitMs) });
+  if (waitMs > 0)
+    throw new MeshError("RESOURCE_EXHAUSTED", message, {
+      retryAfterMs: Math.ceil(waitMs),
+      reason: "RATE_LIMITED",
+    });
 }
 
 interface Statuses {

@@ -17,6 +17,7 @@ export {
 export * from "./disk-life.ts";
 export * from "./disk-wear.ts";
 export * from "./enrolment-api.ts";
+export type { ErrorReason } from "./error-reasons.ts";
 export * from "./errors.ts";
 export * from "./event.ts";
 export * from "./home-domains.ts";

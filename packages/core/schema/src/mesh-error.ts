@@ -32,7 +32,7 @@ export const errorCodes = [
 export type ErrorCode = (typeof errorCodes)[number];
 
 export interface ErrorDetails {
-  /** More specific than the code. The SDK sets it on every error that a node has sent in a response. */
+  /** The specific cause, for programs. In a response, the code stands in for a missing one. */
   readonly reason?: ErrorReason;
   /** The invalid fields, for a validation error. */
   readonly fields?: readonly FieldProblem[];

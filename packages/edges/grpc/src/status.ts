@@ -27,8 +27,14 @@ export function statusOf(error: MeshError, correlationId: string): StatusObject 
   const message = shortened(error.message, MAX_MESSAGE_LENGTH);
   const rich = create(StatusSchema, { code, message, details: detailsOf(error, correlationId) });
   const metadata = trailersOf(correlationId);
+  metadata.set("x-error-reason", reasonOf(error));
   metadata.set("grpc-status-details-bin", Buffer.from(toBinary(StatusSchema, rich)));
   return { code, details: message, metadata };
+}
+
+/** A reason may come from another node, and grpc-js throws on characters that a header cannot have. */
+function reasonOf({ code, details: { reason = code } }: MeshError): string {
+  return /^[A-Z0-9_]{1,64}$/.test(reason) ? reason : code;
 }
 
 function detailsOf({ details: { fields, retryAfterMs } }: MeshError, requestId: string): Any[] {

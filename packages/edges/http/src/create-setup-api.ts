@@ -54,5 +54,11 @@ export function createSetupApi(components: SetupApiComponents, options: ApiOptio
 
 /** 403 instead of the usual 412, because no change to the request would help. */
 function notSetUp(): MeshError {
-  return new HttpRejection(403, "FAILED_PRECONDITION", "This node is not set up yet");
+  return new HttpRejection(
+    403,
+    "FAILED_PRECONDITION",
+    "This node is not set up yet",
+    {},
+    { reason: "NOT_SET_UP" },
+  );
 }

@@ -190,7 +190,9 @@ export class RestoreFinisher implements Service {
   async #takeFormerPlace({ formerNode }: Move): Promise<void> {
     const { lostNodes, mesh, pins } = this.#components;
     if (pins.activeStop() !== undefined)
-      throw new MeshError("UNAVAILABLE", "Outputs cannot be reserved during an emergency stop");
+      throw new MeshError("UNAVAILABLE", "Outputs cannot be reserved during an emergency stop", {
+        reason: "EMERGENCY_STOP",
+      });
     if (mesh.collection(restorationCollection).get(MESH) === undefined)
       throw new MeshError("UNAVAILABLE", "The former mesh's nodes have not arrived yet");
     const lost = mesh.collection(lostNodesCollection).get(formerNode);

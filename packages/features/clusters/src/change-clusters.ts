@@ -385,7 +385,9 @@ async function surveyMachines(
     if (cluster !== undefined && cluster.uid !== former?.uid)
       throw invalidNodes(`${name} is already in cluster ${cluster.id}`, index);
     if (!nodes.isAlive(node))
-      throw new MeshError("UNAVAILABLE", `${name} is down: start it, or leave it out`);
+      throw new MeshError("UNAVAILABLE", `${name} is down: start it, or leave it out`, {
+        reason: "NODE_DOWN",
+      });
     seen.add(node);
   }
   const candidates = await Promise.all(

@@ -49,8 +49,10 @@ async function runSave(
     return {};
   } catch (error) {
     if (error instanceof MeshError) {
-      const { fields, manual } = error.details;
-      return { error: { code: error.code, detail: error.message, fields: fields && [...fields], manual } };
+      const { fields, manual, reason = error.code } = error.details;
+      return {
+        error: { code: error.code, reason, detail: error.message, fields: fields && [...fields], manual },
+      };
     }
     logger.error({ correlationId: call.correlationId, error, procedure }, "A save of a batch has failed");
     return { error: { code: "INTERNAL", detail: "Internal error" } };

@@ -59,6 +59,7 @@ export function lockProcedures(components: ProcedureComponents): readonly Implem
       throw new MeshError(
         "ABORTED",
         `Lock ${name} is held by ${(isVisible && held?.holder) || "someone else"}`,
+        { reason: "LOCK_HELD" },
       );
     }),
     implement(renewLock, async ({ cluster, lease: id, name }, call) => {
@@ -66,7 +67,9 @@ export function lockProcedures(components: ProcedureComponents): readonly Implem
       requireUnreserved(name);
       const lease = await backendOf(cluster, call).renew({ name, id });
       if (lease !== undefined) return grantOf(lease, arrivedMs);
-      throw new MeshError("ABORTED", `The lease on lock ${name} has expired, or was released or revoked`);
+      throw new MeshError("ABORTED", `The lease on lock ${name} has expired, or was released or revoked`, {
+        reason: "LEASE_ENDED",
+      });
     }),
     implement(releaseLock, ({ cluster, lease: id, name }, call) => {
       requireUnreserved(name);

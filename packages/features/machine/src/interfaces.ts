@@ -59,6 +59,7 @@ export function interfacesFeature(
     throw new MeshError(
       "FAILED_PRECONDITION",
       `${label} needs GPIO${reserved}, which is reserved. Release that pin first`,
+      { reason: "PIN_RESERVED" },
     );
   }
 

@@ -20,6 +20,7 @@ import { channelProcedure } from "./mesh/channel-requests.ts";
 import { gpioUseCases } from "./mesh/gpio-use-cases.ts";
 import { clearedStopsProcedure, ownerProcedures, pinStatesProcedure } from "./mesh/owner-procedures.ts";
 import type { GpioUseCaseComponents } from "./mesh/ports.ts";
+import type { ReservationNames } from "./mesh/reservation-names.ts";
 import { type StopCheck, stopCheck } from "./mesh/stop-check.ts";
 import { pinMetrics } from "./metrics.ts";
 import type { AlarmKind, MachineTime, PinOwnerComponents } from "./owner/components.ts";
@@ -62,6 +63,7 @@ export interface MemberPins
     Pick<OwnPins, "beforeStop" | "pause" | "resume" | "suspend"> {
   /** For this peer's own use; everyone else calls the procedures. */
   readonly useCases: GpioUseCases;
+  readonly reservationsNamed: ReservationNames["find"];
   /** This node's pins, in process. */
   readonly own: Pick<OwnPins, "changes" | "outputs" | "owner">;
   readonly procedures: readonly Implementation[];
@@ -135,6 +137,7 @@ export function createPins(components: PinsComponents, options: { readonly bootE
   return {
     ...pinBackups({ ...components, settings, useCases }),
     useCases,
+    reservationsNamed: useCases.find,
     own: pins,
     waitReason: () => check.waitReason(),
     metrics: pinMetrics,

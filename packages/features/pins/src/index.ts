@@ -1,5 +1,5 @@
 export { preparePinRestore } from "./backup/saved-pins.ts";
-export { reservationsCollection, reservationsIn, stopsCollection } from "./collections.ts";
+export { reservationsCollection, stopsCollection } from "./collections.ts";
 export { earlierPinMethods } from "./compat/earlier-methods.ts";
 export type { PinMachine } from "./create-pins.ts";
 export { type PinEvents, type PinsFeature, pinsFeature } from "./feature.ts";

@@ -21,6 +21,7 @@ import {
   watchPins,
 } from "./contract/index.ts";
 import { pinOwner } from "./mesh/owner-procedures.ts";
+import { errorOfWrite } from "./mesh/pin-writes.ts";
 import type { OwnPins } from "./owner/own-pins.ts";
 import type { OwnedReservation, PinOwner } from "./owner/pin-owner.ts";
 import type { ChangeFeed } from "./owner/reporting/change-ring.ts";
@@ -116,7 +117,7 @@ export function remotePins({
       const [result] = await calls.call(pinOwner.write, { node, writes }, context);
       if (result === undefined)
         throw new MeshError("UNAVAILABLE", "The node returned no result for the write");
-      if ("error" in result) throw new MeshError(result.error.code, result.error.detail);
+      if ("error" in result) throw errorOfWrite(result.error);
       return result.observed;
     },
     async renew(node, { id, token }, context) {

@@ -1,6 +1,6 @@
 import type { ChangeKind } from "@pi-controller/procedures";
 import { type Clock, RecentMap } from "@pi-controller/runtime";
-import { MeshError, RECENT_CODE_FIELD, type Rule } from "@pi-controller/schema";
+import { type ErrorDetails, MeshError, RECENT_CODE_FIELD, type Rule } from "@pi-controller/schema";
 import type { TrustView } from "@pi-controller/trust";
 import type { Principal } from "../caller.ts";
 import { factorOf, isRequiredOf } from "../second-factor/state.ts";
@@ -76,6 +76,7 @@ export class ChangeGate {
       principal.via === "oidc"
         ? "This change needs a recent second factor: log in at your provider again, or set one up in this mesh"
         : "You must set up a second factor first: log in on a node's web page, or run pictl account second-factor enable",
+      { reason: "SECOND_FACTOR_NOT_SET_UP" },
     );
   }
 
@@ -122,8 +123,11 @@ function keyOf({ credentialId, userId }: Principal): string {
   return `${userId} ${credentialId}`;
 }
 
-function refusal(message: string): MeshError {
-  return new MeshError("PERMISSION_DENIED", message, { manual: "concepts/rights#sensitive-changes" });
+function refusal(message: string, details: ErrorDetails = {}): MeshError {
+  return new MeshError("PERMISSION_DENIED", message, {
+    ...details,
+    manual: "concepts/rights#sensitive-changes",
+  });
 }
 
 /** Only programs that cannot ask for a code show this message. */
@@ -134,6 +138,7 @@ function codeNeeded(): MeshError {
     {
       fields: [{ field: RECENT_CODE_FIELD, message: "verify a code, and repeat the request" }],
       manual: "concepts/rights#sensitive-changes",
+      reason: "SECOND_FACTOR_NEEDED",
     },
   );
 }

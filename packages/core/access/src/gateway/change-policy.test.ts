@@ -30,7 +30,10 @@ it("keeps a token with a scope from changes that need no right", () => {
 it("asks for a code wherever a password is given", () => {
   const fields = [{ field: RECENT_CODE_FIELD, message: "verify a code, and repeat the request" }];
   expect(() => gateWith({ hasFactor: true }).check(ada, configuring, { password: "secret" })).toThrow(
-    expect.objectContaining({ code: "PERMISSION_DENIED", details: { fields, manual } }),
+    expect.objectContaining({
+      code: "PERMISSION_DENIED",
+      details: { fields, manual, reason: "SECOND_FACTOR_NEEDED" },
+    }),
   );
 });
 

@@ -168,7 +168,7 @@ export class Gateway implements Service {
       throw new MeshError(
         "PERMISSION_DENIED",
         "You must set up a second factor first: log in on a node's web page, or with an up-to-date pictl",
-        { manual: "guides/users#add-a-second-factor" },
+        { manual: "guides/users#add-a-second-factor", reason: "SECOND_FACTOR_NOT_SET_UP" },
       );
     }
     if (principal.rulesOnly === true && right === "authenticated" && endpoint.isFilteredByRights !== true) {

@@ -94,7 +94,11 @@ export class CodeCheck {
     const retryAfterMs = this.#waitMs(key, factor);
     if (retryAfterMs > 0) {
       const message = "Too many wrong codes: wait, or use a recovery code";
-      throw new MeshError("RESOURCE_EXHAUSTED", message, { retryAfterMs, manual: TROUBLESHOOTING });
+      throw new MeshError("RESOURCE_EXHAUSTED", message, {
+        retryAfterMs,
+        manual: TROUBLESHOOTING,
+        reason: "RATE_LIMITED",
+      });
     }
     const step = await this.#stepOf(key, factor, code);
     if (step !== undefined) return step;

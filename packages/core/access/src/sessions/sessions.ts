@@ -249,7 +249,10 @@ export class Sessions implements Service {
     const attempt = limit.attempt(address, userName);
     if ("retryAfterMs" in attempt) {
       const { retryAfterMs } = attempt;
-      throw new MeshError("RESOURCE_EXHAUSTED", "Too many wrong passwords: wait a moment", { retryAfterMs });
+      throw new MeshError("RESOURCE_EXHAUSTED", "Too many wrong passwords: wait a moment", {
+        retryAfterMs,
+        reason: "RATE_LIMITED",
+      });
     }
     try {
       const key = await keyring.unlockUser(name, password);
@@ -326,6 +329,7 @@ function codeNeeded(): MeshError {
     "This user has a second factor, so the login needs a code. If this program cannot send one, upgrade it or use an API token",
     {
       fields: [{ field: "code", message: "enter the code from your authenticator app, or a recovery code" }],
+      reason: "SECOND_FACTOR_NEEDED",
     },
   );
 }

@@ -322,6 +322,7 @@ function toMeshError(error: unknown, directory: string): MeshError {
     return new MeshError("RESOURCE_EXHAUSTED", `The disk that holds ${directory} is full`, {
       ...options,
       manual: "guides/disks#full-or-read-only",
+      reason: "DISK_FULL",
     });
   }
   const isCorrupt = has("LEVEL_CORRUPTION", "Corruption", "checksum mismatch");

@@ -183,7 +183,9 @@ function fileErrorOf(error: unknown, path: string): MeshError {
 }
 
 function diskFull(path: string): MeshError {
-  return new MeshError("RESOURCE_EXHAUSTED", `This machine's disk is full: cannot write ${path}`);
+  return new MeshError("RESOURCE_EXHAUSTED", `This machine's disk is full: cannot write ${path}`, {
+    reason: "DISK_FULL",
+  });
 }
 
 /** Computes the SHA-256 of a local file. */

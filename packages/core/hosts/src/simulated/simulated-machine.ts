@@ -213,7 +213,9 @@ export class SimulatedMachine implements Service {
 
   async #requireSpace(path: string): Promise<void> {
     if (!(await this.#readFaults()).faults.has("disk full")) return;
-    throw new MeshError("RESOURCE_EXHAUSTED", `This machine's disk is full: cannot write ${path}`);
+    throw new MeshError("RESOURCE_EXHAUSTED", `This machine's disk is full: cannot write ${path}`, {
+      reason: "DISK_FULL",
+    });
   }
 
   async #environment(): Promise<Readonly<Record<string, string>>> {

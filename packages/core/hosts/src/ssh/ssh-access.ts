@@ -74,7 +74,9 @@ function succeeded(result: ProgramResult, path: string): ProgramResult {
   if (result.exitCode === 0) return result;
   const complaint = result.stderr.trim().split("\n").at(-1) || `exit code ${result.exitCode}`;
   if (complaint.includes("No space left on device")) {
-    throw new MeshError("RESOURCE_EXHAUSTED", `The machine's disk is full: cannot write ${path}`);
+    throw new MeshError("RESOURCE_EXHAUSTED", `The machine's disk is full: cannot write ${path}`, {
+      reason: "DISK_FULL",
+    });
   }
   throw new MeshError("INTERNAL", `Cannot use ${path} on the machine: ${complaint}`);
 }

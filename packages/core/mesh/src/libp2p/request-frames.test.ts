@@ -12,7 +12,12 @@ const frames: Frame[] = [
   {
     kind: "error",
     id: 9,
-    error: { ok: false, code: "NOT_FOUND", message: "No such pin", details: { retryAfterMs: 10 } },
+    error: {
+      ok: false,
+      code: "NOT_FOUND",
+      message: "No such pin",
+      details: { retryAfterMs: 10, reason: "OF_A_LATER_RELEASE" },
+    },
   },
   { kind: "cancel", id: 1 },
   { kind: "ping", id: 2 },

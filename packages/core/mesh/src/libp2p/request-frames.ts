@@ -49,6 +49,7 @@ const errorBodySchema = z.object({
       fields: z.array(fieldProblemSchema).exactOptional(),
       retryAfterMs: z.number().nonnegative().exactOptional(),
       manual: z.string().exactOptional(),
+      reason: z.string().exactOptional(),
     })
     .default({}),
 });

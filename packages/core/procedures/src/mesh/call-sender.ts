@@ -101,7 +101,7 @@ export function callSender({ network, nodes, earlier }: CallSenderComponents): F
       throw new MeshError(
         "UNAVAILABLE",
         `${nodes.nameOf(node)} ${nodes.stateOf(node) === "left" ? "was shut down" : "is down"}`,
-        { manual: "concepts/failures" },
+        { manual: "concepts/failures", reason: "NODE_DOWN" },
       );
     }
     for (const need of needsOf(definition, input)) requireCapability(nodes, node, need);

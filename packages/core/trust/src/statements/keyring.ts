@@ -112,5 +112,5 @@ function usualCost(view: TrustView): PasswordCost {
 }
 
 function wrong(): MeshError {
-  return new MeshError("UNAUTHENTICATED", "Wrong user name or password");
+  return new MeshError("UNAUTHENTICATED", "Wrong user name or password", { reason: "WRONG_PASSWORD" });
 }

@@ -4,6 +4,7 @@ import type { Logger, Random } from "@pi-controller/runtime";
 import {
   correlationIdSchema,
   type ErrorCode,
+  type ErrorDetails,
   MeshError,
   type Problem,
   statusOfCode,
@@ -14,8 +15,14 @@ export class HttpRejection extends MeshError {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
 
-  constructor(status: number, code: ErrorCode, message: string, headers: HttpRejection["headers"] = {}) {
-    super(code, message);
+  constructor(
+    status: number,
+    code: ErrorCode,
+    message: string,
+    headers: HttpRejection["headers"] = {},
+    details: ErrorDetails = {},
+  ) {
+    super(code, message, details);
     this.status = status;
     this.headers = headers;
   }

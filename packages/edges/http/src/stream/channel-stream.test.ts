@@ -67,7 +67,10 @@ describe("a channel", () => {
     call.mockRejectedValueOnce(new MeshError("UNAVAILABLE", "It is away"));
     ask(numbers(2));
     await settle();
-    expect(sent).toEqual([{ kind: "error", code: "UNAVAILABLE", detail: "It is away" }, ...echo([1])]);
+    expect(sent).toEqual([
+      { kind: "error", code: "UNAVAILABLE", reason: "UNAVAILABLE", detail: "It is away" },
+      ...echo([1]),
+    ]);
   });
 
   it("pauses while the client is not reading its responses", async () => {

@@ -112,6 +112,7 @@ export class FileRequests {
     throw new MeshError(
       "FAILED_PRECONDITION",
       `${nodes.nameOf(sources[0].keeper)}, which keeps that backup, is down`,
+      { reason: "NODE_DOWN" },
     );
   }
 }

@@ -74,7 +74,8 @@ export function requireIdle(components: Pick<AppsComponents, "operations">, name
 /** @throws MeshError NOT_FOUND; FAILED_PRECONDITION if the node is down */
 export function requireAlive({ nodes }: Pick<AppsComponents, "nodes">, node: NodeId): void {
   expectMember(nodes, node);
-  if (!nodes.isAlive(node)) throw new MeshError("FAILED_PRECONDITION", `${nodes.nameOf(node)} is down`);
+  if (!nodes.isAlive(node))
+    throw new MeshError("FAILED_PRECONDITION", `${nodes.nameOf(node)} is down`, { reason: "NODE_DOWN" });
 }
 
 /**
@@ -95,5 +96,6 @@ export function liveNodesOf(
   throw new MeshError(
     "FAILED_PRECONDITION",
     `App ${name} is on ${down}, which is down. To run it elsewhere: pictl apps restore ${name} NODE`,
+    { reason: "NODE_DOWN" },
   );
 }

@@ -76,6 +76,7 @@ export function planRestore(options: RestorePlanOptions): OperationPlan {
     throw new MeshError(
       "FAILED_PRECONDITION",
       `${names} is down, and may still have cluster ${id} installed: turn it on, or remove it from the mesh if it is permanently gone`,
+      { reason: "NODE_DOWN" },
     );
   }
   const check: PlannedStep = {

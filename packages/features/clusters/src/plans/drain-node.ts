@@ -24,6 +24,7 @@ export function planDrain(options: DrainPlanOptions): OperationPlan {
     throw new MeshError(
       "FAILED_PRECONDITION",
       `${name} is down, so its pods cannot be stopped: cordon it instead`,
+      { reason: "NODE_DOWN" },
     );
   }
   const others = members.filter(({ isAlive, node }) => isAlive && node !== member.node);

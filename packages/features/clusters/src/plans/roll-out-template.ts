@@ -41,6 +41,7 @@ export function planRollout(options: RolloutPlanOptions): OperationPlan {
     throw new MeshError(
       "FAILED_PRECONDITION",
       `${who} of cluster ${id} is down: a rollout needs all servers`,
+      { reason: "NODE_DOWN" },
     );
   }
   const what = to === undefined ? "no template" : `the template ${to.name}`;

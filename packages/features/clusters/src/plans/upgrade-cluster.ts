@@ -32,6 +32,7 @@ export function planUpgrade({ record, members, to, snapshot }: UpgradePlanOption
     throw new MeshError(
       "FAILED_PRECONDITION",
       `The server ${missing?.name ?? ""} of cluster ${id} is down: an upgrade needs all servers`,
+      { reason: "NODE_DOWN" },
     );
   }
   const present = members.filter(({ isAlive }) => isAlive);

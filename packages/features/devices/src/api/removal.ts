@@ -88,6 +88,7 @@ function needsForce(
     {
       fields: [{ field: "force", message: "is required while its node is down" }],
       manual: "concepts/failures",
+      reason: "NODE_DOWN",
     },
   );
 }

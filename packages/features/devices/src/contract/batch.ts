@@ -17,7 +17,10 @@ export type BatchedSave = z.infer<typeof batchedSaveSchema>;
 
 const saveResultSchema = z.object({
   /** Left out if the save has succeeded. */
-  error: problemSchema.pick({ code: true, detail: true, fields: true, manual: true }).optional(),
+  error: problemSchema
+    .pick({ code: true, reason: true, detail: true, fields: true, manual: true })
+    .partial({ reason: true })
+    .optional(),
 });
 export type SaveResult = z.infer<typeof saveResultSchema>;
 

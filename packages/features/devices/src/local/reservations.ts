@@ -125,7 +125,10 @@ export class Reservations {
       .find((record) => record.resource === `GPIO${gpio}` && !(isOfDevice(record) && record.name === name));
     if (taken === undefined) return;
     const message = `GPIO${gpio} is reserved by ${taken.holder.userName}`;
-    throw new MeshError("ALREADY_EXISTS", message, { fields: [{ field: "gpio", message }] });
+    throw new MeshError("ALREADY_EXISTS", message, {
+      fields: [{ field: "gpio", message }],
+      reason: "PIN_RESERVED",
+    });
   }
 
   /** Gives a device's reservations its new name, and leaves their pins as they are. @throws MeshError as the pins' owner */
@@ -149,7 +152,9 @@ export class Reservations {
     async function write(value: GpioValue): Promise<void> {
       const [result] = await owner.write([{ id, token: token ?? "", value }], origin);
       if (result !== undefined && "error" in result)
-        throw new MeshError(result.error.code, result.error.detail);
+        throw new MeshError(result.error.code, result.error.detail, {
+          ...(result.error.reason !== undefined && { reason: result.error.reason }),
+        });
     }
     return {
       write,
@@ -247,5 +252,8 @@ function inDeviceTerms({ code, details, message }: MeshError, field: SettingName
   const isAboutWiring = code === "ALREADY_EXISTS" || details.fields?.[0]?.field === "resource";
   const fields = isAboutWiring ? { fields: [{ field, message: text }] } : {};
   // To other nodes, UNIMPLEMENTED would mean that this one is too old for devices.
-  return new MeshError(code === "UNIMPLEMENTED" ? "FAILED_PRECONDITION" : code, text, fields);
+  return new MeshError(code === "UNIMPLEMENTED" ? "FAILED_PRECONDITION" : code, text, {
+    ...fields,
+    ...(details.reason !== undefined && { reason: details.reason }),
+  });
 }

@@ -47,7 +47,10 @@ export async function requestStates(
   { cursor, signal }: { readonly cursor?: string | undefined; readonly signal?: AbortSignal } = {},
 ): Promise<StatesAnswer> {
   if (isGone(membership, node))
-    throw new MeshError("UNAVAILABLE", `${membership.nameOf(node)} is down`, { manual: "concepts/failures" });
+    throw new MeshError("UNAVAILABLE", `${membership.nameOf(node)} is down`, {
+      manual: "concepts/failures",
+      reason: "NODE_DOWN",
+    });
   const timeoutMs = ANSWER_WITHIN_MS + (cursor === undefined ? 0 : WAIT_MS);
   const ask = (aborted: AbortSignal) =>
     askPeer(network, node, statesMethod, { cursor }, { timeoutMs, signal: aborted });

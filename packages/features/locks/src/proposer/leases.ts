@@ -72,7 +72,8 @@ export class Leases {
     const sequence: [number, number] = [bootEpoch, ++this.#notesSet];
     const body = () => ({ name, id, text, sequence, keepMs });
     const { verdict } = await quorum.poll({ operation: "setNote", body, judge: judgeSetNote });
-    if (verdict === "refused") throw new MeshError("ABORTED", `The lease on lock ${name} has ended`);
+    if (verdict === "refused")
+      throw new MeshError("ABORTED", `The lease on lock ${name} has ended`, { reason: "LEASE_ENDED" });
     if (verdict === "full")
       throw new MeshError("RESOURCE_EXHAUSTED", "The lock voters have no room for more notes");
   }

@@ -43,6 +43,7 @@ export function decideMode(
     throw new MeshError(
       "ALREADY_EXISTS",
       `${resource} needs ${channel}, which ${rival.record.resource} uses`,
+      { reason: "PIN_RESERVED" },
     );
   }
   // Only PWM counts against more quotas than the other modes.

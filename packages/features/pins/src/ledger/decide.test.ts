@@ -66,7 +66,7 @@ describe("decide, for a reserved resource", () => {
   it("reports that a reservation without a lease lasts until it is released", () => {
     const error = errorOf(decide(ledgerOf(held()), asked(2), noLimits));
     expect(error.message).toMatch(/^GPIO18 is reserved by alice until released\./);
-    expect(error.details).toEqual({ manual: "guides/pins#reservations" });
+    expect(error.details).toEqual({ manual: "guides/pins#reservations", reason: "PIN_RESERVED" });
   });
 
   it("names the PWM channel when the conflict is over the channel", () => {

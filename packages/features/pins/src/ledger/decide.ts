@@ -106,6 +106,7 @@ function takenError(
   return new MeshError("ALREADY_EXISTS", sentences.join(". "), {
     ...retryAfter(holder, at),
     manual: "guides/pins#reservations",
+    reason: "PIN_RESERVED",
   });
 }
 

@@ -10,6 +10,7 @@ import { MeshError, parseInput } from "@pi-controller/schema";
 import { openPinChannel } from "../contract/channel.ts";
 import { type PinRequest, type PinResult, pinRequestSchema } from "../contract/schemas/channel.ts";
 import type { PinOwner } from "../owner/pin-owner.ts";
+import { errorOfWrite } from "./pin-writes.ts";
 
 /** After this long, the remaining requests wait for the next call, so that a slow bus cannot make a call miss its deadline. */
 const TURN_MS = 10;
@@ -62,7 +63,7 @@ async function run(owner: PinOwner, request: PinRequest, context: CallOrigin): P
       return [...(await owner.read(request.ids, context))];
     case "write":
       return (await owner.write(request.writes, context)).map((result) => {
-        if ("error" in result) throw new MeshError(result.error.code, result.error.detail);
+        if ("error" in result) throw errorOfWrite(result.error);
         return result.observed;
       });
     case "mode":

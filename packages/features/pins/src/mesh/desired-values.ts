@@ -80,10 +80,14 @@ export class DesiredValues {
     const { requester } = context;
     demandRight(requester, "update", record.namespace, id);
     if (!isHolder({ record }, requester)) {
-      throw new MeshError("PERMISSION_DENIED", `The pin is reserved by ${record.holder.userName}`);
+      throw new MeshError("PERMISSION_DENIED", `The pin is reserved by ${record.holder.userName}`, {
+        reason: "PIN_RESERVED",
+      });
     }
     if (record.state !== "granted" || record.token !== token) {
-      throw new MeshError("ABORTED", "This token is not valid any more: the reservation has a new one");
+      throw new MeshError("ABORTED", "This token is not valid any more: the reservation has a new one", {
+        reason: "STALE_TOKEN",
+      });
     }
     if (!isDriven(record.mode)) {
       throw new MeshError(
@@ -95,6 +99,7 @@ export class DesiredValues {
       // Otherwise the pin would be driven after the stop is cleared.
       throw new MeshError("FAILED_PRECONDITION", "Outputs are stopped. Clear the emergency stop first", {
         manual: "guides/pins#emergency-stop",
+        reason: "EMERGENCY_STOP",
       });
     }
     const retryAfterMs = this.#rate.take(id, clock.monotonic());

@@ -10,21 +10,28 @@ import { pinOwner } from "./owner-procedures.ts";
 import { PinStateCache } from "./pin-state-cache.ts";
 import { writeBatch, writePin } from "./pin-writes.ts";
 import type { GpioUseCaseComponents } from "./ports.ts";
+import { ReservationNames } from "./reservation-names.ts";
 import { ReservationViews } from "./reservation-views.ts";
 import { stopRequests } from "./stop-requests.ts";
 
 /** Presents the pins of all nodes as one set, routing each request to the pin's owner. */
-export function gpioUseCases(components: GpioUseCaseComponents): GpioUseCases {
+export function gpioUseCases(
+  components: GpioUseCaseComponents,
+): GpioUseCases & Pick<ReservationNames, "find"> {
   const { clock, feed, procedures } = components;
   const nodeOf = (id: ReservationId) => ownerOf(components, id);
   const desired = new DesiredValues(components);
   const views = new ReservationViews({ ...components, desired, stateCache: new PinStateCache({ clock }) });
   const writing = { ...components, desired, nodeOf, views };
+  const names = new ReservationNames(components);
   return {
+    find: (name) => names.find(name),
     list: (query, context) => views.list(query, context),
     get: async (id, context) => views.get(nodeOf(id), id, context),
     async reserve({ node, ...request }, context) {
-      return views.ofOwner(node, await procedures.call(pinOwner.reserve, { node, request }, context));
+      const owned = await procedures.call(pinOwner.reserve, { node, request }, context);
+      if (node !== components.network.self) names.noteGrant(owned.record);
+      return views.ofOwner(node, owned);
     },
     write: (id, write, context) => writePin(writing, id, write, context),
     batch: (batch, context) => writeBatch(writing, batch, context),
@@ -42,6 +49,7 @@ export function gpioUseCases(components: GpioUseCaseComponents): GpioUseCases {
     async release(id, { token = null, force }, context) {
       const release = { node: nodeOf(id), id, token, force: force === "true" };
       await procedures.call(pinOwner.release, release, context);
+      if (release.node !== components.network.self) names.noteRelease(id);
     },
     async i2c(id, transaction, context) {
       return procedures.call(pinOwner.i2c, { node: nodeOf(id), id, transaction }, context);

@@ -40,7 +40,7 @@ export async function writePin(
   // The owner has answered, so it is reachable whatever the result.
   const [result] = results;
   if (result === undefined) throw new MeshError("INTERNAL", "No result was returned for a write");
-  if ("error" in result) throw new MeshError(result.error.code, result.error.detail);
+  if ("error" in result) throw errorOfWrite(result.error);
   await desired.withdraw(id, node);
   // Build the response without another request if the owner's record is known here.
   const record = views.recordOf(node, id);
@@ -89,10 +89,18 @@ export async function writeBatch(
   return { results: writes.map(({ id }, index) => shown(id, results[index])) };
 }
 
+export function errorOfWrite({
+  code,
+  detail,
+  reason,
+}: Extract<WriteResult, { error: object }>["error"]): MeshError {
+  return new MeshError(code, detail, reason === undefined ? {} : { reason });
+}
+
 /** @throws the error itself if it is not a MeshError */
 function failed(id: ReservationId, error: unknown): WriteResult {
   if (!(error instanceof MeshError)) throw error;
-  return { id, error: { code: error.code, detail: error.message } };
+  return { id, error: { code: error.code, reason: error.details.reason, detail: error.message } };
 }
 
 function shown(id: ReservationId, result: WriteResult | undefined): GpioBatchResult["results"][number] {

@@ -39,7 +39,11 @@ export const writeResultSchema = z.union([
   z.object({ id: reservationIdSchema, observed: observedSchema }),
   z.object({
     id: reservationIdSchema,
-    error: z.object({ code: errorCodeSchema, detail: z.string().max(2_048) }),
+    error: z.object({
+      code: errorCodeSchema,
+      reason: z.string().max(64).optional(),
+      detail: z.string().max(2_048),
+    }),
   }),
 ]);
 export type WriteResult = z.infer<typeof writeResultSchema>;

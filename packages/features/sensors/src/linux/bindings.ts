@@ -71,6 +71,7 @@ export class Bindings {
       throw new MeshError(
         "FAILED_PRECONDITION",
         `${user} needs GPIO${gpio}, which is reserved. Choose another GPIO`,
+        { reason: "PIN_RESERVED" },
       );
     }
   }

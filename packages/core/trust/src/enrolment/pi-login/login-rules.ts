@@ -35,7 +35,10 @@ export function refuseWellKnown({ piPassword, piUser }: PiLogin): void {
 
 export function wrongLogin(): MeshError {
   const fields = [{ field: "piPassword", message: "wrong user name or password for this Pi" }];
-  return new MeshError("INVALID_ARGUMENT", "Wrong user name or password for this Pi", { fields });
+  return new MeshError("INVALID_ARGUMENT", "Wrong user name or password for this Pi", {
+    fields,
+    reason: "WRONG_PASSWORD",
+  });
 }
 
 const refusals = {

@@ -334,7 +334,8 @@ export class CoverController implements Controller {
 
   #demandReady(): void {
     const { problem = "it is starting", status } = this.#isReady ? this.#health() : UNKNOWN;
-    if (status === "stopped") throw new MeshError("FAILED_PRECONDITION", problem);
+    if (status === "stopped")
+      throw new MeshError("FAILED_PRECONDITION", problem, { reason: "EMERGENCY_STOP" });
     if (status !== "ok") throw new MeshError("UNAVAILABLE", `${this.#record.name} is not ready: ${problem}`);
   }
 

@@ -70,7 +70,10 @@ export class Admission {
     const stuck = this.#components.facts().interlock?.energized;
     if (isOn(command) && !command.isApplied && stuck?.isStuck === true) {
       const message = `${this.#components.record().name} stays off: it is interlocked with ${stuck.name}, which did not switch off`;
-      throw new MeshError("FAILED_PRECONDITION", message, { manual: "guides/devices#interlocks" });
+      throw new MeshError("FAILED_PRECONDITION", message, {
+        manual: "guides/devices#interlocks",
+        reason: "OUTPUT_INTERLOCKED",
+      });
     }
   }
 

@@ -83,7 +83,9 @@ export class OutputPin {
 
   /** Without a fault, it was stopped. The next write finds out by whom. */
   interrupt(fault: string | undefined): void {
-    this.setOutage(fault ?? new MeshError("FAILED_PRECONDITION", "The output is stopped"));
+    this.setOutage(
+      fault ?? new MeshError("FAILED_PRECONDITION", "The output is stopped", { reason: "EMERGENCY_STOP" }),
+    );
   }
 
   setOutage(error: unknown): void {

@@ -65,8 +65,12 @@ export function describeBlock(verb: "blocked" | "tripped", { text }: Block): str
 /** The error for a command that a lockout forbids. */
 export function refusalOf(device: string, { advice, source, text }: Lockout): MeshError {
   return source === "block"
-    ? new MeshError("FAILED_PRECONDITION", `${device} is ${text}`, { manual: "guides/protections#blocks" })
+    ? new MeshError("FAILED_PRECONDITION", `${device} is ${text}`, {
+        manual: "guides/protections#blocks",
+        reason: "OUTPUT_BLOCKED",
+      })
     : new MeshError("FAILED_PRECONDITION", `${device} was ${text}. ${advice}`, {
         manual: "guides/protections#trips",
+        reason: "OUTPUT_TRIPPED",
       });
 }

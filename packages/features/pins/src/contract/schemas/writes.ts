@@ -39,7 +39,7 @@ export const gpioBatchResultSchema = z.object({
       /** Set if the write succeeded. */
       observed: observedSchema.nullable(),
       /** Set if the write failed: the error that a single write would have had. */
-      error: z.object({ code: z.string(), detail: z.string() }).nullable(),
+      error: z.object({ code: z.string(), reason: z.string().optional(), detail: z.string() }).nullable(),
     }),
   ),
 });

@@ -70,7 +70,10 @@ export class Tokens {
     if (epoch > this.#epoch) {
       await saveBootEpoch(epoch).catch((cause: unknown) => {
         if (errorCode(cause) === "ENOSPC")
-          throw new MeshError("RESOURCE_EXHAUSTED", "Could not grant the pin: the disk is full", { cause });
+          throw new MeshError("RESOURCE_EXHAUSTED", "Could not grant the pin: the disk is full", {
+            cause,
+            reason: "DISK_FULL",
+          });
         throw new MeshError("UNAVAILABLE", "Could not save this node's token epoch", { cause });
       });
       this.#epoch = epoch;

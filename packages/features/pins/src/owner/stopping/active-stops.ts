@@ -341,7 +341,7 @@ export class ActiveStops {
       "FAILED_PRECONDITION",
       // The history recognises an emergency stop by the first words.
       `Outputs were stopped at ${stop.since} by ${stop.by}${reason}. Clear the emergency stop first`,
-      { manual: "guides/pins#emergency-stop" },
+      { manual: "guides/pins#emergency-stop", reason: "EMERGENCY_STOP" },
     );
   }
 }

@@ -69,7 +69,7 @@ export function demandReadable(registry: Registry, id: ReservationId, requester:
 }
 
 export function leaseExpired({ record }: Reservation): MeshError {
-  return new MeshError("ABORTED", `The lease of ${record.resource} has expired`);
+  return new MeshError("ABORTED", `The lease of ${record.resource} has expired`, { reason: "LEASE_ENDED" });
 }
 
 /** Whether the watchdog has expired. */
@@ -99,7 +99,7 @@ function absent(registry: Registry, id: ReservationId): MeshError {
   const reason = registry.endOf(id);
   return reason === undefined
     ? new MeshError("NOT_FOUND", `Reservation ${id} not found`)
-    : new MeshError("ABORTED", `The reservation ${id} has ended: ${reason}`);
+    : new MeshError("ABORTED", `The reservation ${id} has ended: ${reason}`, { reason: "LEASE_ENDED" });
 }
 
 /** The error for a write whose token is not the current one. */
@@ -109,10 +109,13 @@ export function staleToken({ record }: Reservation): MeshError {
     record.token === null
       ? `The reservation of ${record.resource} is still in the queue and has no token yet`
       : `This token for ${record.resource} is not valid any more: the reservation has a new one`,
+    { reason: "STALE_TOKEN" },
   );
 }
 
 /** The error for operations that only the holder may perform. */
 export function notHolder({ record }: Reservation): MeshError {
-  return new MeshError("PERMISSION_DENIED", `${record.resource} is reserved by ${record.holder.userName}`);
+  return new MeshError("PERMISSION_DENIED", `${record.resource} is reserved by ${record.holder.userName}`, {
+    reason: "PIN_RESERVED",
+  });
 }

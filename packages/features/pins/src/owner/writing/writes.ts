@@ -131,6 +131,10 @@ function isSame(one: GpioValue, other: GpioValue | null): boolean {
 function refused(id: string, error: MeshError | undefined): WriteResult {
   return {
     id,
-    error: { code: error?.code ?? "INTERNAL", detail: error?.message ?? "The pin was not driven" },
+    error: {
+      code: error?.code ?? "INTERNAL",
+      reason: error?.details.reason,
+      detail: error?.message ?? "The pin was not driven",
+    },
   };
 }

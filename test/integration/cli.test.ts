@@ -1,4 +1,5 @@
 // Features: all
+
 import { execFile, execFileSync, spawn } from "node:child_process";
 import { randomBytes, X509Certificate } from "node:crypto";
 import { once } from "node:events";
@@ -7,6 +8,7 @@ import { userInfo } from "node:os";
 import { dirname, join } from "node:path";
 import type { BackupList, BackupView } from "@pi-controller/backups";
 import { commands } from "@pi-controller/cli/commands";
+import { v1Method, v1Path } from "@pi-controller/procedures/v1";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { addUser, bearerOf, json, logIn } from "../support/acts.ts";
@@ -363,7 +365,7 @@ describe("pictl", () => {
       Object.keys(methods).map((method) => `${method.toUpperCase()} ${path}`),
     );
     const known = new Set([
-      ...commands.map(({ http }) => `${http?.method} ${http?.path}`),
+      ...commands.map(({ http }) => `${v1Method(http?.method ?? "")} ${v1Path(http?.path ?? "")}`),
       // `pictl apps call` and `pictl apps objects` are written by hand.
       "POST /api/class/{class}/{partition}/invokes/{function}",
       "POST /api/class/{class}/{partition}/objects/{id}/invokes/{function}",

@@ -18,8 +18,11 @@ import {
 } from "../support/strangers.ts";
 import { PATIENCE_MS, waitFor } from "../support/wait.ts";
 
+const inBothVersions = (routes: readonly string[]) =>
+  [...new Set(routes.flatMap((route) => [route, route.replace("/api/v1/", "/api/v2/")]))].sort();
+
 /** All routes of a member that need no login. Adding one is a security decision: see docs/security.md. */
-const PUBLIC = [
+const PUBLIC = inBothVersions([
   "GET /api/v1/certificates/root",
   "GET /api/v1/enrolment/revocation",
   "GET /api/v1/enrolment/sign-of-life",
@@ -39,11 +42,11 @@ const PUBLIC = [
   "POST /api/v1/recovery",
   "POST /api/v1/session",
   "POST /api/v1/terminal-logins",
-];
+]);
 /** It needs no login either, but answers 401 to everyone without the key of a sensor. */
 const KEYED = "GET /report/{key}";
 /** Routes open to every logged-in user, whatever their roles: their own data, what they may sign, and the API description. */
-const OWN = [
+const OWN = inBothVersions([
   "DELETE /api/v1/conflicts/{id}",
   "DELETE /api/v1/session",
   "DELETE /api/v1/sessions/{id}",
@@ -83,7 +86,7 @@ const OWN = [
   "POST /api/v1/terminal-logins/find",
   "POST /mcp",
   "PUT /api/v1/session/password",
-];
+]);
 
 const cleanup = new Cleanup();
 let member: PeerProcess;
@@ -169,7 +172,7 @@ describe("the REST routes of a member", () => {
     for (const path of [
       "/api/v1/",
       "/api/v1/setup",
-      "/api/v2/nodes",
+      "/api/v3/nodes",
       "/metrics/",
       "/debug",
       "/api/v1/nodes/x/y",
@@ -193,6 +196,13 @@ describe("the WebSockets of a member", () => {
       "/api/v1/gpio/channel",
       "/api/v1/journal/changes",
       "/api/v1/topology/changes",
+      "/api/v2/device-changes",
+      "/api/v2/events",
+      "/api/v2/flag-values/changes",
+      "/api/v2/journal/changes",
+      "/api/v2/pins/changes",
+      "/api/v2/pins/channel",
+      "/api/v2/topology/changes",
     ]);
     for (const path of sockets) {
       expect(await handshake(path, {})).toBe(401);

@@ -1,6 +1,6 @@
 import { MINUTE_MS } from "@pi-controller/schema";
 import { expect, it } from "vitest";
-import { type DeviceSettings, listDevices, operating, resetDevice } from "../../contract/index.ts";
+import { type DeviceSettings, operating, resetDevice } from "../../contract/index.ts";
 import { DeviceMesh } from "../../testing/device-mesh.ts";
 import { heating, probe, virtualSwitch } from "../../testing/samples.ts";
 

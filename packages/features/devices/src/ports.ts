@@ -35,7 +35,13 @@ interface Reserved {
 
 type WriteResult =
   | { readonly observed: Observed }
-  | { readonly error: { readonly code: ErrorCode; readonly detail: string } };
+  | {
+      readonly error: {
+        readonly code: ErrorCode;
+        readonly reason?: string | undefined;
+        readonly detail: string;
+      };
+    };
 
 /** The owner of this node's pins, which treats devices like any other holder. */
 export interface PinOwner {

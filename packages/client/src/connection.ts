@@ -75,9 +75,7 @@ export function connectionTo(options: ClientOptions) {
     random: options.random ?? hostRandom,
   });
   const linkTo = (path: string): SocketLink => ({
-    // A WebSocket hides why its handshake failed, so every second attempt allows for a node without /api/v2.
-    url: (query, failures) =>
-      http.url({ path: http.isOnV1 || failures % 2 === 1 ? v1Path(path) : path, query }),
+    url: (query, isFallback) => http.url({ path: http.isOnV1 || isFallback ? v1Path(path) : path, query }),
     authorization: () => authorizationOf(options.credentials),
     timing: {
       connectTimeoutMs: timeoutMs,

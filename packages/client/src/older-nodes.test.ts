@@ -51,3 +51,31 @@ it("joins the rights that an older node has split", async () => {
     items: [{ name: "family", rules: [nodes, logs, devices] }],
   });
 });
+
+it("opens a stream of /api/v1 at once if the first handshake fails, and reports no outage", async () => {
+  const paths: string[] = [];
+  class RefusingV2 extends EventTarget {
+    constructor({ pathname }: URL) {
+      super();
+      paths.push(pathname);
+      const refusal = Object.assign(new Event("close"), { code: 1006, reason: "" });
+      const hello = Object.assign(new Event("message"), { data: '{"kind":"hello","node":"pi"}' });
+      queueMicrotask(() => this.dispatchEvent(pathname.startsWith("/api/v2/") ? refusal : hello));
+    }
+    close() {}
+  }
+  const client = createCoreClient({
+    baseUrl: "http://127.0.0.1",
+    WebSocket: RefusingV2 as unknown as typeof WebSocket,
+  });
+  const states: string[] = [];
+  const stream = client.follow(
+    routes.watchDevices,
+    {},
+    { onChanges() {}, onStatus: ({ state }) => states.push(state) },
+  );
+  await expect.poll(() => states).toContain("live");
+  stream.close();
+  expect(states).not.toContain("waiting");
+  expect(paths).toEqual(["/api/v2/device-changes", "/api/v1/device-changes"]);
+});

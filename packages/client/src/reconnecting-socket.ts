@@ -18,8 +18,8 @@ interface SocketTiming {
 
 export interface SocketLink {
   readonly timing: SocketTiming;
-  /** @param failures the attempts that have failed since the last connection */
-  readonly url: (query: Readonly<Record<string, string | number | undefined>>, failures: number) => URL;
+  /** @param isFallback asks for the URL that a node without /api/v2 serves */
+  readonly url: (query: Readonly<Record<string, string | number | undefined>>, isFallback: boolean) => URL;
   /** Value of the `Authorization` header; undefined when there is none to send. */
   readonly authorization: () => string | undefined | Promise<string>;
 }
@@ -36,6 +36,8 @@ interface Options<Live> extends SocketLink {
 }
 
 const DEAD_AFTER_MS = 40_000;
+/** The close code for a lost connection (RFC 6455 section 7.4.1). */
+export const ABNORMAL_CLOSURE = 1006;
 
 /** A WebSocket that reconnects with backoff and jitter, until it is closed or permanently refused. */
 export class ReconnectingSocket<Live extends { readonly state: "live" }> {
@@ -45,8 +47,9 @@ export class ReconnectingSocket<Live extends { readonly state: "live" }> {
   #timer: { cancel(): void } | undefined;
   #status: LinkStatus<Live> = { state: "connecting", attempt: 1 };
   #failures = 0;
-  /** If so, the first failure was the loss of a connection, and no attempt. */
-  #wasLive = false;
+  /** A WebSocket hides why its handshake failed, so each failure switches between the API's versions. */
+  #isFallback = false;
+  #isFirstAttempt = true;
 
   constructor(components: SocketComponents, options: Options<Live>) {
     this.#components = components;
@@ -77,7 +80,7 @@ export class ReconnectingSocket<Live extends { readonly state: "live" }> {
 
   markLive(status: Live): void {
     this.#failures = 0;
-    this.#wasLive = true;
+    this.#isFirstAttempt = false;
     this.#report(status);
   }
 
@@ -101,7 +104,7 @@ export class ReconnectingSocket<Live extends { readonly state: "live" }> {
   }
 
   #connectAs(authorization: string | undefined): void {
-    const url = this.#options.url(this.#options.query(), this.#failures - Number(this.#wasLive));
+    const url = this.#options.url(this.#options.query(), this.#isFallback);
     url.protocol = url.protocol === "https:" ? "wss:" : "ws:";
     const socket = this.#newSocket(url, authorization);
     if (socket === undefined) return;
@@ -147,11 +150,18 @@ export class ReconnectingSocket<Live extends { readonly state: "live" }> {
 
   #closed(closeCode: number, reason: string): void {
     const { error, permanent } = errorOfClose(closeCode, reason);
-    if (!permanent) this.#lost(error);
-    else if (this.#options.triesAgainAfter?.(error) === true) {
+    const isUnanswered = closeCode === ABNORMAL_CLOSURE && this.#status.state === "connecting";
+    if (isUnanswered) this.#isFallback = !this.#isFallback;
+    // An older node must not look like an outage.
+    const triesAgain = permanent
+      ? this.#options.triesAgainAfter?.(error)
+      : isUnanswered && this.#isFirstAttempt;
+    this.#isFirstAttempt = false;
+    if (triesAgain === true) {
       this.#abandonSocket();
       this.#connect();
-    } else this.#end(error);
+    } else if (permanent) this.#end(error);
+    else this.#lost(error);
   }
 
   #lost(error: MeshError): void {

@@ -1,19 +1,7 @@
-import {
-  type DeviceSettings,
-  familyRules,
-  listDevices,
-  reportValues,
-  setDevice,
-} from "@pi-controller/devices/contract";
+import { type DeviceSettings, familyRules, reportValues, setDevice } from "@pi-controller/devices/contract";
 import { clearStop, stopPins } from "@pi-controller/pins/contract";
-import { contextOf, nodeIdOf } from "@pi-controller/pins/testing";
-import {
-  deleteRule,
-  disableRule,
-  listRules,
-  type RuleInput,
-  updateRule,
-} from "@pi-controller/rules/contract";
+import { nodeIdOf } from "@pi-controller/pins/testing";
+import { deleteRule, disableRule, type RuleInput, updateRule } from "@pi-controller/rules/contract";
 import { describe, expect, it } from "vitest";
 import { Home, userWith } from "./home.ts";
 

@@ -1,3 +1,4 @@
+import { v1Method, v1Path } from "@pi-controller/procedures/v1";
 import type { ClientFetch, ClientRequest, ClientResponse } from "../fetch-types.ts";
 import type { Failover } from "./failover.ts";
 
@@ -15,7 +16,9 @@ export function failoverFetch(
   repeatable: readonly Procedure[] = [],
 ): ClientFetch {
   const routes = repeatable.flatMap(({ http }) =>
-    http === undefined ? [] : [new RegExp(`^${http.method} .*${http.path.replace(/\{\w+\}/g, "[^/]+")}$`)],
+    http === undefined
+      ? []
+      : [patternOf(http.method, http.path), patternOf(v1Method(http.method), v1Path(http.path))],
   );
   return (url, request) => {
     const { method } = request;
@@ -30,6 +33,10 @@ export function failoverFetch(
     };
     return failover.run(send, { isRepeatable, signal: request.signal });
   };
+}
+
+function patternOf(method: string, path: string): RegExp {
+  return new RegExp(`^${method} .*${path.replace(/\{\w+\}/g, "[^/]+")}$`);
 }
 
 /** Reads a JSON answer to its end, because a node can also die halfway through. Files and functions' answers remain streams. */

@@ -4,7 +4,6 @@ import { type Service, Subscriptions, type Unsubscribe } from "@pi-controller/ru
 import { type Inventory, MeshError, type NodeId } from "@pi-controller/schema";
 import { auditRequests, requireAccess } from "./access/access-middleware.ts";
 import { PageLinks } from "./access/page-links.ts";
-import { inventoryOf } from "./access/route-access.ts";
 import { createEdge, type EdgeBasics } from "./http/edge.ts";
 import { createRequestFilter } from "./http/request-filter.ts";
 import type { LoadGrpc } from "./http2/grpc-handover.ts";
@@ -149,7 +148,13 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
       await Promise.all([streams.stop(), edge.stop()]);
     },
     url: () => edge.url(),
-    inventory: async () =>
-      inventoryOf(await loadWithResources(routes, components), sources, components.peerProtocols?.() ?? []),
+    async inventory() {
+      const { inventoryOf } = await import("./access/inventory.ts");
+      return inventoryOf(
+        await loadWithResources(routes, components),
+        sources,
+        components.peerProtocols?.() ?? [],
+      );
+    },
   };
 }

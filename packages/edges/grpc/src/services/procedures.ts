@@ -47,7 +47,9 @@ export function procedureService(definitions: readonly ProcedureDefinition[]): S
     async *watch({ input = {}, procedure }, call) {
       const definition = find(procedure);
       if (definition.yields !== true) throw invalidField("procedure", "is not a stream: use Call");
-      for await (const message of call.follow(definition as Yielding, input)) {
+      // As in /api/v1, a watcher gets the newer kinds of devices only if it asks for them.
+      const query = procedure === "devices.watch" ? { kinds: "basic", ...input } : input;
+      for await (const message of call.follow(definition as Yielding, query)) {
         yield { kind: kindOf(message, toValue) };
       }
     },

@@ -3,8 +3,6 @@ import type { Right } from "@pi-controller/procedures";
 import { v1Path } from "@pi-controller/procedures/v1";
 import type { Inventory } from "@pi-controller/schema";
 import type { RouteAccess, RouteSpec } from "../routes/route.ts";
-import type { StreamSource } from "../stream/stream-sockets.ts";
-import { v1Bindings } from "../v1/bindings.ts";
 
 /**
  * Describes who may use a route, for the inventory and OpenAPI: `public`, `authenticated`, `delete nodes`, or `delete gpio in
@@ -47,26 +45,3 @@ function createEndpoint({ access, action, method, path, policy }: RouteSpec): En
 
 /** A request method or gossip topic between peers, and who may use it. */
 export type PeerProtocol = Inventory["items"][number] & { readonly protocol: "request" | "gossip" };
-
-/** Lists every entry point of this peer. */
-export function inventoryOf(
-  routes: readonly RouteSpec[],
-  webSockets: readonly Pick<StreamSource, "access" | "path">[],
-  peerProtocols: readonly PeerProtocol[],
-): Inventory {
-  const rest = routes.flatMap((route) =>
-    [route, ...v1Bindings(route)].map(({ method, path }) => ({
-      protocol: "rest" as const,
-      name: `${method} ${path}`,
-      access: accessText(route.access, route.policy?.withForce),
-    })),
-  );
-  const streams = webSockets.flatMap(({ path, access }) =>
-    [path, v1Path(path)].map((name) => ({
-      protocol: "websocket" as const,
-      name,
-      access: accessText(access),
-    })),
-  );
-  return { items: [...rest, ...streams, ...peerProtocols] };
-}

@@ -2,6 +2,7 @@ import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import type { Endpoint, Gateway } from "@pi-controller/access";
 import { accessOf } from "@pi-controller/procedures";
+import { V1 } from "@pi-controller/procedures/v1";
 import type { Logger, Random } from "@pi-controller/runtime";
 import { MeshError, statusOfCode } from "@pi-controller/schema";
 import { type Caller, refuseOtherSites } from "../access/caller.ts";
@@ -10,7 +11,6 @@ import { rightText } from "../access/route-access.ts";
 import { answerOnSocket, correlationIdOf, loggedProblem } from "../http/problem.ts";
 import type { RequestFilter } from "../http/request-filter.ts";
 import { parseTarget } from "../routes/router.ts";
-import { v1Source } from "../v1/streams.ts";
 import type { Handshake, StreamSockets, StreamSource } from "./stream-sockets.ts";
 
 interface Components extends IdentifyComponents {
@@ -40,7 +40,9 @@ async function admit(components: Components, handshake: Handshake, correlationId
   const { request } = handshake;
   const { gateway, isStopping, requestFilter, streams } = components;
   const { path, query } = parseTarget(request.url ?? "");
-  const source = streams.sources.find((each) => each.path === path) ?? v1Source(streams.sources, path);
+  const source = path.startsWith(V1)
+    ? (await import("../v1/streams.ts")).v1Source(streams.sources, path)
+    : streams.sources.find((each) => each.path === path);
   const refuseWhileStopping = () => {
     if (isStopping()) throw new MeshError("UNAVAILABLE", "The node is shutting down");
   };

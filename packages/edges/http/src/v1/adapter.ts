@@ -15,8 +15,8 @@ export interface Adapter {
   /** Replaces the schemas of its answers in the OpenAPI document. */
   readonly schemas?: Pick<AnswerSpec, "body" | "extendedBody">;
   /** Translates a request's body, which has not been validated. @throws MeshError */
-  body?(body: unknown, request: RawRequest): Promise<unknown>;
-  answer?(answer: RouteAnswer, request: RawRequest): RouteAnswer;
+  readonly body?: (body: unknown, request: RawRequest) => Promise<unknown>;
+  readonly answer?: (answer: RouteAnswer, request: RawRequest) => RouteAnswer;
 }
 
 /** By the operation id in /api/v2. */

@@ -20,9 +20,9 @@ interface Narrowing<Output> {
   /** What the first releases can read. */
   readonly basic: z.ZodType;
   /** @returns the part that fits `basic`, or undefined if there is none */
-  toBasic(output: Output): unknown;
+  readonly toBasic: (output: Output) => unknown;
   /** For a list: the part that release 0.2.0 can read. */
-  toOlder?(output: Output): Output;
+  readonly toOlder?: (output: Output) => Output;
 }
 
 /**

@@ -85,7 +85,7 @@ describe("a window for many nodes", () => {
 describe("a window that tolerates one failure", () => {
   /** @param failing the turns in which the installation fails, from 0 */
   async function run(failing: readonly number[], options = {}) {
-    const world = await withWindow([..."abcde"], { maxFailures: 1 }, options);
+    const world = await withWindow(["a", "b", "c", "d", "e"], { maxFailures: 1 }, options);
     await world.until(() => world.started().length > 0);
     const installs = world.started()[0]?.steps.filter(({ id }) => id.startsWith("install")) ?? [];
     const order = installs.map(({ node }) => world.mesh.node(node).name);

@@ -54,7 +54,7 @@ async function tokenFor(name: string, scope: readonly Fields[]): Promise<string>
 /** @returns the first message, or else the close code and reason */
 function firstOf(path: string): Promise<unknown> {
   const headers = { authorization: `Bearer ${peer.access.apiToken}` };
-  const socket = new WebSocket(`${peer.url.replace("http", "ws")}${path}`, { headers } as never);
+  const socket = new WebSocket(`${peer.url.replace("http", "ws")}${path}`, { headers });
   return new Promise((resolve) => {
     socket.addEventListener("message", ({ data }) => resolve(JSON.parse(String(data))));
     socket.addEventListener("close", ({ code, reason }) => resolve({ code, reason }));
@@ -102,7 +102,7 @@ function send(definition: Definition, given: Fields): Promise<unknown> {
   const all = JSON.parse(text) as Record<string, string>;
   const rest = Object.fromEntries(Object.entries(all).filter(([field]) => !pathFields(path).includes(field)));
   const target = path.replace(/\{(\w+)\}/g, (_, field: string) => encodeURIComponent(all[field] ?? ""));
-  const query = `?${new URLSearchParams(rest)}`;
+  const query = `?${new URLSearchParams(rest).toString()}`;
   if ("yields" in definition) return firstOf(target + query);
   const short = target.slice("/api/v2".length);
   return hasBody(method) ? ask(method, short, { ...rest, tooMany: true }) : ask(method, short + query);

@@ -36,7 +36,7 @@ export function errorOfAnswer(status: number, body: unknown, retryAfter: string 
 }
 
 /** Checks the fields that are used, without `problemSchema`, which would load zod. */
-function isProblem(body: unknown): body is Problem {
+function isProblem(body: unknown): body is Omit<Problem, "reason"> & Partial<Pick<Problem, "reason">> {
   const {
     code,
     correlationId,

@@ -38,7 +38,7 @@ describe("an emergency stop from a page", () => {
 });
 
 describe("an emergency stop whose own peer does not respond", () => {
-  const names = [..."abcdefgh"];
+  const names = "abcdefgh".split("");
   const others = names.map((name) => ({ id: name, name, url: `https://${name}/nodes` }));
   const never = () => new Promise<never>(() => undefined);
   const refuse = () => Promise.reject(new TypeError("Failed to fetch"));

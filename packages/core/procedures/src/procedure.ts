@@ -102,7 +102,7 @@ export interface HttpBinding<Output extends z.ZodType = z.ZodType> {
    * Instead of `isRevised`, for a GET and for the change that returns the same: picks what can be changed, and the edge makes a
    * revision of that. It suits settings that have no record, or whose handler runs on another node.
    */
-  revisedPart?(output: z.output<Output>): unknown;
+  revisedPart?(this: void, output: z.output<Output>): unknown;
   /** The handler may report `CallFacts.isPending`, which gives the status 202. */
   readonly mayBePending?: true;
   /** The response has a `Location` header: the path followed by the output's `id`. */

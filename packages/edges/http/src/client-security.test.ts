@@ -136,6 +136,8 @@ describe("the client's security API", () => {
       "GET /api/v2/protos/{fileName}",
       "GET /healthz",
       "GET /readyz",
+      // The link to it is that of /api/v1, which every release serves.
+      "GET /api/v2/oidc/login",
       "GET /api/v2/oidc/callback",
       // Called by nodes that have a join token, which do not use the client.
       "POST /api/v2/enrolment/knock",

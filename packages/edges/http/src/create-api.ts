@@ -90,24 +90,8 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
       eventStreamMetrics(streams.size(eventSource.path)),
       ...processMetrics(),
     ]);
-  const { version } = options;
   const links = new PageLinks(clock);
-  // The OpenAPI document leaves these out: MCP describes itself, links are for the web UI, and report URLs for devices.
-  const described = createRoutes(components, { version, metricsText });
-  const undescribed = [
-    mcpRoute({ gateway, clock, logger, version }),
-    pageLinkRoute(links),
-    ...(components.acceptKeyedReport === undefined ? [] : [reportRoute(components.acceptKeyedReport)]),
-  ];
-  const routes = [...described, ...undescribed];
-  async function loadV1Routes(): Promise<readonly Route[]> {
-    const [{ v1Routes }, { adaptedRoutes }] = await Promise.all([
-      import("./v1/routes.ts"),
-      import("./v1/adapter.ts"),
-    ]);
-    const describe = (some: readonly Route[]) => describeRoutes(some, security, version);
-    return [...v1Routes(described, { gateway, procedures, describe }), ...adaptedRoutes(undescribed)];
-  }
+  const { loadV1Routes, routes } = routeTables(components, { links, metricsText, version: options.version });
   const isStopping = (): boolean => edge.isStopping();
   const edge = createEdge(
     {
@@ -157,4 +141,29 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
       );
     },
   };
+}
+
+/** The routes of /api/v2 and outside the API, and a function that loads those of /api/v1. */
+function routeTables(
+  components: ApiComponents,
+  options: { readonly links: PageLinks; readonly metricsText: () => string; readonly version: string },
+): { readonly routes: readonly Route[]; readonly loadV1Routes: () => Promise<readonly Route[]> } {
+  const { clock, gateway, logger, procedures, security } = components;
+  const { links, metricsText, version } = options;
+  const described = createRoutes(components, { version, metricsText });
+  // The OpenAPI document leaves these out: MCP describes itself, links are for the web UI, and report URLs for devices.
+  const undescribed = [
+    mcpRoute({ gateway, clock, logger, version }),
+    pageLinkRoute(links),
+    ...(components.acceptKeyedReport === undefined ? [] : [reportRoute(components.acceptKeyedReport)]),
+  ];
+  async function loadV1Routes(): Promise<readonly Route[]> {
+    const [{ v1Routes }, { adaptedRoutes }] = await Promise.all([
+      import("./v1/routes.ts"),
+      import("./v1/adapter.ts"),
+    ]);
+    const describe = (some: readonly Route[]) => describeRoutes(some, security, version);
+    return [...v1Routes(described, { gateway, procedures, describe }), ...adaptedRoutes(undescribed)];
+  }
+  return { routes: [...described, ...undescribed], loadV1Routes };
 }

@@ -185,10 +185,11 @@ export function createPins(components: PinsComponents, options: { readonly bootE
       const alarm = alarms[type];
       if (alarm !== undefined) pins.onAlarm(alarm.kind, alarm.on);
     },
-    alarmsBefore: async () =>
-      (await pins.stoppedFor()).map((kind) => (kind === "under-voltage" ? "lowVoltage" : "hot")),
+    alarmsBefore: async () => (await pins.stoppedFor()).map((kind) => ALARM_NAMES[kind]),
   };
 }
+
+const ALARM_NAMES = { "under-voltage": "lowVoltage", "over-temperature": "hot" } as const;
 
 const alarms: Readonly<Record<HardwareEventType, { readonly kind: AlarmKind; readonly on: boolean }>> = {
   "hardware.voltage.low": { kind: "under-voltage", on: true },

@@ -38,8 +38,9 @@ export const rightsAdapters: Adapters = {
   apiTokensCreate: reshaping(newApiTokenSchema, withSplitScope),
 };
 
-function reshaping<Output>(body: z.ZodType, reshape: (output: Output) => object): Adapter {
-  return { schemas: { body }, answer: (answer) => ({ ...answer, body: reshape(answer.body as Output) }) };
+/** @param reshape takes the answer of /api/v2, whatever its type */
+function reshaping(body: z.ZodType, reshape: (output: never) => object): Adapter {
+  return { schemas: { body }, answer: (answer) => ({ ...answer, body: reshape(answer.body as never) }) };
 }
 
 function withSplitRules(view: { readonly rules: readonly current.Rule[] }): object {

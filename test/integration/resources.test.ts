@@ -2,7 +2,7 @@
 // Features: all
 import { type Definition, definitions } from "@pi-controller/client/procedures";
 import { v1Method, v1Path } from "@pi-controller/procedures/v1";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { resources } from "../../packages/edges/http/src/resources/resources.ts";
 import { startK3sMirror } from "../k3s/mirror.ts";
 import { addUser, logIn, nodeOf } from "../support/acts.ts";
@@ -184,6 +184,29 @@ describe("a device", () => {
     expect(await settings()).not.toHaveProperty("room");
   });
 
+  it("refuses an edit of the interlock that it shows at the top", async () => {
+    const { body } = await must("GET", "devices/heater");
+    for (const answer of [
+      await ask("PUT", "devices/heater", { ...body, interlock: "motor" }),
+      await ask("PATCH", "devices/heater", { interlock: "motor", settings: { maxOnSeconds: 60 } }),
+    ])
+      expect([answer.status, answer.text]).toEqual([400, expect.stringMatching(/interlock.*in settings/)]);
+  });
+
+  it("refuses a PATCH that edits only a read-only field", async () => {
+    const answer = await ask("PATCH", "devices/heater", { nodeName: "elsewhere" });
+    expect([answer.status, answer.text]).toEqual([400, expect.stringContaining("nodeName")]);
+    await must("PATCH", "devices/heater", {
+      nodeName: (await must("GET", "devices/heater")).body["nodeName"],
+    });
+  });
+
+  it.each(["dryrun", "dry_run", "dry-run"])("is not changed by a request with ?%s", async (key) => {
+    const answer = await ask("PATCH", `devices/heater?${key}=true`, { room: "Attic" });
+    expect([answer.status, answer.text]).toEqual([400, expect.stringContaining(key)]);
+    expect(await settings()).not.toHaveProperty("room");
+  });
+
   it("refuses a body with another name", async () => {
     expect((await ask("PUT", "devices/heater", { name: "lamp", kind: "switch", gpio: 23 })).status).toBe(400);
   });
@@ -208,6 +231,20 @@ describe("a device", () => {
   });
 });
 
+it.each(["PUT", "PATCH"])(
+  "saves the settings that a %s adds to an unset one as it was read",
+  async (method) => {
+    for (const [path, nested, added, options] of [
+      ["mqtt", "connection", { url: `mqtt://127.0.0.1:${house.sinkPort}` }, { skipTest: true }],
+      ["log-forwarding", "settings", { host: "127.0.0.1", port: house.sinkPort, transport: "tcp" }, {}],
+    ] as const) {
+      await must(method, path, { ...(await must("GET", path)).body, ...added, ...options });
+      expect((await must("GET", path)).body[nested]).toMatchObject(added);
+      await must("DELETE", path);
+    }
+  },
+);
+
 describe("a PATCH", () => {
   it("loses no concurrent edit", async () => {
     await must("PUT", "pin-quotas/lab", { pins: 1 });
@@ -231,11 +268,16 @@ describe("a PATCH", () => {
     expect(await labelsAfter("", { a: null, c: "3" })).toEqual({ b: "2", c: "3" });
   });
 
-  it("needs only the right of its procedure", async () => {
-    const rules = [{ verbs: ["create"], resources: ["gpio-quotas"] }];
+  it("needs the right to read as well if its procedure replaces", async () => {
+    const rules = [
+      { verbs: ["create"], resources: ["gpio-quotas"] },
+      { verbs: ["update"], resources: ["nodes"] },
+    ];
     await must("PUT", "roles/setter", { rules, password: peer.access.password });
     const setter = await logIn(peer, await addUser(peer, "sam", ["setter"]));
-    expect((await ask("PATCH", "pin-quotas/lab", { pins: 7 }, setter)).status).toBe(200);
+    expect((await ask("PATCH", "pin-quotas/lab", {}, setter)).status).toBe(403);
+    expect((await ask("PUT", "pin-quotas/lab", { pins: 7 }, setter)).status).toBe(200);
+    expect((await ask("PATCH", `nodes/${house.node}`, { displayName: "Den" }, setter)).status).toBe(200);
     expect((await ask("PATCH", "pin-policy?dryRun=true", {}, setter)).status).toBe(403);
   });
 });
@@ -254,19 +296,45 @@ describe("a change that is no resource", () => {
   });
 });
 
-it("answers 202 for a pending change, but only in /api/v2", async () => {
-  const [home, shed] = await startMesh(cleanup, 2);
-  await home.send("POST", "/api/v2/devices", {
-    name: "pump",
-    node: await nodeOf(shed),
-    kind: "switch",
-    gpio: 17,
-  });
+describe("while a node is down", () => {
+  let home: PeerProcess;
   const change = (room: string) => ({ room, allowPending: true });
-  expect((await home.send("PATCH", "/api/v2/devices/pump", change("Yard"))).status).toBe(200);
-  await shed.kill("SIGTERM");
-  await expect.poll(() => home.stateOf(shed.name), { timeout: 60_000 }).not.toBe("alive");
-  expect((await home.send("PATCH", "/api/v2/devices/pump", change("Shed"))).status).toBe(202);
-  expect((await home.send("PUT", "/api/v1/devices/pump", change("Barn"))).status).toBe(200);
-  expect((await home.request("/api/v2/devices/pump?force=true", { method: "DELETE" })).status).toBe(202);
+
+  beforeAll(async () => {
+    const [first, shed] = await startMesh(cleanup, 2);
+    home = first;
+    await home.send("POST", "/api/v2/devices", {
+      name: "pump",
+      node: await nodeOf(shed),
+      kind: "switch",
+      gpio: 17,
+    });
+    const actions = [{ type: "set", device: "pump", value: "on" }];
+    const rule = {
+      name: "water",
+      when: { type: "time", at: "06:00", timeZone: "UTC" },
+      enabled: false,
+      actions,
+    };
+    expect((await home.send("POST", "/api/v2/rules", rule)).status).toBe(201);
+    expect((await home.send("PATCH", "/api/v2/devices/pump", change("Yard"))).status).toBe(200);
+    await shed.kill("SIGTERM");
+    await vi.waitFor(async () => expect(await home.stateOf(shed.name)).not.toBe("alive"), {
+      timeout: 60_000,
+    });
+  }, 120_000);
+
+  it("refuses to patch a rule of that node, whose text nobody vouches for", async () => {
+    const answer = await home.send("PATCH", "/api/v2/rules/water", { enabled: true, allowPending: true });
+    expect(JSON.stringify(answer.body)).toContain("save it with PUT");
+  });
+
+  it("answers 202 for a pending change, but only in /api/v2", async () => {
+    expect((await home.request("/api/v2/rules/water?allowPending=true", { method: "DELETE" })).status).toBe(
+      202,
+    );
+    expect((await home.send("PATCH", "/api/v2/devices/pump", change("Shed"))).status).toBe(202);
+    expect((await home.send("PUT", "/api/v1/devices/pump", change("Barn"))).status).toBe(200);
+    expect((await home.request("/api/v2/devices/pump?force=true", { method: "DELETE" })).status).toBe(202);
+  });
 });

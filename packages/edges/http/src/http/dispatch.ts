@@ -1,6 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import { Readable } from "node:stream";
 import { notLoggedIn } from "@pi-controller/access/errors";
+import { SHALLOW } from "@pi-controller/procedures/route";
 import { V2 } from "@pi-controller/procedures/v1";
 import type { Clock } from "@pi-controller/runtime";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
@@ -61,7 +62,7 @@ export function answerRequests(components: Answering, maxBodyBytes: number): Mid
     if (match.kind === "none") return answerFromUi(ctx, components, target.path);
     if (caller === undefined) throw notLoggedIn();
     const { route, params } = match;
-    refuseUnknownDryRun(ctx, route);
+    refuseUnknownQuery(ctx, route);
     let isBodyRead = false;
     const asksForPassword = () => isBodyRead && caller.principal !== undefined && takesPassword(route);
     const answer = await withPasswordField(asksForPassword, () =>
@@ -119,13 +120,25 @@ export function answerRequests(components: Answering, maxBodyBytes: number): Mid
   };
 }
 
-/** Most routes with a body ignore the query, and would make the change that the caller only meant to try. */
-function refuseUnknownDryRun(ctx: Context, { body, path, query }: Route): void {
-  const { dryRun = "false" } = stateOf(ctx).target.query;
-  if (dryRun === "false" || isRead(ctx) || !path.startsWith(V2) || "dryRun" in (query?.shape ?? {})) return;
-  const isInBody = body instanceof z.ZodObject && "dryRun" in body.shape;
+/** Most routes with a body ignore the query, and would make a change that the caller only meant to try, as with `?dry-run`. */
+function refuseUnknownQuery(ctx: Context, route: Route): void {
+  if (isRead(ctx) || !route.path.startsWith(V2) || route.isRelay === true) return;
+  const unknown = Object.entries(stateOf(ctx).target.query).find(
+    ([name, value]) => !takesQuery(route, name, value),
+  );
+  if (unknown === undefined) return;
+  const name = unknown[0].slice(0, 100);
+  const { body } = route;
+  const isInBody = body instanceof z.ZodObject && Object.hasOwn(body.shape, name);
   const message = isInBody ? "belongs in the body of this request" : "is not supported by this request";
-  throw fieldError("Invalid query: dryRun", "dryRun", message);
+  throw fieldError(`Invalid query: ${name}`, name, message);
+}
+
+function takesQuery({ isDerived, isLoose, method, query }: Route, name: string, value: unknown): boolean {
+  if (Object.hasOwn(query?.shape ?? {}, name)) return true;
+  if (name === "dryRun") return value === "false";
+  // A procedure's own PATCH is always shallow.
+  return isLoose === true || (name === SHALLOW && method === "PATCH" && isDerived !== true);
 }
 
 /**

@@ -2,10 +2,13 @@
 import { type ProcedureDefinition, pathFields } from "@pi-controller/procedures";
 import { fieldError } from "@pi-controller/schema";
 import * as z from "zod";
-import { type Fields, isFields, mergePatch } from "./merge-patch.ts";
+import { type Fields, isAsShown, isFields, mergePatch } from "./merge-patch.ts";
 import type { Resource } from "./resources.ts";
 
 type Shape = Readonly<Record<string, z.ZodType>>;
+
+/** These say how to save, and are no edit. */
+const OPTIONS = ["allowPending", "password", "skipTest"];
 
 export class Editing {
   /** Whether the procedure keeps the fields that are left out. */
@@ -36,11 +39,28 @@ export class Editing {
 
   /** The input that recreates what GET shows, or a part of it. It keeps unknown fields, for the procedure to reject. */
   inputOf(body: Fields, current: Fields): Fields {
-    const { nested = "", translate } = this.#resource;
-    const translated = translate?.(body, current) ?? body;
-    const settings = nested === "" ? undefined : translated[nested];
-    const flat = isFields(settings) ? { ...settings, ...without(translated, [nested]) } : translated;
-    return without(flat, [...this.#readOnly, ...this.#inPath]);
+    const translated = this.#resource.translate?.(body, current) ?? body;
+    return without(this.#flat(translated), [...this.#readOnly, ...this.#inPath]);
+  }
+
+  /**
+   * Beside an edit, read-only fields are ignored, because those of an earlier GET may have changed by themselves.
+   *
+   * @throws MeshError INVALID_ARGUMENT if a patch edits nothing but a read-only field
+   */
+  requireWritable(patch: Fields, current: Fields): void {
+    if (Object.keys(without(this.inputOf(patch, current), OPTIONS)).length > 0) return;
+    const [sent, shown] = [without(this.#flat(patch), this.#inPath), this.#flat(current)];
+    const edited = this.#readOnly.find((name) => name in sent && !isAsShown(sent[name], shown[name]));
+    if (edited !== undefined) throw fieldError(`Invalid body: ${edited}`, edited, "is read-only");
+  }
+
+  /** Drops the null that GET shows for unset settings, if the body has settings beside it. */
+  withoutUnset(body: Fields): Fields {
+    const { nested } = this.#resource;
+    if (nested === undefined || !this.isUnset(body)) return body;
+    const rest = without(body, [nested]);
+    return Object.keys(without(rest, [...this.#readOnly, ...OPTIONS])).length > 0 ? rest : body;
   }
 
   /** Whether this is what GET shows while nothing is set. */
@@ -102,6 +122,12 @@ export class Editing {
       ];
     });
     return z.strictObject(Object.fromEntries(fields));
+  }
+
+  #flat(fields: Fields): Fields {
+    const { nested = "" } = this.#resource;
+    const settings = nested === "" ? undefined : fields[nested];
+    return isFields(settings) ? { ...settings, ...without(fields, [nested]) } : fields;
   }
 
   #settingsOf(current: Fields): Fields {

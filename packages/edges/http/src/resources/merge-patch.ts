@@ -1,3 +1,5 @@
+import { isDeepStrictEqual } from "node:util";
+
 export type Fields = Readonly<Record<string, unknown>>;
 
 /** Deeper than any input, and shallow enough for the stack. Below it, a patch replaces. */
@@ -5,6 +7,11 @@ const MAX_DEPTH = 64;
 
 export function isFields(value: unknown): value is Fields {
   return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+/** Whether a client has sent back a value as it was shown, which is without its undefined fields. */
+export function isAsShown(sent: unknown, shown: unknown): boolean {
+  return sent === shown || isDeepStrictEqual(sent, JSON.parse(JSON.stringify(shown ?? null)));
 }
 
 /** Applies a JSON merge patch (RFC 7396), and changes neither argument. */

@@ -1,6 +1,7 @@
 // Everything that can be read and saved again. Procedures are given by name, so that this module loads no feature.
 import { isDeepStrictEqual } from "node:util";
-import { type Fields, isFields } from "./merge-patch.ts";
+import { fieldError, MeshError } from "@pi-controller/schema";
+import { type Fields, isAsShown, isFields } from "./merge-patch.ts";
 
 export interface Resource {
   readonly read: string;
@@ -20,8 +21,11 @@ export interface Resource {
    *
    * @param body any part of what GET shows, or of the input
    * @param current what GET shows now; empty if the request has not needed it
+   * @throws MeshError INVALID_ARGUMENT for an edit that would be lost
    */
   translate?(body: Fields, current: Fields): Fields;
+  /** @throws MeshError FAILED_PRECONDITION if a PATCH must not build on what GET shows now */
+  requirePatchable?(current: Fields): void;
   /** For a procedure that merges: the value that removes a field, if it is not null. With undefined, a PUT may leave the field out. */
   readonly cleared?: Fields;
   /** Instead of `cleared`: makes the procedure remove some fields. */
@@ -92,12 +96,21 @@ export const resources: readonly Resource[] = [
   { read: "pin-policy.get", save: "pin-policy.set" },
   { read: "pin-quotas.get", save: "pin-quotas.set", remove: "pin-quotas.remove", isCreated: true },
   { read: "roles.get", save: "roles.put", isCreated: true, cleared: { description: "" } },
-  { read: "rules.get", save: "rules.update", remove: "rules.delete" },
+  { read: "rules.get", save: "rules.update", remove: "rules.delete", requirePatchable: requireVerifiedRule },
   { read: "second-factor.get-policy", save: "second-factor.require" },
   { read: "time-zone.get", save: "time-zone.set", unsetBy: "timeZone" },
   { read: "users.get", save: "users.update", cleared: { roles: [], disabled: false } },
   { read: "views.get", save: "views.set", remove: "views.delete", isCreated: true },
 ];
+
+/** Saving signs the text. Unless the rule's nodes vouch for it, GET shows a copy that any member can write. */
+function requireVerifiedRule({ needsSaving, status, unreachableNodes }: Fields): void {
+  if (status !== "unknown" && needsSaving !== true && unreachableNodes === undefined) return;
+  throw new MeshError(
+    "FAILED_PRECONDITION",
+    "The rule's nodes have not confirmed its text, so it cannot be patched. Check the whole rule, and save it with PUT",
+  );
+}
 
 /** A device shows these both at the top and in its settings, and either may be edited. */
 const MIRRORED = ["displayName", "room", "class", "confirm"];
@@ -117,6 +130,11 @@ const SUMMARISED = [
 function deviceFields(body: Fields, current: Fields): Fields {
   const { settings } = body;
   if (!isFields(settings)) return body;
+  const isRepeated = (name: string) =>
+    [current[name], settings[name]].some((value) => isAsShown(body[name], value));
+  const lost = SUMMARISED.find((name) => name in body && !isRepeated(name));
+  if (lost !== undefined)
+    throw fieldError(`Invalid body: ${lost}`, lost, "is read-only beside settings: edit it in settings");
   const before = isFields(current["settings"]) ? current["settings"] : {};
   const isEdit = (name: string) =>
     body[name] !== current[name] && [before[name], undefined].includes(settings[name]);

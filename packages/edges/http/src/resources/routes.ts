@@ -4,7 +4,7 @@ import { SHALLOW } from "@pi-controller/procedures/route";
 import { fieldError, MeshError, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { entityTag, revisionsOfIfMatch } from "../http/entity-tag.ts";
-import { objectKeyOf, peek, type RevisionComponents, Turns, unlessMissing } from "../routes/revisions.ts";
+import { inTurn, objectKeyOf, peek, type RevisionComponents, unlessMissing } from "../routes/revisions.ts";
 import { type AnswerSpec, overlay, type RawRequest, type Route, type RouteAnswer } from "../routes/route.ts";
 import { routeNames } from "../routes/route-names.ts";
 import { Editing } from "./editing.ts";
@@ -60,8 +60,6 @@ class ServedResource {
   readonly #read: Served;
   readonly #save: Served;
   readonly #editing: Editing;
-  /** Handlers wait between their check of the revision and their write, so another save could get in between. */
-  readonly #turns = new Turns();
 
   constructor(
     components: RevisionComponents,
@@ -128,7 +126,8 @@ class ServedResource {
     return overlay(withDryRun(route, z.strictObject({ ...route.query?.shape, dryRun })), {
       answer: (request) => {
         const { dryRun: _dryRun, ...query } = request.query;
-        return this.#forward(route, { ...request, query }, switchesOf(request).isDryRun);
+        const { isDryRun } = switchesOf(request);
+        return this.#inTurn({ ...request, query }, (own) => this.#forward(route, own, isDryRun));
       },
     });
   }
@@ -138,18 +137,21 @@ class ServedResource {
     const { isDryRun, isShallow } = switchesOf(request);
     if (route.params !== undefined) parseInput(route.params, request.params, "path");
     const body = await request.readBody();
-    const key = objectKeyOf(definition, request);
-    const save = (input: unknown, changes?: Partial<RawRequest>) =>
-      this.#forward(route, { ...request, readBody: async () => input, ...changes }, isDryRun);
-    if (!isFields(body) || (isShallow && method === "PATCH" && this.#editing.merges))
-      return this.#turns.run(key, () => save(body));
-    // A retry finds another state, and so another input.
-    const call = { asSent: { key, method, body, ifMatch: request.ifMatch ?? null } };
-    return this.#turns.run(key, () =>
-      method === "PUT"
-        ? this.#put(request, body, (input) => save(input, { call }))
-        : this.#patch(request, body, (input, ifMatch) => save(input, { call, ifMatch })),
-    );
+    return this.#inTurn(request, (own) => {
+      const save = (input: unknown, changes?: Partial<RawRequest>) =>
+        this.#forward(route, { ...own, readBody: async () => input, ...changes }, isDryRun);
+      if (!isFields(body) || (isShallow && method === "PATCH" && this.#editing.merges)) return save(body);
+      const key = objectKeyOf(definition, request);
+      // A retry finds another state, and so another input.
+      const call = { asSent: { key, method, body, ifMatch: request.ifMatch ?? null } };
+      return method === "PUT"
+        ? this.#put(request, this.#editing.withoutUnset(body), (input) => save(input, { call }))
+        : this.#patch(request, body, (input, ifMatch) => save(input, { call, ifMatch }));
+    });
+  }
+
+  #inTurn(request: RawRequest, task: (request: RawRequest) => Promise<RouteAnswer>): Promise<RouteAnswer> {
+    return inTurn(this.#components, { definition: this.#save.definition, request }, task);
   }
 
   async #put(
@@ -167,22 +169,28 @@ class ServedResource {
 
   async #patch(
     request: RawRequest,
-    body: Fields,
+    sent: Fields,
     save: (input: Fields, ifMatch: string | undefined) => Promise<RouteAnswer>,
   ): Promise<RouteAnswer> {
     const wanted = revisionsOfIfMatch(request.ifMatch);
-    let current = await this.#current(request);
-    this.#editing.requireSameObject(body, request.params, current.shown);
-    if (this.#editing.isUnset(body)) return this.#leaveUnset(request, current);
+    const editing = this.#editing;
+    // A procedure that replaces answers with all that was read here, which its own right does not reveal.
+    const read = () => this.#current(request, !editing.merges);
+    let current = await read();
+    const body = editing.isUnset(current.shown) ? editing.withoutUnset(sent) : sent;
+    editing.requireSameObject(body, request.params, current.shown);
+    if (editing.isUnset(body)) return this.#leaveUnset(request, current);
+    editing.requireWritable(body, current.shown);
     for (let attempt = 1; ; attempt++) {
       const { revision, shown } = current;
+      this.#resource.requirePatchable?.(shown);
       const isAccepted = revision !== undefined && wanted?.includes(revision) !== false;
       try {
-        return await save(this.#editing.patched(body, shown), isAccepted ? `"${revision}"` : request.ifMatch);
+        return await save(editing.patched(body, shown), isAccepted ? `"${revision}"` : request.ifMatch);
       } catch (error) {
         const mayBeStale = error instanceof MeshError && error.code === "FAILED_PRECONDITION";
         if (!mayBeStale || wanted !== undefined || attempt === MAX_ATTEMPTS) throw error;
-        current = await this.#current(request);
+        current = await read();
         if (current.revision === revision) throw error;
       }
     }
@@ -217,9 +225,11 @@ class ServedResource {
     }
   }
 
-  /** @throws MeshError NOT_FOUND */
-  async #current(request: RawRequest): Promise<Current> {
-    const { output, revision } = await peek(this.#components, this.#read.definition, request);
+  /** @throws MeshError NOT_FOUND; PERMISSION_DENIED if it `checksRights` */
+  async #current(request: RawRequest, checksRights = false): Promise<Current> {
+    const { output, revision } = await peek(this.#components, this.#read.definition, request, {
+      checksRights,
+    });
     return { shown: this.#partOf(output), revision };
   }
 

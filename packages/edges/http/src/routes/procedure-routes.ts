@@ -183,6 +183,7 @@ function specOf(definition: ProcedureDefinition, http: HttpBinding): RequestSpec
     fromOtherNodes: http.fromOtherNodes,
     params: inPath.length === 0 ? undefined : fieldsOf(input, inPath),
     query: hasBody(method) ? undefined : others,
+    ...(http.looseField !== undefined && { isLoose: true }),
     body,
     maxBodyBytes: http.maxBodyBytes,
     headers: headersOf(definition, method),

@@ -27,7 +27,7 @@ export interface Reading {
 }
 
 /** Runs the tasks of one key in order, and keeps nothing for a key that is idle. */
-export class Turns {
+class Turns {
   readonly #latest = new Map<string, Promise<unknown>>();
 
   async run<T>(key: string, task: () => Promise<T>): Promise<T> {
@@ -44,6 +44,23 @@ export class Turns {
 const turnsOfPeers = new WeakMap<object, Turns>();
 
 /**
+ * Runs a change after the earlier ones of its object. Handlers wait between their check of the revision and their write, so
+ * another change could get in between.
+ *
+ * @param task gets the request to pass on, which does not wait again
+ */
+export function inTurn<T>(
+  { gateway }: RevisionComponents,
+  { definition, request }: Change,
+  task: (request: RawRequest) => Promise<T>,
+): Promise<T> {
+  if (request.hasTurn === true) return task(request);
+  const turns = turnsOfPeers.get(gateway) ?? new Turns();
+  turnsOfPeers.set(gateway, turns);
+  return turns.run(objectKeyOf(definition, request), () => task({ ...request, hasTurn: true }));
+}
+
+/**
  * Makes a change that has an `If-Match`. Such changes of one object take turns, so that only one of two with the same tag succeeds.
  *
  * @throws MeshError FAILED_PRECONDITION if the tag is stale, or if there is nothing to compare it with; as `dispatch`
@@ -54,13 +71,11 @@ export function changeIfCurrent<T>(
   dispatch: (options: GatewayCallOptions) => Promise<T>,
 ): Promise<T> {
   const { definition, request } = change;
-  const turns = turnsOfPeers.get(components) ?? new Turns();
-  turnsOfPeers.set(components, turns);
   const precondition = async () => {
     await request.call?.precondition?.();
     if (definition.isRevised !== true) await requireCurrent(components, change);
   };
-  return turns.run(objectKeyOf(definition, request), () => dispatch({ precondition }));
+  return inTurn(components, change, () => dispatch({ precondition }));
 }
 
 /** Identifies the object of a request. */
@@ -71,17 +86,21 @@ export function objectKeyOf({ http }: ProcedureDefinition, { params }: Pick<RawR
 /**
  * Reads what a request is about to change. The caller needs no right to that, so the result must not be shown.
  *
+ * @param options.checksRights reads with the caller's own rights instead, for a result that the caller may get to see
  * @throws MeshError as the procedure
  */
 export async function peek(
   { gateway, procedures }: RevisionComponents,
   definition: ProcedureDefinition,
   { caller, params }: Pick<RawRequest, "caller" | "params">,
+  { checksRights = false }: { readonly checksRights?: boolean } = {},
 ): Promise<Reading> {
   const facts: CallFacts = {};
   const context = gateway.contextOf(caller, { tell: (told) => Object.assign(facts, told) });
   // Some handlers need the requester's class, and its login.
-  const requester = Object.create(context.requester, { refusal: { value: () => undefined } }) as Requester;
+  const requester = checksRights
+    ? context.requester
+    : (Object.create(context.requester, { refusal: { value: () => undefined } }) as Requester);
   const output = await procedures.call(definition, params, { ...context, requester });
   const part = definition.http?.revisedPart?.(output);
   return { output, revision: part === undefined ? facts.revision : revisionOf(part) };

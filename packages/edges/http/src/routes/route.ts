@@ -40,6 +40,8 @@ export interface RouteSpec {
   readonly allowsFinalSlash?: true;
   /** Passes bytes to a user's program, and answers with that program's status and body. */
   readonly isRelay?: true;
+  /** Takes any field in its query, as data. */
+  readonly isLoose?: true;
   readonly operationId: string;
   /** It adds a method to a resource, which /api/v1 lacks. */
   readonly isDerived?: true;
@@ -123,6 +125,8 @@ export interface RawRequest {
   readonly nameTarget: (target: string) => void;
   /** Set by the route of a resource, for the route of the procedure that does its work. */
   readonly call?: Pick<CallContext, "asSent" | "isDryRun" | "precondition">;
+  /** Other changes of its object are waiting for it: see `inTurn`. */
+  readonly hasTurn?: true;
 }
 
 export interface Route extends RouteSpec {
@@ -173,7 +177,7 @@ export function route<
       const isChange = definition.method !== "GET" && definition.isRelay !== true;
       if (isChange && revisionsOfIfMatch(request.ifMatch) !== undefined) throw noRevision();
       const params = parsed(definition.params, request.params, "path");
-      // A route without a query schema ignores the query, so a cache buster such as `?_=1` is harmless.
+      // A read without a query schema ignores the query, so a cache buster such as `?_=1` is harmless.
       const query = parsed(definition.query, request.query, "query");
       const body = parsed(definition.body, definition.body && (await readBody()), "body");
       return handle({ ...rest, params, query, body, acting });

@@ -65,7 +65,9 @@ async function withProtections(body: unknown, request: RawRequest, peek: Peek): 
   if (!isFromOlderClient(request)) return body;
   const update = updateDevice.input.safeParse({ ...(body as object), ...request.params }).data;
   if (update?.replace !== true) return body;
-  const { settings } = await peek(request, getDevice);
+  const { duplicates = [], settings } = await peek(request, getDevice);
+  // The body then replaces a namesake of the device that was read. Any other node is where this one moves to.
+  if (duplicates.some((node) => node === update.node)) return body;
   const { kind = settings.kind, unset = [] } = update;
   const kept = PROTECTING_SETTINGS.filter(
     (name) => settingsOfKind[kind].includes(name) && !unset.includes(name),

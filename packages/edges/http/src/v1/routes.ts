@@ -1,16 +1,15 @@
 // /api/v1, as it was released. This module is loaded by the first request for it.
-import type { Gateway } from "@pi-controller/access";
-import type { Procedures } from "@pi-controller/procedures";
+import type { ProcedureDefinition } from "@pi-controller/procedures";
 import { V2 } from "@pi-controller/procedures/v1";
-import type { Route } from "../routes/route.ts";
-import { adaptedRoutes, type Peek } from "./adapter.ts";
+import type * as z from "zod";
+import type { RevisionComponents } from "../routes/revisions.ts";
+import type { RawRequest, Route } from "../routes/route.ts";
+import { adaptedRoutes } from "./adapter.ts";
 import { deviceAdapters } from "./devices.ts";
 import { rightsAdapters } from "./rights.ts";
 import { ruleAdapters } from "./rules.ts";
 
-interface Components {
-  readonly gateway: Pick<Gateway, "contextOf">;
-  readonly procedures: Pick<Procedures, "call">;
+interface Components extends RevisionComponents {
   /** Builds the OpenAPI document of some routes. */
   readonly describe: (routes: readonly Route[]) => Promise<unknown>;
 }
@@ -18,14 +17,15 @@ interface Components {
 /** Adapts a member's routes. */
 export function v1Routes(
   routes: readonly Route[],
-  { describe, gateway, procedures }: Components,
+  { describe, ...components }: Components,
 ): readonly Route[] {
-  const peek: Peek = ({ caller, params }, definition) => {
-    const context = gateway.contextOf(caller);
-    const { userId, userName } = context.requester;
-    const requester = { userId, userName, refusal: () => undefined };
-    return procedures.call(definition, params, { ...context, requester });
-  };
+  async function read<Output extends z.ZodType>(
+    request: RawRequest,
+    definition: ProcedureDefinition<z.ZodObject, Output>,
+  ): Promise<z.output<Output>> {
+    const { peek } = await import("../routes/revisions.ts");
+    return (await peek(components, definition, request)).output as z.output<Output>;
+  }
   let document: Promise<unknown> | undefined;
   const withOwnDocument = (route: Route): Route => ({
     ...route,
@@ -34,7 +34,7 @@ export function v1Routes(
       return { status: 200, body: await document };
     },
   });
-  const adapters = { ...deviceAdapters(peek), ...ruleAdapters(peek), ...rightsAdapters };
+  const adapters = { ...deviceAdapters(read), ...ruleAdapters(read), ...rightsAdapters };
   const adapted: readonly Route[] = adaptedRoutes(routes, adapters).map((route) =>
     route.operationId === "getOpenApi" ? withOwnDocument(route) : route,
   );

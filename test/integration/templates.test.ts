@@ -97,7 +97,7 @@ it("labels a node and gives it its devices and rules from a home file", async ()
 it("names a template's nodes in a dry run, and changes nothing", async () => {
   const plan = apply(HOME.replace("gpio: 17", "gpio: 5"), "--dry-run");
   expect(plan.stderr).toContain("Nodes of template bench: pi-b\n");
-  const dryRun = pictl("nodes", "templates", "set", "bench", "room=lab", "--dry-run");
+  const dryRun = pictl("nodes", "templates", "set", "bench", "room=lab", "--prune", "--dry-run");
   expect(dryRun).toMatchObject({ status: 0, stdout: expect.stringContaining("pi-b") });
   expect((await api.nodeTemplates.get({ name: "bench" })).devices[0]).toMatchObject({ gpio: 17 });
 });

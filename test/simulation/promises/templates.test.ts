@@ -44,7 +44,7 @@ async function inLab(story: () => Promise<void>): Promise<void> {
 }
 
 const label = (given: object) => home.send(`PUT nodes/${home.shed.id}`, { labels: given });
-const save = (entries: object) => home.send("PUT node-templates/bench", { labels, ...entries });
+const save = (entries: object) => home.send("PUT node-templates/bench", { labels, prune: true, ...entries });
 const createOwn = (device: object) => home.send("POST devices", { ...device, node: home.shed.id });
 
 function expectNodes(...expected: object[]): Promise<void> {

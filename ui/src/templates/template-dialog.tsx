@@ -1,7 +1,7 @@
 import { type Device, listDevices } from "@pi-controller/devices/contract";
 import { listRules, type Rule, specOf } from "@pi-controller/rules/contract";
 import { fieldError, type Labels, parseInput, toLabelValue } from "@pi-controller/schema";
-import { type Entry, setTemplate, type Template } from "@pi-controller/templates/contract";
+import { droppedEntries, type Entry, setTemplate, type Template } from "@pi-controller/templates/contract";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Icon } from "../components/icon.tsx";
@@ -29,11 +29,13 @@ export function TemplateDialog({ revision, template, ...callbacks }: Properties)
     devices: template?.devices ?? [],
     rules: template?.rules ?? [],
   });
+  const removed = droppedEntries(template, entries);
+  const prune = removed.length > 0;
   const save = async (): Promise<Template> => {
     if (repeatedKeys(rows).length > 0) throw fieldError("Invalid template", "labels", "use each key once");
     const spec = parseInput(
       setTemplate.input,
-      { name: name.trim(), labels: labelsOf(rows), ...entries },
+      { name: name.trim(), labels: labelsOf(rows), ...entries, prune },
       "template",
     );
     const send = (options: { readonly ifMatch?: string }) => client.call(setTemplate, spec, options);
@@ -41,16 +43,13 @@ export function TemplateDialog({ revision, template, ...callbacks }: Properties)
   };
   const add = ({ devices, rules }: Copies) =>
     setEntries({ devices: withCopies(entries.devices, devices), rules: withCopies(entries.rules, rules) });
-  const removed = [
-    ...missingFrom(entries.devices, template?.devices),
-    ...missingFrom(entries.rules, template?.rules),
-  ];
   return (
     <FormDialog
       {...callbacks}
       title={template === undefined ? "Add a template" : `Edit ${template.name}`}
       manual="guides/templates"
-      action="Save template"
+      action={prune ? "Save and delete" : "Save template"}
+      danger={prune}
       busyText="Saving…"
       onSubmit={save}
     >
@@ -69,9 +68,7 @@ export function TemplateDialog({ revision, template, ...callbacks }: Properties)
         entries={entries.rules}
         onChange={(rules) => setEntries({ ...entries, rules })}
       />
-      {removed.length > 0 && (
-        <p class="notice">Saving deletes {removed.join(", ")} on every node of this template.</p>
-      )}
+      {prune && <p class="notice">Saving deletes {removed.join(", ")} on every node of this template.</p>}
       <CopyFromNode template={template} onCopy={add} />
     </FormDialog>
   );
@@ -97,10 +94,6 @@ function Targets({ labels, template }: Pick<Properties, "template"> & { readonly
       {leaving.length > 0 && ` It is no longer for ${leaving.join(", ")}.`}
     </p>
   );
-}
-
-function missingFrom(entries: readonly Entry[], before: readonly Entry[] = []): string[] {
-  return before.map(({ name }) => name).filter((name) => !entries.some((each) => each.name === name));
 }
 
 interface EntryListProperties {

@@ -14,13 +14,13 @@ import { checkFormulas, checkRule, checkTemplateRule, placeProblems } from "@pi-
 import { type RuleRequest, type RuleSpec, ruleWithTimeZone } from "@pi-controller/rules/contract";
 import { matchKey } from "@pi-controller/runtime/yaml";
 import { fieldError } from "@pi-controller/schema";
-import type { TemplateSpec } from "@pi-controller/templates/contract";
+import { ENTRY_KINDS, type TemplateSpec } from "@pi-controller/templates/contract";
 import { locationInMesh } from "./location.ts";
 import { deletedDevices, type Plan } from "./plan.ts";
 import { type PlannedDevice, plannedDevice } from "./planned-device.ts";
 import type { Place, Problems } from "./problems.ts";
 import type { FileItem } from "./read-home.ts";
-import { ENTRY_KINDS, templateDeviceSchema, templates } from "./templates.ts";
+import { templateDeviceSchema, templates } from "./templates.ts";
 
 interface Components {
   readonly mesh: Caller;

@@ -2,6 +2,7 @@
 import { type Caller, plainText } from "@pi-controller/cli-kit";
 import { type Labels, MeshError, type NodeView } from "@pi-controller/schema";
 import {
+  droppedEntries,
   inLabelSyntax,
   selectorText,
   setTemplate,
@@ -10,7 +11,7 @@ import {
 } from "@pi-controller/templates/contract";
 import { nodes as labelledNodes } from "./nodes.ts";
 import { type Plan, resultOf } from "./plan.ts";
-import { ENTRY_KINDS, templates, templatesOf } from "./templates.ts";
+import { requestFor, templates, templatesOf } from "./templates.ts";
 
 export interface TemplateEffects {
   /** A line of the plan for each device and rule that nodes will delete. */
@@ -55,7 +56,8 @@ export async function templateEffects(
     if (future.length === 0 && (changes || inFile.includes(spec)))
       lines.push(`Warning: no node has the labels of template ${spec.name}: ${selectorText(spec.labels)}`);
     if (!changes) continue;
-    const tried = save === undefined ? [] : await dryRun(mesh, spec, pruned.length > 0);
+    const tried =
+      save === undefined ? [] : await dryRun(mesh, requestFor(spec, save.before), pruned.length > 0);
     const label = (name: string): string => {
       const confirms = tried.find((each) => each.name === name)?.confirms;
       const isSignedByEdit = present.includes(name) !== future.includes(name);
@@ -105,11 +107,10 @@ function deletionsOf(
   nodes: readonly TemplateNode[],
 ): Deletion[] {
   if (nodes.length === 0) return [];
-  return ENTRY_KINDS.flatMap(([kind, noun]) =>
-    before[kind]
-      .filter(({ name }) => !after?.[kind].some((each) => each.name === name))
-      .map(({ name }) => ({ what: `${noun} ${name} of template ${before.name}`, nodes })),
-  );
+  return droppedEntries(before, after).map((entry) => ({
+    what: `${entry} of template ${before.name}`,
+    nodes,
+  }));
 }
 
 /** @param makesRoom whether the plan deletes a template first @returns the nodes, with the labels that saving would sign */
@@ -118,9 +119,15 @@ async function dryRun(mesh: Caller, spec: TemplateSpec, makesRoom: boolean): Pro
     error instanceof MeshError && codes.includes(error.code);
   try {
     const { nodes } = await mesh.call(setTemplate, { ...spec, dryRun: true }).catch((error: unknown) => {
+      // The plan has not seen the entries that would go, and so cannot ask about them.
+      if (error instanceof MeshError && error.details.fields?.[0]?.field === "prune")
+        throw new MeshError(
+          "PERMISSION_DENIED",
+          `The file deletes entries of template ${spec.name}. That needs the right to list node-templates`,
+        );
       // Its entries may read devices that the plan has yet to create. `checkTemplates` knows those.
       if (!hasCode(error, "INVALID_ARGUMENT", "FAILED_PRECONDITION")) throw error;
-      return mesh.call(setTemplate, { name: spec.name, labels: spec.labels, dryRun: true });
+      return mesh.call(setTemplate, { name: spec.name, labels: spec.labels, prune: true, dryRun: true });
     });
     return nodes;
   } catch (error) {

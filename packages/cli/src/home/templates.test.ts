@@ -1,6 +1,6 @@
 import type { Mesh, Terminal } from "@pi-controller/cli-kit";
 import { testTerminal } from "@pi-controller/cli-kit/testing";
-import { MeshError } from "@pi-controller/schema";
+import { fieldError, MeshError } from "@pi-controller/schema";
 import type { TemplateSpec } from "@pi-controller/templates/contract";
 import { describe, expect, it } from "vitest";
 import { type ApplyOptions, applyHome } from "./apply.ts";
@@ -26,6 +26,7 @@ function createLab(refusal?: MeshError) {
   const { mesh: plain, writes } = createMesh();
   const labelled = nodes.map((node) => ({ ...node, labels: { role: "bench" } }));
   const saved = new Map<string, TemplateSpec>();
+  const rights = { mayList: true };
   const viewOf = (spec: TemplateSpec) => ({
     ...spec,
     nodes: nodes.map(({ id, name }) => {
@@ -35,12 +36,16 @@ function createLab(refusal?: MeshError) {
   });
   async function call(
     procedure: { name: string },
-    input: TemplateSpec & { dryRun?: true },
+    input: TemplateSpec & { dryRun?: true; prune?: boolean },
   ): Promise<unknown> {
     if (procedure.name === "nodes.list") return { items: labelled, nextCursor: null };
+    if (procedure.name === "node-templates.list" && !rights.mayList)
+      throw new MeshError("PERMISSION_DENIED", "You may not list node-templates");
     if (procedure.name === "node-templates.list") return { items: [...saved.values()].map(viewOf) };
     if (procedure.name !== "node-templates.set") return plain.call(procedure as never, input as never);
     if (refusal !== undefined && input.devices !== undefined) throw refusal;
+    if (input.prune !== true && (input.devices?.length ?? 0) < (saved.get(input.name)?.devices.length ?? 0))
+      throw fieldError("Invalid template", "prune", "is required");
     if (input.dryRun !== true) saved.set(input.name, input);
     return viewOf(input);
   }
@@ -51,7 +56,7 @@ function createLab(refusal?: MeshError) {
     await applyHome({ env: {}, mesh, terminal }, { name: "home.yaml", text }, all);
     return [...printed, ...notes].join("");
   }
-  return { apply, writes, devices: () => saved.get("bench")?.devices.map(({ name }) => name) };
+  return { apply, rights, writes, devices: () => saved.get("bench")?.devices.map(({ name }) => name) };
 }
 
 async function planOf(text: string, options: Partial<ApplyOptions> = {}): Promise<string> {
@@ -102,6 +107,15 @@ describe("taking an entry out of a template", () => {
     await apply(HOME);
     await apply(without, {}, { ask: async () => answer });
     expect(devices()).toEqual(left);
+  });
+
+  it("is refused before any change if the user cannot see what would go", async () => {
+    const { apply, rights, writes } = createLab();
+    await apply(HOME);
+    rights.mayList = false;
+    writes.length = 0;
+    await expect(apply(without.replaceAll("closed", "shut"))).rejects.toThrow("right to list node-templates");
+    expect(writes).toEqual([]);
   });
 
   it("needs --yes in a script", async () => {

@@ -5,6 +5,8 @@ import { ruleRequestSchema } from "@pi-controller/rules/contract";
 import { MeshError } from "@pi-controller/schema";
 import {
   deleteTemplate,
+  droppedEntries,
+  ENTRY_KINDS,
   type Entry,
   listTemplates,
   selectorText,
@@ -22,12 +24,6 @@ export const templateDeviceSchema = createDevice.input.omit({
   secrets: true,
 });
 
-/** A template's lists, and what each calls an entry. */
-export const ENTRY_KINDS = [
-  ["devices", "device"],
-  ["rules", "rule"],
-] as const;
-
 export const templates: Section<TemplateSpec> = {
   key: "templates",
   noun: "template",
@@ -44,9 +40,17 @@ export const templates: Section<TemplateSpec> = {
       .filter(({ nodes }) => nodes.some(({ state }) => state === "unsigned"))
       .map(({ name }) => name),
   details: changeLines,
-  save: (mesh, spec) => mesh.call(setTemplate, spec),
+  save: (mesh, spec, before) => mesh.call(setTemplate, requestFor(spec, before)),
   remove: (mesh, name) => mesh.call(deleteTemplate, { name }),
 };
+
+/** It allows deletions only if the plan has shown some. */
+export function requestFor(
+  spec: TemplateSpec,
+  before: TemplateSpec | undefined,
+): TemplateSpec & { readonly prune: boolean } {
+  return { ...spec, prune: droppedEntries(before, spec).length > 0 };
+}
 
 /** Entries are matched by name, because their positions mean nothing. */
 function changeLines(spec: TemplateSpec, before: TemplateSpec | undefined): string[] {

@@ -110,9 +110,12 @@ function backupPart(loader: RecordLoader<Templates>): BackupPart<contract.Templa
         const now = specs.find((each) => each.name === name);
         if (isDeepStrictEqual(now, spec)) return [];
         const change = now === undefined ? "Create the template" : "Replace the template with the saved one";
-        return suspects.includes(name)
-          ? { name, change, problem: "Its signature had lapsed. Review it, and save it again" }
-          : { name, change, apply: () => calls.call(contract.setTemplate, spec, context) };
+        const problem = suspects.includes(name)
+          ? "Its signature had lapsed. Review it, and save it again"
+          : contract.whyNotRestorable(spec, now);
+        return problem === undefined
+          ? { name, change, apply: () => calls.call(contract.setTemplate, spec, context) }
+          : { name, change, problem };
       });
       return { names: saved.map(({ name }) => name), differences };
     },

@@ -33,7 +33,7 @@ describeResourceContract("a node template", async () => {
 async function startWith(entries: Partial<TemplateSpec> = { devices: [{ name: "led" }] }) {
   const { bench, mesh } = await startLab();
   const save = (changed: Partial<TemplateSpec> = entries) =>
-    mesh.call(setTemplate, { name, labels, ...changed });
+    mesh.call(setTemplate, { name, labels, prune: true, ...changed });
   const states = async () => {
     await mesh.clock.advance(SETTLE_MS);
     return (await mesh.call(getTemplate, { name })).nodes.map((node) => `${node.name} ${node.state}`);
@@ -92,7 +92,7 @@ describe("a template's labels", () => {
   it("shows in a dry run which labels it would confirm, and changes nothing", async () => {
     const { mesh, states } = await startWith();
     await mesh.describe("c", { labels });
-    expect((await mesh.call(setTemplate, { name, labels, dryRun: true })).nodes).toMatchObject([
+    expect((await mesh.call(setTemplate, { name, labels, prune: true, dryRun: true })).nodes).toMatchObject([
       { name: "b" },
       { name: "c", state: "pending", confirms: ["room=lab"] },
     ]);
@@ -133,6 +133,35 @@ describe("a template's labels", () => {
     await mesh.describe("b", { release: "0.3.0" });
     expect((await mesh.call(getTemplate, { name })).nodes).toMatchObject([
       { state: "failed", problem: expect.stringContaining("upgrade it first") },
+    ]);
+  });
+});
+
+describe("taking entries out of a template", () => {
+  const entries = { devices: [{ name: "led" }, { name: "fan" }], rules: [{ name: "fan" }] };
+  const fewer = { name, labels, devices: [{ name: "fan" }], rules: [] };
+
+  it.each([false, true])("is refused without prune, and names them (dry run: %s)", async (dryRun) => {
+    const { bench, mesh, states } = await startWith(entries);
+    await expect(mesh.call(setTemplate, { ...fewer, dryRun })).rejects.toMatchObject({
+      code: "INVALID_ARGUMENT",
+      details: { fields: [{ field: "prune", message: expect.stringContaining("device led, rule fan") }] },
+    });
+    expect(await states()).toEqual(["b applied"]);
+    expect(bench("b").held).toContain("b-led");
+  });
+
+  it("deletes their instances with prune", async () => {
+    const { bench, mesh } = await startWith(entries);
+    await mesh.call(setTemplate, { ...fewer, prune: true });
+    expect(bench("b").held).not.toContain("b-led");
+  });
+
+  it("is not done by the restore of an older backup", async () => {
+    const { mesh } = await startWith(entries);
+    const [part] = mesh.peer("a").features.templates.backupParts ?? [];
+    expect((await part?.compare([fewer] as never, {} as never))?.differences).toMatchObject([
+      { problem: expect.stringContaining("device led, rule fan") },
     ]);
   });
 });

@@ -6,14 +6,17 @@ import { ownCopyIn, VersionedCollection } from "@pi-controller/feature/versioned
 import { type CallContext, demand, endDryRun } from "@pi-controller/procedures";
 import { SerialQueue, type Service, Subscriptions, sleep } from "@pi-controller/runtime";
 import { fieldError, MeshError } from "@pi-controller/schema";
+import type * as z from "zod";
 import {
   deleteTemplate,
+  droppedEntries,
   inLabelSyntax,
   MAX_TEMPLATES,
   selectorText,
   setTemplate,
   type Template,
   type TemplateSpec,
+  whyNotRestorable,
 } from "./contract/index.ts";
 import { Follower } from "./follower.ts";
 import type { TemplatesComponents } from "./ports.ts";
@@ -74,9 +77,10 @@ export class Templates implements Service {
       conflicts: {
         contentOf: (record) => specOf(record) ?? {},
         pageOf: () => "templates",
-        restorerOf(record) {
-          const spec = specOf(record);
-          return spec && ((call) => calls.call(setTemplate, spec, call));
+        restorerOf(lost, current) {
+          const spec = specOf(lost);
+          if (spec === undefined) return undefined;
+          return whyNotRestorable(spec, specOf(current)) ?? ((call) => calls.call(setTemplate, spec, call));
         },
       },
       onReconciled: async () => follow(),
@@ -149,10 +153,11 @@ export class Templates implements Service {
 
   /** @throws MeshError INVALID_ARGUMENT, PERMISSION_DENIED, FAILED_PRECONDITION, RESOURCE_EXHAUSTED */
   async set(
-    { dryRun, ...request }: TemplateSpec & { readonly dryRun?: boolean | undefined },
+    { dryRun, prune, ...request }: z.infer<typeof setTemplate.input>,
     call: CallContext,
   ): Promise<Template> {
     const { name } = request;
+    if (prune !== true) this.#refuseDeletions(request, call);
     const content = JSON.stringify(await this.#checked(request, call));
     if (content.length > MAX_CONTENT_LENGTH)
       throw new MeshError(
@@ -181,6 +186,17 @@ export class Templates implements Service {
       await this.#writes.run(() => this.#commit({ name, content: null }, [], call)),
       call,
     );
+  }
+
+  #refuseDeletions(request: TemplateSpec, call: CallContext): void {
+    const { name } = request;
+    const before = this.specs().find((each) => each.name === name);
+    const dropped = droppedEntries(before, request).join(", ");
+    if (dropped === "") return;
+    // An outdated form lacks the entries that others have added. Its user needs to hear of their edit instead.
+    this.records.requireRevision(name, `The node template ${name}`, call);
+    const message = `nodes would delete its ${dropped}. Include every entry, or confirm with prune`;
+    throw fieldError("Template not saved", "prune", message);
   }
 
   async #checked(request: TemplateSpec, { requester }: CallContext): Promise<TemplateSpec> {

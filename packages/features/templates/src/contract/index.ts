@@ -35,6 +35,13 @@ export const templateSpecSchema = z.strictObject({
 });
 export type TemplateSpec = z.infer<typeof templateSpecSchema>;
 
+/** A template's lists, and what each calls an entry. */
+export const ENTRY_KINDS = [
+  ["devices", "device"],
+  ["rules", "rule"],
+] as const;
+type Entries = Pick<TemplateSpec, "devices" | "rules">;
+
 const templateNodeSchema = z.object({
   node: nodeIdSchema,
   name: z.string(),
@@ -90,8 +97,9 @@ export const setTemplate = procedure({
   name: "node-templates.set",
   summary: "Give devices and rules to every node with a label",
   description:
-    "Nodes that are off, or get the label later, catch up by themselves. Nodes delete what you take out of a template. You also need the rights to its devices and rules.",
+    "Nodes that are off, or get the label later, catch up by themselves. You also need the rights to its devices and rules.",
   input: templateSpecSchema.extend({
+    prune: z.boolean().optional().describe("Let nodes delete the entries left out"),
     dryRun: z.boolean().optional().describe("Only check it, and show its nodes"),
   }),
   output: templateSchema,
@@ -113,6 +121,21 @@ export const deleteTemplate = procedure({
   errors: ["NOT_FOUND"],
   http: { method: "DELETE", path: `${path}/{name}`, mayBePending: true },
 });
+
+/** The entries whose instances nodes delete if `after` replaces `before`, such as `device led`. */
+export function droppedEntries(before: Entries | undefined, after: Entries | undefined): string[] {
+  return ENTRY_KINDS.flatMap(([kind, noun]) =>
+    (before?.[kind] ?? [])
+      .filter(({ name }) => !after?.[kind].some((each) => each.name === name))
+      .map(({ name }) => `${noun} ${name}`),
+  );
+}
+
+/** Going back to another version deletes nothing. @returns undefined if it can be done */
+export function whyNotRestorable(wanted: Entries, current: Entries | undefined): string | undefined {
+  const dropped = droppedEntries(current, wanted).join(", ");
+  return dropped === "" ? undefined : `Nodes would delete its ${dropped}. Edit the template first`;
+}
 
 /** @param typed values as people write them */
 export function inLabelSyntax(typed: Labels): Labels {

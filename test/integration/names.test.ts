@@ -120,7 +120,9 @@ describe.each(cases)("$title", ({ definition, given, name, path }) => {
   });
 
   it("refuses an unknown name", async () => {
-    const problem = { status: 404, body: { reason: "UNKNOWN_NAME", fields: [{ field: path }] } };
+    const isInPath = pathFields(definition.http?.path ?? "").includes(path);
+    const named = isInPath ? {} : { fields: [{ field: path }] };
+    const problem = { status: 404, body: { reason: "UNKNOWN_NAME", ...named } };
     const closed = { code: 4404, reason: "There is no node called greenhouse" };
     expect(await send(definition, given("greenhouse"))).toMatchObject(
       "yields" in definition ? closed : problem,

@@ -221,7 +221,7 @@ describe("a device", () => {
     const answers = await Promise.all(
       ["A", "B"].map((room) => ask("PUT", "/api/v1/devices/heater", { room }, headers)),
     );
-    expect(answers.map(({ status }) => status).sort()).toEqual([200, 412]);
+    expect(answers.map(({ status }) => status).sort((a, b) => a - b)).toEqual([200, 412]);
   });
 
   it("compares its revision before a command", async () => {

@@ -18,7 +18,7 @@ export interface House {
 
 export interface Sample {
   /** @returns its path below /api/v2 */
-  make(house: House): Promise<string>;
+  readonly make: (house: House) => Promise<string>;
   /** The settings that the tests compare. */
   readonly fields: readonly string[];
   readonly patch: Fields;

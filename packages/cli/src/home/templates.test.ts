@@ -42,7 +42,7 @@ function createLab(refusal?: MeshError) {
     if (procedure.name === "node-templates.list" && !rights.mayList)
       throw new MeshError("PERMISSION_DENIED", "You may not list node-templates");
     if (procedure.name === "node-templates.list") return { items: [...saved.values()].map(viewOf) };
-    if (procedure.name !== "node-templates.set") return plain.call(procedure as never, input as never);
+    if (procedure.name !== "node-templates.set") return plain.call(procedure as never, input);
     if (refusal !== undefined && input.devices !== undefined) throw refusal;
     if (input.prune !== true && (input.devices?.length ?? 0) < (saved.get(input.name)?.devices.length ?? 0))
       throw fieldError("Invalid template", "prune", "is required");

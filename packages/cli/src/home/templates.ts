@@ -75,7 +75,8 @@ function entryLines(noun: string, before: readonly Entry[], after: readonly Entr
 /** On one line, much as a file has it. */
 function valueText(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(valueText).join(", ")}]`;
-  if (typeof value !== "object" || value === null) return String(value ?? "(none)");
+  if (value === undefined || value === null) return "(none)";
+  if (typeof value !== "object") return typeof value === "string" ? value : JSON.stringify(value);
   const fields = Object.entries(value).map(([key, each]) => `${key}: ${valueText(each)}`);
   return `{${fields.join(", ")}}`;
 }

@@ -160,7 +160,7 @@ describe("taking entries out of a template", () => {
   it("is not done by the restore of an older backup", async () => {
     const { mesh } = await startWith(entries);
     const [part] = mesh.peer("a").features.templates.backupParts ?? [];
-    expect((await part?.compare([fewer] as never, {} as never))?.differences).toMatchObject([
+    expect((await part?.compare?.([fewer] as never, {} as never))?.differences).toMatchObject([
       { problem: expect.stringContaining("device led, rule fan") },
     ]);
   });

@@ -49,7 +49,7 @@ export class Names {
   /**
    * Changes the parameters of a path, and authorizes them. A refusal is the same whether or not a name exists.
    *
-   * @throws MeshError what `authorize` throws; then as `resolve`
+   * @throws MeshError what `authorize` throws; NOT_FOUND for an unknown name; INVALID_ARGUMENT for one that several objects have
    */
   resolvePath(target: Target, params: Params, caller: Caller, authorize: (params: Params) => void): void {
     const lookups = this.#lookUp(target, "params", params, caller);
@@ -63,7 +63,11 @@ export class Names {
       const asTyped = (message: string, each: Lookup) => message.replace(standInFor(each), () => each.text);
       throw new MeshError(error.code, lookups.reduce(asTyped, error.message), error.details);
     }
-    for (const lookup of lookups) replace(lookup);
+    for (const lookup of lookups) {
+      // Like an unknown id in a path, this names no field. The SDK's callers have always got it so.
+      if (lookup.ids.length === 0) throw unknownName(lookup, { namesField: false });
+      replace(lookup);
+    }
   }
 
   /**
@@ -109,13 +113,21 @@ function standInFor({ ids: [id, another], text }: Lookup): string {
   return id === undefined || another !== undefined ? `\0${text}` : id;
 }
 
+function unknownName(
+  { field, noun, text }: Lookup,
+  { namesField }: { readonly namesField: boolean },
+): MeshError {
+  const message = `There is no ${noun} called ${text}`;
+  return new MeshError("NOT_FOUND", message, {
+    reason: "UNKNOWN_NAME",
+    ...(namesField && { fields: [{ field, message }] }),
+  });
+}
+
 function replace(lookup: Lookup): void {
   const { field, ids, noun, text } = lookup;
   const [id, another] = ids;
-  if (id === undefined) {
-    const message = `There is no ${noun} called ${text}`;
-    throw new MeshError("NOT_FOUND", message, { reason: "UNKNOWN_NAME", fields: [{ field, message }] });
-  }
+  if (id === undefined) throw unknownName(lookup, { namesField: true });
   if (another !== undefined) {
     const message = `Several ${noun}s are called ${text}; give the id instead: ${ids.join(", ")}`;
     throw new MeshError("INVALID_ARGUMENT", message, {

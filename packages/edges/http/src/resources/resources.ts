@@ -29,7 +29,7 @@ export interface Resource {
   /** For a procedure that merges: the value that removes a field, if it is not null. With undefined, a PUT may leave the field out. */
   readonly cleared?: Fields;
   /** Instead of `cleared`: makes the procedure remove some fields. */
-  remover?(input: Fields, names: readonly string[]): Fields;
+  remover?(this: void, input: Fields, names: readonly string[]): Fields;
   /** Instead of `cleared`: the fields that make the procedure replace. */
   readonly replacing?: Fields;
 }
@@ -168,5 +168,5 @@ function locationFields(body: Fields, current: Fields): Fields {
   const { location } = body;
   if (!isFields(location)) return body;
   const { latitude, longitude, ...unknown } = { ...(current["location"] as Fields | null), ...location };
-  return Object.keys(unknown).length > 0 ? body : { ...body, location: `${latitude}, ${longitude}` };
+  return Object.keys(unknown).length > 0 ? body : { ...body, location: [latitude, longitude].join(", ") };
 }

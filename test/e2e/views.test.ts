@@ -211,7 +211,7 @@ function describeTablet(): void {
     await tablet.unrouteAll();
     await home.kill("SIGKILL");
     await tablet.waitForResponse((response) =>
-      response.url().endsWith(`:${new URL(shed.url).port}/api/v2/views`),
+      response.url().endsWith(`:${new URL(shed.url).port}/api/v1/views`),
     );
     await switchPump(true);
   });

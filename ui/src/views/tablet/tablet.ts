@@ -71,6 +71,7 @@ export class Tablet {
   connect(url: string, node?: string): Client {
     return createClient({
       baseUrl: url,
+      apiVersion: url === ownUrl ? 2 : 1,
       ...(node !== undefined && { credentials: { bearer: () => this.key.tokenFor(node) } }),
       fetch: (input, init) => fetch(input, { ...init, credentials: "omit" }),
     });

@@ -311,6 +311,9 @@ importers:
       '@pi-controller/deployments':
         specifier: workspace:*
         version: link:../features/deployments
+      '@pi-controller/devices':
+        specifier: workspace:*
+        version: link:../features/devices
       '@pi-controller/flags':
         specifier: workspace:*
         version: link:../features/flags
@@ -329,6 +332,9 @@ importers:
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../core/procedures
+      '@pi-controller/rules':
+        specifier: workspace:*
+        version: link:../features/rules
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../core/schema

@@ -12,6 +12,7 @@ import type { ProcedureClient } from "./procedure-client.ts";
 export type { AppLogLine } from "@pi-controller/apps/contract";
 export { type AppLogBatch, type FollowAppLogsOptions, followAppLogs } from "@pi-controller/apps/follow";
 // The streams that `client.follow` takes.
+export { type Device, type DeviceChange, watchDevices } from "@pi-controller/devices/contract";
 export { watchFlags } from "@pi-controller/flags/contract";
 export {
   type JobOutput,
@@ -23,6 +24,7 @@ export {
   startJob,
   watchJob,
 } from "@pi-controller/jobs/follow";
+export type { Rule } from "@pi-controller/rules/contract";
 export { watchTopology } from "@pi-controller/topology/contract";
 
 export type { Definition };

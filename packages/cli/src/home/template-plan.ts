@@ -71,8 +71,8 @@ export async function templateEffects(
       lines.push(
         `Warning: ${leaving.map(label).join(", ")} will stop following template ${spec.name}. Its outputs go off there, and its rules stop, except blocks.`,
       );
-    // A node that leaves deletes nothing, but one with an unsigned label may not leave.
-    const staying = followers.filter(({ name, state }) => future.includes(name) || state === "unsigned");
+    // A node without the labels deletes nothing.
+    const staying = followers.filter(({ name }) => future.includes(name));
     if (save?.before !== undefined) deletions.push(...deletionsOf(save.before, spec, staying));
   }
   return {

@@ -26,9 +26,11 @@ export interface ApplierComponents {
   readonly rules: RuleInstances;
   /** The applier updates it after each step, so it is also right after a failure. */
   readonly made: { readonly devices: Made; readonly rules: Made };
+  /** The names of the rules that were the owner's before. The applier updates it like `made`. */
+  readonly adoptedRules: Set<string>;
   /** Whether this node has applied the template completely before. */
   readonly hasApplied: boolean;
-  /** Stores `made`, if it has changed. */
+  /** Stores both, if they have changed. */
   readonly store: () => Promise<void>;
   /** Verifies the template's signature. It is called only for a change, so a lapsed one leaves everything running. */
   readonly author: () => Promise<Author>;
@@ -57,10 +59,15 @@ export class Applier {
    * Leaves an instance alone unless its entry has changed or it is missing, so an edit on one node stands.
    *
    * @param options.isSignedAnew the rules have to run with the rights of the new signature's user
+   * @param options.onlyStops the instances of removed entries are stopped, and left to the owner
    * @returns the names of the instances that have such edits
    */
-  async apply(spec: Entries, prefix: string, { isSignedAnew = false } = {}): Promise<string[]> {
-    const { author, made, rules, store } = this.#components;
+  async apply(
+    spec: Entries,
+    prefix: string,
+    { isSignedAnew = false, onlyStops = false } = {},
+  ): Promise<string[]> {
+    const { adoptedRules, author, made, rules, store } = this.#components;
     const plan = this.#plan(spec, prefix, await this.#findDevices(spec));
     await this.#hold(plan);
     // After a crash, the template may have gone back to what it was.
@@ -71,12 +78,12 @@ export class Applier {
     const removedRules = removed(made.rules, plan.rules);
     const disabled = plan.rules.filter(({ isEnabled }) => !isEnabled);
     await this.#stopRules([...removedRules, ...outdated(made.rules, disabled)]);
-    await this.#removeDevices(removed(made.devices, plan.devices).toReversed());
+    await this.#removeDevices(removed(made.devices, plan.devices).toReversed(), onlyStops);
     for (const device of plan.devices) if (await this.#saveDevice(device, plan)) await this.#hold(plan);
     for (const rule of plan.rules) if (await this.#saveRule(rule)) await this.#hold(plan);
     // Last, because the rules that have just been edited may have relied on a block among these.
     for (const name of removedRules) {
-      if (made.rules.get(name)?.isAdopted !== true) await rules.delete(name, await author());
+      if (!onlyStops && !adoptedRules.has(name)) await rules.delete(name, await author());
       made.rules.delete(name);
     }
     return this.#edited(plan);
@@ -183,13 +190,13 @@ export class Applier {
   }
 
   /** Deletes only what the template has created. The owner's devices are stopped, because they lose their rules. */
-  async #removeDevices(names: readonly string[]): Promise<void> {
+  async #removeDevices(names: readonly string[], onlyStops: boolean): Promise<void> {
     if (names.length === 0) return;
     const { author, devices, made } = this.#components;
-    const adopted = (await this.#adoptedDevices()).filter((name) => names.includes(name));
-    if (adopted.length > 0) await devices.stop(adopted, await author());
+    const kept = onlyStops ? names : (await this.#adoptedDevices()).filter((name) => names.includes(name));
+    if (kept.length > 0) await devices.stop(kept, await author());
     for (const name of names) {
-      if (!adopted.includes(name)) await devices.delete(name, await author());
+      if (!kept.includes(name)) await devices.delete(name, await author());
       made.devices.delete(name);
     }
   }
@@ -210,20 +217,22 @@ export class Applier {
   }
 
   #saveRule(rule: Wanted<RuleInstance>): Promise<boolean> {
-    const { made, rules } = this.#components;
+    const { adoptedRules, made, rules, store } = this.#components;
     return this.#save("rules", rule, async (author) => {
-      const isAdopted = made.rules.has(rule.name)
-        ? made.rules.get(rule.name)?.isAdopted
-        : await this.#isOwners(rule);
+      if (!(await rules.has(rule.name))) adoptedRules.delete(rule.name);
+      else if (!made.rules.has(rule.name) && (await this.#isOwners(rule))) {
+        adoptedRules.add(rule.name);
+        // Once it is saved, it looks like the template's.
+        await store();
+      }
       await rules.save(rule, author);
-      return isAdopted ? { isAdopted } : {};
+      return {};
     });
   }
 
   /** A rule that a recovery has brought back looks like the owner's. So at first, only one that uses the owner's devices counts. */
   async #isOwners({ name, uses }: RuleInstance): Promise<boolean> {
     const { hasApplied, rules, template } = this.#components;
-    if (!(await rules.has(name))) return false;
     if (hasApplied && !(await rules.isFrom(name, template))) return true;
     return (await this.#adoptedDevices()).some((device) => uses.includes(device));
   }

@@ -22,7 +22,9 @@ const followedSchema = z.object({
   selector: labelsSchema.optional(),
   devices: madeSchema,
   rules: madeSchema,
-  /** The one that its rules run with. */
+  /** The rules that were the owner's before, which it never deletes. They stay listed when they leave `rules`. */
+  adoptedRules: z.array(z.string()).optional(),
+  /** Of the last version that it has applied completely. Its rules run with it. */
   signature: z.string().optional(),
 });
 type Followed = z.infer<typeof followedSchema>;
@@ -168,7 +170,9 @@ export class Follower {
     const followed = { devices: [], rules: [], ...before, prefix, selector: inLabelSyntax(spec.labels) };
     await this.#change(record, followed, async (applier) => {
       const isSignedAnew = followed.signature !== record.signature;
-      this.#edited.set(record.name, await applier.apply(spec, prefix, { isSignedAnew }));
+      // Whoever has removed a label expects the node to delete nothing, even if that change could not be signed.
+      const onlyStops = !isListed(followed.selector, this.#ownLabels());
+      this.#edited.set(record.name, await applier.apply(spec, prefix, { isSignedAnew, onlyStops }));
       return { signature: record.signature };
     });
   }
@@ -178,7 +182,7 @@ export class Follower {
     await this.#change(record, followed, async (applier) => {
       if (record.content === null) await applier.apply(NOTHING, followed.prefix);
       else await applier.release();
-      return { selector: undefined, signature: undefined };
+      return { selector: undefined };
     });
   }
 
@@ -190,15 +194,16 @@ export class Follower {
   ): Promise<void> {
     const byName = (kind: Kind) => new Map(followed[kind].map((each) => [each.name, each]));
     const made = { devices: byName("devices"), rules: byName("rules") };
+    const adoptedRules = new Set(followed.adoptedRules);
     let result: Partial<Followed> = {};
     const store = async (): Promise<void> => {
       const instances = { devices: [...made.devices.values()], rules: [...made.rules.values()] };
-      const after = { ...followed, ...result, ...instances };
+      const after = { ...followed, ...result, ...instances, adoptedRules: [...adoptedRules] };
       if (!isDeepStrictEqual(after, this.#file.get(record.name))) await this.#file.set(record.name, after);
     };
     try {
       const hasApplied = followed.signature !== undefined;
-      result = await work(await this.#applierFor(record, { hasApplied, made, store }));
+      result = await work(await this.#applierFor(record, { adoptedRules, hasApplied, made, store }));
     } finally {
       await store();
     }
@@ -206,7 +211,7 @@ export class Follower {
 
   async #applierFor(
     record: TemplateRecord,
-    memory: Pick<ApplierComponents, "hasApplied" | "made" | "store">,
+    memory: Pick<ApplierComponents, "adoptedRules" | "hasApplied" | "made" | "store">,
   ): Promise<Applier> {
     const { devices, evidence, rules } = this.#components;
     const { name: template, signature } = record;

@@ -59,7 +59,5 @@ export const madeInstanceSchema = z.object({
   id: z.string().optional(),
   /** The name of a renamed device, for as long as the template's rules have it. */
   formerName: z.string().optional(),
-  /** The rule was the owner's before, so the template never deletes it. */
-  isAdopted: z.boolean().optional(),
 });
 export type MadeInstance = z.infer<typeof madeInstanceSchema>;

@@ -157,12 +157,60 @@ describe("taking entries out of a template", () => {
     expect(bench("b").held).not.toContain("b-led");
   });
 
+  it("only stops their instances on a node whose label was removed without a signature", async () => {
+    const { bench, mesh, save } = await startWith(entries);
+    await mesh.describe("b", { labels: {} });
+    bench("b").steps.length = 0;
+    await save({ devices: [{ name: "fan" }] });
+    await mesh.clock.advance(SETTLE_MS);
+    expect(bench("b").steps).toEqual(["stop b-fan", "stop b-led"]);
+  });
+
   it("is not done by the restore of an older backup", async () => {
     const { mesh } = await startWith(entries);
     const [part] = mesh.peer("a").features.templates.backupParts ?? [];
     expect((await part?.compare?.([fewer] as never, {} as never))?.differences).toMatchObject([
       { problem: expect.stringContaining("device led, rule fan") },
     ]);
+  });
+});
+
+describe("an owner's rule that equals the template's", () => {
+  const rules = [{ name: "warn" }];
+
+  it("outlives its entry after the node's label was removed and given back", async () => {
+    const { bench, label, save } = await startWith({});
+    bench("b").held.add("b-warn");
+    await save({ rules });
+    await label("b", labels, {});
+    await label("b", {}, labels);
+    await save({});
+    expect(bench("b").held).toContain("b-warn");
+  });
+
+  it("outlives its entry if it was made while the node lacked the label", async () => {
+    const { bench, label, save } = await startWith({});
+    await label("b", labels, {});
+    bench("b").held.add("b-warn");
+    await save({ rules });
+    await label("b", {}, labels);
+    await save({});
+    expect(bench("b").held).toContain("b-warn");
+  });
+
+  it("outlives an entry that is removed twice", async () => {
+    const { bench, save } = await startWith({});
+    bench("b").held.add("b-warn");
+    for (const entries of [{ rules }, {}, { rules }, {}]) await save(entries);
+    expect(bench("b").held).toContain("b-warn");
+  });
+
+  it("is told from the template's own rule after the label was given back", async () => {
+    const { bench, label, save } = await startWith({ rules });
+    await label("b", labels, {});
+    await label("b", {}, labels);
+    await save({});
+    expect(bench("b").held).not.toContain("b-warn");
   });
 });
 

@@ -18,6 +18,8 @@ class Bench {
   readonly held = new Set<string>();
   /** What was last saved under each name. */
   readonly contents = new Map<string, object>();
+  /** The names of those that a template was the last to save. */
+  readonly saved = new Set<string>();
   /** The names of those that the owner has edited. */
   readonly edited = new Set<string>();
   readonly steps: string[] = [];
@@ -39,6 +41,7 @@ class Bench {
       save: async ({ content, name }: Instance) => {
         if (this.refused.has(name)) throw new MeshError("FAILED_PRECONDITION", "Its pin is taken");
         this.held.add(name);
+        this.saved.add(name);
         this.contents.set(name, content);
         this.steps.push(`save ${name}`);
       },
@@ -56,7 +59,7 @@ class Bench {
       rules: async () => ({
         ...shared,
         check: async (entries) => [...entries],
-        isFrom: async () => true,
+        isFrom: async (name) => this.saved.has(name),
         renew: async () => {},
         rename: async () => {},
         instancesOf: (entries) =>

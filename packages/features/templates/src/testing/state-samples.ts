@@ -21,6 +21,7 @@ export const stateSamples: StateSamples<typeof manifest> = {
       selector: { room: "lab" },
       devices: [{ name: "pi-a-led", entry: "led", digest: "digest", id: "id" }],
       rules: [],
+      adoptedRules: ["pi-a-warn"],
     },
     { prefix: "pi-a", devices: [], rules: [] },
   ]),

@@ -121,6 +121,10 @@ it("keeps both devices that got the same name during a partition, and asks which
   await home.add("pump", relay, 1);
   await home.mesh.connectAll();
   expect(await home.call(getDevice, { name: "pump" })).toMatchObject({ node: first, duplicates: [second] });
+  expect(await home.call(getDevice, { name: "pump", node: second })).toMatchObject({
+    node: second,
+    duplicates: [first],
+  });
   expect(home.directory(1).get("pump")?.node).toBe(second);
   await expect(home.set("pump", "on")).rejects.toThrow("each have a device called pump");
   await home.call(setDevice, { name: "pump", node: second, value: "on" });

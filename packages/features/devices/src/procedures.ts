@@ -44,7 +44,7 @@ export function batchProcedures(
 export function publicProcedures(api: LazyService<DevicesApi>): Implementation[] {
   return [
     implement(contract.listDevices, async (filter, call) => (await api.load()).list(filter, call)),
-    implement(contract.getDevice, async ({ name }, call) => (await api.load()).get(name, call)),
+    implement(contract.getDevice, async (input, call) => (await api.load()).get(input, call)),
     implement(contract.createDevice, async (input, call) => (await api.load()).edits.create(input, call)),
     withDryRun(
       implement(contract.updateDevice, async (input, call) => (await api.load()).edits.update(input, call)),

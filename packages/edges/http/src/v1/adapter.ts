@@ -14,6 +14,8 @@ export type Peek = <Output extends z.ZodType>(
 export interface Adapter {
   /** Replaces the schemas of its answers in the OpenAPI document. */
   readonly schemas?: Pick<AnswerSpec, "body" | "extendedBody">;
+  /** The route was released without a query, and so accepts any. */
+  readonly ignoresQuery?: true;
   /** Translates a request's body, which has not been validated. @throws MeshError */
   readonly body?: (body: unknown, request: RawRequest) => Promise<unknown>;
   readonly answer?: (answer: RouteAnswer, request: RawRequest) => RouteAnswer;
@@ -29,16 +31,18 @@ export function adaptedRoutes(routes: readonly Route[], adapters: Adapters = {})
   );
 }
 
-function adapt(route: Route, { answer, body, schemas }: Adapter): Route {
+function adapt(route: Route, { answer, body, ignoresQuery, schemas }: Adapter): Route {
   let answers: Route["answers"] | undefined;
   return overlay(route, {
+    ...(ignoresQuery && { query: undefined }),
     get answers() {
       return (answers ??= releasedAnswers(route.answers, schemas));
     },
     async answer(request) {
       const readBody = async () =>
         body === undefined ? request.readBody() : body(await request.readBody(), request);
-      const current = withV1Location(asApplied(await route.answer({ ...request, readBody }), route));
+      const query = ignoresQuery ? {} : request.query;
+      const current = withV1Location(asApplied(await route.answer({ ...request, query, readBody }), route));
       return answer?.(current, request) ?? current;
     },
   });

@@ -54,7 +54,7 @@ export function deviceAdapters(peek: Peek): Adapters {
         items: list.items.filter(({ settings }) => isOfKinds("all", settings)),
       }),
     }),
-    devicesGet: one,
+    devicesGet: { ...one, ignoresQuery: true },
     devicesCreate: one,
     devicesUpdate: { ...one, body: (body, request) => withProtections(body, request, peek) },
   };
@@ -65,9 +65,11 @@ async function withProtections(body: unknown, request: RawRequest, peek: Peek): 
   if (!isFromOlderClient(request)) return body;
   const update = updateDevice.input.safeParse({ ...(body as object), ...request.params }).data;
   if (update?.replace !== true) return body;
-  const { duplicates = [], settings } = await peek(request, getDevice);
-  // The body then replaces a namesake of the device that was read. Any other node is where this one moves to.
-  if (duplicates.some((node) => node === update.node)) return body;
+  const first = await peek(request, getDevice);
+  // A node that has no device of this name is where the first one moves to.
+  const node = first.duplicates?.find((each) => each === update.node);
+  const { settings } =
+    node === undefined ? first : await peek({ ...request, params: { ...request.params, node } }, getDevice);
   const { kind = settings.kind, unset = [] } = update;
   const kept = PROTECTING_SETTINGS.filter(
     (name) => settingsOfKind[kind].includes(name) && !unset.includes(name),

@@ -55,9 +55,14 @@ export class DevicesApi implements Service {
     };
   }
 
-  async get(name: string, call: CallContext): Promise<contract.Device> {
-    const found = this.#components.catalog.all().get(name);
-    const [device] = await this.#withStates(found === undefined ? [] : [found]);
+  async get(
+    { name, node }: z.infer<typeof contract.getDevice.input>,
+    call: CallContext,
+  ): Promise<contract.Device> {
+    const namesakes = this.#components.catalog.all().get(name) ?? [];
+    const found = namesakes.find((each) => node === undefined || each.node === node);
+    const others = namesakes.filter((each) => each !== found);
+    const [device] = await this.#withStates(found === undefined ? [] : [[found, ...others]]);
     if (device === undefined) throw deviceNotFound(name);
     call.tell?.({ revision: revisionOf(device) });
     return device;

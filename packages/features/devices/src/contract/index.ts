@@ -122,7 +122,7 @@ export const listDevices = procedure({
 export const getDevice = procedure({
   name: "devices.get",
   summary: "Show a device with its state and settings",
-  input: z.strictObject({ name }),
+  input: z.strictObject({ name, node: whichNode }),
   output: deviceSchema,
   right: { verb: "get", resource: "devices", name: "name" },
   isRevised: true,

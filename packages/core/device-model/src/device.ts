@@ -39,6 +39,7 @@ export const channelNameSchema = z
  * `position` (%, 0 is closed), and a sensor one channel for each quantity that its chip measures.
  */
 export const channelSchema = z.object({
+  /** Its key in the `values` of a state, such as `temperature`. */
   name: channelNameSchema,
   /** A binary channel is 0 or 1, and a total only rises. */
   type: z.enum(["binary", "gauge", "total"]),
@@ -48,6 +49,7 @@ export const channelSchema = z.object({
   decimals: z.int().min(0).max(6),
   /** The range that an output accepts, or that a sensor can measure. */
   min: z.number().optional(),
+  /** The upper end of that range. */
   max: z.number().optional(),
   /** The distance between two values of a number, counted from `min`. */
   step: z.number().optional(),
@@ -62,12 +64,17 @@ export type Channel = z.infer<typeof channelSchema>;
 
 /** A device without its wiring. */
 export const deviceInfoSchema = z.object({
+  /** Unique in the mesh. Paths, rules and roles refer to the device by it. */
   name: deviceNameSchema,
   /** Its name in MQTT topics and Home Assistant, if that differs. Renaming a device keeps it. */
   topicName: deviceNameSchema.optional(),
+  /** The name that people see. */
   displayName: displayNameSchema,
+  /** The room that it is shown in. */
   room: displayNameSchema.optional(),
+  /** The id of the node that it is wired to. */
   node: nodeIdSchema,
+  /** Decides which channels and commands it has. */
   kind: deviceKindSchema,
   /** One of `classesByKind`. Later releases may add more. */
   class: z.string().max(32).optional(),
@@ -81,6 +88,7 @@ export const deviceInfoSchema = z.object({
   longestOnSeconds: z.number().optional(),
   /** The name of its interlock: a group of outputs on one node, of which at most one is on. */
   interlock: z.string().optional(),
+  /** What it meters, if it is a meter. */
   meter: meterSchema.optional(),
   /** Where a sensor without a chip gets its values from. With `api`, its state has a value for as long as that is fresh. */
   source: z.enum(["api", "command"]).optional(),
@@ -121,6 +129,7 @@ export const deviceAlarmSchema = z.object({
   rule: dnsLabelSchema,
   title: z.string().max(120),
   severity: z.enum(["info", "warning", "critical"]),
+  /** When the alarm was raised. */
   since: timestampSchema,
 });
 export type DeviceAlarm = z.infer<typeof deviceAlarmSchema>;
@@ -179,6 +188,7 @@ export type Reason = z.infer<typeof reasonSchema>;
 export const pressSchema = z.enum(["short", "long", "double"]);
 export type Press = z.infer<typeof pressSchema>;
 
+/** What a device reads or has been set to, and why. */
 export const deviceStateSchema = z.object({
   /** `stopped`: the emergency stop holds the output. `unknown`: not read yet, or its node is out of reach. */
   status: z.enum(["ok", "failed", "stopped", "unknown"]),
@@ -211,6 +221,7 @@ export const deviceStateSchema = z.object({
   isReset: z.literal(true).optional(),
   /** How a button was pressed. Only the state that completes the press has it. */
   press: pressSchema.optional(),
+  /** Who or what last changed an output. */
   changedBy: actorSchema.optional(),
   /** When an output, contact or button last changed, if that is known. */
   changedAt: timestampSchema.optional(),
@@ -226,6 +237,7 @@ export const deviceStateSchema = z.object({
   lastValues: z.record(channelNameSchema, z.number()).optional(),
   /** What a device had when its node, which is out of reach, was last heard. It is only for showing. */
   lastKnown: z.object({ values: z.record(channelNameSchema, z.number()), at: timestampSchema }).optional(),
+  /** Only for a thermostat. */
   thermostat: z
     .object({
       /** `manual` holds a target, and `auto` follows the schedule. */

@@ -5,6 +5,7 @@ import * as z from "zod";
 const textSchema = z.string().max(300);
 
 export const deviceBlockSchema = z.object({
+  /** The rule that blocks. */
   rule: dnsLabelSchema,
   /** Such as "blocked by rule dry-run while tank is below 300 L". */
   text: textSchema,
@@ -22,6 +23,7 @@ export const deviceTripSchema = z.object({
   cause: z.string().max(32),
   /** Such as "tripped because it reached its time limit". */
   text: textSchema,
+  /** When it tripped. */
   since: timestampSchema,
   /** The rule whose block has latched. */
   rule: dnsLabelSchema.optional(),

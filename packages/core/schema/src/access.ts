@@ -39,7 +39,9 @@ export const MAX_NAMES_PER_RULE = 64;
 /** The schema of a rule whose resources must match `resource`. */
 export function ruleSchemaWith(resource: z.ZodType<Resource, Resource>) {
   return z.strictObject({
+    /** What may be done; `*` stands for all verbs. */
     verbs: z.array(z.union([z.literal("*"), verbSchema])).min(1),
+    /** The kinds of object, such as `devices`; `*` stands for all. */
     resources: z.array(z.union([z.literal("*"), resource])).min(1),
     /** Limits the rule to these namespaces. It then does not apply to objects outside any namespace. */
     namespaces: z.array(namespaceSchema).min(1).max(64).optional(),

@@ -40,14 +40,17 @@ export const nodeViewSchema = z.object({
   labelTexts: z.record(z.string(), z.string()).optional(),
   /** True for the node that served the request. */
   self: z.boolean(),
+  /** Whether it is alive, as the serving node sees it. */
   membership: membershipSchema,
   /** When this peer last heard from the node, or null if it never did. For the peer itself, the current time. */
   lastSeen: timestampSchema.nullable(),
+  /** Where other nodes connect to it, as multiaddrs. */
   addresses: z.array(multiaddrTextSchema),
   /** For a `remote` node, the one at which the serving node reaches it comes first. */
   apiUrls: z.array(z.string()),
   /** True if it is at another site than the serving node, judged by its label `site` or a slow link. Otherwise omitted. */
   remote: z.boolean().optional(),
+  /** The release that it runs; null if that is not known. */
   version: z.string().nullable(),
   /**
    * Whether a TPM protects the node's private keys, so that its card works in no other machine. Omitted without a
@@ -56,7 +59,9 @@ export const nodeViewSchema = z.object({
   keysInTpm: z.boolean().optional(),
   /** Explains a planned absence, such as `restarting`; `pictl` and the web UI show it instead of the membership state. */
   activity: z.string().optional(),
+  /** Its hardware; null if that is not known. */
   board: boardSchema.nullable(),
+  /** Its latest load, memory and temperature. */
   metrics: remoteValueSchema(metricsSampleSchema),
   /** How far the node's clock is behind the mesh time; negative if it is ahead. Omitted if it is correct or unknown. */
   clockBehindByMs: z.number().optional(),

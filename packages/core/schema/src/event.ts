@@ -5,6 +5,7 @@ import { correlationIdSchema, nodeIdSchema, ulidSchema } from "./primitives.ts";
 export const eventSchema = z.object({
   /** Sorts by time. An event has the same id on every peer. */
   id: ulidSchema,
+  /** What happened, such as `cluster.node.added`. It decides which fields `data` has. */
   type: z
     .string()
     .max(100)
@@ -15,6 +16,7 @@ export const eventSchema = z.object({
   source: nodeIdSchema,
   /** The node that the event is about. */
   node: nodeIdSchema,
+  /** Shared by the request and all the events that it caused. */
   correlationId: correlationIdSchema,
   /** An event about a Kubernetes cluster has its id in `cluster`. One about several has `clusters`. */
   data: z.record(z.string(), z.unknown()),

@@ -27,6 +27,7 @@ export const metricsSampleSchema = z.object({
   /** By the clock of the node that measured. */
   time: z.iso.datetime(),
   uptimeSeconds: z.number().nonnegative(),
+  /** From 0 to 1, over all cores. */
   cpuUsage: ratio.nullable(),
   /** Load averages over 1, 5 and 15 minutes. */
   load: z.tuple([z.number(), z.number(), z.number()]),

@@ -15,14 +15,20 @@ export const nodeKindSchema = z.enum(["peer", "manual"]);
 
 /** A roster entry, at `nodes/<id>` in the mesh document. Any peer can write it for an authorized user. */
 export const nodeRecordSchema = z.object({
+  /** Never changes. */
   id: nodeIdSchema,
   kind: nodeKindSchema,
+  /** Works in place of the id in requests. */
   name: nodeNameSchema,
+  /** Jobs, flags and templates select nodes by these. */
   labels: labelsSchema,
+  /** When the node was added. */
   createdAt: timestampSchema,
+  /** When this entry last changed. */
   updatedAt: timestampSchema,
   /** The host name or address of a manually registered machine. Peers publish theirs in `announcements`. */
   address: z.string().max(253).optional(),
+  /** The hardware address of a manually registered machine. */
   macAddress: z
     .string()
     .regex(/^[0-9a-f]{2}(:[0-9a-f]{2}){5}$/, "must be a MAC address such as dc:a6:32:01:02:03")

@@ -257,16 +257,25 @@ export const apiTokenRequestSchema = z.strictObject({
   password: passwordSchema,
 });
 export type ApiTokenRequest = z.infer<typeof apiTokenRequestSchema>;
+/** An API token, without its secret. */
 export const apiTokenViewSchema = z.object({
+  /** Identifies the token, and is no secret. */
   id: z.string(),
+  /** What its user called it. */
   name: z.string(),
+  /** The user in whose name it acts. */
   userId: z.string(),
+  /** That user's name. */
   userName: z.string(),
   /** Null if the token has all rights of its user. */
   scope: z.array(ruleSchema).nullable(),
+  /** When it was issued. */
   createdAt: timestampSchema,
+  /** When it stops working. */
   expiresAt: timestampSchema,
+  /** The node that issued it. All nodes accept it. */
   node: nodeIdSchema,
+  /** Only a valid token is accepted. */
   state: z.enum(["valid", "expired", "revoked"]),
 });
 export type ApiTokenView = z.infer<typeof apiTokenViewSchema>;

@@ -120,10 +120,15 @@ export const secondFactorPolicyChangeSchema = z.strictObject({
 });
 export type SecondFactorPolicyChange = z.infer<typeof secondFactorPolicyChangeSchema>;
 
+/** A set of rights that users can be given. */
 export const roleViewSchema = z.object({
+  /** Users have the role by this name. */
   name: roleNameSchema,
+  /** What the role is for. */
   description: z.string(),
+  /** What it allows. */
   rules: z.array(ruleSchema),
+  /** A built-in role cannot be changed or removed. */
   builtIn: z.boolean(),
 });
 export type RoleView = z.infer<typeof roleViewSchema>;

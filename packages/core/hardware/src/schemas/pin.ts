@@ -35,7 +35,9 @@ export type Edges = z.infer<typeof edgesSchema>;
 /** `low` and `high` are logical levels: `activeLow` inverts the line. */
 export const inputModeSchema = z.strictObject({
   kind: z.literal("input"),
+  /** The pull resistor. */
   pull: pullSchema.default("none"),
+  /** Whether a low voltage reads as `high`. */
   activeLow: z.boolean().default(false),
   /** The edges that are reported as changes. */
   edges: edgesSchema.default("none"),
@@ -45,6 +47,7 @@ export const inputModeSchema = z.strictObject({
 
 export const outputModeSchema = z.strictObject({
   kind: z.literal("output"),
+  /** Whether `high` gives a low voltage. */
   activeLow: z.boolean().default(false),
   drive: z.enum(["push-pull", "open-drain", "open-source"]).default("push-pull"),
   /** The level when the pin is granted, and after a restart unless the last value is kept. */

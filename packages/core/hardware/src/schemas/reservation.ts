@@ -74,6 +74,7 @@ const terms = {
 
 /** Body of `POST /api/v2/pins`: a claim on one pin or device of one node. */
 export const reservationRequestSchema = z.strictObject({
+  /** The node that has the pin. */
   node: nodeIdSchema,
   resource: gpioResourceTextSchema.describe(
     "A pin or device, such as GPIO17, header:11, i2c-1:0x48 or spi-0.0",
@@ -101,17 +102,22 @@ export type Holder = z.infer<typeof holderSchema>;
 
 /** A granted or queued reservation, stored as `gpio-reservations/<id>` in its owner's document. It is deleted when it ends. */
 export const reservationRecordSchema = z.object({
+  /** Identifies the reservation, not the pin. */
   id: reservationIdSchema,
   /** Canonical: `GPIO18`, `i2c-1:0x48`, `spi-0.0`, `mcp23017@1-20:3`. */
   resource: z.string().max(16),
   ...terms,
+  /** Whether its value is kept across a restart. */
   keep: z.boolean(),
+  /** The user who reserved it. */
   holder: holderSchema,
+  /** Whether it has the pin, or is in the queue. */
   state: z.enum(["granted", "waiting"]),
   /** Null while it waits. */
   token: fencingTokenSchema.nullable(),
   /** When it was requested. Requests of equal priority are queued in the order of `id`. */
   requestedAt: timestampSchema,
+  /** Null while it waits. */
   grantedAt: timestampSchema.nullable(),
   /** When a queued request gives up. */
   waitsUntil: timestampSchema.nullable(),
@@ -157,7 +163,9 @@ export type DesiredRecord = z.infer<typeof desiredRecordSchema>;
 /** A reservation as the API returns it. */
 export const gpioViewSchema = z.object({
   ...reservationRecordSchema.omit({ requestKey: true }).shape,
+  /** The id of the node that has the pin. */
   node: nodeIdSchema,
+  /** That node's name. */
   nodeName: z.string(),
   /** BCM number of a pin; null for a device on a bus, and for an expander's pin. */
   gpio: z.int().nullable(),
@@ -165,6 +173,7 @@ export const gpioViewSchema = z.object({
   position: z.int().nullable(),
   /** The lease's remaining time when the owner answered; null if it has no end, or is unknown. */
   remainingMs: z.number().nullable(),
+  /** The pin's state, as its node last reported it. */
   observed: remoteValueSchema(observedSchema),
   /** A deferred write that the owner has not processed yet. */
   pending: desiredRecordSchema.omit({ signature: true, id: true, node: true }).nullable(),

@@ -154,14 +154,23 @@ export const appBackupSchema = z.object({
 });
 
 export const appSummarySchema = z.object({
+  /** Unique in the mesh. */
   name: text,
+  /** Whether it is a Compose app on nodes, or runs in clusters. */
   kind: z.enum(["compose", "cluster"]),
+  /** Sums up all its instances. */
   state: appStateSchema,
+  /** Why it is not healthy. */
   problem: text.nullable(),
+  /** The ids of the nodes that run a Compose app. */
   nodes: z.array(nodeIdSchema),
+  /** The clusters that run a cluster app. */
   clusters: z.array(text),
+  /** Where a browser reaches it. */
   urls: z.array(text),
+  /** Whether an update would bring a newer image. */
   hasNewerImage: z.boolean(),
+  /** When its latest backup was made. */
   backedUpAt: timestampSchema.nullable(),
 });
 export type AppSummary = z.infer<typeof appSummarySchema>;
@@ -178,17 +187,23 @@ export const backupRiskSchema = z.object({
 });
 export type BackupRisk = z.infer<typeof backupRiskSchema>;
 
+/** A Compose app, with the health of its services on each node. */
 export const appViewSchema = appSummarySchema.extend({
   backupRisks: z
     .array(backupRiskSchema)
     .optional()
     .describe("Why the backups might not bring the app's data back"),
+  /** Rises with each change. */
   revision: z.int(),
+  /** The selector of an app that runs on every node with certain labels. */
   labels: text.nullable(),
+  /** The service that browsers reach under the app's name. */
   web: webSchema.nullable(),
   isCertified: z.boolean().describe("Whether NAME.local has a certificate from the mesh's authority"),
+  /** Where and how often its data is backed up. */
   backup: backupPolicySchema.nullable(),
   operation: ulidSchema.nullable().describe("The operation that is changing the app"),
+  /** The app on each of its nodes. */
   instances: z.array(
     z.object({
       node: nodeIdSchema,

@@ -27,12 +27,15 @@ export * from "./settings.ts";
 export * from "./text.ts";
 export * from "./thermostat.ts";
 
+/** A switch, sensor, thermostat or other device, with its settings and its state. */
 export const deviceSchema = deviceInfoSchema.extend({
+  /** The name of its node. */
   nodeName: z.string(),
   /** Set if its node has a simulated board, so that nothing real is switched or measured. */
   simulated: z.boolean().optional(),
   /** As they were given, without defaults. */
   settings: z.object(deviceSettingsSchema.shape),
+  /** Its current values. */
   state: deviceStateSchema,
   /** Whether it trips at its longest time on if it is a heater, pump or valve without `afterMaxOn`. Not so if release 0.2.0 or an earlier one added it. */
   tripsByDefault: z.boolean().optional(),

@@ -9,6 +9,7 @@ export const pendingChangeSchema = z.object({
   change: z.enum(["create", "update", "delete", "move", "move-in", "rename"]),
   /** With `rename`, the name that its node still uses. */
   formerName: z.string().max(100).optional(),
+  /** When the change was saved. */
   since: timestampSchema,
   state: z.enum(["pending", "failed"]),
   /** Why it has failed. */

@@ -64,10 +64,15 @@ export type MqttPreset = (typeof mqttPresets)[number];
 
 export const mqttAddressSchema = z
   .strictObject({
+    /** The friendly name in Zigbee2MQTT. */
     zigbee2mqtt: topicSchema,
+    /** A Tasmota device's topic. */
     tasmota: topicSchema,
+    /** A Shelly's MQTT prefix. */
     shelly: topicSchema,
+    /** An ESPHome entity's topic, without `/state`. */
     esphome: topicSchema,
+    /** Any other topic that has the state. */
     topic: topicSchema,
     /** Zigbee2MQTT's base topic. */
     baseTopic: topicSchema,
@@ -78,15 +83,20 @@ export const mqttAddressSchema = z
         .string()
         .regex(/^(?!-|\d{4,}$)[\w:-]{1,40}$/, "must be a number from 0 to 999, or a name such as left"),
     ]),
+    /** Where the value is in JSON, such as `ENERGY.Power`. */
     field: z.string().min(1).max(128),
+    /** Where an output with `topic` takes commands. */
     commandTopic: topicSchema,
+    /** Where a cover with `topic` takes a position from 0 (closed) to 100. */
     positionTopic: topicSchema,
+    /** A topic that says `online` or `offline`. */
     availabilityTopic: topicSchema,
     payloadOn: wordSchema,
     payloadOff: wordSchema,
     payloadStop: wordSchema,
     stateOn: wordSchema,
     stateOff: wordSchema,
+    /** A dimmer's number for 100 %. */
     maxLevel: z.int().min(1).max(65_535),
     short: wordSchema,
     long: wordSchema,

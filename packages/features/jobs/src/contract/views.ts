@@ -27,23 +27,31 @@ export type RunState = z.infer<typeof runStateSchema>;
 
 /** One execution of a job on one node. A retry is a new run. */
 export const runSchema = z.object({
+  /** Identifies the run, for reading its output. */
   id: runIdSchema,
+  /** The id of its job. */
   job: jobIdSchema,
   /** Null for a run in a cluster. */
   node: nodeIdSchema.nullable(),
+  /** Where it runs. */
   nodeName: z.string().max(253),
+  /** The cluster in which it runs, if any. */
   cluster: z.string().max(63).optional(),
   /** Counts from 1, for each node and scheduled time. An “anywhere” job counts across nodes. */
   attempt: z.int().positive(),
+  /** How far it has got. */
   state: runStateSchema,
   /** Why it waits, or why it did not succeed. */
   reason: reasonSchema.nullable(),
+  /** Null until its program has exited. */
   exitCode: z.int().nullable(),
   /** The signal that ended it, such as `SIGKILL`. */
   signal: z.string().max(16).nullable(),
   /** Null unless the job has a schedule. */
   scheduledFor: timestampSchema.nullable(),
+  /** When it was queued. */
   createdAt: timestampSchema,
+  /** Null until it starts. */
   startedAt: timestampSchema.nullable(),
   /** When its end was recorded. A lost run may have ended long before. */
   endedAt: timestampSchema.nullable(),
@@ -103,20 +111,29 @@ export function hasJobEnded({ state }: { readonly state: JobState }): boolean {
 
 /** A job without its command and environment, which need a right of their own. */
 export const jobSchema = z.object({
+  /** Identifies the job, also after another one has taken its name. */
   id: jobIdSchema,
+  /** Works in place of the id in paths. */
   name: z.string().max(63),
+  /** Whether it runs once, on a schedule, or as a service. */
   kind: jobKindSchema,
+  /** Sums up its runs. */
   state: jobStateSchema,
   /** Why it waits, has failed or keeps failing, such as `pi-c: not enough memory`. */
   reason: reasonSchema.nullable(),
+  /** Where it runs. */
   placement: placementSchema,
   /** The nodes that each run it. Empty if it runs anywhere or in a cluster. */
   targets: z.array(z.object({ id: nodeIdSchema, name: z.string() })),
+  /** Null unless it repeats. */
   schedule: scheduleSchema.nullable(),
   /** The next scheduled time, or when a service that has ended starts again. */
   nextRunAt: timestampSchema.nullable(),
+  /** Among waiting jobs, a higher one goes first. */
   priority: z.int(),
+  /** The user whose rights it has. */
   submittedBy: z.string().max(256),
+  /** When it was submitted. */
   submittedAt: timestampSchema,
   /** The events of its runs carry this id, on every node. */
   correlationId: correlationIdSchema,

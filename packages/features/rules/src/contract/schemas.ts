@@ -43,6 +43,7 @@ export const ruleNameSchema = dnsLabelSchema;
 const triggerForms = z.discriminatedUnion("type", [
   z.strictObject({
     type: z.literal("change"),
+    /** The device whose change fires the rule. */
     device: deviceNameSchema,
     to: stateWordSchema
       .optional()
@@ -52,15 +53,19 @@ const triggerForms = z.discriminatedUnion("type", [
   }),
   z.strictObject({
     type: z.literal("reading"),
+    /** The device that is read. */
     device: deviceNameSchema,
     channel: channelNameSchema.optional().describe("By default, the device's first channel"),
+    /** Fires when the reading rises above this number or formula. */
     above: thresholdSchema.optional(),
+    /** Fires when the reading falls below this number or formula. */
     below: thresholdSchema.optional(),
     hysteresis: hysteresisSchema.default(0).describe("How far it has to go back before it can fire again"),
     forSeconds: durationOrFormulaSchema.optional().describe("How long it has to stay past the threshold"),
   }),
   z.strictObject({
     type: z.literal("event"),
+    /** The type of event, such as `cluster.node.added`. */
     event: eventSchema.shape.type,
     node: nodeIdSchema.optional().describe("Only events about this node"),
     job: dnsLabelSchema.optional().describe("Only events about the job with this name"),
@@ -80,6 +85,7 @@ const triggerForms = z.discriminatedUnion("type", [
     startDate: z.iso.date().optional().describe("The first day, from which the interval is counted"),
   }),
 ]);
+/** What fires a rule. */
 export const triggerSchema = triggerForms.overwrite(withStandardMidnight);
 export type Trigger = z.infer<typeof triggerSchema>;
 export type TriggerOf<Type extends Trigger["type"]> = Extract<Trigger, { type: Type }>;
@@ -114,9 +120,11 @@ const alertSchema = z.strictObject({
 });
 export type RuleAlert = z.infer<typeof alertSchema>;
 
+/** One thing that a rule does when it fires, or one step of a sequence. */
 export const actionSchema = z.discriminatedUnion("type", [
   z.strictObject({
     type: z.literal("set"),
+    /** The output to set. */
     device: deviceNameSchema,
     value: valueSchema,
     forSeconds: durationOrFormulaSchema
@@ -337,6 +345,7 @@ const pendingChangeSchema = z.object({
 });
 export type PendingChange = z.infer<typeof pendingChangeSchema>;
 
+/** A rule as it was saved, and how it is doing. */
 export const ruleSchema = z.object({
   ...ruleSpecSchema.shape,
   /** Always given, as released clients expect. `specOf` tells whether the rule names it. */
@@ -354,12 +363,15 @@ export const ruleSchema = z.object({
   pending: pendingChangeSchema.optional(),
   /** The user who last saved or enabled it, and whose rights it has. */
   author: z.string().max(256),
+  /** When it was last saved. */
   updatedAt: timestampSchema,
   /** `failing`: it runs, but has a problem. `suspended`: it does not run. `unknown`: its node does not answer. */
   status: z.enum(["active", "disabled", "failing", "suspended", "unknown"]),
+  /** Why it is failing or suspended. */
   problem: z.string().max(1_000).nullable(),
   /** The rule's current activity, such as "Heating". */
   activity: z.string().max(300).nullable(),
+  /** Null if it is not known to have fired. */
   lastFiredAt: timestampSchema.nullable(),
   /** Set while its alarm is raised, even if its node is down. */
   alarm: z.object({ since: timestampSchema }).optional(),

@@ -15,6 +15,7 @@ const PROGRAMS = [
   "scripts/demo/main.ts",
   "scripts/install/build.ts",
   "scripts/install/upgrade.ts",
+  "scripts/openapi/write.ts",
   "test/k3s/main.ts",
 ];
 

@@ -15,6 +15,7 @@ import { build, type Metafile, stop as stopEsbuild } from "esbuild";
 import { buildCli, CLI_FLAGS } from "./build-cli.ts";
 import { buildHelper } from "./build-helper.ts";
 import { buildIfChanged, builtFrom } from "./build-if-changed.ts";
+import { buildOpenApi, OPENAPI_SOURCES, openApiDirectory } from "./build-openapi.ts";
 import { buildUi, manualDirectory, uiDirectory } from "./build-ui.ts";
 import { copyAddons } from "./bundle-addons.ts";
 import { builtinsWhenUsed } from "./bundle-plugins.ts";
@@ -91,6 +92,7 @@ export const PEER_SOURCES: readonly string[] = [
   "scripts/{build-ui,peer-bundle,precompress}.ts",
   "scripts/root-{actions-plugin,entry,loader}.ts",
   "scripts/cli-package/*.ts",
+  ...OPENAPI_SOURCES,
   "{package.json,pnpm-lock.yaml,tsconfig.base.json}",
 ];
 
@@ -148,6 +150,9 @@ async function buildPrograms(): Promise<void> {
   writeFileSync(join(bundleDirectory, "pi-controller"), LAUNCHER, { mode: 0o755 });
   symlinkSync("pi-controller", join(bundleDirectory, "pictl"));
   cpSync(uiDirectory, join(bundleDirectory, "ui"), { recursive: true });
+  await buildOpenApi();
+  for (const name of ["v1.json", "v2.json"])
+    cpSync(join(openApiDirectory, name), join(bundleDirectory, "openapi", name));
   copyAddons(bundleDirectory, repositoryRoot);
   await buildHelper(bundleDirectory);
   await buildCli(bundleDirectory, repositoryManifest().version);

@@ -2,7 +2,9 @@
 // With `--check`, it only reports whether they are up to date.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { loadPublicDocument } from "./build-openapi.ts";
 import { repositoryRoot } from "./processes.ts";
+import { apiSchemasPage } from "./reference/api-schemas.ts";
 import { commandsPage } from "./reference/commands.ts";
 import { customResourceFiles } from "./reference/custom-resources.ts";
 import { errorsPage } from "./reference/errors.ts";
@@ -14,15 +16,18 @@ import { routeTable } from "./reference/route-table.ts";
 import { routesPage } from "./reference/routes.ts";
 import { settingsPage } from "./reference/settings.ts";
 
+const openApi = await loadPublicDocument();
+
 const files: Readonly<Record<string, string>> = {
   "docs/reference/all-settings.md": settingsPage(),
+  "docs/reference/api-schemas.md": apiSchemasPage(openApi),
   "docs/reference/commands.md": commandsPage(),
   "docs/reference/errors.md": errorsPage(),
   "docs/reference/events.md": eventsPage(),
   "docs/reference/file-formats.md": fileFormatsPage(),
   "docs/reference/limits.md": limitsPage(),
   "docs/reference/rights.md": rightsPage(),
-  "docs/reference/routes.md": routesPage(),
+  "docs/reference/routes.md": routesPage(openApi),
   "packages/client/src/generated/routes.ts": routeTable(),
   ...schemaFiles(),
   ...customResourceFiles(),

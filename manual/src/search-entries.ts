@@ -14,10 +14,13 @@ const WEIGHTS: Readonly<Record<string, number>> = {
   Internals: 0.4,
 };
 
+/** Its thousands of fields would double the index, and bury the guides. Only its introduction is searched. */
+const API_SCHEMAS = "docs/reference/api-schemas.md";
+
 /** One entry for each section of a page. The first page has none, because it only repeats the titles of others. */
 export function searchEntries(file: string, source: string, parts: readonly Part[]): SearchEntry[] {
   if (file === HOME) return [];
-  const sections = sectionsOf(markdown.parse(source, {}));
+  const sections = sectionsOf(markdown.parse(source, {})).slice(0, file === API_SCHEMAS ? 1 : undefined);
   const part = partOf(parts, file)?.title ?? "";
   return sections.map(({ body, id, level, title }) => ({
     id: `${urlOf(file)}${level === 1 ? "" : `#${id}`}`,

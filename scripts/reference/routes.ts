@@ -7,16 +7,19 @@ import {
   type Right,
   subjectOf,
 } from "../../packages/core/procedures/src/procedure.ts";
+import type { OpenApiDocument } from "../../packages/edges/http/src/openapi/document.ts";
 import { resources } from "../../packages/edges/http/src/resources/resources.ts";
 import { setupRoutes } from "../../packages/edges/http/src/routes/setup-routes.ts";
 import { memberRoutes } from "../../packages/edges/http/src/testing/ask.ts";
 import { memorySetup } from "../../packages/edges/http/src/testing/memory-acts.ts";
+import { schemaLinks } from "./api-schemas.ts";
 import { code, codeList, page, prose, section, table, titleOf } from "./markdown.ts";
 
 interface DocumentedRoute {
   readonly method: string;
   readonly path: string;
   readonly summary: string;
+  readonly isInternal?: true | undefined;
   /** The fields of its query and body. */
   readonly fields: readonly string[];
   readonly access: "public" | "authenticated" | Right;
@@ -25,13 +28,13 @@ interface DocumentedRoute {
   readonly conditionalRights: Readonly<Record<string, Right>>;
 }
 
-const INTRODUCTION = `Every route of the REST API. [API](api.md) has examples and the conventions, and each peer describes all fields and answers at
-\`/api/v2/openapi.json\`.
+const INTRODUCTION = `Every route of the REST API. [API](api.md) has examples and the conventions, and [API schemas](api-schemas.md) explains the fields.
 
 - **Needs** is the [right](rights.md) that the caller must have. "Login" means any user, and "nothing" means that no login is needed. Some
   requests need more, depending on what they ask for: submitting a job also needs the right to run commands.
 - **Changes** names the kind of [sensitive change](../concepts/rights.md#sensitive-changes) that it makes, if any.
-- **Takes** lists the parameters other than those in the path. They go in the query for \`GET\` and \`DELETE\`, and in the body otherwise.
+- **Takes** gives the fields other than those in the path. They go in the query for \`GET\` and \`DELETE\`, and in the body otherwise.
+- **Internal** routes serve the page, \`pictl\`, other nodes or the set-up. They may change, and \`/api/v2/openapi.json\` leaves them out.
 - Lists of sessions and tokens show your own. Add \`?all=true\` to see everybody's, if you have that right.
 - The routes that end in \`/changes\` are WebSockets, which stream changes as they happen. \`/api/v2/events\` is also one.
 - The routes below \`/api/class/\` call your apps and reach their objects. They are not listed here.`;
@@ -39,7 +42,7 @@ const INTRODUCTION = `Every route of the REST API. [API](api.md) has examples an
 /** The prefix of the procedures that exist only in the tests of the HTTP edge. */
 const TEST_ROUTES = "/api/v2/things";
 
-export function routesPage(): string {
+export function routesPage(document: OpenApiDocument): string {
   const features = Object.entries(contracts).map(([name, contract]) => {
     const exported: readonly unknown[] = Object.values(contract);
     const routes = definitions.filter((definition) => exported.includes(definition)).map(routeOf);
@@ -47,7 +50,7 @@ export function routesPage(): string {
   });
   const sections = [...features, { title: "Logins, setup and other routes", routes: plainRoutes() }]
     .filter(({ routes }) => routes.length > 0)
-    .map(({ title, routes }) => section(title, tableOf(routes)));
+    .map(({ title, routes }) => section(title, tableOf(routes, document)));
   return page("Routes", INTRODUCTION, resourcesSection(), ...sections);
 }
 
@@ -75,6 +78,7 @@ export function routeOf(definition: Definition): DocumentedRoute {
     method,
     path,
     summary: definition.summary,
+    isInternal: "effect" in definition ? definition.http?.isInternal : undefined,
     fields,
     changes,
     access: definition.right,
@@ -96,17 +100,20 @@ export function plainRoutes(): readonly DocumentedRoute[] {
   return [...new Map(routes.map((route) => [nameOf(route), route])).values()];
 }
 
-function tableOf(routes: readonly DocumentedRoute[]): string {
-  const rows = routes
-    .toSorted(byPathAndMethod)
-    .map((route) => [
+function tableOf(routes: readonly DocumentedRoute[], { paths }: OpenApiDocument): string {
+  const rows = routes.toSorted(byPathAndMethod).map((route) => {
+    const operation = paths[route.path]?.[route.method.toLowerCase()];
+    const { answer = "", request = "" } = operation === undefined ? {} : schemaLinks(operation);
+    return [
       code(nameOf(route)),
-      prose(route.summary),
+      `${route.isInternal ? "Internal: " : ""}${prose(route.summary)}`,
       needsOf(route),
       route.changes ?? "",
-      codeList(route.fields),
-    ]);
-  return table(["route", "purpose", "needs", "changes", "takes"], rows);
+      request || codeList(route.fields),
+      answer,
+    ];
+  });
+  return table(["route", "purpose", "needs", "changes", "takes", "answers"], rows);
 }
 
 function needsOf({ access, conditionalRights, fields }: DocumentedRoute): string {

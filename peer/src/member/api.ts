@@ -89,6 +89,7 @@ export function createMemberApi(config: Config, components: MemberApiComponents)
           self: security.useCases.status(undefined).node,
         });
       },
+      readOpenApi: async (api) => (await import("./openapi-files.ts")).readOpenApi(api),
       protoFiles: async () => (await import("@pi-controller/grpc/proto-files")).protoFiles,
     },
     {

@@ -18,7 +18,7 @@ import {
 import { prometheusText } from "./prometheus/text.ts";
 import {
   createRoutes,
-  describeRoutes,
+  loadOpenApi,
   loadWithResources,
   type RouteComponents,
 } from "./routes/create-routes.ts";
@@ -148,9 +148,9 @@ function routeTables(
   components: ApiComponents,
   options: { readonly links: PageLinks; readonly metricsText: () => string; readonly version: string },
 ): { readonly routes: readonly Route[]; readonly loadV1Routes: () => Promise<readonly Route[]> } {
-  const { clock, gateway, logger, procedures, security } = components;
+  const { clock, gateway, logger, procedures } = components;
   const { links, metricsText, version } = options;
-  const described = createRoutes(components, { version, metricsText });
+  const described = createRoutes(components, { metricsText });
   // The OpenAPI document leaves these out: MCP describes itself, links are for the web UI, and report URLs for devices.
   const undescribed = [
     mcpRoute({ gateway, clock, logger, version }),
@@ -162,8 +162,8 @@ function routeTables(
       import("./v1/routes.ts"),
       import("./v1/adapter.ts"),
     ]);
-    const describe = (some: readonly Route[]) => describeRoutes(some, security, version);
-    return [...v1Routes(described, { gateway, procedures, describe }), ...adaptedRoutes(undescribed)];
+    const openApi = () => loadOpenApi(components, "v1");
+    return [...v1Routes(described, { gateway, procedures, openApi }), ...adaptedRoutes(undescribed)];
   }
   return { routes: [...described, ...undescribed], loadV1Routes };
 }

@@ -3,6 +3,7 @@ import { gpioView, reservationId, STALE_TOKEN, TOKEN } from "@pi-controller/pins
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { problemSchema } from "@pi-controller/schema";
 import { describe, expect, it, vi } from "vitest";
+import { memberDocument } from "./testing/ask.ts";
 import type { UserName } from "./testing/memory-security.ts";
 import { nodeId } from "./testing/samples.ts";
 import { asUser, startApi, type TestApi } from "./testing/start-api.ts";
@@ -56,11 +57,8 @@ describe("the GPIO routes", () => {
     expect(await left.json()).toMatchObject({ pending: { value: { level: "high" } } });
   });
 
-  it("document every status of the owner in the OpenAPI document", async () => {
-    const api = await startApi();
-    const document = (await (await send(api, "GET", "/api/v2/openapi.json")).json()) as {
-      readonly paths: Record<string, Record<string, { readonly responses: Record<string, unknown> }>>;
-    };
+  it("document every status of the owner in the OpenAPI document", () => {
+    const document = memberDocument();
     const statusesOf = (method: string, path: string) =>
       Object.keys(document.paths[path]?.[method]?.responses ?? {}).map(Number);
     // Source: the table of refusals of `gpio.call` in docs/internals/protocol/pins.md.

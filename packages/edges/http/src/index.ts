@@ -9,7 +9,7 @@ export type {
   SharedPort,
 } from "./http2/grpc-handover.ts";
 export type { NamedKind } from "./names/names.ts";
-export { jsonSchemaOf } from "./openapi/schemas.ts";
+export { jsonSchemaOf } from "./openapi/json-schema.ts";
 export type { ApiLimits, ApiOptions } from "./options.ts";
 export type { InstallationPort } from "./routes/enrolment-routes.ts";
 export type { UnclaimedUseCases } from "./routes/setup-routes.ts";

@@ -5,21 +5,12 @@ import { Ajv2020 } from "ajv/dist/2020.js";
 import addFormats from "ajv-formats";
 import { describe, expect, it } from "vitest";
 import { cookieNames } from "./access/cookies.ts";
-import { openApiDocument } from "./openapi/document.ts";
-import { createRoutes } from "./routes/create-routes.ts";
-import type { Route } from "./routes/route.ts";
-import { memoryComponents } from "./testing/memory-components.ts";
+import { memberDocument, memberRoutes as routes } from "./testing/ask.ts";
 import { moreRequests, routeRequests } from "./testing/route-requests.ts";
 import { meshEvent, nodeId } from "./testing/samples.ts";
 import { asUser, startApi } from "./testing/start-api.ts";
 
-const options = { version: "1", sessionCookie: "session" };
-
-function routes(): readonly Route[] {
-  return createRoutes(memoryComponents(), { version: "1.2.3", metricsText: () => "" });
-}
-
-const document = await openApiDocument(routes(), options);
+const document = memberDocument();
 
 type Json = { readonly [key: string]: Json | undefined };
 
@@ -42,11 +33,11 @@ describe("the OpenAPI document", () => {
   it("lists the resources of all features as the choices of a rule", () => {
     const { schemas } = (document as unknown as Json)["components"] ?? {};
     const { resources } = accessModelOf(Object.values(manifests));
-    expect(JSON.stringify(schemas?.["RoleChange"])).toContain(`"enum":${JSON.stringify(resources)}`);
+    expect(JSON.stringify(schemas?.["RolesPutRequestRule"])).toContain(`"enum":${JSON.stringify(resources)}`);
   });
 
   it("is valid OpenAPI 3.1", async () => {
-    const result = await new Validator().validate(structuredClone(document));
+    const result = await new Validator().validate(JSON.parse(JSON.stringify(document)));
     expect(result.errors ?? []).toEqual([]);
     expect(result.valid).toBe(true);
     expect(document).toMatchObject({ openapi: "3.1.1", info: { version: "1" } });
@@ -76,7 +67,7 @@ describe("the OpenAPI document", () => {
     };
     visit(document, "");
     expect(found).toEqual([]);
-    expect(document.components.schemas["MetricsSample"]).toMatchObject({
+    expect(document.components.schemas["NodesMetricsResponseHistoryItem"]).toMatchObject({
       properties: { load: { items: { type: "number" }, minItems: 3, maxItems: 3 } },
     });
   });
@@ -97,6 +88,7 @@ describe("the OpenAPI document", () => {
       "429",
       "500",
       "503",
+      "default",
     ]);
   });
 

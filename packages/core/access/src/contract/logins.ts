@@ -69,7 +69,7 @@ export const beginSecondFactor = procedure({
   isSampled: true,
   isOpenBeforeSecondFactor: true,
   errors: ["ALREADY_EXISTS"],
-  http: { method: "POST", path: `${secondFactor}/begin` },
+  http: { method: "POST", path: `${secondFactor}/begin`, isInternal: true },
 });
 
 export const confirmSecondFactor = procedure({
@@ -84,7 +84,7 @@ export const confirmSecondFactor = procedure({
   right: "authenticated",
   isOpenBeforeSecondFactor: true,
   errors: ["ALREADY_EXISTS", "FAILED_PRECONDITION"],
-  http: { method: "POST", path: `${secondFactor}/confirm` },
+  http: { method: "POST", path: `${secondFactor}/confirm`, isInternal: true },
 });
 
 export const verifySecondFactor = procedure({
@@ -156,7 +156,7 @@ export const createStopPass = procedure({
   isFrequent: true,
   idempotency: "none",
   errors: [],
-  http: { method: "POST", path: `${session}/stop-pass` },
+  http: { method: "POST", path: `${session}/stop-pass`, isInternal: true },
 });
 
 /** Carries the secret to which the web UI binds its sessions. A refusal for lack of it names this as its field. */
@@ -201,7 +201,7 @@ export const createFailoverPass = procedure({
   isFrequent: true,
   idempotency: "none",
   errors: [],
-  http: { method: "POST", path: `${session}/failover-pass` },
+  http: { method: "POST", path: `${session}/failover-pass`, isInternal: true },
 });
 
 export const listSessions = procedure({
@@ -287,7 +287,7 @@ export const findTerminalLogin = procedure({
   effect: "read",
   // The code is a secret, so the audit log shows who tried one.
   isSecret: true,
-  http: { method: "POST", path: "/api/v2/terminal-logins/find" },
+  http: { method: "POST", path: "/api/v2/terminal-logins/find", isInternal: true },
 });
 
 export const approveTerminalLogin = procedure({
@@ -301,5 +301,5 @@ export const approveTerminalLogin = procedure({
   changes: "credentials",
   announcement: "gave a program an API token",
   isUntimed: true,
-  http: { method: "POST", path: "/api/v2/terminal-logins/approve" },
+  http: { method: "POST", path: "/api/v2/terminal-logins/approve", isInternal: true },
 });

@@ -58,7 +58,7 @@ export const listUserNames = procedure({
   right: "authenticated",
   effect: "read",
   errors: [],
-  http: { method: "GET", path: "/api/v2/user-names" },
+  http: { method: "GET", path: "/api/v2/user-names", isInternal: true },
 });
 
 export const createUser = procedure({

@@ -1,18 +1,12 @@
 import { STATUS_CODES } from "node:http";
 import { JSON_LINES } from "@pi-controller/procedures/contract";
 import { EXTENDED_JSON } from "@pi-controller/procedures/v1";
-import { mapInTurns, nextTurn } from "@pi-controller/runtime/turns";
 import { type ErrorCode, idempotencyKeySchema, statusOfCode } from "@pi-controller/schema";
 import type * as z from "zod";
 import { accessText } from "../access/route-access.ts";
 import type { AnswerSpec, RouteSpec } from "../routes/route.ts";
-import {
-  type JsonSchema,
-  jsonSchemaOf,
-  namedSchemas,
-  schemaOrReference,
-  withSharedDefinitions,
-} from "./schemas.ts";
+import { type JsonSchema, jsonSchemaOf } from "./json-schema.ts";
+import { COOKIE_PLACEHOLDER } from "./served-document.ts";
 
 const COMMON_ERRORS: readonly ErrorCode[] = [
   "PERMISSION_DENIED",
@@ -54,45 +48,71 @@ const requestHeaders: Readonly<Record<NonNullable<RouteSpec["headers"]>[number],
 /** The security schemes; any one of them is enough. */
 const LOGINS = ["session", "bearer", "clientCertificate"] as const;
 
-interface DocumentOptions {
-  readonly version: string;
-  /** The cookie's name over TLS, which differs for each node. */
-  readonly sessionCookie: string;
+/** How one version of the API describes its schemas. */
+export interface Schemas {
+  /** @returns an object schema with the fields of a path or a query */
+  parameters(schema: z.ZodObject, route: RouteSpec): JsonSchema;
+  body(schema: z.ZodType, route: RouteSpec): JsonSchema;
+  answer(schema: z.ZodType, route: RouteSpec): JsonSchema;
+  /** What the results of the other methods refer to. It must have `Problem`. */
+  named(): Record<string, JsonSchema>;
 }
 
-/** Builds the OpenAPI 3.1 document for a list of routes. That takes seconds on a Pi, so it is done in short turns. */
-export async function openApiDocument(routes: readonly RouteSpec[], options: DocumentOptions) {
-  const paths: Record<string, Record<string, JsonSchema>> = {};
-  const shared: Record<string, JsonSchema> = {};
-  for (const route of routes) {
-    const { definitions, part } = withSharedDefinitions(await operationOf(route));
-    paths[route.path] = { ...paths[route.path], [route.method.toLowerCase()]: part };
-    Object.assign(shared, definitions);
-  }
+/** By media type. */
+export type Content = Record<string, { schema: JsonSchema; example?: unknown }>;
+
+export interface Operation extends JsonSchema {
+  readonly operationId: string;
+  readonly parameters: readonly JsonSchema[];
+  readonly requestBody?: { readonly required: boolean; readonly content: Content };
+  /** By status. */
+  readonly responses: Record<string, Response>;
+}
+
+interface Response {
+  readonly description: string;
+  readonly headers?: JsonSchema;
+  readonly content?: Content;
+}
+
+export interface OpenApiDocument extends JsonSchema {
+  /** By path, and by method in lower case. */
+  readonly paths: Record<string, Record<string, Operation>>;
+  readonly components: { readonly schemas: Record<string, JsonSchema>; readonly securitySchemes: JsonSchema };
+}
+
+export const schemaUri = (name: string): string => `#/components/schemas/${name}`;
+
+/** Builds the OpenAPI 3.1 document for a list of routes. That takes half a minute on a Pi, so the build does it. */
+export function openApiDocument(
+  routes: readonly RouteSpec[],
+  version: string,
+  schemas: Schemas,
+): OpenApiDocument {
+  const paths: OpenApiDocument["paths"] = {};
+  for (const route of routes)
+    paths[route.path] = { ...paths[route.path], [route.method.toLowerCase()]: operationOf(route, schemas) };
   return {
     openapi: "3.1.1",
     jsonSchemaDialect: "https://json-schema.org/draft/2020-12/schema",
     info: {
       title: "Pi-Controller",
-      version: options.version,
+      version,
       description: "The API of one peer. Every peer serves the whole mesh.",
       license: { name: "Apache-2.0", identifier: "Apache-2.0" },
     },
     servers: [{ url: "/" }],
     paths,
-    components: {
-      schemas: { ...(await namedSchemas()), ...shared },
-      securitySchemes: securitySchemes(options.sessionCookie),
-    },
+    components: { schemas: schemas.named(), securitySchemes: securitySchemes() },
   };
 }
 
-function securitySchemes(sessionCookie: string): Record<(typeof LOGINS)[number], JsonSchema> {
+function securitySchemes(): Record<(typeof LOGINS)[number], JsonSchema> {
   return {
     session: {
       type: "apiKey",
       in: "cookie",
-      name: sessionCookie,
+      name: COOKIE_PLACEHOLDER,
       description:
         "Set by logging in. Each node has its own cookie, whose name has no `__Host-` prefix over plain HTTP",
     },
@@ -101,13 +121,10 @@ function securitySchemes(sessionCookie: string): Record<(typeof LOGINS)[number],
   };
 }
 
-async function operationOf(route: RouteSpec): Promise<JsonSchema> {
-  const answers = await mapInTurns(
-    Object.entries(route.answers),
-    ([status, answer]) => [status, responseOf(answer)] as const,
+function operationOf(route: RouteSpec, schemas: Schemas): Operation {
+  const answers = Object.entries(route.answers).map(
+    ([status, answer]) => [status, responseOf(answer, (schema) => schemas.answer(schema, route))] as const,
   );
-  const requestBody = requestBodyOf(route);
-  await nextTurn();
   return {
     operationId: route.operationId,
     tags: [route.tag],
@@ -116,11 +133,11 @@ async function operationOf(route: RouteSpec): Promise<JsonSchema> {
     security: route.access === "public" ? [] : LOGINS.map((login) => ({ [login]: [] })),
     "x-access": accessText(route.access, route.policy?.withForce),
     parameters: [
-      ...parametersOf(route.params, "path"),
-      ...parametersOf(route.query, "query"),
+      ...parametersOf(route.params && schemas.parameters(route.params, route), "path"),
+      ...parametersOf(route.query && schemas.parameters(route.query, route), "query"),
       ...(route.headers ?? []).map((name) => ({ name, in: "header", ...requestHeaders[name] })),
     ],
-    ...requestBody,
+    ...requestBodyOf(route, schemas),
     responses: {
       ...problemResponses(route),
       ...Object.fromEntries(answers),
@@ -128,18 +145,19 @@ async function operationOf(route: RouteSpec): Promise<JsonSchema> {
   };
 }
 
-function requestBodyOf({ body, bodyOptional, upload }: RouteSpec): JsonSchema {
+function requestBodyOf(route: RouteSpec, schemas: Schemas): Pick<Operation, "requestBody"> {
+  const { body, bodyOptional, upload } = route;
   if (body !== undefined) {
-    const content = { "application/json": { schema: schemaOrReference(body, "input") } };
+    const content = { "application/json": { schema: schemas.body(body, route) } };
     return { requestBody: { required: bodyOptional !== true, content } };
   }
   const content = { "application/octet-stream": { schema: { type: "string", format: "binary" } } };
   return upload === undefined ? {} : { requestBody: { required: true, content } };
 }
 
-function parametersOf(schema: z.ZodObject | undefined, place: "path" | "query"): JsonSchema[] {
+function parametersOf(schema: JsonSchema | undefined, place: "path" | "query"): JsonSchema[] {
   if (schema === undefined) return [];
-  const { properties, required = [] } = jsonSchemaOf(schema, "input") as {
+  const { properties, required = [] } = schema as {
     properties: Record<string, JsonSchema>;
     required?: readonly string[];
   };
@@ -151,25 +169,30 @@ function parametersOf(schema: z.ZodObject | undefined, place: "path" | "query"):
   }));
 }
 
-function responseOf(answer: AnswerSpec): JsonSchema {
+type Describe = (schema: z.ZodType) => JsonSchema;
+
+function responseOf(answer: AnswerSpec, describe: Describe): Response {
   const names = [...(answer.headers ?? []), "X-Correlation-Id"];
   return {
     description: answer.description,
     headers: Object.fromEntries(names.map((name) => [name, headers[name]])),
-    ...contentOf(answer),
+    ...contentOf(answer, describe),
   };
 }
 
-function contentOf({ body, extendedBody, isStreamable }: AnswerSpec): JsonSchema {
+function contentOf(
+  { body, extendedBody, isStreamable }: AnswerSpec,
+  describe: Describe,
+): Pick<Response, "content"> {
   if (body === null) return {};
   if (typeof body === "string") return { content: { [body]: { schema: { type: "string" } } } };
-  const json = (schema: z.ZodType) => ({ schema: schemaOrReference(schema, "output") });
+  const json = (schema: z.ZodType) => ({ schema: describe(schema) });
   const extended = extendedBody && { [EXTENDED_JSON]: json(extendedBody) };
   const lines = isStreamable && { [JSON_LINES]: { schema: { type: "string" } } };
   return { content: { "application/json": json(body), ...extended, ...lines } };
 }
 
-function problemResponses(route: RouteSpec): JsonSchema {
+function problemResponses(route: RouteSpec): Record<string, Response> {
   const takesInput = [route.params, route.query, route.body, route.headers].some(
     (part) => part !== undefined,
   );
@@ -181,7 +204,7 @@ function problemResponses(route: RouteSpec): JsonSchema {
     const meaning = route.meanings?.[code];
     return meaning === undefined ? code : `${code} (${meaning})`;
   };
-  const responses: JsonSchema = {};
+  const responses: Record<string, Response> = {};
   for (const [status, codes] of codesOf)
     responses[status] = problemResponse(status, codes.map(named).join(", "));
   const ofBody = route.body === undefined && route.upload === undefined ? [] : [413, 415];
@@ -189,9 +212,10 @@ function problemResponses(route: RouteSpec): JsonSchema {
   return responses;
 }
 
-function problemResponse(status: number, codes: string): JsonSchema {
-  return {
-    description: `${STATUS_CODES[status] ?? "Error"}: ${codes}`,
-    content: { "application/problem+json": { schema: { $ref: "#/components/schemas/Problem" } } },
-  };
+function problemResponse(status: number, codes: string): Response {
+  return { description: `${STATUS_CODES[status] ?? "Error"}: ${codes}`, content: problemContent() };
+}
+
+export function problemContent(): Content {
+  return { "application/problem+json": { schema: { $ref: schemaUri("Problem") } } };
 }

@@ -1,3 +1,4 @@
+import type { Readable } from "node:stream";
 import type { Gateway, SecurityUseCases } from "@pi-controller/access";
 import type { Procedures } from "@pi-controller/procedures";
 import type { DownloadImplementation } from "@pi-controller/procedures/download";
@@ -6,8 +7,8 @@ import type { UploadImplementation } from "@pi-controller/procedures/upload";
 import type { Health } from "@pi-controller/schema";
 import type { AcceptKeyedReport } from "@pi-controller/schema/payload";
 import type { Caller } from "../access/caller.ts";
-import { cookieNames } from "../access/cookies.ts";
 import type { PeerProtocol } from "../access/route-access.ts";
+import type { ReadOpenApi } from "../openapi/served-document.ts";
 import type { EventReader } from "../stream/event-streams.ts";
 import {
   enrolmentRoutes,
@@ -43,6 +44,7 @@ export interface RouteComponents {
   readonly procedures: Procedures;
   /** Loads the text of the gRPC edge's .proto files, by file name. */
   readonly protoFiles?: () => Promise<Readonly<Record<string, string>>>;
+  readonly readOpenApi?: ReadOpenApi;
   /** The request methods and gossip topics of this peer, for the inventory. */
   readonly peerProtocols?: () => readonly PeerProtocol[];
 }
@@ -50,17 +52,13 @@ export interface RouteComponents {
 /** Lists all routes of a member. The router, the OpenAPI document and the inventory all read this list. */
 export function createRoutes(
   components: RouteComponents,
-  options: { readonly version: string; readonly metricsText: () => string },
+  options: { readonly metricsText: () => string },
 ): readonly Route[] {
   const { gateway, health, security, procedures } = components;
   const maySeeChecks = ({ principal }: Caller) =>
     principal !== undefined && security.authorize(principal, healthAccess) === undefined;
-  let document: Promise<unknown> | undefined;
-  const openApi = () =>
-    (document ??= loadWithResources(routes, components).then((all) =>
-      describeRoutes(all, security, options.version),
-    ));
-  const routes: readonly Route[] = [
+  const openApi = () => loadOpenApi(components, "v2");
+  return [
     // First, because the router searches in order, and these get the most requests.
     ...relayRoutes(components.relays ?? [], gateway),
     ...procedureRoutes(procedures, gateway),
@@ -79,7 +77,6 @@ export function createRoutes(
     ...(components.downloads ?? []).map((download) => downloadRoute(download, gateway)),
     ...(components.uploads ?? []).map((upload) => uploadRoute(upload, gateway)),
   ];
-  return routes;
 }
 
 /** Completes a member's routes with those that are derived for resources. /api/v1 has none of these. */
@@ -90,13 +87,11 @@ export async function loadWithResources(
   return (await import("../resources/routes.ts")).withResources(routes, components);
 }
 
-/** Builds the OpenAPI document of some routes. */
-export async function describeRoutes(
-  routes: readonly Route[],
-  security: Pick<SecurityUseCases, "status">,
-  version: string,
-): Promise<unknown> {
-  const { openApiDocument } = await import("../openapi/document.ts");
-  const sessionCookie = cookieNames(security.status(undefined).node, true).session;
-  return openApiDocument(routes, { version, sessionCookie });
+/** Reads the OpenAPI document of one version of the API. @throws MeshError UNIMPLEMENTED if this peer has none */
+export async function loadOpenApi(
+  { readOpenApi, security }: Pick<RouteComponents, "readOpenApi" | "security">,
+  api: "v1" | "v2",
+): Promise<Readable> {
+  const { servedDocument } = await import("../openapi/served-document.ts");
+  return servedDocument(await readOpenApi?.(api), security.status(undefined).node);
 }

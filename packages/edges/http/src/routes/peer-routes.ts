@@ -11,7 +11,7 @@ import { type Route, type RouteAnswer, route } from "./route.ts";
 interface Components {
   /** Prometheus' text format. */
   readonly metricsText: () => string;
-  /** The OpenAPI document of all routes. */
+  /** Reads the OpenAPI document of /api/v2. */
   readonly openApi: () => Promise<unknown>;
 }
 

@@ -12,7 +12,7 @@ import { hasBody, JSON_LINES } from "@pi-controller/procedures/contract";
 import { type ErrorCode, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { clientHas, entityTag, revisionOf, revisionsOfIfMatch } from "../http/entity-tag.ts";
-import { jsonSchemaOf } from "../openapi/schemas.ts";
+import { jsonSchemaOf } from "../openapi/json-schema.ts";
 import { idempotencyKeyOf } from "./idempotency-key.ts";
 import type { RevisionComponents } from "./revisions.ts";
 import { type AnswerSpec, type RawRequest, type Route, type RouteAnswer, type RouteSpec } from "./route.ts";
@@ -184,6 +184,7 @@ function specOf(definition: ProcedureDefinition, http: HttpBinding): RequestSpec
     params: inPath.length === 0 ? undefined : fieldsOf(input, inPath),
     query: hasBody(method) ? undefined : others,
     ...(http.looseField !== undefined && { isLoose: true }),
+    ...(http.isInternal && { isInternal: true }),
     body,
     maxBodyBytes: http.maxBodyBytes,
     headers: headersOf(definition, method),

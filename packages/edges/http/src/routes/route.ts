@@ -45,6 +45,8 @@ export interface RouteSpec {
   readonly operationId: string;
   /** It adds a method to a resource, which /api/v1 lacks. */
   readonly isDerived?: true;
+  /** See `HttpBinding.isInternal`. */
+  readonly isInternal?: true;
   /** The OpenAPI tag, such as `nodes`. */
   readonly tag: string;
   readonly summary: string;

@@ -42,6 +42,7 @@ export function setupRoutes({ setup }: { readonly setup: UnclaimedUseCases }): r
     route({
       method: "POST",
       path: "/api/v2/setup/code",
+      isInternal: true,
       operationId: "revealSetupCode",
       tag: "enrolment",
       summary: "Get the set-up code for the user and password that you gave Raspberry Pi Imager",
@@ -58,6 +59,7 @@ export function setupRoutes({ setup }: { readonly setup: UnclaimedUseCases }): r
     route({
       method: "POST",
       path: "/api/v2/setup",
+      isInternal: true,
       operationId: "setUp",
       tag: "enrolment",
       summary: "Create a mesh with this node and its first admin",
@@ -91,6 +93,7 @@ function restoreRoutes(setup: UnclaimedUseCases): readonly Route[] {
     route({
       ...withBackup,
       path: "/api/v2/setup/preview-backup",
+      isInternal: true,
       operationId: "previewBackup",
       summary: "Show which mesh and nodes a backup contains, before restoring it",
       action: "preview backup",
@@ -104,6 +107,7 @@ function restoreRoutes(setup: UnclaimedUseCases): readonly Route[] {
     route({
       ...withBackup,
       path: "/api/v2/setup/restore",
+      isInternal: true,
       operationId: "restoreMesh",
       summary: "Create a mesh from a backup, with this node as its first",
       action: "restore mesh",

@@ -1,4 +1,6 @@
 import { WebSocket } from "ws";
+import type { OpenApiDocument } from "../openapi/document.ts";
+import { publicDocument } from "../openapi/public-document.ts";
 import { createRoutes } from "../routes/create-routes.ts";
 import type { Route } from "../routes/route.ts";
 import { memoryComponents } from "./memory-components.ts";
@@ -6,7 +8,20 @@ import { routeRequests } from "./route-requests.ts";
 
 /** The actual route table that a member serves. */
 export function memberRoutes(): readonly Route[] {
-  return createRoutes(memoryComponents(), { version: "1", metricsText: () => "" });
+  return createRoutes(memoryComponents(), { metricsText: () => "" });
+}
+
+/** Describes those routes, including the internal ones, without the notes that the build takes from the sources. */
+export function memberDocument(): OpenApiDocument {
+  const routes = memberRoutes().map(({ isInternal: _isInternal, ...route }) => route);
+  const sources = {
+    constants: new Map(),
+    examples: {},
+    fieldComments: new Map(),
+    namedKinds: [],
+    typeNames: {},
+  };
+  return publicDocument(routes, "1", sources);
 }
 
 export const nameOf = ({ method, path }: Pick<Route, "method" | "path">) => `${method} ${path}`;

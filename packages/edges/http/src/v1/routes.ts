@@ -1,6 +1,5 @@
 // /api/v1, as it was released. This module is loaded by the first request for it.
 import type { ProcedureDefinition } from "@pi-controller/procedures";
-import { V2 } from "@pi-controller/procedures/v1";
 import type * as z from "zod";
 import type { RevisionComponents } from "../routes/revisions.ts";
 import type { RawRequest, Route } from "../routes/route.ts";
@@ -10,15 +9,12 @@ import { rightsAdapters } from "./rights.ts";
 import { ruleAdapters } from "./rules.ts";
 
 interface Components extends RevisionComponents {
-  /** Builds the OpenAPI document of some routes. */
-  readonly describe: (routes: readonly Route[]) => Promise<unknown>;
+  /** Reads the OpenAPI document of /api/v1. */
+  readonly openApi: () => Promise<unknown>;
 }
 
 /** Adapts a member's routes. */
-export function v1Routes(
-  routes: readonly Route[],
-  { describe, ...components }: Components,
-): readonly Route[] {
+export function v1Routes(routes: readonly Route[], { openApi, ...components }: Components): readonly Route[] {
   async function read<Output extends z.ZodType>(
     request: RawRequest,
     definition: ProcedureDefinition<z.ZodObject, Output>,
@@ -26,17 +22,12 @@ export function v1Routes(
     const { peek } = await import("../routes/revisions.ts");
     return (await peek(components, definition, request)).output as z.output<Output>;
   }
-  let document: Promise<unknown> | undefined;
   const withOwnDocument = (route: Route): Route => ({
     ...route,
-    async answer() {
-      document ??= describe([...adapted, ...routes.filter(({ path }) => !path.startsWith(V2))]);
-      return { status: 200, body: await document };
-    },
+    answer: async () => ({ status: 200, body: await openApi() }),
   });
   const adapters = { ...deviceAdapters(read), ...ruleAdapters(read), ...rightsAdapters };
-  const adapted: readonly Route[] = adaptedRoutes(routes, adapters).map((route) =>
+  return adaptedRoutes(routes, adapters).map((route) =>
     route.operationId === "getOpenApi" ? withOwnDocument(route) : route,
   );
-  return adapted;
 }

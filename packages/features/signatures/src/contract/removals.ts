@@ -26,7 +26,7 @@ export const planRemoval = procedure({
   right: "authenticated",
   effect: "read",
   errors: ["NOT_FOUND"],
-  http: { method: "GET", path: "/api/v2/removal-plans/{kind}/{id}" },
+  http: { method: "GET", path: "/api/v2/removal-plans/{kind}/{id}", isInternal: true },
 });
 
 /** A takeover signs and stores each record, and may wait for other nodes. */

@@ -1,0 +1,52 @@
+// Writes the OpenAPI documents into the directory that is its argument. See build-openapi.ts.
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { contracts } from "../../packages/catalog/src/contracts.ts";
+import { definitionsOf } from "../../packages/client/src/definitions.ts";
+import { publicDocument } from "../../packages/edges/http/src/openapi/public-document.ts";
+import { createRoutes, loadWithResources } from "../../packages/edges/http/src/routes/create-routes.ts";
+import { v1Document } from "../../packages/edges/http/src/v1/document.ts";
+import { v1Routes } from "../../packages/edges/http/src/v1/routes.ts";
+import { gatewayRelays } from "../../packages/features/deployments/src/gateway/relays.ts";
+import { namedKinds } from "../../peer/src/member/named-kinds.ts";
+import { repositoryManifest } from "../processes.ts";
+import { examples } from "./examples.ts";
+import { sourceNotes } from "./source-notes.ts";
+import { typeNames } from "./type-names.ts";
+
+/** Stands for all that the routes need to answer a request, since they are only described here. */
+const unused = new Proxy({}, { get: (): unknown => unused }) as never;
+
+const definitions = definitionsOf(contracts);
+const components = {
+  events: unused,
+  gateway: unused,
+  health: unused,
+  identity: unused,
+  installation: unused,
+  openApi: unused,
+  recovery: unused,
+  security: unused,
+  procedures: { definitions: definitions.filter((each) => "effect" in each) } as never,
+  downloads: definitions
+    .filter((each) => "mediaType" in each)
+    .map((definition) => ({ definition, run: unused })),
+  uploads: definitions
+    .filter((each) => "maxBytes" in each)
+    .map((definition) => ({ definition, run: unused })),
+  relays: gatewayRelays(unused),
+};
+const routes = createRoutes(components, { metricsText: unused });
+const { version } = repositoryManifest();
+
+const documents = {
+  v1: v1Document([...v1Routes(routes, components), ...routes], version),
+  v2: publicDocument(await loadWithResources(routes, components), version, {
+    ...sourceNotes,
+    examples,
+    namedKinds: namedKinds(unused),
+    typeNames,
+  }),
+};
+for (const [api, document] of Object.entries(documents))
+  writeFileSync(join(process.argv[2] ?? "", `${api}.json`), JSON.stringify(document));

@@ -36,7 +36,7 @@ const INTRODUCTION = `Every route of the REST API. [API](api.md) has examples an
 - **Takes** gives the fields other than those in the path. They go in the query for \`GET\` and \`DELETE\`, and in the body otherwise.
 - **Internal** routes serve the page, \`pictl\`, other nodes or the set-up. They may change, and \`/api/v2/openapi.json\` leaves them out.
 - Lists of sessions and tokens show your own. Add \`?all=true\` to see everybody's, if you have that right.
-- The routes that end in \`/changes\` are WebSockets, which stream changes as they happen. \`/api/v2/events\` is also one.
+- [Streams](../guides/streams.md), such as \`/api/v2/device-changes\`, answer with server-sent events.
 - The routes below \`/api/class/\` call your apps and reach their objects. They are not listed here.`;
 
 /** The prefix of the procedures that exist only in the tests of the HTTP edge. */

@@ -39,7 +39,7 @@ import {
   revoke,
 } from "../support/acts.ts";
 import { DEFAULT_DETECTOR } from "../support/failure-detector.ts";
-import { pacedFetch } from "../support/paced-fetch.ts";
+import { pacedFetch, textOf } from "../support/paced-fetch.ts";
 import { allSee, Cleanup, joinByToken, PeerProcess } from "../support/peer-process.ts";
 import { clientOf, drive, levelOf, reserveOutput, tokenOf } from "../support/pins.ts";
 import { encodingsOf } from "../support/secrets.ts";
@@ -78,7 +78,7 @@ async function answersOf(peer: PeerProcess): Promise<string> {
     for (const query of ["", "?all=true", "?limit=500"]) {
       for (const headers of [bearerOf(peer.access.apiToken), {}]) {
         const answer = await pacedFetch(peer.url + filled + query, { headers });
-        texts.push(JSON.stringify([...answer.headers]), await answer.text());
+        texts.push(JSON.stringify([...answer.headers]), await textOf(answer));
       }
     }
   }

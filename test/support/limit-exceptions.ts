@@ -65,8 +65,8 @@ export const UNTRIED_LIMITS: Readonly<Record<string, readonly string[]>> = {
     "Connections from one address",
     "Open HTTP/2 requests",
     "Open HTTP/2 requests from one address",
-    "WebSockets",
-    "WebSockets from one address",
+    "Streams and other WebSockets",
+    "Streams and other WebSockets from one address",
   ],
   "It needs a valid archive or a signed release of that size": [
     "A backup of the mesh",

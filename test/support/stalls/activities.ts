@@ -3,7 +3,7 @@ import type { Inventory } from "@pi-controller/schema";
 import { bearer } from "../../../scripts/mesh-setup.ts";
 import { listMcpTools } from "../../compatibility/mcp.ts";
 import { nodeOf } from "../acts.ts";
-import { pacedFetch } from "../paced-fetch.ts";
+import { pacedFetch, textOf } from "../paced-fetch.ts";
 import type { PeerProcess } from "../peer-process.ts";
 import { CONTACT, SENSOR } from "./house.ts";
 import type { Activity } from "./measure.ts";
@@ -27,7 +27,7 @@ export async function everyRead(peer: PeerProcess): Promise<Activity[]> {
         .slice("GET ".length)
         .replaceAll(/([\w-]*)\/\{[^}]+\}/g, (_, kind: string) => `${kind}/${names[kind] ?? "example"}`);
       const response = await pacedFetch(peer.url + path, { headers: bearer(peer.access) });
-      const text = await response.text();
+      const text = await textOf(response);
       const { status } = response;
       if (status >= refusedFrom || NEVER_EXPECTED.includes(status))
         throw new Error(`${name}: ${status} ${text}`);

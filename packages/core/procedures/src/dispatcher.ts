@@ -136,7 +136,8 @@ export class Dispatcher implements Procedures {
       const timeoutMs = poll.waitMs + poll.gatherMs + POLL_ANSWERED_WITHIN_MS;
       return this.call(definition, { ...input, ...poll }, { ...context, signal, timeoutMs });
     };
-    const follower = new Follower({ ...this.#components, reader, poll }, node);
+    const continues = (from: string, to: string) => definition.continues?.(from, to) !== false;
+    const follower = new Follower({ ...this.#components, reader, poll, continues }, node);
     follower.start();
     return { close: () => follower.close() };
   }

@@ -45,10 +45,18 @@ class Numbers implements Feed<number> {
 }
 
 /** Sets up a reader that is already subscribed. */
-async function fixture() {
+async function fixture({
+  feed = new Numbers("1"),
+  position,
+}: {
+  feed?: Numbers;
+  position?: string | undefined;
+} = {}) {
   const clock = new VirtualClock();
   const state = {
-    feed: new Numbers("1"),
+    feed,
+    position,
+    gaps: 0,
     failure: undefined as Error | undefined,
     takesMore: true,
     polls: 0,
@@ -60,6 +68,7 @@ async function fixture() {
   const poll: FollowingComponents<number>["poll"] = async (request, signal) => {
     state.polls++;
     if (state.failure !== undefined) throw state.failure;
+    if (request.cursor === "invalid") throw new MeshError("INVALID_ARGUMENT", "Invalid cursor");
     if (state.isHostile) return { cursor: state.feed.cursor(), changes: [], coalesced: 0 };
     return pollFeed(state.feed, request, () => true, { clock, signal });
   };
@@ -69,6 +78,7 @@ async function fixture() {
       random: seededRandom(1),
       logger: silentLogger,
       poll,
+      continues: (from, to) => from.split(".")[0] === to.split(".")[0],
       nodes: {
         stateOf: () => "alive",
         observe: (listener) => {
@@ -79,7 +89,10 @@ async function fixture() {
         },
       },
       reader: {
-        tell: (message) => {
+        position,
+        tellGap: () => void state.gaps++,
+        tell: (message, reached) => {
+          state.position = reached ?? state.position;
           state.messages.push(message);
           return state.takesMore;
         },
@@ -241,5 +254,25 @@ describe("Follower", () => {
     await clock.advance(60_000);
     expect(state.polls).toBe(polls);
     expect(messages.at(-1)?.kind).toBe("interrupted");
+  });
+});
+
+describe("a reader that resumes", () => {
+  it("gets the changes since its position, even if that is from the hello", async () => {
+    const { feed, position } = (await fixture()).state;
+    feed.add(7);
+    const { state } = await fixture({ feed, position });
+    expect([state.gaps, state.messages.at(-1)]).toEqual([0, { kind: "changes", changes: [7], coalesced: 0 }]);
+  });
+
+  it.each([
+    ["another node", "other-node:1.0"],
+    ["an earlier run of the node", `${NODE}:0.0`],
+    ["nowhere", `${NODE}:invalid`],
+  ])("is told of one gap if its position is from %s, and goes on", async (_origin, position) => {
+    const { clock, kinds, state } = await fixture({ position });
+    state.feed.add();
+    await clock.advance(200);
+    expect([state.gaps, kinds(), state.position]).toEqual([1, ["hello", "changes"], `${NODE}:1.1`]);
   });
 });

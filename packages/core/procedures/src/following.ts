@@ -20,8 +20,17 @@ export type StreamMessage<Change> =
   | { readonly kind: "interrupted"; readonly interrupted: boolean; readonly reason: string };
 
 export interface StreamReader<Change> {
-  /** Always accepts the message, and must not throw. @returns false if the reader cannot take another one yet */
-  tell(message: StreamMessage<Change>): boolean;
+  /** Resumes from a position that an earlier reader was told, by any node. It is not validated. */
+  readonly position?: string | undefined;
+  /**
+   * Always accepts the message, and must not throw.
+   *
+   * @param position where to resume once the message has been handled; undefined if that has not changed
+   * @returns false if the reader cannot take another one yet
+   */
+  tell(message: StreamMessage<Change>, position?: string): boolean;
+  /** Changes may have been missed, before those that follow. Must not throw. */
+  tellGap?(position?: string): void;
   /** Calls back when the reader can take more. */
   ready(again: () => void): Unsubscribe;
 }
@@ -33,6 +42,8 @@ export interface FollowingComponents<Change> {
   readonly nodes: Pick<MeshNodes, "observe" | "stateOf">;
   /** Waits for changes. Rejects when the node is out of reach, and when the signal aborts. */
   readonly poll: (poll: Poll, signal: AbortSignal) => Promise<Batch<Change>>;
+  /** See `ProcedureDefinition.continues`. */
+  readonly continues?: (from: string, to: string) => boolean;
   readonly reader: StreamReader<Change>;
 }
 
@@ -57,8 +68,11 @@ export class Follower<Change> {
   readonly #closed = new AbortController();
   readonly #signal = this.#closed.signal;
   #unsubscribe: Unsubscribe | undefined;
-  /** Undefined until the node has first answered. */
+  /** Undefined until the node has first answered, unless the reader resumes. */
   #cursor: string | undefined;
+  #isFirstPoll = true;
+  /** The reader's position is of no use, which it has not been told yet. */
+  #hasLostPosition: boolean;
   #isGreeted = false;
   /** Failed polls in a row. */
   #failures = 0;
@@ -71,6 +85,10 @@ export class Follower<Change> {
   constructor(components: FollowingComponents<Change>, node: NodeId) {
     this.#components = components;
     this.#node = node;
+    const { position } = components.reader;
+    // A cursor means something only to the node that it is from.
+    if (position?.startsWith(`${node}:`)) this.#cursor = position.slice(`${node}:`.length);
+    this.#hasLostPosition = position !== undefined && this.#cursor === undefined;
   }
 
   /** Polls until `close` is called. */
@@ -94,7 +112,7 @@ export class Follower<Change> {
       await this.#blocked?.promise;
       if (this.#signal.aborted) return;
       const startedMs = clock.monotonic();
-      const isFirst = this.#cursor === undefined;
+      const isFirst = this.#isFirstPoll;
       const batch = await this.#nextBatch();
       if (this.#signal.aborted) return;
       if (batch !== undefined) this.#deliver(batch);
@@ -109,29 +127,42 @@ export class Follower<Change> {
     const { clock, poll } = this.#components;
     const isBusy = clock.monotonic() - this.#lastChangeMs < PAUSE_MS;
     // The first response only sets the cursor: if it carried changes and got lost, nobody could count them.
-    const waitMs = this.#cursor === undefined ? 0 : WAIT_MS;
+    const waitMs = this.#isFirstPoll ? 0 : WAIT_MS;
     const request = { cursor: this.#cursor, limit: LIMIT, waitMs, gatherMs: isBusy ? GATHER_MS : 0 };
     try {
       return await poll(request, this.#signal);
     } catch (error) {
-      if (!this.#signal.aborted) await this.#fail(error);
+      const isInvalid = error instanceof MeshError && error.code === "INVALID_ARGUMENT";
+      if (isInvalid && this.#isFirstPoll && this.#cursor !== undefined) {
+        this.#cursor = undefined;
+        this.#hasLostPosition = true;
+      } else if (!this.#signal.aborted) await this.#fail(error);
       return undefined;
     }
   }
 
   #deliver(batch: Batch<Change>): void {
-    const { clock } = this.#components;
-    const { changes, coalesced } = batch;
-    this.#cursor = batch.cursor;
-    this.#greet();
+    const { clock, continues, reader } = this.#components;
+    const { changes, coalesced, cursor } = batch;
+    const hasStartedOver = this.#cursor !== undefined && continues?.(this.#cursor, cursor) === false;
+    const hasGap = this.#hasLostPosition || hasStartedOver || coalesced > 0;
+    const isEmpty = changes.length === 0 && coalesced === 0;
+    const position = `${this.#node}:${cursor}`;
+    // A reader that is cut off between these messages must get the remaining ones again.
+    const reached = isEmpty ? position : undefined;
+    this.#cursor = cursor;
+    this.#isFirstPoll = false;
+    this.#hasLostPosition = false;
+    this.#greet(hasGap ? undefined : reached);
+    if (hasGap) reader.tellGap?.(reached);
     this.#attempts = 0;
     if (this.#failures > 0) {
       this.#failures = 0;
-      this.#send({ kind: "interrupted", interrupted: false, reason: "" });
+      this.#send({ kind: "interrupted", interrupted: false, reason: "" }, reached);
     }
-    if (changes.length === 0 && coalesced === 0) return;
+    if (isEmpty) return;
     this.#lastChangeMs = clock.monotonic();
-    this.#send({ kind: "changes", changes, coalesced });
+    this.#send({ kind: "changes", changes, coalesced }, position);
   }
 
   async #fail(error: unknown): Promise<void> {
@@ -163,15 +194,15 @@ export class Follower<Change> {
     });
   }
 
-  #greet(): void {
+  #greet(position?: string): void {
     if (this.#isGreeted) return;
     this.#isGreeted = true;
-    this.#send({ kind: "hello", node: this.#node });
+    this.#send({ kind: "hello", node: this.#node }, position);
   }
 
-  #send(message: StreamMessage<Change>): void {
+  #send(message: StreamMessage<Change>, position?: string): void {
     if (this.#signal.aborted) return;
-    const takesMore = this.#components.reader.tell(message);
+    const takesMore = this.#components.reader.tell(message, position);
     if (!takesMore) this.#blocked ??= Promise.withResolvers();
   }
 

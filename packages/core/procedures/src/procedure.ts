@@ -166,9 +166,11 @@ export interface ProcedureDefinition<
   readonly isUrgent?: true;
   /**
    * A long poll: each call waits for changes since the previous one. The input includes the fields of `pollSchema`, and the
-   * output is a `Batch`. Over HTTP it is a WebSocket.
+   * output is a `Batch`. Over HTTP it is a WebSocket, or server-sent events.
    */
   readonly yields?: true;
+  /** For a feed that starts over without saying so: whether the poll with the cursor `from` went on from there, given its batch's. */
+  continues?(from: string, to: string): boolean;
   /**
    * Decides whether calls are audited. `destructive` cannot be undone, so clients ask for confirmation. The default follows
    * the verb of the right.
@@ -241,13 +243,16 @@ const NAME = /^[a-z][a-z0-9-]*\.[a-z][a-z0-9-]*$/;
  * Defines an operation once, for every edge: REST, CLI, SDK and the mesh read this definition. Safe to import in a
  * browser.
  *
- * @returns the definition; `Named` when clients call it by one HTTP request
+ * @returns the definition; `Named` when clients call it over HTTP
  * @throws Error when the definition contradicts itself, as soon as it is loaded
  */
 export function procedure<Name extends string, Input extends z.ZodObject, Output extends z.ZodType>(
   definition: Specification<Input, Output> &
     Named<Name> & { readonly http: object; readonly yields?: undefined },
 ): ProcedureDefinition<Input, Output> & Named<Name>;
+export function procedure<Name extends string, Input extends z.ZodObject, Output extends z.ZodType>(
+  definition: Specification<Input, Output> & Named<Name> & { readonly http: object; readonly yields: true },
+): ProcedureDefinition<Input, Output> & Named<Name> & { readonly yields: true };
 export function procedure<Input extends z.ZodObject, Output extends z.ZodType>(
   definition: Specification<Input, Output>,
 ): ProcedureDefinition<Input, Output>;

@@ -25,6 +25,9 @@ export interface Route<Input extends z.ZodObject = z.ZodObject, Output extends z
 /** The media type of a response that has one JSON value on each line; see `HttpBinding.continuation`. */
 export const JSON_LINES = "application/x-ndjson";
 
+/** The media type of server-sent events, with which a stream answers a plain GET. */
+export const EVENT_STREAM = "text/event-stream";
+
 /** The query with which the body of a PATCH is the procedure's own input: objects in it are not merged, and null is a value. */
 export const SHALLOW = "shallow";
 

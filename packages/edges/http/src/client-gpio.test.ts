@@ -58,7 +58,9 @@ describe("the GPIO client", () => {
     expect((await pins.setPolicy({ onUnderVoltage: "stop" })).clear).toBe("by-hand");
     expect((await pins.policy()).onUnderVoltage).toBe("stop");
     await pins.release(view.id, { token: TOKEN });
-    const ofPins = memberRoutes().filter(({ tag }) => tag.startsWith("pin"));
+    const ofPins = memberRoutes().filter(
+      ({ path, tag }) => tag.startsWith("pin") && !path.endsWith("/changes"),
+    );
     expect([...asked].sort()).toEqual(ofPins.map(nameOf).sort());
   });
 

@@ -120,6 +120,7 @@ describe("the client's security API", () => {
     }
     const others = names.filter((name) => !asked.has(name));
     expect(others).toEqual([
+      "GET /api/v2/events/stream",
       "GET /api/v2/nodes",
       "POST /api/v2/nodes",
       "GET /api/v2/nodes/{id}",

@@ -21,16 +21,18 @@ import {
   loadOpenApi,
   loadWithResources,
   type RouteComponents,
+  type RouteOptions,
 } from "./routes/create-routes.ts";
 import { isOAuthPath, mcpRoute, noOAuth } from "./routes/mcp-route.ts";
 import { reportRoute } from "./routes/peer-routes.ts";
 import type { Route } from "./routes/route.ts";
 import { pageLinkRoute } from "./routes/session-routes.ts";
+import type { ServeStream } from "./routes/stream-routes.ts";
 import { channelSources } from "./stream/channel-sources.ts";
 import { type EventSources, eventStreams } from "./stream/event-streams.ts";
 import { handshakes } from "./stream/handshakes.ts";
 import { procedureStreams } from "./stream/procedure-streams.ts";
-import { streamSockets } from "./stream/stream-sockets.ts";
+import { type OneWaySource, type StreamSockets, streamSockets } from "./stream/stream-sockets.ts";
 import { UI_NOT_BUILT, uiFiles } from "./ui/ui-files.ts";
 
 interface ApiComponents extends RouteComponents, EdgeBasics, EventSources {
@@ -70,11 +72,8 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
   const node = () => (self ??= security.status(undefined).node);
   const requestFilter = createRequestFilter(components, settings);
   const eventSource = eventStreams(components, node);
-  const sources = [
-    eventSource,
-    ...procedureStreams(procedures, gateway),
-    ...channelSources({ ...components, node }),
-  ];
+  const oneWay = [eventSource, ...procedureStreams(procedures, gateway)];
+  const sources = [...oneWay, ...channelSources({ ...components, node })];
   const names = new Names(components.namedKinds ?? []);
   const streams = streamSockets({ sources, names, clock, logger }, settings.limits);
   const requests = new RequestMetrics();
@@ -91,7 +90,9 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
       ...processMetrics(),
     ]);
   const links = new PageLinks(clock);
-  const { loadV1Routes, routes } = routeTables(components, { links, metricsText, version: options.version });
+  const serveStream = streamServer({ ...components, streams }, oneWay);
+  const { version } = options;
+  const { loadV1Routes, routes } = routeTables(components, { links, metricsText, serveStream, version });
   const isStopping = (): boolean => edge.isStopping();
   const edge = createEdge(
     {
@@ -143,14 +144,26 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
   };
 }
 
+/** Serves sources as server-sent events, and loads that code on first use. */
+function streamServer(
+  components: ApiComponents & { readonly streams: StreamSockets },
+  sources: readonly OneWaySource[],
+): ServeStream {
+  return async (path, request) => {
+    const source = sources.find((each) => each.path === path);
+    if (source === undefined) throw new MeshError("NOT_FOUND", `${path} not found`);
+    return (await import("./stream/server-sent-events.ts")).serveEvents(components, source, request);
+  };
+}
+
 /** The routes of /api/v2 and outside the API, and a function that loads those of /api/v1. */
 function routeTables(
   components: ApiComponents,
-  options: { readonly links: PageLinks; readonly metricsText: () => string; readonly version: string },
+  options: Required<RouteOptions> & { readonly links: PageLinks; readonly version: string },
 ): { readonly routes: readonly Route[]; readonly loadV1Routes: () => Promise<readonly Route[]> } {
   const { clock, gateway, logger, procedures } = components;
-  const { links, metricsText, version } = options;
-  const described = createRoutes(components, { metricsText });
+  const { links, version } = options;
+  const described = createRoutes(components, options);
   // The OpenAPI document leaves these out: MCP describes itself, links are for the web UI, and report URLs for devices.
   const undescribed = [
     mcpRoute({ gateway, clock, logger, version }),

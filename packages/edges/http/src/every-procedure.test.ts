@@ -38,7 +38,7 @@ const rest: Send = async ({ url }, definition, user, body = {}) => {
     headers: { "content-type": "application/json", ...(user && asUser(user)) },
     body: ["POST", "PUT", "PATCH"].includes(method) ? JSON.stringify(body) : null,
   });
-  await response.arrayBuffer();
+  await (isStream(definition) ? response.body?.cancel() : response.arrayBuffer());
   return response.status;
 };
 
@@ -96,7 +96,7 @@ function needsAudit(definition: Definition, edge: string): boolean {
 const requests = standIns.filter((definition) => !isStream(definition));
 
 describe.each([
-  { edge: "http", send: rest, definitions: requests, takesStrangers: true },
+  { edge: "http", send: rest, definitions: standIns, takesStrangers: true },
   { edge: "websocket", send: webSocket, definitions: standIns.filter(isStream), takesStrangers: true },
   { edge: "restore", send: restore, definitions: requests.filter(isProcedure), takesStrangers: false },
 ])("every procedure via $edge", ({ definitions, edge, send, takesStrangers }) => {

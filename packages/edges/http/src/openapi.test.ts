@@ -122,7 +122,7 @@ describe("the OpenAPI document", () => {
         /^(application\/.*); charset=utf-8$/,
         "$1",
       );
-      const text = await response.text();
+      const text = type === "text/event-stream" ? "" : await response.text();
       const value: unknown = type.includes("json") ? JSON.parse(text) : text;
       const found = check(pattern, method.toLowerCase(), response.status, type, value);
       expect(found, `${method} ${path}`).toEqual([]);

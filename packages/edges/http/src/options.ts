@@ -39,7 +39,7 @@ export const defaultLimits = {
   fileBurst: 1_000,
   /** Remote addresses whose rates are tracked. */
   maxRateLimitedAddresses: 1_024,
-  /** WebSockets, over all paths. */
+  /** WebSockets and responses of server-sent events, over all paths. */
   maxStreams: 128,
   maxStreamsPerAddress: 32,
   /** An idle stream sends a heartbeat after this time. */

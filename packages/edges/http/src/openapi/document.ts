@@ -181,11 +181,13 @@ function responseOf(answer: AnswerSpec, describe: Describe): Response {
 }
 
 function contentOf(
-  { body, extendedBody, isStreamable }: AnswerSpec,
+  { body, extendedBody, isStreamable, messages }: AnswerSpec,
   describe: Describe,
 ): Pick<Response, "content"> {
   if (body === null) return {};
-  if (typeof body === "string") return { content: { [body]: { schema: { type: "string" } } } };
+  // OpenAPI 3.1 has no keyword for the items of a stream.
+  const eventData = messages && { "x-event-data": describe(messages()) };
+  if (typeof body === "string") return { content: { [body]: { schema: { type: "string" }, ...eventData } } };
   const json = (schema: z.ZodType) => ({ schema: describe(schema) });
   const extended = extendedBody && { [EXTENDED_JSON]: json(extendedBody) };
   const lines = isStreamable && { [JSON_LINES]: { schema: { type: "string" } } };

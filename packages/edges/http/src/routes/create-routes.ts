@@ -4,7 +4,7 @@ import type { Procedures } from "@pi-controller/procedures";
 import type { DownloadImplementation } from "@pi-controller/procedures/download";
 import type { RelayImplementation } from "@pi-controller/procedures/relay";
 import type { UploadImplementation } from "@pi-controller/procedures/upload";
-import type { Health } from "@pi-controller/schema";
+import { type Health, MeshError } from "@pi-controller/schema";
 import type { AcceptKeyedReport } from "@pi-controller/schema/payload";
 import type { Caller } from "../access/caller.ts";
 import type { PeerProtocol } from "../access/route-access.ts";
@@ -26,6 +26,7 @@ import { type RecoveryPort, recoveryRoute } from "./recovery-route.ts";
 import { relayRoutes } from "./relay-routes.ts";
 import type { Route } from "./route.ts";
 import { oidcRoutes, sessionRoutes, terminalLoginRoutes } from "./session-routes.ts";
+import { type ServeStream, streamRoutes } from "./stream-routes.ts";
 
 /** The dependencies of the routes that a mesh member serves. */
 export interface RouteComponents {
@@ -49,11 +50,16 @@ export interface RouteComponents {
   readonly peerProtocols?: () => readonly PeerProtocol[];
 }
 
+export interface RouteOptions {
+  readonly metricsText: () => string;
+  /** Left out if the routes are only described. */
+  readonly serveStream?: ServeStream;
+}
+
+const notServed: ServeStream = (path) => Promise.reject(new MeshError("NOT_FOUND", `${path} not found`));
+
 /** Lists all routes of a member. The router, the OpenAPI document and the inventory all read this list. */
-export function createRoutes(
-  components: RouteComponents,
-  options: { readonly metricsText: () => string },
-): readonly Route[] {
+export function createRoutes(components: RouteComponents, options: RouteOptions): readonly Route[] {
   const { gateway, health, security, procedures } = components;
   const maySeeChecks = ({ principal }: Caller) =>
     principal !== undefined && security.authorize(principal, healthAccess) === undefined;
@@ -61,6 +67,8 @@ export function createRoutes(
   return [
     // First, because the router searches in order, and these get the most requests.
     ...relayRoutes(components.relays ?? [], gateway),
+    // Before those of procedures, where /pins/{id} would match /pins/changes.
+    ...streamRoutes(procedures.definitions, options.serveStream ?? notServed),
     ...procedureRoutes(procedures, gateway),
     ...peerRoutes({ metricsText: options.metricsText, openApi }),
     ...protoRoutes(components.protoFiles ?? (async () => ({}))),

@@ -33,7 +33,7 @@ const NOT_MODIFIED: AnswerSpec = {
   headers: ["ETag"],
 };
 
-/** Creates a route for each procedure that has an HTTP binding, except those that are WebSockets. */
+/** Creates a route for each procedure that has an HTTP binding, except streams. */
 export function procedureRoutes(
   procedures: Pick<Procedures, "call" | "definitions">,
   gateway: Gateway,

@@ -19,6 +19,8 @@ export interface AnswerSpec {
   readonly body: z.ZodType | string | null;
   /** Only in /api/v1: the schema of a body of the type `EXTENDED_JSON`. */
   readonly extendedBody?: z.ZodType;
+  /** With the body `EVENT_STREAM`: builds the schema of each event's `data`. */
+  readonly messages?: () => z.ZodType;
   /** Whether a client can ask for `JSON_LINES` instead. */
   readonly isStreamable?: boolean;
   /** The answer for a pending change, which /api/v1 does not tell from an applied one. */
@@ -43,7 +45,7 @@ export interface RouteSpec {
   /** Takes any field in its query, as data. */
   readonly isLoose?: true;
   readonly operationId: string;
-  /** It adds a method to a resource, which /api/v1 lacks. */
+  /** It adds a method to a resource, or a plain GET to a stream. /api/v1 lacks it. */
   readonly isDerived?: true;
   /** See `HttpBinding.isInternal`. */
   readonly isInternal?: true;

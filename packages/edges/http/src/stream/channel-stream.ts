@@ -69,8 +69,8 @@ export class ChannelStream implements Stream {
     this.#next();
   }
 
-  heartbeat(): object {
-    return { kind: "heartbeat" };
+  heartbeat(): void {
+    this.#components.socket.send({ kind: "heartbeat" });
   }
 
   closed(): void {

@@ -10,7 +10,7 @@ import {
 } from "@pi-controller/schema";
 import { type EventFilter, type EventLog, eventFilter, matchesFilter } from "@pi-controller/telemetry";
 import type { Stream, StreamSocket } from "./stream-socket.ts";
-import type { StreamSource } from "./stream-sockets.ts";
+import type { OneWaySource } from "./stream-sockets.ts";
 
 /**
  * Port: read access to this peer's event log. A listener of `observe` can already read the new event with `after`. Every method
@@ -20,6 +20,8 @@ export type EventReader = Pick<
   EventLog,
   "logId" | "latestSequence" | "oldestSequence" | "query" | "after" | "observe"
 >;
+
+export const EVENTS_PATH = "/api/v2/events";
 
 export interface EventSources {
   readonly events: EventReader;
@@ -34,10 +36,10 @@ export interface EventSources {
 export function eventStreams(
   sources: EventSources & { readonly gateway: Pick<Gateway, "contextOf"> },
   self: () => NodeId,
-): StreamSource & { wake(): void } {
+): OneWaySource & { wake(): void } {
   const streams = new Set<Stream>();
   return {
-    path: "/api/v2/events",
+    path: EVENTS_PATH,
     access: { verb: "watch", resource: "events" },
     query: eventStreamQuerySchema,
     wake() {
@@ -60,7 +62,7 @@ export function eventStreams(
   };
 }
 
-/** Where an event stream writes: a WebSocket, or a gRPC call. */
+/** Where an event stream writes: an `Outlet`, or a gRPC call. */
 interface EventSocket extends Pick<StreamSocket, "fail" | "isOpen" | "unsent"> {
   send(message: PinEventStreamMessage): void;
 }
@@ -152,7 +154,7 @@ export function eventStream(
   return {
     start,
     drained,
-    heartbeat: (): PinEventStreamMessage => ({ kind: "heartbeat", sequence: cursor }),
+    heartbeat: () => send({ kind: "heartbeat", sequence: cursor }),
     closed() {
       isClosed = true;
       pins?.close();

@@ -8,8 +8,8 @@ import {
 } from "@pi-controller/procedures";
 import { parseInput } from "@pi-controller/schema";
 import type * as z from "zod";
-import type { Stream, StreamSocket } from "./stream-socket.ts";
-import type { StreamSource } from "./stream-sockets.ts";
+import type { Outlet, Stream } from "./stream-socket.ts";
+import type { OneWaySource } from "./stream-sockets.ts";
 
 /**
  * Unsent bytes at which a client counts as slow: about 400 pin changes. Further changes stay in the source node's feed, which
@@ -17,21 +17,23 @@ import type { StreamSource } from "./stream-sockets.ts";
  */
 const MAX_UNSENT_BYTES = 128 * 1024;
 
-/** Creates a WebSocket source for each streaming procedure. */
-export function procedureStreams(procedures: Procedures, gateway: Gateway): readonly StreamSource[] {
+/** Creates a source for each streaming procedure. */
+export function procedureStreams(procedures: Procedures, gateway: Gateway): readonly OneWaySource[] {
   return procedures.definitions.flatMap((definition) => {
     const { http, right, yields } = definition;
     if (yields !== true || http === undefined || right === "authenticated") return [];
     const yielding = definition as ProcedureDefinition<z.ZodObject, z.ZodType<Batch<unknown>>>;
-    const source: StreamSource = {
+    const source: OneWaySource = {
       path: http.path,
       access: right,
       query: definition.input,
-      open(socket, { query, caller }) {
+      open(socket, { query, caller, position }) {
         parseInput(subjectOf(definition), query, "query");
         const context = gateway.contextOf(caller);
         const given = query as Readonly<Record<string, unknown>>;
-        return procedureStream(socket, (reader) => procedures.follow(yielding, given, context, reader));
+        return procedureStream(socket, (reader) =>
+          procedures.follow(yielding, given, context, { ...reader, position }),
+        );
       },
     };
     return [source];
@@ -40,17 +42,18 @@ export function procedureStreams(procedures: Procedures, gateway: Gateway): read
 
 /** Sends a streaming procedure's changes to one client, at the client's own pace. */
 function procedureStream(
-  socket: StreamSocket,
+  socket: Outlet,
   follow: (reader: StreamReader<unknown>) => { close(): void },
 ): Stream {
   const waiting = new Set<() => void>();
   const hasRoom = () => socket.unsentBytes < MAX_UNSENT_BYTES;
   const reader: StreamReader<unknown> = {
-    tell(message) {
+    tell(message, position) {
       if (!socket.isOpen) return false;
-      socket.send(message);
+      socket.send(message, position);
       return hasRoom();
     },
+    tellGap: (position) => socket.sendGap?.(position),
     ready(again) {
       waiting.add(again);
       return () => void waiting.delete(again);
@@ -65,7 +68,7 @@ function procedureStream(
       if (!hasRoom()) return;
       for (const again of [...waiting]) again();
     },
-    heartbeat: () => ({ kind: "heartbeat" }),
+    heartbeat: () => socket.send({ kind: "heartbeat" }),
     closed() {
       following?.close();
       waiting.clear();

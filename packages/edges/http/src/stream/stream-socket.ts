@@ -14,7 +14,15 @@ interface Options {
   readonly objection: () => MeshError | undefined;
 }
 
-/** Produces the messages for one WebSocket. */
+/** Where a one-way stream writes: a WebSocket, or a response of server-sent events. */
+export interface Outlet extends Pick<StreamSocket, "fail" | "isOpen" | "unsent" | "unsentBytes"> {
+  /** @param position where a client that has this message can resume. A WebSocket ignores it */
+  send(message: object, position?: string): void;
+  /** Says that something may have been missed. A WebSocket has no such message. */
+  sendGap?(position?: string): void;
+}
+
+/** Produces the messages for one client. */
 export interface Stream {
   /** Called once the socket is open. @throws MeshError if the stream is not available */
   start(): void;
@@ -22,8 +30,8 @@ export interface Stream {
   drained(): void;
   /** Takes a message from the client. Left out if the protocol has none. */
   receive?(message: Buffer): void;
-  /** The message to send after a period of silence. */
-  heartbeat(): object;
+  /** Sends a message that shows that the stream is alive. */
+  heartbeat(): void;
   closed(): void;
 }
 
@@ -129,7 +137,7 @@ export class StreamSocket {
     const { heartbeatMs } = this.#options;
     const quietMs = this.#components.clock.monotonic() - this.#spokeAtMs;
     if (quietMs < heartbeatMs) return this.#quietTimer.set(heartbeatMs - quietMs);
-    if (this.isOpen && this.#unsent === 0 && this.#stream !== undefined) this.send(this.#stream.heartbeat());
+    if (this.isOpen && this.#unsent === 0) this.#stream?.heartbeat();
     this.#quietTimer.set(heartbeatMs);
   }
 

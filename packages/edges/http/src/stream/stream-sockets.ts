@@ -9,7 +9,7 @@ import type { Caller } from "../access/caller.ts";
 import { connectionInfo } from "../http/connection-info.ts";
 import type { Names } from "../names/names.ts";
 import type { ApiLimits } from "../options.ts";
-import { closeSocket, type Stream, StreamSocket, shownError } from "./stream-socket.ts";
+import { closeSocket, type Outlet, type Stream, StreamSocket, shownError } from "./stream-socket.ts";
 
 /** A connection that asks to become a WebSocket. */
 export interface Handshake {
@@ -23,6 +23,8 @@ export interface StreamRequest {
   /** Not validated. */
   readonly query: unknown;
   readonly caller: Caller;
+  /** Where to resume; see `Outlet.send`. Not validated. */
+  readonly position?: string | undefined;
 }
 
 /** Creates the streams for one path. */
@@ -35,6 +37,21 @@ export interface StreamSource {
   readonly takesRequests?: true;
   /** @throws MeshError INVALID_ARGUMENT for an invalid query */
   open(streamSocket: StreamSocket, request: StreamRequest): Stream;
+}
+
+/** A source whose clients only read, so that it can also be served as server-sent events. */
+export interface OneWaySource extends StreamSource {
+  open(outlet: Outlet, request: StreamRequest): Stream;
+}
+
+interface OpenStream extends Pick<StreamSocket, "recheck"> {
+  /** Called when the peer stops. Left out by a WebSocket, which gets a closing handshake. */
+  stop?(): void;
+}
+
+interface Place {
+  readonly path: string;
+  readonly address: string;
 }
 
 interface Components {
@@ -54,21 +71,22 @@ const GOODBYE_MS = 1_000;
 
 export type StreamSockets = ReturnType<typeof streamSockets>;
 
-/** Manages all open WebSockets, with limits in total and per address. */
+/** Manages all open WebSockets and other streams, with limits in total and per address. */
 export function streamSockets({ sources, names, clock, logger }: Components, options: Options) {
   const { maxStreams, maxStreamsPerAddress, streamHeartbeatMs: heartbeatMs } = options;
   const oneWay = serverFor(MAX_CLIENT_MESSAGE_BYTES);
   const twoWay = serverFor(MAX_REQUEST_BYTES);
-  const streamSockets = new Map<StreamSocket, { readonly path: string; readonly address: string }>();
+  const open = new Map<OpenStream, Place>();
   const sockets = new Set<WebSocket>();
 
   /** The number of open streams at a path. */
   function size(path: string): number {
-    return [...streamSockets.values()].filter((streamSocket) => streamSocket.path === path).length;
+    return [...open.values()].filter((place) => place.path === path).length;
   }
 
   /** Closes all sockets, and briefly waits for their clients to confirm. */
   async function stop(): Promise<void> {
+    for (const stream of open.keys()) stream.stop?.();
     const leaving = [...sockets];
     const closed = leaving.map((socket) => new Promise((resolve) => void socket.once("close", resolve)));
     for (const socket of leaving) socket.close(1001, "The node is shutting down");
@@ -81,7 +99,7 @@ export function streamSockets({ sources, names, clock, logger }: Components, opt
 
   /** Ends the streams of clients that have lost their right. */
   function recheck(): void {
-    for (const streamSocket of streamSockets.keys()) streamSocket.recheck();
+    for (const stream of open.keys()) stream.recheck();
   }
 
   /**
@@ -97,14 +115,11 @@ export function streamSockets({ sources, names, clock, logger }: Components, opt
     objection: () => MeshError | undefined,
   ): void {
     take(source.takesRequests === true ? twoWay : oneWay, handshake, (socket, address) => {
-      expectRoom(address);
+      const streamSocket = new StreamSocket({ socket, clock, logger }, { heartbeatMs, objection });
+      socket.once("close", add(streamSocket, { path: source.path, address }));
       // In /api/v1 too, because the SDK tries the other version after a failure.
       names.resolve(source, "query", request.query, request.caller);
-      const streamSocket = new StreamSocket({ socket, clock, logger }, { heartbeatMs, objection });
-      const opened = source.open(streamSocket, request);
-      streamSockets.set(streamSocket, { path: source.path, address });
-      socket.once("close", () => void streamSockets.delete(streamSocket));
-      streamSocket.start(opened);
+      streamSocket.start(source.open(streamSocket, request));
     });
   }
 
@@ -118,7 +133,7 @@ export function streamSockets({ sources, names, clock, logger }: Components, opt
   function take(
     server: WebSocketServer,
     { request, connection, head }: Handshake,
-    open: (socket: WebSocket, address: string) => void,
+    serve: (socket: WebSocket, address: string) => void,
   ): void {
     const address = connectionInfo(request).remoteAddress;
     server.handleUpgrade(request, connection, head, (socket) => {
@@ -126,22 +141,34 @@ export function streamSockets({ sources, names, clock, logger }: Components, opt
       socket.once("close", () => void sockets.delete(socket));
       socket.on("error", (error) => logger.debug({ error: error.message, address }, "A stream failed"));
       try {
-        open(socket, address);
+        serve(socket, address);
       } catch (error) {
         closeSocket({ socket, clock }, shownError(error, logger));
       }
     });
   }
 
+  /**
+   * Counts a stream towards the limits.
+   *
+   * @returns a function to call when it has closed
+   * @throws MeshError RESOURCE_EXHAUSTED
+   */
+  function add(stream: OpenStream, place: Place): () => void {
+    expectRoom(place.address);
+    open.set(stream, place);
+    return () => void open.delete(stream);
+  }
+
   function expectRoom(address: string): void {
-    const isFull = streamSockets.size >= maxStreams;
-    const ofAddress = [...streamSockets.values()].filter((streamSocket) => streamSocket.address === address);
+    const isFull = open.size >= maxStreams;
+    const ofAddress = [...open.values()].filter((place) => place.address === address);
     if (!isFull && ofAddress.length < maxStreamsPerAddress) return;
     const bound = isFull ? `${maxStreams} streams` : `${maxStreamsPerAddress} streams from ${address}`;
     throw new MeshError("RESOURCE_EXHAUSTED", `This node serves at most ${bound} at once`);
   }
 
-  return { sources, size, stop, recheck, accept, refuse };
+  return { sources, heartbeatMs, size, add, stop, recheck, accept, refuse };
 }
 
 function serverFor(maxPayload: number): WebSocketServer {

@@ -24,6 +24,8 @@ export const routeRequests: Readonly<Record<string, RouteRequest>> = {
   "GET /api/v2/nodes/{id}/time": { path: `/api/v2/nodes/${nodeId(1)}/time` },
   "GET /api/v2/nodes/{id}/wear": { path: `/api/v2/nodes/${nodeId(1)}/wear` },
   "GET /api/v2/events": { path: "/api/v2/events" },
+  "GET /api/v2/events/stream": { path: "/api/v2/events/stream" },
+  "GET /api/v2/pins/changes": { path: "/api/v2/pins/changes" },
   "GET /api/v2/mesh": { path: "/api/v2/mesh" },
   "GET /api/v2/openapi.json": { path: "/api/v2/openapi.json" },
   "GET /api/v2/protos": { path: "/api/v2/protos" },

@@ -42,11 +42,12 @@ export class DeviceFeed {
 
   async poll(query: DeviceFilter & Poll, { requester, signal }: CallContext): Promise<Batch<DeviceChange>> {
     const { alarms, catalog, clock, directory } = this.#components;
+    // A client that resumes may have been away for so long that the states were no longer followed.
+    const isNew = query.cursor === undefined || this.#session === undefined;
     this.#follow();
-    if (query.cursor === undefined || clock.monotonic() - (this.#rules?.readAtMs ?? 0) > REREAD_RULES_MS)
-      this.#rules = undefined;
+    if (isNew || clock.monotonic() - (this.#rules?.readAtMs ?? 0) > REREAD_RULES_MS) this.#rules = undefined;
     // Otherwise a page would first show the devices of other nodes as unknown.
-    if (query.cursor === undefined) await directory.settled();
+    if (isNew) await directory.settled();
     const read = async (cursor: string | undefined) =>
       this.#read(visibleDevices(catalog, query, { requester, verb: "watch" }), cursor);
     const observe = (listener: () => void) => {

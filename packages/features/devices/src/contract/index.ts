@@ -327,7 +327,7 @@ export const reportValues = procedure({
 
 export const watchDevices = procedure({
   name: "devices.watch",
-  summary: "Watch devices and their states, over a WebSocket",
+  summary: "Watch devices and their states",
   description: "It sends the whole list first, and then the states that change.",
   input: watchFilterSchema.extend(pollSchema.shape),
   output: batchSchema(deviceChangeSchema),

@@ -186,7 +186,7 @@ export const getFlagValues = procedure({
 
 export const watchFlags = procedure({
   name: "flags.watch",
-  summary: "Watch the values of flags for a node, over a WebSocket",
+  summary: "Watch the values of flags for a node",
   description: "It sends all values at once, and again whenever one of them changes.",
   input: valuesQuerySchema.extend(pollSchema.shape),
   output: batchSchema(flagValuesSchema),

@@ -5,9 +5,14 @@ import { gpioStreamQuerySchema } from "./schemas/changes.ts";
 
 const MAX_FOLLOWED = 100;
 
+/** Whether two cursors of a `ChangeRing` come from the same run of a peer. */
+export function isSameRun(one: string, other: string): boolean {
+  return one.split(".")[0] === other.split(".")[0];
+}
+
 export const watchPins = procedure({
   name: "pins.changes",
-  summary: "Watch a node's pins for edges, writes and safe states, over a WebSocket",
+  summary: "Watch a node's pins for edges, writes and safe states",
   input: gpioStreamQuerySchema.extend({
     id: z
       .string()
@@ -25,5 +30,6 @@ export const watchPins = procedure({
   right: { verb: "watch", resource: "gpio", namespace: { any: true, field: "namespace" } },
   at: ({ node }) => node,
   yields: true,
+  continues: isSameRun,
   http: { method: "GET", path: "/api/v2/pins/changes" },
 });

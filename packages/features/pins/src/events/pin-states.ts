@@ -2,10 +2,11 @@
 import { type GpioChange, isExpanderLine } from "@pi-controller/hardware/schemas";
 import { type Batch, type CallContext, type Poll, pollFeed } from "@pi-controller/procedures";
 import type { Clock } from "@pi-controller/runtime";
+import { isSameRun } from "../contract/changes.ts";
 import type { PinStateData } from "../contract/schemas/changes.ts";
 import { mayIn, wantedChanges } from "../mesh/call-context.ts";
 import type { OwnedReservation, PinOwner } from "../owner/pin-owner.ts";
-import { type ChangeFeed, isSameRun } from "../owner/reporting/change-ring.ts";
+import type { ChangeFeed } from "../owner/reporting/change-ring.ts";
 import { clusterField } from "../owner/reporting/events.ts";
 
 export type PinState = PinStateData & { readonly timestamp: string };

@@ -129,7 +129,7 @@ export const getTopology = procedure({
 
 export const watchTopology = procedure({
   name: "topology.watch",
-  summary: "Watch nodes, ring, locks and flags, over a WebSocket",
+  summary: "Watch nodes, ring, locks and flags",
   description: "It sends the whole snapshot at once, and after that each section that changes.",
   input: pollSchema,
   output: batchSchema(topologyChangeSchema),

@@ -22,11 +22,6 @@ interface Place {
   readonly lost: number;
 }
 
-/** Whether two cursors come from the same run of a peer. */
-export function isSameRun(one: string, other: string): boolean {
-  return one.split(".")[0] === other.split(".")[0];
-}
-
 /** The ring buffer behind a `ChangeFeed`. The cost of adding does not depend on the number of readers. */
 export class ChangeRing implements ChangeFeed {
   readonly #life: string;

@@ -311,12 +311,6 @@ importers:
       '@pi-controller/deployments':
         specifier: workspace:*
         version: link:../features/deployments
-      '@pi-controller/devices':
-        specifier: workspace:*
-        version: link:../features/devices
-      '@pi-controller/flags':
-        specifier: workspace:*
-        version: link:../features/flags
       '@pi-controller/jobs':
         specifier: workspace:*
         version: link:../features/jobs
@@ -332,15 +326,9 @@ importers:
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../core/procedures
-      '@pi-controller/rules':
-        specifier: workspace:*
-        version: link:../features/rules
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../core/schema
-      '@pi-controller/topology':
-        specifier: workspace:*
-        version: link:../features/topology
       zod:
         specifier: 4.6.7
         version: 4.6.7

@@ -1,4 +1,4 @@
-// Generates the manual's reference pages, the JSON Schemas for editors, the Kubernetes definitions and the client's table of routes.
+// Generates the manual's reference pages, the JSON Schemas for editors, the Kubernetes definitions and the client's routes and types.
 // With `--check`, it only reports whether they are up to date.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -14,6 +14,7 @@ import { limitsPage } from "./reference/limits.ts";
 import { rightsPage } from "./reference/rights.ts";
 import { routeTable } from "./reference/route-table.ts";
 import { routesPage } from "./reference/routes.ts";
+import { sdkStreams, sdkTypes } from "./reference/sdk-exports.ts";
 import { settingsPage } from "./reference/settings.ts";
 
 const openApi = await loadPublicDocument();
@@ -29,6 +30,8 @@ const files: Readonly<Record<string, string>> = {
   "docs/reference/rights.md": rightsPage(),
   "docs/reference/routes.md": routesPage(openApi),
   "packages/client/src/generated/routes.ts": routeTable(),
+  "packages/client/src/generated/streams.ts": sdkStreams(),
+  "packages/client/src/generated/types.ts": sdkTypes(),
   ...schemaFiles(),
   ...customResourceFiles(),
 };

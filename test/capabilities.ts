@@ -152,6 +152,13 @@ function grpcClientsMissing(): string | undefined {
   return "needs grpcurl, and python3.12 with grpcio-tools (conda-forge has them)";
 }
 
+function streamClientsMissing(): string | undefined {
+  const hasLibrary =
+    spawnSync("python3.12", ["-c", "import importlib.util as u; exit(not u.find_spec('requests_sse'))"])
+      .status === 0;
+  return hasLibrary ? programMissing("curl", "curl") : "needs python3.12 with requests-sse (PyPI has it)";
+}
+
 function wireGuardMissing(): string | undefined {
   return (
     namespacesMissing() ??
@@ -251,6 +258,7 @@ export const capabilities = {
   },
   kernel: { name: "kernel", missing: kernelMissing() },
   grpcClients: { name: "gRPC clients", missing: grpcClientsMissing() },
+  streamClients: { name: "clients of streams", missing: streamClientsMissing() },
   helm: {
     name: "helm",
     missing: findProgram("helm") ? undefined : "needs helm (conda-forge's kubernetes-helm)",

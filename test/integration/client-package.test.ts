@@ -38,7 +38,7 @@ describe("the client package, used outside this repository", () => {
     expect(methods).toContain("mesh.clusters.create");
     writeFileSync(
       join(program, "main.ts"),
-      `import { createClient, type Client } from "@pi-controller/client";
+      `import { createClient, type Client, type Device, type MeshEvent } from "@pi-controller/client";
 import { createFailoverClient } from "@pi-controller/client/failover";
 import type { readAppFolder } from "@pi-controller/client/node";
 import { meshMethods } from "@pi-controller/client/procedures";
@@ -54,9 +54,24 @@ async function wrong(read: typeof readAppFolder) {
   const id: number = (await mesh.clusters.get({ id: "home" })).id;
   // @ts-expect-error: only nodes ask each other for that
   void mesh.ownFirewall;
+  const devices: Device[] = (await mesh.devices.list()).items;
+  for await (const change of mesh.devices.watch({ room: "Garden" })) devices.push(...(change.devices ?? []));
+  for await (const { data } of mesh.events.watch({ type: "devices.device.tripped" })) data.cause.trim();
+  const events: MeshEvent[] = (await client.events.list()).items;
+  for (const { data, type } of events) {
+    if (type === "devices.device.timed-out") data.seconds.toFixed();
+    // @ts-expect-error: only some events have it
+    else data.seconds.toFixed();
+  }
+}
+async function forRelease030() {
+  const [roles, token] = [await mesh.roles.list(), (await mesh.apiTokens.list()).items[0]];
+  const holders = [...roles.items, ...(await client.roles.list()), (await client.session.status()).principal!];
+  const rules = holders.flatMap(({ rules, laterRules = [], extraRules = [] }) => [...rules, ...laterRules, ...extraRules]);
+  client.events.stream({ onEvent: ({ data }) => console.log(data["anything"], rules, token.laterScope, token.extraScope) });
 }
 type Callable<Method> = [Method] extends [never] ? "has no type" : 0 extends 1 & Method ? "takes anything" : Method;
-const kindOf = <Method extends (...input: never) => Promise<unknown>>(method: Method & NoInfer<Callable<Method>>) => typeof method;
+const kindOf = <Method extends (...input: never) => Promise<unknown> | AsyncIterable<unknown>>(method: Method & NoInfer<Callable<Method>>) => typeof method;
 console.log(typeof client.nodes.list, typeof wrong, ...new Set([${methods.map((method) => `kindOf(${method})`).join(", ")}]));
 `,
     );

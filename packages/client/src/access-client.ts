@@ -18,6 +18,7 @@ import {
   type RestoreRequest,
   type RevocationRequest,
   type RoleChange,
+  type RoleView,
   recoveryResultSchema,
   revealedCodeSchema,
   type SetupRequest,
@@ -32,6 +33,7 @@ import type { CallOptions } from "./call-options.ts";
 import { type HttpConnection, segment } from "./http.ts";
 import { loginClient } from "./login-client.ts";
 import type { ProcedureCalls } from "./procedure-client.ts";
+import type { SplitRules } from "./released-types.ts";
 
 /** A Pi Zero is slow to check a password and years of signatures. */
 const RESTORE_TIMEOUT_MS = 5 * 60_000;
@@ -159,10 +161,11 @@ export function peopleClient({ callVoid, call }: ProcedureCalls) {
         callVoid(contract.removeUser, { ...confirmation, id }, options),
     },
     roles: {
-      list: async (options?: CallOptions) => (await call(contract.listRoles, {}, options)).items,
+      list: async (options?: CallOptions): Promise<(RoleView & SplitRules)[]> =>
+        (await call(contract.listRoles, {}, options)).items,
       /** Creates or replaces the role. @throws MeshError FAILED_PRECONDITION for a built-in one */
-      put: async (name: string, change: RoleChange, options?: CallOptions) =>
-        await call(contract.putRole, { ...change, name }, options),
+      put: (name: string, change: RoleChange, options?: CallOptions): Promise<RoleView & SplitRules> =>
+        call(contract.putRole, { ...change, name }, options),
       /** @throws MeshError NOT_FOUND, FAILED_PRECONDITION while users have it */
       remove: (name: string, confirmation: Confirmation, options?: CallOptions) =>
         callVoid(contract.removeRole, { ...confirmation, name }, options),

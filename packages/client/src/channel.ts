@@ -116,6 +116,7 @@ export class Channel {
       this.#socket.markLive({ state: "live", node: message.node });
       return;
     }
+    if (message.kind !== "result" && message.kind !== "error") return;
     const request = this.#unanswered.shift();
     if (message.kind === "result") request?.resolve(message.result);
     else {

@@ -4,6 +4,7 @@ import type { EventStreamOptions } from "./event-stream.ts";
 import { loginClient } from "./login-client.ts";
 
 export { errorOfAnswer } from "./problem.ts";
+export type { ReleasedSessionStatus } from "./released-types.ts";
 
 /** A subset of `Client`. */
 export type CoreClient = ReturnType<typeof createCoreClient>;

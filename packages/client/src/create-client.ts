@@ -13,6 +13,7 @@ import type { CallOptions } from "./call-options.ts";
 import { Channel } from "./channel.ts";
 import { type ClientOptions, connectionTo, openSoon } from "./connection.ts";
 import type { EventStreamOptions } from "./event-stream.ts";
+import type { MeshEvent, MeshEventPage } from "./event-types.ts";
 import { gpioClient } from "./gpio-client.ts";
 import { nodesClient } from "./nodes-client.ts";
 import { operationsClient } from "./operations-client.ts";
@@ -81,9 +82,11 @@ export function createClient(options: ClientOptions) {
     relay,
     events: {
       /** Newest first. */
-      list: (query: EventListQuery = {}, options?: CallOptions) => call(contract.listEvents, query, options),
+      list: (query: EventListQuery = {}, options?: CallOptions) =>
+        call(contract.listEvents, query, options) as Promise<MeshEventPage>,
       /** Connects immediately, and reconnects until it is closed. */
-      stream: (streamOptions: EventStreamOptions) => followEvents(streamOptions, pinEventStreamMessageSchema),
+      stream: (streamOptions: EventStreamOptions<MeshEvent>) =>
+        followEvents(streamOptions as EventStreamOptions, pinEventStreamMessageSchema),
     },
     mesh: { get: (options?: CallOptions) => call(contract.getMesh, {}, options) },
     /** Succeeds even if the peer is not ready. */

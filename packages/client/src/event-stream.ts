@@ -31,12 +31,12 @@ export interface EventFilter {
   readonly correlationId?: string;
 }
 
-export interface EventStreamOptions {
+export interface EventStreamOptions<Event = MeshEvent> {
   readonly filter?: EventFilter;
   /** Where to resume; by default the stream has only new events. */
   readonly after?: StreamPosition;
   /** Called once for each event, in the order in which this peer learned of them. */
-  readonly onEvent: (event: MeshEvent, position: StreamPosition) => void;
+  readonly onEvent: (event: Event, position: StreamPosition) => void;
   readonly onStatus?: (status: StreamStatus) => void;
   readonly onGap?: (gap: StreamGap) => void;
   /** With `gpio.state.changed`: a node's pins cannot be followed at the moment, or are followed again. */

@@ -3,21 +3,15 @@ import {
   type OutgoingRelayRequest,
   type ReceivedRelayResponse,
 } from "@pi-controller/procedures/relay";
-import { type HttpMethod, JSON_LINES } from "@pi-controller/procedures/route";
-import {
-  fieldProblems,
-  issueMessage,
-  MeshError,
-  parseJson,
-  problemText,
-  RECENT_CODE_FIELD,
-} from "@pi-controller/schema";
+import { EVENT_STREAM, type HttpMethod, JSON_LINES } from "@pi-controller/procedures/route";
+import { fieldProblems, MeshError, parseJson, problemText, RECENT_CODE_FIELD } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { CallOptions } from "./call-options.ts";
 import { authorizationOf, type ClientCredentials } from "./credentials.ts";
 import type { ClientFetch, ClientRequest, ClientResponse } from "./fetch-types.ts";
 import { jsonLines } from "./json-lines.ts";
 import { lacksV2, v1Request, withWholeRights } from "./older-nodes.ts";
+import { parseAnswer } from "./open-answers.ts";
 import { errorOfAnswer } from "./problem.ts";
 import { RequestTimeout } from "./request-timeout.ts";
 import type { ClientClock } from "./time.ts";
@@ -145,7 +139,7 @@ export class HttpConnection {
     const sent = response.ok && request.accept !== undefined ? text : parseJson(text || "null");
     const body = this.#isOnV1 ? withWholeRights(sent) : sent;
     if (!response.ok && !request.alsoAccept?.includes(response.status)) throw errorOf(response, body);
-    const parsed = schema?.safeParse(body, { error: issueMessage });
+    const parsed = schema && parseAnswer(schema, body);
     // A proxy or a captive portal may answer with a page of its own, or with nothing.
     const isMissing = body === undefined || (body === null && text === "" && response.status === 200);
     if (parsed === undefined ? isMissing : !parsed.success) {
@@ -278,10 +272,13 @@ export class HttpConnection {
         credentials: "same-origin",
         redirect: sent.redirect ?? "error",
       });
-    if (this.#isOnV1) return send(v1Request(request));
+    const needsV2 = request.accept === EVENT_STREAM;
+    if (this.#isOnV1 && !needsV2) return send(v1Request(request));
     const response = await send(request);
     if (!lacksV2(request.path, response)) return response;
     await response.text();
+    if (needsV2)
+      throw new MeshError("UNIMPLEMENTED", "Upgrade this node to watch it", { reason: "NODE_TOO_OLD" });
     const fromV1 = await send(v1Request(request));
     // The same refusal may mean that a proxy has removed the header.
     this.#isOnV1 ||= fromV1.status !== response.status;

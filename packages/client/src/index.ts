@@ -18,7 +18,9 @@ export type { ClientOptions } from "./connection.ts";
 export { type Client, createClient, type EventListQuery } from "./create-client.ts";
 export type { ClientCredentials } from "./credentials.ts";
 export type { EventFilter, EventStream, EventStreamOptions } from "./event-stream.ts";
+export type { MeshEvent } from "./event-types.ts";
 export type { ClientFetch, ClientRequest, ClientResponse } from "./fetch-types.ts";
+export type * from "./generated/types.ts";
 export type { GpioClient, GpioListQuery, ReservationTerms } from "./gpio-client.ts";
 export type { GpioStream, GpioStreamHandlers, GpioStreamStatus } from "./gpio-stream.ts";
 export { type HoldOptions, holdReservation, keepReservation } from "./hold-reservation.ts";
@@ -38,3 +40,4 @@ export type {
 } from "./procedure-stream.ts";
 export type { StreamGap, StreamPosition, StreamStatus } from "./stream-status.ts";
 export type { ClientClock, ClientRandom } from "./time.ts";
+export type { WatchOptions } from "./watch.ts";

@@ -6,6 +6,7 @@ import {
 } from "@pi-controller/schema";
 import type { CallOptions } from "./call-options.ts";
 import type { HttpConnection } from "./http.ts";
+import type { ReleasedSessionStatus } from "./released-types.ts";
 
 const SESSION = "/api/v2/session";
 
@@ -30,7 +31,7 @@ export function loginClient(http: HttpConnection, schema?: () => typeof sessionS
   };
 }
 
-function fromNode(status: SessionStatus): SessionStatus {
+function fromNode(status: SessionStatus): ReleasedSessionStatus {
   // This is a page's first request, so it is the one that finds another program at the address.
   if (status?.principal === undefined)
     throw new MeshError("INTERNAL", "The response is not from a Pi-Controller node");

@@ -14,6 +14,7 @@ import {
 import { MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { Channel, ChannelOptions } from "./channel.ts";
+import { parseAnswer } from "./open-answers.ts";
 import type { ProcedureStreamStatus } from "./procedure-stream.ts";
 
 export type PinChannelOptions = ChannelOptions;
@@ -57,7 +58,7 @@ export function pinChannel(channel: Channel): PinChannel {
   async function ask<Request extends z.input<typeof pinRequestSchema>>(
     request: Request,
   ): Promise<PinResult<Request["op"]>> {
-    const { data } = pinResultSchemas[request.op].safeParse(await channel.request(request));
+    const { data } = parseAnswer<unknown>(pinResultSchemas[request.op], await channel.request(request));
     if (data === undefined) throw invalidResult();
     return data as PinResult<Request["op"]>;
   }

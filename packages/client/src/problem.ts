@@ -75,6 +75,8 @@ const permanentCodes: readonly ErrorCode[] = [
   "UNIMPLEMENTED",
 ];
 
+export const isPermanent = (code: ErrorCode): boolean => permanentCodes.includes(code);
+
 /** Converts the close code of a WebSocket to an error. If it is `permanent`, reconnecting is pointless. */
 export function errorOfClose(closeCode: number, reason: string): { error: MeshError; permanent: boolean } {
   const known = permanentCodes.find((code) => statusOfCode[code].webSocket === closeCode);

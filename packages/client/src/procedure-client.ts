@@ -24,7 +24,7 @@ export interface ProcedureClient {
    * @throws MeshError as `call`, and so does the content
    */
   readonly download: <Input extends z.ZodObject>(
-    definition: Pick<DownloadDefinition<Input>, "http" | "input" | "mediaType" | "name">,
+    definition: Pick<DownloadDefinition, "http" | "mediaType" | "name"> & { readonly input?: Input },
     input: z.input<Input>,
     options?: CallOptions,
   ) => Promise<Download>;

@@ -3,6 +3,7 @@ import type { Route } from "@pi-controller/procedures/route";
 import type { NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import { v1StreamQueries } from "./older-nodes.ts";
+import { parseAnswer } from "./open-answers.ts";
 import {
   messageOf,
   ReconnectingSocket,
@@ -88,7 +89,7 @@ export function procedureStream<Input extends z.ZodObject, Change>(
           const { changes, coalesced } = message;
           const { output } = definition;
           const batch =
-            output === undefined ? message : output.safeParse({ cursor: "", changes, coalesced }).data;
+            output === undefined ? message : parseAnswer(output, { cursor: "", changes, coalesced }).data;
           return batch && onChanges(batch.changes, batch.coalesced);
         }
         case "interrupted":

@@ -4,6 +4,7 @@ import { createClient } from "./create-client.ts";
 import { definitions, meshMethods } from "./procedures.ts";
 
 type AnyMethods = Record<string, Record<string, (input: object, file?: Blob) => Promise<unknown>>>;
+type AnyStreams = Record<string, Record<string, () => AsyncIterator<unknown>>>;
 
 /** An empty mesh. @returns its methods, and the requests that it has received */
 function emptyMesh() {
@@ -37,16 +38,20 @@ describe("the generated client methods", () => {
     },
   );
 
-  it("omit only the streams, which use client.follow", () => {
-    expect(definitions.filter((each) => !called.includes(each)).map(({ name }) => name)).toEqual([
-      "devices.watch",
-      "flags.watch",
-      "journal.follow",
-      "pins.changes",
-      "topology.watch",
-    ]);
-    expect(emptyMesh().mesh.pins).not.toHaveProperty("changes");
-  });
+  const streams = definitions
+    .filter((each) => !called.includes(each))
+    .map(({ http, name }) => [name, http?.path]);
+
+  it.each([...streams, ["events.watch", "/api/v2/events/stream"]])(
+    "%s follows %s",
+    async (name = "", path) => {
+      const { mesh, requests } = emptyMesh();
+      const [noun = "", verb = ""] = name.split(".");
+      const stream = (mesh as unknown as AnyStreams)[noun]?.[verb]?.();
+      await expect(stream?.next()).rejects.toMatchObject({ code: "NOT_FOUND" });
+      expect(requests).toEqual([`GET ${path}`]);
+    },
+  );
 
   it("accept no input if nothing is required, and send optional fields in the query", async () => {
     const { mesh, requests } = emptyMesh();

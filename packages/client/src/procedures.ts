@@ -1,19 +1,21 @@
 // `@pi-controller/client/procedures`: every procedure of a mesh. A separate entry point, because it loads the contracts of all features.
 import { contracts } from "@pi-controller/catalog/contracts";
-import type { Named, ProcedureDefinition } from "@pi-controller/procedures/contract";
+import type { Batch, Named, ProcedureDefinition } from "@pi-controller/procedures/contract";
 import type { DownloadDefinition } from "@pi-controller/procedures/download";
 import type { UploadDefinition } from "@pi-controller/procedures/upload";
 import type * as z from "zod";
 import type { CallOptions, ChangeOptions } from "./call-options.ts";
 import { type Definition, definitionsOf } from "./definitions.ts";
+import type { EventFilter } from "./event-stream.ts";
+import type { MeshEvent, MeshEventPage } from "./event-types.ts";
 import type { Download } from "./http.ts";
 import type { ProcedureClient } from "./procedure-client.ts";
+import type { StreamQuery } from "./procedure-stream.ts";
+import type { Released } from "./released-types.ts";
+import { type WatchedRoute, type WatchOptions, watch } from "./watch.ts";
 
 export type { AppLogLine } from "@pi-controller/apps/contract";
 export { type AppLogBatch, type FollowAppLogsOptions, followAppLogs } from "@pi-controller/apps/follow";
-// The streams that `client.follow` takes.
-export { type Device, type DeviceChange, watchDevices } from "@pi-controller/devices/contract";
-export { watchFlags } from "@pi-controller/flags/contract";
 export {
   type JobOutput,
   type JobUpdate,
@@ -24,23 +26,34 @@ export {
   startJob,
   watchJob,
 } from "@pi-controller/jobs/follow";
-export type { Rule } from "@pi-controller/rules/contract";
-export { watchTopology } from "@pi-controller/topology/contract";
+export * from "./generated/streams.ts";
+export type * from "./generated/types.ts";
 
-export type { Definition };
+export type { Definition, MeshEvent };
 
 /** Every procedure, upload and download that is offered over HTTP. */
 export const definitions: readonly Definition[] = definitionsOf(contracts);
 
 /**
- * A method for each definition, by its name in camel case: `join-tokens.create` is `joinTokens.create`. Streaming
- * procedures are WebSockets and have none: see `client.follow`.
+ * A method for each definition, by its name in camel case: `join-tokens.create` is `joinTokens.create`. That of a stream
+ * returns an async iterable, which reconnects and resumes.
  */
 export type MeshMethods = {
   readonly [Noun in NounOf<Exported> as CamelCase<Noun>]: {
     readonly [Each in Extract<Exported, Named<`${Noun}.${string}`>> as CamelCase<VerbOf<Each>>]: Method<Each>;
   };
+} & {
+  readonly events: {
+    /** Yields each new event, with the `data` of the types that the filter names. */
+    readonly watch: <Type extends string = "*">(
+      filter?: Omit<EventFilter, "type"> & { readonly type?: Type },
+      options?: WatchOptions,
+    ) => AsyncGenerator<MeshEvent<Type>, never>;
+  };
 };
+
+/** The only stream that is no procedure. */
+const EVENTS: WatchedRoute = { name: "events.watch", path: "/api/v2/events/stream" };
 
 /**
  * The methods of all procedures. Each takes the procedure's input, and throws MeshError as `client.call` does.
@@ -49,19 +62,26 @@ export type MeshMethods = {
  * const mesh = meshMethods(createClient({ baseUrl, credentials }));
  * const { items } = await mesh.clusters.list();
  * await mesh.operations.cancel({ id });
+ * for await (const { states } of mesh.devices.watch({ room: "Garden" })) console.log(states);
  */
 export function meshMethods(client: ProcedureClient): MeshMethods {
-  const methods: Record<string, Record<string, unknown>> = {};
+  const methods: Record<string, Record<string, unknown>> = { events: { watch: watcherOf(client, EVENTS) } };
   for (const definition of definitions) {
-    if ("yields" in definition) continue;
     const [noun = "", verb = ""] = camelCase(definition.name).split(".");
     methods[noun] = { ...methods[noun], [verb]: methodOf(client, definition) };
   }
   return methods as MeshMethods;
 }
 
-function methodOf({ call, download, upload }: ProcedureClient, definition: Definition) {
+function watcherOf(client: ProcedureClient, route: WatchedRoute) {
+  return (query: object = {}, options?: WatchOptions) => watch(client, { route, query }, options);
+}
+
+function methodOf(client: ProcedureClient, definition: Definition) {
   type Input = z.input<z.ZodObject>;
+  const { call, download, upload } = client;
+  if ("yields" in definition)
+    return watcherOf(client, { name: definition.name, path: definition.http?.path ?? "" });
   if ("maxBytes" in definition) {
     return (input: Input, file: Blob, options?: CallOptions) => upload(definition, input, file, options);
   }
@@ -88,11 +108,22 @@ type Call<Input, Options, Output> = {} extends Input
   ? (input?: Input, options?: Options) => Promise<Output>
   : (input: Input, options?: Options) => Promise<Output>;
 
+type Watch<Query, Output> = (
+  query?: Query,
+  options?: WatchOptions,
+) => AsyncGenerator<Output extends Batch<infer Change> ? Change : never, never>;
+
 type Method<Each> =
   Each extends UploadDefinition<infer Input, infer Output>
     ? (input: z.input<Input>, file: Blob, options?: CallOptions) => Promise<z.output<Output>>
     : Each extends DownloadDefinition<infer Input>
       ? Call<z.input<Input>, CallOptions, Download>
-      : Each extends ProcedureDefinition<infer Input, infer Output>
-        ? Call<z.input<Input>, ChangeOptions, z.output<Output>>
+      : Each extends ProcedureDefinition<infer Input, infer Output> & Named<infer Name>
+        ? Each extends { readonly yields: true }
+          ? Watch<StreamQuery<Input>, z.output<Output>>
+          : Call<
+              z.input<Input>,
+              ChangeOptions,
+              Name extends "events.list" ? MeshEventPage : Released<Name, z.output<Output>>
+            >
         : never;

@@ -1,4 +1,5 @@
 import { MeshError, parseJson } from "@pi-controller/schema";
+import { type AnswerSchema, parseAnswer } from "./open-answers.ts";
 import { errorOfClose } from "./problem.ts";
 import type { LinkStatus } from "./stream-status.ts";
 import type { ClientClock, ClientRandom } from "./time.ts";
@@ -200,12 +201,9 @@ type WebSocketWithHeaders = new (
   options: { readonly headers: Readonly<Record<string, string>> },
 ) => WebSocket;
 
-/** Parses a message. @returns undefined for one that this version does not know. */
-export function messageOf<Message>(
-  data: unknown,
-  schema?: { safeParse(input: unknown): { data?: Message | undefined } },
-): Message | undefined {
+/** Parses a message. Its kind may be one that this version does not know. @returns undefined if it is invalid */
+export function messageOf<Message>(data: unknown, schema?: AnswerSchema<Message>): Message | undefined {
   const message = typeof data === "string" ? parseJson(data) : undefined;
   if (typeof message !== "object" || message === null) return undefined;
-  return schema === undefined ? (message as Message) : schema.safeParse(message).data;
+  return schema === undefined ? (message as Message) : parseAnswer(schema, message).data;
 }

@@ -1,0 +1,137 @@
+// Follows a stream as an async iterable. It reads server-sent events, so a slow loop slows the peer down instead of filling memory.
+import { EVENT_STREAM } from "@pi-controller/procedures/route";
+import { type ErrorCode, MeshError, parseJson } from "@pi-controller/schema";
+import type * as z from "zod";
+import { isPermanent } from "./problem.ts";
+import type { ProcedureClient } from "./procedure-client.ts";
+import { hostRandom } from "./time.ts";
+
+export interface WatchOptions {
+  /** The loop fails with CANCELLED when this aborts. */
+  readonly signal?: AbortSignal;
+  /** Resumes from a position that `onPosition` was given, such as in the program's last run. */
+  readonly position?: string | undefined;
+  /** Called when the loop has handled everything up to a position, and first when the stream has begun. */
+  readonly onPosition?: (position: string) => void;
+  /** Something may have been missed. The stream goes on. */
+  readonly onGap?: () => void;
+  /** The peer, or a node that the changes come from, is out of reach (true), or answers again (false). */
+  readonly onInterruption?: (isInterrupted: boolean, reason: string) => void;
+}
+
+export interface WatchedRoute {
+  readonly name: string;
+  readonly path: string;
+}
+
+/** Kinds that a newer peer adds are ignored. */
+type Message =
+  | { readonly kind: "hello" | "gap" }
+  | { readonly kind: "changes"; readonly changes: readonly unknown[] }
+  | { readonly kind: "event"; readonly event: unknown }
+  | { readonly kind: "interrupted"; readonly interrupted: boolean; readonly reason: string }
+  | { readonly kind: "error"; readonly code: ErrorCode; readonly reason: string; readonly detail: string };
+
+/** The peer sends something every 15 s. */
+const DEAD_AFTER_MS = 40_000;
+const RETRY = { initialMs: 500, maximumMs: 15_000 };
+
+/**
+ * Yields a stream's changes or events without end. It reconnects after an outage, and resumes where it was.
+ *
+ * @throws MeshError any error of the first request; later, one that a retry cannot cure, such as UNAUTHENTICATED; CANCELLED
+ */
+export async function* watch(
+  client: Pick<ProcedureClient, "download">,
+  { query, route }: { readonly route: WatchedRoute; readonly query: object },
+  options: WatchOptions = {},
+): AsyncGenerator<unknown, never> {
+  const { onInterruption, onPosition, signal } = options;
+  let { position } = options;
+  let hasConnected = false;
+  let failures = 0;
+  for (;;) {
+    try {
+      const content = await connect(client, route, { ...query, lastEventId: position }, signal);
+      hasConnected = true;
+      if (failures > 0) onInterruption?.(false, "");
+      failures = 0;
+      for await (const { id, message } of messagesOf(content)) {
+        yield* itemsOf(message, options);
+        if (id === undefined) continue;
+        position = id;
+        onPosition?.(id);
+      }
+      throw new MeshError("UNAVAILABLE", "The peer has ended the stream");
+    } catch (error) {
+      const isOutage = error instanceof MeshError && error.code !== "CANCELLED" && !isPermanent(error.code);
+      if (!hasConnected || !isOutage) throw error;
+      if (failures === 0) onInterruption?.(true, error.message);
+      await pause(Math.min(RETRY.initialMs * 2 ** failures++, RETRY.maximumMs), signal);
+    }
+  }
+}
+
+async function connect(
+  client: Pick<ProcedureClient, "download">,
+  { name, path }: WatchedRoute,
+  query: z.input<z.ZodObject>,
+  signal: AbortSignal | undefined,
+): Promise<ReadableStream<Uint8Array>> {
+  const definition = { name, http: { method: "GET", path }, mediaType: EVENT_STREAM } as const;
+  const options = { timeoutMs: DEAD_AFTER_MS, ...(signal && { signal }) };
+  return (await client.download(definition, query, options)).content;
+}
+
+/** Parses the peer's events, each of which has one line of `data`. An unfinished one at the end is dropped. */
+async function* messagesOf(
+  content: ReadableStream<Uint8Array>,
+): AsyncGenerator<{ readonly message: Message | undefined; readonly id: string | undefined }, void> {
+  const reader = content.getReader();
+  const decoder = new TextDecoder();
+  let rest = "";
+  try {
+    for (let part = await reader.read(); !part.done; part = await reader.read()) {
+      const events = (rest + decoder.decode(part.value, { stream: true })).split("\n\n");
+      rest = events.pop() ?? "";
+      for (const event of events) {
+        const message = parseJson(fieldOf(event, "data: ") ?? "") as Message | undefined;
+        yield { message, id: fieldOf(event, "id: ") };
+      }
+    }
+  } finally {
+    // It rejects with the error that `read` has thrown already.
+    await reader.cancel().catch(() => undefined);
+  }
+}
+
+function fieldOf(event: string, prefix: string): string | undefined {
+  return event
+    .split("\n")
+    .find((line) => line.startsWith(prefix))
+    ?.slice(prefix.length);
+}
+
+/** Reports a message that has no items to the callbacks. @throws MeshError with which the peer ends the stream */
+function itemsOf(message: Message | undefined, { onGap, onInterruption }: WatchOptions): readonly unknown[] {
+  if (message?.kind === "changes") return message.changes;
+  if (message?.kind === "event") return [message.event];
+  if (message?.kind === "error")
+    throw new MeshError(message.code, message.detail, { reason: message.reason });
+  if (message?.kind === "gap") onGap?.();
+  if (message?.kind === "interrupted") onInterruption?.(message.interrupted, message.reason);
+  return [];
+}
+
+/** Waits for a random half to all of the time, so that many clients do not reconnect together. Ends early when `signal` aborts. */
+function pause(delayMs: number, signal: AbortSignal | undefined): Promise<void> {
+  return new Promise((resolve) => {
+    const end = (): void => {
+      clearTimeout(timer);
+      signal?.removeEventListener("abort", end);
+      resolve();
+    };
+    const timer = setTimeout(end, signal?.aborted === true ? 0 : delayMs * (0.5 + hostRandom.next() / 2));
+    signal?.addEventListener("abort", end);
+  });
+}

@@ -8,6 +8,7 @@ import { homeAssistantMissing } from "./support/home-assistant-build.ts";
 import { kernelMissing } from "./support/kernel-build.ts";
 import { knativeCrdMissing, kubernetesMissing, kubernetesToolsMissing } from "./support/kubernetes-tools.ts";
 import { newestProgramsMissing } from "./support/newest-programs.ts";
+import { openApiToolsMissing } from "./support/openapi-tools.ts";
 import { pigpiodMissing } from "./support/pigpiod-build.ts";
 import { porcupineMissing } from "./support/porcupine-build.ts";
 import { zigbee2mqttMissing } from "./support/zigbee2mqtt-build.ts";
@@ -302,6 +303,14 @@ export const capabilities = {
   zigbee2mqtt: {
     name: "Zigbee2MQTT and mosquitto",
     missing: isolatedBrokerMissing() ?? zigbee2mqttMissing(),
+  },
+  pythonClient: {
+    name: "openapi-python-client",
+    missing: openApiToolsMissing() ?? programMissing("curl", "curl"),
+  },
+  schemathesis: {
+    name: "Schemathesis",
+    missing: namespacesMissing() ?? programMissing("setpriv", "util-linux") ?? openApiToolsMissing(),
   },
   webhook: { name: "webhook", missing: programMissing("webhook", "webhook") },
   openssl: { name: "OpenSSL", missing: programMissing("openssl", "openssl") },

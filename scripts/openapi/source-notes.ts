@@ -32,7 +32,7 @@ function isSchema(value: unknown): value is Schema {
   return typeof value === "object" && value !== null && "_zod" in value && "clone" in value;
 }
 
-/** Wraps each constant of a module, and each field with a comment, in a call of the functions above. */
+/** Wraps each constant of a module, and each field or variant with a comment, in a call of the functions above. */
 function withNotes(typeScript: string, packageName: string): string {
   // This leaves everything else where it is, including the comments.
   const code = stripTypeScriptTypes(typeScript);
@@ -47,6 +47,12 @@ function withNotes(typeScript: string, packageName: string): string {
   const wrap = ({ end, start }: Node, call: string, note: unknown, prefix = "") =>
     insertions.push([start, `${prefix}$notes.${call}(`], [end, `, ${JSON.stringify(note)})`]);
   simple(program, {
+    ArrayExpression({ elements }) {
+      for (const option of elements) {
+        const comment = option?.type === "CallExpression" ? commentAt.get(option.start) : undefined;
+        if (option !== null && comment !== undefined) wrap(option, "noteField", comment);
+      }
+    },
     ObjectExpression({ properties }) {
       for (const property of properties) {
         const comment = commentAt.get(property.start);

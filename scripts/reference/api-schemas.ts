@@ -19,7 +19,9 @@ export function apiSchemasPage({ components, paths }: OpenApiDocument): string {
 
 /** Links to the schemas of a route's request and answer, for another page of the reference. */
 export function schemaLinks(operation: Operation): { readonly request: string; readonly answer: string } {
-  const nameIn = (content?: Content) => nameOf(content?.["application/json"]?.schema ?? {}) ?? [];
+  const nameIn = (content?: Content) =>
+    nameOf(content?.["application/json"]?.schema ?? content?.["text/event-stream"]?.["x-event-data"] ?? {}) ??
+    [];
   const links = (names: readonly string[]) =>
     [...new Set(names)].map((name) => link(name, "api-schemas.md")).join(", ");
   return {

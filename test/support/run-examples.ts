@@ -80,6 +80,8 @@ export async function runExamples(
     const filled = fillIn(example, mesh, directory);
     if (example.savedAs !== undefined)
       return `cat > ${example.savedAs} <<'END_OF_FILE'\n${filled}\nEND_OF_FILE\n`;
+    if (example.language === "python")
+      return `echo "@ ${place}" >&2\npython3 - <<'END_OF_FILE'\n${filled}\nEND_OF_FILE\n`;
     if (example.language !== "ts") return `echo "@ ${place}" >&2\n${commandsOf(example.language, filled)}\n`;
     const program = join(directory, `example-${index}.ts`);
     writeFileSync(program, `const token = ${JSON.stringify(mesh.apiToken)};\n${filled}\n`);

@@ -59,7 +59,7 @@ export interface Schemas {
 }
 
 /** By media type. */
-export type Content = Record<string, { schema: JsonSchema; example?: unknown }>;
+export type Content = Record<string, { schema: JsonSchema; example?: unknown; "x-event-data"?: JsonSchema }>;
 
 export interface Operation extends JsonSchema {
   readonly operationId: string;

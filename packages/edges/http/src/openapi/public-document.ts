@@ -80,13 +80,13 @@ function schemasOf(sources: DocumentSources): Schemas {
         `The body of ${labelOf(route)}`,
       ),
     answer(schema, route) {
-      const { operationId } = route;
       const noted = answer(schema);
-      const item = operationId.endsWith("List") ? noted.properties?.["items"]?.items?.constant : undefined;
+      const prefix = pascalCase(route.operationId);
+      if (route.answers[200]?.messages !== undefined)
+        return add(noted, "output", `${prefix}Message`, `The data of an event of ${labelOf(route)}`);
+      const item = prefix.endsWith("List") ? noted.properties?.["items"]?.items?.constant : undefined;
       const name =
-        item === undefined
-          ? `${pascalCase(operationId)}Response`
-          : `${named.nameOf(item).replace(/(View|Summary)$/, "")}List`;
+        item === undefined ? `${prefix}Response` : `${named.nameOf(item).replace(/(View|Summary)$/, "")}List`;
       return add(noted, "output", name, `The answer to ${labelOf(route)}`);
     },
     named: () => named.all(),

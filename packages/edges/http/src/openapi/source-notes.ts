@@ -50,6 +50,7 @@ export function notedSchemaOf(
     override({ jsonSchema, zodSchema: { _zod } }) {
       // zod's `readonly` is about TypeScript. In OpenAPI it would mean that requests leave the field out.
       if (_zod.def.type === "readonly") delete jsonSchema["readOnly"];
+      dropUnportablePattern(jsonSchema);
       const kind = namedKinds.find(({ schemas }) => schemas.some(({ def }) => def === _zod.def));
       if (kind !== undefined) acceptNames(jsonSchema, kind);
     },
@@ -69,6 +70,12 @@ function metadataOf(schema: Schema, notes: SourceNotes): JsonSchema {
 function inherited<Found>(schema: Schema, find: (schema: Schema) => Found | undefined): Found | undefined {
   const parent = schema._zod.parent as Schema | undefined;
   return find(schema) ?? (parent && inherited(parent, find));
+}
+
+/** Python's regular expressions, among others, have no Unicode properties. The server still checks the pattern. */
+function dropUnportablePattern(jsonSchema: JsonSchema): void {
+  for (const each of [jsonSchema, ...((jsonSchema["allOf"] ?? []) as JsonSchema[])])
+    if (/\\p\{/i.test(String(each["pattern"]))) delete each["pattern"];
 }
 
 function acceptNames(jsonSchema: JsonSchema, { noun }: NamedKind): void {

@@ -46,7 +46,15 @@ async function reopen(path = "/"): Promise<boolean> {
 /** Waits until the page has stored its files and its values. */
 async function untilPrepared(): Promise<void> {
   await waitFor("the values are stored", async () => String(await storedValues()) !== "");
-  await page.evaluate("navigator.serviceWorker.ready.then(() => true)");
+  // `ready` also resolves for the worker of the previous build, which has no page any more.
+  await waitFor("the worker of this build is active", () =>
+    page.evaluate<boolean>(`(async () => {
+      const cached = await (await caches.match("/", { ignoreVary: true }))?.text();
+      const { active, installing, waiting } = (await navigator.serviceWorker.getRegistration()) ?? {};
+      const script = document.querySelector("script[type=module]").getAttribute("src");
+      return cached?.includes(script) === true && active?.state === "activated" && !installing && !waiting;
+    })()`),
+  );
 }
 
 async function logInAndStay(): Promise<void> {

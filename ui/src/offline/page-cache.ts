@@ -35,7 +35,7 @@ export async function checkForUpdate(onOutdated: () => void): Promise<void> {
   if ((await compare(await fetchPage(scope), linkedScripts())) !== "other") return;
   onOutdated();
   const registration = await ownRegistration();
-  if (registration !== undefined) await retire(registration);
+  if (registration !== undefined) await retire(registration, linkedScripts());
   if (!isTouched.peek()) return window.location.reload();
   isOutdated.value = true;
   // So that the next visit opens from the cache again.

@@ -29,6 +29,10 @@ export const isInstalled = signal(false);
 /** Registers the service worker. @returns false if the browser refuses */
 export async function installWorker(): Promise<boolean> {
   const registration = await navigator.serviceWorker.register(`${ownUrl}/sw.js`).catch(() => undefined);
-  if (registration !== undefined) isInstalled.value = true;
-  return registration !== undefined;
+  if (registration === undefined) return false;
+  // While a page still uses a retired worker, Chromium revives that one. It neither looks for a newer one, nor installs it again.
+  registration.update().catch(() => undefined);
+  registration.active?.postMessage("registered");
+  isInstalled.value = true;
+  return true;
 }

@@ -71,14 +71,21 @@ export async function compare(
   return linked.every((name) => html.includes(name)) ? "same" : "other";
 }
 
-/** Makes the next visit go to the network. Pages that are open keep their worker, and with it their files. */
+/**
+ * Makes the next visit go to the network. Pages that are open keep their worker, and with it their files.
+ *
+ * @param linked the files that the outdated page names. The worker of a newer build may have stored its own page already
+ */
 export async function retire(
   registration: Pick<ServiceWorkerRegistration, "scope" | "unregister">,
+  linked: readonly string[],
 ): Promise<void> {
   const { scope } = registration;
   for (const name of await caches.keys()) {
-    if (name.startsWith(cachePrefix(scope)))
-      await (await caches.open(name)).delete(scope, { ignoreVary: true });
+    if (!name.startsWith(cachePrefix(scope))) continue;
+    const cache = await caches.open(name);
+    const page = await cache.match(scope, { ignoreVary: true });
+    if ((await compare(page, linked)) !== "other") await cache.delete(scope, { ignoreVary: true });
   }
   await registration.unregister();
 }

@@ -17,6 +17,7 @@ interface WorkerEvent {
 interface WorkerEvents {
   install: WorkerEvent & { addRoutes?(rule: object): Promise<void> };
   activate: WorkerEvent;
+  message: WorkerEvent;
   fetch: WorkerEvent & { readonly request: Request; respondWith(response: Promise<Response>): void };
 }
 declare const self: {
@@ -46,6 +47,9 @@ self.addEventListener("install", (event) => {
 
 self.addEventListener("activate", (event) => event.waitUntil(activate()));
 
+// A page sends one when it has registered the worker. That may have revived it after its files were removed.
+self.addEventListener("message", (event) => event.waitUntil(restore()));
+
 self.addEventListener("fetch", (event) => {
   const { request } = event;
   const kind = kindOf(request, scope);
@@ -56,6 +60,17 @@ self.addEventListener("fetch", (event) => {
 
 /** Stores the whole build or fails, in which case the browser keeps what it had. */
 async function install(): Promise<void> {
+  if ((await storePage()) !== "same") throw new Error("The node no longer serves this build");
+  await self.skipWaiting();
+}
+
+async function restore(): Promise<void> {
+  if ((await cachedPage()) === undefined) await storePage();
+}
+
+const cachedPage = () => caches.match(scope, { ...ANY_ENCODING, cacheName });
+
+async function storeFiles(): Promise<void> {
   const cache = await caches.open(cacheName);
   const waiting = [ICON, ...assets];
   const download = async () => {
@@ -66,8 +81,6 @@ async function install(): Promise<void> {
     }
   };
   await Promise.all(Array.from({ length: PARALLEL_DOWNLOADS }, download));
-  if ((await storePage()) !== "same") throw new Error("The node no longer serves this build");
-  await self.skipWaiting();
 }
 
 async function fetchFile(url: string): Promise<Response> {
@@ -78,11 +91,13 @@ async function fetchFile(url: string): Promise<Response> {
   return response;
 }
 
-/** Stores the node's page, with its current headers, if it belongs to this build. */
+/** Stores the node's page, with its current headers, if it belongs to this build. Its files are stored before it. */
 async function storePage(): ReturnType<typeof compare> {
   const response = await fetchPage(scope);
   const verdict = await compare(response?.clone(), linked);
-  if (response !== undefined && verdict === "same") await (await caches.open(cacheName)).put(scope, response);
+  if (response === undefined || verdict !== "same") return verdict;
+  if ((await cachedPage()) === undefined) await storeFiles();
+  await (await caches.open(cacheName)).put(scope, response);
   return verdict;
 }
 
@@ -93,10 +108,7 @@ async function activate(): Promise<void> {
 }
 
 async function cachedOrFetched(kind: "page" | "file", request: Request): Promise<Response> {
-  const cached =
-    kind === "page"
-      ? caches.match(scope, { ...ANY_ENCODING, cacheName })
-      : caches.match(request.url, ANY_ENCODING);
+  const cached = kind === "page" ? cachedPage() : caches.match(request.url, ANY_ENCODING);
   // Damaged storage must not take the page down.
   return (await cached.catch(() => undefined)) ?? fetch(request);
 }
@@ -106,5 +118,5 @@ async function cachedOrFetched(kind: "page" | "file", request: Request): Promise
  * worker whose script is gone, as after a rollback to a release without one.
  */
 async function revalidate(): Promise<void> {
-  if ((await storePage()) === "other") await retire(self.registration);
+  if ((await storePage()) === "other") await retire(self.registration, linked);
 }

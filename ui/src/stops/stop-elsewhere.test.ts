@@ -93,6 +93,12 @@ describe("an emergency stop whose own peer does not respond", () => {
     expect(asked).toEqual(["a", "b", "c", "d"]);
   });
 
+  it("goes to the nodes of a large mesh after five seconds if none answers the probe", async () => {
+    const asked = stop(100, (_, isStop) => (isStop ? after(10) : never()));
+    await vi.advanceTimersByTimeAsync(5_600);
+    expect(asked).toEqual(["a", "b"]);
+  });
+
   it("also goes to a node that the answering one could not reach", async () => {
     const asked = stop(100, () => after(10, { ...STOPS, unconfirmed: ["g"] }));
     await vi.advanceTimersByTimeAsync(700);

@@ -26,6 +26,8 @@ const FULL_MESH_SIZE = 32;
 /** How many other nodes of such a mesh are sent the stop at once, and how long each has before the next one follows. */
 const LANES = 2;
 const TURN_MS = 5_000;
+/** A node that is silent for this long gets its turn anyway. A browser would wait for minutes. */
+const PROBE_MS = 5_000;
 
 /** Sends an emergency stop to one peer. */
 export function stopOutputs(
@@ -93,16 +95,19 @@ function stopInTurns(
   void note(viaOwn);
   return others.map(async (other) => {
     // Only the delay counts. The browser hides the response, and a peer that refuses this also refuses the stop at once.
-    await fetch(new URL("/healthz", other.url), { credentials: "omit" }).catch(() => undefined);
+    const probe = fetch(new URL("/healthz", other.url), { credentials: "omit" }).catch(() => undefined);
+    // It is not aborted, because the stop can use a connection that is nearly there.
+    await Promise.race([probe, delay(PROBE_MS)]);
     const turn = Promise.resolve(lanes.shift());
     const stopping = turn.then(
       () => answers.find(({ unconfirmed }) => !unconfirmed.includes(other.id)) ?? stopThrough(other),
     );
-    const timeOut = () => new Promise((resolve) => void setTimeout(resolve, TURN_MS));
-    lanes.push(Promise.race([note(stopping), turn.then(timeOut)]));
+    lanes.push(Promise.race([note(stopping), turn.then(() => delay(TURN_MS))]));
     return stopping;
   });
 }
+
+const delay = (delayMs: number) => new Promise((resolve) => void setTimeout(resolve, delayMs));
 
 /** A client that authenticates with the pass and sends no cookies. */
 export function clientWith(baseUrl: string, pass: string): CoreClient {

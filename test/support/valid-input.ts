@@ -73,7 +73,14 @@ function candidates(schema: z.ZodType): readonly unknown[] {
     return [Array.from({ length: min || 1 }, (_, index) => items[index % items.length]), []];
   }
   if (schema instanceof z.ZodRecord) {
-    return [{ [keyOf(schema)]: validValues(schema.valueType as z.ZodType)[0] }, {}];
+    const [value] = validValues(schema.valueType as z.ZodType);
+    // A record whose keys are an enumeration may need all of them.
+    const whole = validValues(schema.keyType as z.ZodType).map((key) => [key, value]);
+    return [
+      { [keyOf(schema)]: value },
+      {},
+      ...(schema.keyType instanceof z.ZodEnum ? [Object.fromEntries(whole)] : []),
+    ];
   }
   if (schema.def.type === "string") return [...TEXTS, "a".repeat(min ?? 1)];
   if (schema.def.type === "number") return [...new Set([1, min ?? 0, max ?? 1_000, 2])];

@@ -15,15 +15,22 @@ export function parseAnswer<Answer>(
   answer: unknown,
 ): z.ZodSafeParseResult<Answer> {
   const parsed = schema.safeParse(answer, { error: issueMessage, reportInput: true });
-  return parsed.error?.issues.every(isNewer) === true ? { success: true, data: answer as Answer } : parsed;
+  return parsed.error !== undefined && areNewer(parsed.error.issues)
+    ? { success: true, data: answer as Answer }
+    : parsed;
+}
+
+/** This release's rules across fields cannot judge an answer that has something newer. */
+function areNewer(issues: readonly z.core.$ZodIssue[]): boolean {
+  return issues.some(isNewer) && issues.every((issue) => issue.code === "custom" || isNewer(issue));
 }
 
 function isNewer(issue: z.core.$ZodIssue): boolean {
   if (issue.code === "unrecognized_keys") return true;
   if (issue.code === "invalid_value") return typeof issue.input === "string";
-  if (issue.code === "invalid_key") return issue.issues.every(isNewer);
+  if (issue.code === "invalid_key") return areNewer(issue.issues);
   if (issue.code !== "invalid_union") return false;
   const { discriminator, errors, input } = issue;
-  if (discriminator === undefined) return errors.some((issues) => issues.every(isNewer));
+  if (discriminator === undefined) return errors.some(areNewer);
   return typeof (input as Readonly<Record<string, unknown>>)[discriminator] === "string";
 }

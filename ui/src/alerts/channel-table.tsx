@@ -104,7 +104,7 @@ function Identity(channel: ChannelView) {
 }
 
 function State({ problem, state, waiting }: ChannelView) {
-  const { label, look } = states[state];
+  const { label, look } = state in states ? states[state] : ({ label: state, look: "unknown" } as const);
   return (
     <div class="alert-cell">
       <span class={`badge badge-${look}`}>

@@ -21,7 +21,7 @@ const looks: Readonly<Record<State, { readonly tone: MembershipState; readonly i
 };
 
 export function DeploymentBadge({ state }: { readonly state: State }) {
-  const { icon, tone } = looks[state];
+  const { icon, tone } = looks[state in looks ? state : "Unknown"];
   return (
     <span class={`badge badge-${tone}`}>
       <Icon name={icon} />

@@ -31,7 +31,7 @@ const looks: Readonly<Record<State, { readonly tone: MembershipState; readonly i
 
 /** The state of a cluster, or of one of its nodes, pins or workloads. @param text replaces the state's name */
 export function ClusterBadge({ state, text }: { readonly state: State; readonly text?: string }) {
-  const { tone, icon } = looks[state];
+  const { tone, icon } = looks[state in looks ? state : "unknown"];
   return (
     <span class={`badge badge-${tone}`}>
       <Icon name={icon} />

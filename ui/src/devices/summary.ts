@@ -38,7 +38,8 @@ export function summaryOf(device: ListedDevice, state: DeviceState): Summary {
   if (state.status === "failed") return { look: "failed", text: "Failed" };
   if (state.status === "stopped") return { look: "stopped", text: "Stopped" };
   if (pendingOn(state) !== undefined) return { look: "pending", text: "Starting…" };
-  if (state.status === "unknown") return UNKNOWN;
+  // This includes the statuses of a later release, whose values may not be current.
+  if (state.status !== "ok") return UNKNOWN;
   const summary = workingSummary(device, state);
   const look = lockoutOf(state)?.type;
   if (look === undefined) return summary;

@@ -122,8 +122,9 @@ function MembershipSummary({ node }: { readonly node: NodeView }) {
   const ageMs = useAge(since);
   const summary = lost.value
     ? `Was ${membershipStateLabels[state]} at the last update`
-    : capitalized(node.kind === "manual" ? "Pi-Controller is not running there" : stateMeanings[state]) +
-      (ageMs === null ? "" : `; ${membershipStateLabels[state]} for ${formatDuration(ageMs)}`);
+    : capitalized(
+        node.kind === "manual" ? "Pi-Controller is not running there" : (stateMeanings[state] ?? state),
+      ) + (ageMs === null ? "" : `; ${membershipStateLabels[state]} for ${formatDuration(ageMs)}`);
   return (
     <p class="muted">
       {summary}; last seen <Ago timestamp={node.lastSeen} />

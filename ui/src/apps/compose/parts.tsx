@@ -28,7 +28,7 @@ const looks: Readonly<Record<AppState, { readonly tone: MembershipState; readonl
 };
 
 export function AppBadge({ state }: { readonly state: AppState }) {
-  const { icon, tone } = looks[state];
+  const { icon, tone } = looks[state in looks ? state : "unknown"];
   return (
     <span class={`badge badge-${tone}`}>
       <Icon name={icon} />

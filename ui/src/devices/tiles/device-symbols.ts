@@ -66,11 +66,12 @@ const byUnit: ReadonlyMap<string, string> = new Map([
 export type SymbolizedDevice = Pick<DeviceInfo, "class" | "kind" | "meter"> &
   Partial<Pick<DeviceInfo, "channels">>;
 
-/** A device's SVG path. A class from a later release gets its kind's. */
+/** A device's SVG path. A class from a later release gets its kind's, and such a kind gets a gauge. */
 export function symbolOf(device: SymbolizedDevice): string {
   const ofClass = Object.entries(byClass).find(([name]) => name === device.class)?.[1];
   if (ofClass !== undefined) return ofClass;
   if (device.meter !== undefined) return byMeter[device.meter];
+  if (!(device.kind in byKind)) return GAUGE;
   const main = device.kind === "sensor" ? device.channels?.[0] : undefined;
   return main === undefined ? byKind[device.kind] : (byUnit.get(main.unit) ?? GAUGE);
 }

@@ -28,8 +28,10 @@ interface Point extends ChannelInfo, Partial<Record<Field, number | null | undef
 
 /** Oldest first, so that the latest values end up above the prompt. */
 function pointsOf(history: History): Point[] {
-  const { channels, timeZone } = history;
-  return timesOf(history).flatMap((timeMs, index) =>
+  const { timeZone } = history;
+  // A newer node may have a type of channel whose values are in other fields.
+  const channels = history.channels.filter((channel) => "mean" in channel || "increase" in channel);
+  return timesOf({ ...history, channels }).flatMap((timeMs, index) =>
     channels
       .filter((channel) => mainValues(channel)[index] !== null)
       .map((channel) => {

@@ -74,7 +74,10 @@ export const cli: FeatureCli = {
         },
         {
           title: "Default pins",
-          of: ({ name }) => headerInterfaces[name].pins.map((pin) => `GPIO${pin}`).join(" "),
+          of: ({ name }) =>
+            (name in headerInterfaces ? headerInterfaces[name].pins : [])
+              .map((pin) => `GPIO${pin}`)
+              .join(" "),
         },
       ],
       note: interfacesNote,

@@ -821,6 +821,9 @@ importers:
       '@pi-controller/access':
         specifier: workspace:*
         version: link:../../core/access
+      '@pi-controller/alerts':
+        specifier: workspace:*
+        version: link:../../features/alerts
       '@pi-controller/catalog':
         specifier: workspace:*
         version: link:../../catalog

@@ -140,7 +140,7 @@ export const samples: Readonly<Record<string, Sample>> = {
       });
       return "alert-channels/phone";
     },
-    fields: ["allTopics", "delaySeconds", "paused", "senders"],
+    fields: ["topics", "delaySeconds", "paused", "senders"],
     patch: { delaySeconds: 9 },
   },
   "mqtt.set": {

@@ -57,6 +57,9 @@ const viaTexts = {
   session: "password",
   oidc: "OpenID provider",
   "api-token": "API token",
+  "unix-group": "Unix group",
+  job: "job's token",
+  tablet: "tablet's key",
   jwt: "short-lived token",
   "client-certificate": "client certificate",
 } as const;

@@ -29,6 +29,8 @@ export async function dispatch(invocation: Invocation): Promise<number> {
   const { args, declared, runOwn } = invocation;
   const variant = clusterVariants[declared];
   if (variant !== undefined) return runForKind(invocation, variant);
+  // Release 0.3.0 needed this flag to show every kind of device.
+  if (declared === "devices watch") return runOwn(splitFlag(args, "kinds").args);
   try {
     return await runOwn(args);
   } catch (error) {
@@ -145,10 +147,20 @@ function flagsOf(command: Command | NamedCommand): ParseArgsOptionsConfig {
 
 /** Takes `--kind` out of the arguments. @throws UsageError for an unknown kind */
 function splitKind(args: readonly string[]): { readonly args: readonly string[]; readonly kind?: AppKind } {
-  const at = args.findIndex((word) => /^--kind(=|$)/.test(word));
+  const { args: others, value } = splitFlag(args, "kind");
+  if (value === undefined) return { args };
+  const kind = readChoice(value, appKinds);
+  if (kind === undefined) throw new UsageError(`--kind must be ${appKinds.join(" or ")}`);
+  return { args: others, kind };
+}
+
+/** Takes a flag and its value out of the arguments. */
+function splitFlag(
+  args: readonly string[],
+  flag: string,
+): { readonly args: readonly string[]; readonly value?: string } {
+  const at = args.findIndex((word) => word.split("=")[0] === `--${flag}`);
   if (at < 0) return { args };
   const inline = args[at]?.split("=")[1];
-  const kind = readChoice(inline ?? args[at + 1] ?? "", appKinds);
-  if (kind === undefined) throw new UsageError(`--kind must be ${appKinds.join(" or ")}`);
-  return { args: args.toSpliced(at, inline === undefined ? 2 : 1), kind };
+  return { args: args.toSpliced(at, inline === undefined ? 2 : 1), value: inline ?? args[at + 1] ?? "" };
 }

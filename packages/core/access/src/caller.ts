@@ -9,7 +9,7 @@ export interface Principal {
   readonly userName: string;
   readonly roles: readonly string[];
   readonly rules: readonly Rule[];
-  readonly via: PrincipalView["via"] | "unix-group" | "job" | "tablet";
+  readonly via: PrincipalView["via"];
   /** Identifies the session, token, certificate or job run, so that it can be looked up and revoked. */
   readonly credentialId: string;
   /** The name of the API token or client certificate, for the audit log. */

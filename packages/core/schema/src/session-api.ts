@@ -115,7 +115,7 @@ export const principalViewSchema = z.object({
   roles: z.array(z.string()),
   /** The effective rules: those of all roles, narrowed by the credential's scope. */
   rules: z.array(ruleSchema),
-  via: z.enum(["session", "api-token", "jwt", "client-certificate", "oidc"]),
+  via: z.enum(["session", "api-token", "jwt", "client-certificate", "oidc", "unix-group", "job", "tablet"]),
   /** When the session expires unless it is used. Null for other credentials. */
   idleExpiresAt: timestampSchema.nullable(),
   expiresAt: timestampSchema.nullable(),

@@ -87,7 +87,8 @@ export class AlertViews {
   async #view(channel: StoredChannel): Promise<ChannelView> {
     const { holders, nodes, store } = this.#components;
     const displayName = store.displayNameOf(channel.record);
-    const { delaySeconds, kind, name, paused, to, topics } = channel.record;
+    const { delaySeconds, kind, name, paused, to } = channel.record;
+    const topics = store.topicsOf(channel.record);
     const unreachable = this.whyUnreachable(name);
     const report = await this.#report(channel, false);
     const { deliveredMs, problem, waitingCount } = report ?? {
@@ -98,7 +99,7 @@ export class AlertViews {
     const sender = (node: NodeId) => ({ node, name: nodes.nameOf(node), isAlive: nodes.isAlive(node) });
     return {
       ...{ name, kind, topics, delaySeconds, paused, to, problem },
-      allTopics: store.topicsOf(channel.record),
+      allTopics: topics,
       ...(displayName && { displayName }),
       // Holders of release ca314f6b report no format, and have only JSON webhooks.
       format: kind === "webhook" && report !== undefined ? (report.format ?? "json") : null,

@@ -186,19 +186,6 @@ it.each<[Body, string[]]>([
   );
 });
 
-it.each<[Body, boolean]>([
-  [at("07:00", [on, set("lamp", "off"), set("lamp", "toggle"), set("dimmer", 5)]), true],
-  [when(is("door", "on"), on), true],
-  [when(is("door", "off"), on), true],
-  [when(open, on), false],
-  [keep(open), false],
-  [at("sunset", [on]), false],
-  [at("07:00", [wait(1), on]), false],
-  [at("07:00", [on, set("awning", "open")]), false],
-])("knows whether the first release can run %j", (body, isBasic) => {
-  expect(isBasicRule(specNamed("rule", body))).toBe(isBasic);
-});
-
 it("does not take a deleted output for a moved one", () => {
   expect(movedOutput(components, specNamed("rule", keep(open, "deleted")), "node")).toBeUndefined();
 });

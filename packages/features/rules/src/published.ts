@@ -239,7 +239,7 @@ export function viewOf(rule: PlacedRule, meshZone: string | undefined, status: R
   };
 }
 
-/** Released clients save the `onStale` that they were shown, so the default appears as the closest value that is as safe. */
+/** A program may save the `onStale` that it was shown, so the default appears as the closest value that is as safe. */
 function shownFallback(spec: RuleSpec): Pick<Rule, "defaultOnStale" | "onStale"> {
   if (spec.onStale !== undefined) return { onStale: spec.onStale };
   const settings = spec.when === undefined ? [] : settingsOf(spec);

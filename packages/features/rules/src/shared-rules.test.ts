@@ -10,7 +10,6 @@ import {
   disableRule,
   enableRule,
   explainRule,
-  isBasicRule,
   listRules,
   type RuleInput,
   specOf,
@@ -117,11 +116,6 @@ describe("a rule with outputs on two nodes", () => {
       { type: "fired", count: 2 },
       { type: "failed", reason: "On shed: pump has failed: check its wiring" },
     ]);
-  });
-
-  it("is hidden from the clients of 0.1.0", async () => {
-    const home = await homeWith();
-    expect(isBasicRule(await home.rule())).toBe(false);
   });
 
   it("is in a backup once, without its nodes", async () => {

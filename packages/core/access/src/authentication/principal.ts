@@ -170,7 +170,7 @@ export function sessionStatus(
 
 /** Describes a principal to that same user. */
 export function principalView(
-  { credentialId: _id, credentialName: _name, roles, rules, via, ...principal }: Principal,
+  { credentialId: _id, credentialName: _name, roles, rules, ...principal }: Principal,
   { users }: Pick<TrustView, "users">,
 ): PrincipalView {
   const displayName = principal.userId === null ? undefined : users.get(principal.userId)?.displayName;
@@ -178,8 +178,6 @@ export function principalView(
   return {
     ...principal,
     ...named,
-    // Released clients do not know these kinds. They can tell by the name's prefix: `unix:`, `job:` or `tablet:`.
-    via: via === "unix-group" ? "session" : via === "job" || via === "tablet" ? "jwt" : via,
     roles: [...roles],
     rules: [...rules],
   };

@@ -1,5 +1,6 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { accessText, jsonSchemaOf } from "@pi-controller/http";
+import { narrowDeviceStream } from "@pi-controller/http/v1/device-kinds";
 import { type Batch, type CallFacts, type ProcedureDefinition, subjectOf } from "@pi-controller/procedures";
 import { v1Method, v1Path } from "@pi-controller/procedures/v1";
 import { MeshError } from "@pi-controller/schema";
@@ -48,9 +49,10 @@ export function procedureService(definitions: readonly ProcedureDefinition[]): S
       const definition = find(procedure);
       if (definition.yields !== true) throw invalidField("procedure", "is not a stream: use Call");
       // As in /api/v1, a watcher gets the newer kinds of devices only if it asks for them.
-      const query = procedure === "devices.watch" ? { kinds: "basic", ...input } : input;
-      for await (const message of call.follow(definition as Yielding, query)) {
-        yield { kind: kindOf(message, toValue) };
+      const older = procedure === "devices.watch" ? narrowDeviceStream(input) : undefined;
+      for await (const message of call.follow(definition as Yielding, older?.query ?? input)) {
+        const shown = older === undefined ? message : older.narrow(message);
+        if (shown !== undefined) yield { kind: kindOf(shown, toValue) };
       }
     },
 

@@ -145,20 +145,14 @@ function deviceFields(body: Fields, current: Fields): Fields {
 /** The fields of a destination that GET hides. With any of them, a body replaces the whole destination. */
 const SECRET = ["url", "host"];
 
-function channelFields({ allTopics, format, to, ...body }: Fields, current: Fields): Fields {
+function channelFields({ format, to, ...body }: Fields, current: Fields): Fields {
   const isNew = SECRET.some((name) => name in body);
   const isGiven = (name: string, value: unknown) =>
     ![undefined, null].includes(value as null) &&
     !isDeepStrictEqual(value, []) &&
     (isNew || !isDeepStrictEqual(value, current[name]));
-  // `topics` leaves out the newer ones, so it counts only if it was edited.
-  const areTopicsEdited =
-    "topics" in body &&
-    !isDeepStrictEqual(body["topics"], current["topics"]) &&
-    isDeepStrictEqual(allTopics, current["allTopics"]);
   return {
     ...body,
-    ...(allTopics !== undefined && !areTopicsEdited && { topics: allTopics }),
     ...(isGiven("format", format) && { format }),
     ...(isGiven("to", to) && { to }),
   };

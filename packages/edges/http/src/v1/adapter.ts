@@ -24,6 +24,11 @@ export interface Adapter {
 /** By the operation id in /api/v2. */
 export type Adapters = Readonly<Record<string, Adapter>>;
 
+/** @param reshape takes the answer of /api/v2, whatever its type */
+export function reshaping(body: z.ZodType, reshape: (output: never) => object): Adapter {
+  return { schemas: { body }, answer: (answer) => ({ ...answer, body: reshape(answer.body as never) }) };
+}
+
 /** The routes of /api/v1. Each has the rights, limits and audit records of its counterpart. */
 export function adaptedRoutes(routes: readonly Route[], adapters: Adapters = {}): readonly Route[] {
   return routes.flatMap((route) =>

@@ -4,7 +4,6 @@ import {
   deviceSchema,
   getDevice,
   hasNewerClass,
-  isOfKinds,
   listDevices,
   NEWER_CLASSES,
   PROTECTING_SETTINGS,
@@ -16,6 +15,7 @@ import {
 import * as z from "zod";
 import type { RawRequest } from "../routes/route.ts";
 import type { Adapters, Peek } from "./adapter.ts";
+import { isOfKinds } from "./device-kinds.ts";
 import { isFromOlderClient, negotiating } from "./negotiation.ts";
 
 /** Lazy, because only the OpenAPI document needs it. */

@@ -1,7 +1,7 @@
 // /api/v1 splits each list of rights into three fields; see `splitRules`.
 import * as current from "@pi-controller/schema";
 import * as z from "zod";
-import type { Adapter, Adapters } from "./adapter.ts";
+import { type Adapters, reshaping } from "./adapter.ts";
 
 const { splitRules, splitRulesShape } = current;
 const splitScopeShape = {
@@ -10,7 +10,13 @@ const splitScopeShape = {
   extraScope: splitRulesShape.extraRules,
 };
 
-export const principalViewSchema = current.principalViewSchema.extend(splitRulesShape);
+/** Released clients tell these callers by their names' prefixes: `unix:`, `job:` and `tablet:`. */
+const RELEASED_VIA: Readonly<Record<string, string>> = { "unix-group": "session", job: "jwt", tablet: "jwt" };
+
+export const principalViewSchema = current.principalViewSchema.extend({
+  ...splitRulesShape,
+  via: current.principalViewSchema.shape.via.exclude(["unix-group", "job", "tablet"]),
+});
 export const sessionStatusSchema = current.sessionStatusSchema.extend({
   principal: principalViewSchema.nullable(),
 });
@@ -22,7 +28,10 @@ export const newApiTokenSchema = current.newApiTokenSchema.extend(splitScopeShap
 
 const session = reshaping(sessionStatusSchema, (status: current.SessionStatus) => ({
   ...status,
-  principal: status.principal && withSplitRules(status.principal),
+  principal: status.principal && {
+    ...withSplitRules(status.principal),
+    via: RELEASED_VIA[status.principal.via] ?? status.principal.via,
+  },
 }));
 
 export const rightsAdapters: Adapters = {
@@ -37,11 +46,6 @@ export const rightsAdapters: Adapters = {
   })),
   apiTokensCreate: reshaping(newApiTokenSchema, withSplitScope),
 };
-
-/** @param reshape takes the answer of /api/v2, whatever its type */
-function reshaping(body: z.ZodType, reshape: (output: never) => object): Adapter {
-  return { schemas: { body }, answer: (answer) => ({ ...answer, body: reshape(answer.body as never) }) };
-}
 
 function withSplitRules(view: { readonly rules: readonly current.Rule[] }): object {
   return { ...view, ...splitRules(view.rules) };

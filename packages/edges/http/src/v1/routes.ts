@@ -4,6 +4,7 @@ import type * as z from "zod";
 import type { RevisionComponents } from "../routes/revisions.ts";
 import type { RawRequest, Route } from "../routes/route.ts";
 import { adaptedRoutes } from "./adapter.ts";
+import { alertAdapters } from "./alerts.ts";
 import { deviceAdapters } from "./devices.ts";
 import { rightsAdapters } from "./rights.ts";
 import { ruleAdapters } from "./rules.ts";
@@ -26,7 +27,7 @@ export function v1Routes(routes: readonly Route[], { openApi, ...components }: C
     ...route,
     answer: async () => ({ status: 200, body: await openApi() }),
   });
-  const adapters = { ...deviceAdapters(read), ...ruleAdapters(read), ...rightsAdapters };
+  const adapters = { ...deviceAdapters(read), ...ruleAdapters(read), ...alertAdapters, ...rightsAdapters };
   return adaptedRoutes(routes, adapters).map((route) =>
     route.operationId === "getOpenApi" ? withOwnDocument(route) : route,
   );

@@ -1,13 +1,17 @@
-import { clockTimeSchema } from "@pi-controller/device-model";
+import { clockTimeSchema, followsSun } from "@pi-controller/device-model";
 import {
   actionSchema,
+  conditionOf,
   durationSchema,
+  formulasOf,
   getRule,
-  isBasicRule,
   listRules,
   MAX_RELEASED_ACTIONS,
   newerFeatureOf,
+  type Rule,
+  type RuleSpec,
   ruleSchema,
+  settingsOf,
   triggerSchema,
   updateRule,
 } from "@pi-controller/rules/contract";
@@ -19,6 +23,23 @@ import { isFromOlderClient, negotiating } from "./negotiation.ts";
 
 /** A client of 0.2.0 drops these fields from a rule that it reads. */
 const DROPPED_FIELDS = ["block", "orWhen", "remindEverySeconds"] as const;
+
+/** Whether it uses only what the releases without conditions can run. */
+export function isBasicRule(spec: Pick<Rule, "nodes"> & RuleSpec): boolean {
+  const { actions = [], when } = spec;
+  return (
+    spec.nodes === undefined &&
+    newerFeatureOf(spec) === undefined &&
+    conditionOf(spec) === undefined &&
+    formulasOf(spec).every(({ role }) => role === "text") &&
+    !(when?.type === "time" && followsSun(when.at)) &&
+    !(when?.type === "change" && ![undefined, "on", "off"].includes(when.to)) &&
+    actions.every(({ type }) => type !== "wait") &&
+    settingsOf(spec).every(
+      ({ value }) => typeof value === "number" || ["on", "off", "toggle"].includes(value),
+    )
+  );
+}
 
 /** See `isBasicRule`. Lazy, because only the OpenAPI document needs it. */
 const basicRuleSchema = z.lazy(() => {

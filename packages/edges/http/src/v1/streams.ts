@@ -1,16 +1,39 @@
+import type { StreamMessage } from "@pi-controller/procedures";
 import { v1Path } from "@pi-controller/procedures/v1";
-import type { StreamSource } from "../stream/stream-sockets.ts";
+import type { Outlet } from "../stream/stream-socket.ts";
+import type { OneWaySource, StreamSource } from "../stream/stream-sockets.ts";
+import { narrowDeviceStream } from "./device-kinds.ts";
 
 const DEVICE_CHANGES = "/api/v1/device-changes";
 
 /** Finds the source of a WebSocket of /api/v1. */
 export function v1Source(sources: readonly StreamSource[], path: string): StreamSource | undefined {
   const source = sources.find((each) => v1Path(each.path) === path);
-  if (source === undefined || path !== DEVICE_CHANGES) return source;
-  // The first release rejects a whole list that has a newer kind of device.
+  return source !== undefined && path === DEVICE_CHANGES ? withKinds(source as OneWaySource) : source;
+}
+
+function withKinds(source: OneWaySource): OneWaySource {
   return {
     ...source,
-    open: (socket, { caller, query }) =>
-      source.open(socket, { caller, query: { kinds: "basic", ...(query as object) } }),
+    open(socket, { caller, query: given }) {
+      const { narrow, query } = narrowDeviceStream(given);
+      const outlet: Outlet = {
+        get isOpen() {
+          return socket.isOpen;
+        },
+        get unsent() {
+          return socket.unsent;
+        },
+        get unsentBytes() {
+          return socket.unsentBytes;
+        },
+        fail: (error) => socket.fail(error),
+        send(message) {
+          const narrowed = narrow(message as StreamMessage<unknown>);
+          if (narrowed !== undefined) socket.send(narrowed);
+        },
+      };
+      return source.open(outlet, { caller, query });
+    },
   };
 }

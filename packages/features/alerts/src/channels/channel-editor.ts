@@ -3,6 +3,7 @@ import { type CallContext, type CallOrigin, demand, endDryRun } from "@pi-contro
 import { SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import {
+  basicTopicsOf,
   type ChannelCreation,
   type ChannelOptions,
   type ChannelUpdate,
@@ -16,7 +17,6 @@ import type { Ask } from "../requests.ts";
 import type { ChannelStore } from "./channel-store.ts";
 import { newSecret, type Secret, secretDigest, toDestination } from "./destination.ts";
 import type { ChannelHolders } from "./holders.ts";
-import { basicTopicsOf } from "./topics.ts";
 
 const DEFAULTS: ChannelOptions = { topics: [...TOPICS], delaySeconds: DEFAULT_DELAY_SECONDS, paused: false };
 

@@ -6,7 +6,7 @@ import type { CallContext } from "@pi-controller/procedures";
 import { shuffle } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
-import { deleteChannel, type Topic } from "../contract/index.ts";
+import { basicTopicsOf, deleteChannel, type Topic } from "../contract/index.ts";
 import type { AlertsContext } from "../ports.ts";
 import {
   CHANNEL_KIND,
@@ -18,7 +18,7 @@ import {
 } from "../records.ts";
 import type { Ask } from "../requests.ts";
 import { type Secret, secretDigest, secretSchema } from "./destination.ts";
-import { allTopicsOf, basicTopicsOf } from "./topics.ts";
+import { allTopicsOf } from "./topics.ts";
 
 export const storedChannelSchema = z.object({
   record: channelRecordSchema,

@@ -1,14 +1,5 @@
-// Nodes and clients of 0.2.0 refuse a channel that has an unknown topic, or none. So `security` is kept beside the signed record.
-import { BASIC_TOPICS, type BasicTopic, type Topic } from "../contract/index.ts";
-
-/** Stands in the record of a channel whose only topic is `security`. */
-const PLACEHOLDER = "voltage";
-
-/** The topics for a channel's signed record. */
-export function basicTopicsOf(topics: readonly Topic[]): BasicTopic[] {
-  const basic = BASIC_TOPICS.filter((topic) => topics.includes(topic));
-  return basic.length > 0 ? basic : [PLACEHOLDER];
-}
+// Nodes of 0.2.0 refuse a channel that has an unknown topic, or none. So `security` is kept beside the signed record.
+import { type BasicTopic, basicTopicsOf, type Topic } from "../contract/index.ts";
 
 /**
  * All topics of a channel. Unless its owner has chosen, a channel that reports nodes reports security too.

@@ -8,7 +8,7 @@ export const MAX_PAGE_CHARACTERS = 100;
 export const severitySchema = z.enum(["info", "warning", "critical"], "must be info, warning or critical");
 export type Severity = z.infer<typeof severitySchema>;
 
-/** The topics that nodes and clients of 0.2.0 know. */
+/** The topics that release 0.2.0 knows. */
 export const BASIC_TOPICS = [
   "nodes",
   "voltage",
@@ -77,4 +77,13 @@ export interface LastingAlarm extends Omit<CustomAlert, "id"> {
   /** Identifies it on this node, such as `rule garage-open`. */
   readonly key: string;
   readonly remindEverySeconds?: number | undefined;
+}
+
+/** Stands in the record of a channel whose only topic is `security`. */
+const PLACEHOLDER = "voltage";
+
+/** The topics as release 0.2.0 can read them, which is how a channel's signed record has them. */
+export function basicTopicsOf(topics: readonly string[]): BasicTopic[] {
+  const basic = BASIC_TOPICS.filter((topic) => topics.includes(topic));
+  return basic.length > 0 ? basic : [PLACEHOLDER];
 }

@@ -100,13 +100,9 @@ export const channelOptionsSchema = z.object({
 });
 export type ChannelOptions = z.infer<typeof channelOptionsSchema>;
 
-/** The options as they are signed, shown and saved: with only the topics that release 0.2.0 accepts. */
+/** The options as they are signed and saved: with only the topics that release 0.2.0 accepts. */
 export const basicOptionsSchema = channelOptionsSchema.extend({
-  topics: z
-    .array(z.enum(BASIC_TOPICS))
-    .min(1)
-    .max(BASIC_TOPICS.length)
-    .describe("For earlier clients; see allTopics"),
+  topics: z.array(z.enum(BASIC_TOPICS)).min(1).max(BASIC_TOPICS.length),
 });
 
 export const channelViewSchema = z.object({
@@ -115,9 +111,10 @@ export const channelViewSchema = z.object({
   kind: channelKindSchema,
   /** Null unless the kind is `webhook` and a node that has its secret is responding. */
   format: webhookFormatSchema.nullable().default(null),
-  ...basicOptionsSchema.shape,
-  /** Nodes of 0.2.0 leave it out. Any text, so that topics of later releases pass through. */
-  allTopics: z.array(z.string()).optional().describe("What the channel reports"),
+  ...channelOptionsSchema.shape,
+  topics: z.array(z.string()).describe("What the channel reports"),
+  /** Released in `pictl -o json`. A node of 0.3.0 has the topic `security` only here. */
+  allTopics: z.array(z.string()).optional().describe("The same as topics"),
   /** Empty unless the kind is `email`. */
   to: z.array(z.string()),
   /** `untested`: nothing has been sent yet. */

@@ -44,9 +44,9 @@ it("reports nothing else to a channel that has only this topic", async () => {
   expect(await titlesAfterNewToken(mesh)).toEqual([NEW_TOKEN]);
 });
 
-it("keeps the topic out of the list that released clients read", async () => {
+it("shows the topic on every node", async () => {
   const mesh = await meshWithChannel("ab", { topics: ["security", "jobs"] });
-  expect(await mesh.view("b")).toMatchObject({ topics: ["jobs"], allTopics: ["jobs", "security"] });
+  expect(await mesh.view("b")).toMatchObject({ topics: ["jobs", "security"] });
 });
 
 it("reports a reset with the emergency kit to a channel without the topic", async () => {

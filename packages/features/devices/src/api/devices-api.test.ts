@@ -150,7 +150,7 @@ describe("a watcher", () => {
     const home = await start();
     let cursor: string | undefined;
     async function next(): Promise<unknown> {
-      const batch = await home.mesh.call(watchDevices, { kinds: "all", cursor });
+      const batch = await home.mesh.call(watchDevices, { cursor });
       cursor = batch.cursor;
       return batch.changes[0];
     }
@@ -228,13 +228,4 @@ it("stores virtual devices in a form that a released node does not run", async (
   expect(JSON.parse(home.machine().definitionsFile.text ?? "")).toEqual({
     devices: [{ guarded: expect.objectContaining({ name: "holiday" }) }],
   });
-});
-
-it("leaves virtual devices out of the stream only if it is asked for the basic kinds", async () => {
-  const home = await DeviceMesh.start();
-  await home.add("holiday", virtualSwitch);
-  const watched = async (filter: { kinds?: "basic" }) =>
-    (await home.mesh.call(watchDevices, filter)).changes[0]?.devices;
-  expect(await watched({ kinds: "basic" })).toEqual([]);
-  expect(await watched({})).toMatchObject([{ name: "holiday" }]);
 });

@@ -5,7 +5,6 @@ import { headerOf } from "@pi-controller/hardware";
 import type { Requester } from "@pi-controller/procedures";
 import type { Board } from "@pi-controller/schema";
 import type { DeviceCatalog, Namesakes } from "../catalog.ts";
-import { isOfKinds } from "../contract/compatibility.ts";
 import type { Device, DeviceFilter } from "../contract/index.ts";
 import { bootWarningOf, type HeaderPulls } from "../kinds/boot.ts";
 import type { DevicesContext } from "../ports.ts";
@@ -80,8 +79,7 @@ export function visibleDevices(
   const matches = (wanted: string | undefined, actual: string | undefined) =>
     wanted === undefined || wanted === actual;
   return [...catalog.all().values()].filter(
-    ([{ info, record }]) =>
-      isOfKinds(filter.kinds, record.settings) &&
+    ([{ info }]) =>
       matches(filter.name, info.name) &&
       matches(filter.node, info.node) &&
       matches(filter.room, info.room) &&

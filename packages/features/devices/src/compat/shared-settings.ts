@@ -1,6 +1,6 @@
 import type { Protection } from "@pi-controller/device-model";
 import * as z from "zod";
-import { hasNewerClass, needsNewerClient } from "../contract/compatibility.ts";
+import { hasNewerClass, isNewerDevice } from "../contract/compatibility.ts";
 import { type DeviceSettings, deviceSchema, wiringOfClass } from "../contract/index.ts";
 
 /**
@@ -38,7 +38,7 @@ export function toSharedSettings(
   const impliedByClass = given.pull === undefined ? ["activeLow", "pull"] : ["activeLow"];
   const settings: SharedSettings = wiring === undefined ? given : { ...given, ...wiring, impliedByClass };
   const { gpio, ...others } = settings;
-  return gpio !== undefined && needsNewerClient(settings) ? { ...others, guardedGpio: gpio } : settings;
+  return gpio !== undefined && isNewerDevice(settings) ? { ...others, guardedGpio: gpio } : settings;
 }
 
 export function fromSharedSettings({

@@ -1,6 +1,5 @@
 // What release ca314f6b can safely do with a device. It refuses kinds that it does not know, but strips unknown settings.
 
-import { followsSun } from "@pi-controller/device-model";
 import type { DeviceSettings, SettingName } from "./settings.ts";
 
 export const RELEASED_KINDS = [
@@ -32,37 +31,19 @@ export const PROTECTING_SETTINGS: readonly SettingName[] = [
   "maxPerHour",
 ];
 
-/** Whether released clients would fail on the device, or export it wrongly. They are not shown it. */
-export function needsNewerClient(settings: DeviceSettings): boolean {
+/** Whether that release would fail on the device, or take it for another. */
+export function isNewerDevice(settings: DeviceSettings): boolean {
   return !RELEASED_KINDS.some((kind) => kind === settings.kind) || hasAny(settings, DEFINING_SETTINGS);
 }
 
 /** Whether a node must not run the device after a downgrade. It is stored in a form that the release keeps but cannot read. */
 export function needsNewerNode(settings: DeviceSettings): boolean {
-  return needsNewerClient(settings) || hasAny(settings, SAFETY_SETTINGS);
-}
-
-/** Whether release 0.2.0 would fail on a thermostat's schedule, or save the thermostat without its outputs or its `pid`. */
-export function isNewerThermostat(settings: DeviceSettings): boolean {
-  const { schedule = [] } = settings;
-  return (
-    hasAny(settings, ["heat", "cool", "pid"]) ||
-    schedule.some(({ at, target }) => followsSun(at) || target === "off")
-  );
+  return isNewerDevice(settings) || hasAny(settings, SAFETY_SETTINGS);
 }
 
 /** Whether release 0.2.0 would fail on the device's class. */
 export function hasNewerClass(settings: Pick<DeviceSettings, "class">): boolean {
   return NEWER_CLASSES.some((each) => each === settings.class);
-}
-
-/** Whether a device passes the filter `kinds` of `devices.watch`. */
-export function isOfKinds(kinds: "all" | "basic" | "latest" | undefined, settings: DeviceSettings): boolean {
-  if (kinds === "basic") return !needsNewerClient(settings);
-  return (
-    kinds !== "all" ||
-    !(settings.kind === "sequence" || isNewerThermostat(settings) || hasNewerClass(settings))
-  );
 }
 
 function hasAny(settings: DeviceSettings, names: readonly SettingName[]): boolean {

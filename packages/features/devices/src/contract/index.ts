@@ -93,15 +93,7 @@ const deviceFilterSchema = z.strictObject({
   room: displayNameSchema.optional().describe("Only the devices in this room"),
   name: deviceNameSchema.optional().describe("Only the device of this name"),
 });
-const watchFilterSchema = deviceFilterSchema.extend({
-  kinds: z
-    .enum(["all", "basic", "latest"])
-    .optional()
-    .describe(
-      "Only the kinds of devices that release 0.1.0 (basic) or 0.2.0 (all) knew; by default every kind",
-    ),
-});
-export type DeviceFilter = z.infer<typeof watchFilterSchema>;
+export type DeviceFilter = z.infer<typeof deviceFilterSchema>;
 
 export const listDevices = procedure({
   name: "devices.list",
@@ -329,7 +321,7 @@ export const watchDevices = procedure({
   name: "devices.watch",
   summary: "Watch devices and their states",
   description: "It sends the whole list first, and then the states that change.",
-  input: watchFilterSchema.extend(pollSchema.shape),
+  input: deviceFilterSchema.extend(pollSchema.shape),
   output: batchSchema(deviceChangeSchema),
   right: { verb: "watch", resource: "devices", anyName: true },
   yields: true,

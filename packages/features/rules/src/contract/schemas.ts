@@ -348,7 +348,7 @@ export type PendingChange = z.infer<typeof pendingChangeSchema>;
 /** A rule as it was saved, and how it is doing. */
 export const ruleSchema = z.object({
   ...ruleSpecSchema.shape,
-  /** Always given, as released clients expect. `specOf` tells whether the rule names it. */
+  /** Always given. `specOf` tells whether the rule names it. */
   onStale: onStaleSchema.default("off").describe("What its outputs do when its input is lost"),
   defaultOnStale,
   /** Its node or, if it has several, the one that runs its jobs, alerts and alarms. */

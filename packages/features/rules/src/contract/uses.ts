@@ -7,7 +7,7 @@ import {
   devicesInFormula,
 } from "@pi-controller/device-model";
 import type { Access } from "@pi-controller/schema";
-import { type ConditionPart, followsSun, partsOf } from "./conditions.ts";
+import { type ConditionPart, partsOf } from "./conditions.ts";
 import { formulasAmong, formulasOf, isNumberDevice } from "./formulas.ts";
 import {
   type Action,
@@ -120,23 +120,6 @@ export function outputsOf(spec: RuleSpec): string[] {
 /** The names of all devices that a rule sets or reads, each once. */
 export function devicesOf(spec: RuleSpec): string[] {
   return [...new Set([...outputsOf(spec), ...inputsOf(spec)])];
-}
-
-/** Whether it uses only what the releases without conditions can run. */
-export function isBasicRule(spec: Pick<Rule, "nodes"> & RuleSpec): boolean {
-  const { actions = [], when } = spec;
-  return (
-    spec.nodes === undefined &&
-    newerFeatureOf(spec) === undefined &&
-    conditionOf(spec) === undefined &&
-    formulasOf(spec).every(({ role }) => role === "text") &&
-    !(when?.type === "time" && followsSun(when.at)) &&
-    !(when?.type === "change" && ![undefined, "on", "off"].includes(when.to)) &&
-    actions.every(({ type }) => type !== "wait") &&
-    settingsOf(spec).every(
-      ({ value }) => typeof value === "number" || ["on", "off", "toggle"].includes(value),
-    )
-  );
 }
 
 /** The feature that keeps release 0.2.0 from reading a rule, in words that complete "cannot run". */

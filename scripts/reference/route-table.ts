@@ -30,6 +30,6 @@ export function routeTable(): string {
 }
 
 function withoutSchemas({ http, name }: Route): object {
-  const { mediaType, method, path } = http ?? {};
-  return { name, http: { method, path, mediaType } };
+  const { inQuery, mediaType, method, path } = http ?? {};
+  return { name, http: { method, path, mediaType, inQuery } };
 }

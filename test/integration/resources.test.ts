@@ -9,7 +9,7 @@ import { addUser, logIn, nodeOf } from "../support/acts.ts";
 import { startMesh } from "../support/meshes.ts";
 import { pacedFetch } from "../support/paced-fetch.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
-import { commands, type Fields, type House, samples } from "../support/resource-samples.ts";
+import { commands, type Fields, type House, samples, testedElsewhere } from "../support/resource-samples.ts";
 import { sendWith } from "../support/signed-kinds.ts";
 import { startSink } from "../support/signed-scene.ts";
 
@@ -25,7 +25,13 @@ beforeAll(async () => {
   cleanup.add(() => mirror.stop());
   [peer] = await startMesh(cleanup, 1, { flags: mirror.flags });
   login = await logIn(peer, peer.access);
-  house = { peer, node: await nodeOf(peer), send: sendWith(peer, login), sinkPort: await startSink(cleanup) };
+  house = {
+    peer,
+    directory: cleanup.temporaryDirectory(),
+    node: await nodeOf(peer),
+    send: sendWith(peer, login),
+    sinkPort: await startSink(cleanup),
+  };
 });
 afterAll(() => cleanup.run());
 
@@ -56,7 +62,9 @@ it("declares every PUT and PATCH as a resource, or lists it as a command", () =>
 });
 
 it("has a sample of every resource", () => {
-  expect(Object.keys(samples).sort()).toEqual(resources.map(({ save }) => save).sort());
+  expect(Object.keys({ ...samples, ...testedElsewhere }).sort()).toEqual(
+    resources.map(({ save }) => save).sort(),
+  );
 });
 
 describe.each(Object.entries(samples))("%s", (name, { make, patch, shows = patch, fields, isFixed }) => {
@@ -71,6 +79,12 @@ describe.each(Object.entries(samples))("%s", (name, { make, patch, shows = patch
     const settings = Object.fromEntries(fields.map((field) => [field, all[field]]));
     return { ...answer, settings, state: { settings, revision: revisionIn(answer) } };
   };
+
+  /** Some removals are a POST, because they take a password. */
+  const removing = (from: string, query = "", headers = {}) =>
+    definitionOf(remove ?? "").http?.method === "POST"
+      ? ask("POST", `${from}/remove${query}`, extras, headers)
+      : ask("DELETE", from + query, undefined, headers);
 
   beforeAll(() => {
     extras = {
@@ -115,7 +129,7 @@ describe.each(Object.entries(samples))("%s", (name, { make, patch, shows = patch
       await ask(v1Method("PATCH"), v1Path(path), onlyIn(input.shape, released), STALE),
       ...(remove === undefined
         ? []
-        : [await ask("DELETE", path, undefined, STALE), await ask("DELETE", v1Path(path), undefined, STALE)]),
+        : [await removing(path, "", STALE), await removing(v1Path(path), "", STALE)]),
     ];
     for (const { text } of answers) expect(text).toMatch(/changed (since you read it|in the meantime)/);
     expect(answers.map(({ status }) => status)).toEqual(answers.map(() => 412));
@@ -127,9 +141,14 @@ describe.each(Object.entries(samples))("%s", (name, { make, patch, shows = patch
     const answers = [
       await ask("PUT", `${path}?dryRun=true`, { ...before.body, ...extras }),
       await ask("PATCH", `${path}?dryRun=true`, { ...patch, ...extras }, { "if-match": before.etag }),
-      ...(remove === undefined ? [] : [await ask("DELETE", `${path}?dryRun=true`)]),
+      ...(remove === undefined ? [] : [await removing(path, "?dryRun=true")]),
     ];
-    expect(answers.map(({ status, text }) => text || status)).toEqual(answers.map(() => 204));
+    // A procedure that has a dry run of its own answers with a preview.
+    const statusOf = (each: string) =>
+      "dryRun" in definitionOf(each).input.shape ? expect.toBeOneOf([200, 202]) : 204;
+    expect(answers.map(({ status, text }) => (status < 300 ? status : text))).toEqual(
+      [name, name, remove ?? []].flat().map(statusOf),
+    );
     expect((await read()).state).toEqual(before.state);
   });
 
@@ -142,10 +161,11 @@ describe.each(Object.entries(samples))("%s", (name, { make, patch, shows = patch
     if (isFixed === undefined) expect(after.state.revision).not.toBe(before.state.revision);
   });
 
-  // A member cannot be removed from the list.
-  if (remove !== undefined && remove !== "nodes.remove") {
+  // A member cannot be removed from the list, and later samples need the cluster.
+  if (remove !== undefined && !["nodes.remove", "clusters.delete"].includes(remove)) {
     it("is deleted with its current revision", async () => {
-      await must("DELETE", path, undefined, { "if-match": (await read()).etag });
+      const { status, text } = await removing(path, "", { "if-match": (await read()).etag });
+      expect(status, text).toBeLessThan(300);
     });
   }
 });
@@ -246,6 +266,13 @@ it.each(["PUT", "PATCH"])(
 );
 
 describe("a PATCH", () => {
+  it("can name the onStale that a rule has by default", async () => {
+    const rule = { name: "warn", while: { device: "fan", is: "on" }, alert: { title: "On" } };
+    const { onStale } = (await must("POST", "rules", rule)).body;
+    expect((await must("PATCH", "rules/warn", { displayName: "Fan" })).body).toHaveProperty("defaultOnStale");
+    expect((await must("PATCH", "rules/warn", { onStale })).body).not.toHaveProperty("defaultOnStale");
+  });
+
   it("loses no concurrent edit", async () => {
     await must("PUT", "pin-quotas/lab", { pins: 1 });
     const patches = [{ pwm: 2 }, { i2cDevices: 3 }, { spiDevices: 4 }];
@@ -282,17 +309,15 @@ describe("a PATCH", () => {
   });
 });
 
-describe("a change that is no resource", () => {
-  it.each(["v1", "v2"])("refuses If-Match in %s if it has no revision, but takes *", async (version) => {
-    const path = `/api/${version}/upgrades/catch-up`;
+describe("a change without a revision", () => {
+  it.each(["v1", "v2"])("refuses If-Match in %s, but takes *", async (version) => {
+    const path = `/api/${version}/restore`;
     expect((await ask("DELETE", path, undefined, STALE)).status).toBe(412);
-    await must("DELETE", path, undefined, { "if-match": "*" });
+    expect((await ask("DELETE", path, undefined, { "if-match": "*" })).text).not.toContain("If-Match");
   });
 
-  it("refuses a dry run instead of running", async () => {
-    const device = { name: "trial", node: house.node, kind: "switch", virtual: true };
-    expect((await ask("POST", "devices?dryRun=true", device)).status).toBe(400);
-    expect((await ask("GET", "devices/trial")).status).toBe(404);
+  it("refuses If-Match when it adds a node", async () => {
+    expect((await ask("POST", "nodes", { address: "127.0.0.1:1" }, STALE)).status).toBe(412);
   });
 });
 
@@ -327,6 +352,14 @@ describe("while a node is down", () => {
   it("refuses to patch a rule of that node, whose text nobody vouches for", async () => {
     const answer = await home.send("PATCH", "/api/v2/rules/water", { enabled: true, allowPending: true });
     expect(JSON.stringify(answer.body)).toContain("save it with PUT");
+  });
+
+  it("refuses the same changes in a dry run", async () => {
+    const statusOf = async (method: string, path: string, body?: object) =>
+      (await home.send(method, `/api/v2/${path}?dryRun=true`, body)).status;
+    expect(await statusOf("PATCH", "devices/pump", { room: "Shed" })).toBe(503);
+    expect(await statusOf("DELETE", "devices/pump")).toBe(503);
+    expect(await statusOf("PATCH", "devices/pump", change("Shed"))).toBe(204);
   });
 
   it("answers 202 for a pending change, but only in /api/v2", async () => {

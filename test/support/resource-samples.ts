@@ -1,5 +1,8 @@
 // One sample of every resource, and the reasons why the other PUT routes are not resources.
+import { readFileSync } from "node:fs";
+import { writePeerPackage } from "@pi-controller/hosts/testing";
 import { dockerFiles, tarOf } from "../../packages/features/images/src/testing/archives.ts";
+import { productVersion } from "../../peer/src/version.ts";
 import { prepareForStandIn } from "../k3s/simulated-machine.ts";
 import { addUser } from "./acts.ts";
 import type { PeerProcess } from "./peer-process.ts";
@@ -10,6 +13,7 @@ export type Fields = Readonly<Record<string, unknown>>;
 export interface House {
   readonly peer: PeerProcess;
   readonly node: string;
+  readonly directory: string;
   /** Calls /api/v1. */
   readonly send: Send;
   /** A port on 127.0.0.1 that accepts connections and never answers. */
@@ -29,28 +33,27 @@ export interface Sample {
 }
 
 const UPLOAD = "It uploads a file";
-const ONLY_LISTED = "It has no GET of its own";
 
 /** By procedure. */
 export const commands: Readonly<Record<string, string>> = {
-  "apps.up": "It starts a deployment from files that GET does not show, and `apps.plan` is its dry run",
+  "apps.up": "It starts an operation, from files with secrets that GET does not show",
   "backups.upload-cluster": UPLOAD,
   "images.upload": UPLOAD,
   "job-files.upload": UPLOAD,
   "k3s-releases.upload": UPLOAD,
-  "nodes.protect": "It takes effect after a restart, so saving what GET shows would undo it",
   "nodes.set-interface": "It switches one of the interfaces that GET lists",
   "pins.set-mode": "It operates a pin",
   "pins.write": "It operates a pin",
-  "power.protect": ONLY_LISTED,
   "problems.dismiss": "It has no fields",
-  "quotas.set": "Kubernetes keeps the quota, and it has no GET of its own",
-  "service-offers.set": ONLY_LISTED,
   "session.change-password": "A password cannot be read",
   "updates.enable":
-    "GET shows the source that is in effect and a fingerprint, not the address and key that were chosen",
-  "upgrades.enable-catch-up": ONLY_LISTED,
+    "GET shows only a fingerprint of its key, so saving that would replace the key with the default",
   "upgrades.upload": UPLOAD,
+};
+
+/** The resources that one node cannot have, and where they are tested instead. */
+export const testedElsewhere: Readonly<Record<string, string>> = {
+  "service-offers.set": "packages/features/workloads/src/offers/authority.test.ts",
 };
 
 /** A sample that one PUT makes. */
@@ -188,6 +191,32 @@ export const samples: Readonly<Record<string, Sample>> = {
     fields: ["enabled"],
     patch: { enabled: true },
   },
+  "nodes.protect": {
+    make: async ({ node }) => `nodes/${node}/protection`,
+    fields: ["afterRestart"],
+    patch: { protected: false },
+    shows: { afterRestart: false },
+  },
+  "power.protect": {
+    async make({ node, send }) {
+      await send("PUT", `power/protections/${node}`, { reason: "Heating" });
+      return `power/protections/${node}`;
+    },
+    fields: ["reason"],
+    patch: { reason: "Freezer" },
+  },
+  "upgrades.enable-catch-up": {
+    async make({ directory, peer, send }) {
+      const version = productVersion();
+      const { path } = writePeerPackage(directory, { version, processor: "arm64" });
+      await send("PUT", `upgrades/packages/pi-controller_${version}_arm64.deb`, readFileSync(path));
+      await send("PUT", "upgrades/catch-up", { password: peer.access.password });
+      return "upgrades/catch-up";
+    },
+    fields: ["version"],
+    patch: { version: productVersion() },
+    isFixed: "A node must run that version",
+  },
   "roles.put": {
     async make({ peer, send }) {
       await send("PUT", "roles/family", { description: "At home", rules, password: peer.access.password });
@@ -231,6 +260,21 @@ export const samples: Readonly<Record<string, Sample>> = {
     },
     fields: ["description"],
     patch: { description: "Work" },
+  },
+  "quotas.set": {
+    async make({ send }) {
+      const path = "clusters/lab/namespaces/shop/quota";
+      await send("PUT", path, {
+        cpu: "2",
+        memory: "1Gi",
+        defaultCpu: "100m",
+        pods: 20,
+        createNamespace: true,
+      });
+      return path;
+    },
+    fields: ["cpu", "memory", "defaultCpu", "pods"],
+    patch: { pods: 30 },
   },
   "deployments.set-backups": {
     async make({ send }) {

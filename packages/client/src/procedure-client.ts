@@ -1,5 +1,5 @@
 import type { DownloadDefinition } from "@pi-controller/procedures/download";
-import { hasBody, pathFields, type Route, SHALLOW } from "@pi-controller/procedures/route";
+import { hasBody, isInQuery, pathFields, type Route, SHALLOW } from "@pi-controller/procedures/route";
 import type { UploadDefinition } from "@pi-controller/procedures/upload";
 import { fieldError, MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
@@ -109,11 +109,13 @@ function requestOf({ name, http }: Route, input: Readonly<Record<string, unknown
   if (http === undefined) throw new MeshError("UNIMPLEMENTED", `${name} is not available over HTTP`);
   const { method, mediaType } = http;
   const { others, path } = pathOf(name, http.path, input);
-  const fields = hasBody(method) ? { body: others } : { query: others };
+  const part = (isQuery: boolean) =>
+    Object.fromEntries(Object.entries(others).filter(([field]) => isInQuery(http, field) === isQuery));
   return {
     method,
     path,
-    ...fields,
+    query: part(true),
+    ...(hasBody(method) && { body: part(false) }),
     ...(method === "PATCH" && { query: { [SHALLOW]: true } }),
     accept: mediaType,
   };

@@ -1,4 +1,4 @@
-import type { CallOrigin } from "@pi-controller/procedures";
+import type { CallContext } from "@pi-controller/procedures";
 import type { Access, PrincipalView, Rule } from "@pi-controller/schema";
 import type { ActingUser, RequestOrigin, UserId } from "@pi-controller/trust";
 
@@ -47,7 +47,7 @@ export interface LoginOrigin extends RequestOrigin {
 /** The user on whose behalf a request runs, and where it came from. */
 export interface Acting
   extends RequestOrigin,
-    Pick<CallOrigin, "beginChange">,
+    Pick<CallContext, "beginChange" | "isDryRun">,
     Pick<ActingUser, "beforeRemoval"> {
   readonly principal: Principal;
 }

@@ -74,7 +74,7 @@ export function securityProcedures(components: SecurityProceduresComponents): re
       };
     }),
     ...invitationProcedures(components.security),
-    local(contract.createUser, (creation, by) => users.create(creation, by)),
+    withDryRun(local(contract.createUser, (creation, by) => users.create(creation, by))),
     local(contract.getUser, ({ id }, by, _, { tell }) => {
       tell?.({ revision: users.revisionOf(id) });
       return users.get(id, by);
@@ -85,12 +85,10 @@ export function securityProcedures(components: SecurityProceduresComponents): re
       if (role === undefined) throw new MeshError("NOT_FOUND", `Role ${name} not found`);
       return role;
     }),
+    withDryRun(local(contract.putRole, ({ name, ...change }, by) => users.putRole(name, change, by))),
     withDryRun(
-      local(contract.putRole, ({ name, ...change }, by, _, { isDryRun }) =>
-        users.putRole(name, { ...change, isDryRun }, by),
-      ),
+      local(contract.removeRole, ({ name, ...confirmation }, by) => users.removeRole(name, confirmation, by)),
     ),
-    local(contract.removeRole, ({ name, ...confirmation }, by) => users.removeRole(name, confirmation, by)),
     implement(contract.listOidcProviders, () => ({ items: [...oidcProviders.list()] })),
     local(contract.trustOidcProvider, (confirmation, by) => oidcProviders.trust(confirmation, by)),
     local(contract.revokeOidcProvider, ({ id, ...confirmation }, by) =>
@@ -157,17 +155,15 @@ function removalProcedures(components: SecurityProceduresComponents): Implementa
             "is only possible when you disable the user",
           );
         const admin = acting({ kind: "user", id, planId, takeOver }, by, call);
-        const user = await users.change(
-          id,
-          { ...change, ifMatch: call.ifMatch, isDryRun: call.isDryRun },
-          admin,
-        );
+        const user = await users.change(id, { ...change, ifMatch: call.ifMatch }, admin);
         call.tell?.({ revision: users.revisionOf(id) });
         return user;
       }),
     ),
-    local(contract.removeUser, ({ password, ...removal }, by, _, call) =>
-      users.remove(removal.id, { password }, acting({ kind: "user", ...removal }, by, call)),
+    withDryRun(
+      local(contract.removeUser, ({ password, ...removal }, by, _, call) =>
+        users.remove(removal.id, { password }, acting({ kind: "user", ...removal }, by, call)),
+      ),
     ),
     local(contract.revokeApiToken, ({ password, ...removal }, by, _, call) =>
       apiTokens.revoke(removal.id, { password }, acting({ kind: "api-token", ...removal }, by, call)),
@@ -265,7 +261,9 @@ function secondFactorProcedures({
       (await secondFactors()).reset(id, input, by),
     ),
     implement(contract.getSecondFactorPolicy, async () => (await secondFactors()).policy()),
-    local(contract.requireSecondFactor, async (input, by) => (await secondFactors()).require(input, by)),
+    withDryRun(
+      local(contract.requireSecondFactor, async (input, by) => (await secondFactors()).require(input, by)),
+    ),
   ];
 }
 
@@ -280,9 +278,9 @@ function local<Input extends z.ZodObject, Output extends z.ZodType>(
   ) => Answer<Output> | Promise<Answer<Output>>,
 ): Implementation {
   return implement(definition, (input, call) => {
-    const { beginChange, requester } = call;
+    const { beginChange, isDryRun, requester } = call;
     if (requester instanceof LocalRequester)
-      return run(input, { ...requester.acting, beginChange }, requester, call);
+      return run(input, { ...requester.acting, beginChange, isDryRun }, requester, call);
     throw new MeshError("PERMISSION_DENIED", "You must be logged in on the node that handles this request");
   });
 }

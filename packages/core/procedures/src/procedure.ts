@@ -79,6 +79,8 @@ export interface HttpBinding<Output extends z.ZodType = z.ZodType> {
   readonly path: string;
   /** Only the page, `pictl`, other nodes or the set-up need it. The OpenAPI document of /api/v2 leaves it out, and it may change. */
   readonly isInternal?: true;
+  /** The fields that go in the query although the request has a body. */
+  readonly inQuery?: readonly string[];
   /** For senders that cannot shape their request: a query, and a body in any other format, are read as the entries of this field. */
   readonly looseField?: string;
   /** Schema of the body, if it has a name or rules of its own. */

@@ -7,6 +7,7 @@ export interface HttpRoute {
   readonly method: HttpMethod;
   readonly path: string;
   readonly mediaType?: string;
+  readonly inQuery?: readonly string[];
 }
 
 /** A `ProcedureDefinition`, or its entry in `@pi-controller/client/routes`, which has the schemas only as types. */
@@ -35,7 +36,11 @@ export function pathFields(path: string): readonly string[] {
   return [...path.matchAll(/\{([^}]+)\}/g)].map(([, name = ""]) => name);
 }
 
-/** Whether the input fields that are not in the path go in the body. Otherwise they go in the query. */
 export function hasBody(method: HttpMethod): boolean {
   return method !== "GET" && method !== "DELETE";
+}
+
+/** Whether an input field that is not in the path goes in the query. */
+export function isInQuery({ inQuery = [], method }: HttpRoute, field: string): boolean {
+  return !hasBody(method) || inQuery.includes(field);
 }

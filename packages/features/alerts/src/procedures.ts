@@ -53,12 +53,14 @@ export function alertProcedures(
       if (loaded === undefined) throw new MeshError("NOT_FOUND", `Alert channel ${name} not found`);
       return withRevision(loaded, name, call);
     }),
-    implement(createChannel, async (input, call) => {
-      const { editor, views } = await alerting.load();
-      await editor.create(input, call);
-      call.tell?.({ target: input.name });
-      return views.channel(input.name);
-    }),
+    withDryRun(
+      implement(createChannel, async (input, call) => {
+        const { editor, views } = await alerting.load();
+        await editor.create(input, call);
+        call.tell?.({ target: input.name });
+        return views.channel(input.name);
+      }),
+    ),
     withDryRun(
       implement(updateChannel, async (input, call) => {
         const loaded = await alerting.load();
@@ -66,7 +68,9 @@ export function alertProcedures(
         return withRevision(loaded, input.name, call);
       }),
     ),
-    implement(deleteChannel, async ({ name }, call) => (await alerting.load()).editor.delete(name, call)),
+    withDryRun(
+      implement(deleteChannel, async ({ name }, call) => (await alerting.load()).editor.delete(name, call)),
+    ),
     implement(testChannel, async ({ name }, call) => {
       const loaded = await alerting.load();
       const node = loaded.senderOf(name);

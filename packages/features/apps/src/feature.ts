@@ -5,7 +5,7 @@ import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import { afterLoading } from "@pi-controller/feature/state";
 import { type StepAction, type StepContext, stepAction } from "@pi-controller/operations";
-import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
+import { type CallContext, type Implementation, implement, withDryRun } from "@pi-controller/procedures";
 import { implementDownload } from "@pi-controller/procedures/download";
 import { abortable, backgroundService, errorMessage, Reconciler, type Service } from "@pi-controller/runtime";
 import type { ClusterDataService } from "./cluster-data/cluster-data-service.ts";
@@ -162,11 +162,11 @@ function userProcedures({ ports, registry }: AppsComponents, { node, requests }:
     implement(api.stopApp, async ({ name }, call) => (await load()).daily.stop(name, call)),
     implement(api.setUpAppNode, async (input, call) => (await load()).daily.setUp(input.node, call)),
     implement(api.planApp, async (input, call) => (await (await load()).planner.plan(input, call)).view),
-    implement(api.deployApp, async (input, call) => (await load()).deployer.up(input, call)),
+    withDryRun(implement(api.deployApp, async (input, call) => (await load()).deployer.up(input, call))),
     implement(api.certifyApp, async (input, call) => (await load()).deployer.certify(input, call)),
     implement(api.updateApp, async (input, call) => (await load()).deployer.update(input, call)),
     implement(api.undoApp, async (input, call) => (await load()).deployer.undo(input, call)),
-    implement(api.deleteApp, async (input, call) => (await load()).deployer.delete(input, call)),
+    withDryRun(implement(api.deleteApp, async (input, call) => (await load()).deployer.delete(input, call))),
     implement(api.listAppMounts, async (input, call) => (await load()).mounts.list(input, call)),
     implement(api.acceptAppLoss, async (input, call) => (await load()).mounts.acceptLoss(input, call)),
     implement(api.listAppBackups, async ({ name }) => (await load()).backups.list(name)),

@@ -70,6 +70,16 @@ export const updateAtOwner = procedure({
   at,
 });
 
+export const checkAtOwner = procedure({
+  name: "device-owner.check",
+  summary: "Check that this node has the pins and addresses for a device",
+  input: z.strictObject({ node, record: deviceRecordSchema, movedFrom: node.optional() }),
+  output: z.null(),
+  right: "authenticated",
+  effect: "read",
+  at,
+});
+
 export const renameAtOwner = procedure({
   name: "device-owner.rename",
   summary: "Rename a device of this node",

@@ -6,6 +6,7 @@ import * as contract from "./contract/index.ts";
 import type { LocalDevices } from "./local/local-devices.ts";
 import type { SurveyComponents } from "./mqtt/discovery/survey.ts";
 import {
+  checkAtOwner,
   createAtOwner,
   deleteAtOwner,
   liftAtOwner,
@@ -45,7 +46,9 @@ export function publicProcedures(api: LazyService<DevicesApi>): Implementation[]
   return [
     implement(contract.listDevices, async (filter, call) => (await api.load()).list(filter, call)),
     implement(contract.getDevice, async (input, call) => (await api.load()).get(input, call)),
-    implement(contract.createDevice, async (input, call) => (await api.load()).edits.create(input, call)),
+    withDryRun(
+      implement(contract.createDevice, async (input, call) => (await api.load()).edits.create(input, call)),
+    ),
     withDryRun(
       implement(contract.updateDevice, async (input, call) => (await api.load()).edits.update(input, call)),
     ),
@@ -101,6 +104,11 @@ export function ownerProcedures(
         takesOver,
       }),
     ),
+    implement(checkAtOwner, async ({ movedFrom, record }, { requester }) => {
+      if (requester.refusal({ verb: "create", resource: "devices" }) !== undefined)
+        demand(requester, { verb: "update", resource: "devices", name: record.name });
+      await (await local.load()).editor.check(record, movedFrom);
+    }),
     implement(renameAtOwner, async ({ name, newName }, { beginChange, requester }) => {
       demand(requester, { verb: "create", resource: "devices" });
       demand(requester, { verb: "delete", resource: "devices", name });

@@ -2,7 +2,7 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import type { Host } from "@pi-controller/hosts";
 import { NO_HELPER } from "@pi-controller/hosts/helper";
-import { implement } from "@pi-controller/procedures";
+import { endDryRun, implement, withDryRun } from "@pi-controller/procedures";
 import { blinkNode, changeMachine, protectNode, restartNode, showProtection } from "./contract/index.ts";
 import { machineActions } from "./root/index.ts";
 import { peerSettingsPart, readOnlyPart } from "./settings/backup-parts.ts";
@@ -56,11 +56,14 @@ export function machineFeature(
         ? {}
         : { obstacle: `Restarting this machine or making it read-only from here needs ${NO_HELPER}` }),
     })),
-    implement(protectNode, async ({ id, protected: isWanted, password }, context) => {
-      await confirm(password, context);
-      await calls.call(changeMachine, { id, change: isWanted ? "protect" : "unprotect" }, context);
-      return calls.call(showProtection, { id }, context);
-    }),
+    withDryRun(
+      implement(protectNode, async ({ id, protected: isWanted, password }, context) => {
+        await confirm(password, context);
+        endDryRun(context);
+        await calls.call(changeMachine, { id, change: isWanted ? "protect" : "unprotect" }, context);
+        return calls.call(showProtection, { id }, context);
+      }),
+    ),
     implement(restartNode, async ({ id, password }, context) => {
       await confirm(password, context);
       return calls.call(changeMachine, { id, change: "restart" }, context);

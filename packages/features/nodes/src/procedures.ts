@@ -1,4 +1,11 @@
-import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
+import {
+  type CallContext,
+  endDryRun,
+  type Implementation,
+  implement,
+  requireRevision,
+  withDryRun,
+} from "@pi-controller/procedures";
 import type { NodeUseCases, Revised } from "@pi-controller/roster";
 import type { Clock } from "@pi-controller/runtime";
 import type { NodeId, NodeView, NodeWear } from "@pi-controller/schema";
@@ -32,11 +39,15 @@ export function nodeProcedures(components: NodeProceduresComponents): readonly I
       const page = nodes.list(query);
       return { ...page, items: page.items.map(withActivity) };
     }),
-    implement(contract.registerNode, async (registration, context) => {
-      const registered = await nodes.register(registration, requestOf(context));
-      context.tell?.({ isNew: registered.created });
-      return shown(registered, context);
-    }),
+    withDryRun(
+      implement(contract.registerNode, async (registration, context) => {
+        requireRevision("none", "The node", context);
+        endDryRun(context);
+        const registered = await nodes.register(registration, requestOf(context));
+        context.tell?.({ isNew: registered.created });
+        return shown(registered, context);
+      }),
+    ),
     implement(contract.getNode, ({ id }, context) => withActivity(shown(nodes.get(id), context))),
     implement(contract.updateNode, async ({ id, ...update }, context) =>
       shown(await nodes.update(id, update, context.ifMatch, requestOf(context)), context),

@@ -10,10 +10,8 @@ import {
   type PowerAction,
   type PowerState,
   planPower,
-  protectNode,
   restartNodes,
   shutDownNodes,
-  unprotectNode,
 } from "./contract/index.ts";
 import { powerIncidentOf } from "./incidents.ts";
 import { implementInspect } from "./inspect.ts";
@@ -22,7 +20,7 @@ import type { manifest } from "./manifest.ts";
 import { createPlan, type Plan, toOperation } from "./plan.ts";
 import type { PowerPorts } from "./ports.ts";
 import { downtimeCollection, powerState } from "./power-state.ts";
-import { createProtections, protectedNodes } from "./protections.ts";
+import { createProtections, protectedNodes, protectionProcedures } from "./protections.ts";
 import { powerActions } from "./root/index.ts";
 import { powerSteps, restartInStep } from "./steps.ts";
 import { surveyNodes } from "./survey.ts";
@@ -93,10 +91,7 @@ export function powerFeature(context: FeatureContext<typeof manifest>, ports: Po
       implement(planPower, (input, call) => plan(input.action, input, call)),
       implement(restartNodes, start("restart")),
       implement(shutDownNodes, start("shutdown")),
-      implement(protectNode, ({ node, reason }, call) =>
-        protections.put({ node: roster.get(node).value.id, reason }, call),
-      ),
-      implement(unprotectNode, ({ node }, call) => protections.delete(node, call)),
+      ...protectionProcedures({ ...context, protections }),
       implementInspect({ ...context, ...ports, bootId: root.bootId, shutdownBlocker: root.shutdownBlocker }),
     ],
     actions: powerSteps(stepComponents),

@@ -5,9 +5,10 @@ import {
   TrackedCollection,
   type TrackedCollectionComponents,
 } from "@pi-controller/feature/tracked-collection";
-import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
+import { type Implementation, implement } from "@pi-controller/procedures";
+import { MeshError, type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { protectionReasonSchema, protectNode, unprotectNode } from "./contract/index.ts";
+import { getProtection, protectionReasonSchema, protectNode, unprotectNode } from "./contract/index.ts";
 
 const protectionSchema = z.object({
   node: nodeIdSchema,
@@ -49,6 +50,25 @@ export function createProtections(components: ProtectionsComponents): Protection
       (call) =>
         calls.call(unprotectNode, { node }, call),
   });
+}
+
+export function protectionProcedures({
+  nodes,
+  protections,
+  roster,
+}: Pick<MeshContext, "nodes" | "roster"> & { readonly protections: Protections }): Implementation[] {
+  return [
+    implement(getProtection, async ({ node }, call) => {
+      const reason = (await protectedNodes(protections)).get(node);
+      if (reason === undefined) throw new MeshError("NOT_FOUND", `${nodes.nameOf(node)} is not protected`);
+      call.tell?.({ revision: protections.revisionOf(node) });
+      return { node, reason };
+    }),
+    implement(protectNode, ({ node, reason }, call) =>
+      protections.put({ node: roster.get(node).value.id, reason }, call),
+    ),
+    implement(unprotectNode, ({ node }, call) => protections.delete(node, call)),
+  ];
 }
 
 /** @returns the reason for each protected node, which may be empty */

@@ -258,7 +258,6 @@ export class Editor {
     const before = latest && currentSpec(latest, timeZone());
     const spec = await this.checked(request, call, before);
     this.#demandControl(state, call, spec);
-    endDryRun(call);
     const signed = await this.#placeAndSign(spec, latest?.node ?? nodes.self, call);
     const rule = this.#followsZone(signed, request, latest)
       ? { ...signed, followsZone: true as const }

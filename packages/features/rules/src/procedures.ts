@@ -32,9 +32,11 @@ export function ruleProcedures(
     implement(contract.previewRule, async (spec, call) =>
       (await registry()).preview(contract.withoutDefaultOnStale(spec), call),
     ),
-    implement(contract.createRule, ({ allowPending, ...spec }, call) =>
-      edited(spec.name, call, (editor) =>
-        editor.create(contract.withoutDefaultOnStale(spec), { allowPending }, call),
+    withDryRun(
+      implement(contract.createRule, ({ allowPending, ...spec }, call) =>
+        edited(spec.name, call, (editor) =>
+          editor.create(contract.withoutDefaultOnStale(spec), { allowPending }, call),
+        ),
       ),
     ),
     withDryRun(

@@ -54,9 +54,7 @@ export function templatesFeature(context: TemplatesContext, ports: TemplatesPort
     procedures: [
       implement(contract.listTemplates, async () => ({ items: (await loader.ifUsed())?.list() ?? [] })),
       implement(contract.getTemplate, async ({ name }, call) => (await loader.load()).get(name, call)),
-      withDryRun(
-        implement(contract.setTemplate, async (spec, call) => (await loader.load()).set(spec, call)),
-      ),
+      implement(contract.setTemplate, async (spec, call) => (await loader.load()).set(spec, call)),
       withDryRun(
         implement(contract.deleteTemplate, async ({ name }, call) =>
           (await loader.load()).delete(name, call),

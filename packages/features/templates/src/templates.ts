@@ -24,6 +24,7 @@ import { type ProgressComponents, problemsOf, viewOf } from "./progress.ts";
 import {
   instancesCollection,
   MAX_CONTENT_LENGTH,
+  type SignedLabel,
   type TemplateRecord,
   templateRecordSchema,
   templatesCollection,
@@ -33,6 +34,11 @@ import { labelsToSign } from "./targets.ts";
 import { digestOf, sequencesOf, specOf } from "./template.ts";
 
 export const templatesFormat = stateMap(templateRecordSchema);
+
+interface SignedChange {
+  readonly labels: readonly SignedLabel[];
+  readonly record: TemplateRecord;
+}
 
 /** How long a change waits for the nodes that are up, before it answers that they are pending. */
 const APPLIED_WITHIN_MS = 5_000;
@@ -170,9 +176,8 @@ export class Templates implements Service {
       const changes = this.#unsignedLabels(request);
       for (const { node } of changes)
         demand(call.requester, { verb: "update", resource: "nodes", name: node });
-      this.records.requireRevision(name, `The node template ${name}`, call);
-      const draft = { name, content, version: 1, signature: "" };
-      return [dryRun ? draft : await this.#commit({ name, content }, changes, call), changes] as const;
+      const signed = await this.#sign({ name, content }, changes, call);
+      return [dryRun ? signed.record : await this.#store(signed, call), changes] as const;
     });
     return dryRun ? viewOf(this.#components, record, confirmed) : this.#onceApplied(record, call, confirmed);
   }
@@ -183,7 +188,9 @@ export class Templates implements Service {
     if (devices.length > 0) demand(call.requester, { verb: "delete", resource: "devices" });
     if (rules.length > 0) demand(call.requester, { verb: "delete", resource: "rules" });
     return this.#onceApplied(
-      await this.#writes.run(() => this.#commit({ name, content: null }, [], call)),
+      await this.#writes.run(async () =>
+        this.#store(await this.#sign({ name, content: null }, [], call), call),
+      ),
       call,
     );
   }
@@ -234,20 +241,24 @@ export class Templates implements Service {
     });
   }
 
-  async #commit(
+  async #sign(
     draft: Pick<TemplateRecord, "content" | "name">,
     changes: readonly LabelChange[],
     call: CallContext,
-  ): Promise<TemplateRecord> {
+  ): Promise<SignedChange> {
     const { name } = draft;
     this.records.requireRevision(name, `The node template ${name}`, call);
-    endDryRun(call);
     const labels = await this.labels.sign(changes, call);
     const record = await this.records.sign({ ...draft, version: this.records.newVersion(name) }, call);
+    return { labels, record };
+  }
+
+  async #store({ labels, record }: SignedChange, call: CallContext): Promise<TemplateRecord> {
+    endDryRun(call);
     call.beginChange?.();
     await this.labels.store(labels);
     await this.records.keep(record);
-    await this.records.publish(name);
+    await this.records.publish(record.name);
     return record;
   }
 

@@ -1,6 +1,6 @@
 import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
-import { type CallContext, implement } from "@pi-controller/procedures";
+import { type CallContext, implement, withDryRun } from "@pi-controller/procedures";
 import { implementUpload } from "@pi-controller/procedures/upload";
 import { backgroundService } from "@pi-controller/runtime";
 import type { CatchUpComponents } from "./catch-up/catch-up.ts";
@@ -151,10 +151,12 @@ function catchUpFeature(
   });
   return {
     procedures: [
-      implement(enableCatchUp, async ({ password, version }, call) => {
-        await confirm(password, call);
-        return (await catchUp.load()).enable(version, call);
-      }),
+      withDryRun(
+        implement(enableCatchUp, async ({ password, version }, call) => {
+          await confirm(password, call);
+          return (await catchUp.load()).enable(version, call);
+        }),
+      ),
       implement(disableCatchUp, () => meshVersion.clear()),
     ],
     // After a restart, other nodes ask for the next step as soon as the network runs.

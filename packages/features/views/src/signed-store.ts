@@ -144,12 +144,12 @@ export class SignedStore<Value extends { readonly name: string }> {
       if (value === null) this.require(name);
       else if (this.find(name) === undefined && this.all().length >= limit)
         throw new MeshError("RESOURCE_EXHAUSTED", `There can be at most ${limit} ${kind}s`);
-      endDryRun(call);
       const version = this.records.newVersion(name);
       const record = await this.records.sign(
         { name, version, content: value && JSON.stringify(value) },
         call,
       );
+      endDryRun(call);
       call.beginChange?.();
       await documents.mesh.collection(collection).put(name, record);
       await this.records.keep(record);

@@ -2,12 +2,15 @@ import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import { afterLoading } from "@pi-controller/feature/state";
 import type { KubeApi } from "@pi-controller/kube";
-import { implement } from "@pi-controller/procedures";
+import { implement, withDryRun } from "@pi-controller/procedures";
 import { backgroundService, Reconciler, type Service, type Timer } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
 import { askClusters } from "./ask-clusters.ts";
 import {
   deleteQuota,
   deleteServiceOffer,
+  getQuota,
+  getServiceOffer,
   listQuotas,
   listServiceOffers,
   listWorkloads,
@@ -55,10 +58,22 @@ export function workloadsFeature(context: WorkloadsContext, port: ClustersPort):
           calls.call(readPodLogOnServer, { ...input, node }, context),
         ),
       ),
-      implement(setQuota, (input, context) =>
-        clusters.askServer(input.cluster, (node) =>
-          calls.call(setQuotaOnServer, { ...input, node }, context),
-        ),
+      implement(getQuota, async (input, context) => {
+        const quotas = await clusters.askServer(input.cluster, (node) =>
+          calls.call(listQuotasOnServer, { ...input, node }, context),
+        );
+        const quota = quotas.find(({ isManaged }) => isManaged);
+        if (quota === undefined)
+          throw new MeshError("NOT_FOUND", `Namespace ${input.namespace} has no quota set by Pi-Controller`);
+        return { ...quota, ...(await import("./quotas/plan-quota.ts")).requestOf(quota) };
+      }),
+      withDryRun(
+        implement(setQuota, async (input, context) => {
+          (await import("./quotas/plan-quota.ts")).planQuota(input);
+          return clusters.askServer(input.cluster, (node) =>
+            calls.call(setQuotaOnServer, { ...input, node }, context),
+          );
+        }),
       ),
       implement(deleteQuota, (input, context) =>
         clusters.askServer(input.cluster, (node) =>
@@ -154,8 +169,11 @@ export function serviceOffersFeature(context: OffersContext, ports: OffersPorts)
         // The cluster's page asks in every mesh, and must not load the rest for an empty list.
         return { items: found.length === 0 ? [] : (await api()).describe(found) };
       }),
-      implement(setServiceOffer, async (request, call) => (await api()).set(request, call)),
-      implement(deleteServiceOffer, async (identity, call) => (await api()).delete(identity, call)),
+      implement(getServiceOffer, async (identity, call) => (await api()).get(identity, call)),
+      withDryRun(implement(setServiceOffer, async (request, call) => (await api()).set(request, call))),
+      withDryRun(
+        implement(deleteServiceOffer, async (identity, call) => (await api()).delete(identity, call)),
+      ),
       implement(reportKeyOnServer, async ({ cluster }) => (await api()).ownKey(cluster)),
     ],
     problems: {

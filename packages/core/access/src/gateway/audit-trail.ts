@@ -32,6 +32,7 @@ export interface AuditedRequest {
   readonly status?: number;
   /** Record a read even though it was allowed, as for a login that a link leads to. */
   readonly always?: boolean;
+  /** It is recorded like a read, and so only if it is refused. */
   readonly isDryRun?: boolean;
 }
 
@@ -108,10 +109,9 @@ export class AuditTrail {
   }
 }
 
-function needsRecord({ always, code, endpoint }: AuditedRequest): boolean {
-  return (
-    endpoint.effect !== "read" || endpoint.isSecret === true || always === true || REFUSALS.includes(code)
-  );
+function needsRecord({ always, code, endpoint, isDryRun }: AuditedRequest): boolean {
+  const isChange = endpoint.effect !== "read" && isDryRun !== true;
+  return isChange || endpoint.isSecret === true || always === true || REFUSALS.includes(code);
 }
 
 function entryOf(request: AuditedRequest): AuditEntry {

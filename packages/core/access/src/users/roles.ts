@@ -1,4 +1,3 @@
-import { type CallContext, endDryRun } from "@pi-controller/procedures";
 import {
   type Confirmation,
   isBuiltInRole,
@@ -50,7 +49,7 @@ export function listRoles({ accessModel, roles }: Pick<TrustView, "accessModel" 
 export async function putRole(
   { trust, keyring }: RolesComponents,
   name: string,
-  change: RoleChange & Pick<CallContext, "isDryRun">,
+  change: RoleChange,
   acting: Acting,
 ): Promise<RoleView> {
   requireKnownResources(trust.view.accessModel, { field: "rules", subject: "role" }, change.rules);
@@ -62,7 +61,6 @@ export async function putRole(
       `There are already ${MAX_ROLES} roles: remove one that is no longer needed`,
     );
   }
-  endDryRun(change);
   const description = await withOwnAuthority(keyring, acting, change.password, async (authority) => {
     const description = change.description ?? trust.view.roles.get(name)?.description ?? "";
     await publishRole(trust, { name, description, rules: change.rules, deleted: false }, authority);

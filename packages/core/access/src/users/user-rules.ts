@@ -1,3 +1,4 @@
+import { endDryRun } from "@pi-controller/procedures";
 import { builtInRoleNames, isBuiltInRole, MeshError, type UserChange } from "@pi-controller/schema";
 import {
   type AuthorityKey,
@@ -196,7 +197,10 @@ export async function withOwnAuthority<Result>(
     );
   }
   if (!canUnseal) throw new MeshError("PERMISSION_DENIED", "Only an admin can do this");
-  return withAuthority(keyring, acting, password, act);
+  return withAuthority(keyring, acting, password, (authority) => {
+    endDryRun(acting);
+    return act(authority);
+  });
 }
 
 /** The pairs of users who share a name: the oldest user with that name, and a newer one. */

@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import { type CallContext, endDryRun, requireRevision } from "@pi-controller/procedures";
+import { type CallContext, requireRevision } from "@pi-controller/procedures";
 import { SerialQueue } from "@pi-controller/runtime";
 import {
   type Confirmation,
@@ -45,7 +45,7 @@ import {
   withOwnAuthority,
 } from "./user-rules.ts";
 
-type RevisedChange = Change & Pick<CallContext, "ifMatch" | "isDryRun">;
+type RevisedChange = Change & Pick<CallContext, "ifMatch">;
 
 export interface UsersComponents {
   readonly trust: Pick<Trust, "view" | "sign" | "publish" | "nextVersion" | "now">;
@@ -138,7 +138,6 @@ export class Users {
     const { trust, keyring } = this.#components;
     return this.#inTurn(acting, async () => {
       this.#plan(id, change, acting);
-      endDryRun(change);
       const hadFactor = factorOf(id, trust.view) !== undefined;
       const { user, what } = await withOwnAuthority(keyring, acting, change.password, async (authority) => {
         await acting.beforeRemoval?.();
@@ -183,11 +182,7 @@ export class Users {
   }
 
   /** @throws MeshError FAILED_PRECONDITION for a built-in role */
-  putRole(
-    name: string,
-    change: RoleChange & Pick<CallContext, "isDryRun">,
-    acting: Acting,
-  ): Promise<RoleView> {
+  putRole(name: string, change: RoleChange, acting: Acting): Promise<RoleView> {
     return this.#inTurn(acting, () => putRole(this.#components, name, change, acting));
   }
 

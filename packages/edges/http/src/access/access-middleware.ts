@@ -123,7 +123,7 @@ function record(ctx: Context, gateway: Gateway, status: number, error: MeshError
     origin: caller.origin,
     status,
     code: error?.code,
-    isDryRun: answer?.isDryRun === true,
+    isDryRun: state.isDryRun === true,
     always: answer?.session !== undefined || answer?.failure !== undefined,
   });
 }

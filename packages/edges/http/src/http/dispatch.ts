@@ -27,12 +27,14 @@ import { isApiPath, isRead, stateOf } from "./middleware.ts";
 import { hasGivenUp, methodNotAllowed } from "./problem.ts";
 import { dataHeaders, uiHeaders } from "./security-headers.ts";
 
+const DRY_RUN = /^dry[-_]?run$/i;
+
 /** Matches a request to a route. An unknown path is reported later, after the access checks. */
 export function matchRoute(findRoute: FindRoute): Middleware {
   return async (ctx, next) => {
     const state = stateOf(ctx);
     state.target = parseTarget(ctx.req.url ?? "");
-    state.match = await findRoute(ctx.method, state.target.path);
+    state.match = await findRoute(ctx.method, state.target.path, "dryRun" in state.target.query);
     if (state.match.kind === "route") state.route = state.match.route.path;
     await next();
   };
@@ -112,6 +114,9 @@ export function answerRequests(components: Answering, maxBodyBytes: number): Mid
         nameTarget(name) {
           state.auditTarget = name;
         },
+        noteDryRun() {
+          state.isDryRun = true;
+        },
       }),
     );
     state.answer = answer;
@@ -120,11 +125,15 @@ export function answerRequests(components: Answering, maxBodyBytes: number): Mid
   };
 }
 
-/** Most routes with a body ignore the query, and would make a change that the caller only meant to try, as with `?dry-run`. */
+/**
+ * Most routes with a body ignore the query, and would make a change that the caller only meant to try, as with `?dry-run`. Outside
+ * /api/v2, any other query is ignored as released.
+ */
 function refuseUnknownQuery(ctx: Context, route: Route): void {
-  if (isRead(ctx) || !route.path.startsWith(V2) || route.isRelay === true) return;
+  if (isRead(ctx) || route.isRelay === true) return;
+  const isChecked = (name: string) => route.path.startsWith(V2) || DRY_RUN.test(name);
   const unknown = Object.entries(stateOf(ctx).target.query).find(
-    ([name, value]) => !takesQuery(route, name, value),
+    ([name, value]) => isChecked(name) && !takesQuery(route, name, value),
   );
   if (unknown === undefined) return;
   const name = unknown[0].slice(0, 100);
@@ -136,7 +145,7 @@ function refuseUnknownQuery(ctx: Context, route: Route): void {
 
 function takesQuery({ isDerived, isLoose, method, query }: Route, name: string, value: unknown): boolean {
   if (Object.hasOwn(query?.shape ?? {}, name)) return true;
-  if (name === "dryRun") return value === "false";
+  if (DRY_RUN.test(name)) return value === "false";
   // A procedure's own PATCH is always shallow.
   return isLoose === true || (name === SHALLOW && method === "PATCH" && isDerived !== true);
 }

@@ -25,6 +25,7 @@ interface RequestState {
   caller?: Caller;
   /** For the audit log, if the path does not name the object. */
   auditTarget?: string;
+  isDryRun?: true;
   /** Replaces the names in the body with ids. @throws MeshError */
   resolveNames?: (body: unknown) => void;
   answer?: RouteAnswer;

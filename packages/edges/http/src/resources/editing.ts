@@ -24,7 +24,7 @@ export class Editing {
     this.merges = save.http?.method === "PATCH";
     this.#resource = resource;
     this.#inPath = pathFields(save.http?.path ?? "");
-    this.#writable = without(shapeOf(save.input), this.#inPath);
+    this.#writable = without(shapeOf(save.input), [...this.#inPath, ...(save.http?.inQuery ?? [])]);
     this.#shown = shapeOf(within === undefined ? read.output : shapeOf(read.output)[within]);
     const shown = { ...this.#shown, ...(nested !== undefined && shapeOf(this.#shown[nested])) };
     this.#readOnly = Object.keys(shown).filter((name) => !(name in this.#writable) && name !== nested);
@@ -39,7 +39,8 @@ export class Editing {
 
   /** The input that recreates what GET shows, or a part of it. It keeps unknown fields, for the procedure to reject. */
   inputOf(body: Fields, current: Fields): Fields {
-    const translated = this.#resource.translate?.(body, current) ?? body;
+    const given = this.#resource.withoutFilledIn?.(body) ?? body;
+    const translated = this.#resource.translate?.(given, current) ?? given;
     return without(this.#flat(translated), [...this.#readOnly, ...this.#inPath]);
   }
 

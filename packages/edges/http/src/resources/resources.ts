@@ -7,6 +7,7 @@ export interface Resource {
   readonly read: string;
   /** It merges if it is bound to PATCH, and replaces if it is bound to PUT. The edge derives the other method. */
   readonly save: string;
+  readonly create?: string;
   readonly remove?: string;
   /** Saving creates it. */
   readonly isCreated?: true;
@@ -24,6 +25,12 @@ export interface Resource {
    * @throws MeshError INVALID_ARGUMENT for an edit that would be lost
    */
   translate?(body: Fields, current: Fields): Fields;
+  /** `translate` needs the current state for a PUT too. */
+  readonly needsCurrent?: true;
+  /** Drops the defaults that GET shows like settings. */
+  withoutFilledIn?(body: Fields): Fields;
+  /** @returns the input with which `read` finds the object that a request means, if that is another of the same name */
+  namesakeIn?(sent: Fields, first: Fields): Fields | undefined;
   /** @throws MeshError FAILED_PRECONDITION if a PATCH must not build on what GET shows now */
   requirePatchable?(current: Fields): void;
   /** For a procedure that merges: the value that removes a field, if it is not null. With undefined, a PUT may leave the field out. */
@@ -38,13 +45,14 @@ export const resources: readonly Resource[] = [
   {
     read: "alerts.get-channel",
     save: "alerts.update-channel",
+    create: "alerts.create-channel",
     remove: "alerts.delete-channel",
     translate: channelFields,
     cleared: { delaySeconds: 60, paused: false },
   },
   { read: "backups.list", within: "schedule", save: "backups.schedule" },
   { read: "clock.get", save: "clock.after-boot" },
-  { read: "clusters.get", save: "clusters.update" },
+  { read: "clusters.get", save: "clusters.update", create: "clusters.create", remove: "clusters.delete" },
   {
     read: "debian-updates.list",
     within: "window",
@@ -56,7 +64,10 @@ export const resources: readonly Resource[] = [
   {
     read: "devices.get",
     save: "devices.update",
+    create: "devices.create",
     remove: "devices.delete",
+    namesakeIn: ({ node }, { duplicates }) =>
+      [duplicates ?? []].flat().includes(node) ? { node } : undefined,
     nested: "settings",
     translate: deviceFields,
     remover: (input, names) => ({ ...input, unset: [input["unset"] ?? [], names].flat() }),
@@ -92,16 +103,86 @@ export const resources: readonly Resource[] = [
     isCreated: true,
   },
   { read: "nodes.boot-levels", save: "nodes.set-boot-levels" },
-  { read: "nodes.get", save: "nodes.update", remove: "nodes.remove", cleared: { labels: {} } },
+  {
+    read: "nodes.get",
+    save: "nodes.update",
+    create: "nodes.register",
+    remove: "nodes.remove",
+    cleared: { labels: {} },
+  },
+  { read: "nodes.protection", save: "nodes.protect", translate: protectionFields, needsCurrent: true },
   { read: "pin-policy.get", save: "pin-policy.set" },
   { read: "pin-quotas.get", save: "pin-quotas.set", remove: "pin-quotas.remove", isCreated: true },
-  { read: "roles.get", save: "roles.put", isCreated: true, cleared: { description: "" } },
-  { read: "rules.get", save: "rules.update", remove: "rules.delete", requirePatchable: requireVerifiedRule },
+  { read: "power.protection", save: "power.protect", remove: "power.unprotect", isCreated: true },
+  { read: "quotas.get", save: "quotas.set", remove: "quotas.delete", isCreated: true },
+  {
+    read: "roles.get",
+    save: "roles.put",
+    remove: "roles.remove",
+    isCreated: true,
+    cleared: { description: "" },
+  },
+  {
+    read: "rules.get",
+    save: "rules.update",
+    create: "rules.create",
+    remove: "rules.delete",
+    withoutFilledIn: withoutDefaultOnStale,
+    requirePatchable: requireVerifiedRule,
+  },
   { read: "second-factor.get-policy", save: "second-factor.require" },
+  {
+    read: "service-offers.get",
+    save: "service-offers.set",
+    remove: "service-offers.delete",
+    isCreated: true,
+    translate: offerFields,
+  },
   { read: "time-zone.get", save: "time-zone.set", unsetBy: "timeZone" },
-  { read: "users.get", save: "users.update", cleared: { roles: [], disabled: false } },
+  {
+    read: "upgrades.list",
+    within: "catchUp",
+    save: "upgrades.enable-catch-up",
+    remove: "upgrades.disable-catch-up",
+    isCreated: true,
+  },
+  {
+    read: "users.get",
+    save: "users.update",
+    create: "users.create",
+    remove: "users.remove",
+    cleared: { roles: [], disabled: false },
+  },
   { read: "views.get", save: "views.set", remove: "views.delete", isCreated: true },
 ];
+
+/** These take a dry run too, although GET does not show all that they save. */
+export const otherDryRuns: readonly string[] = [
+  "apps.delete",
+  "apps.up",
+  "jobs.delete",
+  "jobs.submit",
+  "updates.disable",
+  "updates.enable",
+];
+
+/** Otherwise a PATCH could not make the default explicit. */
+function withoutDefaultOnStale(body: Fields): Fields {
+  const { defaultOnStale, onStale, ...others } = body;
+  return defaultOnStale !== undefined && defaultOnStale === onStale ? others : body;
+}
+
+/** What is saved applies after a restart. GET shows it as `afterRestart`, and the present state as `protected`. */
+function protectionFields(body: Fields, current: Fields): Fields {
+  const isEdited = "protected" in body && body["protected"] !== current["protected"];
+  return "afterRestart" in body && !isEdited ? { ...body, protected: body["afterRestart"] } : body;
+}
+
+/** GET shows null for an offer without a network, which a PUT leaves out. */
+function offerFields(body: Fields): Fields {
+  const { network, ...others } = body;
+  return network === null && "host" in body ? others : body;
+}
 
 /** Saving signs the text. Unless the rule's nodes vouch for it, GET shows a copy that any member can write. */
 function requireVerifiedRule({ needsSaving, status, unreachableNodes }: Fields): void {

@@ -1,15 +1,16 @@
 // Gives every resource the same methods. Each ends in the route of a procedure, and so has its rights, gate and audit record.
-import { DryRunPassed, type ProcedureDefinition, requireRevision } from "@pi-controller/procedures";
+import { type ProcedureDefinition, requireRevision } from "@pi-controller/procedures";
 import { SHALLOW } from "@pi-controller/procedures/route";
 import { fieldError, MeshError, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { entityTag, revisionsOfIfMatch } from "../http/entity-tag.ts";
 import { inTurn, objectKeyOf, peek, type RevisionComponents, unlessMissing } from "../routes/revisions.ts";
-import { type AnswerSpec, overlay, type RawRequest, type Route, type RouteAnswer } from "../routes/route.ts";
+import { overlay, type RawRequest, type Route, type RouteAnswer } from "../routes/route.ts";
 import { routeNames } from "../routes/route-names.ts";
+import { forward, isSwitchedOn, ownDryRunOf, withDryRun } from "./dry-runs.ts";
 import { Editing } from "./editing.ts";
 import { type Fields, isFields } from "./merge-patch.ts";
-import { type Resource, resources } from "./resources.ts";
+import { otherDryRuns, type Resource, resources } from "./resources.ts";
 
 type SaveMethod = "PATCH" | "PUT";
 
@@ -23,14 +24,10 @@ interface Current {
   readonly revision: string | undefined;
 }
 
-const dryRun = z.boolean().optional().describe("Only check the request, and answer 204 if nothing objects");
 const shallow = z
   .boolean()
   .optional()
   .describe("Replace each field that is given as a whole, and take null as a value");
-const switchSchema = z.enum(["true", "false"]).optional();
-const switchesSchema = z.object({ dryRun: switchSchema, [SHALLOW]: switchSchema });
-const NOTHING_CHANGED: AnswerSpec = { description: "Nothing was changed, as in a dry run", body: null };
 /** How often a PATCH starts again because an edit through another node, or another API, came in between. */
 const MAX_ATTEMPTS = 4;
 
@@ -51,7 +48,14 @@ export function withResources(routes: readonly Route[], components: RevisionComp
     derived.set(save.route, [served.saving("PUT"), served.saving("PATCH"), ...served.reading()]);
     if (remove !== undefined) derived.set(remove.route, [served.removing(remove.route)]);
   }
-  return routes.flatMap((route) => derived.get(route) ?? [route]);
+  const tried = [...otherDryRuns, ...resources.flatMap(({ create }) => create ?? [])].map(
+    (name) => find(name)?.route,
+  );
+  const orTried = (route: Route): Route =>
+    tried.includes(route) || ownDryRunOf(route) === "body"
+      ? withDryRun(route, (request) => forward(route, request))
+      : route;
+  return routes.flatMap((route) => derived.get(route) ?? orTried(route));
 }
 
 class ServedResource {
@@ -112,35 +116,36 @@ class ServedResource {
           ? "Takes what GET returns, and removes what is left out."
           : "Takes a JSON merge patch.",
     };
-    const query = z.object({ dryRun, ...(method === "PATCH" && editing.merges && { [SHALLOW]: shallow }) });
-    return overlay(withDryRun(route, query), {
-      ...(method !== route.method && added),
-      get body() {
-        return (body ??= editing.schemaOf(method));
+    const query = method === "PATCH" && editing.merges ? { [SHALLOW]: shallow } : {};
+    return overlay(
+      withDryRun(route, (request) => this.#answerSave(method, request), query),
+      {
+        ...(method !== route.method && added),
+        get body() {
+          return (body ??= editing.schemaOf(method));
+        },
       },
-      answer: (request) => this.#answerSave(method, request),
-    });
+    );
   }
 
   removing(route: Route): Route {
-    return overlay(withDryRun(route, z.strictObject({ ...route.query?.shape, dryRun })), {
-      answer: (request) => {
-        const { dryRun: _dryRun, ...query } = request.query;
-        const { isDryRun } = switchesOf(request);
-        return this.#inTurn({ ...request, query }, (own) => this.#forward(route, own, isDryRun));
-      },
-    });
+    return withDryRun(route, (request) =>
+      this.#inTurn(request, (own) => forward(route, own, () => this.#requireCurrent(own, own.query))),
+    );
   }
 
   async #answerSave(method: SaveMethod, request: RawRequest): Promise<RouteAnswer> {
     const { definition, route } = this.#save;
-    const { isDryRun, isShallow } = switchesOf(request);
+    const isShallow = isSwitchedOn(request, SHALLOW) && method === "PATCH" && this.#editing.merges;
     if (route.params !== undefined) parseInput(route.params, request.params, "path");
     const body = await request.readBody();
     return this.#inTurn(request, (own) => {
-      const save = (input: unknown, changes?: Partial<RawRequest>) =>
-        this.#forward(route, { ...own, readBody: async () => input, ...changes }, isDryRun);
-      if (!isFields(body) || (isShallow && method === "PATCH" && this.#editing.merges)) return save(body);
+      const save = (input: unknown, changes?: Partial<RawRequest>) => {
+        const saving = { ...own, readBody: async () => input, ...changes };
+        const mayBeMissing = this.#resource.isCreated === true;
+        return forward(route, saving, () => this.#requireCurrent(saving, body, mayBeMissing));
+      };
+      if (!isFields(body) || isShallow) return save(body);
       const key = objectKeyOf(definition, request);
       // A retry finds another state, and so another input.
       const call = { asSent: { key, method, body, ifMatch: request.ifMatch ?? null } };
@@ -160,8 +165,8 @@ class ServedResource {
     save: (input: Fields) => Promise<RouteAnswer>,
   ): Promise<RouteAnswer> {
     const editing = this.#editing;
-    const needsCurrent = editing.merges || editing.isUnset(body);
-    const current = needsCurrent ? await this.#current(request).catch(unlessMissing) : undefined;
+    const needsCurrent = editing.merges || editing.isUnset(body) || this.#resource.needsCurrent === true;
+    const current = needsCurrent ? await this.#current(request, body).catch(unlessMissing) : undefined;
     editing.requireSameObject(body, request.params, current?.shown);
     if (editing.isUnset(body)) return this.#leaveUnset(request, current);
     return save(editing.replacement(body, current?.shown));
@@ -175,7 +180,7 @@ class ServedResource {
     const wanted = revisionsOfIfMatch(request.ifMatch);
     const editing = this.#editing;
     // A procedure that replaces answers with all that was read here, which its own right does not reveal.
-    const read = () => this.#current(request, !editing.merges);
+    const read = () => this.#current(request, sent, !editing.merges);
     let current = await read();
     const body = editing.isUnset(current.shown) ? editing.withoutUnset(sent) : sent;
     editing.requireSameObject(body, request.params, current.shown);
@@ -207,30 +212,26 @@ class ServedResource {
     throw fieldError(`Invalid body: ${unsetBy}`, unsetBy, `must not be null${advice}`);
   }
 
-  async #forward(route: Route, request: RawRequest, isDryRun: boolean): Promise<RouteAnswer> {
-    if (!isDryRun) return route.answer(request);
-    // The handler may not run, so its revision is compared here.
-    const precondition = async () => {
-      const reading = this.#current(request);
-      const mayBeMissing = this.#resource.isCreated === true && route.method !== "DELETE";
-      const current = await (mayBeMissing ? reading.catch(unlessMissing) : reading);
-      const subject = Object.values(request.params).join("/") || "The setting";
-      requireRevision(current?.revision ?? "none", subject, { ifMatch: revisionsOfIfMatch(request.ifMatch) });
-    };
-    try {
-      return await route.answer({ ...request, call: { isDryRun, precondition } });
-    } catch (error) {
-      if (error instanceof DryRunPassed) return { status: 204, isDryRun };
-      throw error;
-    }
+  /** For a dry run, in which the handler may not run. */
+  async #requireCurrent(request: RawRequest, sent: unknown, mayBeMissing = false): Promise<void> {
+    const reading = this.#current(request, sent);
+    const current = await (mayBeMissing ? reading.catch(unlessMissing) : reading);
+    const subject = Object.values(request.params).join("/") || "The setting";
+    requireRevision(current?.revision ?? "none", subject, { ifMatch: revisionsOfIfMatch(request.ifMatch) });
   }
 
-  /** @throws MeshError NOT_FOUND; PERMISSION_DENIED if it `checksRights` */
-  async #current(request: RawRequest, checksRights = false): Promise<Current> {
-    const { output, revision } = await peek(this.#components, this.#read.definition, request, {
-      checksRights,
-    });
-    return { shown: this.#partOf(output), revision };
+  /** @param sent the body or the query @throws MeshError NOT_FOUND; PERMISSION_DENIED if it `checksRights` */
+  async #current({ caller, params }: RawRequest, sent: unknown, checksRights = false): Promise<Current> {
+    const read = async (which: object): Promise<Current> => {
+      const lookup = { caller, params: { ...params, ...which } };
+      const { output, revision } = await peek(this.#components, this.#read.definition, lookup, {
+        checksRights,
+      });
+      return { shown: this.#partOf(output), revision };
+    };
+    const first = await read({});
+    const namesake = isFields(sent) ? this.#resource.namesakeIn?.(sent, first.shown) : undefined;
+    return namesake === undefined ? first : read(namesake);
   }
 
   #partOf(output: unknown): Fields {
@@ -239,20 +240,4 @@ class ServedResource {
     if (isFields(part)) return part;
     throw new MeshError("NOT_FOUND", `There is no ${within ?? "such object"}`);
   }
-}
-
-function withDryRun(route: Route, query: z.ZodObject): Route {
-  let answers: Route["answers"] | undefined;
-  return overlay(route, {
-    query,
-    get answers() {
-      return (answers ??= { 204: NOTHING_CHANGED, ...route.answers });
-    },
-  });
-}
-
-/** @throws MeshError INVALID_ARGUMENT, so that `dryRun=yes` does not make the change */
-function switchesOf({ query }: RawRequest): { readonly isDryRun: boolean; readonly isShallow: boolean } {
-  const switches = parseInput(switchesSchema, query, "query");
-  return { isDryRun: switches.dryRun === "true", isShallow: switches[SHALLOW] === "true" };
 }

@@ -8,7 +8,7 @@ import {
   pathFields,
   takesKey,
 } from "@pi-controller/procedures";
-import { hasBody, JSON_LINES } from "@pi-controller/procedures/contract";
+import { isInQuery, JSON_LINES } from "@pi-controller/procedures/route";
 import { type ErrorCode, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { clientHas, entityTag, revisionOf, revisionsOfIfMatch } from "../http/entity-tag.ts";
@@ -67,6 +67,7 @@ function routeOf(definition: ProcedureDefinition, http: HttpBinding, components:
     async answer(request) {
       queryTypes ??= typesOf(spec.query);
       const input = await inputOf(withLooseBody(request, definition), spec, queryTypes);
+      if (input["dryRun"] === true) request.noteDryRun();
       let facts: CallFacts = {};
       const dispatch = (options?: GatewayCallOptions) =>
         gateway.dispatch(request.caller, definition, input, {
@@ -158,8 +159,8 @@ function specOf(definition: ProcedureDefinition, http: HttpBinding): RequestSpec
   const { method, path } = http;
   const inPath = pathFields(path);
   const rest = Object.keys(input.shape).filter((field) => !inPath.includes(field));
-  const others = rest.length === 0 ? undefined : fieldsOf(input, rest);
-  const body = http.body ?? (hasBody(method) ? others : undefined);
+  const inQuery = rest.filter((field) => isInQuery(http, field));
+  const inBody = rest.filter((field) => !inQuery.includes(field));
   return {
     method,
     path,
@@ -181,11 +182,11 @@ function specOf(definition: ProcedureDefinition, http: HttpBinding): RequestSpec
       isOpenBeforeSecondFactor: definition.isOpenBeforeSecondFactor,
     },
     fromOtherNodes: http.fromOtherNodes,
-    params: inPath.length === 0 ? undefined : fieldsOf(input, inPath),
-    query: hasBody(method) ? undefined : others,
+    params: fieldsOf(input, inPath),
+    query: fieldsOf(input, inQuery),
     ...(http.looseField !== undefined && { isLoose: true }),
     ...(http.isInternal && { isInternal: true }),
-    body,
+    body: http.body ?? fieldsOf(input, inBody),
     maxBodyBytes: http.maxBodyBytes,
     headers: headersOf(definition, method),
     errors: definition.errors ?? (effect === "read" ? READ_ERRORS : WRITE_ERRORS),
@@ -231,7 +232,8 @@ function successOf(output: z.ZodType, { status }: HttpBinding): number {
 }
 
 /** Picks some fields of an input schema. The dispatcher still parses the input as a whole. */
-function fieldsOf(input: z.ZodObject, names: readonly string[]): z.ZodObject {
+function fieldsOf(input: z.ZodObject, names: readonly string[]): z.ZodObject | undefined {
+  if (names.length === 0) return undefined;
   // The whole schema may have a name in the OpenAPI document.
   if (names.length === Object.keys(input.shape).length) return input;
   return z.strictObject(Object.fromEntries(names.map((name) => [name, input.shape[name] as z.ZodType])));

@@ -94,8 +94,6 @@ export interface RouteAnswer {
    * For the audit log: a failure that the status does not show, such as a redirect to an error page, or a partly refused batch.
    */
   readonly failure?: MeshError;
-  /** For the audit log. */
-  readonly isDryRun?: true;
 }
 
 /** An authorized request whose input has not been validated. */
@@ -127,6 +125,8 @@ export interface RawRequest {
   readonly arrival: Arrival;
   /** For the audit log: names an object that is not in the path, such as the user who logs in. */
   readonly nameTarget: (target: string) => void;
+  /** For the audit log: the request changes nothing, however it ends. */
+  readonly noteDryRun: () => void;
   /** Set by the route of a resource, for the route of the procedure that does its work. */
   readonly call?: Pick<CallContext, "asSent" | "isDryRun" | "precondition">;
   /** Other changes of its object are waiting for it: see `inTurn`. */

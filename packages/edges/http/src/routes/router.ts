@@ -72,7 +72,11 @@ export function createRouter(routes: readonly Route[]): (method: string, path: s
   };
 }
 
-export type FindRoute = (method: string, path: string) => RouteMatch | Promise<RouteMatch>;
+export type FindRoute = (
+  method: string,
+  path: string,
+  mayBeDryRun?: boolean,
+) => RouteMatch | Promise<RouteMatch>;
 
 /** Routes that cost nothing until they are asked for. */
 export interface LazyRoutes {
@@ -89,11 +93,11 @@ export function versionedRouter(
   const match = createRouter(routes);
   const matchV1 = lazyRouter(loadV1Routes);
   const matchResource = loadResourceRoutes && lazyRouter(loadResourceRoutes);
-  return (method, path) => {
+  return (method, path, mayBeDryRun = false) => {
     if (path.startsWith(V1)) return matchV1(method, path);
     const found = match(method, path);
     if (matchResource === undefined || !path.startsWith(V2) || found.kind === "none") return found;
-    const isFinal = found.kind === "route" && ["GET", "POST"].includes(found.route.method);
+    const isFinal = found.kind === "route" && !mayBeDryRun && ["GET", "POST"].includes(found.route.method);
     return isFinal ? found : matchResource(method, path);
   };
 }

@@ -26,7 +26,8 @@ export const standIns: readonly Definition[] = definitions.map((definition) => {
   const fields = Object.keys(definition.input.shape).map((field) => [field, z.any().optional()] as const);
   const input = z.object(Object.fromEntries(fields));
   if (!isProcedure(definition) || definition.http === undefined) return { ...definition, input };
-  const route = { method: definition.http.method, path: definition.http.path };
+  const { maxBodyBytes, method, path } = definition.http;
+  const route = { method, path, ...(maxBodyBytes !== undefined && { maxBodyBytes }) };
   const local = { ...definition };
   // No stand-in is forwarded to another node.
   delete local.at;
@@ -37,6 +38,9 @@ export const standIns: readonly Definition[] = definitions.map((definition) => {
     http: route,
   };
 });
+
+/** Has what the adapters of /api/v1 read of a list, a device, a role, a token and a channel. */
+const ANSWER = { items: [], settings: {}, rules: [], scope: null, topics: [] };
 
 export interface CatalogApi {
   readonly url: string;
@@ -51,7 +55,10 @@ export interface CatalogApi {
 /** Listens on a free loopback port until the test ends. @param served definitions whose outputs accept anything */
 export async function startCatalogApi(served: readonly Definition[] = standIns): Promise<CatalogApi> {
   const handled: string[] = [];
-  const handle = async ({ name }: Definition) => void handled.push(name);
+  async function handle({ name }: Definition): Promise<object> {
+    handled.push(name);
+    return ANSWER;
+  }
   const noChanges = async () => ({ cursor: "0", changes: [], coalesced: 0 });
   const procedures = localDispatcher();
   procedures.add(

@@ -4,9 +4,11 @@ import { releasedNames } from "./operation-ids.ts";
 
 export type Binding = Pick<RouteSpec, "method" | "operationId" | "path" | "tag">;
 
+export const ONLY_IN_V2: readonly string[] = ["powerProtection", "quotasGet", "rolesGet", "serviceOffersGet"];
+
 /** Where, and under which names, /api/v1 serves a route. Empty for a route outside /api/v2, or one that only v2 has. */
 export function v1Bindings({ isDerived, method, operationId, path, tag }: RouteSpec): readonly Binding[] {
-  if (!path.startsWith(V2) || isDerived === true || operationId === "rolesGet") return [];
+  if (!path.startsWith(V2) || isDerived === true || ONLY_IN_V2.includes(operationId)) return [];
   const binding = {
     method: v1Method(method),
     path: v1Path(path),

@@ -73,7 +73,6 @@ export class ChannelEditor {
         ...(displayName !== undefined && { displayName }),
         ...(secret && describe(secret)),
       };
-      endDryRun(call);
       await this.#save({ ...record, ...changes, verb: "update" }, call, secret);
     });
   }
@@ -158,6 +157,7 @@ export class ChannelEditor {
     const version = records.newVersion(fields.name, { isCautious });
     const unsigned = { topics, displayName };
     const record = await records.sign({ ...fields, topics: basicTopicsOf(topics), unsigned, version }, call);
+    endDryRun(call);
     call.beginChange?.();
     await store.settings.keep(record, secret);
     // Before the record is published, because that makes the holders of the old secret delete it.

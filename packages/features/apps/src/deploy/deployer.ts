@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { deleterByName } from "@pi-controller/feature/signing";
 import type { OperationView } from "@pi-controller/operations";
-import { type CallContext, hasCapability } from "@pi-controller/procedures";
+import { type CallContext, endDryRun, hasCapability } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import { type Bundle, bundleDigest, hasSameFiles } from "../bundle.ts";
@@ -75,7 +75,7 @@ export class Deployer {
     );
     requireAccepted(view.nodes, (node) => nodes.nameOf(node));
     const bundle =
-      view.needsPassword && password !== undefined
+      view.needsPassword && password !== undefined && call.isDryRun !== true
         ? await this.#certified(name, planned.bundle, password, call)
         : planned.bundle;
     const chosen = view.nodes.map(({ node }) => node);
@@ -104,6 +104,7 @@ export class Deployer {
       },
       call,
     );
+    endDryRun(call);
     call.tell?.({ revision: registry.records.revisionWith(record) });
     const title = `Deploy app ${name}`;
     // A caller that asked for no plan sees only these.
@@ -194,6 +195,7 @@ export class Deployer {
     if (deleteData) for (const node of members) requireAlive(this.#components, node);
     const alive = members.filter((node) => nodes.isAlive(node));
     const record = await this.#sign(before, { ...before, state: "deleted" }, call);
+    endDryRun(call);
     const what = deleteData ? "Remove the app and its data" : "Remove the app, and keep its data";
     const steps = (alive.length > 0 ? alive : [nodes.self]).map((node) =>
       step(node, "apps.remove", { name, record, deleteData }, what),

@@ -12,7 +12,7 @@ import { updatedSettings, withExplicitRemovals } from "../settings-update.ts";
 import { prepareCommand } from "./command-signing.ts";
 import type { EditComponents } from "./components.ts";
 import type { Wanted } from "./pending.ts";
-import { checkRemoval, removeDevice, undoCreation } from "./removal.ts";
+import { checkRemoval, removeDevice, requireNodeUp, undoCreation } from "./removal.ts";
 import { revisionOf } from "./views.ts";
 
 type InputOf<
@@ -37,6 +37,7 @@ export class DeviceEdits {
     const after = { name, node, settings };
     demandEffects(this.#components, call.requester, { after });
     const startCommand = await prepareCommand(this.#components, { request: device, secrets, after }, call);
+    await this.#endDryRun({ ...after, allowPending }, call);
     let created: OwnedDevice;
     try {
       created = await calls.call(createAtOwner, device, call);
@@ -74,6 +75,7 @@ export class DeviceEdits {
     demandEffects(this.#components, call.requester, { before });
     const endsGrants = (catalog.all().get(name)?.length ?? 0) <= 1;
     const removeCommand = await prepareCommand(this.#components, { request: { name }, before }, call);
+    if (call.isDryRun === true && force !== true) requireNodeUp(this.#components, entry);
     endDryRun(call);
     await removeDevice(this.#components, entry, { isForced: force === true, endsGrants }, call);
     // The grants have already ended, unless the device's node runs a release before 0.3.0 or has not heard of a new grant yet.
@@ -110,9 +112,8 @@ export class DeviceEdits {
     demandEffects(this.#components, call.requester, { before, after, setsCount: setsCount(update) });
     const change = { request: update, secrets, before, after: { node, settings } };
     const updateCommand = await prepareCommand(this.#components, change, call);
-    if (call.isDryRun === true && node === current.node)
-      await (await import("./pending.ts")).checkedPlan(this.#components, { ...after, allowPending, current });
-    endDryRun(call);
+    const place = node === current.node ? { current } : { movedFrom: current.node };
+    await this.#endDryRun({ ...after, allowPending, ...place }, call);
     if (node !== current.node) {
       const { moveDevice } = await import("./move.ts");
       const destination = {
@@ -129,6 +130,12 @@ export class DeviceEdits {
     if (named === undefined || !isDeepStrictEqual(before.settings, after.settings)) return saved;
     const { finishMove } = await import("./move.ts");
     return finishMove(this.#components, current, secrets, call);
+  }
+
+  async #endDryRun(wanted: Wanted, call: CallContext): Promise<void> {
+    if (call.isDryRun === true)
+      await (await import("./dry-run.ts")).checkSave(this.#components, wanted, call);
+    endDryRun(call);
   }
 
   #stranded(name: string, node?: NodeId): CatalogEntry | undefined {

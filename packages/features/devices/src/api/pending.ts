@@ -39,18 +39,27 @@ export async function saveAsPending(
   refusal: unknown,
   call: CallContext,
 ): Promise<CatalogEntry> {
-  const { changes, lookup, membership, newId } = components;
-  const { allowPending, current, move, movedFrom, name, node } = wanted;
-  const isUnavailable = refusal instanceof MeshError && refusal.code === "UNAVAILABLE";
-  if (!isUnavailable || lacksCapability(membership, node, "device-changes") || (await lookup.answers(node)))
-    throw refusal;
-  if (allowPending !== true)
-    throw new MeshError("UNAVAILABLE", refusal.message, { ...refusal.details, ...NEEDS_PENDING });
+  const { changes, lookup, newId } = components;
+  const { current, move, movedFrom, name, node } = wanted;
+  await requirePendingAllowed(components, wanted, refusal);
   if (movedFrom !== undefined && move?.from !== node) checkBlocks(components, name);
   const plan = await checkedPlan(components, wanted);
   const id = current?.record.id ?? move?.belongings.arrival?.id ?? newId();
   await (await changes.load()).save({ name, node }, { ...plan, id, move }, call);
   return lookup.resolve(name, node);
+}
+
+/** @throws the `refusal` unless the node is out of reach and the caller allows a pending change */
+export async function requirePendingAllowed(
+  { lookup, membership }: EditComponents,
+  { allowPending, node }: Wanted,
+  refusal: unknown,
+): Promise<void> {
+  const isUnavailable = refusal instanceof MeshError && refusal.code === "UNAVAILABLE";
+  if (!isUnavailable || lacksCapability(membership, node, "device-changes") || (await lookup.answers(node)))
+    throw refusal;
+  if (allowPending !== true)
+    throw new MeshError("UNAVAILABLE", refusal.message, { ...refusal.details, ...NEEDS_PENDING });
 }
 
 /** Checks what can be checked without the device's node, and changes nothing. @throws MeshError as `devices.update` */

@@ -18,6 +18,13 @@ export function checkRemoval({ record }: CatalogEntry): void {
   if (record.definedByRule !== undefined) throw deviceIsDefinedByRule(record.name, record.definedByRule);
 }
 
+/** @throws MeshError UNAVAILABLE if only a forced removal could succeed */
+export function requireNodeUp(components: EditComponents, entry: CatalogEntry): void {
+  const { membership } = components;
+  if (membership.all().includes(entry.node) && isGone(membership, entry.node))
+    throw needsForce(components, entry);
+}
+
 export async function removeDevice(
   components: EditComponents,
   entry: Pick<CatalogEntry, "node" | "record">,

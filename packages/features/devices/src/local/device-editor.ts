@@ -87,6 +87,12 @@ export class DeviceEditor {
     return this.#running.owned(await updated);
   }
 
+  /** Reserves nothing. @throws MeshError if saving the device would fail for its wiring */
+  async check(record: DeviceRecord, movedFrom: NodeId | undefined): Promise<void> {
+    await this.#checkWiring(record, movedFrom);
+    await this.#components.reservations.checkFree(record.name, record);
+  }
+
   /** See `renameOwnDevice`. @throws MeshError as `devices.rename` */
   rename(name: string, newName: string, { beginChange, by, requester }: Change): Promise<OwnedDevice> {
     return this.#changes.run(async () => {

@@ -119,16 +119,22 @@ export class Reservations {
   async checkDataPin(name: string, plan: DevicePlan): Promise<void> {
     const { gpio } = plan.settings;
     if (gpio === undefined || partsOf(plan).some((part) => termsOf(part) !== undefined)) return;
-    const owner = await this.#components.pins.owner();
-    const taken = (await owner.list(undefined, origin))
-      .map(({ record }) => record)
-      .find((record) => record.resource === `GPIO${gpio}` && !(isOfDevice(record) && record.name === name));
-    if (taken === undefined) return;
-    const message = `GPIO${gpio} is reserved by ${taken.holder.userName}`;
-    throw new MeshError("ALREADY_EXISTS", message, {
-      fields: [{ field: "gpio", message }],
-      reason: "PIN_RESERVED",
-    });
+    await requireUnreserved(await this.#components.pins.owner(), name, `GPIO${gpio}`, "gpio");
+  }
+
+  /** Refuses what `holdAll` would, as far as that can be told without reserving anything. */
+  async checkFree(name: string, plan: DevicePlan): Promise<void> {
+    for (const part of partsOf(plan)) {
+      const resource = termsOf(part)?.resource;
+      if (resource === undefined) continue;
+      const owner = await this.#components.pins.owner();
+      await requireUnreserved(owner, name, resource, fieldOf(part));
+      const place = (await owner.describe()).header.find(({ gpio }) => resource === `GPIO${gpio}`);
+      const use = place?.reservedFor ?? place?.bus ?? null;
+      if (use === null) continue;
+      const message = `${resource} is used for ${use}`;
+      throw new MeshError("FAILED_PRECONDITION", message, { fields: [{ field: fieldOf(part), message }] });
+    }
   }
 
   /** Gives a device's reservations its new name, and leaves their pins as they are. @throws MeshError as the pins' owner */
@@ -211,6 +217,21 @@ export class Reservations {
 
 function isOfDevice({ holder }: ReservationRecord): boolean {
   return holder.userId === null && holder.userName === DEVICE_HOLDER;
+}
+
+/** @throws MeshError ALREADY_EXISTS if anything but the device of that name has reserved it */
+async function requireUnreserved(
+  owner: PinOwner,
+  name: string,
+  resource: string,
+  field: SettingName,
+): Promise<void> {
+  const taken = (await owner.list(undefined, origin))
+    .map(({ record }) => record)
+    .find((record) => record.resource === resource && !(isOfDevice(record) && record.name === name));
+  if (taken === undefined) return;
+  const message = `${resource} is reserved by ${taken.holder.userName}`;
+  throw new MeshError("ALREADY_EXISTS", message, { fields: [{ field, message }], reason: "PIN_RESERVED" });
 }
 
 async function heldRecords(owner: PinOwner): Promise<ReservationRecord[]> {

@@ -1,4 +1,4 @@
-import { type Implementation, implement } from "@pi-controller/procedures";
+import { type Implementation, implement, withDryRun } from "@pi-controller/procedures";
 import {
   cancelJob,
   deleteJob,
@@ -46,12 +46,14 @@ export interface JobsApi {
  */
 export function jobProcedures(load: () => Promise<JobsApi>, hasJobs: () => boolean): Implementation[] {
   return [
-    implement(submitJob, async (request, call) => {
-      const { controls, submissions } = await load();
-      const job = await submissions.submitRequest(request, call);
-      call.tell?.({ revision: submissions.revisionOf(job.id) });
-      return controls.localView(job);
-    }),
+    withDryRun(
+      implement(submitJob, async (request, call) => {
+        const { controls, submissions } = await load();
+        const job = await submissions.submitRequest(request, call);
+        call.tell?.({ revision: submissions.revisionOf(job.id) });
+        return controls.localView(job);
+      }),
+    ),
     implement(planJob, async (request, call) => {
       const { queries, submissions } = await load();
       const spec = submissions.withTimeZone(request);
@@ -74,7 +76,7 @@ export function jobProcedures(load: () => Promise<JobsApi>, hasJobs: () => boole
     implement(pauseJob, async ({ id }, call) => (await load()).controls.setState(id, "paused", call)),
     implement(resumeJob, async ({ id }, call) => (await load()).controls.setState(id, "active", call)),
     implement(triggerJob, async ({ id }, call) => (await load()).controls.trigger(id, call)),
-    implement(deleteJob, async ({ id }, call) => (await load()).controls.delete(id, call)),
+    withDryRun(implement(deleteJob, async ({ id }, call) => (await load()).controls.delete(id, call))),
 
     implement(listAtNode, async (input) => ({
       accounts: hasJobs() ? (await load()).history.list(input) : [],

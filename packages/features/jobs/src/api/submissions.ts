@@ -1,7 +1,7 @@
 import { type Lineage, newWriter, nextLineage } from "@pi-controller/feature/lineage";
 import { signRecord } from "@pi-controller/feature/signing";
 import { ZoneFollowers } from "@pi-controller/feature/zone-followers";
-import { type CallContext, demand, requireRevision } from "@pi-controller/procedures";
+import { type CallContext, demand, endDryRun, requireRevision } from "@pi-controller/procedures";
 import { abortable } from "@pi-controller/runtime";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
@@ -103,6 +103,8 @@ export class Submissions {
       ...(spec.name !== undefined && jobKindOf(spec) === "once" && { isNamed: true }),
     };
     this.#requireRevision(job, call);
+    if (call.isDryRun === true) await this.#signFirst(job, call);
+    endDryRun(call);
     if (spec.inputs.length > 0)
       await this.#attachments().inputs.fetch(spec.inputs, new AbortController().signal);
     const secrets = Object.keys(values).length === 0 ? undefined : await this.#distribute(job, values, call);
@@ -215,6 +217,7 @@ export class Submissions {
     const change = isStanding(job) ? this.#stamp(job.id, call) : { revision: job.revision + 1 };
     const definition = { ...(state === "deleted" ? withoutContents(before) : before), ...change, state };
     const revised = await this.#sign(definition, call);
+    endDryRun(call);
     if (isStanding(revised)) await standing.publish(revised);
     else admission.accept(revised, ["custody"]);
     const data = { job: job.id, name: job.spec.name, by: call.requester.userName };

@@ -43,7 +43,7 @@ export function withClusterJobs(
     },
   });
   return [
-    ...mesh.map((each) => (ROUTED.has(each.definition) ? lazily(each.definition) : each)),
+    ...mesh.map((each) => (ROUTED.has(each.definition) ? { ...each, ...lazily(each.definition) } : each)),
     ...serverDefinitions.map(lazily),
   ];
 }

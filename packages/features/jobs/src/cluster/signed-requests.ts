@@ -1,7 +1,13 @@
 // A server changes a job only for a request that the user has signed, and only once.
 import { hash } from "node:crypto";
 import type { ClusterAccess } from "@pi-controller/kube";
-import { type CallContext, demand, type Procedures, type UserEvidence } from "@pi-controller/procedures";
+import {
+  type CallContext,
+  demand,
+  endDryRun,
+  type Procedures,
+  type UserEvidence,
+} from "@pi-controller/procedures";
 import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
 import { RecentMap } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
@@ -36,6 +42,7 @@ export function sendSigned<Output extends z.ZodType>(
   { body = {}, cluster, id }: JobRequest,
   call: CallContext,
 ): Promise<z.output<Output>> {
+  endDryRun(call);
   return clusters.askServer(cluster, async (node) => {
     const challenge = await calls.call(challengeOnServer, { node, cluster }, call);
     const request = { node, cluster, id, challenge, body: JSON.stringify(body) };

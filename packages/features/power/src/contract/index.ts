@@ -118,6 +118,17 @@ export const shutDownNodes = procedure({
   http: { method: "POST", path: `${path}/shutdown`, status: 202 },
 });
 
+export const getProtection = procedure({
+  name: "power.protection",
+  summary: "Show why a node is protected from restarts and shutdowns",
+  input: z.strictObject({ node: nodeIdSchema.describe("The protected node") }),
+  output: z.object({ node: nodeIdSchema, reason: protectionReasonSchema }),
+  right: { verb: "list", resource: "power" },
+  errors: ["NOT_FOUND"],
+  isRevised: true,
+  http: { method: "GET", path: `${path}/protections/{node}` },
+});
+
 export const protectNode = procedure({
   name: "power.protect",
   summary: "Protect a node, so that restarts and shutdowns skip it",

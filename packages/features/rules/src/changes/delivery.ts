@@ -1,5 +1,5 @@
 import { MAX_RECORD_LENGTH } from "@pi-controller/document";
-import { type CallContext, lacksCapability } from "@pi-controller/procedures";
+import { type CallContext, endDryRun, lacksCapability } from "@pi-controller/procedures";
 import { unlessLate } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { NEEDS_PENDING } from "@pi-controller/schema/save-pending";
@@ -89,6 +89,7 @@ export class Delivery {
     this.#requireNodes();
     await Promise.all(nodesOf(this.#draft).map((node) => this.#check(node)));
     this.#requireNodes();
+    endDryRun(this.#call);
     for (const node of targets.filter((each) => olderNodes.includes(each))) await this.#saveAtOlderNode(node);
     await this.#deliverInOrder(await this.#commit());
     return this.#answers;

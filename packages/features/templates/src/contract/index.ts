@@ -107,7 +107,7 @@ export const setTemplate = procedure({
   changes: "configuration",
   isRevised: true,
   errors: ["FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
-  http: { method: "PUT", path: `${path}/{name}`, mayBePending: true },
+  http: { method: "PUT", path: `${path}/{name}`, inQuery: ["dryRun"], mayBePending: true },
 });
 
 export const deleteTemplate = procedure({

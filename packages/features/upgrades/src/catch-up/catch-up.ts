@@ -1,5 +1,5 @@
 import type { ScheduledOperation } from "@pi-controller/operations";
-import { type CallContext, hasCapability } from "@pi-controller/procedures";
+import { type CallContext, endDryRun, hasCapability } from "@pi-controller/procedures";
 import { Reconciler, rendezvousOrder, type Service, SingleTimer } from "@pi-controller/runtime";
 import { MeshError, parseJson } from "@pi-controller/schema";
 import type { UpgradesContext } from "../context.ts";
@@ -65,6 +65,7 @@ export class CatchUp implements Service {
   async enable(wanted: string | undefined, call: CallContext): Promise<{ version: string }> {
     const { catalogue, meshVersion, versions } = this.#components;
     const version = chooseVersion(wanted, { nodes: versions.all(), packages: await catalogue.confirmed() });
+    endDryRun(call);
     await meshVersion.set(version, call);
     return { version };
   }

@@ -85,7 +85,7 @@ export const listUpgrades = procedure({
   output: upgradeListSchema,
   right: { verb: "list", resource: "upgrades" },
   effect: "read",
-  http: { method: "GET", path: upgrades },
+  http: { method: "GET", path: upgrades, revisedPart: ({ catchUp }) => catchUp?.version ?? null },
 });
 
 export const planUpgrade = procedure({
@@ -129,7 +129,7 @@ export const enableCatchUp = procedure({
   effect: "write",
   isUntimed: true,
   errors: ["FAILED_PRECONDITION"],
-  http: { method: "PUT", path: `${upgrades}/catch-up` },
+  http: { method: "PUT", path: `${upgrades}/catch-up`, revisedPart: ({ version }) => version },
 });
 
 export const disableCatchUp = procedure({

@@ -3,7 +3,7 @@ import type { BackupPart } from "@pi-controller/feature/backup";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import { afterLoading } from "@pi-controller/feature/state";
 import { oneOf, stepAction } from "@pi-controller/operations";
-import { type CallContext, implement } from "@pi-controller/procedures";
+import { type CallContext, endDryRun, implement, withDryRun } from "@pi-controller/procedures";
 import { backgroundService } from "@pi-controller/runtime";
 import * as z from "zod";
 import {
@@ -47,14 +47,23 @@ export function updatesFeature(context: FeatureContext<typeof manifest>, ports: 
   return {
     procedures: [
       implement(getUpdates, (_, call) => status(call)),
-      implement(enableUpdates, async ({ address = null, password, releaseKey = null }, call) => {
-        (await updates.load()).validate({ address, releaseKey });
-        setting.requireRevision(call);
-        await context.confirm(password, call);
-        await setting.set({ address, releaseKey }, call);
-        return status(call);
-      }),
-      implement(disableUpdates, (_, call) => setting.set(null, call)),
+      withDryRun(
+        implement(enableUpdates, async ({ address = null, password, releaseKey = null }, call) => {
+          (await updates.load()).validate({ address, releaseKey });
+          setting.requireRevision(call);
+          await context.confirm(password, call);
+          endDryRun(call);
+          await setting.set({ address, releaseKey }, call);
+          return status(call);
+        }),
+      ),
+      withDryRun(
+        implement(disableUpdates, (_, call) => {
+          setting.requireRevision(call);
+          endDryRun(call);
+          return setting.set(null, call);
+        }),
+      ),
       implement(checkUpdates, async (_, call) => (await updates.load()).check(call)),
       implement(checkFromNode, async (input) => (await updates.load()).checkHere(input.setting)),
       implement(planUpdate, async (wanted, call) => (await updates.load()).preview(wanted, call)),

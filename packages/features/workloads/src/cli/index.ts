@@ -1,6 +1,7 @@
 import { ageText, command, type FeatureCli, table } from "@pi-controller/cli-kit";
 import {
   deleteQuota,
+  getQuota,
   listQuotas,
   listWorkloads,
   type Quota,
@@ -94,6 +95,11 @@ export const cli: FeatureCli = {
       columns: usage.columns,
       note: emptyNote,
       problems,
+    }),
+    command(getQuota, {
+      example: "home default",
+      rows: (quota) => usageRows([quota]),
+      columns: usage.columns,
     }),
     command(setQuota, {
       example: "home default --cpu 2 --memory 2Gi --pods 20",

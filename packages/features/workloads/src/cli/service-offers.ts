@@ -2,6 +2,7 @@ import { type CommandEntry, command, table } from "@pi-controller/cli-kit";
 import { MeshError } from "@pi-controller/schema";
 import {
   deleteServiceOffer,
+  getServiceOffer,
   listServiceOffers,
   type ServiceOffer,
   setServiceOffer,
@@ -31,6 +32,7 @@ export const serviceOfferCommands: readonly CommandEntry[] = [
     rows: ({ items }) => items,
     columns,
   }),
+  command(getServiceOffer, { example: "home default mqtt edge", rows: (offer) => [offer], columns }),
   command(setServiceOffer, {
     example: "home default mqtt edge",
     rows: (offer) => [offer],

@@ -44,6 +44,32 @@ export const listQuotas = procedure({
   http: { method: "GET", path: "/api/v2/quotas" },
 });
 
+const amount = z.string().optional();
+/** Leaves out the usage, which changes by itself. */
+const revisedPart = ({ defaults, resources }: Quota) => [
+  defaults,
+  resources.map(({ limit, name }) => [name, limit]),
+];
+
+export const getQuota = procedure({
+  name: "quotas.get",
+  summary: "Show the quota of a namespace, with its usage",
+  input: target,
+  output: quotaSchema.extend({
+    cpu: amount,
+    memory: amount,
+    memoryLimit: amount,
+    storage: amount,
+    pods: z.int().optional(),
+    defaultCpu: amount,
+    defaultMemory: amount,
+    defaultMemoryLimit: amount,
+  }),
+  right: listQuotas.right,
+  errors: ["NOT_FOUND", "UNAVAILABLE"],
+  http: { method: "GET", path, revisedPart },
+});
+
 export const setQuota = procedure({
   name: "quotas.set",
   summary: "Limit the resources of a namespace",
@@ -63,7 +89,7 @@ export const setQuota = procedure({
   output: quotaSchema,
   right: { verb: "update", resource: "quotas", name: "cluster" },
   changes: "configuration",
-  http: { method: "PUT", path },
+  http: { method: "PUT", path, revisedPart },
 });
 export type QuotaRequest = z.infer<typeof setQuota.input>;
 

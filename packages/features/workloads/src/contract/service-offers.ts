@@ -73,6 +73,17 @@ export const listServiceOffers = procedure({
   http: { method: "GET", path: "/api/v2/service-offers" },
 });
 
+export const getServiceOffer = procedure({
+  name: "service-offers.get",
+  summary: "Show an offer of a Service, and whether it works",
+  input: offerIdentity,
+  output: serviceOfferSchema,
+  right: listServiceOffers.right,
+  errors: ["NOT_FOUND"],
+  isRevised: true,
+  http: { method: "GET", path },
+});
+
 export const setServiceOffer = procedure({
   name: "service-offers.set",
   summary: "Let the pods of another cluster call a Service by name",

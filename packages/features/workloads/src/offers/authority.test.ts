@@ -1,6 +1,8 @@
+import { DryRunPassed } from "@pi-controller/procedures";
 import { beforeEach, describe, expect, it } from "vitest";
 import {
   deleteServiceOffer,
+  getServiceOffer,
   listServiceOffers,
   MAX_OFFERS_PER_CLUSTER,
   setServiceOffer,
@@ -46,6 +48,29 @@ describe("a request to offer a Service", () => {
   ])("is refused with %j", async (changes, code, text) => {
     await expect(set(changes)).rejects.toMatchObject({ code, message: expect.stringContaining(text) });
     expect(await world.status()).toBeUndefined();
+  });
+
+  it("can be read back with its revision", async () => {
+    await set({ toName: "orders" });
+    let ifMatch: string[] = [];
+    const tell = ({ revision = "" }) => void (ifMatch = [revision]);
+    expect(await world.mesh.call(getServiceOffer, DB, { context: { tell } })).toMatchObject({
+      toName: "orders",
+    });
+    await world.mesh.call(setServiceOffer, DB, { context: { ifMatch } });
+    await expect(world.mesh.call(setServiceOffer, DB, { context: { ifMatch } })).rejects.toThrow(
+      "has changed",
+    );
+  });
+
+  it("writes nothing in a dry run, which finds a taken name", async () => {
+    const tryOut = (request: typeof DB) =>
+      world.mesh.call(setServiceOffer, request, { context: { isDryRun: true } });
+    const before = [...world.home.writes, ...world.edge.writes];
+    await expect(tryOut(DB)).rejects.toThrow(DryRunPassed);
+    expect([...world.home.writes, ...world.edge.writes]).toEqual(before);
+    await set({ service: "cache", toName: "db" });
+    await expect(tryOut(DB)).rejects.toMatchObject({ code: "ALREADY_EXISTS" });
   });
 
   it("is refused if another offer has the name", async () => {

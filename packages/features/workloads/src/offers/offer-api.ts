@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { type CallContext, demand } from "@pi-controller/procedures";
+import { type CallContext, demand, endDryRun } from "@pi-controller/procedures";
 import { randomInteger, SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import {
@@ -37,6 +37,16 @@ export class OfferApi {
 
   describe(offers: readonly Offer[]): ServiceOffer[] {
     return offers.map((offer) => this.#describe(offer));
+  }
+
+  /** @throws MeshError NOT_FOUND */
+  get(identity: OfferIdentity, call: CallContext): ServiceOffer {
+    const { store } = this.#components;
+    const key = keyOfIdentity(identity);
+    const offer = store.active().find((each) => keyOf(each) === key);
+    if (offer === undefined) throw notOffered(identity);
+    call.tell?.({ revision: store.records.revisionOf(key) });
+    return this.#describe(offer);
   }
 
   /** @throws MeshError as `setServiceOffer` declares */
@@ -85,17 +95,13 @@ export class OfferApi {
   /** @throws MeshError NOT_FOUND; PERMISSION_DENIED */
   delete(identity: OfferIdentity, call: CallContext): Promise<null> {
     const { events, nodes, store } = this.#components;
-    const { cluster, namespace, service, to } = identity;
-    demand(call.requester, { verb: "delete", resource: "service-offers", name: to });
+    demand(call.requester, { verb: "delete", resource: "service-offers", name: identity.to });
     const key = keyOfIdentity(identity);
     return this.#changes.run(async () => {
       // A node that joined after the signature had lapsed has not accepted the offer, which the clusters still follow.
       const current = store.records.unverifiedAt(key) ?? store.get(key);
       if (current === undefined || (current.isWithdrawn && store.get(key)?.isWithdrawn !== false))
-        throw new MeshError(
-          "NOT_FOUND",
-          `Cluster ${cluster} does not offer ${namespace}/${service} in cluster ${to}`,
-        );
+        throw notOffered(identity);
       store.records.requireRevision(key, "The offer", call);
       const { network, source, target } = current;
       const offer = await this.#write(key, { source, target, network, isWithdrawn: true }, call);
@@ -119,6 +125,8 @@ export class OfferApi {
   /** Any member can pose as a server, so a majority of them must answer, and all answers must agree. */
   async #keyOf(cluster: ClusterKey, call: CallContext): Promise<string> {
     const { calls, clusters, nodes } = this.#components;
+    // Asking for a key creates it.
+    if (call.isDryRun === true) return "";
     const servers = await clusters.claimedServers(cluster);
     const answers = await Promise.allSettled(
       servers.map((node) => calls.call(reportKeyOnServer, { node, cluster: cluster.id }, call)),
@@ -181,9 +189,17 @@ export class OfferApi {
     const nowMs = Math.floor(now());
     const version = this.#versionFor(key, content);
     const change = { version, updatedAt: new Date(nowMs).toISOString(), updatedBy: call.requester.userName };
+    endDryRun(call);
     const offer = await records.sign({ ...content, ...change }, call);
     await records.keep(offer);
     await records.publish(key);
     return offer;
   }
+}
+
+function notOffered({ cluster, namespace, service, to }: OfferIdentity): MeshError {
+  return new MeshError(
+    "NOT_FOUND",
+    `Cluster ${cluster} does not offer ${namespace}/${service} in cluster ${to}`,
+  );
 }

@@ -1,6 +1,6 @@
 import { parseQuantity } from "@pi-controller/kube/quantity";
 import { fieldError, MeshError } from "@pi-controller/schema";
-import type { QuotaRequest } from "../contract/index.ts";
+import type { Quota, QuotaRequest } from "../contract/index.ts";
 
 /** Kubernetes quantities by resource name, such as `requests.cpu`. */
 export type Amounts = Readonly<Record<string, string>>;
@@ -58,6 +58,21 @@ export function planQuota(request: QuotaRequest): QuotaPlan {
     }
   }
   return { hard, defaults };
+}
+
+/** The reverse of `planQuota`. */
+export function requestOf({ defaults, resources }: Quota): Partial<QuotaRequest> {
+  const limitOf = (name: string) => resources.find((each) => each.name === name)?.limit;
+  const amounts = CONTAINER_RESOURCES.flatMap(({ each, name, total }) => [
+    [total, limitOf(name)],
+    [each, defaults[name]],
+  ]);
+  const pods = limitOf("pods");
+  return {
+    ...Object.fromEntries(amounts),
+    storage: limitOf("requests.storage"),
+    pods: pods === undefined ? undefined : parseQuantity(pods),
+  };
 }
 
 function invalid(field: string, message: string): MeshError {

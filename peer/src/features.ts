@@ -90,8 +90,11 @@ function portsOf(named: ReturnType<typeof createNamedFeatures>): MemberPorts {
   return {
     acceptKeyedReport: named.devices.acceptKeyedReport,
     activeStop: named.pins.activeStop,
+    backupTargetsAt: named.backups.targetsAt,
     findTablet: named.views.findTablet,
     hardwareAlarms: named.pins,
+    hasCluster: (name) => named.clusters.access.names().includes(name),
+    hasDevice: (name) => named.devices.directory.get(name) !== undefined,
     identity: named.identity.identity,
     installation: named.provisioning.installation,
     jobRuns: named.jobs.jobRuns,

@@ -3,10 +3,11 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type * as z from "zod";
 import { type Definition, definitions } from "../../packages/client/src/procedures.ts";
-import { userIdSchema } from "../../packages/core/access/src/contract/index.ts";
+import { issueClientCertificate, userIdSchema } from "../../packages/core/access/src/contract/index.ts";
 import { reservationIdSchema } from "../../packages/core/hardware/src/schemas/reservation.ts";
 import { type HttpMethod, hasBody, pathFields } from "../../packages/core/procedures/src/route.ts";
 import { nodeIdSchema } from "../../packages/core/schema/src/index.ts";
+import { addUser, logIn } from "../support/acts.ts";
 import { startMesh } from "../support/meshes.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { fieldsOf, unwrapped, validInput } from "../support/valid-input.ts";
@@ -23,6 +24,7 @@ const ids = new Map<string, string>();
 const kinds = [
   { schema: nodeIdSchema, name: "pi-b" },
   { schema: userIdSchema, name: "mona" },
+  { schema: unwrapped(issueClientCertificate.input.shape.userId), name: "mona" },
   { schema: reservationIdSchema, name: "lamp" },
 ];
 
@@ -79,16 +81,19 @@ const kindOf = (schema: z.ZodType) => kinds.find((kind) => kind.schema.def === u
 
 // A pending node is none of the mesh's nodes.
 const served = definitions.filter(({ name }) => !name.startsWith("pending-nodes."));
-const cases = served.flatMap((definition) =>
+const allFields = served.flatMap((definition) =>
   Object.entries(definition.input.shape as Record<string, z.ZodType>).flatMap(([top, schema]) =>
-    [{ path: [], schema, inputWith: (value: unknown) => value }, ...fieldsOf(schema)].flatMap((field) => {
-      const name = kindOf(field.schema)?.name;
+    [{ path: [], schema, inputWith: (value: unknown) => value }, ...fieldsOf(schema)].map((field) => {
       const path = [top, ...field.path].join(".").replaceAll(".0", "[0]");
       const given = (text: string) => ({ [top]: field.inputWith(text) });
-      return name === undefined ? [] : { title: `${definition.name} ${path}`, definition, given, path, name };
+      return { title: `${definition.name} ${path}`, definition, given, path, schema: field.schema };
     }),
   ),
 );
+const cases = allFields.flatMap((field) => {
+  const name = kindOf(field.schema)?.name;
+  return name === undefined ? [] : { ...field, name };
+});
 
 /** A body gets a field too many, so that the node validates the request and does not run it. */
 function send(definition: Definition, given: Fields): Promise<unknown> {
@@ -137,6 +142,7 @@ it("finds fields in paths, queries, lists and variants", () => {
       "devices.list node",
       "pins.write-batch writes[0].id",
       "rules.create when.node",
+      "old-cards.restore node",
     ]),
   );
 });
@@ -156,6 +162,110 @@ it("leaves the requests of /api/v1 as they were", async () => {
 it("accepts the id of a node that is gone in a filter", async () => {
   const answer = await ask("GET", `/events?node=12D3KooW${"a".repeat(44)}`);
   expect(answer).toMatchObject({ status: 200, body: { items: [] } });
+});
+
+/** The ids for which the generated cases know no name, and why. */
+const otherIds: Readonly<Record<string, string>> = {
+  "^(clusters|deployments|packages)\\.\\S+ id$| (placement\\.)?cluster$": "Its id is its name",
+  "^jobs\\.\\S+ id$| (oldNode|lostNode)$": "Its feature looks up names itself",
+  "^(api-tokens|join-tokens|oidc-providers|signatures)\\.(revoke|plan-removal) id$| (backup\\.)?target$":
+    "Tested below",
+  "^backups\\.(keep|remove)-target id$": "Tested below",
+  "^(apps|backups|conflicts|operations|problems|sessions|signatures|terminals)\\.\\S+ id$": "It has no name",
+  " (chatId|correlationId|overruledId|planId)$": "It identifies no object that has a name",
+  "^pins\\.changes id$": "It is a list in one text",
+};
+
+it("covers every field that takes an id, or says why not", () => {
+  const covered = new Set(cases.map(({ title }) => title));
+  const unexplained = allFields
+    .filter(
+      ({ path, schema }) =>
+        /(^|\.)(id|\w+Id|node|\w+Node|cluster|target)$/.test(path) && unwrapped(schema).def.type === "string",
+    )
+    .map(({ title }) => title)
+    .filter(
+      (title) => !covered.has(title) && !Object.keys(otherIds).some((each) => new RegExp(each).test(title)),
+    );
+  expect(unexplained).toEqual([]);
+});
+
+const isUnknown = (field: string) => ({ status: 404, body: { reason: "UNKNOWN_NAME", fields: [{ field }] } });
+
+describe("a filter by a device", () => {
+  const rulesOf = (device: string, token?: string) => ask("GET", `/rules?device=${device}`, undefined, token);
+  beforeAll(async () => {
+    for (const name of ["bell", "horn"])
+      await create("/devices", { name, node: "pi-a", kind: "switch", virtual: true });
+  });
+
+  it("is refused if there is none, except in /api/v1", async () => {
+    expect(await rulesOf("bell")).toMatchObject({ status: 200, body: { items: [] } });
+    expect(await rulesOf("bel")).toMatchObject(isUnknown("device"));
+    expect(await peer.request("/api/v1/rules?device=bel")).toMatchObject({ status: 200 });
+  });
+
+  it("finds the rules of one that was deleted", async () => {
+    await create("/rules", { name: "loud", while: { device: "horn", is: "on" }, alert: { title: "Loud" } });
+    await ask("DELETE", "/devices/horn");
+    expect(await rulesOf("horn")).toMatchObject({ body: { items: [{ name: "loud" }] } });
+  });
+
+  it("does not reveal one that the caller may not see", async () => {
+    const token = await tokenFor("rules", [{ verbs: ["list"], resources: ["rules"] }]);
+    expect(await rulesOf("bell", token)).toMatchObject(isUnknown("device"));
+  });
+});
+
+it.each(["events", "locks", "quotas", "service-offers", "workloads"])(
+  "refuses an unknown cluster as a filter of %s",
+  async (noun) => {
+    expect(await ask("GET", `/${noun}?cluster=attic`)).toMatchObject({ status: 404 });
+  },
+);
+
+it("accepts a removed user in a filter of the audit log", async () => {
+  expect(await ask("GET", "/audit?actor=gone")).toMatchObject({ status: 200, body: { items: [] } });
+});
+
+describe("the plan of a removal", () => {
+  it("takes the name of a user, a node or an API token", async () => {
+    const { id: token } = await create("/api-tokens", confirmed({ name: "my laptop", expiresInDays: 1 }));
+    for (const [kind, name, id] of [
+      ["user", "mona", ids.get("mona")],
+      ["node", "pi-b", ids.get("pi-b")],
+      ["api-token", "my%20laptop", String(token)],
+    ]) {
+      const byId = await ask("GET", `/removal-plans/${kind}/${id}`);
+      expect(byId.status).toBe(200);
+      expect(await ask("GET", `/removal-plans/${kind}/${name}`)).toEqual(byId);
+    }
+  });
+
+  it("does not reveal another user's name", async () => {
+    const headers = await logIn(peer, await addUser(peer, "guest", []));
+    const answer = await fetch(`${peer.url}/api/v2/removal-plans/user/mona`, { headers });
+    expect(await answer.json()).toMatchObject({ reason: "UNKNOWN_NAME" });
+  });
+});
+
+it("takes the folder of a backup target, in paths and bodies", async () => {
+  const folder = cleanup.temporaryDirectory();
+  const added = await ask("POST", "/nodes/pi-a/backup-targets", { kind: "folder", place: folder });
+  expect(added).toMatchObject({ status: 200 });
+  const find = (target: string) => ask("POST", "/deployments/shop/backups/find", { target });
+  expect(await find("/media/none")).toMatchObject(isUnknown("target"));
+  expect(await find(folder)).not.toMatchObject(isUnknown("target"));
+  const path = `/backup-targets/${encodeURIComponent(folder)}`;
+  expect(await ask("DELETE", `/nodes/pi-b${path}`)).toMatchObject({ body: { reason: "UNKNOWN_NAME" } });
+  expect(await ask("DELETE", `/nodes/pi-a${path}`)).toMatchObject({ status: 204 });
+});
+
+it("looks up an OpenID provider by its issuer", async () => {
+  const issuer = encodeURIComponent("https://login.example.org");
+  expect((await ask("POST", `/oidc-providers/${issuer}/revoke`, confirmed())).body).toMatchObject({
+    detail: "There is no OpenID provider called https://login.example.org",
+  });
 });
 
 it("writes a pin by the name of its reservation", async () => {

@@ -9,7 +9,7 @@ import { addUser, logIn, nodeOf } from "../support/acts.ts";
 import { startMesh } from "../support/meshes.ts";
 import { pacedFetch } from "../support/paced-fetch.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
-import { commands, type Fields, type House, samples, testedElsewhere } from "../support/resource-samples.ts";
+import { commands, type Fields, type House, samples, withoutSample } from "../support/resource-samples.ts";
 import { sendWith } from "../support/signed-kinds.ts";
 import { startSink } from "../support/signed-scene.ts";
 
@@ -62,7 +62,7 @@ it("declares every PUT and PATCH as a resource, or lists it as a command", () =>
 });
 
 it("has a sample of every resource", () => {
-  expect(Object.keys({ ...samples, ...testedElsewhere }).sort()).toEqual(
+  expect([...Object.keys(samples), ...withoutSample].sort()).toEqual(
     resources.map(({ save }) => save).sort(),
   );
 });

@@ -51,10 +51,8 @@ export const commands: Readonly<Record<string, string>> = {
   "upgrades.upload": UPLOAD,
 };
 
-/** The resources that one node cannot have, and where they are tested instead. */
-export const testedElsewhere: Readonly<Record<string, string>> = {
-  "service-offers.set": "packages/features/workloads/src/offers/authority.test.ts",
-};
+/** These need real clusters. See the unit tests of their feature, and `editing.test.ts`. */
+export const withoutSample = ["quotas.set", "service-offers.set"];
 
 /** A sample that one PUT makes. */
 function saved(path: string, body: Fields, patch: Fields, more: Partial<Sample> = {}): Sample {
@@ -260,21 +258,6 @@ export const samples: Readonly<Record<string, Sample>> = {
     },
     fields: ["description"],
     patch: { description: "Work" },
-  },
-  "quotas.set": {
-    async make({ send }) {
-      const path = "clusters/lab/namespaces/shop/quota";
-      await send("PUT", path, {
-        cpu: "2",
-        memory: "1Gi",
-        defaultCpu: "100m",
-        pods: 20,
-        createNamespace: true,
-      });
-      return path;
-    },
-    fields: ["cpu", "memory", "defaultCpu", "pods"],
-    patch: { pods: 30 },
   },
   "deployments.set-backups": {
     async make({ send }) {

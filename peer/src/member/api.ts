@@ -10,7 +10,7 @@ import type { SpillFiles } from "../storage/spill-files.ts";
 import type { MemberCore } from "./core.ts";
 import type { MemberPorts } from "./feature-ports.ts";
 import { healthOf, type Phase, storageProblem } from "./health.ts";
-import { namedKinds } from "./named-kinds.ts";
+import { namedFilters, namedKinds } from "./named-kinds.ts";
 import type { MemberSecurity } from "./security.ts";
 import type { DiskRefusal } from "./storage.ts";
 import { userSocketOf } from "./user-socket.ts";
@@ -76,6 +76,7 @@ export function createMemberApi(config: Config, components: MemberApiComponents)
       relays: features.flatMap(({ relays = [] }) => relays),
       metrics: features.flatMap(({ metrics = [] }) => metrics),
       namedKinds: namedKinds({ ports, roster, security: security.useCases, trust }),
+      namedFilters: namedFilters({ eventLog, ports, security: security.useCases }),
       openTunnel: ports.openTunnel,
       peerProtocols,
       tls: security.certificates,

@@ -42,6 +42,9 @@ export interface SecurityPorts extends Pick<CorePorts, "reservedHostNames"> {
 interface ApiPorts {
   /** Answers `/report/KEY`. */
   readonly acceptKeyedReport: AcceptKeyedReport;
+  readonly backupTargetsAt: BackupsFeature["targetsAt"];
+  readonly hasCluster: (name: string) => boolean;
+  readonly hasDevice: (name: string) => boolean;
   readonly identity: IdentityCheck;
   /** Serves the script and package from which new machines install themselves. */
   readonly installation: InstallationPort;

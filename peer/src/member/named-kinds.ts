@@ -4,28 +4,41 @@ import {
   issueClientCertificate,
   listApiTokens,
   listClientCertificates,
+  type Removal,
+  removalSchema,
+  revokeOidcProvider,
   tokenFields,
   userIdSchema,
 } from "@pi-controller/access/contract";
+import { backupPolicySchema, restoreApp } from "@pi-controller/apps/contract";
+import { setDataBackupPolicy } from "@pi-controller/deployments/contract";
 import { reservationIdSchema } from "@pi-controller/hardware/schemas";
-import type { NamedKind } from "@pi-controller/http";
+import type { NamedFilter, NamedKind } from "@pi-controller/http";
 import type { ProcedureDefinition } from "@pi-controller/procedures";
 import type { Roster } from "@pi-controller/roster";
-import { nodeIdSchema, sha256Schema } from "@pi-controller/schema";
+import { nodeIdSchema, sha256Schema, ulidSchema } from "@pi-controller/schema";
+import type { EventLog } from "@pi-controller/telemetry";
 import type { Trust } from "@pi-controller/trust";
 import type { MemberPorts } from "./feature-ports.ts";
 
 interface Components {
-  readonly ports: Pick<MemberPorts, "reservationsNamed">;
+  readonly ports: Pick<MemberPorts, "backupTargetsAt" | "reservationsNamed">;
   readonly roster: Pick<Roster, "idsOf">;
   readonly security: SecurityUseCases;
   readonly trust: Pick<Trust, "view">;
+}
+
+interface FilterComponents extends Pick<Components, "security"> {
+  readonly eventLog: Pick<EventLog, "query">;
+  readonly ports: Pick<MemberPorts, "hasCluster" | "hasDevice">;
 }
 
 /** `nodeIdSchema` also accepts most names, so this leaves out the two forms that real ids have. */
 const NODE_NAME = /^(?!12D3KooW\w{44}$|manual-[0-9a-f-]{36}$)[A-Za-z0-9-]{1,128}$/;
 const USER_NAME = /^(?!user-[a-z0-9]{16}$)[a-z][a-z0-9._-]{0,31}$/;
 const RESERVATION_NAME = /^(?![0-9a-f]{8}-[0-9A-Z]{26}$).{1,63}$/;
+const URL_NAME = /^https?:\/\/.{1,1024}$/;
+const PLACE = /^(?![0-9A-Z]{26}$).{1,1024}$/;
 /** Short enough that an error does not repeat a token that was pasted by mistake. */
 const LABEL = /^.{1,64}$/;
 
@@ -49,7 +62,97 @@ export function namedKinds(components: Components): readonly NamedKind[] {
     isName: (text) => USER_NAME.test(text),
     idsOf: (name) => [...trust.view.users].flatMap(([id, each]) => (each.name === name ? id : [])),
   };
-  return [pendingNode, node, user, reservations(components), ...credentials(components)];
+  const provider: NamedKind = {
+    noun: "OpenID provider",
+    schemas: [revokeOidcProvider.input.shape.id],
+    isName: (text) => URL_NAME.test(text),
+    // Revoking one entry of an issuer revokes them all.
+    idsOf: (name) =>
+      security.oidcProviders
+        .list()
+        .flatMap((each) => (each.issuer === name && isNotRevoked(each) ? each.id : []))
+        .slice(0, 1),
+  };
+  const [apiToken, ...otherCredentials] = credentials(components);
+  return [
+    pendingNode,
+    node,
+    user,
+    provider,
+    apiToken,
+    ...otherCredentials,
+    reservations(components),
+    removed(components, { "api-token": apiToken, node, user }),
+    ...backupTargets(components),
+  ];
+}
+
+export function namedFilters({ eventLog, ports, security }: FilterComponents): readonly NamedFilter[] {
+  const maySee = ({ principal }: Acting, resource: string, name: string) =>
+    (["get", "list"] as const).some((verb) => !security.authorize(principal, { verb, resource, name }));
+  async function hasEvents(cluster: string, cursor?: string): Promise<boolean> {
+    const { items, nextCursor } = await eventLog.query({ cluster }, { limit: 1, cursor });
+    return items.length > 0 || (nextCursor !== null && hasEvents(cluster, nextCursor));
+  }
+  return [
+    {
+      path: "/api/v2/rules",
+      field: "device",
+      isKnown: (name, by) => maySee(by, "devices", name) && ports.hasDevice(name),
+    },
+    {
+      path: "/api/v2/events",
+      field: "cluster",
+      isKnown: (name, by) => (maySee(by, "clusters", name) && ports.hasCluster(name)) || hasEvents(name),
+    },
+  ];
+}
+
+/** Anybody may ask for the plan of a removal, so the name of another user or of a node needs the right to list those. */
+function removed({ security }: Components, kinds: Readonly<Record<Removal["kind"], NamedKind>>): NamedKind {
+  const kindOf = (given: Readonly<Record<string, unknown>>) =>
+    removalSchema.shape.kind.safeParse(given["kind"]).data;
+  return {
+    noun: "user, API token or node",
+    schemas: [removalSchema.shape.id],
+    isName(text, given) {
+      const kind = kindOf(given);
+      return kind !== undefined && kinds[kind].isName(text, given);
+    },
+    idsOf(name, by, right, given) {
+      const kind = kindOf(given) ?? "node";
+      const mayList =
+        kind === "api-token" || !security.authorize(by.principal, { verb: "list", resource: `${kind}s` });
+      return kinds[kind].idsOf(name, by, right, given).filter((id) => mayList || id === by.principal.userId);
+    },
+  };
+}
+
+/** A target's name is its folder or address. Several nodes can have the same folder, so one in the path narrows the search. */
+function backupTargets({ ports, roster, security }: Components): readonly NamedKind[] {
+  const inBody: NamedKind = {
+    noun: "backup target",
+    schemas: [
+      backupPolicySchema.shape.target.unwrap(),
+      restoreApp.input.shape.target.unwrap(),
+      setDataBackupPolicy.input.shape.target.unwrap().unwrap(),
+    ],
+    isName: (text) => PLACE.test(text),
+    idsOf: (name, { principal }) =>
+      security.authorize(principal, { verb: "list", resource: "backups" })
+        ? []
+        : ports.backupTargetsAt(name).map(({ id }) => id),
+  };
+  const inPath: NamedKind = {
+    ...inBody,
+    schemas: [ulidSchema],
+    under: "/api/v2/nodes/{node}/backup-targets/",
+    idsOf(name, _by, _right, { node }) {
+      const nodes = [node, ...roster.idsOf(String(node))];
+      return ports.backupTargetsAt(name).flatMap((target) => (nodes.includes(target.node) ? target.id : []));
+    },
+  };
+  return [inBody, inPath];
 }
 
 function reservations({ ports, security }: Components): NamedKind {
@@ -70,7 +173,7 @@ function reservations({ ports, security }: Components): NamedKind {
 }
 
 /** A name can look like the id of a token, so only ids that exist count as such. */
-function credentials({ security, trust }: Components): readonly NamedKind[] {
+function credentials({ security, trust }: Components): readonly [apiToken: NamedKind, ...NamedKind[]] {
   const { apiTokens, certificates, enrolment } = security;
   /** Searches other users' credentials only if the caller has none of that name, and may list them. */
   function ownOrAll(by: Acting, list: ProcedureDefinition, search: (all: boolean) => readonly string[]) {

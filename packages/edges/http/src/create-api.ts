@@ -7,7 +7,7 @@ import { PageLinks } from "./access/page-links.ts";
 import { createEdge, type EdgeBasics } from "./http/edge.ts";
 import { createRequestFilter } from "./http/request-filter.ts";
 import type { LoadGrpc } from "./http2/grpc-handover.ts";
-import { type NamedKind, Names } from "./names/names.ts";
+import { type NamedFilter, type NamedKind, Names } from "./names/names.ts";
 import { type ApiOptions, settingsOf } from "./options.ts";
 import {
   EventCounter,
@@ -44,6 +44,7 @@ interface ApiComponents extends RouteComponents, EdgeBasics, EventSources {
   readonly loadGrpc?: LoadGrpc | undefined;
   /** The objects whose names are accepted in place of their ids. */
   readonly namedKinds?: readonly NamedKind[];
+  readonly namedFilters?: readonly NamedFilter[];
   readonly openTunnel?: OpenTunnel | undefined;
 }
 
@@ -74,7 +75,7 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
   const eventSource = eventStreams(components, node);
   const oneWay = [eventSource, ...procedureStreams(procedures, gateway)];
   const sources = [...oneWay, ...channelSources({ ...components, node })];
-  const names = new Names(components.namedKinds ?? []);
+  const names = new Names(components.namedKinds ?? [], components.namedFilters ?? []);
   const streams = streamSockets({ sources, names, clock, logger }, settings.limits);
   const requests = new RequestMetrics();
   const eventCounter = new EventCounter();

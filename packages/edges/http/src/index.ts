@@ -8,7 +8,7 @@ export type {
   LoadGrpc,
   SharedPort,
 } from "./http2/grpc-handover.ts";
-export type { NamedKind } from "./names/names.ts";
+export type { NamedFilter, NamedKind } from "./names/names.ts";
 export { jsonSchemaOf } from "./openapi/json-schema.ts";
 export type { ApiLimits, ApiOptions } from "./options.ts";
 export type { InstallationPort } from "./routes/enrolment-routes.ts";

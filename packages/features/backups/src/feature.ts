@@ -1,6 +1,7 @@
 import { basename, join } from "node:path";
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import { afterLoading } from "@pi-controller/feature/state";
+import { type NodeId } from "@pi-controller/schema";
 import type { AuthorityKey } from "@pi-controller/trust";
 import { type BackupStorage, backupStorage } from "./backup-storage.ts";
 import { backupWatch } from "./backup-watch.ts";
@@ -17,6 +18,8 @@ export interface BackupsFeature extends Feature {
   /** Finds and opens the backups that clusters are restored from. */
   readonly clusters: ClusterRestores;
   readonly storage: BackupStorage;
+  /** The backup targets that have this folder or address. */
+  readonly targetsAt: (place: string) => readonly { readonly id: string; readonly node: NodeId }[];
   readonly recovery: Pick<Recovery, "recover">;
   /** Seals the key of the root certificate to the kits that lack it. It logs a failure, and the next call tries again. */
   readonly sealRoot: (authority: AuthorityKey) => Promise<void>;
@@ -74,6 +77,7 @@ export function backupsFeature(
     ],
     clusters: clusters.restores,
     storage: backupStorage(modules),
+    targetsAt: (place) => modules.targets.all().filter((target) => target.place === place),
     recovery: lazyRecovery(context, { kit: modules.kit, recoverAdmin: ports.recoverAdmin }, options),
     async sealRoot(authority) {
       if (!modules.kit.lacksRoot()) return;

@@ -51,10 +51,19 @@ export function requireAccess(
         names.resolvePath(route, params, caller, authorize);
         names.resolve(route, "query", target.query, caller);
         state.resolveNames = (body) => names.resolve(route, "body", body, caller);
-      } else authorize(params);
+        await next();
+        if (isEmptyList(state.answer?.body)) await names.requireKnownFilters(route, target.query, caller);
+        return;
+      }
+      authorize(params);
     }
     await next();
   };
+}
+
+function isEmptyList(body: unknown): boolean {
+  const { deleting, items } = (body ?? {}) as { readonly deleting?: unknown; readonly items?: unknown };
+  return Array.isArray(items) && items.length === 0 && deleting === undefined;
 }
 
 /** Turns a request for a page's link into the request that it stands for, so that no route sees the ticket. */

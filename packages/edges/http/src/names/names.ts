@@ -13,18 +13,32 @@ export interface NamedKind {
   readonly schemas: readonly z.ZodType[];
   /** Limits it to the routes whose path starts like this, if other kinds have the same schema. */
   readonly under?: string;
-  /** False for an id, even of an object that is gone, and for a text that can be neither. It must be fast. */
-  isName(text: string): boolean;
+  /**
+   * False for an id, even of an object that is gone, and for a text that can be neither. It must be fast.
+   *
+   * @param given the path's parameters, the query or the body that has the text. Not validated
+   */
+  isName(text: string, given: Fields): boolean;
   /**
    * The ids of the objects with that name. Where a handler checks more than the route's right, it must leave out the objects
    * that the caller may not know about.
    */
-  idsOf(name: string, by: Acting, right: RouteAccess): readonly string[];
+  idsOf(name: string, by: Acting, right: RouteAccess, given: Fields): readonly string[];
+}
+
+/** Port: a filter of a list whose value is both the name and the id of an object. */
+export interface NamedFilter {
+  readonly path: string;
+  /** In the query. It is also the object's noun. */
+  readonly field: string;
+  /** Whether the caller may know of such an object, now or in the past. It is asked only if the list is empty. */
+  isKnown(name: string, by: Acting): boolean | Promise<boolean>;
 }
 
 /** A route, or the source of a WebSocket. */
 type Target = Pick<RouteSpec, "access" | "body" | "params" | "path" | "query">;
 type Part = "body" | "params" | "query";
+type Fields = Readonly<Record<string, unknown>>;
 type Params = Readonly<Record<string, string>>;
 
 interface Lookup extends IdText {
@@ -38,12 +52,14 @@ const MAX_NAMES = 1_024;
 /** Replaces the names in a request with ids, so that rights, handlers and the audit log see only ids. */
 export class Names {
   readonly #kinds: readonly NamedKind[];
+  readonly #filters: readonly NamedFilter[];
   /** Filled by a route's first request. */
   readonly #fields = new WeakMap<Target, Readonly<Record<Part, readonly IdField<NamedKind>[]>>>();
 
   /** @param kinds the first that fits a field is used */
-  constructor(kinds: readonly NamedKind[]) {
+  constructor(kinds: readonly NamedKind[], filters: readonly NamedFilter[]) {
     this.#kinds = kinds;
+    this.#filters = filters;
   }
 
   /**
@@ -80,14 +96,25 @@ export class Names {
     for (const lookup of this.#lookUp(target, part, input, caller)) replace(lookup);
   }
 
+  /** Tells a list without matches from a mistyped filter. @throws MeshError NOT_FOUND, naming the field */
+  async requireKnownFilters({ path }: Target, query: Fields, { origin, principal }: Caller): Promise<void> {
+    for (const filter of this.#filters.filter((each) => each.path === path)) {
+      const { field } = filter;
+      const text = query[field];
+      if (typeof text !== "string" || principal === undefined) continue;
+      if (!(await filter.isKnown(text, { ...origin, principal })))
+        throw unknownName({ field, noun: field, text }, { namesField: true });
+    }
+  }
+
   #lookUp(target: Target, part: Part, input: unknown, { origin, principal }: Caller): readonly Lookup[] {
     if (principal === undefined || target.access === "public") return [];
     const lookups: Lookup[] = [];
     for (const { kind, path } of this.#fieldsOf(target)[part]) {
-      for (const found of textsAt(input, path, (text) => kind.isName(text))) {
+      for (const found of textsAt(input, path, (text) => kind.isName(text, input as Fields))) {
         if (lookups.length === MAX_NAMES)
           throw fieldError("Invalid request", found.field, `a request can have at most ${MAX_NAMES} names`);
-        const ids = kind.idsOf(found.text, { ...origin, principal }, target.access);
+        const ids = kind.idsOf(found.text, { ...origin, principal }, target.access, input as Fields);
         lookups.push({ ...found, noun: kind.noun, ids });
       }
     }
@@ -114,7 +141,7 @@ function standInFor({ ids: [id, another], text }: Lookup): string {
 }
 
 function unknownName(
-  { field, noun, text }: Lookup,
+  { field, noun, text }: Pick<Lookup, "field" | "noun" | "text">,
   { namesField }: { readonly namesField: boolean },
 ): MeshError {
   const message = `There is no ${noun} called ${text}`;

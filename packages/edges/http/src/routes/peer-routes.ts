@@ -20,7 +20,7 @@ export function peerRoutes({ metricsText, openApi }: Components): readonly Route
     route({
       method: "GET",
       path: "/api/v2/openapi.json",
-      operationId: "getOpenApi",
+      operationId: "openApiGet",
       access: "authenticated",
       tag: "peer",
       summary: "Get this OpenAPI document",

@@ -9,7 +9,7 @@ export function protoRoutes(load: () => Promise<Readonly<Record<string, string>>
     route({
       ...shared,
       path: "/api/v2/protos",
-      operationId: "listProtoFiles",
+      operationId: "protosList",
       summary: "List the .proto files of the gRPC API",
       answers: { 200: { description: "Their names", body: z.object({ items: z.array(z.string()) }) } },
       handle: async () => ({ status: 200, body: { items: Object.keys(await load()) } }),
@@ -17,7 +17,7 @@ export function protoRoutes(load: () => Promise<Readonly<Record<string, string>>
     route({
       ...shared,
       path: "/api/v2/protos/{fileName}",
-      operationId: "getProtoFile",
+      operationId: "protosGet",
       summary: "Get a .proto file of the gRPC API",
       description: "The files import each other from the directory `pi_controller/v1`.",
       params: z.strictObject({

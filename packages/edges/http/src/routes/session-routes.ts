@@ -44,7 +44,7 @@ export function sessionRoutes(security: Pick<SecurityUseCases, "sessions" | "sta
     route({
       method: "GET",
       path: SESSION_PATH,
-      operationId: "getSession",
+      operationId: "sessionGet",
       tag: "session",
       summary: "Show this node and the current login",
       access: "public",
@@ -56,7 +56,7 @@ export function sessionRoutes(security: Pick<SecurityUseCases, "sessions" | "sta
     route({
       method: "POST",
       path: SESSION_PATH,
-      operationId: "logIn",
+      operationId: "sessionLogIn",
       tag: "session",
       summary: "Log in with a password",
       description:
@@ -82,7 +82,7 @@ export function sessionRoutes(security: Pick<SecurityUseCases, "sessions" | "sta
     route({
       method: "DELETE",
       path: SESSION_PATH,
-      operationId: "logOut",
+      operationId: "sessionLogOut",
       tag: "session",
       summary: "End the current session",
       access: "authenticated",
@@ -113,7 +113,7 @@ export function terminalLoginRoutes(terminalLogins: SecurityUseCases["terminalLo
     route({
       method: "POST",
       path: TERMINAL_LOGINS_PATH,
-      operationId: "beginTerminalLogin",
+      operationId: "terminalLoginsBegin",
       tag: "session",
       summary: "Request a login for a program, to be approved on this node's page",
       description:
@@ -129,7 +129,7 @@ export function terminalLoginRoutes(terminalLogins: SecurityUseCases["terminalLo
     route({
       method: "GET",
       path: `${TERMINAL_LOGINS_PATH}/{id}`,
-      operationId: "getTerminalLogin",
+      operationId: "terminalLoginsGet",
       tag: "session",
       summary: "Show whether a login has been approved",
       access: "public",

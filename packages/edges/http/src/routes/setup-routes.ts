@@ -32,7 +32,7 @@ export function setupRoutes({ setup }: { readonly setup: UnclaimedUseCases }): r
     route({
       method: "GET",
       path: SESSION_PATH,
-      operationId: "getSession",
+      operationId: "sessionGet",
       tag: "session",
       summary: "Show this node",
       access: "public",

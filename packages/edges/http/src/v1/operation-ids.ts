@@ -2,6 +2,14 @@
 export const releasedNames: Readonly<
   Record<string, { readonly operationId: string; readonly tag?: string }>
 > = {
+  openApiGet: { operationId: "getOpenApi" },
+  protosList: { operationId: "listProtoFiles" },
+  protosGet: { operationId: "getProtoFile" },
+  sessionGet: { operationId: "getSession" },
+  sessionLogIn: { operationId: "logIn" },
+  sessionLogOut: { operationId: "logOut" },
+  terminalLoginsBegin: { operationId: "beginTerminalLogin" },
+  terminalLoginsGet: { operationId: "getTerminalLogin" },
   auditList: { operationId: "listAuditRecords", tag: "users" },
   inventoryGet: { operationId: "getInventory", tag: "peer" },
   certificatesList: { operationId: "listCertificates" },

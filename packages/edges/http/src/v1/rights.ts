@@ -35,8 +35,8 @@ const session = reshaping(sessionStatusSchema, (status: current.SessionStatus) =
 }));
 
 export const rightsAdapters: Adapters = {
-  getSession: session,
-  logIn: session,
+  sessionGet: session,
+  sessionLogIn: session,
   rolesList: reshaping(roleListSchema, ({ items }: current.RoleList) => ({
     items: items.map(withSplitRules),
   })),

@@ -1,7 +1,7 @@
 import { parseQuantity } from "@pi-controller/kube/quantity";
 import { describe, expect, it } from "vitest";
 import { setQuota } from "../contract/index.ts";
-import { planQuota } from "./plan-quota.ts";
+import { planQuota, requestOf } from "./plan-quota.ts";
 
 const target = { cluster: "home", namespace: "shop" };
 const plan = (request: object) => planQuota(setQuota.input.parse({ ...target, ...request }));
@@ -41,4 +41,19 @@ it("parses Kubernetes quantities", () => {
     1e18,
     Number.NaN,
   ]);
+});
+
+it("is the same quota after it was read and saved again", () => {
+  const target = { cluster: "home", namespace: "shop", createNamespace: false };
+  const plan = planQuota({
+    ...target,
+    cpu: "2",
+    memoryLimit: "1Gi",
+    storage: "5Gi",
+    pods: 20,
+    defaultCpu: "100m",
+  });
+  const resources = Object.entries(plan.hard).map(([name, limit]) => ({ name, limit, used: null, ratio: 0 }));
+  const quota = { ...target, name: "pi-controller", isManaged: true, resources, defaults: plan.defaults };
+  expect(planQuota({ ...target, ...requestOf(quota) })).toEqual(plan);
 });

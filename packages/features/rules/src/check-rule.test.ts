@@ -1,6 +1,5 @@
 import { expect, it } from "vitest";
 import { checkRule, movedOutput, placeProblems } from "./check-rule.ts";
-import { isBasicRule } from "./contract/index.ts";
 import {
   all,
   at,

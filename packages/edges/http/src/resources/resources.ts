@@ -67,7 +67,7 @@ export const resources: readonly Resource[] = [
     create: "devices.create",
     remove: "devices.delete",
     namesakeIn: ({ node }, { duplicates }) =>
-      [duplicates ?? []].flat().includes(node) ? { node } : undefined,
+      Array.isArray(duplicates) && duplicates.includes(node) ? { node } : undefined,
     nested: "settings",
     translate: deviceFields,
     remover: (input, names) => ({ ...input, unset: [input["unset"] ?? [], names].flat() }),

@@ -14,7 +14,6 @@ import {
   type ActionOf,
   type BlockEntry,
   MAX_RELEASED_ACTIONS,
-  type Rule,
   type RuleSpec,
   type Value,
 } from "./schemas.ts";

@@ -83,7 +83,11 @@ export function procedureCalls(http: HttpConnection): ProcedureCalls {
   ) => http.send({ ...requestOf(definition, input), idempotencyKey, ifMatch }, definition.output, options);
   return {
     callWithResponse,
-    call: async (definition, input, options) => (await callWithResponse(definition, input, options)).body,
+    call: (definition, input, options) =>
+      callWithResponse(definition, input, options).then(
+        ({ body }) => body,
+        (error: unknown) => emptyListOr(error, definition.name) as never,
+      ),
     stream: (definition, input, { idempotencyKey, ...options } = {}) =>
       http.stream({ ...requestOf(definition, input), idempotencyKey }, options),
     async callWithRevision(definition, input, options) {
@@ -103,6 +107,15 @@ export function procedureCalls(http: HttpConnection): ProcedureCalls {
       await callWithResponse(definition, input, options);
     },
   };
+}
+
+/** The SDK and `pictl` were released with an empty list for these filters, where /api/v2 refuses an unknown name. @throws any other error */
+function emptyListOr(error: unknown, procedure: string): object {
+  const isUnknown = error instanceof MeshError && error.details.reason === "UNKNOWN_NAME";
+  const filter = isUnknown ? `${procedure} ${error.details.fields?.[0]?.field}` : undefined;
+  if (filter === "rules.list device") return { items: [] };
+  if (filter === "events.list cluster") return { items: [], nextCursor: null };
+  throw error;
 }
 
 function requestOf({ name, http }: Route, input: Readonly<Record<string, unknown>>): HttpRequest {

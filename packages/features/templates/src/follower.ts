@@ -42,7 +42,7 @@ const CATCH_UP_WITHIN_MS = 30_000;
 
 export interface FollowerComponents extends TemplatesComponents {
   readonly accepted: () => readonly TemplateRecord[];
-  readonly labels: SignedLabels;
+  readonly labels: Pick<SignedLabels, "adopt" | "of">;
   readonly records: Pick<VersionedCollection<TemplateRecord>, "problemOf" | "unverified">;
   readonly statuses: NodeStatuses;
 }
@@ -119,7 +119,7 @@ export class Follower {
     this.#cardLabels ??= inLabelSyntax(await cardLabels());
     // A template is saved after the labels that it rests on.
     const records = accepted();
-    await labels.records.adopt();
+    await labels.adopt();
     return records;
   }
 

@@ -48,8 +48,7 @@ const POLL_MS = 100;
 export class Templates implements Service {
   readonly name = "node templates";
   readonly records: VersionedCollection<TemplateRecord>;
-  readonly labels: SignedLabels;
-  readonly #components: TemplatesComponents & ProgressComponents;
+  readonly #components: TemplatesComponents & ProgressComponents & { readonly labels: SignedLabels };
   readonly #file: StateMap<TemplateRecord>;
   readonly #follower: Follower;
   readonly #writes = new SerialQueue();
@@ -59,9 +58,8 @@ export class Templates implements Service {
     const { calls, state } = components;
     const follow = (): void => this.#follower.trigger();
     this.#file = state.open("templates", templatesFormat);
-    this.labels = labels;
     const statuses = new NodeStatuses(components, templatesCollection);
-    this.#components = { ...components, labels: this.labels, statuses };
+    this.#components = { ...components, labels, statuses };
     this.records = new VersionedCollection(components, {
       kind: "node-template",
       collection: templatesCollection,
@@ -94,7 +92,7 @@ export class Templates implements Service {
     this.#follower = new Follower({
       ...components,
       accepted: () => this.#file.values(),
-      labels: this.labels,
+      labels,
       records: this.records,
       statuses,
     });
@@ -104,7 +102,7 @@ export class Templates implements Service {
     await this.#file.load();
     await this.records.start();
     const follow = (): void => this.#follower.trigger();
-    this.#subscriptions.add(this.#components.observeNode(follow), this.labels.observe(follow));
+    this.#subscriptions.add(this.#components.observeNode(follow), this.#components.labels.observe(follow));
   }
 
   async stop(): Promise<void> {
@@ -233,7 +231,7 @@ export class Templates implements Service {
     const selector = inLabelSyntax(labels);
     return nodes.all().flatMap((node) => {
       const isFollowing = documents.node(node).collection(instancesCollection).get(name) !== undefined;
-      return labelsToSign(selector, this.labels.of(node), isFollowing).map(([key, value]) => ({
+      return labelsToSign(selector, this.#components.labels.of(node), isFollowing).map(([key, value]) => ({
         node,
         key,
         value,
@@ -248,7 +246,7 @@ export class Templates implements Service {
   ): Promise<SignedChange> {
     const { name } = draft;
     this.records.requireRevision(name, `The node template ${name}`, call);
-    const labels = await this.labels.sign(changes, call);
+    const labels = await this.#components.labels.sign(changes, call);
     const record = await this.records.sign({ ...draft, version: this.records.newVersion(name) }, call);
     return { labels, record };
   }
@@ -256,7 +254,7 @@ export class Templates implements Service {
   async #store({ labels, record }: SignedChange, call: CallContext): Promise<TemplateRecord> {
     endDryRun(call);
     call.beginChange?.();
-    await this.labels.store(labels);
+    await this.#components.labels.store(labels);
     await this.records.keep(record);
     await this.records.publish(record.name);
     return record;

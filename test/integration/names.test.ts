@@ -173,7 +173,7 @@ const otherIds: Readonly<Record<string, string>> = {
   "^backups\\.(keep|remove)-target id$": "Tested below",
   "^(apps|backups|conflicts|operations|problems|sessions|signatures|terminals)\\.\\S+ id$": "It has no name",
   " (chatId|correlationId|overruledId|planId)$": "It identifies no object that has a name",
-  "^pins\\.changes id$": "It is a list in one text",
+  "^pins\\.changes id$": "Tested below",
 };
 
 it("covers every field that takes an id, or says why not", () => {
@@ -271,6 +271,12 @@ it("looks up an OpenID provider by its issuer", async () => {
 it("writes a pin by the name of its reservation", async () => {
   const { token } = await reserve("fan", "GPIO21");
   expect(await ask("PUT", "/pins/fan", { token, value: { level: "high" } })).toMatchObject({ status: 200 });
+});
+
+it("takes names and ids in a list with commas", async () => {
+  const path = `/api/v2/pins/changes?node=pi-a&id=fan,${ids.get("lamp")}`;
+  expect(await firstOf(`${path},lamp`)).toMatchObject({ kind: "hello" });
+  expect(await firstOf(`${path},lam`)).toEqual({ code: 4404, reason: "There is no reservation called lam" });
 });
 
 it("takes a node's name in a reading", async () => {

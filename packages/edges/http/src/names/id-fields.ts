@@ -61,7 +61,7 @@ function childrenOf(schema: z.ZodType): readonly (readonly [z.core.$ZodType, ...
  */
 export function textsAt(input: unknown, path: Path, test: (text: string) => boolean): IdText[] {
   const found: IdText[] = [];
-  // A query has a list of one entry as a plain text.
+  // A query can have a list as one text, with commas between its entries.
   const firstDepth = path.findLastIndex((step) => step !== EACH);
   function visit(parent: unknown, depth: number, outer: string): void {
     const step = path[depth];
@@ -70,8 +70,16 @@ export function textsAt(input: unknown, path: Path, test: (text: string) => bool
       const value: unknown = Reflect.get(parent, key);
       const field = Array.isArray(parent) ? `${outer}[${key}]` : `${outer}${outer && "."}${key}`;
       if (typeof value !== "string") visit(value, depth + 1, field);
-      else if (depth >= firstDepth && test(value))
-        found.push({ field, text: value, replace: (text) => void Reflect.set(parent, key, text) });
+      else if (depth >= firstDepth) {
+        const entries = depth < path.length - 1 ? value.split(",") : [value];
+        for (const [index, text] of entries.entries()) {
+          const replace = (id: string): void => {
+            entries[index] = id;
+            Reflect.set(parent, key, entries.join());
+          };
+          if (test(text)) found.push({ field, text, replace });
+        }
+      }
     }
   }
   visit(input, 0, "");

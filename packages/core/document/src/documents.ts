@@ -32,12 +32,13 @@ import {
   writableDocument,
 } from "./scope-view.ts";
 import type { Store } from "./store/store.ts";
-import { type Broadcast, broadcaster, broadcastReceiver } from "./sync/broadcaster.ts";
+import { broadcaster, broadcastReceiver } from "./sync/broadcaster.ts";
 import { Buckets } from "./sync/buckets.ts";
 import { SYNC_METHOD, UPDATE_METHOD, UPDATE_TOPIC } from "./sync/messages.ts";
 import { type PullResult, pullFrom } from "./sync/puller.ts";
 import { answerSync } from "./sync/responder.ts";
 import { type SchedulerComponents, SyncScheduler } from "./sync/scheduler.ts";
+import { StaggeredBroadcasts } from "./sync/staggered-broadcasts.ts";
 
 const PROBE_AFTER_MS = 4_000;
 
@@ -123,7 +124,7 @@ export class Documents implements Service {
   readonly #own: OwnDocument;
   readonly #copies: NewerCopyDetector;
   readonly #buckets: Buckets;
-  readonly #broadcast: Broadcast;
+  readonly #broadcasts: StaggeredBroadcasts;
   readonly #receive: (message: GossipMessage) => Promise<void>;
   readonly #scheduler: SyncScheduler;
   readonly #firstExchange = Promise.withResolvers<void>();
@@ -156,7 +157,8 @@ export class Documents implements Service {
       onFailed: () => this.#probeLater(),
     });
     this.#probeTimer = new SingleTimer(components.clock, () => void committer.probe());
-    const broadcast = broadcaster(components);
+    this.#broadcasts = new StaggeredBroadcasts(components, broadcaster(components));
+    const broadcast = this.#broadcasts.send;
     const copies = new NewerCopyDetector({ author, logger });
     const own = new OwnDocument({ set, committer, author, copies, broadcast, logger }, this.#options);
     const intake = updateIntake(committer, set, network.self);
@@ -167,7 +169,6 @@ export class Documents implements Service {
     this.#copies = copies;
     this.#own = own;
     this.#buckets = buckets;
-    this.#broadcast = broadcast;
     this.#receive = broadcastReceiver({ intake, logger }, (peer, urgency) => {
       const large = Math.min(SOON_WITHIN_MS, SPREAD_PER_NODE_MS * this.#set.announcedNodes().length);
       // In a large mesh, every peer would otherwise dial the author for what its neighbours have too.
@@ -209,6 +210,11 @@ export class Documents implements Service {
       throw new MeshError("INVALID_ARGUMENT", "A node cannot remove its own document");
     }
     await this.mesh.collection(announcedDocuments).delete(id);
+  }
+
+  /** Call when every node is about to write its own document. In a large mesh, they then take turns to broadcast. */
+  staggerBroadcasts(): void {
+    this.#broadcasts.hold(this.#set.announcedNodes().length);
   }
 
   /** Whether the store was missing or damaged at the start, so that only other peers may have this node's writes. */
@@ -312,6 +318,7 @@ export class Documents implements Service {
     await this.#scheduler.stop();
     await this.#committer.stop();
     this.#probeTimer.cancel();
+    this.#broadcasts.stop();
     await this.#components.store.close();
   }
 
@@ -400,7 +407,7 @@ export class Documents implements Service {
       const scope = this.#set.scopeOf(replica);
       if (scope === undefined) continue;
       if (local !== undefined && scope.kind === "mesh") {
-        this.#broadcast({ kind: "mesh", epoch: this.#author.epoch }, local.update);
+        this.#broadcasts.send({ kind: "mesh", epoch: this.#author.epoch }, local.update);
       } else if (local !== undefined) {
         this.#inBackground(
           this.#own.noteWrites(local.update, local.writes),

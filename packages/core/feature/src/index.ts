@@ -145,10 +145,10 @@ export interface MeshContext<Declared extends Manifest = Manifest> {
   /** The URLs that a node last announced for its API. */
   readonly apiUrlsOf: (node: NodeId) => readonly string[];
   readonly documents: Pick<Documents, "mesh" | "own" | "node" | "status">;
-  /** How far the documents have caught up with other peers since the start. */
+  /** How far the documents have caught up with other peers since the start, and the pace of their broadcasts. */
   readonly documentSync: Pick<
     Documents,
-    "observeNewerCopy" | "observeSyncedPeers" | "syncedPeers" | "wasLost"
+    "observeNewerCopy" | "observeSyncedPeers" | "staggerBroadcasts" | "syncedPeers" | "wasLost"
   >;
   /**
    * Resolves once this node has what the mesh decided while it was off, or has waited 15 s for it; at once in a mesh of one.

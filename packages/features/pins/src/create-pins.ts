@@ -54,7 +54,8 @@ export interface PinsComponents
   readonly isCardChanged: boolean;
   readonly board: () => Promise<Board>;
   readonly documents: Pick<Documents, "mesh" | "node" | "own">;
-  readonly documentSync: Pick<Documents, "wasLost"> & MeshCatchUpComponents["documents"];
+  readonly documentSync: Pick<Documents, "staggerBroadcasts" | "wasLost"> &
+    MeshCatchUpComponents["documents"];
 }
 
 export interface MemberPins
@@ -99,6 +100,10 @@ export function createPins(components: PinsComponents, options: { readonly bootE
     { ...components, mesh, own, otherDocuments: () => others().map((id) => documents.node(id)) },
     { self },
   );
+  // Every node records a mesh-wide stop, and that must not crowd out the confirmations.
+  settings.observe(() => {
+    if (settings.stops().length > 0) documentSync.staggerBroadcasts();
+  });
   const check = stopCheck({ ...components, documents: documentSync, otherMembers: others });
   let service: OwnerService | undefined;
   let newerCopy: NewerCopy | undefined;

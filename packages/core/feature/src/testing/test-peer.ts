@@ -225,6 +225,7 @@ export class TestPeer<Each extends Features> {
         syncedPeers: this.#syncedPeers,
         observeSyncedPeers: (listener) => this.#syncChanges.on(listener),
         observeNewerCopy: () => () => {},
+        staggerBroadcasts: () => {},
         wasLost: false,
       },
       caughtUp: this.#caughtUp.promise,

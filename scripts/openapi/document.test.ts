@@ -167,6 +167,10 @@ describe("examples", () => {
     expect(listed.toSorted()).toEqual(withExample.map(({ name }) => name).toSorted());
   });
 
+  it.each(["Device", "DeviceState", "GpioView", "Job", "Rule"])("are repeated in the schema %s", (name) => {
+    expect(schemas[name]?.["examples"]).toHaveLength(1);
+  });
+
   it.each(withExample)("of $name fit their schemas", ({ operation }) => {
     const shown = [...operation.parameters, ...bodiesOf(operation)].filter(
       ({ example }) => example !== undefined,

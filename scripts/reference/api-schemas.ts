@@ -1,5 +1,10 @@
 // The page of all fields of the API, from its OpenAPI document.
-import type { Content, OpenApiDocument, Operation } from "../../packages/edges/http/src/openapi/document.ts";
+import {
+  type Content,
+  type OpenApiDocument,
+  type Operation,
+  schemaNameOf,
+} from "../../packages/edges/http/src/openapi/document.ts";
 import type { NotedSchema } from "../../packages/edges/http/src/openapi/source-notes.ts";
 import { capitalized, code, page, prose, section, table } from "./markdown.ts";
 
@@ -13,15 +18,18 @@ export function apiSchemasPage({ components, paths }: OpenApiDocument): string {
     .flatMap((operation) => queryOf(operation));
   const sections = [...Object.entries<NotedSchema>(components.schemas), ...queries]
     .toSorted(([one], [other]) => (one < other ? -1 : 1))
-    .map(([name, schema]) => section(name, prose(schema.description ?? ""), contentsOf(schema)));
+    .map(([name, schema]) =>
+      section(name, prose(schema.description ?? ""), contentsOf(schema), exampleOf(schema)),
+    );
   return page("API schemas", INTRODUCTION, ...sections);
 }
 
 /** Links to the schemas of a route's request and answer, for another page of the reference. */
 export function schemaLinks(operation: Operation): { readonly request: string; readonly answer: string } {
   const nameIn = (content?: Content) =>
-    nameOf(content?.["application/json"]?.schema ?? content?.["text/event-stream"]?.["x-event-data"] ?? {}) ??
-    [];
+    schemaNameOf(
+      content?.["application/json"]?.schema ?? content?.["text/event-stream"]?.["x-event-data"] ?? {},
+    ) ?? [];
   const links = (names: readonly string[]) =>
     [...new Set(names)].map((name) => link(name, "api-schemas.md")).join(", ");
   return {
@@ -58,9 +66,14 @@ function contentsOf(schema: NotedSchema): string {
   return table(["field", "type", "meaning"], rows);
 }
 
+function exampleOf(schema: NotedSchema): string {
+  const [example] = (schema["examples"] ?? []) as readonly unknown[];
+  return example === undefined ? "" : ["```json", JSON.stringify(example, null, 2), "```"].join("\n");
+}
+
 function typeOf(schema: NotedSchema): string {
   const { additionalProperties, anyOf, items, oneOf = anyOf } = schema;
-  const name = nameOf(schema);
+  const name = schemaNameOf(schema);
   const values = ("const" in schema ? [schema["const"]] : schema["enum"]) as readonly unknown[] | undefined;
   if (name !== undefined) return link(name);
   if (oneOf !== undefined) return [...new Set(oneOf.map(typeOf))].join(" or ");
@@ -68,10 +81,6 @@ function typeOf(schema: NotedSchema): string {
   if (items !== undefined) return `list of ${typeOf(items)}`;
   if (typeof additionalProperties === "object") return `map of ${typeOf(additionalProperties)}`;
   return [schema["format"] ?? schema["type"] ?? "anything"].flat().map(String).join(" or ");
-}
-
-function nameOf(schema: NotedSchema): string | undefined {
-  return (schema["$ref"] as string | undefined)?.split("/").at(-1);
 }
 
 function link(name: string, file = ""): string {

@@ -82,6 +82,9 @@ export interface OpenApiDocument extends JsonSchema {
 }
 
 export const schemaUri = (name: string): string => `#/components/schemas/${name}`;
+/** Undefined unless the schema is a reference. */
+export const schemaNameOf = ({ $ref }: JsonSchema): string | undefined =>
+  ($ref as string | undefined)?.split("/").at(-1);
 
 /** Builds the OpenAPI 3.1 document for a list of routes. That takes half a minute on a Pi, so the build does it. */
 export function openApiDocument(

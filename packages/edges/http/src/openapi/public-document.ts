@@ -9,6 +9,7 @@ import {
   openApiDocument,
   problemContent,
   type Schemas,
+  schemaNameOf,
 } from "./document.ts";
 import type { Io } from "./json-schema.ts";
 import { NamedSchemas, pascalCase } from "./named-schemas.ts";
@@ -45,7 +46,7 @@ export function publicDocument(
     operation.responses["default"] = { description: "Another error", content: problemContent() };
     for (const { content } of Object.values(operation.responses))
       if (content !== undefined) offerBytes(content);
-    addExample(operation, sources.examples[operation.operationId] ?? {});
+    addExample(document, operation, sources.examples[operation.operationId] ?? {});
   }
   return document;
 }
@@ -102,15 +103,20 @@ function offerBytes(content: Content): void {
     content[type] = { schema: { type: "string", format: "binary" } };
 }
 
-function addExample({ parameters, requestBody, responses }: Operation, example: Example): void {
+/** A schema gets the first example that is given for it. */
+function addExample({ components }: OpenApiDocument, operation: Operation, example: Example): void {
+  const { parameters, requestBody, responses } = operation;
   for (const parameter of parameters) parameter["example"] = example.parameters?.[String(parameter["name"])];
   // Integer keys come first, and in order.
-  const success = Object.values(responses)[0];
+  const [success] = Object.values(responses);
   for (const [content, value] of [
     [requestBody?.content, example.body],
     [success?.content, example.answer],
   ] as const) {
     const json = content?.["application/json"];
-    if (json !== undefined) json.example = value;
+    if (json === undefined || value === undefined) continue;
+    json.example = value;
+    const schema = components.schemas[schemaNameOf(json.schema) ?? ""];
+    if (schema !== undefined) schema["examples"] ??= [value];
   }
 }

@@ -111,7 +111,7 @@ export const getInstallation = procedure({
   output: installationPageSchema,
   right: { verb: "create", resource: "join-tokens" },
   changes: "state",
-  http: { method: "GET", path: "/api/v2/installation" },
+  http: { method: "GET", path: "/api/v2/installation", isInternal: true },
 });
 
 export const findMachinesInputSchema = z.strictObject({

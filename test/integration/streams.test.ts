@@ -126,7 +126,9 @@ describe("a stream that resumes through another node", () => {
       (options) => meshAt(second).pins.changes({ node: "pi-a" }, options),
       before.position,
     );
-    expect([after.gaps, after.items.map(({ level }) => level)]).toEqual([0, ["high", "low"]]);
+    await expect
+      .poll(() => [after.gaps, after.items.map(({ level }) => level)])
+      .toEqual([0, ["high", "low"]]);
   });
 
   it("gets the events that it has missed, and is told of a gap", async () => {
@@ -135,7 +137,7 @@ describe("a stream that resumes through another node", () => {
     before.stop();
     await meshAt(first).devices.create({ name: "lamp", node: "pi-a", kind: "switch", gpio: 17 });
     const after = await follow((options) => meshAt(second).events.watch(filter, options), before.position);
-    expect([after.gaps, after.items.map(({ data }) => data.name)]).toEqual([1, ["lamp"]]);
+    await expect.poll(() => [after.gaps, after.items.map(({ data }) => data.name)]).toEqual([1, ["lamp"]]);
   });
 });
 

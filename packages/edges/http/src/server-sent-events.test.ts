@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
 import { createInterface } from "node:readline";
 import { gpioChange } from "@pi-controller/pins/testing";
@@ -7,6 +8,7 @@ import { WebSocket } from "ws";
 import { MemoryEvents } from "./testing/memory-events.ts";
 import { meshEvent } from "./testing/samples.ts";
 import { asUser, startApi } from "./testing/start-api.ts";
+import { http2Session, overTls } from "./testing/tls-clients.ts";
 
 const EVENTS = "/api/v2/events/stream";
 const PINS = "/api/v2/pins/changes";
@@ -119,7 +121,40 @@ describe("server-sent events", () => {
   });
 });
 
+describe("server-sent events over HTTP/2", () => {
+  async function followPins() {
+    const started = await startApi({ ...overTls, clock: new VirtualClock() });
+    const stream = http2Session(started.url).request({ ":path": PINS, ...asUser("ada") });
+    await once(stream, "data");
+    return { ...started, stream: stream.on("error", () => undefined) };
+  }
+
+  it("end when the client cancels its request", async () => {
+    const { gpio, stream } = await followPins();
+    stream.destroy();
+    await expect.poll(() => gpio.followers[0]?.closed).toBe(true);
+  });
+
+  it("do not hold up the peer's stop", async () => {
+    const { api, stream } = await followPins();
+    await api.stop();
+    await expect.poll(() => stream.destroyed).toBe(true);
+  });
+});
+
 describe("a client that resumes the events", () => {
+  it("gets its id back with the hello, so that it can resume again", async () => {
+    const { url } = await startApi();
+    const id = (await follow(url + EVENTS)).lastId();
+    await expect.poll((await follow(url + EVENTS, { "last-event-id": id })).lastId).toBe(id);
+  });
+
+  it("is told of a gap if it follows pins, whose changes are not in the log", async () => {
+    const url = `${(await startApi()).url}${EVENTS}?type=gpio.state.changed`;
+    const id = (await follow(url)).lastId();
+    await expect.poll((await follow(url, { "last-event-id": id })).seen).toEqual(["hello", "gap"]);
+  });
+
   it.each([
     ["the header", (url: string, id: string) => follow(`${url}?lastEventId=old`, { "last-event-id": id })],
     ["the query", (url: string, id: string) => follow(`${url}?lastEventId=${id}`)],

@@ -1,8 +1,9 @@
 // Lets a client of the event stream resume with one opaque position, also at another node.
 import type { Clock } from "@pi-controller/runtime";
 import { eventStreamQuerySchema, type PinEventStreamMessage, parseInput } from "@pi-controller/schema";
-import type { EventReader } from "./event-streams.ts";
-import type { Outlet } from "./stream-socket.ts";
+import { eventFilter } from "@pi-controller/telemetry";
+import { asksForPins, type EventReader } from "./event-streams.ts";
+import { type Outlet, withSend } from "./stream-socket.ts";
 import type { OneWaySource } from "./stream-sockets.ts";
 
 interface Components {
@@ -23,7 +24,9 @@ export function withPositions(source: OneWaySource, components: Components): One
     open(outlet, { caller, position, query }) {
       const filter = parseInput(filterSchema, query, "query");
       const start = position === undefined ? undefined : startAt(position, components.events);
-      const positioned = positioning(outlet, components, start);
+      // Of the changes that pins had meanwhile, only the last is sent.
+      const hasGap = start !== undefined && (start.hasGap || asksForPins(eventFilter(filter)));
+      const positioned = positioning(outlet, components, start && { ...start, hasGap });
       return source.open(positioned, { caller, query: { ...filter, after: start?.after } });
     },
   };
@@ -50,29 +53,17 @@ function startAt(position: string, events: EventReader): Start {
 function positioning(outlet: Outlet, { clock, events }: Components, start: Start | undefined): Outlet {
   const at = (sequence: number, timeMs = clock.now()) =>
     `${events.logId}:${sequence}:${Math.floor(Math.min(timeMs, clock.now()))}`;
-  return {
-    get isOpen() {
-      return outlet.isOpen;
-    },
-    get unsent() {
-      return outlet.unsent;
-    },
-    get unsentBytes() {
-      return outlet.unsentBytes;
-    },
-    fail: (error) => outlet.fail(error),
-    send(message: PinEventStreamMessage) {
-      if (message.kind === "hello") {
-        const gap = message.gap || start?.hasGap === true;
-        // The events that a resuming client has missed come after the hello.
-        outlet.send({ ...message, gap }, start === undefined ? at(message.sequence) : undefined);
-        if (gap) outlet.sendGap?.();
-      } else if (message.kind === "event") {
-        outlet.send(message, at(message.sequence, Date.parse(message.event.timestamp)));
-      } else {
-        outlet.send(message, message.kind === "heartbeat" ? at(message.sequence) : undefined);
-        if (message.kind === "dropped") outlet.sendGap?.();
-      }
-    },
-  };
+  return withSend(outlet, (message: PinEventStreamMessage) => {
+    if (message.kind === "hello") {
+      const gap = message.gap || start?.hasGap === true;
+      // The events that a resuming client has missed come after the hello.
+      outlet.send({ ...message, gap }, start === undefined ? at(message.sequence) : undefined);
+      if (gap) outlet.sendGap?.();
+    } else if (message.kind === "event") {
+      outlet.send(message, at(message.sequence, Date.parse(message.event.timestamp)));
+    } else {
+      outlet.send(message, message.kind === "heartbeat" ? at(message.sequence) : undefined);
+      if (message.kind === "dropped") outlet.sendGap?.();
+    }
+  });
 }

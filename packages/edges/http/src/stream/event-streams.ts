@@ -163,7 +163,7 @@ export function eventStream(
 }
 
 /** Wider patterns, such as `gpio.*`, select only logged events: their subscribers do not expect every edge. */
-function asksForPins({ types = [] }: EventFilter): boolean {
+export function asksForPins({ types = [] }: EventFilter): boolean {
   return types.includes("gpio.state.changed") || types.includes("gpio.state.*");
 }
 

@@ -37,14 +37,14 @@ export async function serveEvents(
   // Another site could not read the stream, but could use up the limit.
   refuseOtherSites(rawHeaders);
   const objection = () => principal && gateway.objection(principal, accessOf(source.access, {}));
-  const response = new EventResponse(components, objection);
+  const position = positionOf(rawHeaders["last-event-id"] || lastEventId);
+  const response = new EventResponse(components, objection, position);
   const { body } = response;
   body.once("close", streams.add(response, { path: source.path, address: origin.address }));
   const closed = closeSignal();
   closed.addEventListener("abort", () => body.destroy());
   try {
     closed.throwIfAborted();
-    const position = positionOf(rawHeaders["last-event-id"] || lastEventId);
     // The streams of procedures have positions already.
     const resumable = source.path === EVENTS_PATH ? withPositions(source, components) : source;
     await response.start(resumable.open(response, { caller, query, position }));
@@ -72,9 +72,16 @@ class EventResponse implements Outlet {
   readonly #timer: SingleTimer;
   #stream: Stream | undefined;
   #unsent = 0;
+  /** The first message repeats it. By the standard, one without an id makes a client forget that of its last connection. */
+  #resumedFrom: string | undefined;
 
   /** @param objection returns why the stream must end, or undefined while the client may keep it */
-  constructor(components: Components, objection: () => MeshError | undefined) {
+  constructor(
+    components: Components,
+    objection: () => MeshError | undefined,
+    resumedFrom: string | undefined,
+  ) {
+    this.#resumedFrom = resumedFrom;
     this.#components = components;
     this.#objection = objection;
     this.#timer = new SingleTimer(components.clock, () => (this.isOpen ? this.#beat() : this.stop()));
@@ -110,8 +117,9 @@ class EventResponse implements Outlet {
   }
 
   /** The id comes last, so that a client that notes it has the whole message. */
-  send(message: object, position?: string): void {
+  send(message: object, position = this.#resumedFrom): void {
     if (!this.isOpen) return;
+    this.#resumedFrom = undefined;
     const id = position === undefined ? "" : `id: ${idOf(position)}\n`;
     this.#unsent += 1;
     this.body.write(`data: ${JSON.stringify(message)}\n${id}\n`, () => {

@@ -22,6 +22,23 @@ export interface Outlet extends Pick<StreamSocket, "fail" | "isOpen" | "unsent" 
   sendGap?(position?: string): void;
 }
 
+/** An outlet that hands its messages to `send`, which can change them. */
+export function withSend(outlet: Outlet, send: Outlet["send"]): Outlet {
+  return {
+    get isOpen() {
+      return outlet.isOpen;
+    },
+    get unsent() {
+      return outlet.unsent;
+    },
+    get unsentBytes() {
+      return outlet.unsentBytes;
+    },
+    fail: (error) => outlet.fail(error),
+    send,
+  };
+}
+
 /** Produces the messages for one client. */
 export interface Stream {
   /** Called once the socket is open. @throws MeshError if the stream is not available */

@@ -1,6 +1,6 @@
 import type { StreamMessage } from "@pi-controller/procedures";
 import { v1Path } from "@pi-controller/procedures/v1";
-import type { Outlet } from "../stream/stream-socket.ts";
+import { withSend } from "../stream/stream-socket.ts";
 import type { OneWaySource, StreamSource } from "../stream/stream-sockets.ts";
 import { narrowDeviceStream } from "./device-kinds.ts";
 
@@ -17,22 +17,10 @@ function withKinds(source: OneWaySource): OneWaySource {
     ...source,
     open(socket, { caller, query: given }) {
       const { narrow, query } = narrowDeviceStream(given);
-      const outlet: Outlet = {
-        get isOpen() {
-          return socket.isOpen;
-        },
-        get unsent() {
-          return socket.unsent;
-        },
-        get unsentBytes() {
-          return socket.unsentBytes;
-        },
-        fail: (error) => socket.fail(error),
-        send(message) {
-          const narrowed = narrow(message as StreamMessage<unknown>);
-          if (narrowed !== undefined) socket.send(narrowed);
-        },
-      };
+      const outlet = withSend(socket, (message) => {
+        const narrowed = narrow(message as StreamMessage<unknown>);
+        if (narrowed !== undefined) socket.send(narrowed);
+      });
       return source.open(outlet, { caller, query });
     },
   };

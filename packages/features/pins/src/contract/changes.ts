@@ -30,6 +30,7 @@ export const watchPins = procedure({
   right: { verb: "watch", resource: "gpio", namespace: { any: true, field: "namespace" } },
   at: ({ node }) => node,
   yields: true,
-  continues: isSameRun,
+  // The ring also starts over for a cursor that was cut short, as by a broken connection.
+  continues: (from, to) => isSameRun(from, to) && from.split(".").length === to.split(".").length,
   http: { method: "GET", path: "/api/v2/pins/changes" },
 });

@@ -1,6 +1,7 @@
 import type { GpioChange } from "@pi-controller/hardware/schemas";
 import { seededRandom } from "@pi-controller/runtime";
 import { describe, expect, it } from "vitest";
+import { watchPins } from "../../contract/index.ts";
 import { ChangeRing } from "./change-ring.ts";
 
 const change = (gpio: number, n: number): GpioChange => ({
@@ -18,6 +19,12 @@ const change = (gpio: number, n: number): GpioChange => ({
 });
 
 describe("ChangeRing", () => {
+  it("does not seem to continue from a cursor that was cut short", () => {
+    const ring = new ChangeRing("life");
+    const continuesFrom = (cursor: string) => watchPins.continues?.(cursor, ring.read(cursor, 1).cursor);
+    expect(["life.0.0", "life.0", "life"].map(continuesFrom)).toEqual([true, false, false]);
+  });
+
   it("returns the changes after a reader's cursor, in order and up to its limit", () => {
     const ring = new ChangeRing("1");
     const cursor = ring.cursor();

@@ -19,7 +19,7 @@ const newer = (json: string): string =>
     .replaceAll(/"type":"\w+\.[\w.-]+"/g, '"type":"newer.event"');
 
 describe.skipIf(skipWithout(capabilities.browser))("the page", () => {
-  it("shows every list although it knows none of its kinds and statuses", async () => {
+  it("shows every list and a device although it knows none of its kinds and statuses", async () => {
     const [peer] = await startMesh(cleanup, 1);
     const requests = [
       ["devices", { name: "pump", displayName: "Pump", node: "pi-a", kind: "switch", gpio: 17 }],
@@ -57,5 +57,12 @@ describe.skipIf(skipWithout(capabilities.browser))("the page", () => {
     }
     expect(titles).toContain("Devices");
     expect(failures).toEqual([]);
+    await goToPage(page, "Devices");
+    await page.getByRole("link", { name: /Pump$/ }).first().click();
+    await page.getByText("cannot show or edit its settings").waitFor();
+    expect([await page.getByRole("button", { name: "Edit", exact: true }).count(), complaints]).toEqual([
+      0,
+      [],
+    ]);
   });
 });

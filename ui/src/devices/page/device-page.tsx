@@ -17,6 +17,7 @@ import { DeviceDialog } from "../edit/device-dialog.tsx";
 import type { ListedDevice } from "../live/device-store.ts";
 import { WithDevices } from "../live/with-devices.tsx";
 import { DEVICES_PATH } from "../paths.ts";
+import { kindNames } from "../texts.ts";
 import { useFavourites } from "../tiles/favourites.ts";
 import { isWired } from "../wiring/connection.ts";
 import { CalibrationDialog } from "./calibration-dialog.tsx";
@@ -74,7 +75,8 @@ function DeviceDetails({
 }) {
   const { name, room, kind, definedByRule } = device;
   const may = useMay();
-  const mayEdit = definedByRule === undefined && may("update", "devices", name);
+  const isKnown = kind in kindNames;
+  const mayEdit = isKnown && definedByRule === undefined && may("update", "devices", name);
   const [favourites, toggleFavourite] = useFavourites();
   const [open, setOpen] = useState<"edit" | "calibrate" | "count" | "correct" | "delete" | null>(null);
   const [corrections, setCorrections] = useState(0);
@@ -116,7 +118,12 @@ function DeviceDetails({
       {kind === "sequence" && <DeviceRules device={device} />}
       <HistoryChart key={corrections} device={device} />
       {kind !== "sequence" && <DeviceRules device={device} />}
-      {(mayEdit || may("list", "nodes")) && (
+      {!isKnown && (
+        <p class="notice">
+          This kind of device is newer than this page, which cannot show or edit its settings.
+        </p>
+      )}
+      {isKnown && (mayEdit || may("list", "nodes")) && (
         <div class="columns">
           <SettingsPanel device={device} />
           {isWired(device.settings) && <WiringPanel device={device} />}

@@ -10,7 +10,7 @@ import type { EventFilter } from "./event-stream.ts";
 import type { MeshEvent, MeshEventPage } from "./event-types.ts";
 import type { Download } from "./http.ts";
 import type { ProcedureClient } from "./procedure-client.ts";
-import type { StreamQuery } from "./procedure-stream.ts";
+import type { StreamDefinition, StreamQuery } from "./procedure-stream.ts";
 import type { Released } from "./released-types.ts";
 import { type WatchedRoute, type WatchOptions, watch } from "./watch.ts";
 
@@ -74,14 +74,16 @@ export function meshMethods(client: ProcedureClient): MeshMethods {
 }
 
 function watcherOf(client: ProcedureClient, route: WatchedRoute) {
-  return (query: object = {}, options?: WatchOptions) => watch(client, { route, query }, options);
+  return (query = {}, options?: WatchOptions) => watch(client, { route, query }, options);
 }
 
 function methodOf(client: ProcedureClient, definition: Definition) {
   type Input = z.input<z.ZodObject>;
   const { call, download, upload } = client;
-  if ("yields" in definition)
-    return watcherOf(client, { name: definition.name, path: definition.http?.path ?? "" });
+  if ("yields" in definition) {
+    const stream = definition as StreamDefinition<z.ZodObject, unknown>;
+    return watcherOf(client, { name: stream.name, path: stream.http?.path ?? "", definition: stream });
+  }
   if ("maxBytes" in definition) {
     return (input: Input, file: Blob, options?: CallOptions) => upload(definition, input, file, options);
   }

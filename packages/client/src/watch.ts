@@ -1,9 +1,12 @@
 // Follows a stream as an async iterable. It reads server-sent events, so a slow loop slows the peer down instead of filling memory.
 import { EVENT_STREAM } from "@pi-controller/procedures/route";
-import { type ErrorCode, MeshError, parseJson } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
+import { type SocketClient, socketMessages } from "./older-streams.ts";
 import { isPermanent } from "./problem.ts";
 import type { ProcedureClient } from "./procedure-client.ts";
+import type { StreamDefinition } from "./procedure-stream.ts";
+import { type Message, messagesOf, type Received } from "./stream-messages.ts";
 import { hostRandom } from "./time.ts";
 
 export interface WatchOptions {
@@ -22,15 +25,17 @@ export interface WatchOptions {
 export interface WatchedRoute {
   readonly name: string;
   readonly path: string;
+  /** Left out for the stream of events, which is no procedure. */
+  readonly definition?: StreamDefinition<z.ZodObject, unknown>;
 }
 
-/** Kinds that a newer peer adds are ignored. */
-type Message =
-  | { readonly kind: "hello" | "gap" }
-  | { readonly kind: "changes"; readonly changes: readonly unknown[] }
-  | { readonly kind: "event"; readonly event: unknown }
-  | { readonly kind: "interrupted"; readonly interrupted: boolean; readonly reason: string }
-  | { readonly kind: "error"; readonly code: ErrorCode; readonly reason: string; readonly detail: string };
+interface WatchRequest {
+  readonly route: WatchedRoute;
+  readonly query: Readonly<Record<string, unknown>>;
+}
+
+/** Without the methods for WebSockets, it cannot watch an older node. */
+export type WatchingClient = ProcedureClient | (ProcedureClient & SocketClient);
 
 /** The peer sends something every 15 s. */
 const DEAD_AFTER_MS = 40_000;
@@ -42,8 +47,8 @@ const RETRY = { initialMs: 500, maximumMs: 15_000 };
  * @throws MeshError any error of the first request; later, one that a retry cannot cure, such as UNAUTHENTICATED; CANCELLED
  */
 export async function* watch(
-  client: Pick<ProcedureClient, "download">,
-  { query, route }: { readonly route: WatchedRoute; readonly query: object },
+  client: WatchingClient,
+  request: WatchRequest,
   options: WatchOptions = {},
 ): AsyncGenerator<unknown, never> {
   const { onInterruption, onPosition, signal } = options;
@@ -52,11 +57,11 @@ export async function* watch(
   let failures = 0;
   for (;;) {
     try {
-      const content = await connect(client, route, { ...query, lastEventId: position }, signal);
-      hasConnected = true;
-      if (failures > 0) onInterruption?.(false, "");
-      failures = 0;
-      for await (const { id, message } of messagesOf(content)) {
+      for await (const { id, message } of await connect(client, request, position, signal)) {
+        // A response alone proves nothing: it may be the page of a proxy.
+        hasConnected = true;
+        if (failures > 0) onInterruption?.(false, "");
+        failures = 0;
         yield* itemsOf(message, options);
         if (id === undefined) continue;
         position = id;
@@ -73,53 +78,31 @@ export async function* watch(
 }
 
 async function connect(
-  client: Pick<ProcedureClient, "download">,
-  { name, path }: WatchedRoute,
-  query: z.input<z.ZodObject>,
+  client: WatchingClient,
+  { query, route: { definition, name, path } }: WatchRequest,
+  position: string | undefined,
   signal: AbortSignal | undefined,
-): Promise<ReadableStream<Uint8Array>> {
-  const definition = { name, http: { method: "GET", path }, mediaType: EVENT_STREAM } as const;
+): Promise<AsyncIterable<Received>> {
+  const download = { name, http: { method: "GET", path }, mediaType: EVENT_STREAM } as const;
   const options = { timeoutMs: DEAD_AFTER_MS, ...(signal && { signal }) };
-  return (await client.download(definition, query, options)).content;
-}
-
-/** Parses the peer's events, each of which has one line of `data`. An unfinished one at the end is dropped. */
-async function* messagesOf(
-  content: ReadableStream<Uint8Array>,
-): AsyncGenerator<{ readonly message: Message | undefined; readonly id: string | undefined }, void> {
-  const reader = content.getReader();
-  const decoder = new TextDecoder();
-  let rest = "";
   try {
-    for (let part = await reader.read(); !part.done; part = await reader.read()) {
-      const events = (rest + decoder.decode(part.value, { stream: true })).split("\n\n");
-      rest = events.pop() ?? "";
-      for (const event of events) {
-        const message = parseJson(fieldOf(event, "data: ") ?? "") as Message | undefined;
-        yield { message, id: fieldOf(event, "id: ") };
-      }
-    }
-  } finally {
-    // It rejects with the error that `read` has thrown already.
-    await reader.cancel().catch(() => undefined);
+    return messagesOf(
+      (await client.download(download, { ...query, lastEventId: position }, options)).content,
+    );
+  } catch (error) {
+    const isOlder = error instanceof MeshError && error.details.reason === "NODE_TOO_OLD";
+    if (!isOlder || !("follow" in client)) throw error;
+    return socketMessages(client, { definition, query, isResuming: position !== undefined, signal });
   }
 }
 
-function fieldOf(event: string, prefix: string): string | undefined {
-  return event
-    .split("\n")
-    .find((line) => line.startsWith(prefix))
-    ?.slice(prefix.length);
-}
-
 /** Reports a message that has no items to the callbacks. @throws MeshError with which the peer ends the stream */
-function itemsOf(message: Message | undefined, { onGap, onInterruption }: WatchOptions): readonly unknown[] {
-  if (message?.kind === "changes") return message.changes;
-  if (message?.kind === "event") return [message.event];
-  if (message?.kind === "error")
-    throw new MeshError(message.code, message.detail, { reason: message.reason });
-  if (message?.kind === "gap") onGap?.();
-  if (message?.kind === "interrupted") onInterruption?.(message.interrupted, message.reason);
+function itemsOf(message: Message, { onGap, onInterruption }: WatchOptions): readonly unknown[] {
+  if (message.kind === "changes") return message.changes;
+  if (message.kind === "event") return [message.event];
+  if (message.kind === "error") throw new MeshError(message.code, message.detail, { reason: message.reason });
+  if (message.kind === "gap") onGap?.();
+  if (message.kind === "interrupted") onInterruption?.(message.interrupted, message.reason);
   return [];
 }
 

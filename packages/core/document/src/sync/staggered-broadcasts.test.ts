@@ -48,7 +48,7 @@ test("sends the held updates as one that other peers accept", async () => {
 
   await clock.advance(1_000);
   expect(sent).toHaveLength(1);
-  const [{ update }] = sent;
+  const update = sent[0]?.update ?? new Uint8Array();
   const context = { document: new SharedDocument(), staged: new Map(), isAuthor: () => true };
   expect(inspectUpdate(update, context).verdict).toBe("fit");
   const copy = new Y.Doc();

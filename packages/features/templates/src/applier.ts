@@ -230,10 +230,11 @@ export class Applier {
     });
   }
 
-  /** A rule that a recovery has brought back looks like the owner's. So at first, only one that uses the owner's devices counts. */
+  /** A rule that a recovery has brought back looks like the owner's. So at first, one on the template's own devices does not count. */
   async #isOwners({ name, uses }: RuleInstance): Promise<boolean> {
-    const { hasApplied, rules, template } = this.#components;
-    if (hasApplied && !(await rules.isFrom(name, template))) return true;
+    const { hasApplied, made, rules, template } = this.#components;
+    const mayBeRecovered = !hasApplied && uses.some((device) => made.devices.has(device));
+    if (!mayBeRecovered && !(await rules.isFrom(name, template))) return true;
     return (await this.#adoptedDevices()).some((device) => uses.includes(device));
   }
 

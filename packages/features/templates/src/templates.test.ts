@@ -178,6 +178,14 @@ describe("taking entries out of a template", () => {
 describe("an owner's rule that equals the template's", () => {
   const rules = [{ name: "warn" }];
 
+  it("outlives its entry if it was there before the template", async () => {
+    const { bench, mesh } = await startLab();
+    bench("b").held.add("b-warn");
+    for (const entries of [{ rules }, {}])
+      await mesh.call(setTemplate, { name, labels, prune: true, ...entries });
+    expect(bench("b").steps).toEqual(["save b-warn", "stop b-warn"]);
+  });
+
   it("outlives its entry after the node's label was removed and given back", async () => {
     const { bench, label, save } = await startWith({});
     bench("b").held.add("b-warn");

@@ -14,7 +14,9 @@ const PIN_NOUNS = /^(nodes\/[^/]+\/)?pin(?:s|(-policy|-quotas|-stops?))(?=\/|$)/
 
 /** Translates a path of /api/v2, or its template. Other paths are unchanged. */
 export function v1Path(path: string): string {
-  return path.startsWith(V2) ? V1 + path.slice(V2.length).replace(PIN_NOUNS, "$1gpio$2") : path;
+  if (!path.startsWith(V2)) return path;
+  const rest = path.slice(V2.length);
+  return V1 + rest.replace(PIN_NOUNS, "$1gpio$2").replace(/^keys\/replacement/, "key-replacement");
 }
 
 /** In /api/v1, a PUT may merge. */

@@ -277,7 +277,7 @@ export const dismissRestore = procedure({
   http: { method: "DELETE", path: restore },
 });
 
-const rekeying = "/api/v2/key-replacement";
+const rekeying = "/api/v2/keys/replacement";
 
 export const planRekeying = procedure({
   name: "keys.plan",

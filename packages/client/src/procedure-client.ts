@@ -127,9 +127,8 @@ function requestOf({ name, http }: Route, input: Readonly<Record<string, unknown
   return {
     method,
     path,
-    query: part(true),
+    query: { ...part(true), ...(method === "PATCH" && { [SHALLOW]: true }) },
     ...(hasBody(method) && { body: part(false) }),
-    ...(method === "PATCH" && { query: { [SHALLOW]: true } }),
     accept: mediaType,
   };
 }

@@ -1,5 +1,6 @@
 // Walks every route in the catalog through both versions of the API. A new procedure is covered without a line here.
 import type { Definition } from "@pi-controller/client/procedures";
+import { reportValues } from "@pi-controller/devices/contract";
 import { isInQuery, pathFields } from "@pi-controller/procedures/route";
 import { v1Method, v1Path } from "@pi-controller/procedures/v1";
 import { describe, expect, it } from "vitest";
@@ -133,6 +134,29 @@ describe.each(["v1", "v2"] as const)("a change in /api/%s", (version) => {
       expect(handledIn(await walk(version, others, { user: "ada", query }))).toEqual([]);
     },
   );
+
+  it.each(["dryRun=false", "dryRun=False", "dry_run=0"])("runs with ?%s", async (query) => {
+    const stop = procedures.filter(({ name }) => name === "pins.stop-all");
+    expect(handledIn(await walk(version, stop, { user: "ada", query }))).toEqual(["pins.stop-all"]);
+  });
+
+  it.each([
+    ["dry_run=1", ["devices.report"]],
+    ["dryRun=true", []],
+  ])("takes ?%s for a sensor's reading only if that can be a channel", async (query, handled) => {
+    const reports = procedures
+      .filter(({ name }) => name === "devices.report")
+      .map((each) => ({ ...each, http: { ...reportValues.http, ...each.http } as never }));
+    const api = await startCatalogApi(reports);
+    for (const report of reports) await send(api, version, report, { user: "ada", query });
+    expect(api.handled).toEqual(handled);
+  });
+
+  it("is audited if it ignores a dryRun in its body", async () => {
+    const stop = procedures.filter(({ name }) => name === "pins.stop-all");
+    const results = await walk(version, stop, { user: "ada", bodyOf: () => '{"dryRun":true}' });
+    expect(results["pins.stop-all"]).toMatchObject({ isHandled: true, audited: [{ outcome: "allowed" }] });
+  });
 
   it("does not run with a stale If-Match, unless it compares that itself or is an emergency stop", async () => {
     const others = changes.filter((each) => !("isRevised" in each));

@@ -145,9 +145,11 @@ function refuseUnknownQuery(ctx: Context, route: Route): void {
 
 function takesQuery({ isDerived, isLoose, method, query }: Route, name: string, value: unknown): boolean {
   if (Object.hasOwn(query?.shape ?? {}, name)) return true;
-  if (DRY_RUN.test(name)) return value === "false";
+  // A pump's sensor may have a channel `dry_run`.
+  if (isLoose === true && (name === "dry_run" || !DRY_RUN.test(name))) return true;
+  if (DRY_RUN.test(name)) return /^(false|0)$/i.test(String(value));
   // A procedure's own PATCH is always shallow.
-  return isLoose === true || (name === SHALLOW && method === "PATCH" && isDerived !== true);
+  return name === SHALLOW && method === "PATCH" && isDerived !== true;
 }
 
 /**

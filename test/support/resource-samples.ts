@@ -51,7 +51,7 @@ export const commands: Readonly<Record<string, string>> = {
   "upgrades.upload": UPLOAD,
 };
 
-/** These need real clusters. See the unit tests of their feature, and `editing.test.ts`. */
+/** These need clusters: see `test/simulation/promises/cluster-resources.test.ts`. */
 export const withoutSample = ["quotas.set", "service-offers.set"];
 
 /** A sample that one PUT makes. */

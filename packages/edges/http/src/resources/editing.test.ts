@@ -11,53 +11,6 @@ function editingOf(save: string): Editing {
   return new Editing(resource, named(resource.read), named(save));
 }
 
-describe("a quota", () => {
-  const quota = {
-    cluster: "home",
-    namespace: "shop",
-    name: "ours",
-    isManaged: true,
-    resources: [],
-    defaults: {},
-    cpu: "2",
-    pods: 20,
-  };
-
-  it("is saved as it was read", () => {
-    expect(editingOf("quotas.set").replacement(quota)).toEqual({ cpu: "2", pods: 20 });
-  });
-
-  it("keeps its other limits in a patch", () => {
-    expect(editingOf("quotas.set").patched({ pods: null, memory: "1Gi" }, quota)).toEqual({
-      cpu: "2",
-      memory: "1Gi",
-    });
-  });
-});
-
-describe("an offer of a Service", () => {
-  const names = { toNamespace: "shop", toName: "orders" };
-  const offer = {
-    cluster: "home",
-    service: "db",
-    to: "edge",
-    ...names,
-    network: null,
-    host: "orders.shop",
-    state: "working",
-  };
-
-  it("is saved as it was read", () => {
-    expect(editingOf("service-offers.set").replacement(offer)).toEqual(names);
-  });
-
-  it("loses its network in a patch with null", () => {
-    expect(
-      editingOf("service-offers.set").patched({ network: null }, { ...offer, network: "10.0.0.0/8" }),
-    ).toEqual(names);
-  });
-});
-
 describe("a node's protection that waits for a restart", () => {
   const waiting = { available: true, protected: false, afterRestart: true, problem: null };
 

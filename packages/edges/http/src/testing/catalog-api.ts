@@ -71,15 +71,22 @@ export async function startCatalogApi(served: readonly Definition[] = standIns):
       return { fileName: "file", bytes: 1, content: Readable.from([Buffer.from("x")]) };
     }),
   );
+  return { ...(await startApiOf({ procedures, uploads, downloads })), handled };
+}
+
+/** Serves procedures behind a real gateway, on a free loopback port until the test ends. */
+export async function startApiOf(
+  served: Pick<Parameters<typeof createApi>[0], "downloads" | "procedures" | "uploads">,
+): Promise<Omit<CatalogApi, "handled">> {
   const security = new MemorySecurity();
   const clock = new VirtualClock();
-  const gateway = new Gateway({ security, procedures, clock });
+  const gateway = new Gateway({ security, procedures: served.procedures, clock });
   const basics = { clock: systemClock(), random: seededRandom(1), logger: silentLogger };
   const api = createApi(
-    { ...memoryComponents(), ...basics, security, gateway, procedures, uploads, downloads },
+    { ...memoryComponents(), ...basics, ...served, security, gateway },
     { host: "127.0.0.1", port: 0, version: "0.1.0", limits: { requestBurst: 100_000 } },
   );
   await api.start(new AbortController().signal);
   onTestFinished(() => stopAll([gateway, api]));
-  return { url: api.url(), gateway, security, clock, handled };
+  return { url: api.url(), gateway, security, clock };
 }

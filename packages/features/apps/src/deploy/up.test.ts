@@ -1,12 +1,42 @@
 import { TEST_PASSWORD } from "@pi-controller/feature/testing";
+import { DryRunPassed } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import { certifyApp, deployApp, getAppFiles, listApps, planApp } from "../contract/index.ts";
+import { certifyApp, deleteApp, deployApp, getAppFiles, listApps, planApp } from "../contract/index.ts";
 import { AppMesh, idOf, WIKI, wikiFiles } from "../testing/app-mesh.ts";
 import { GIB } from "../testing/plans.ts";
 
 const ON_A = { ...WIKI, files: wikiFiles(), node: idOf("a") };
 const GARDEN = { room: "garden" };
+
+describe("a dry run", () => {
+  const dryRun = { context: { isDryRun: true } } as const;
+
+  it("leaves a new app undeployed", async () => {
+    const mesh = await AppMesh.of();
+    await expect(mesh.call(deployApp, ON_A, dryRun)).rejects.toThrow(DryRunPassed);
+    await mesh.clock.advance(60_000);
+    const { apps, images, memory } = mesh.machine("a");
+    expect([apps.size, images.size, memory.staged.size, mesh.record()]).toEqual([0, 0, 0, undefined]);
+  });
+
+  it("leaves a running app as it is", async () => {
+    const mesh = await AppMesh.withWiki();
+    const state = () => [mesh.record(), mesh.serving(), mesh.machine("a").starts];
+    const before = state();
+    const changed = { ...WIKI, files: wikiFiles("broken") };
+    await expect(mesh.call(deployApp, changed, dryRun)).rejects.toThrow(DryRunPassed);
+    await expect(mesh.call(deleteApp, { ...WIKI, deleteData: true }, dryRun)).rejects.toThrow(DryRunPassed);
+    await mesh.clock.advance(60_000);
+    expect(state()).toEqual(before);
+  });
+
+  it("finds a port that is taken on the app's node", async () => {
+    const mesh = await AppMesh.of();
+    mesh.machine("a").listening = [{ address: "0.0.0.0", port: 8_080, protocol: "tcp", program: "nginx" }];
+    await expect(mesh.call(deployApp, ON_A, { ...dryRun, at: "b" })).rejects.toThrow("8080");
+  });
+});
 
 describe("a new app", () => {
   it("runs on the named node, under its name", async () => {

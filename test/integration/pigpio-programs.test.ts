@@ -8,6 +8,7 @@ import type { Client } from "@pi-controller/client";
 import type { GpioView } from "@pi-controller/pins/contract";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFailed, onTestFinished } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
+import { examplesInSection } from "../support/examples.ts";
 import { gpiozeroDirectory, gpiozeroFixtures, PYTHON } from "../support/gpiozero-build.ts";
 import { enrolMesh } from "../support/meshes.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
@@ -118,6 +119,21 @@ describe.skipIf(skipWithout(capabilities.pigpioPrograms))("pigpio programs", () 
     expect(await evaluate("adc._spi.transfer([1, 176, 7])")).toEqual([1, 176, 7]);
 
     child.kill("SIGKILL");
+    await allReleased();
+  });
+
+  it("runs the manual's example, in which a button toggles an LED", async () => {
+    const [example] = examplesInSection("docs/guides/pigpio-programs.md", "gpiozero");
+    const { child, evaluate } = startProgram();
+    simulate(owner, []);
+    // Without its last line, which would never return.
+    await evaluate(`exec(${JSON.stringify(example?.text.replace(/pause\(\)$/, ""))})`);
+    await expectPin("GPIO17", { level: "low" });
+    await expectPin("GPIO27", { level: "high" });
+    simulate(owner, ["GPIO27 low"]);
+    await expectPin("GPIO17", { level: "high" });
+    child.stdin.end();
+    simulate(owner, WIRES);
     await allReleased();
   });
 

@@ -61,6 +61,17 @@ it("reports a lock that is held", async () => {
   await failsWith(mesh.locks.acquire({ name: "door" }), "LOCK_HELD");
 });
 
+it.each([
+  ["v2", 412, "NO_OIDC_PROVIDER"],
+  ["v1", 501, "UNIMPLEMENTED"],
+])("reports a missing OpenID provider in /api/%s as %i", async (version, status, reason) => {
+  const { password } = first.access;
+  expect(await first.send("POST", `/api/${version}/oidc-providers/trust`, { password })).toMatchObject({
+    status,
+    body: { reason },
+  });
+});
+
 it("reports a wrong password", async () => {
   await failsWith(
     mesh.apiTokens.create({ name: "ci", expiresInDays: 1, password: "not the right one" }),

@@ -20,6 +20,7 @@ export const errorReasons = {
   WRONG_PASSWORD: "The password or user name is wrong",
   SECOND_FACTOR_NEEDED: "The login needs a `code`, or the change needs a recently verified one",
   SECOND_FACTOR_NOT_SET_UP: "You must set up a second factor first",
+  NO_OIDC_PROVIDER: "This node has no OpenID provider to trust",
   RATE_LIMITED: "Too many requests or wrong guesses. Wait for `Retry-After`",
   DISK_FULL: "A node's disk is full",
 } as const;

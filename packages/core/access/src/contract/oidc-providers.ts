@@ -36,7 +36,7 @@ export const trustOidcProvider = procedure({
   output: providerSchema,
   returns: "The provider is trusted",
   right: { verb: "update", resource: "users" },
-  errors: ["UNIMPLEMENTED", "UNAVAILABLE", "FAILED_PRECONDITION"],
+  errors: ["UNAVAILABLE", "FAILED_PRECONDITION"],
   http: { method: "POST", path: `${providers}/trust` },
 });
 

@@ -10,7 +10,6 @@ import { loginKeyOf } from "../tokens/login-key.ts";
 import { loginNonce, provesSecondFactor, rolesInClaim, secondFactorParameters } from "./id-token.ts";
 import {
   type IdentityClaims,
-  noProvider,
   type OidcOptions,
   OidcProvider,
   type PendingLogin,
@@ -139,7 +138,7 @@ export function createOidcLogins(components: OidcLoginsComponents, options: Oidc
   }
 
   function requireProvider(): OidcProvider {
-    if (configured === undefined) throw noProvider();
+    if (configured === undefined) throw new MeshError("UNIMPLEMENTED", "This node has no OpenID provider");
     if (ownStatement()?.revoked !== true) return configured;
     throw new MeshError("PERMISSION_DENIED", `An admin has revoked ${label}: log in with your password`);
   }

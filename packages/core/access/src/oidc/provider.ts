@@ -281,7 +281,3 @@ function withSecret(client: Client, secret: string): ClientAuth {
 function formEncoded(text: string): string {
   return new URLSearchParams([["", text]]).toString().slice(1);
 }
-
-export function noProvider(): MeshError {
-  return new MeshError("UNIMPLEMENTED", "This node has no OpenID provider");
-}

@@ -245,7 +245,7 @@ describe("TrustedProviders", () => {
       code: "NOT_FOUND",
     });
     const without = new TrustedProviders(components, { provider: undefined });
-    await expect(without.trust(confirmation, admin)).rejects.toMatchObject({ code: "UNIMPLEMENTED" });
+    await expect(without.trust(confirmation, admin)).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
     expect(without.list()).toMatchObject([{ id, issuer: provider.issuer, state: "trusted" }]);
   });
 

@@ -13,7 +13,7 @@ import type { ValidSignatures } from "../tokens/carry-over.ts";
 import { readClaims } from "../tokens/intent-claims.ts";
 import { withOwnAuthority } from "../users/user-rules.ts";
 import { type TrustedProvider, verifyWithKey } from "./id-token.ts";
-import { noProvider, type OidcOptions, OidcProvider, type ProviderComponents } from "./provider.ts";
+import { type OidcOptions, OidcProvider, type ProviderComponents } from "./provider.ts";
 
 export interface TrustedProvidersComponents extends ProviderComponents {
   readonly trust: Pick<Trust, "view" | "sign" | "publish" | "now">;
@@ -82,13 +82,16 @@ export class TrustedProviders {
   /**
    * Trusts this node's provider on all nodes, or adds its current keys if it is trusted already.
    *
-   * @throws MeshError UNIMPLEMENTED without a provider; FAILED_PRECONDITION if another issuer is trusted; as
+   * @throws MeshError FAILED_PRECONDITION without a provider, or if another issuer is trusted; as
    *   `OidcProvider.signingKeys` and `withOwnAuthority`
    */
   async trust({ password }: Confirmation, acting: Acting): Promise<OidcProviderView> {
     const { keyring, store, trust } = this.#components;
     const own = this.#own;
-    if (own === undefined) throw noProvider();
+    if (own === undefined)
+      throw new MeshError("FAILED_PRECONDITION", "This node has no OpenID provider", {
+        reason: "NO_OIDC_PROVIDER",
+      });
     const { issuer, jwksUri, keys } = await new OidcProvider(this.#components, own).signingKeys();
     return withOwnAuthority(keyring, acting, password, async (authority) => {
       requireOnlyIssuer(issuer, trust.view);

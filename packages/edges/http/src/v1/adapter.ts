@@ -1,5 +1,6 @@
 import type { ProcedureDefinition } from "@pi-controller/procedures";
 import { v1Path } from "@pi-controller/procedures/v1";
+import { type ErrorCode, MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
 import { type AnswerSpec, overlay, type RawRequest, type Route, type RouteAnswer } from "../routes/route.ts";
 import { v1Bindings } from "./bindings.ts";
@@ -19,6 +20,9 @@ export interface Adapter {
   /** Translates a request's body, which has not been validated. @throws MeshError */
   readonly body?: (body: unknown, request: RawRequest) => Promise<unknown>;
   readonly answer?: (answer: RouteAnswer, request: RawRequest) => RouteAnswer;
+  readonly error?: (error: MeshError) => MeshError;
+  /** The codes that `error` adds, for the OpenAPI document. */
+  readonly errors?: readonly ErrorCode[];
 }
 
 /** By the operation id in /api/v2. */
@@ -36,10 +40,11 @@ export function adaptedRoutes(routes: readonly Route[], adapters: Adapters = {})
   );
 }
 
-function adapt(route: Route, { answer, body, ignoresQuery, schemas }: Adapter): Route {
+function adapt(route: Route, { answer, body, error, errors, ignoresQuery, schemas }: Adapter): Route {
   let answers: Route["answers"] | undefined;
   return overlay(route, {
     ...(ignoresQuery && { query: undefined }),
+    ...(errors && { errors: [...errors, ...(route.errors ?? [])] }),
     get answers() {
       return (answers ??= releasedAnswers(route.answers, schemas));
     },
@@ -47,8 +52,12 @@ function adapt(route: Route, { answer, body, ignoresQuery, schemas }: Adapter): 
       const readBody = async () =>
         body === undefined ? request.readBody() : body(await request.readBody(), request);
       const query = ignoresQuery ? {} : request.query;
-      const current = withV1Location(asApplied(await route.answer({ ...request, query, readBody }), route));
-      return answer?.(current, request) ?? current;
+      try {
+        const current = withV1Location(asApplied(await route.answer({ ...request, query, readBody }), route));
+        return answer?.(current, request) ?? current;
+      } catch (thrown) {
+        throw error !== undefined && thrown instanceof MeshError ? error(thrown) : thrown;
+      }
     },
   });
 }

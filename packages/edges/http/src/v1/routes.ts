@@ -6,6 +6,7 @@ import type { RawRequest, Route } from "../routes/route.ts";
 import { adaptedRoutes } from "./adapter.ts";
 import { alertAdapters } from "./alerts.ts";
 import { deviceAdapters } from "./devices.ts";
+import { oidcAdapters } from "./oidc.ts";
 import { rightsAdapters } from "./rights.ts";
 import { ruleAdapters } from "./rules.ts";
 
@@ -27,7 +28,13 @@ export function v1Routes(routes: readonly Route[], { openApi, ...components }: C
     ...route,
     answer: async () => ({ status: 200, body: await openApi() }),
   });
-  const adapters = { ...deviceAdapters(read), ...ruleAdapters(read), ...alertAdapters, ...rightsAdapters };
+  const adapters = {
+    ...deviceAdapters(read),
+    ...ruleAdapters(read),
+    ...alertAdapters,
+    ...oidcAdapters,
+    ...rightsAdapters,
+  };
   return adaptedRoutes(routes, adapters).map((route) =>
     route.operationId === "getOpenApi" ? withOwnDocument(route) : route,
   );

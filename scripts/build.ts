@@ -144,13 +144,15 @@ async function updateManual(): Promise<void> {
 }
 
 async function buildPrograms(): Promise<void> {
+  // It needs 300 MB, so it runs while nothing else holds memory.
+  await stopEsbuild();
+  await buildOpenApi();
   await buildChunks();
   await buildCompanions(bundleDirectory);
   warnOfWideSources();
   writeFileSync(join(bundleDirectory, "pi-controller"), LAUNCHER, { mode: 0o755 });
   symlinkSync("pi-controller", join(bundleDirectory, "pictl"));
   cpSync(uiDirectory, join(bundleDirectory, "ui"), { recursive: true });
-  await buildOpenApi();
   for (const name of ["v1.json", "v2.json"])
     cpSync(join(openApiDirectory, name), join(bundleDirectory, "openapi", name));
   copyAddons(bundleDirectory, repositoryRoot);

@@ -6,7 +6,8 @@ import { type Comment, type Node, parse } from "acorn";
 import { simple } from "acorn-walk";
 import type { Constant, Schema, SourceNotes } from "../../packages/edges/http/src/openapi/source-notes.ts";
 
-const PACKAGE = /\/packages\/(?:\w+\/)?([\w-]+)\/src\/.+\.ts$/;
+const REPOSITORY = new URL("../../", import.meta.url).href;
+const PACKAGE = /^packages\/(?:\w+\/)?([\w-]+)\/src\/.+\.ts$/;
 
 const constants = new Map<object, Constant>();
 const fieldComments = new Map<object, string>();
@@ -87,10 +88,10 @@ function textOf(comment: string): string {
 
 registerHooks({
   load(url, context, nextLoad) {
-    const packageName = PACKAGE.exec(url)?.[1];
-    const source = packageName === undefined ? "" : readFileSync(new URL(url), "utf8");
-    if (packageName === undefined || !/^import \* as z from "zod"|Schema = /m.test(source))
-      return nextLoad(url, context);
+    const packageName = PACKAGE.exec(url.replace(REPOSITORY, ""))?.[1];
+    if (packageName === undefined) return nextLoad(url, context);
+    const source = readFileSync(new URL(url), "utf8");
+    if (!/^import \* as z from "zod"|Schema = /m.test(source)) return nextLoad(url, context);
     return { format: "module", source: withNotes(source, packageName), shortCircuit: true };
   },
 });

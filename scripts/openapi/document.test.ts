@@ -72,6 +72,10 @@ describe("descriptions", () => {
     expect(Object.keys(schemas).filter((name) => !schemas[name]?.description)).toEqual([]);
   });
 
+  it("lead from an entry to the field that has it", () => {
+    expect(schemas["Quota"]?.description).toBe("An entry of `QuotaList.items`.");
+  });
+
   it.each([
     ...["ApiTokenView", "AppView", "Device", "DeviceSettings", "DeviceState", "Event", "GpioView", "Job"],
     ...["NodeView", "Problem", "ReservationRequest", "RoleView", "Rule", "Run"],

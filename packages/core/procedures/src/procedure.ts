@@ -77,7 +77,7 @@ export interface HttpBinding<Output extends z.ZodType = z.ZodType> {
    * body otherwise.
    */
   readonly path: string;
-  /** Only the page, `pictl`, other nodes or the set-up need it. The OpenAPI document of /api/v2 leaves it out, and it may change. */
+  /** Only the page, other nodes or the installer need it. The OpenAPI document of /api/v2 leaves it out. */
   readonly isInternal?: true;
   /** The fields that go in the query although the request has a body. */
   readonly inQuery?: readonly string[];

@@ -11,6 +11,7 @@ import {
 
 const labelSchema = z.string().max(100, "must have at most 100 characters");
 
+/** A node that asks to join the mesh. */
 export const pendingNodeSchema = z.object({
   id: nodeIdSchema,
   name: z.string(),

@@ -32,7 +32,7 @@ export const problemSchema = z.object({
   correlationId: z.string(),
   /** The fields of the request that were invalid. */
   fields: z.array(fieldProblemSchema).optional(),
-  /** The `ManualPlace` that explains the error. */
+  /** The place in the manual that explains the error, such as `guides/locks#voters`. */
   manual: z.string().optional(),
 });
 export type Problem = z.infer<typeof problemSchema>;

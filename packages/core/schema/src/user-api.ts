@@ -8,6 +8,7 @@ import {
 } from "./credentials.ts";
 import { displayNameSchema, timestampSchema } from "./primitives.ts";
 
+/** A user and their roles. */
 export const userViewSchema = z.object({
   id: z.string(),
   name: userNameSchema,
@@ -96,6 +97,7 @@ export const secondFactorSetupSchema = z.object({
 });
 export type SecondFactorSetup = z.infer<typeof secondFactorSetupSchema>;
 
+/** Confirms a change with your password and a code of your second factor. */
 export const codeConfirmationSchema = z.strictObject({ code: oneTimeCodeSchema, password: passwordSchema });
 export type CodeConfirmation = z.infer<typeof codeConfirmationSchema>;
 

@@ -36,6 +36,7 @@ export const invitationSchema = z.object({
 });
 export type Invitation = z.infer<typeof invitationSchema>;
 
+/** An invitation with its secret link. */
 const newInvitationSchema = invitationSchema.extend({
   token: z.string(),
   url: z.string().describe("The link. It also works with the address of any other node"),

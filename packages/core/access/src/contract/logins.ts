@@ -69,7 +69,7 @@ export const beginSecondFactor = procedure({
   isSampled: true,
   isOpenBeforeSecondFactor: true,
   errors: ["ALREADY_EXISTS"],
-  http: { method: "POST", path: `${secondFactor}/begin`, isInternal: true },
+  http: { method: "POST", path: `${secondFactor}/begin` },
 });
 
 export const confirmSecondFactor = procedure({
@@ -84,7 +84,7 @@ export const confirmSecondFactor = procedure({
   right: "authenticated",
   isOpenBeforeSecondFactor: true,
   errors: ["ALREADY_EXISTS", "FAILED_PRECONDITION"],
-  http: { method: "POST", path: `${secondFactor}/confirm`, isInternal: true },
+  http: { method: "POST", path: `${secondFactor}/confirm` },
 });
 
 export const verifySecondFactor = procedure({

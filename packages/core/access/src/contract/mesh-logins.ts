@@ -106,7 +106,7 @@ export const logOutToken = procedure({
   idempotency: "none",
   isUntimed: true,
   errors: ["FAILED_PRECONDITION"],
-  http: { method: "POST", path: "/api/v2/api-tokens/log-out", isInternal: true },
+  http: { method: "POST", path: "/api/v2/api-tokens/log-out" },
 });
 
 export const logOutUser = procedure({

@@ -8,6 +8,8 @@ export interface Place {
   readonly io: Io;
   readonly name: string;
   readonly description: string;
+  /** The nearest field around it, such as `DeviceList.items`. */
+  readonly field?: string;
 }
 
 interface Entry {
@@ -44,7 +46,7 @@ export class NamedSchemas {
   add(noted: NotedSchema, place: Place, { isNamed = deservesName(noted) } = {}): JsonSchema {
     const { constant, default: preset, description, ...schema } = withLiftedDescription(noted);
     const own = {
-      io: place.io,
+      ...place,
       name: constant === undefined ? place.name : this.nameOf(constant),
       description: constant?.comment ?? description ?? place.description,
     };
@@ -74,12 +76,19 @@ export class NamedSchemas {
   #withReferences(schema: NotedSchema, place: Place): JsonSchema {
     const { additionalProperties, anyOf, items, oneOf, properties, propertyNames } = schema;
     const { io, name } = place;
-    const field = ([key, part]: readonly [string, NotedSchema]) => [
-      key,
-      this.add(part, { io, name: name + pascalCase(key), description: `The \`${key}\` of \`${name}\`` }),
-    ];
+    const field = ([key, part]: readonly [string, NotedSchema]) => {
+      const description = `The ${code(key)} of ${code(name)}`;
+      return [
+        key,
+        this.add(part, { io, name: name + pascalCase(key), description, field: `${name}.${key}` }),
+      ];
+    };
     const entry = (part: NotedSchema) =>
-      this.add(part, { io, name: entryName(name), description: `An entry of \`${name}\`` });
+      this.add(part, {
+        ...place,
+        name: entryName(name),
+        description: `An entry of ${code(place.field ?? name)}`,
+      });
     return {
       ...schema,
       ...(properties && { properties: Object.fromEntries(Object.entries(properties).map(field)) }),

@@ -16,7 +16,6 @@ export function recoveryRoute(recovery: RecoveryPort): Route {
     method: "POST",
     path: "/api/v2/recovery",
     operationId: "recoverAdmin",
-    isInternal: true,
     tag: "session",
     summary: "Reset an admin's password and second factor, with the emergency kit and this node's reset code",
     description:

@@ -59,7 +59,6 @@ export function setupRoutes({ setup }: { readonly setup: UnclaimedUseCases }): r
     route({
       method: "POST",
       path: "/api/v2/setup",
-      isInternal: true,
       operationId: "setUp",
       tag: "enrolment",
       summary: "Create a mesh with this node and its first admin",
@@ -107,7 +106,6 @@ function restoreRoutes(setup: UnclaimedUseCases): readonly Route[] {
     route({
       ...withBackup,
       path: "/api/v2/setup/restore",
-      isInternal: true,
       operationId: "restoreMesh",
       summary: "Create a mesh from a backup, with this node as its first",
       action: "restore mesh",

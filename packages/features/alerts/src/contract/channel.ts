@@ -105,6 +105,7 @@ export const basicOptionsSchema = channelOptionsSchema.extend({
   topics: z.array(z.enum(BASIC_TOPICS)).min(1).max(BASIC_TOPICS.length),
 });
 
+/** A place that alerts are sent to, and how their delivery is going. */
 export const channelViewSchema = z.object({
   name: channelNameSchema,
   displayName: displayNameSchema.optional(),

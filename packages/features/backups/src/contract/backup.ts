@@ -24,6 +24,7 @@ export const backupSummarySchema = z.object({
 });
 export type BackupSummary = z.infer<typeof backupSummarySchema>;
 
+/** A backup of the mesh. */
 export const backupViewSchema = z.object({
   id: ulidSchema,
   /** The node that made the backup. */
@@ -52,6 +53,7 @@ export const kitViewSchema = z.object({
 });
 export type KitView = z.infer<typeof kitViewSchema>;
 
+/** The state of the emergency kit. */
 export const kitStatusSchema = z.object({
   task: z
     .enum(["create", "confirm", "replace", "check"])
@@ -93,6 +95,7 @@ export const lostNodeSchema = z.object({
 });
 export type LostNode = z.infer<typeof lostNodeSchema>;
 
+/** What is left to do after the mesh was restored. */
 export const restoreStatusSchema = z.object({
   state: z
     .enum(["running", "waiting", "incomplete", "done"])
@@ -235,6 +238,7 @@ export const rekeyResultSchema = z.object({
 });
 export type RekeyResult = z.infer<typeof rekeyResultSchema>;
 
+/** What is left to do after the mesh's keys were replaced. */
 export const rekeyStatusSchema = z.object({
   startedAt: timestampSchema,
   nodes: z.array(z.object({ name: z.string(), state: z.enum(["waiting", "moving", "moved", "left-out"]) })),

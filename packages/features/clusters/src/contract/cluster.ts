@@ -97,6 +97,7 @@ export const nodeFindingSchema = z.object({
 });
 export type NodeFinding = z.infer<typeof nodeFindingSchema>;
 
+/** A node as a member of a Kubernetes cluster. */
 export const clusterNodeViewSchema = z.object({
   node: nodeIdSchema,
   name: nodeNameSchema,
@@ -130,6 +131,7 @@ export const clusterUsageSchema = z.object({
 });
 export type ClusterUsage = z.infer<typeof clusterUsageSchema>;
 
+/** A Kubernetes cluster and its state. */
 export const clusterViewSchema = z.object({
   id: clusterIdSchema,
   description: z.string(),

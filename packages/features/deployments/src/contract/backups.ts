@@ -33,6 +33,7 @@ const dataBackupSchema = z.object({
 });
 export type DataBackup = z.infer<typeof dataBackupSchema>;
 
+/** The backups of a cluster app's data, and their policy. */
 const dataBackupsSchema = z.object({
   items: z.array(dataBackupSchema),
   policy: dataBackupPolicySchema,

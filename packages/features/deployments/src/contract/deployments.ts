@@ -53,7 +53,7 @@ const overruledChangeSchema = z.object({
 });
 export type OverruledChange = z.infer<typeof overruledChangeSchema>;
 
-/** Overruled changes are listed apart, because programs expect distinct numbers and known states in `items`. */
+/** A cluster app's revisions. Overruled changes are listed apart, so that the numbers in `items` are distinct. */
 const historySchema = z.object({
   items: z.array(historyEntrySchema),
   /** Releases before 0.2.0 omit it. */
@@ -77,6 +77,7 @@ export function historyRows({ items, overruled = [] }: History): HistoryRow[] {
   ].sort((a, b) => b.number - a.number);
 }
 
+/** A cluster app with its latest revision and its status. */
 const deploymentSummarySchema = z.object({
   id: z.string(),
   /** The latest revision; null while the deployment is being deleted. */

@@ -39,5 +39,5 @@ export const saveBatch = procedure({
   changes: "configuration",
   isUntimed: true,
   errors: [],
-  http: { method: "POST", path: "/api/v2/save-batches", isInternal: true, maxBodyBytes: LARGE_BODY_BYTES },
+  http: { method: "POST", path: "/api/v2/save-batches", maxBodyBytes: LARGE_BODY_BYTES },
 });

@@ -52,6 +52,7 @@ const changeShape = {
   changedBy: z.string(),
 };
 
+/** A flag with its default value and its overrides. */
 export const flagSchema = z.object({ name: flagNameSchema, ...definitionSchema.shape, ...changeShape });
 export type Flag = z.infer<typeof flagSchema>;
 

@@ -66,6 +66,7 @@ export const channelHistorySchema = z.discriminatedUnion("type", [
 ]);
 export type ChannelHistory = z.infer<typeof channelHistorySchema>;
 
+/** The values of a device or of a node's metrics over time. */
 export const historySchema = z.object({
   /** The node that measured it. */
   node: nodeIdSchema,

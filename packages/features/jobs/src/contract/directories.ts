@@ -17,6 +17,7 @@ export const jobDirectorySchema = z.object({
 });
 export type JobDirectory = z.infer<typeof jobDirectorySchema>;
 
+/** The directories that jobs keep between runs. */
 const directoriesSchema = z.object({ items: z.array(jobDirectorySchema), unreachable: unreachableSchema });
 
 export const listJobDirectories = procedure({

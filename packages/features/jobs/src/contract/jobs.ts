@@ -46,6 +46,7 @@ const waitMs = z.coerce
   .max(5_000)
   .default(0)
   .describe("How long to wait for an update");
+/** Names the nodes that a request has not reached. */
 const reachedSchema = z.object({ unreachable: unreachableSchema });
 
 const STREAMING =

@@ -12,6 +12,7 @@ export const lockNameSchema = z
 export const leaseIdSchema = z.string().regex(/^[A-Za-z0-9._-]{16,128}$/, "must be the id of a lease");
 export const ttlSchema = z.int().min(MIN_TTL_MS).max(MAX_TTL_MS);
 
+/** A lock and its holder. */
 export const heldLockSchema = z.object({
   name: z.string(),
   holder: z.string(),
@@ -25,6 +26,7 @@ export const heldLockSchema = z.object({
 });
 export type HeldLock = z.infer<typeof heldLockSchema>;
 
+/** A lease on a lock, as its holder sees it. */
 export const grantSchema = z.object({
   name: z.string(),
   /** The secret that renews and releases the lease. */

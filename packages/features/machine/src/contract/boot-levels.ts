@@ -14,6 +14,7 @@ const bootPinSchema = z.object({
 });
 export type BootPin = z.infer<typeof bootPinSchema>;
 
+/** The outputs that the firmware of a node switches off at boot. */
 export const nodeBootLevelsSchema = z.object({
   enabled: z.boolean(),
   items: z.array(bootPinSchema).readonly(),

@@ -7,6 +7,7 @@ export * from "./boot-levels.ts";
 export * from "./doctor.ts";
 export * from "./interfaces.ts";
 
+/** Whether a node's system partition is read-only. */
 export const nodeProtectionSchema = systemProtectionSchema.extend({
   /** Why this node cannot be made read-only or restarted remotely; omitted if it can. */
   obstacle: z.string().optional(),

@@ -5,6 +5,7 @@ import { interfaceChangeSchema, interfaceStateSchema } from "./interface-types.t
 
 export { headerInterfaces, type InterfaceState } from "./interface-types.ts";
 
+/** Which interfaces of a node are on, such as I2C and SPI. */
 export const nodeInterfacesSchema = z.object({
   /** Empty on a machine without a config.txt. */
   items: z.array(interfaceStateSchema).readonly(),

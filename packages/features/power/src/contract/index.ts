@@ -64,6 +64,7 @@ const selectionSchema = z.strictObject({
 });
 export type NodeSelection = z.infer<typeof selectionSchema>;
 
+/** The nodes to restart or shut down, and your password. */
 const confirmedSelectionSchema = selectionSchema.extend({ password: passwordSchema });
 const path = "/api/v2/power";
 

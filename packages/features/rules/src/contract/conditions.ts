@@ -115,10 +115,9 @@ const level4 = z
   .overwrite(withStandardMidnight)
   .meta({ id: "ConditionLevel4" });
 
-/**
- * The levels are spelled out instead of recursive, so that no input can exhaust the stack and every tool that walks a schema
- * comes to an end. Their ids make JSON Schema define each level once.
- */
+// The levels are spelled out instead of recursive, so that no input can exhaust the stack and every tool that walks a schema
+// comes to an end. Their ids make JSON Schema define each level once.
+/** A test, or a group of further conditions. */
 export const conditionSchema = groupOf(
   groupOf(groupOf(level4, "ConditionLevel3"), "ConditionLevel2"),
   "Condition",

@@ -61,6 +61,7 @@ const templateNodeSchema = z.object({
 });
 export type TemplateNode = z.infer<typeof templateNodeSchema>;
 
+/** The devices and rules that every node with certain labels gets. */
 export const templateSchema = z.object({
   name,
   labels: z.record(z.string(), z.string()),

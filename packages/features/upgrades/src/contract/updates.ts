@@ -39,6 +39,7 @@ export const releaseViewSchema = z.object({
 });
 export type ReleaseView = z.infer<typeof releaseViewSchema>;
 
+/** Whether there is a new release of Pi-Controller. */
 export const updateStatusSchema = z.object({
   enabled: z.boolean(),
   /** While checks are off, the default address. Null if this build has none. */

@@ -53,6 +53,7 @@ export const storedViewSchema = z.object({
   items: z.array(z.union([deviceNameSchema, z.object(itemFieldsSchema.shape)])),
 });
 
+/** An arrangement of tiles and charts. */
 const viewSchema = storedViewSchema.extend({
   /** The devices and users that it names, but that do not exist. Only for those who may change the view. */
   warnings: z.array(z.string()).optional(),

@@ -75,6 +75,7 @@ export const stopListSchema = z.object({
 });
 export type StopList = z.infer<typeof stopListSchema>;
 
+/** A namespace's quota of pins and devices, and its use. */
 export const gpioQuotaViewSchema = z.object({
   ...gpioQuotaSchema.shape,
   /** The namespace's current usage, as far as this peer knows. */

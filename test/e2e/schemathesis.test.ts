@@ -3,6 +3,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import type { OpenApiDocument } from "../../packages/edges/http/src/openapi/document.ts";
 import { createDemoHome } from "../../scripts/demo/home.ts";
 import { repositoryRoot } from "../../scripts/processes.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
@@ -19,6 +20,7 @@ const WITHIN_MS = 1_200_000;
 
 /** Once one of these succeeds, there is no peer, or no valid login, for the other routes. */
 const END_THE_RUN = [
+  "apiTokensLogOut",
   "clockConfirm",
   "keysStart",
   "loginsRevokeAll",
@@ -101,7 +103,13 @@ describe.skipIf(skipWithout(capabilities.schemathesis))("Schemathesis", () => {
     });
     const { items } = (await ask("/api/v2/api-tokens")).body as { items: { name: string }[] };
     keeps = [peer.access.userName, ...items.map(({ name }) => name)].join();
-    writeFileSync(join(directory, "openapi.json"), JSON.stringify((await ask("/api/v2/openapi.json")).body));
+    const document = (await ask("/api/v2/openapi.json")).body as OpenApiDocument;
+    // With a default answer, Schemathesis would accept every status. Here it stands only for refusals.
+    for (const { responses } of Object.values(document.paths).flatMap((methods) => Object.values(methods))) {
+      Object.assign(responses, { "4XX": responses["default"] });
+      delete responses["default"];
+    }
+    writeFileSync(join(directory, "openapi.json"), JSON.stringify(document));
   });
   afterAll(() => cleanup.run());
 

@@ -13,12 +13,11 @@ KEPT = os.environ["PEER_KEEPS"].split(",")
 # Every fourth request of an operation stays as it was generated.
 UNCHANGED_EVERY = 4
 LONGEST_WAIT_MS = 100
-# The right answers of a peer that reaches no other machine, and has no OpenID provider.
-EXPECTED = {
-    ("POST /api/v2/k3s-releases", 503),
-    ("POST /api/v2/mqtt/discover", 503),
-    ("POST /api/v2/nodes/{id}/provision", 503),
-    ("POST /api/v2/oidc-providers/trust", 501),
+# These need another machine, so 503 is right. With the start of its `detail`.
+UNREACHABLE = {
+    "POST /api/v2/k3s-releases": "Download from ",
+    "POST /api/v2/mqtt/discover": "Cannot connect to ",
+    "POST /api/v2/nodes/{id}/provision": "Could not connect to ",
 }
 
 calls = collections.Counter()
@@ -79,7 +78,10 @@ def before_call(_context, case, _kwargs):
 
 @schemathesis.hook
 def filter_failure(_context, failure, case, response):
-    return not isinstance(failure, ServerError) or (case.operation.label, response.status_code) not in EXPECTED
+    detail = UNREACHABLE.get(case.operation.label)
+    if not isinstance(failure, ServerError) or response.status_code != 503 or detail is None:
+        return True
+    return not response.json()["detail"].startswith(detail)
 
 
 @schemathesis.hook

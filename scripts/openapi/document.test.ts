@@ -33,7 +33,8 @@ const answersOf = ({ responses }: Operation) =>
 const bodiesOf = (operation: Operation) =>
   [answersOf(operation), jsonOf(operation.requestBody?.content)].flat();
 const parametersOf = (operation: Operation | undefined) => operation?.parameters.map((each) => each["name"]);
-const pathOf = (procedure: string) => definitions.find(({ name }) => name === procedure)?.http?.path ?? "";
+const httpOf = (procedure: string) =>
+  definitions.find(({ name }) => name === procedure)?.http ?? { method: "", path: "" };
 
 /** The names of the schemas that a part of the document refers to, directly or not. */
 function reachedFrom(part: unknown, found = new Set<string>()): ReadonlySet<string> {
@@ -129,13 +130,21 @@ describe("the routes", () => {
     expect(errorsOf(paths[path]?.[method]?.parameters[0]?.["schema"], name)).toEqual([]);
   });
 
-  it.each(resources.map(({ remove, save }) => [pathOf(save), remove]))(
-    "treat %s as a resource",
-    (path, remove) => {
-      const methods = paths[path] ?? {};
-      expect(methods["get"]?.responses[200]?.headers).toHaveProperty("ETag");
-      for (const method of remove === undefined ? ["put", "patch"] : ["put", "patch", "delete"])
-        expect(parametersOf(methods[method]), method).toEqual(expect.arrayContaining(["dryRun", "If-Match"]));
+  it.each(resources.map(({ save }) => httpOf(save).path))("treat %s as a resource", (path) => {
+    expect(paths[path]?.["get"]?.responses[200]?.headers).toHaveProperty("ETag");
+    for (const method of ["put", "patch"])
+      expect(parametersOf(paths[path]?.[method]), method).toEqual(
+        expect.arrayContaining(["dryRun", "If-Match"]),
+      );
+  });
+
+  it.each(resources.flatMap(({ remove }) => remove ?? []))(
+    "let %s be tried, and be conditional",
+    (remove) => {
+      const { method, path } = httpOf(remove);
+      expect(parametersOf(paths[path]?.[method.toLowerCase()])).toEqual(
+        expect.arrayContaining(["dryRun", "If-Match"]),
+      );
     },
   );
 

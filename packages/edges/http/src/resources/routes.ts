@@ -129,7 +129,8 @@ class ServedResource {
   }
 
   removing(route: Route): Route {
-    return withDryRun(route, (request) =>
+    const headers = [...new Set(["If-Match", ...(route.headers ?? [])] as const)];
+    return withDryRun(overlay(route, { headers }), (request) =>
       this.#inTurn(request, (own) => forward(route, own, () => this.#requireCurrent(own, own.query))),
     );
   }

@@ -152,6 +152,15 @@ describe.each(["v1", "v2"] as const)("a change in /api/%s", (version) => {
     expect(api.handled).toEqual(handled);
   });
 
+  it("is audited if it is a preview that its body asks for", async () => {
+    const previews = changes.filter(({ http, input }) => http?.method === "POST" && "dryRun" in input.shape);
+    const bodyOf = () => '{"dryRun":true}';
+    const results = Object.values(await walk(version, previews, { user: "ada", bodyOf }));
+    const handled = results.filter(({ isHandled }) => isHandled);
+    expect(handled).not.toEqual([]);
+    expect(handled.filter(({ audited }) => audited.length === 0)).toEqual([]);
+  });
+
   it("is audited if it ignores a dryRun in its body", async () => {
     const stop = procedures.filter(({ name }) => name === "pins.stop-all");
     const results = await walk(version, stop, { user: "ada", bodyOf: () => '{"dryRun":true}' });

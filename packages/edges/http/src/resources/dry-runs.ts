@@ -35,7 +35,8 @@ export function withDryRun(route: Route, answer: Route["answer"], moreQuery: z.Z
       });
     },
     answer(request) {
-      if (isSwitchedOn(request, "dryRun")) request.noteDryRun();
+      // A preview that a body can ask for stays in the audit log, since it may open a backup or check a key.
+      if (isSwitchedOn(request, "dryRun") && ownDryRunOf(route) !== "body") request.noteDryRun();
       return answer(request);
     },
   });

@@ -67,7 +67,6 @@ function routeOf(definition: ProcedureDefinition, http: HttpBinding, components:
     async answer(request) {
       queryTypes ??= typesOf(spec.query);
       const input = await inputOf(withLooseBody(request, definition), spec, queryTypes);
-      if (input["dryRun"] === true && "dryRun" in definition.input.shape) request.noteDryRun();
       let facts: CallFacts = {};
       const dispatch = (options?: GatewayCallOptions) =>
         gateway.dispatch(request.caller, definition, input, {

@@ -85,7 +85,7 @@ describe("server-sent events", () => {
     expect((await fetch(url + EVENTS)).status).toBe(429);
     const socket = new WebSocket(url.replace("http", "ws") + PINS, { headers: asUser("ada") });
     expect(
-      await new Promise((resolve) => socket.on("close", (_code, reason) => resolve(`${reason}`))),
+      await new Promise((resolve) => socket.on("close", (_code, reason) => resolve(reason.toString()))),
     ).toMatch("at most 1 streams");
     response.destroy();
     await vi.waitUntil(() => gpio.followers[0]?.closed);

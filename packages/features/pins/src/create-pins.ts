@@ -13,7 +13,7 @@ import {
 } from "@pi-controller/hardware";
 import type { Implementation } from "@pi-controller/procedures";
 import type { Service, UnsyncedPage } from "@pi-controller/runtime";
-import type { Board } from "@pi-controller/schema";
+import type { Board, NodeId } from "@pi-controller/schema";
 import { type PinBackups, pinBackups } from "./backup/pin-backups.ts";
 import { reservationsCollection, reservationsIn, stopsCollection } from "./collections.ts";
 import { channelProcedure } from "./mesh/channel-requests.ts";
@@ -96,14 +96,7 @@ export function createPins(components: PinsComponents, options: { readonly bootE
   const { self } = components.network;
   const others = () => nodes.all().filter((id) => id !== self);
   const stored = new StoredAtStart({ own, seal });
-  const settings = new AgreedSettings(
-    { ...components, mesh, own, otherDocuments: () => others().map((id) => documents.node(id)) },
-    { self },
-  );
-  // Every node records a mesh-wide stop, and that must not crowd out the confirmations.
-  settings.observe(() => {
-    if (settings.stops().length > 0) documentSync.staggerBroadcasts();
-  });
+  const settings = agreedSettings(components, others);
   const check = stopCheck({ ...components, documents: documentSync, otherMembers: others });
   let service: OwnerService | undefined;
   let newerCopy: NewerCopy | undefined;
@@ -213,4 +206,18 @@ function stopsOf(service: () => OwnerService | undefined) {
     unpublishedStops: () => service()?.unpublishedStops() ?? [],
     ownStops: () => service()?.ownStops(),
   };
+}
+
+function agreedSettings(components: PinsComponents, others: () => readonly NodeId[]): AgreedSettings {
+  const { documents, documentSync, network } = components;
+  const { mesh, own } = documents;
+  const settings = new AgreedSettings(
+    { ...components, mesh, own, otherDocuments: () => others().map((id) => documents.node(id)) },
+    { self: network.self },
+  );
+  // Every node records a mesh-wide stop, and that must not crowd out the confirmations.
+  settings.observe(() => {
+    if (settings.stops().length > 0) documentSync.staggerBroadcasts();
+  });
+  return settings;
 }

@@ -59,8 +59,9 @@ export async function serveEvents(
 /** In base64url, an id fits into a header and a URL, and a cursor from another node cannot add a line. */
 const idOf = (position: string): string => Buffer.from(position).toString("base64url");
 
-function positionOf(id: unknown): string | undefined {
-  return id === undefined || id === "" ? undefined : Buffer.from(String(id), "base64url").toString();
+function positionOf(given: unknown): string | undefined {
+  const id: unknown = Array.isArray(given) ? given.at(-1) : given;
+  return typeof id === "string" && id !== "" ? Buffer.from(id, "base64url").toString() : undefined;
 }
 
 /** One client's response. The server closes a connection whose client has stopped reading; see `stalledTimeoutMs`. */

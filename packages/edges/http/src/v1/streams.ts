@@ -9,7 +9,7 @@ const DEVICE_CHANGES = "/api/v1/device-changes";
 /** Finds the source of a WebSocket of /api/v1. */
 export function v1Source(sources: readonly StreamSource[], path: string): StreamSource | undefined {
   const source = sources.find((each) => v1Path(each.path) === path);
-  return source !== undefined && path === DEVICE_CHANGES ? withKinds(source as OneWaySource) : source;
+  return source !== undefined && path === DEVICE_CHANGES ? withKinds(source) : source;
 }
 
 function withKinds(source: OneWaySource): OneWaySource {

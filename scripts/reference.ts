@@ -14,7 +14,7 @@ import { limitsPage } from "./reference/limits.ts";
 import { rightsPage } from "./reference/rights.ts";
 import { routeTable } from "./reference/route-table.ts";
 import { routesPage } from "./reference/routes.ts";
-import { sdkStreams, sdkTypes } from "./reference/sdk-exports.ts";
+import { sdkResources, sdkStreams, sdkTypes } from "./reference/sdk-exports.ts";
 import { settingsPage } from "./reference/settings.ts";
 
 const openApi = await loadPublicDocument();
@@ -29,6 +29,7 @@ const files: Readonly<Record<string, string>> = {
   "docs/reference/limits.md": limitsPage(),
   "docs/reference/rights.md": rightsPage(),
   "docs/reference/routes.md": routesPage(openApi),
+  "packages/client/src/generated/resources.ts": sdkResources(),
   "packages/client/src/generated/routes.ts": routeTable(),
   "packages/client/src/generated/streams.ts": sdkStreams(),
   "packages/client/src/generated/types.ts": sdkTypes(),

@@ -57,6 +57,10 @@ describe("names", () => {
     expect(Object.entries(schemas).filter(hasAnonymous)).toEqual([]);
   });
 
+  it("do not number the forms of a value", () => {
+    expect(Object.keys(schemas).filter((name) => /Form\d/.test(name))).toEqual([]);
+  });
+
   it.each([
     ["/api/v2/devices", "DeviceList"],
     ["/api/v2/devices/{name}", "Device"],
@@ -65,6 +69,24 @@ describe("names", () => {
     expect(paths[path]?.["get"]?.responses[200]?.content?.["application/json"]?.schema).toMatchObject(
       named(name),
     );
+  });
+});
+
+describe("a resource's PUT and PATCH", () => {
+  const methodsOf = ({ save }: (typeof resources)[number]) => paths[httpOf(save).path] ?? {};
+
+  it.each(resources)("are named alike for $title", (resource) => {
+    const { patch, put } = methodsOf(resource);
+    expect(put?.operationId).toMatch(/Save/);
+    expect(patch?.operationId).toBe(put?.operationId.replace("Save", "Patch"));
+  });
+
+  it("share their names with no other operation", () => {
+    expect(new Set(routes.map(({ operation }) => operation.operationId)).size).toBe(routes.length);
+  });
+
+  it.each(resources)("do not say that a PATCH creates $title", (resource) => {
+    expect(methodsOf(resource)["patch"]?.["summary"]).not.toMatch(/create|replace/i);
   });
 });
 

@@ -175,7 +175,7 @@ export const examples: Readonly<Record<string, Example>> = {
   devicesCreate: { body: { name: "pump", node: "pi-a", ...pumpSettings }, answer: pump },
   devicesList: { parameters: { room: "Garden" }, answer: { items: [pump] } },
   devicesGet: { parameters: { name: "pump" }, answer: pump },
-  devicesUpdate: {
+  devicesPatch: {
     parameters: { name: "pump" },
     body: { displayName: "Well pump" },
     answer: { ...pump, displayName: "Well pump", settings: { ...pumpSettings, displayName: "Well pump" } },
@@ -206,7 +206,7 @@ export const examples: Readonly<Record<string, Example>> = {
   rulesCreate: { body: ruleSpec, answer: rule },
   rulesList: { parameters: { device: "pump" }, answer: { items: [rule] } },
   rulesGet: { parameters: { name: "water" }, answer: rule },
-  rulesUpdatePatch: {
+  rulesPatch: {
     parameters: { name: "water" },
     body: { enabled: false },
     answer: { ...rule, enabled: false, status: "disabled" },

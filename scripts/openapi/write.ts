@@ -48,5 +48,9 @@ const documents = {
     typeNames,
   }),
 };
+// A number says nothing, and would change with the order of a union.
+const numbered = Object.keys(documents.v2.components.schemas).filter((name) => /Form\d/.test(name));
+if (numbered.length > 0)
+  throw new Error(`Put each of these into a constant whose name ends with Schema: ${numbered.join(", ")}`);
 for (const [api, document] of Object.entries(documents))
   writeFileSync(join(process.argv[2] ?? "", `${api}.json`), JSON.stringify(document));

@@ -45,7 +45,9 @@ const TEST_ROUTES = "/api/v2/things";
 export function routesPage(document: OpenApiDocument): string {
   const features = Object.entries(contracts).map(([name, contract]) => {
     const exported: readonly unknown[] = Object.values(contract);
-    const routes = definitions.filter((definition) => exported.includes(definition)).map(routeOf);
+    const routes = definitions
+      .filter((definition) => exported.includes(definition))
+      .flatMap((definition) => routesOf(definition, document));
     return { title: titleOf(name), routes };
   });
   const sections = [...features, { title: "Logins, setup and other routes", routes: plainRoutes() }]
@@ -58,11 +60,29 @@ function resourcesSection(): string {
   const paths = resources.map(
     ({ save }) => definitions.find(({ name }) => name === save)?.http?.path ?? save,
   );
-  const note = "With `?shallow=true`, a `PATCH` that is listed below does not merge nested objects.";
+  const note =
+    "With `?shallow=true`, a `PATCH` whose query has that field does not merge nested objects. The others also need the right to read.";
   return section(
     "Resources",
     `These all take \`GET\`, \`PUT\` and \`PATCH\`: ${codeList(paths.toSorted())}. ${note}`,
   );
+}
+
+/** A procedure that saves a resource has several routes. */
+function routesOf(definition: Definition, { paths }: OpenApiDocument): readonly DocumentedRoute[] {
+  const route = routeOf(definition);
+  const resource = resources.find(({ save }) => save === definition.name);
+  if (resource === undefined) return [route];
+  const read = definitions.find(({ name }) => name === resource.read && resource.within !== undefined);
+  const methods = [
+    ...(read === undefined ? [] : [{ ...routeOf(read), path: route.path }]),
+    { ...route, method: "PUT" },
+    { ...route, method: "PATCH" },
+  ];
+  return methods.map((each) => ({
+    ...each,
+    summary: (paths[each.path]?.[each.method.toLowerCase()]?.["summary"] ?? each.summary) as string,
+  }));
 }
 
 export function routeOf(definition: Definition): DocumentedRoute {

@@ -4,11 +4,11 @@ import os
 
 import pytest
 from mesh_api import AuthenticatedClient, models
-from mesh_api.api.devices import devices_get, devices_list, devices_update_replace
+from mesh_api.api.devices import devices_get, devices_list, devices_save
 from mesh_api.api.jobs import jobs_list
 from mesh_api.api.nodes import nodes_list
 from mesh_api.api.pins import pins_release, pins_reserve, pins_write
-from mesh_api.api.rules import rules_get, rules_list, rules_update
+from mesh_api.api.rules import rules_get, rules_list, rules_save
 from mesh_api.api.views import views_get
 
 
@@ -36,10 +36,10 @@ def test_filters_by_the_name_of_a_node(client):
 def test_edits_a_rule_and_is_refused_a_stale_save(client):
     read = rules_get.sync_detailed("welcome-home", client=client)
     read.parsed.actions[0].for_seconds = 90
-    body = models.RulesUpdateRequest.from_dict(read.parsed.to_dict())
+    body = models.RulesSaveRequest.from_dict(read.parsed.to_dict())
 
     def save():
-        return rules_update.sync("welcome-home", client=client, body=body, if_match=read.headers["ETag"])
+        return rules_save.sync("welcome-home", client=client, body=body, if_match=read.headers["ETag"])
 
     assert save().actions[0].for_seconds == 90
     assert save().reason == "STALE_REVISION"
@@ -47,8 +47,8 @@ def test_edits_a_rule_and_is_refused_a_stale_save(client):
 
 def test_saves_every_device_as_it_was_read(client):
     for device in devices_list.sync(client=client).items:
-        body = models.DevicesUpdateReplaceRequest.from_dict(device.to_dict())
-        assert devices_update_replace.sync(device.name, client=client, body=body).settings == device.settings
+        body = models.DevicesSaveRequest.from_dict(device.to_dict())
+        assert devices_save.sync(device.name, client=client, body=body).settings == device.settings
 
 
 def test_drives_a_pin_of_another_node(client):

@@ -16,7 +16,7 @@ export async function pacedFetch(url: string, init: RequestInit, requestsPerSeco
 
 /** The body of a response. Server-sent events have no end, so only their first part is read. */
 export async function textOf(response: Response): Promise<string> {
-  if (response.headers.get("content-type") !== "text/event-stream") return response.text();
+  if (!response.headers.get("content-type")?.startsWith("text/event-stream")) return response.text();
   for await (const chunk of response.body ?? []) return Buffer.from(chunk).toString();
   return "";
 }

@@ -13,6 +13,14 @@ export interface ChangeOptions extends CallOptions {
   readonly idempotencyKey?: string;
 }
 
+export interface DryRunOption {
+  /**
+   * Only checks a change, and returns a preview or null. It never runs: one that cannot be tried fails with INVALID_ARGUMENT, or
+   * with UNIMPLEMENTED on a node up to release 0.3.0.
+   */
+  readonly dryRun: boolean;
+}
+
 export interface ProcedureOptions extends ChangeOptions {
   /** The revision that a change is based on. It fails with FAILED_PRECONDITION if the revision has changed. */
   readonly ifMatch?: string;

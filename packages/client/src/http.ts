@@ -4,9 +4,17 @@ import {
   type ReceivedRelayResponse,
 } from "@pi-controller/procedures/relay";
 import { EVENT_STREAM, type HttpMethod, JSON_LINES } from "@pi-controller/procedures/route";
-import { fieldProblems, MeshError, parseJson, problemText, RECENT_CODE_FIELD } from "@pi-controller/schema";
+import { V2 } from "@pi-controller/procedures/v1";
+import {
+  fieldError,
+  fieldProblems,
+  MeshError,
+  parseJson,
+  problemText,
+  RECENT_CODE_FIELD,
+} from "@pi-controller/schema";
 import type * as z from "zod";
-import type { CallOptions } from "./call-options.ts";
+import type { CallOptions, DryRunOption } from "./call-options.ts";
 import { authorizationOf, type ClientCredentials } from "./credentials.ts";
 import type { ClientFetch, ClientRequest, ClientResponse } from "./fetch-types.ts";
 import { jsonLines } from "./json-lines.ts";
@@ -32,6 +40,8 @@ export interface HttpRequest {
   readonly accept?: string | undefined;
   /** Statuses besides 2xx that do not count as errors. */
   readonly alsoAccept?: readonly number[];
+  /** It would mean something else in /api/v1, and is never sent there. */
+  readonly needsV2?: boolean;
 }
 
 /** A request whose method and headers the caller has chosen. */
@@ -70,6 +80,8 @@ interface HttpComponents {
   readonly fetch: ClientFetch;
   readonly clock: ClientClock;
 }
+
+type AnyOptions = CallOptions & Partial<DryRunOption>;
 
 /** The fields of a request that make the peer hash a password. */
 const HASHED_FIELDS = ["password", "newPassword", "piPassword"] as const;
@@ -132,14 +144,15 @@ export class HttpConnection {
   async #sendOnce<Schema extends z.ZodType>(
     request: HttpRequest,
     schema: Schema | undefined,
-    call: CallOptions,
+    call: AnyOptions,
   ): Promise<HttpAnswer<z.infer<Schema>>> {
     const readAll = async (response: ClientResponse) => ({ response, text: await response.text() });
     const { response, text } = await this.#exchange(request, call, readAll);
     const sent = response.ok && request.accept !== undefined ? text : parseJson(text || "null");
     const body = this.#isOnV1 ? withWholeRights(sent) : sent;
     if (!response.ok && !request.alsoAccept?.includes(response.status)) throw errorOf(response, body);
-    const parsed = schema && parseAnswer(schema, body);
+    const hasNoPreview = call.dryRun && response.status === 204;
+    const parsed = hasNoPreview ? undefined : schema && parseAnswer(schema, body);
     // A proxy or a captive portal may answer with a page of its own, or with nothing.
     const isMissing = body === undefined || (body === null && text === "" && response.status === 200);
     if (parsed === undefined ? isMissing : !parsed.success) {
@@ -236,18 +249,19 @@ export class HttpConnection {
   /** Sends a request and runs `consume` on its response, both within the timeout. */
   async #exchange<T>(
     request: AnyRequest,
-    { signal, timeoutMs = this.#timeoutOf(request) }: CallOptions,
+    { dryRun, signal, timeoutMs = this.#timeoutOf(request) }: AnyOptions,
     consume: (response: ClientResponse, timeout: RequestTimeout) => Promise<T>,
   ): Promise<T> {
     const { clock } = this.#components;
     const { baseUrl, credentials } = this.#options;
+    const sent = dryRun ? asDryRun(request) : request;
     const authorization = await authorizationOf(
       request.bearer === undefined ? credentials : { bearer: request.bearer },
     );
     const timeout = new RequestTimeout(clock, timeoutMs, signal);
     timeout.start();
     try {
-      return await consume(await this.#respond(request, authorization, timeout.signal), timeout);
+      return await consume(await this.#respond(sent, authorization, timeout.signal), timeout);
     } catch (error) {
       if (error instanceof MeshError) throw error;
       throw timeout.errorOf(error, `The peer at ${baseUrl.host} cannot be reached`);
@@ -272,18 +286,24 @@ export class HttpConnection {
         credentials: "same-origin",
         redirect: sent.redirect ?? "error",
       });
-    const needsV2 = request.accept === EVENT_STREAM;
+    const { needsV2 = request.accept === EVENT_STREAM } = request;
     if (this.#isOnV1 && !needsV2) return send(v1Request(request));
     const response = await send(request);
     if (!lacksV2(request.path, response)) return response;
     await response.text();
-    if (needsV2)
-      throw new MeshError("UNIMPLEMENTED", "Upgrade this node to watch it", { reason: "NODE_TOO_OLD" });
+    if (needsV2) throw new MeshError("UNIMPLEMENTED", "Upgrade this node first", { reason: "NODE_TOO_OLD" });
     const fromV1 = await send(v1Request(request));
     // The same refusal may mean that a proxy has removed the header.
     this.#isOnV1 ||= fromV1.status !== response.status;
     return fromV1;
   }
+}
+
+/** Only /api/v2 refuses a dry run that it cannot make. A function, or an older node, would make the change. */
+function asDryRun(request: AnyRequest): AnyRequest {
+  if (!request.path.startsWith(V2) || request.redirect === "manual")
+    throw fieldError("Invalid option: dryRun", "dryRun", "is not supported by this request");
+  return { ...request, needsV2: true, query: { ...request.query, dryRun: true } };
 }
 
 function unexpectedResponse({ method, path }: HttpRequest, problem: string): MeshError {

@@ -13,7 +13,7 @@ export type {
   PeopleClient,
   SessionClient,
 } from "./access-client.ts";
-export type { CallOptions, ChangeOptions, ProcedureOptions } from "./call-options.ts";
+export type { CallOptions, ChangeOptions, DryRunOption, ProcedureOptions } from "./call-options.ts";
 export type { ClientOptions } from "./connection.ts";
 export { type Client, createClient, type EventListQuery } from "./create-client.ts";
 export type { ClientCredentials } from "./credentials.ts";

@@ -2,6 +2,7 @@ import { VERSION_HEADER } from "@pi-controller/procedures/v1";
 import { expect, it } from "vitest";
 import { createCoreClient } from "./core-client.ts";
 import * as routes from "./generated/routes.ts";
+import { meshMethods } from "./procedures.ts";
 
 const PROBLEM = { "content-type": "application/problem+json" };
 
@@ -78,4 +79,20 @@ it("opens a stream of /api/v1 at once if the first handshake fails, and reports 
   stream.close();
   expect(states).not.toContain("waiting");
   expect(paths).toEqual(["/api/v2/device-changes", "/api/v1/device-changes"]);
+});
+
+it("never sends a dry run to /api/v1, where it would be a real change", async () => {
+  const { client, requests } = refusedWith(PROBLEM);
+  const options = { dryRun: true, timeoutMs: 1_000 };
+  const tryIt = () => client.call(routes.updateDevice, { name: "pump", room: "Shed" }, options);
+  await expect(tryIt()).rejects.toMatchObject({ reason: "NODE_TOO_OLD" });
+  await client.call(routes.listStops, {});
+  await expect(tryIt()).rejects.toMatchObject({ reason: "NODE_TOO_OLD" });
+  expect(requests.filter((request) => request.includes("/v1/"))).toEqual(["GET /api/v1/gpio-stops"]);
+});
+
+it.each(["save", "patch"] as const)("never sends a %s to /api/v1, which has other rules", async (method) => {
+  const { client, requests } = refusedWith(PROBLEM);
+  await expect(meshMethods(client).devices[method]({ name: "pump" })).rejects.toThrow("Upgrade this node");
+  expect(requests).toHaveLength(1);
 });

@@ -120,16 +120,17 @@ function emptyListOr(error: unknown, procedure: string): object {
 
 function requestOf({ name, http }: Route, input: Readonly<Record<string, unknown>>): HttpRequest {
   if (http === undefined) throw new MeshError("UNIMPLEMENTED", `${name} is not available over HTTP`);
-  const { method, mediaType } = http;
+  const { isOfResource, method, mediaType } = http;
   const { others, path } = pathOf(name, http.path, input);
   const part = (isQuery: boolean) =>
     Object.fromEntries(Object.entries(others).filter(([field]) => isInQuery(http, field) === isQuery));
   return {
     method,
     path,
-    query: { ...part(true), ...(method === "PATCH" && { [SHALLOW]: true }) },
+    query: { ...part(true), ...(method === "PATCH" && !isOfResource && { [SHALLOW]: true }) },
     ...(hasBody(method) && { body: part(false) }),
     accept: mediaType,
+    ...(isOfResource && { needsV2: true }),
   };
 }
 

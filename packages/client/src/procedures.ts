@@ -4,14 +4,16 @@ import type { Batch, Named, ProcedureDefinition } from "@pi-controller/procedure
 import type { DownloadDefinition } from "@pi-controller/procedures/download";
 import type { UploadDefinition } from "@pi-controller/procedures/upload";
 import type * as z from "zod";
-import type { CallOptions, ChangeOptions } from "./call-options.ts";
+import type { CallOptions } from "./call-options.ts";
 import { type Definition, definitionsOf } from "./definitions.ts";
 import type { EventFilter } from "./event-stream.ts";
 import type { MeshEvent, MeshEventPage } from "./event-types.ts";
+import { type ResourceMethods, resources } from "./generated/resources.ts";
 import type { Download } from "./http.ts";
 import type { ProcedureClient } from "./procedure-client.ts";
 import type { StreamDefinition, StreamQuery } from "./procedure-stream.ts";
 import type { Released } from "./released-types.ts";
+import { type Call, type Change, caller, resourceMethods } from "./resource-methods.ts";
 import { type WatchedRoute, type WatchOptions, watch } from "./watch.ts";
 
 export type { AppLogLine } from "@pi-controller/apps/contract";
@@ -36,21 +38,21 @@ export const definitions: readonly Definition[] = definitionsOf(contracts);
 
 /**
  * A method for each definition, by its name in camel case: `join-tokens.create` is `joinTokens.create`. That of a stream
- * returns an async iterable, which reconnects and resumes.
+ * returns an async iterable, which reconnects and resumes. Resources also have `load`, `save` and `patch`.
  */
 export type MeshMethods = {
   readonly [Noun in NounOf<Exported> as CamelCase<Noun>]: {
     readonly [Each in Extract<Exported, Named<`${Noun}.${string}`>> as CamelCase<VerbOf<Each>>]: Method<Each>;
   };
-} & {
-  readonly events: {
-    /** Yields each new event, with the `data` of the types that the filter names. */
-    readonly watch: <Type extends string = "*">(
-      filter?: Omit<EventFilter, "type"> & { readonly type?: Type },
-      options?: WatchOptions,
-    ) => AsyncGenerator<MeshEvent<Type>, never>;
+} & ResourceMethods & {
+    readonly events: {
+      /** Yields each new event, with the `data` of the types that the filter names. */
+      readonly watch: <Type extends string = "*">(
+        filter?: Omit<EventFilter, "type"> & { readonly type?: Type },
+        options?: WatchOptions,
+      ) => AsyncGenerator<MeshEvent<Type>, never>;
+    };
   };
-};
 
 /** The only stream that is no procedure. */
 const EVENTS: WatchedRoute = { name: "events.watch", path: "/api/v2/events/stream" };
@@ -70,7 +72,11 @@ export function meshMethods(client: ProcedureClient): MeshMethods {
     const [noun = "", verb = ""] = camelCase(definition.name).split(".");
     methods[noun] = { ...methods[noun], [verb]: methodOf(client, definition) };
   }
-  return methods as MeshMethods;
+  for (const { noun, part, save } of resources) {
+    const definition = definitions.find(({ name }) => name === save) as ProcedureDefinition;
+    methods[noun] = { ...methods[noun], ...resourceMethods(client, part, definition) };
+  }
+  return methods as unknown as MeshMethods;
 }
 
 function watcherOf(client: ProcedureClient, route: WatchedRoute) {
@@ -79,7 +85,7 @@ function watcherOf(client: ProcedureClient, route: WatchedRoute) {
 
 function methodOf(client: ProcedureClient, definition: Definition) {
   type Input = z.input<z.ZodObject>;
-  const { call, download, upload } = client;
+  const { download, upload } = client;
   if ("yields" in definition) {
     const stream = definition as StreamDefinition<z.ZodObject, unknown>;
     return watcherOf(client, { name: stream.name, path: stream.http?.path ?? "", definition: stream });
@@ -90,7 +96,7 @@ function methodOf(client: ProcedureClient, definition: Definition) {
   if ("mediaType" in definition) {
     return (input: Input = {}, options?: CallOptions) => download(definition, input, options);
   }
-  return (input: Input = {}, options?: ChangeOptions) => call(definition, input, options);
+  return caller(client, definition);
 }
 
 function camelCase(name: string): string {
@@ -105,15 +111,10 @@ type CamelCase<Text extends string> = Text extends `${infer Head}-${infer Tail}`
   ? `${Head}${Capitalize<CamelCase<Tail>>}`
   : Text;
 
-/** The input may be left out where it has no required field. */
-type Call<Input, Options, Output> = {} extends Input
-  ? (input?: Input, options?: Options) => Promise<Output>
-  : (input: Input, options?: Options) => Promise<Output>;
-
 type Watch<Query, Output> = (
   query?: Query,
   options?: WatchOptions,
-) => AsyncGenerator<Output extends Batch<infer Change> ? Change : never, never>;
+) => AsyncGenerator<Output extends Batch<infer Item> ? Item : never, never>;
 
 type Method<Each> =
   Each extends UploadDefinition<infer Input, infer Output>
@@ -123,9 +124,8 @@ type Method<Each> =
       : Each extends ProcedureDefinition<infer Input, infer Output> & Named<infer Name>
         ? Each extends { readonly yields: true }
           ? Watch<StreamQuery<Input>, z.output<Output>>
-          : Call<
+          : Change<
               z.input<Input>,
-              ChangeOptions,
               Name extends "events.list" ? MeshEventPage : Released<Name, z.output<Output>>
             >
         : never;

@@ -8,6 +8,8 @@ export interface HttpRoute {
   readonly path: string;
   readonly mediaType?: string;
   readonly inQuery?: readonly string[];
+  /** It is a resource's GET, PUT or PATCH, which only /api/v2 has, and not a procedure's own route. */
+  readonly isOfResource?: true;
 }
 
 /** A `ProcedureDefinition`, or its entry in `@pi-controller/client/routes`, which has the schemas only as types. */

@@ -4,7 +4,10 @@ export function didYouMean(typed: string, candidates: readonly string[]): string
   const limit = word.replace(/^-+/, "").length <= 4 ? 1 : 2;
   const [closest] = candidates
     .map((candidate) => ({ candidate, distance: editDistance(word, candidate.toLowerCase()) }))
-    .filter(({ candidate, distance }) => distance <= limit || (word.length > 2 && candidate.startsWith(word)))
+    .filter(
+      ({ candidate, distance }) =>
+        distance <= limit || (word.length > 2 && candidate.toLowerCase().startsWith(word)),
+    )
     .toSorted((one, other) => one.distance - other.distance);
   return closest === undefined ? "" : ` Did you mean “${closest.candidate}”?`;
 }

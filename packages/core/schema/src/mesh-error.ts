@@ -60,6 +60,11 @@ export class MeshError extends Error {
     this.code = code;
     this.details = details;
   }
+
+  /** A stable name for what went wrong, such as `STALE_REVISION`, or else the code. */
+  get reason(): string {
+    return this.details.reason ?? this.code;
+  }
 }
 
 /** The field that a refusal names if the request can be repeated after `second-factor.verify`. */

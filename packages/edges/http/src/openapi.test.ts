@@ -119,7 +119,7 @@ describe("the OpenAPI document", () => {
         redirect: "manual",
       });
       const type = (response.headers.get("content-type") ?? "").replace(
-        /^(application\/.*); charset=utf-8$/,
+        /^(application\/.*|text\/event-stream); charset=utf-8$/,
         "$1",
       );
       const text = type === "text/event-stream" ? "" : await response.text();

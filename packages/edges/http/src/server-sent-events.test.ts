@@ -42,7 +42,10 @@ describe("server-sent events", () => {
   it("are neither compressed nor buffered by a proxy", async () => {
     const { url } = await startApi();
     const { headers } = (await follow(url + EVENTS, { "accept-encoding": "gzip" })).response;
-    expect(headers).toMatchObject({ "content-type": "text/event-stream", "x-accel-buffering": "no" });
+    expect(headers).toMatchObject({
+      "content-type": "text/event-stream; charset=utf-8",
+      "x-accel-buffering": "no",
+    });
     expect(headers["content-encoding"]).toBeUndefined();
   });
 

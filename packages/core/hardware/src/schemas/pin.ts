@@ -81,17 +81,20 @@ export function isDriven(mode: GpioMode): boolean {
   return mode.kind === "output" || mode.kind === "pwm";
 }
 
+/** The level to write to an output. */
+const gpioLevelValueSchema = z.strictObject({ level: levelSchema });
+
+/** The PWM to write to an output. */
+const gpioPwmValueSchema = z
+  .strictObject({
+    dutyCycle: z.number().min(0).max(1).optional(),
+    frequencyHz: z.number().min(0.1).max(30_000_000).optional(),
+  })
+  .refine((value) => Object.keys(value).length > 0);
+
 /** The value to write to an output. A PWM field that is left out keeps its value. */
 export const gpioValueSchema = z.union(
-  [
-    z.strictObject({ level: levelSchema }),
-    z
-      .strictObject({
-        dutyCycle: z.number().min(0).max(1).optional(),
-        frequencyHz: z.number().min(0.1).max(30_000_000).optional(),
-      })
-      .refine((value) => Object.keys(value).length > 0),
-  ],
+  [gpioLevelValueSchema, gpioPwmValueSchema],
   "must have a level (low or high), or a dutyCycle (0 to 1), a frequencyHz or both",
 );
 export type GpioValue = z.infer<typeof gpioValueSchema>;

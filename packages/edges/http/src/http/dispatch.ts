@@ -3,7 +3,7 @@ import { Readable } from "node:stream";
 import { notLoggedIn } from "@pi-controller/access/errors";
 import { SHALLOW } from "@pi-controller/procedures/route";
 import { V2 } from "@pi-controller/procedures/v1";
-import type { Clock } from "@pi-controller/runtime";
+import { type Clock, didYouMean } from "@pi-controller/runtime";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import type { Context, Middleware } from "koa";
 import * as z from "zod";
@@ -65,6 +65,7 @@ export function answerRequests(components: Answering, maxBodyBytes: number): Mid
     if (caller === undefined) throw notLoggedIn();
     const { route, params } = match;
     refuseUnknownQuery(ctx, route);
+    refuseUncheckedCondition(ctx, route);
     let isBodyRead = false;
     const asksForPassword = () => isBodyRead && caller.principal !== undefined && takesPassword(route);
     const answer = await withPasswordField(asksForPassword, () =>
@@ -118,7 +119,9 @@ export function answerRequests(components: Answering, maxBodyBytes: number): Mid
           state.isDryRun = true;
         },
       }),
-    );
+    ).catch((error: unknown) => {
+      throw isBodyRead && route.path.startsWith(V2) ? withSuggestion(error, route) : error;
+    });
     state.answer = answer;
     setCookies(ctx, answer, caller, node);
     send(ctx, route, answer);
@@ -141,6 +144,32 @@ function refuseUnknownQuery(ctx: Context, route: Route): void {
   const isInBody = body instanceof z.ZodObject && Object.hasOwn(body.shape, name);
   const message = isInBody ? "belongs in the body of this request" : "is not supported by this request";
   throw fieldError(`Invalid query: ${name}`, name, message);
+}
+
+/** Only a resource's PUT checks `If-None-Match`. Elsewhere, ignoring it would overwrite what the caller meant to keep. */
+function refuseUncheckedCondition(ctx: Context, { headers, isRelay, path, policy }: Route): void {
+  const name = "If-None-Match";
+  const value = ctx.headers["if-none-match"];
+  if (value === undefined || isRead(ctx) || isRelay || policy?.isUrgent || !path.startsWith(V2)) return;
+  const isChecked = headers?.includes(name) === true;
+  if (isChecked && value.trim() === "*") return;
+  throw fieldError(
+    `Invalid header: ${name}`,
+    name,
+    isChecked ? "must be *" : "is not supported by this request",
+  );
+}
+
+/** Adds the field that was probably meant to an error about an unknown one. */
+function withSuggestion(error: unknown, { body }: Route): unknown {
+  if (!(error instanceof MeshError) || !(body instanceof z.ZodObject)) return error;
+  const typed = error.details.fields?.find(({ message }) => message === "unknown field")?.field;
+  if (typed === undefined) return error;
+  const known = Object.keys(body.shape).filter((name) => name !== typed);
+  // `maxOn` is closer to `max`, but short for `maxOnSeconds`.
+  const longer = known.filter((name) => name.startsWith(typed));
+  const hint = didYouMean(typed.slice(0, 100), longer.length > 0 ? longer : known);
+  return hint === "" ? error : new MeshError(error.code, `${error.message}.${hint}`, error.details);
 }
 
 function takesQuery({ isDerived, isLoose, method, query }: Route, name: string, value: unknown): boolean {
@@ -227,11 +256,16 @@ function send(ctx: Context, route: Route, { status, body, headers = {} }: RouteA
     ctx.status = status;
   } else if (typeof kind === "string") {
     ctx.body = body;
-    ctx.set("content-type", headers["content-type"] ?? kind);
+    ctx.set("content-type", headers["content-type"] ?? withCharset(kind, route));
   } else {
     ctx.body = body instanceof Readable ? body : JSON.stringify(body);
     ctx.set("content-type", headers["content-type"] ?? "application/json; charset=utf-8");
   }
+}
+
+/** Without it, some libraries read text as Latin-1. /api/v1 stays as released. */
+function withCharset(mediaType: string, { path }: Route): string {
+  return path.startsWith(V2) && /^text\/[^;]+$/.test(mediaType) ? `${mediaType}; charset=utf-8` : mediaType;
 }
 
 async function answerFromUi(

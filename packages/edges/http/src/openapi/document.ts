@@ -45,6 +45,11 @@ const requestHeaders: Readonly<Record<NonNullable<RouteSpec["headers"]>[number],
   },
 };
 
+const ONLY_IF_NEW: JsonSchema = {
+  description: "With *, the response is 412 if the object already exists",
+  schema: { type: "string", pattern: "^\\*$" },
+};
+
 /** The security schemes; any one of them is enough. */
 const LOGINS = ["session", "bearer", "clientCertificate"] as const;
 
@@ -138,7 +143,11 @@ function operationOf(route: RouteSpec, schemas: Schemas): Operation {
     parameters: [
       ...parametersOf(route.params && schemas.parameters(route.params, route), "path"),
       ...parametersOf(route.query && schemas.parameters(route.query, route), "query"),
-      ...(route.headers ?? []).map((name) => ({ name, in: "header", ...requestHeaders[name] })),
+      ...(route.headers ?? []).map((name) => ({
+        name,
+        in: "header",
+        ...(name === "If-None-Match" && route.method === "PUT" ? ONLY_IF_NEW : requestHeaders[name]),
+      })),
     ],
     ...requestBodyOf(route, schemas),
     responses: {

@@ -4,6 +4,8 @@ import { fieldError, MeshError } from "@pi-controller/schema";
 import { type Fields, isAsShown, isFields } from "./merge-patch.ts";
 
 export interface Resource {
+  /** For summaries and errors, such as "a device's settings". */
+  readonly title: string;
   readonly read: string;
   /** It merges if it is bound to PATCH, and replaces if it is bound to PUT. The edge derives the other method. */
   readonly save: string;
@@ -43,6 +45,7 @@ export interface Resource {
 
 export const resources: readonly Resource[] = [
   {
+    title: "an alert channel",
     read: "alerts.get-channel",
     save: "alerts.update-channel",
     create: "alerts.create-channel",
@@ -50,18 +53,31 @@ export const resources: readonly Resource[] = [
     translate: channelFields,
     cleared: { delaySeconds: 60, paused: false },
   },
-  { read: "backups.list", within: "schedule", save: "backups.schedule" },
-  { read: "clock.get", save: "clock.after-boot" },
-  { read: "clusters.get", save: "clusters.update", create: "clusters.create", remove: "clusters.delete" },
+  { title: "the backup schedule", read: "backups.list", within: "schedule", save: "backups.schedule" },
+  { title: "the clock's settings", read: "clock.get", save: "clock.after-boot" },
   {
+    title: "a cluster's description",
+    read: "clusters.get",
+    save: "clusters.update",
+    create: "clusters.create",
+    remove: "clusters.delete",
+  },
+  {
+    title: "the window for Debian's updates",
     read: "debian-updates.list",
     within: "window",
     save: "debian-updates.schedule",
     remove: "debian-updates.unschedule",
     isCreated: true,
   },
-  { read: "deployments.backups", within: "policy", save: "deployments.set-backups" },
   {
+    title: "a cluster app's backup policy",
+    read: "deployments.backups",
+    within: "policy",
+    save: "deployments.set-backups",
+  },
+  {
+    title: "a device's settings",
     read: "devices.get",
     save: "devices.update",
     create: "devices.create",
@@ -74,6 +90,7 @@ export const resources: readonly Resource[] = [
     replacing: { replace: true },
   },
   {
+    title: "a flag",
     read: "flags.get",
     save: "flags.set",
     remove: "flags.delete",
@@ -81,6 +98,7 @@ export const resources: readonly Resource[] = [
     cleared: { type: undefined, value: undefined, description: "", overrides: [] },
   },
   {
+    title: "the mesh's location",
     read: "location.get",
     save: "location.set",
     remove: "location.clear",
@@ -88,34 +106,75 @@ export const resources: readonly Resource[] = [
     translate: locationFields,
   },
   {
+    title: "the settings of log forwarding",
     read: "log-forwarding.get",
     save: "log-forwarding.set",
     remove: "log-forwarding.disable",
     nested: "settings",
     unsetBy: "settings",
   },
-  { read: "mesh-address.get", save: "mesh-address.set", remove: "mesh-address.remove", unsetBy: "address" },
-  { read: "mqtt.get", save: "mqtt.set", remove: "mqtt.delete", nested: "connection", unsetBy: "connection" },
   {
+    title: "the mesh's virtual address",
+    read: "mesh-address.get",
+    save: "mesh-address.set",
+    remove: "mesh-address.remove",
+    unsetBy: "address",
+  },
+  {
+    title: "the MQTT connection",
+    read: "mqtt.get",
+    save: "mqtt.set",
+    remove: "mqtt.delete",
+    nested: "connection",
+    unsetBy: "connection",
+  },
+  {
+    title: "a node template",
     read: "node-templates.get",
     save: "node-templates.set",
     remove: "node-templates.delete",
     isCreated: true,
   },
-  { read: "nodes.boot-levels", save: "nodes.set-boot-levels" },
+  { title: "a node's boot levels", read: "nodes.boot-levels", save: "nodes.set-boot-levels" },
   {
+    title: "a node's name and labels",
     read: "nodes.get",
     save: "nodes.update",
     create: "nodes.register",
     remove: "nodes.remove",
     cleared: { labels: {} },
   },
-  { read: "nodes.protection", save: "nodes.protect", translate: protectionFields, needsCurrent: true },
-  { read: "pin-policy.get", save: "pin-policy.set" },
-  { read: "pin-quotas.get", save: "pin-quotas.set", remove: "pin-quotas.remove", isCreated: true },
-  { read: "power.protection", save: "power.protect", remove: "power.unprotect", isCreated: true },
-  { read: "quotas.get", save: "quotas.set", remove: "quotas.delete", isCreated: true },
   {
+    title: "the protection of a node's system partition",
+    read: "nodes.protection",
+    save: "nodes.protect",
+    translate: protectionFields,
+    needsCurrent: true,
+  },
+  { title: "the safety policy", read: "pin-policy.get", save: "pin-policy.set" },
+  {
+    title: "a namespace's pin quota",
+    read: "pin-quotas.get",
+    save: "pin-quotas.set",
+    remove: "pin-quotas.remove",
+    isCreated: true,
+  },
+  {
+    title: "a node's protection from restarts",
+    read: "power.protection",
+    save: "power.protect",
+    remove: "power.unprotect",
+    isCreated: true,
+  },
+  {
+    title: "a namespace's quota",
+    read: "quotas.get",
+    save: "quotas.set",
+    remove: "quotas.delete",
+    isCreated: true,
+  },
+  {
+    title: "a role",
     read: "roles.get",
     save: "roles.put",
     remove: "roles.remove",
@@ -123,6 +182,7 @@ export const resources: readonly Resource[] = [
     cleared: { description: "" },
   },
   {
+    title: "a rule",
     read: "rules.get",
     save: "rules.update",
     create: "rules.create",
@@ -130,16 +190,18 @@ export const resources: readonly Resource[] = [
     withoutFilledIn: withoutDefaultOnStale,
     requirePatchable: requireVerifiedRule,
   },
-  { read: "second-factor.get-policy", save: "second-factor.require" },
+  { title: "the policy for second factors", read: "second-factor.get-policy", save: "second-factor.require" },
   {
+    title: "the offer of a Service",
     read: "service-offers.get",
     save: "service-offers.set",
     remove: "service-offers.delete",
     isCreated: true,
     translate: offerFields,
   },
-  { read: "time-zone.get", save: "time-zone.set", unsetBy: "timeZone" },
+  { title: "the mesh's time zone", read: "time-zone.get", save: "time-zone.set", unsetBy: "timeZone" },
   {
+    title: "automatic catching up",
     read: "upgrades.list",
     within: "catchUp",
     save: "upgrades.enable-catch-up",
@@ -147,14 +209,22 @@ export const resources: readonly Resource[] = [
     isCreated: true,
   },
   {
+    title: "a user's settings",
     read: "users.get",
     save: "users.update",
     create: "users.create",
     remove: "users.remove",
     cleared: { roles: [], disabled: false },
   },
-  { read: "views.get", save: "views.set", remove: "views.delete", isCreated: true },
+  { title: "a view", read: "views.get", save: "views.set", remove: "views.delete", isCreated: true },
 ];
+
+/** What a resource's operations and SDK methods are named by: `alerts` and `Channel` make `alertsSaveChannel`. */
+export function namesOfResource({ read, within = "" }: Resource): { noun: string; part: string } {
+  const [noun = "", verb = ""] = read.split(".");
+  const camelCase = (text: string) => text.replace(/-+(.?)/g, (_all, letter: string) => letter.toUpperCase());
+  return { noun: camelCase(noun), part: camelCase(`-${verb.replace(/^(get|list)/, "")}-${within}`) };
+}
 
 /** These take a dry run too, although GET does not show all that they save. */
 export const otherDryRuns: readonly string[] = [

@@ -7,10 +7,11 @@ import { entityTag, revisionsOfIfMatch } from "../http/entity-tag.ts";
 import { inTurn, objectKeyOf, peek, type RevisionComponents, unlessMissing } from "../routes/revisions.ts";
 import { overlay, type RawRequest, type Route, type RouteAnswer } from "../routes/route.ts";
 import { routeNames } from "../routes/route-names.ts";
+import { locating } from "./creation.ts";
 import { forward, isSwitchedOn, ownDryRunOf, withDryRun } from "./dry-runs.ts";
 import { Editing } from "./editing.ts";
 import { type Fields, isFields } from "./merge-patch.ts";
-import { otherDryRuns, type Resource, resources } from "./resources.ts";
+import { namesOfResource, otherDryRuns, type Resource, resources } from "./resources.ts";
 
 type SaveMethod = "PATCH" | "PUT";
 
@@ -47,15 +48,17 @@ export function withResources(routes: readonly Route[], components: RevisionComp
     const served = new ServedResource(components, { resource, read, save });
     derived.set(save.route, [served.saving("PUT"), served.saving("PATCH"), ...served.reading()]);
     if (remove !== undefined) derived.set(remove.route, [served.removing(remove.route)]);
+    const create = find(resource.create)?.route;
+    if (create !== undefined) derived.set(create, [locating(triable(create), read.definition, components)]);
   }
-  const tried = [...otherDryRuns, ...resources.flatMap(({ create }) => create ?? [])].map(
-    (name) => find(name)?.route,
-  );
+  const tried = otherDryRuns.map((name) => find(name)?.route);
   const orTried = (route: Route): Route =>
-    tried.includes(route) || ownDryRunOf(route) === "body"
-      ? withDryRun(route, (request) => forward(route, request))
-      : route;
+    tried.includes(route) || ownDryRunOf(route) === "body" ? triable(route) : route;
   return routes.flatMap((route) => derived.get(route) ?? orTried(route));
+}
+
+function triable(route: Route): Route {
+  return withDryRun(route, (request) => forward(route, request));
 }
 
 class ServedResource {
@@ -78,7 +81,7 @@ class ServedResource {
 
   /** The GET of a resource that a procedure returns as part of something larger. */
   reading(): Route[] {
-    const { within } = this.#resource;
+    const { title, within } = this.#resource;
     if (within === undefined) return [];
     const { definition, route } = this.#read;
     const schema = (definition.output as z.ZodObject).shape?.[within] as z.ZodType;
@@ -93,11 +96,11 @@ class ServedResource {
       overlay(route, {
         isDerived: true,
         path: this.#save.route.path,
-        operationId: `${this.#save.route.operationId}Get`,
-        summary: `Show the ${within}`,
+        operationId: this.#operationId("Get"),
+        summary: `Show ${title}`,
         description: undefined,
         errors: ["NOT_FOUND"],
-        answers: { 200: { description: `The ${within}`, body, headers: ["ETag"] } },
+        answers: { 200: { description: "The setting", body, headers: ["ETag"] } },
         answer,
       }),
     ];
@@ -107,20 +110,14 @@ class ServedResource {
     const { route } = this.#save;
     const editing = this.#editing;
     let body: z.ZodType | undefined;
-    const added: Partial<Route> = {
-      isDerived: true,
-      method,
-      operationId: `${route.operationId}${method === "PUT" ? "Replace" : "Patch"}`,
-      description:
-        method === "PUT"
-          ? "Takes what GET returns, and removes what is left out."
-          : "Takes a JSON merge patch.",
-    };
     const query = method === "PATCH" && editing.merges ? { [SHALLOW]: shallow } : {};
     return overlay(
       withDryRun(route, (request) => this.#answerSave(method, request), query),
       {
-        ...(method !== route.method && added),
+        ...(method !== route.method && { isDerived: true, method }),
+        ...this.#textsOf(method),
+        operationId: this.#operationId(method === "PUT" ? "Save" : "Patch"),
+        ...(method === "PUT" && { headers: [...(route.headers ?? []), "If-None-Match"] }),
         get body() {
           return (body ??= editing.schemaOf(method));
         },
@@ -135,16 +132,37 @@ class ServedResource {
     );
   }
 
+  #operationId(verb: "Get" | "Patch" | "Save"): string {
+    const { noun, part } = namesOfResource(this.#resource);
+    return noun + verb + part;
+  }
+
+  /** The procedure's own texts fit only its own method, and no PATCH creates anything. */
+  #textsOf(method: SaveMethod): Pick<Route, "description" | "summary"> {
+    const { isCreated, title } = this.#resource;
+    const { description, summary, method: own } = this.#save.route;
+    if (method === own && (method === "PUT" || isCreated !== true)) return { description, summary };
+    if (method === "PATCH") return { summary: `Change ${title}`, description: "Takes a JSON merge patch." };
+    return {
+      summary: `${isCreated ? "Create or replace" : "Replace"} ${title}`,
+      description: "Takes what GET returns, and removes what is left out.",
+    };
+  }
+
   async #answerSave(method: SaveMethod, request: RawRequest): Promise<RouteAnswer> {
     const { definition, route } = this.#save;
     const isShallow = isSwitchedOn(request, SHALLOW) && method === "PATCH" && this.#editing.merges;
     if (route.params !== undefined) parseInput(route.params, request.params, "path");
     const body = await request.readBody();
+    const precondition = () => this.#requireNew(request, body);
     return this.#inTurn(request, (own) => {
       const save = (input: unknown, changes?: Partial<RawRequest>) => {
-        const saving = { ...own, readBody: async () => input, ...changes };
-        const mayBeMissing = this.#resource.isCreated === true;
-        return forward(route, saving, () => this.#requireCurrent(saving, body, mayBeMissing));
+        const call = { ...changes?.call, ...(request.ifNoneMatch !== undefined && { precondition }) };
+        const saving = { ...own, readBody: async () => input, ...changes, call };
+        return forward(route, saving, async () => {
+          await precondition();
+          await this.#requireCurrent(saving, body, this.#resource.isCreated === true);
+        });
       };
       if (!isFields(body) || isShallow) return save(body);
       const key = objectKeyOf(definition, request);
@@ -213,12 +231,23 @@ class ServedResource {
     throw fieldError(`Invalid body: ${unsetBy}`, unsetBy, `must not be null${advice}`);
   }
 
+  /** Checks a PUT's `If-None-Match`, which the dispatcher has limited to `*`. */
+  async #requireNew(request: RawRequest, sent: unknown): Promise<void> {
+    if (request.ifNoneMatch === undefined || request.method !== "PUT") return;
+    const current = await this.#current(request, sent).catch(unlessMissing);
+    if (current === undefined || this.#editing.isUnset(current.shown)) return;
+    throw new MeshError("FAILED_PRECONDITION", `${subjectOf(request)} already exists`, {
+      fields: [{ field: "If-None-Match", message: "allows only a new one" }],
+    });
+  }
+
   /** For a dry run, in which the handler may not run. */
   async #requireCurrent(request: RawRequest, sent: unknown, mayBeMissing = false): Promise<void> {
     const reading = this.#current(request, sent);
     const current = await (mayBeMissing ? reading.catch(unlessMissing) : reading);
-    const subject = Object.values(request.params).join("/") || "The setting";
-    requireRevision(current?.revision ?? "none", subject, { ifMatch: revisionsOfIfMatch(request.ifMatch) });
+    requireRevision(current?.revision ?? "none", subjectOf(request), {
+      ifMatch: revisionsOfIfMatch(request.ifMatch),
+    });
   }
 
   /** @param sent the body or the query @throws MeshError NOT_FOUND; PERMISSION_DENIED if it `checksRights` */
@@ -236,9 +265,13 @@ class ServedResource {
   }
 
   #partOf(output: unknown): Fields {
-    const { within } = this.#resource;
+    const { title, within } = this.#resource;
     const part = within === undefined ? output : (output as Fields | null)?.[within];
     if (isFields(part)) return part;
-    throw new MeshError("NOT_FOUND", `There is no ${within ?? "such object"}`);
+    throw new MeshError("NOT_FOUND", `${title.charAt(0).toUpperCase()}${title.slice(1)} is not set`);
   }
+}
+
+function subjectOf({ params }: RawRequest): string {
+  return Object.values(params).join("/") || "The setting";
 }

@@ -97,9 +97,16 @@ export function versionedRouter(
     if (path.startsWith(V1)) return matchV1(method, path);
     const found = match(method, path);
     if (matchResource === undefined || !path.startsWith(V2) || found.kind === "none") return found;
-    const isFinal = found.kind === "route" && !mayBeDryRun && ["GET", "POST"].includes(found.route.method);
+    const isFinal = found.kind === "route" && !mayBeDryRun && !mayBeOfResource(found.route);
     return isFinal ? found : matchResource(method, path);
   };
+}
+
+/** Spares reads and commands, such as switching a device, from loading the routes of resources. */
+function mayBeOfResource({ access, method, params, policy }: Route): boolean {
+  if (method !== "POST") return method !== "GET";
+  const creates = typeof access === "object" && access.verb === "create" && params === undefined;
+  return creates && (policy?.changes === "configuration" || policy?.changes === "credentials");
 }
 
 function lazyRouter(load: () => Promise<readonly Route[]>): FindRoute {

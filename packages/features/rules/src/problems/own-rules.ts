@@ -34,7 +34,7 @@ export class OwnRuleProblems {
       const { name, displayName = name } = rule.record.spec;
       const key = `rule input ${name}`;
       if (rule.lostInput !== undefined) return { ...this.#lostInput(rule, rule.lostInput), key };
-      if (rule.isStarting) return { undecided: key };
+      if (rule.isStarting && !this.#hasAllInputs(rule)) return { undecided: key };
       return rule.isRunning ? { key, recovery: `The rule ${displayName} has its inputs again` } : [];
     });
   }
@@ -45,6 +45,14 @@ export class OwnRuleProblems {
     const raised = [...rules.keys()].flatMap((name) => alarms.get(name, "alarm") ?? []);
     const faults = [...rules.values()].flatMap((rule) => this.#fault(rule) ?? []);
     return [...raised.map((alarm) => raisedAlarm(devices, alarm)), ...faults];
+  }
+
+  /** Otherwise the problem of its earlier version, as with a device's old name, would stay listed while it starts. */
+  #hasAllInputs({ isRunning, record }: LocalRule): boolean {
+    const { devices } = this.#components;
+    const hasValues = (name: string) =>
+      devices.get(name)?.channels.every((channel) => channel.name in devices.stateOf(name).values) === true;
+    return isRunning && neededInputsOf(record.spec).every(hasValues);
   }
 
   #lostInput(rule: LocalRule, reason: string): Problem {

@@ -1,7 +1,7 @@
 import { channelOf } from "@pi-controller/device-model";
-import { MeshError, problemText } from "@pi-controller/schema";
+import { type FieldProblem, MeshError, problemText } from "@pi-controller/schema";
 import type { Devices } from "./check-condition.ts";
-import { formulasOf, isNumberDevice, type RuleSpec } from "./contract/index.ts";
+import { devicesOf, formulasOf, isNumberDevice, type RuleSpec } from "./contract/index.ts";
 
 /**
  * Apart from `checkRule`, because it loads the parser only for a rule that needs it.
@@ -21,6 +21,17 @@ export async function checkFormulas(devices: Pick<Devices, "get">, spec: RuleSpe
         : formulaProblem(formula, deviceOf, { as, unit });
     return message === undefined ? [] : { field, message };
   });
-  if (fields.length > 0)
-    throw new MeshError("INVALID_ARGUMENT", `Invalid rule: ${problemText(fields)}`, { fields });
+  if (fields.length > 0) throw invalidRule(devices, spec, fields);
+}
+
+export function invalidRule(
+  devices: Pick<Devices, "get">,
+  spec: RuleSpec,
+  fields: readonly FieldProblem[],
+): MeshError {
+  const hasUnknown = devicesOf(spec).some((name) => devices.get(name) === undefined);
+  return new MeshError("INVALID_ARGUMENT", `Invalid rule: ${problemText(fields)}`, {
+    fields,
+    ...(hasUnknown && { reason: "UNKNOWN_NAME" }),
+  });
 }

@@ -134,7 +134,10 @@ it.each<[string, string, Body]>([
   expect(check(body)).toThrow(
     expect.objectContaining({
       message: expect.stringContaining(field),
-      details: { fields: [{ field, message: expect.stringContaining(text) }] },
+      details: {
+        fields: [{ field, message: expect.stringContaining(text) }],
+        ...(JSON.stringify(body).includes('"none"') && { reason: "UNKNOWN_NAME" }),
+      },
     }),
   );
 });

@@ -1,7 +1,7 @@
 // The checks of a rule that its schema cannot make.
 
 import { commandsOf, type DeviceInfo, isDeviceName, regulatedBy } from "@pi-controller/device-model";
-import { fieldError, MeshError, type NodeId, problemText } from "@pi-controller/schema";
+import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import { blockDeviceProblems, blockFormProblems } from "./check-block.ts";
 import {
   channelProblems,
@@ -13,6 +13,7 @@ import {
   type Problems,
   withDevice,
 } from "./check-condition.ts";
+import { invalidRule } from "./check-formulas.ts";
 import { sequenceProblems, timingProblems } from "./check-sequence.ts";
 import { triggerDeviceProblems, triggerFormProblems } from "./check-triggers.ts";
 import {
@@ -51,8 +52,7 @@ export function checkRule(components: Components, spec: RuleSpec, others: readon
     ...nodeProblems(components, spec),
     ...otherClassProblems(components.devices, spec),
   ];
-  if (fields.length > 0)
-    throw new MeshError("INVALID_ARGUMENT", `Invalid rule: ${problemText(fields)}`, { fields });
+  if (fields.length > 0) throw invalidRule(components.devices, spec, fields);
   const cycle = findCycle(spec, others, (name) => components.devices.get(name));
   if (cycle !== undefined)
     throw new MeshError(

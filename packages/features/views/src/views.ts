@@ -68,9 +68,18 @@ export class Views {
   async set(spec: ViewSpec, call: CallContext): Promise<View> {
     for (const right of rightsToSave(spec)) demand(call.requester, right);
     await this.store.write(spec.name, spec, call, () => {
-      const fields = viewProblems(spec, this.#components.deviceOf, this.find(spec.name));
-      if (fields.length > 0)
-        throw new MeshError("INVALID_ARGUMENT", `Invalid view: ${problemText(fields)}`, { fields });
+      const { deviceOf } = this.#components;
+      const before = this.find(spec.name);
+      const fields = viewProblems(spec, deviceOf, before);
+      if (fields.length === 0) return;
+      const kept = shownDevices(before?.items ?? []);
+      const hasUnknown = shownDevices(spec.items).some(
+        (name) => !kept.includes(name) && deviceOf(name) === undefined,
+      );
+      throw new MeshError("INVALID_ARGUMENT", `Invalid view: ${problemText(fields)}`, {
+        fields,
+        ...(hasUnknown && { reason: "UNKNOWN_NAME" }),
+      });
     });
     return this.#answer(spec, call);
   }

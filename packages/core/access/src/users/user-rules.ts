@@ -37,7 +37,10 @@ export function requireRoles(roles: readonly string[], view: TrustView, had: rea
   if (fields.length === 0) return;
   const known = [...builtInRoleNames, ...view.roles.keys()].slice(0, 20).join(", ");
   const unknown = fields.map(({ message }) => message).join("; ");
-  throw new MeshError("INVALID_ARGUMENT", `Invalid user: ${unknown} (available roles: ${known})`, { fields });
+  throw new MeshError("INVALID_ARGUMENT", `Invalid user: ${unknown} (available roles: ${known})`, {
+    fields,
+    reason: "UNKNOWN_NAME",
+  });
 }
 
 /** @throws MeshError ALREADY_EXISTS when a user has the name */

@@ -63,7 +63,10 @@ export function clampDecimals(decimals: number): number {
   return Math.min(6, Math.max(0, Math.ceil(decimals)));
 }
 
-export function invalid(field: string, message: string): MeshError {
+export function invalid(field: string, message: string, reason?: "UNKNOWN_NAME"): MeshError {
   const fields = [{ field, message }];
-  return new MeshError("INVALID_ARGUMENT", `Invalid device: ${problemText(fields)}`, { fields });
+  return new MeshError("INVALID_ARGUMENT", `Invalid device: ${problemText(fields)}`, {
+    fields,
+    ...(reason && { reason }),
+  });
 }

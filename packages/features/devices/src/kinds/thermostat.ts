@@ -240,6 +240,6 @@ function deviceIn(
   if (name === undefined) throw invalid(field, "is required for a thermostat");
   if (name === self.name) throw invalid(field, "must not be the thermostat itself");
   const device = devices().find((each) => each.name === name);
-  if (device === undefined) throw invalid(field, `there is no device named ${name}`);
+  if (device === undefined) throw invalid(field, `there is no device named ${name}`, "UNKNOWN_NAME");
   return device;
 }

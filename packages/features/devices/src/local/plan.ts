@@ -104,7 +104,7 @@ function checkPart(plan: Part, others: readonly (Part & { readonly name: string 
 
 function usedBy(device: string, resource: string, field: SettingName): MeshError {
   const message = `${resource} is used by the device ${device}`;
-  return new MeshError("ALREADY_EXISTS", message, { fields: [{ field, message }] });
+  return new MeshError("ALREADY_EXISTS", message, { fields: [{ field, message }], reason: "PIN_RESERVED" });
 }
 
 /** The setting that chooses a part's resource. */

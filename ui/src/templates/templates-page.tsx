@@ -10,6 +10,7 @@ import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
+import { PageHelp } from "../components/page-help.tsx";
 import { Section } from "../components/panel.tsx";
 import { useClient, useMay } from "../context.ts";
 import { FormDialog } from "../forms/form.tsx";
@@ -27,7 +28,10 @@ export function TemplatesPage() {
   const [isAdding, setAdding] = useState(false);
   return (
     <>
-      <h1>Node templates</h1>
+      <div class="title">
+        <h1>Node templates</h1>
+        <PageHelp />
+      </div>
       <p class="muted">
         A template gives its devices and rules to every node with its labels. A node that is off, or gets the
         labels later, catches up by itself.

@@ -48,6 +48,8 @@ export interface Need {
 export interface CallFacts {
   /** Revision of the returned record. It changes whenever the record does. */
   readonly revision?: string;
+  /** Why a PATCH must not build on the returned record. */
+  readonly patchRefusal?: MeshError | undefined;
   /** False if nothing was created because the object already existed. */
   readonly isNew?: boolean;
   /** The change is saved, but a node that is down has yet to apply it. */

@@ -3,8 +3,14 @@ import { MeshError } from "./mesh-error.ts";
 
 const FIELD = "allowPending";
 
+/** The details of a refusal because a node is down. */
+export const NODE_DOWN = { reason: "NODE_DOWN", manual: "concepts/failures" } as const;
+
 /** The details of a refusal that has changed nothing, and that `allowPending` would avoid. */
-export const NEEDS_PENDING = { fields: [{ field: FIELD, message: "is required while a node is down" }] };
+export const NEEDS_PENDING = {
+  ...NODE_DOWN,
+  fields: [{ field: FIELD, message: "is required while a node is down" }],
+};
 
 /** Whether an error has the details `NEEDS_PENDING`. */
 export function needsPending(error: unknown): boolean {

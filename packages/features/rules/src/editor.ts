@@ -9,7 +9,7 @@ import {
   requireRevision,
 } from "@pi-controller/procedures";
 import { fieldError, MeshError, type NodeId, problemText } from "@pi-controller/schema";
-import { NEEDS_PENDING } from "@pi-controller/schema/save-pending";
+import { NEEDS_PENDING, NODE_DOWN } from "@pi-controller/schema/save-pending";
 import { digestOfSpec, fingerprintOf, rightToMake, specOfChange, targetsOf } from "./changes/change.ts";
 import { type Answers, Delivery, type Request } from "./changes/delivery.ts";
 import { publishedAt, type RuleState } from "./changes/progress.ts";
@@ -103,20 +103,18 @@ export class Editor {
     const absentNodes = await this.#absentNodesOf(name, call);
     const state = this.#existing(name, call);
     const absent = state.intended.find(({ node }) => absentNodes.includes(node));
-    const verified = absent !== undefined || state.waiting.length > 0 ? verifiedTextOf(state) : undefined;
+    const verified =
+      absent !== undefined || state.waiting.length > 0 ? verifiedSpecOf(state, timeZone()) : undefined;
     if (verified === undefined && absent !== undefined) {
       const advice =
         options.allowPending === true ? ". To enable the rule now, check it and save it as enabled" : "";
       throw new MeshError(
         "UNAVAILABLE",
         `${nothingChanged(nodes, absent.node)}${advice}`,
-        options.allowPending === true ? {} : NEEDS_PENDING,
+        options.allowPending === true ? NODE_DOWN : NEEDS_PENDING,
       );
     }
-    const spec =
-      verified === undefined
-        ? await this.#definitionOf(copiesOf(state), call)
-        : withoutPlacement(currentSpec({ ...state.change?.rule, spec: verified }, timeZone()));
+    const spec = verified ?? (await this.#definitionOf(copiesOf(state), call));
     return this.update({ ...spec, enabled: true }, { ...options, absentNodes }, rest());
   }
 
@@ -150,7 +148,7 @@ export class Editor {
     if (!allowPending && copies[0] !== undefined && copies.every(isAbsent))
       throw new MeshError(
         "UNAVAILABLE",
-        `${nothingChanged(nodes, copies[0].node)}. Delete the rule when it is back`,
+        `${nothingChanged(nodes, copies[0].node)}. Delete the rule when it is back, or send allowPending`,
         NEEDS_PENDING,
       );
     endDryRun(call);
@@ -394,6 +392,12 @@ export function verifiedTextOf({ change, intended }: RuleState): PlacedSpec | un
     (copy) => targetsOf(change).includes(copy.node) && fingerprintOf(copy.spec) === fingerprintOf(spec),
   );
   return isCurrent ? spec : undefined;
+}
+
+/** Like `verifiedTextOf`, but as users see the rule. */
+export function verifiedSpecOf(state: RuleState, meshZone: string | undefined): RuleSpec | undefined {
+  const spec = verifiedTextOf(state);
+  return spec && withoutPlacement(currentSpec({ ...state.change?.rule, spec }, meshZone));
 }
 
 function notFound(name: string): MeshError {

@@ -1,6 +1,8 @@
 import type { CallContext } from "@pi-controller/procedures";
 import { errorMessage } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import { NODE_DOWN } from "@pi-controller/schema/save-pending";
+import { digestOfSpec } from "./changes/change.ts";
 import type { Answers } from "./changes/delivery.ts";
 import { pendingOf, publishedAt, type RuleState } from "./changes/progress.ts";
 import {
@@ -10,9 +12,10 @@ import {
   type RuleRequest,
   type RuleSpec,
   type RuleWarning,
+  specOf,
 } from "./contract/index.ts";
 import { describePending, describeRule, describeUnreachable } from "./describe.ts";
-import { copiesOf, Editor, type EditorComponents, revisionOf } from "./editor.ts";
+import { copiesOf, Editor, type EditorComponents, revisionOf, verifiedSpecOf } from "./editor.ts";
 import { mergeOutcomes, mergeViews } from "./merge.ts";
 import * as messages from "./messages.ts";
 import { briefly, isUnanswered } from "./node-calls.ts";
@@ -59,13 +62,30 @@ export class Registry {
     return { items: await Promise.all(items), deleting: deleting.filter((spec) => isWanted({ spec })) };
   }
 
-  get(name: string, call: CallContext): Promise<Rule> {
+  async get(name: string, call: CallContext): Promise<Rule> {
     const { calls, changes } = this.#components;
     const state = changes.stateOf(name);
     call.tell?.({ revision: revisionOf(state) });
-    return this.#viewOf(state, this.#find(state), async (node) => [
+    const rule = await this.#viewOf(state, this.#find(state), async (node) => [
       await calls.call(messages.getAtNode, { node, name }, briefly(call)),
     ]);
+    const patchRefusal = this.#patchRefusalOf(rule, state);
+    if (patchRefusal !== undefined) call.tell?.({ patchRefusal });
+    return rule;
+  }
+
+  /** A PATCH signs a text that the user has not seen. Unless the rule's nodes show it, it is from a copy that any member can write. */
+  #patchRefusalOf(rule: Rule, state: RuleState): MeshError | undefined {
+    const { needsSaving, problem, status, unreachableNodes } = rule;
+    const isUnasked = status === "unknown" || unreachableNodes !== undefined;
+    if (!isUnasked && needsSaving !== true) return undefined;
+    const verified = verifiedSpecOf(state, this.#components.timeZone());
+    if (verified !== undefined && digestOfSpec(verified) === digestOfSpec(specOf(rule))) return undefined;
+    return new MeshError(
+      "FAILED_PRECONDITION",
+      `This node cannot verify the rule's text, so it cannot be patched${problem === null ? "" : ` (${problem})`}. Check the whole rule, and save it with PUT`,
+      isUnasked ? NODE_DOWN : {},
+    );
   }
 
   /** The rule after a change. It asks no node, because the user may lack the right to `get`. */

@@ -41,6 +41,15 @@ it.each(changes)("%s a rule is repeated as a pending change while its node is of
   ]);
 });
 
+it.each(changes)("%s a rule without allowPending gives the reason NODE_DOWN", async (_what, change) => {
+  const home = await TestHome.start();
+  await home.create(rule);
+  await home.stop(SHED);
+  await expect(change(home, {})).rejects.toMatchObject({
+    details: { reason: "NODE_DOWN", manual: "concepts/failures" },
+  });
+});
+
 it.each(changes)("%s a rule is not repeated if its node refuses", async (_what, change) => {
   expect(await attempts(change, (home) => home.fullDisks.add(SHED))).toEqual([[{}], "rejected"]);
 });

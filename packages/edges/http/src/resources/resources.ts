@@ -1,6 +1,6 @@
 // Everything that can be read and saved again. Procedures are given by name, so that this module loads no feature.
 import { isDeepStrictEqual } from "node:util";
-import { fieldError, MeshError } from "@pi-controller/schema";
+import { fieldError } from "@pi-controller/schema";
 import { type Fields, isAsShown, isFields } from "./merge-patch.ts";
 
 export interface Resource {
@@ -33,8 +33,6 @@ export interface Resource {
   withoutFilledIn?(body: Fields): Fields;
   /** @returns the input with which `read` finds the object that a request means, if that is another of the same name */
   namesakeIn?(sent: Fields, first: Fields): Fields | undefined;
-  /** @throws MeshError FAILED_PRECONDITION if a PATCH must not build on what GET shows now */
-  requirePatchable?(current: Fields): void;
   /** For a procedure that merges: the value that removes a field, if it is not null. With undefined, a PUT may leave the field out. */
   readonly cleared?: Fields;
   /** Instead of `cleared`: makes the procedure remove some fields. */
@@ -188,7 +186,6 @@ export const resources: readonly Resource[] = [
     create: "rules.create",
     remove: "rules.delete",
     withoutFilledIn: withoutDefaultOnStale,
-    requirePatchable: requireVerifiedRule,
   },
   { title: "the policy for second factors", read: "second-factor.get-policy", save: "second-factor.require" },
   {
@@ -252,15 +249,6 @@ function protectionFields(body: Fields, current: Fields): Fields {
 function offerFields(body: Fields): Fields {
   const { network, ...others } = body;
   return network === null && "host" in body ? others : body;
-}
-
-/** Saving signs the text. Unless the rule's nodes vouch for it, GET shows a copy that any member can write. */
-function requireVerifiedRule({ needsSaving, status, unreachableNodes }: Fields): void {
-  if (status !== "unknown" && needsSaving !== true && unreachableNodes === undefined) return;
-  throw new MeshError(
-    "FAILED_PRECONDITION",
-    "The rule's nodes have not confirmed its text, so it cannot be patched. Check the whole rule, and save it with PUT",
-  );
 }
 
 /** A device shows these both at the top and in its settings, and either may be edited. */

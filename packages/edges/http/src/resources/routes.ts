@@ -4,7 +4,14 @@ import { SHALLOW } from "@pi-controller/procedures/route";
 import { fieldError, MeshError, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { entityTag, revisionsOfIfMatch } from "../http/entity-tag.ts";
-import { inTurn, objectKeyOf, peek, type RevisionComponents, unlessMissing } from "../routes/revisions.ts";
+import {
+  inTurn,
+  objectKeyOf,
+  peek,
+  type Reading,
+  type RevisionComponents,
+  unlessMissing,
+} from "../routes/revisions.ts";
 import { overlay, type RawRequest, type Route, type RouteAnswer } from "../routes/route.ts";
 import { routeNames } from "../routes/route-names.ts";
 import { locating } from "./creation.ts";
@@ -20,9 +27,8 @@ interface Served {
   readonly route: Route;
 }
 
-interface Current {
+interface Current extends Omit<Reading, "output"> {
   readonly shown: Fields;
-  readonly revision: string | undefined;
 }
 
 const shallow = z
@@ -206,8 +212,8 @@ class ServedResource {
     if (editing.isUnset(body)) return this.#leaveUnset(request, current);
     editing.requireWritable(body, current.shown);
     for (let attempt = 1; ; attempt++) {
-      const { revision, shown } = current;
-      this.#resource.requirePatchable?.(shown);
+      const { patchRefusal, revision, shown } = current;
+      if (patchRefusal !== undefined) throw patchRefusal;
       const isAccepted = revision !== undefined && wanted?.includes(revision) !== false;
       try {
         return await save(editing.patched(body, shown), isAccepted ? `"${revision}"` : request.ifMatch);
@@ -254,10 +260,10 @@ class ServedResource {
   async #current({ caller, params }: RawRequest, sent: unknown, checksRights = false): Promise<Current> {
     const read = async (which: object): Promise<Current> => {
       const lookup = { caller, params: { ...params, ...which } };
-      const { output, revision } = await peek(this.#components, this.#read.definition, lookup, {
+      const { output, ...facts } = await peek(this.#components, this.#read.definition, lookup, {
         checksRights,
       });
-      return { shown: this.#partOf(output), revision };
+      return { shown: this.#partOf(output), ...facts };
     };
     const first = await read({});
     const namesake = isFields(sent) ? this.#resource.namesakeIn?.(sent, first.shown) : undefined;

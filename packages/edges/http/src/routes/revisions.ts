@@ -21,7 +21,7 @@ interface Change {
   readonly request: RawRequest;
 }
 
-export interface Reading {
+export interface Reading extends Pick<CallFacts, "patchRefusal"> {
   readonly output: unknown;
   readonly revision: string | undefined;
 }
@@ -103,7 +103,11 @@ export async function peek(
     : (Object.create(context.requester, { refusal: { value: () => undefined } }) as Requester);
   const output = await procedures.call(definition, params, { ...context, requester });
   const part = definition.http?.revisedPart?.(output);
-  return { output, revision: part === undefined ? facts.revision : revisionOf(part) };
+  return {
+    output,
+    patchRefusal: facts.patchRefusal,
+    revision: part === undefined ? facts.revision : revisionOf(part),
+  };
 }
 
 /** For `catch`. @throws any error but NOT_FOUND */

@@ -2,7 +2,7 @@ import { MAX_RECORD_LENGTH } from "@pi-controller/document";
 import { type CallContext, endDryRun, lacksCapability } from "@pi-controller/procedures";
 import { unlessLate } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import { NEEDS_PENDING } from "@pi-controller/schema/save-pending";
+import { NEEDS_PENDING, NODE_DOWN } from "@pi-controller/schema/save-pending";
 import { forgetWithdrawals, postWithdrawal, saveAtOlderNode, withdrawAt } from "../compat/older-nodes.ts";
 import type { Withdrawal } from "../compat/withdrawals.ts";
 import type { Rule } from "../contract/index.ts";
@@ -127,11 +127,10 @@ export class Delivery {
       !targets.includes(node) && (targets.length > 1 || isShared(this.#state.running));
     const missing = [...this.#absent].find((node) => !isLeftBehind(node));
     if (missing === undefined || this.#mayPend) return;
-    throw new MeshError(
-      "UNAVAILABLE",
-      `${nothingChanged(this.#components.nodes, missing)}. Save the rule when it is back`,
-      this.#draft.olderNodes.length === 0 ? NEEDS_PENDING : {},
-    );
+    const message = `${nothingChanged(this.#components.nodes, missing)}. Save the rule when it is back`;
+    throw this.#draft.olderNodes.length === 0
+      ? new MeshError("UNAVAILABLE", `${message}, or send allowPending`, NEEDS_PENDING)
+      : new MeshError("UNAVAILABLE", message, NODE_DOWN);
   }
 
   async #noteIfAbsent(node: NodeId): Promise<void> {

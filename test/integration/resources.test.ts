@@ -9,7 +9,14 @@ import { addUser, logIn, nodeOf } from "../support/acts.ts";
 import { startMesh } from "../support/meshes.ts";
 import { pacedFetch } from "../support/paced-fetch.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
-import { commands, type Fields, type House, samples, withoutSample } from "../support/resource-samples.ts";
+import {
+  commands,
+  type Fields,
+  type House,
+  samples,
+  stamped,
+  withoutSample,
+} from "../support/resource-samples.ts";
 import { sendWith } from "../support/signed-kinds.ts";
 import { startSink } from "../support/signed-scene.ts";
 
@@ -52,6 +59,15 @@ async function must(...request: Parameters<typeof ask>) {
   return answer;
 }
 
+/** Leaves out the security events, which record that somebody has saved it. */
+async function eventsAbout(path: string): Promise<string[]> {
+  return ((await must("GET", "events")).body["items"] as Fields[])
+    .filter(({ type }) => !String(type).startsWith("security."))
+    .map((event) => JSON.stringify(event))
+    .filter((text) => text.includes(`"${path.split("/").at(-1)}"`));
+}
+
+const timesIn = (body: Fields) => Object.entries(body).filter(([field]) => field.endsWith("At"));
 const definitionOf = (name: string) => definitions.find((each) => each.name === name) as Definition;
 const revisionIn = ({ etag }: { readonly etag: string }) => etag.split(".")[0];
 
@@ -104,8 +120,13 @@ describe.each(Object.entries(samples))("%s", (name, { make, patch, shows = patch
     path = `/api/v2/${await make(house)}`;
     const before = await read();
     expect(Object.values(before.settings)).not.toContain(undefined);
+    const earlier = await eventsAbout(path);
     await must("PUT", path, { ...before.body, ...extras }, { "if-match": before.etag });
-    expect((await read()).settings).toEqual(before.settings);
+    const after = await read();
+    expect(after.settings).toEqual(before.settings);
+    if (!stamped.includes(name)) expect(after.state).toEqual(before.state);
+    expect(timesIn(after.body)).toEqual(timesIn(before.body));
+    expect((await eventsAbout(path)).filter((event) => !earlier.includes(event))).toEqual([]);
   });
 
   it("refuses an unknown field", async () => {
@@ -309,6 +330,58 @@ describe("a PATCH", () => {
   });
 });
 
+describe("a running rule", () => {
+  const stateOf = async (device: string) => (await must("GET", `devices/${device}`)).body["state"];
+
+  beforeAll(async () => {
+    const { node } = house;
+    await must("POST", "devices", { name: "air", node, kind: "sensor", source: "api" });
+    await must("POST", "devices", { name: "vent", node, kind: "switch", gpio: 25, maxOnSeconds: 600 });
+    await must("POST", "devices/air/readings", { value: 35 });
+    const keep = [{ device: "vent", value: "on" }];
+    await must("POST", "rules", { name: "airing", while: { device: "air", above: 28 }, keep });
+    await vi.waitFor(async () => expect(await stateOf("vent")).toMatchObject({ values: { on: 1 } }));
+  });
+
+  it.each(["on", "off"])(
+    "and its output, set %s by hand, stay as they are when saved as read",
+    async (value) => {
+      await must("POST", "devices/vent/state", { value });
+      const read = async () => [await stateOf("vent"), timesIn((await must("GET", "rules/airing")).body)];
+      const before = await read();
+      for (const path of ["rules/airing", "devices/vent"])
+        await must("PUT", path, (await must("GET", path)).body);
+      expect(await read()).toEqual(before);
+    },
+  );
+
+  it("has lost no input after its sensor was renamed", async () => {
+    await must("POST", "devices/air/rename", { newName: "climate" });
+    expect((await must("GET", "problems")).text).not.toContain("lost an input");
+  });
+});
+
+describe("a refusal", () => {
+  const keep = [{ device: "fan", value: "on" }];
+
+  it.each<[string, string, Fields]>([
+    ["POST", "rules", { name: "new", while: { device: "nope", is: "on" }, keep }],
+    ["POST", "rules", { name: "new", while: { device: "fan", is: "on" }, offDelaySeconds: "nope + 1", keep }],
+    ["POST", "devices", { name: "new", kind: "thermostat", sensor: "nope", output: "fan", target: 20 }],
+    ["PUT", "views/new", { items: ["nope"] }],
+    ["PATCH", "users/sam", { roles: ["nope"] }],
+  ])("of %s %s for an unknown name has that reason", async (method, path, body) => {
+    const more = { devices: { node: house.node }, "users/sam": { password: peer.access.password } }[path];
+    const answer = await ask(method, path, { ...body, ...more });
+    expect([answer.status, answer.body["reason"]], answer.text).toEqual([400, "UNKNOWN_NAME"]);
+  });
+
+  it("of a device on another's pin has that reason", async () => {
+    const answer = await ask("POST", "devices", { name: "new", node: house.node, kind: "switch", gpio: 24 });
+    expect([answer.status, answer.body["reason"]]).toEqual([409, "PIN_RESERVED"]);
+  });
+});
+
 describe("a change without a revision", () => {
   it.each(["v1", "v2"])("refuses If-Match in %s, but takes *", async (version) => {
     const path = `/api/${version}/restore`;
@@ -349,9 +422,10 @@ describe("while a node is down", () => {
     });
   }, 120_000);
 
-  it("refuses to patch a rule of that node, whose text nobody vouches for", async () => {
-    const answer = await home.send("PATCH", "/api/v2/rules/water", { enabled: true, allowPending: true });
-    expect(JSON.stringify(answer.body)).toContain("save it with PUT");
+  it("patches a rule of that node only as a pending change", async () => {
+    const patch = (body: object) => home.send("PATCH", "/api/v2/rules/water", body);
+    expect(await patch({ enabled: true })).toMatchObject({ status: 503, body: { reason: "NODE_DOWN" } });
+    expect((await patch({ enabled: true, allowPending: true })).status).toBe(202);
   });
 
   it("refuses the same changes in a dry run", async () => {

@@ -189,9 +189,10 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
     return own === undefined ? "none" : this.revisionWith(own);
   }
 
-  /** The revision that a resource has once this record is in effect. */
+  /** The revision that a resource has once this record is in effect. It ignores the version, which every save raises. */
   revisionWith(record: Stored): string {
-    return this.#options.isDeletion(record) ? "none" : this.#digestOf(record).slice(0, 16);
+    const { digestOf, isDeletion } = this.#options;
+    return isDeletion(record) ? "none" : digestOf({ ...record, version: 0 }).slice(0, 16);
   }
 
   /** See the function `requireRevision`. */

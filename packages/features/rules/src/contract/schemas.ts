@@ -363,7 +363,7 @@ export const ruleSchema = z.object({
   pending: pendingChangeSchema.optional(),
   /** The user who last saved or enabled it, and whose rights it has. */
   author: z.string().max(256),
-  /** When it was last saved. */
+  /** When it was last changed, resumed, or given another author. */
   updatedAt: timestampSchema,
   /** `failing`: it runs, but has a problem. `suspended`: it does not run. `unknown`: its node does not answer. */
   status: z.enum(["active", "disabled", "failing", "suspended", "unknown"]),

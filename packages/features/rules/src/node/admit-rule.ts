@@ -8,7 +8,8 @@ import type { RulesComponents } from "../ports.ts";
 import { publishedRules } from "../published.ts";
 import { demandEffects } from "../rights.ts";
 import { shareOf } from "../shares.ts";
-import { sequenceCode } from "./local-rule.ts";
+import { behavesAlike } from "./comparisons.ts";
+import { type LocalRule, sequenceCode } from "./local-rule.ts";
 import { meaningsOf } from "./meanings.ts";
 import type { StoredRule } from "./rule-file.ts";
 import { type Submitter, verifySubmission } from "./verify-submission.ts";
@@ -45,6 +46,23 @@ export async function admitRule(
       isDeepStrictEqual(neededInputsOf(earlier.spec), neededInputsOf(spec)) && { isBlocking: true }),
     ...newStamp(components),
   };
+}
+
+/**
+ * What a save changes in a rule that can carry on. A restart would fire it again, and end the commands that override it.
+ *
+ * @returns undefined if the save has to restart it, as one does that resumes it or dismisses its notice
+ */
+export function amendedFields(rule: LocalRule, saved: StoredRule): Partial<StoredRule> | undefined {
+  const { author, followsZone, isOutdated, jobGrants, signature, spec, template, text } = saved;
+  const { record } = rule;
+  const isRenamed = spec.displayName !== record.spec.displayName;
+  const isStopped = spec.enabled ? !rule.isRunning : record.suspension !== undefined;
+  const dismissesNotice = record.leftOff !== undefined && !(isRenamed && rule.isRunning);
+  if (isOutdated === true || isStopped || dismissesNotice || !behavesAlike(rule.currentSpec, spec))
+    return undefined;
+  const { updatedAt } = isRenamed || author !== record.author ? saved : record;
+  return { author, followsZone, jobGrants, signature, spec, template, text, updatedAt };
 }
 
 /** This node's rules, and those that the other nodes have published. */

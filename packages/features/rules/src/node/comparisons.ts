@@ -14,11 +14,11 @@ export function thermostatsFirst(one: StoredRule, other: StoredRule): number {
   return Number(one.spec.thermostat === undefined) - Number(other.spec.thermostat === undefined);
 }
 
-/** Whether the display name, and nothing else, has changed. */
-export function isRenaming(before: StoredRule["spec"], after: StoredRule["spec"]): boolean {
+/** Whether at most the display name has changed. */
+export function behavesAlike(before: StoredRule["spec"], after: StoredRule["spec"]): boolean {
   const behaviourOf = ({ displayName: _displayName, placement, ...spec }: StoredRule["spec"]) =>
     canonicalJson({ ...spec, shares: placement?.shares ?? [] });
-  return before.displayName !== after.displayName && behaviourOf(before) === behaviourOf(after);
+  return behaviourOf(before) === behaviourOf(after);
 }
 
 /** Whether two nodes mean the same rule, even if one of them runs release 0.3.0. */

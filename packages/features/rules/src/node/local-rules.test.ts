@@ -160,7 +160,7 @@ describe("a suspended rule", () => {
 it.each([
   [{ displayName: "Hall" }, true],
   [{ displayName: "Hall", onStale: "keep" }, false],
-  [{}, false],
+  [{}, true],
 ] as const)("finishes a pause through the edit %j: %s", async (edit, isFinished) => {
   const home = await homeWith(pausing);
   await home.feed("door", 1);

@@ -24,10 +24,10 @@ import { OwnRuleProblems } from "../problems/own-rules.ts";
 import { type PublishedRule, rulesCollection } from "../published.ts";
 import { demandEffects, demandTakeOver } from "../rights.ts";
 import { leadOf } from "../shares.ts";
-import { admitRule, newStamp, specsInMesh } from "./admit-rule.ts";
+import { admitRule, amendedFields, newStamp, specsInMesh } from "./admit-rule.ts";
 import { RuleAlarms } from "./alarms.ts";
 import { AnnouncedRestarts } from "./announced-restarts.ts";
-import { appliedIn, isRenaming, isSameRule, markOutdated, thermostatsFirst } from "./comparisons.ts";
+import { appliedIn, isSameRule, markOutdated, thermostatsFirst } from "./comparisons.ts";
 import { LocalRule, sequenceCode } from "./local-rule.ts";
 import type { LostRules } from "./lost-rules.ts";
 import { publishRule, type RuleFile, readRules, type StoredRule } from "./rule-file.ts";
@@ -231,14 +231,8 @@ export class LocalRules implements Service {
       if (changeDigest !== undefined) this.#changeDigests.set(record, changeDigest);
       this.#markRepeated([record]);
       const rule = this.#rules.get(submission.name);
-      if (
-        record.isOutdated === true ||
-        rule?.isRunning !== true ||
-        !isRenaming(rule.currentSpec, record.spec)
-      )
-        return this.#replacement(record);
-      const { author, followsZone, jobGrants, signature, spec, template, text } = record;
-      return this.#amendment(rule, { author, followsZone, jobGrants, signature, spec, template, text });
+      const amended = rule && amendedFields(rule, record);
+      return rule && amended ? this.#amendment(rule, amended) : this.#replacement(record);
     });
     return saved.then(savedAs);
   }
@@ -371,7 +365,7 @@ export class LocalRules implements Service {
   /** Changes a rule's record without restarting the rule. */
   #amendment(rule: LocalRule, fields: Partial<StoredRule>): Admitted<StoredRule, LocalRule> {
     const { record } = rule;
-    const change = { ...fields, ...newStamp(this.#components) };
+    const change = { ...newStamp(this.#components), ...fields };
     const start = async (): Promise<LocalRule> => {
       Object.assign(record, change);
       rule.onRenewed();

@@ -1,0 +1,85 @@
+import type { CallFacts } from "@pi-controller/procedures";
+import { describe, expect, it, vi } from "vitest";
+import { disableRule, enableRule, getRule, specOf, updateRule } from "./contract/index.ts";
+import { rulesCollection } from "./published.ts";
+import { at, type Body, is, keep, set, wait, when } from "./testing/sample-rules.ts";
+import { HOUSE, MINUTE, SHED, TestHome } from "./testing/test-home.ts";
+
+const name = "rule";
+const closed = is("door", "closed");
+
+async function homeWith(body: Body): Promise<TestHome> {
+  const home = await TestHome.start();
+  await home.create(body);
+  await home.feed("door", 1);
+  return home;
+}
+
+describe("saving a rule as it was read", () => {
+  it.each<[string, Body]>([
+    ["standing", keep(closed)],
+    ["disabled", { ...keep(closed), enabled: false }],
+    ["timed", at("06:00", [set("lamp", "on")])],
+    ["thermostat", { thermostat: { sensor: "air", output: "heater", target: 20 } }],
+    ["shared", { while: closed, keep: ["lamp", "pump"].map((device) => ({ device, value: "on" })) }],
+  ])("changes nothing about a %s rule", async (_kind, body) => {
+    const home = await homeWith(body);
+    const before = await home.rule();
+    const demand = vi.spyOn(home.devices, "demand");
+    await home.call(updateRule, specOf(before));
+    expect([await home.rule(), demand.mock.calls]).toEqual([before, []]);
+  });
+
+  it("changes nothing if it only enables the rule again", async () => {
+    const home = await homeWith(keep(closed));
+    const before = await home.rule();
+    expect(await home.call(enableRule, { name })).toEqual(before);
+  });
+
+  it("gives it another author, without restarting it", async () => {
+    const home = await homeWith(keep(closed));
+    const before = await home.rule();
+    const after = await home.call(updateRule, specOf(before), { user: "bob" });
+    home.deny("ada", () => true);
+    await home.clock.advance(1_000);
+    expect([after.author, after.lastFiredAt, home.wanted("lamp")]).toEqual(["bob", before.lastFiredAt, "on"]);
+    expect(after.updatedAt).not.toBe(before.updatedAt);
+  });
+
+  it("dismisses the notice about what it has left off", async () => {
+    const home = await homeWith(when(closed, set("lamp", "off"), wait(600), set("lamp", "on")));
+    await home.call(disableRule, { name });
+    await home.clock.advance(MINUTE);
+    expect(await home.call(updateRule, specOf(await home.rule()))).toMatchObject({ problem: null });
+  });
+});
+
+describe("a rule whose node is down", () => {
+  async function refusalAt(home: TestHome): Promise<CallFacts["patchRefusal"]> {
+    const facts: CallFacts = {};
+    const context = { ...home.as("ada"), tell: (told: CallFacts) => Object.assign(facts, told) };
+    await home.call(getRule, { name }, { at: HOUSE, context });
+    return facts.patchRefusal;
+  }
+
+  it("can be patched if this node has verified its text", async () => {
+    const home = await homeWith(keep(closed, "pump"));
+    await home.stop(SHED);
+    expect(await refusalAt(home)).toBeUndefined();
+  });
+
+  it.each([keep(closed, "pump", "off"), { onStale: "off" } as const])(
+    "cannot be patched if its published copy was changed to %j",
+    async (forged) => {
+      const home = await homeWith(keep(closed, "pump"));
+      const copies = home.node(SHED).documents.own.collection(rulesCollection);
+      for (const copy of copies.all())
+        await copies.put(name, { ...copy, spec: Object.assign({}, copy.spec, forged) });
+      await home.clock.advance(1_000);
+      home.crash(SHED);
+      expect(await refusalAt(home)).toMatchObject({
+        message: expect.stringMatching(/shed is (down|not responding)/),
+      });
+    },
+  );
+});

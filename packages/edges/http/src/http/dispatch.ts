@@ -161,11 +161,13 @@ function refuseUncheckedCondition(ctx: Context, { headers, isRelay, path, policy
 }
 
 /** Adds the field that was probably meant to an error about an unknown one. */
-function withSuggestion(error: unknown, { body }: Route): unknown {
+function withSuggestion(error: unknown, { body, params, query }: Route): unknown {
   if (!(error instanceof MeshError) || !(body instanceof z.ZodObject)) return error;
-  const typed = error.details.fields?.find(({ message }) => message === "unknown field")?.field;
-  if (typed === undefined) return error;
-  const known = Object.keys(body.shape).filter((name) => name !== typed);
+  const isUnknown = (name: string) =>
+    /^\w+$/.test(name) && ![body, params, query].some((part) => part?.shape[name]);
+  const typed = error.details.fields?.map(({ field }) => field).find(isUnknown);
+  if (error.code !== "INVALID_ARGUMENT" || typed === undefined) return error;
+  const known = Object.keys(body.shape);
   // `maxOn` is closer to `max`, but short for `maxOnSeconds`.
   const longer = known.filter((name) => name.startsWith(typed));
   const hint = didYouMean(typed.slice(0, 100), longer.length > 0 ? longer : known);

@@ -27,8 +27,8 @@ export interface Resource {
    * @throws MeshError INVALID_ARGUMENT for an edit that would be lost
    */
   translate?(body: Fields, current: Fields): Fields;
-  /** `translate` needs the current state for a PUT too. */
-  readonly needsCurrent?: true;
+  /** Whether `translate` needs the current state for this body of a PUT, which is otherwise not read. */
+  readonly needsCurrent?: (body: Fields) => boolean;
   /** Drops the defaults that GET shows like settings. */
   withoutFilledIn?(body: Fields): Fields;
   /** @returns the input with which `read` finds the object that a request means, if that is another of the same name */
@@ -147,7 +147,7 @@ export const resources: readonly Resource[] = [
     read: "nodes.protection",
     save: "nodes.protect",
     translate: protectionFields,
-    needsCurrent: true,
+    needsCurrent: (body) => "afterRestart" in body,
   },
   { title: "the safety policy", read: "pin-policy.get", save: "pin-policy.set" },
   {

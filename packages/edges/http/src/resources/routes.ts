@@ -190,7 +190,7 @@ class ServedResource {
     save: (input: Fields) => Promise<RouteAnswer>,
   ): Promise<RouteAnswer> {
     const editing = this.#editing;
-    const needsCurrent = editing.merges || editing.isUnset(body) || this.#resource.needsCurrent === true;
+    const needsCurrent = editing.merges || editing.isUnset(body) || this.#resource.needsCurrent?.(body);
     const current = needsCurrent ? await this.#current(request, body).catch(unlessMissing) : undefined;
     editing.requireSameObject(body, request.params, current?.shown);
     if (editing.isUnset(body)) return this.#leaveUnset(request, current);

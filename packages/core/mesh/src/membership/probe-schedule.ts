@@ -225,12 +225,19 @@ export class ProbeSchedule {
     if (nowMs - this.#strangerProbedAtMs < intervalMs) return undefined;
     this.#strangerProbedAtMs = nowMs;
     const { isNeeded, table } = this.#components;
-    const isMassFailure = isAlarmed && this.#failed.size >= table.all.size * MASS_FAILURE_SHARE;
+    const isMassFailure = isAlarmed && this.#isMassFailure();
     if (!isMassFailure && nowMs - this.#anyStrangerProbedAtMs < ANY_STRANGER_INTERVAL_MS) {
       return this.#nextStranger((id) => table.connected.has(id) || isNeeded(id));
     }
     this.#anyStrangerProbedAtMs = nowMs;
     return this.#nextStranger();
+  }
+
+  /** Refuted suspicions do not count. They mean overload, which the dials of all peers would keep up for ever. */
+  #isMassFailure(): boolean {
+    const { table } = this.#components;
+    for (const id of this.#failed) if (table.get(id)?.state === "alive") this.#failed.delete(id);
+    return this.#failed.size >= table.all.size * MASS_FAILURE_SHARE;
   }
 
   #nextStranger(isEligible: (id: NodeId) => boolean = () => true): NodeId | undefined {

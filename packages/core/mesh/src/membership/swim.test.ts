@@ -438,6 +438,14 @@ describe("Swim: large meshes", () => {
     expect(probesIn(8_000).strangers).toBeGreaterThanOrEqual(8);
   });
 
+  it("dials nobody when a fifth of 100 members were suspected, but have refuted that", () => {
+    const { driver, ids, probesIn } = sparseMeshOf100();
+    const slow = ids.slice(50, 72);
+    driver.news(...slow.map((id) => about(id, "suspect", { by: "member-90" })));
+    driver.news(...slow.map((id) => about(id, "alive", { incarnation: 1 })));
+    expect(probesIn(8_000).strangers).toBe(0);
+  });
+
   it("dials one member that is no neighbour every five minutes", () => {
     expect(sparseMeshOf100().probesIn(16 * 60_000).strangers).toBe(3);
   });

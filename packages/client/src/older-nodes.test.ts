@@ -1,3 +1,4 @@
+import { removeNode } from "@pi-controller/nodes/contract";
 import { VERSION_HEADER } from "@pi-controller/procedures/v1";
 import { expect, it } from "vitest";
 import { createCoreClient } from "./core-client.ts";
@@ -89,6 +90,13 @@ it("never sends a dry run to /api/v1, where it would be a real change", async ()
   await client.call(routes.listStops, {});
   await expect(tryIt()).rejects.toMatchObject({ reason: "NODE_TOO_OLD" });
   expect(requests.filter((request) => request.includes("/v1/"))).toEqual(["GET /api/v1/gpio-stops"]);
+});
+
+it("never sends a dry run to /api/v1 that is in the input of a procedure without one", async () => {
+  const { client, requests } = refusedWith(PROBLEM);
+  const input = { id: "shed", dryRun: true };
+  await expect(client.call(removeNode, input)).rejects.toMatchObject({ reason: "NODE_TOO_OLD" });
+  expect(requests).toEqual(["DELETE /api/v2/nodes/shed"]);
 });
 
 it.each(["save", "patch"] as const)("never sends a %s to /api/v1, which has other rules", async (method) => {

@@ -6,6 +6,8 @@ import type * as z from "zod";
 import type { CallOptions, ChangeOptions, ProcedureOptions } from "./call-options.ts";
 import { type Download, type HttpAnswer, type HttpConnection, type HttpRequest, segment } from "./http.ts";
 
+type Fields = Readonly<Record<string, unknown>>;
+
 export interface ProcedureClient {
   /**
    * Calls a procedure by its definition, such as `client.call(createCluster, { id: "home", nodes })`.
@@ -78,9 +80,13 @@ export interface ProcedureCalls extends ProcedureClient {
 export function procedureCalls(http: HttpConnection): ProcedureCalls {
   const callWithResponse: ProcedureCalls["callWithResponse"] = (
     definition,
-    input,
+    given,
     { idempotencyKey, ifMatch, ...options } = {},
-  ) => http.send({ ...requestOf(definition, input), idempotencyKey, ifMatch }, definition.output, options);
+  ) => {
+    const { input, ...dryRun } = splitDryRun(definition, given);
+    const request = { ...requestOf(definition, input), idempotencyKey, ifMatch };
+    return http.send(request, definition.output, { ...options, ...dryRun });
+  };
   return {
     callWithResponse,
     call: (definition, input, options) =>
@@ -98,10 +104,14 @@ export function procedureCalls(http: HttpConnection): ProcedureCalls {
       const { others, path } = pathOf(name, binding.path, input);
       return http.download({ method: binding.method, path, query: others, accept: mediaType }, options);
     },
-    upload(definition, input, file, options) {
+    upload(definition, given, file, options) {
+      const { input, ...dryRun } = splitDryRun(definition, given);
       const { http: binding, name, output } = definition;
       const { others, path } = pathOf(name, binding.path, input);
-      return http.read({ method: binding.method, path, query: others, file }, output, options);
+      return http.read({ method: binding.method, path, query: others, file }, output, {
+        ...options,
+        ...dryRun,
+      });
     },
     async callVoid(definition, input, options) {
       await callWithResponse(definition, input, options);
@@ -118,7 +128,18 @@ function emptyListOr(error: unknown, procedure: string): object {
   throw error;
 }
 
-function requestOf({ name, http }: Route, input: Readonly<Record<string, unknown>>): HttpRequest {
+/**
+ * Some procedures have `dryRun` in their input, so people put it there for the others too, where an older node may ignore it. It
+ * becomes the option then. A route of the generated table has no schema to tell by.
+ */
+function splitDryRun(route: Route, given: Fields): { readonly input: Fields; readonly dryRun?: true } {
+  const { dryRun, ...input } = given;
+  if (dryRun === undefined) return { input };
+  const isOwn = route.input === undefined ? route.http?.isOfResource !== true : "dryRun" in route.input.shape;
+  return isOwn ? { input: given } : { input, ...(dryRun !== false && { dryRun: true }) };
+}
+
+function requestOf({ name, http }: Route, input: Fields): HttpRequest {
   if (http === undefined) throw new MeshError("UNIMPLEMENTED", `${name} is not available over HTTP`);
   const { isOfResource, method, mediaType } = http;
   const { others, path } = pathOf(name, http.path, input);
@@ -135,7 +156,7 @@ function requestOf({ name, http }: Route, input: Readonly<Record<string, unknown
 }
 
 /** @returns the path with its fields filled in, and the remaining fields */
-function pathOf(name: string, template: string, input: Readonly<Record<string, unknown>>) {
+function pathOf(name: string, template: string, input: Fields) {
   const inPath = pathFields(template);
   const path = inPath.reduce((text, field) => {
     const value = input[field];

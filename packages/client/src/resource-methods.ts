@@ -75,12 +75,6 @@ export function resourceMethods(
   };
 }
 
-/** The method of a route. Some procedures have `dryRun` in their input, so people put it there for the others too. */
 export function caller({ call }: ProcedureClient, route: Route) {
-  return (input: Fields = {}, options?: ProcedureOptions) => {
-    const { dryRun, ...others } = input;
-    if (dryRun === undefined || route.input?.shape["dryRun"] !== undefined)
-      return call(route, input, options);
-    return call(route, others, { ...options, ...(dryRun !== false && { dryRun: true }) });
-  };
+  return (input: Fields = {}, options?: ProcedureOptions) => call(route, input, options);
 }

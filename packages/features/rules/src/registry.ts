@@ -20,7 +20,7 @@ import { mergeOutcomes, mergeViews } from "./merge.ts";
 import * as messages from "./messages.ts";
 import { briefly, isUnanswered } from "./node-calls.ts";
 import { type Copies, groupCopies, isShared, type PlacedRule, viewOf } from "./published.ts";
-import { leadOf } from "./shares.ts";
+import { divide, leadOf } from "./shares.ts";
 import { MeshWarnings } from "./warnings/mesh-warnings.ts";
 
 /** Asks a node for the status of its rules. */
@@ -66,20 +66,25 @@ export class Registry {
     const { calls, changes } = this.#components;
     const state = changes.stateOf(name);
     call.tell?.({ revision: revisionOf(state) });
-    const rule = await this.#viewOf(state, this.#find(state), async (node) => [
+    const copies = this.#find(state);
+    const rule = await this.#viewOf(state, copies, async (node) => [
       await calls.call(messages.getAtNode, { node, name }, briefly(call)),
     ]);
-    const patchRefusal = this.#patchRefusalOf(rule, state);
+    const patchRefusal = this.#patchRefusalOf(rule, state, copies);
     if (patchRefusal !== undefined) call.tell?.({ patchRefusal });
     return rule;
   }
 
-  /** A PATCH signs a text that the user has not seen. Unless the rule's nodes show it, it is from a copy that any member can write. */
-  #patchRefusalOf(rule: Rule, state: RuleState): MeshError | undefined {
+  /** A PATCH signs a text that the user has not seen. Any member can make one up, so every node that would run it must show it. */
+  #patchRefusalOf(rule: Rule, state: RuleState, copies: Copies): MeshError | undefined {
+    const { devices, timeZone } = this.#components;
     const { needsSaving, problem, status, unreachableNodes } = rule;
     const isUnasked = status === "unknown" || unreachableNodes !== undefined;
-    if (!isUnasked && needsSaving !== true) return undefined;
-    const verified = verifiedSpecOf(state, this.#components.timeZone());
+    const isAtItsNodes = divide(rule, devices, copies[0].node).every((share) =>
+      copies.some(({ node }) => node === share.node),
+    );
+    if (!isUnasked && needsSaving !== true && isAtItsNodes) return undefined;
+    const verified = verifiedSpecOf(state, timeZone());
     if (verified !== undefined && digestOfSpec(verified) === digestOfSpec(specOf(rule))) return undefined;
     return new MeshError(
       "FAILED_PRECONDITION",

@@ -54,14 +54,23 @@ describe("saving a rule as it was read", () => {
   });
 });
 
-describe("a rule whose node is down", () => {
-  async function refusalAt(home: TestHome): Promise<CallFacts["patchRefusal"]> {
-    const facts: CallFacts = {};
-    const context = { ...home.as("ada"), tell: (told: CallFacts) => Object.assign(facts, told) };
-    await home.call(getRule, { name }, { at: HOUSE, context });
-    return facts.patchRefusal;
-  }
+async function refusalAt(home: TestHome): Promise<CallFacts["patchRefusal"]> {
+  const facts: CallFacts = {};
+  const context = { ...home.as("ada"), tell: (told: CallFacts) => Object.assign(facts, told) };
+  await home.call(getRule, { name }, { at: HOUSE, context });
+  return facts.patchRefusal;
+}
 
+it("refuses to patch a text that one node has made up for the outputs of another", async () => {
+  const home = await homeWith(keep(closed, "pump"));
+  await home.stop(SHED);
+  home.disks.set(SHED, (home.disks.get(SHED) ?? "").replaceAll("pump", "lamp"));
+  await home.start(SHED);
+  await home.clock.advance(1_000);
+  expect(await refusalAt(home)).toMatchObject({ code: "FAILED_PRECONDITION" });
+});
+
+describe("a rule whose node is down", () => {
   it("can be patched if this node has verified its text", async () => {
     const home = await homeWith(keep(closed, "pump"));
     await home.stop(SHED);

@@ -9,14 +9,7 @@ import { addUser, logIn, nodeOf } from "../support/acts.ts";
 import { startMesh } from "../support/meshes.ts";
 import { pacedFetch } from "../support/paced-fetch.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
-import {
-  commands,
-  type Fields,
-  type House,
-  samples,
-  stamped,
-  withoutSample,
-} from "../support/resource-samples.ts";
+import { commands, type Fields, type House, samples, withoutSample } from "../support/resource-samples.ts";
 import { sendWith } from "../support/signed-kinds.ts";
 import { startSink } from "../support/signed-scene.ts";
 
@@ -123,8 +116,7 @@ describe.each(Object.entries(samples))("%s", (name, { make, patch, shows = patch
     const earlier = await eventsAbout(path);
     await must("PUT", path, { ...before.body, ...extras }, { "if-match": before.etag });
     const after = await read();
-    expect(after.settings).toEqual(before.settings);
-    if (!stamped.includes(name)) expect(after.state).toEqual(before.state);
+    expect(after.state).toEqual(before.state);
     expect(timesIn(after.body)).toEqual(timesIn(before.body));
     expect((await eventsAbout(path)).filter((event) => !earlier.includes(event))).toEqual([]);
   });
@@ -368,6 +360,8 @@ describe("a refusal", () => {
     ["POST", "rules", { name: "new", while: { device: "nope", is: "on" }, keep }],
     ["POST", "rules", { name: "new", while: { device: "fan", is: "on" }, offDelaySeconds: "nope + 1", keep }],
     ["POST", "devices", { name: "new", kind: "thermostat", sensor: "nope", output: "fan", target: 20 }],
+    ["POST", "devices", { name: "new", kind: "sensor", formula: "nope + 1" }],
+    ["POST", "jobs", { command: ["true"], role: "nope" }],
     ["PUT", "views/new", { items: ["nope"] }],
     ["PATCH", "users/sam", { roles: ["nope"] }],
   ])("of %s %s for an unknown name has that reason", async (method, path, body) => {

@@ -54,14 +54,6 @@ export const commands: Readonly<Record<string, string>> = {
 /** These need clusters: see `test/simulation/promises/cluster-resources.test.ts`. */
 export const withoutSample = ["quotas.set", "service-offers.set"];
 
-/** Every save gives these a new revision, even if their settings stay the same. */
-export const stamped = [
-  "alerts.update-channel",
-  "debian-updates.schedule",
-  "deployments.set-backups",
-  "log-forwarding.set",
-];
-
 /** A sample that one PUT makes. */
 function saved(path: string, body: Fields, patch: Fields, more: Partial<Sample> = {}): Sample {
   const make = async ({ send }: House) => {

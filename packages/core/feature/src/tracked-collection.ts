@@ -18,7 +18,7 @@ import {
   type SignedCollectionOptions,
 } from "./signed-collection.ts";
 import type { Signer } from "./signing.ts";
-import { editVersion, MAX_VERSION_LEAD } from "./versioned-collection.ts";
+import { editVersion, MAX_VERSION_LEAD, revisionOfContent } from "./versioned-collection.ts";
 
 type Unsigned<Stored> = Omit<Stored, "signature">;
 type RevisedCall = Pick<CallContext, "ifMatch" | "tell">;
@@ -35,7 +35,7 @@ export interface TrackedCollectionOptions<Stored extends { readonly signature: s
   readonly right: Conflict["right"];
   /** A phrase for the middle of a sentence, such as "the time zone". */
   readonly subjectOf: (key: string) => string;
-  /** See `ConflictSide.content`. Two records with equal content are no conflict. */
+  /** See `ConflictSide.content`. Two records with equal content are no conflict, and have the same revision. */
   readonly contentOf: (record: Stored) => object;
   /** See `Conflict.page`. */
   readonly page: string;
@@ -164,8 +164,7 @@ export class TrackedCollection<
     return this.#mesh.transact((transaction) => {
       // Its note would hide that concurrent edits have yet to be merged, and the winner may be another record.
       this.#merge(transaction, key);
-      if (this.#revisionOf(transaction.get(this.#options.collection, key)) !== this.#revisionOf(record))
-        return;
+      if (this.#stampOf(transaction.get(this.#options.collection, key)) !== this.#stampOf(record)) return;
       transaction.put(this.#options.collection, key, record);
       this.#addNote(transaction, { id: newWriter(this.#components.random), key, version: null, record });
     });
@@ -222,8 +221,8 @@ export class TrackedCollection<
   }
 
   #needsMerge(notes: readonly Note<Stored>[]): boolean {
-    const revisions = new Set(latestWrites(notes).map(({ record }) => this.#revisionOf(record)));
-    return revisions.size > 1 && ranked(notes).length > 0;
+    const stamps = new Set(latestWrites(notes).map(({ record }) => this.#stampOf(record)));
+    return stamps.size > 1 && ranked(notes).length > 0;
   }
 
   #addNote(transaction: Transaction, note: Omit<Note<Stored>, "seen">): void {
@@ -268,7 +267,7 @@ export class TrackedCollection<
     };
     return {
       kind: this.kind,
-      key: `${id} ${this.#revisionOf(current)}`,
+      key: `${id} ${this.#stampOf(current)}`,
       lost: this.#sideOf(key, record),
       current: this.#sideOf(key, current),
       page,
@@ -297,10 +296,15 @@ export class TrackedCollection<
   }
 
   #isWrittenByAny(record: Stored | null, notes: readonly Note<Stored>[]): boolean {
-    return notes.some((note) => this.#revisionOf(note.record) === this.#revisionOf(record));
+    return notes.some((note) => this.#stampOf(note.record) === this.#stampOf(record));
   }
 
   #revisionOf(record: Stored | null | undefined): string {
+    return record ? revisionOfContent(this.#options.contentOf(record)) : "none";
+  }
+
+  /** Unlike the revision, it also tells apart who has saved the same content, and when. */
+  #stampOf(record: Stored | null | undefined): string {
     return record ? this.#digestOf(record).slice(0, 16) : "none";
   }
 

@@ -1,4 +1,5 @@
-import type { Collection, CollectionDefinition } from "@pi-controller/document";
+import { hash } from "node:crypto";
+import { type Collection, type CollectionDefinition, canonicalJson } from "@pi-controller/document";
 import { type CallContext, requireRevision } from "@pi-controller/procedures";
 import { Reconciler, SerialQueue, type Service, Subscriptions } from "@pi-controller/runtime";
 import { MeshError, type SignatureProblem } from "@pi-controller/schema";
@@ -24,6 +25,11 @@ const CAUTIOUS_LEAD = 2 * 365 * 86_400_000;
  */
 export function editVersion(latest: number, nowMs: number, isCautious: boolean): number {
   return Math.max(latest + 1, Math.floor(nowMs) + (isCautious ? CAUTIOUS_LEAD : 0));
+}
+
+/** A revision that stays the same when the same settings are saved again. */
+export function revisionOfContent(content: object): string {
+  return hash("sha256", canonicalJson(content)).slice(0, 16);
 }
 
 /** Its schema needs the `lineageField`. */
@@ -66,6 +72,8 @@ export interface VersionedCollectionOptions<Stored extends Versioned> {
   readonly copy: OwnCopy<Stored>;
   /** The SHA-256 that the user signs, in hexadecimal. It must cover the version, and ignore `signature` and `lineage`. */
   readonly digestOf: (record: Omit<Stored, "signature">) => string;
+  /** What the revision follows. By default, that is all that the digest covers, except the version. */
+  readonly revisedPartOf?: (record: Stored) => object;
   readonly keyOf: (record: Stored) => string;
   readonly rightsOf: (record: Stored) => RequiredRights;
   /** See `SignedRecord.description`. */
@@ -191,8 +199,11 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
 
   /** The revision that a resource has once this record is in effect. It ignores the version, which every save raises. */
   revisionWith(record: Stored): string {
-    const { digestOf, isDeletion } = this.#options;
-    return isDeletion(record) ? "none" : digestOf({ ...record, version: 0 }).slice(0, 16);
+    const { digestOf, isDeletion, revisedPartOf } = this.#options;
+    if (isDeletion(record)) return "none";
+    return revisedPartOf
+      ? revisionOfContent(revisedPartOf(record))
+      : digestOf({ ...record, version: 0 }).slice(0, 16);
   }
 
   /** See the function `requireRevision`. */

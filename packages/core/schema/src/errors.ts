@@ -72,8 +72,16 @@ export function parseJson(text: string): unknown {
  *
  * @param problem the prefix of the message
  */
-export function fieldError(problem: string, field: string, message: string): MeshError {
-  return new MeshError("INVALID_ARGUMENT", `${problem}: ${message}`, { fields: [{ field, message }] });
+export function fieldError(
+  problem: string,
+  field: string,
+  message: string,
+  reason?: "UNKNOWN_NAME",
+): MeshError {
+  return new MeshError("INVALID_ARGUMENT", `${problem}: ${message}`, {
+    fields: [{ field, message }],
+    ...(reason && { reason }),
+  });
 }
 
 /** Runs the check of one entry of a list. @throws its MeshError, with fields such as `devices[2].gpio` */

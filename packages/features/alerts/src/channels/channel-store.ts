@@ -57,12 +57,23 @@ export class ChannelStore {
   constructor(components: ChannelStoreComponents) {
     this.#documents = components.documents;
     const { calls, file } = components;
+    const contentOf = (record: ChannelRecord) => ({
+      kind: record.kind,
+      displayName: this.displayNameOf(record),
+      destination: `secret ${record.secretDigest.slice(0, 8)}`,
+      to: record.to,
+      topics: this.topicsOf(record),
+      delaySeconds: record.delaySeconds,
+      paused: record.paused,
+    });
     this.settings = new SecretSettings(components, {
       kind: CHANNEL_KIND,
       collection: channelsCollection,
       file,
       digestOf: recordDigest,
       digestOfSecret: secretDigest,
+      // The digest lacks the display name and some topics.
+      revisedPartOf: contentOf,
       keyOf: ({ name }) => name,
       rightsOf: ({ verb }) => [{ verb, resource: "alerts" }],
       isDeletion: ({ verb }) => verb === "delete",
@@ -74,15 +85,7 @@ export class ChannelStore {
           ? (call) => calls.call(deleteChannel, { name }, call)
           : undefined,
       conflicts: {
-        contentOf: (record) => ({
-          kind: record.kind,
-          displayName: this.displayNameOf(record),
-          destination: `secret ${record.secretDigest.slice(0, 8)}`,
-          to: record.to,
-          topics: this.topicsOf(record),
-          delaySeconds: record.delaySeconds,
-          paused: record.paused,
-        }),
+        contentOf,
         pageOf: () => "alerts",
         restorerOf: (lost) => (lost.verb === "delete" ? undefined : (call) => components.restore(lost, call)),
       },

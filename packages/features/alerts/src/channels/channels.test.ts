@@ -2,6 +2,7 @@ import { encodeJson } from "@pi-controller/mesh";
 import { rendezvousOrder } from "@pi-controller/runtime";
 import { describe, expect, it, vi } from "vitest";
 import { alertsBackupPart } from "../backup-part.ts";
+import type { ChannelUpdate } from "../contract/index.ts";
 import { channelsCollection, holdingsCollection } from "../records.ts";
 import { meshWithChannel, SECRET_URL } from "../testing/alerts.fixture.ts";
 import { recordDigest } from "./channel-store.ts";
@@ -245,3 +246,15 @@ it("shows a display name on every node", async () => {
   await mesh.update("b", { displayName: null });
   expect((await mesh.view("b")).displayName).toBeUndefined();
 });
+
+it.each<Omit<ChannelUpdate, "name">>([{ displayName: "Mobile" }, { topics: ["nodes", "security"] }])(
+  "gives a channel a new revision for %j, which its signature does not cover",
+  async (change) => {
+    const mesh = await meshWithChannel("a", { topics: ["nodes"] });
+    const revision = () => mesh.pi("a").alerting.store.settings.records.revisionOf("phone");
+    await mesh.update("a", {});
+    const before = revision();
+    await mesh.update("a", change);
+    expect(revision()).not.toBe(before);
+  },
+);

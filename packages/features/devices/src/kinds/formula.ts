@@ -1,4 +1,4 @@
-import type { DeviceInfo } from "@pi-controller/device-model";
+import { type DeviceInfo, devicesInFormula } from "@pi-controller/device-model";
 import { checkFormula, FormulaError, isYesOrNo, parseFormula } from "@pi-controller/device-model/formula";
 import { standardUnit } from "@pi-controller/schema";
 import type { DeviceSettings } from "../contract/index.ts";
@@ -30,7 +30,10 @@ export function withFormulaChannel(settings: DeviceSettings, surroundings: Surro
 function resultUnitOf(formula: string, { devices, formerUnits = [], self }: Surroundings): string {
   const known = new Map(devices().map((device) => [device.name, device]));
   const checked = checkFormula(formula, (name) => known.get(name), { self: self.name });
-  if (checked instanceof FormulaError) throw invalid("formula", checked.message);
+  if (checked instanceof FormulaError) {
+    const hasUnknown = devicesInFormula(formula).some((name) => name !== self.name && !known.has(name));
+    throw invalid("formula", checked.message, hasUnknown ? "UNKNOWN_NAME" : undefined);
+  }
   return formerUnits.length === 0 && omitsUnit(known.get(self.name), known) ? "" : checked.unit;
 }
 

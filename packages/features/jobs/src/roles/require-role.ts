@@ -9,5 +9,6 @@ export function requireRole({ trust }: Pick<SchedulerContext, "trust">, { role }
     "Invalid job",
     "role",
     `there is no role named ${role}; pictl users roles list shows them`,
+    "UNKNOWN_NAME",
   );
 }

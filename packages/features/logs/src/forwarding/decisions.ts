@@ -88,14 +88,13 @@ export async function lostDecisions(
 /**
  * Signs the settings as the calling user, and replaces all earlier decisions except the lost ones.
  *
- * @returns the new revision
  * @throws MeshError INVALID_ARGUMENT if `ca` holds anything but certificates
  */
 export async function decide(
   components: DecisionsComponents,
   { current, minRevision, settings }: Choice,
   call: Signer,
-): Promise<number> {
+): Promise<void> {
   if (settings !== null) checkAuthority(settings);
   const { decisions, documents, now, random } = components;
   const { ignored, inEffect } = await decisions.read();
@@ -112,7 +111,6 @@ export async function decide(
     for (const each of replaced) transaction.delete(decisionsCollection, String(each.revision));
     transaction.put(decisionsCollection, String(revision), decision);
   });
-  return revision;
 }
 
 function digestOf({ revision, settings }: Omit<Decision, "signature">): string {

@@ -74,6 +74,17 @@ describe("log forwarding", () => {
     expect(records.all()).toHaveLength(1);
   });
 
+  it("keeps its connection when the same settings are saved again, and takes the new signature", async () => {
+    const { log, records, server, start, users } = setUp();
+    const forwarding = await start();
+    await forwarding.change(to("a"), admin);
+    await log("one");
+    await forwarding.change(to("a"), users.signer("bea"));
+    await log("two");
+    expect([server.attempts, server.received]).toEqual([1, ["a: one", "a: two"]]);
+    expect(records.all()).toMatchObject([{ signature: expect.stringContaining("bea") }]);
+  });
+
   it("is listed as a problem while the server is down", async () => {
     const { clock, log, server, start } = setUp();
     const forwarding = await start();

@@ -6,6 +6,7 @@ import type { Finding } from "@pi-controller/feature/problems";
 import type { SignedCollection, SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
 import type { Signer } from "@pi-controller/feature/signing";
 import type { StateValue } from "@pi-controller/feature/state";
+import { revisionOfContent } from "@pi-controller/feature/versioned-collection";
 import { type CallContext, requireRevision } from "@pi-controller/procedures";
 import { Reconciler, SerialQueue, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import { disableForwarding, type ForwarderStatus, type ForwardingSettings } from "../contract/index.ts";
@@ -101,8 +102,8 @@ export class Forwarding implements Service {
 
   /** For entity tags. It is `none` while forwarding is off. */
   async revision(): Promise<string> {
-    await this.#settled();
-    return this.#decision?.settings ? String(this.#decision.revision) : "none";
+    const settings = await this.settings();
+    return settings === null ? "none" : revisionOfContent(settings);
   }
 
   async conflicts(): Promise<Conflict[]> {
@@ -149,8 +150,8 @@ export class Forwarding implements Service {
     return this.#changes.run(async () => {
       requireRevision(await this.revision(), "Log forwarding", call);
       const choice = { current: this.#decision, minRevision: this.#revision, settings };
-      const revision = await decide(this.#components, choice, call);
-      if (settings !== null) call.tell?.({ revision: String(revision) });
+      await decide(this.#components, choice, call);
+      if (settings !== null) call.tell?.({ revision: revisionOfContent(settings) });
     });
   }
 
@@ -181,7 +182,7 @@ export class Forwarding implements Service {
 
   /** New settings continue where the old ones stopped, so correcting a mistake loses no lines. */
   async #apply(decision: Decision | undefined): Promise<void> {
-    await this.#stopForwarder();
+    if (!isDeepStrictEqual(decision?.settings, this.#decision?.settings)) await this.#stopForwarder();
     this.#decision = decision;
     if (decision === undefined) return;
     this.#revision = decision.revision;

@@ -1,3 +1,4 @@
+import { canonicalJson } from "@pi-controller/document";
 import { ZoneFollowers } from "@pi-controller/feature/zone-followers";
 import type { OperationPlan, OperationView } from "@pi-controller/operations";
 import { type CallContext, demand, requireCapability } from "@pi-controller/procedures";
@@ -26,7 +27,7 @@ import { windowView } from "./list-updates.ts";
 import { LocalUpdates } from "./local-updates.ts";
 import { nodeUpdates } from "./node-updates.ts";
 import { updatePlan } from "./plan-updates.ts";
-import { type InstallInput, UPDATE_ACTIONS, WINDOW_KEY } from "./records.ts";
+import { type InstallInput, settingsOf, UPDATE_ACTIONS, WINDOW_KEY } from "./records.ts";
 import { UpdateSteps } from "./update-steps.ts";
 import { type Wanted, WindowKeeper } from "./window/window-keeper.ts";
 
@@ -127,18 +128,24 @@ export class DebianUpdates implements Service {
     // An older node would drop these fields, and then find the window's signature invalid.
     if (isBatched) this.#requireRollouts(membership.all(), "update in batches (batchSize)");
     if (maxFailures > 0) this.#requireRollouts(membership.all(), TOLERATE);
-    const window = {
+    const settings = {
       ...withStandardMidnight(wanted),
       ...(labels !== undefined && { labels }),
       ...(isBatched && { batchSize }),
       ...(maxFailures > 0 && { maxFailures }),
       timeZone,
-      setAt: new Date(now()).toISOString(),
     };
-    const before = (await windows.read()).inEffect[0]?.timeZone;
+    const current = await windows.get(WINDOW_KEY);
+    // A new `setAt` would close the window if it is open.
+    const isUnchanged =
+      current !== undefined && canonicalJson(settingsOf(current)) === canonicalJson(settings);
+    const window = { ...settings, setAt: isUnchanged ? current.setAt : new Date(now()).toISOString() };
     await windows.put(window, call);
     // A window that names no zone never keeps that of the one it replaces.
-    await this.#zones.record(WINDOW_KEY, typed === undefined ? {} : { named: timeZone, before });
+    await this.#zones.record(
+      WINDOW_KEY,
+      typed === undefined ? {} : { named: timeZone, before: current?.timeZone },
+    );
     return windowView(window, true, now());
   }
 

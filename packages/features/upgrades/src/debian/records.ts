@@ -102,6 +102,10 @@ export function createWindows(components: TrackedCollectionComponents & Pick<Mes
   });
 }
 
-function settingsOf({ setAt: _setAt, signature: _signature, ...settings }: SignedWindow): UpdateWindow {
+export function settingsOf({
+  setAt: _setAt,
+  signature: _signature,
+  ...settings
+}: SignedWindow): UpdateWindow {
   return settings;
 }

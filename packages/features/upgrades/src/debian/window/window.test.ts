@@ -195,6 +195,14 @@ describe("a weekly window", () => {
     expect(started()).toEqual([]);
   });
 
+  it("stays open when it is saved unchanged", async () => {
+    const { changes, mesh, pass } = await withWindow(["a"]);
+    mesh.setTime(mesh.peer("a").contextOf(manifest).now() + 80 * MINUTE_MS);
+    await mesh.call(scheduleDebianUpdates, { days: ["thu"], at: "01:10", hours: 1, password: TEST_PASSWORD });
+    await pass(20);
+    expect(changes()).toEqual(["install a"]);
+  });
+
   it("opens again a week later", async () => {
     const { changes, list, machine, mesh, pass } = await withWindow(["a"]);
     await pass(140);

@@ -104,3 +104,23 @@ it.each(["save", "patch"] as const)("never sends a %s to /api/v1, which has othe
   await expect(meshMethods(client).devices[method]({ name: "pump" })).rejects.toThrow("Upgrade this node");
   expect(requests).toHaveLength(1);
 });
+
+it.each([
+  [{}, {}, "/api/v2/device-changes"],
+  [{ apiVersion: 1 }, {}, "/api/v1/device-changes?kinds=latest"],
+  [{}, { kinds: "all" }, "/api/v1/device-changes?kinds=all"],
+] as const)("a client with %j follows devices with %j at %s", async (options, query, expected) => {
+  const opened: string[] = [];
+  class Recording extends EventTarget {
+    constructor({ pathname, search }: URL) {
+      super();
+      opened.push(pathname + search);
+    }
+    close() {}
+  }
+  const WebSocket = Recording as never;
+  const client = createCoreClient({ baseUrl: "http://127.0.0.1", WebSocket, ...options });
+  const stream = client.follow(routes.watchDevices, query as never, { onChanges() {} });
+  await expect.poll(() => opened).toEqual([expected]);
+  stream.close();
+});

@@ -1,5 +1,6 @@
 import type { Batch, Poll } from "@pi-controller/procedures/contract";
 import type { Route } from "@pi-controller/procedures/route";
+import { V2 } from "@pi-controller/procedures/v1";
 import type { NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import { v1StreamQueries } from "./older-nodes.ts";
@@ -69,11 +70,18 @@ export function procedureStream<Input extends z.ZodObject, Change>(
   const { onChanges, onInterruption, ...link } = options;
   const optIns = v1StreamQueries(definition.name);
   let refusals = 0;
+  let optIn: (typeof optIns)[number] | undefined;
   const socket = new ReconnectingSocket<LiveStream>(components, {
     ...link,
-    query: () => ({ ...optIns[refusals], ...(query as Record<string, string | number | undefined>) }),
+    query: () => query as Record<string, string | number | undefined>,
+    url(given, isFallback) {
+      // A program that opts in by itself was written for /api/v1.
+      const wantsV1 = isFallback || Object.keys(optIns[0] ?? {}).some((name) => given[name] !== undefined);
+      optIn = link.url({}, wantsV1).pathname.includes(V2) ? undefined : optIns[refusals];
+      return link.url({ ...optIn, ...given }, wantsV1);
+    },
     triesAgainAfter({ code }) {
-      if (refusals === optIns.length || code !== "INVALID_ARGUMENT") return false;
+      if (optIn === undefined || code !== "INVALID_ARGUMENT") return false;
       refusals++;
       return true;
     },

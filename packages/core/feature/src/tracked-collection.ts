@@ -303,7 +303,7 @@ export class TrackedCollection<
     return record ? revisionOfContent(this.#options.contentOf(record)) : "none";
   }
 
-  /** Unlike the revision, it also tells apart who has saved the same content, and when. */
+  /** Unlike the revision, it covers all signed fields, such as the time of a save. */
   #stampOf(record: Stored | null | undefined): string {
     return record ? this.#digestOf(record).slice(0, 16) : "none";
   }

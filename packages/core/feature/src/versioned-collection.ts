@@ -191,7 +191,7 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
     return Math.max(this.#options.copy.get(key)?.version ?? 0, claimed);
   }
 
-  /** For entity tags. It changes with every edit, but not when a signature is renewed. It is `none` if the resource does not exist. */
+  /** For entity tags. It changes only with the settings. It is `none` if the resource does not exist. */
   revisionOf(key: string): string {
     const own = this.#options.copy.get(key);
     return own === undefined ? "none" : this.revisionWith(own);

@@ -182,7 +182,9 @@ export class Forwarding implements Service {
 
   /** New settings continue where the old ones stopped, so correcting a mistake loses no lines. */
   async #apply(decision: Decision | undefined): Promise<void> {
-    if (!isDeepStrictEqual(decision?.settings, this.#decision?.settings)) await this.#stopForwarder();
+    const isSame = isDeepStrictEqual(decision?.settings, this.#decision?.settings);
+    // Saving again is how an owner retries at once.
+    if (!isSame || this.#forwarder?.status.problem) await this.#stopForwarder();
     this.#decision = decision;
     if (decision === undefined) return;
     this.#revision = decision.revision;

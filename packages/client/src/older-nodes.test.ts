@@ -108,6 +108,7 @@ it.each(["save", "patch"] as const)("never sends a %s to /api/v1, which has othe
 it.each([
   [{}, {}, "/api/v2/device-changes"],
   [{ apiVersion: 1 }, {}, "/api/v1/device-changes?kinds=latest"],
+  [{ apiVersion: 1 }, { kinds: undefined }, "/api/v1/device-changes?kinds=latest"],
   [{}, { kinds: "all" }, "/api/v1/device-changes?kinds=all"],
 ] as const)("a client with %j follows devices with %j at %s", async (options, query, expected) => {
   const opened: string[] = [];

@@ -76,9 +76,9 @@ export function procedureStream<Input extends z.ZodObject, Change>(
     query: () => query as Record<string, string | number | undefined>,
     url(given, isFallback) {
       // A program that opts in by itself was written for /api/v1.
-      const wantsV1 = isFallback || Object.keys(optIns[0] ?? {}).some((name) => given[name] !== undefined);
-      optIn = link.url({}, wantsV1).pathname.includes(V2) ? undefined : optIns[refusals];
-      return link.url({ ...optIn, ...given }, wantsV1);
+      const optsIn = Object.keys(optIns[0] ?? {}).some((name) => given[name] !== undefined);
+      optIn = optsIn || link.url({}, isFallback).pathname.includes(V2) ? undefined : optIns[refusals];
+      return link.url({ ...given, ...optIn }, isFallback || optsIn);
     },
     triesAgainAfter({ code }) {
       if (optIn === undefined || code !== "INVALID_ARGUMENT") return false;

@@ -62,6 +62,7 @@ export class UpdateSetting {
       },
       digestOf: ({ changedAt, source, version }) =>
         hash("sha256", canonicalJson({ kind: "update setting", changedAt, source, version })),
+      revisedPartOf: ({ source }) => ({ source }),
       keyOf: () => KEY,
       rightsOf: () => [{ verb: "create", resource: "upgrades" }],
       isDeletion: ({ source }) => source === null,

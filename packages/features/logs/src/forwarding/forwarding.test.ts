@@ -85,6 +85,19 @@ describe("log forwarding", () => {
     expect(records.all()).toMatchObject([{ signature: expect.stringContaining("bea") }]);
   });
 
+  it("retries at once when the same settings are saved again", async () => {
+    const { log, server, start } = setUp();
+    const forwarding = await start();
+    server.state = "down";
+    await forwarding.change(to("a"), admin);
+    await log("one");
+    server.state = "up";
+    await forwarding.change(to("a"), admin);
+    expect((await forwarding.status()).problem).toBeNull();
+    await log("two");
+    expect(server.received).toEqual(["a: one", "a: two"]);
+  });
+
   it("is listed as a problem while the server is down", async () => {
     const { clock, log, server, start } = setUp();
     const forwarding = await start();

@@ -43,8 +43,11 @@ async function meshWithQuotas(): Promise<Mesh> {
 async function serve(mesh: Mesh, path: string) {
   const procedures: Procedures = {
     definitions: mesh.peers[0]?.dispatcher.definitions ?? [],
-    call: (definition, input, { requester: _user, evidence: _proof, signIntent: _sign, ...context }) =>
-      mesh.call(definition, input, { context }),
+    call(definition, input, given) {
+      const ofUser = ["requester", "evidence", "signIntent"];
+      const context = Object.fromEntries(Object.entries(given).filter(([name]) => !ofUser.includes(name)));
+      return mesh.call(definition, input, { context });
+    },
     follow: () => ({ close() {} }),
   };
   const { url } = await startApiOf({ procedures, uploads: [], downloads: [] });

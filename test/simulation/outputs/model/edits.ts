@@ -79,6 +79,12 @@ function pauseInterlock(state: NodeState, output: Output, isLeaving: boolean): v
   });
 }
 
+/** Saving a running rule unchanged restarts it only to dismiss the notice of an interrupted sequence. */
+function carriesOn(old: Rule, saved: Pick<Rule, "isEnabled" | "spec">, either: Either): boolean {
+  if (old.status !== "running" || old.isOutdated || !saved.isEnabled) return false;
+  return isDeepStrictEqual(old.spec, saved.spec) && (old.hasReported !== true || either());
+}
+
 /** @param rule undefined deletes it */
 export function replaceRule(
   state: NodeState,
@@ -87,6 +93,10 @@ export function replaceRule(
   either: Either,
 ): void {
   const old = state.rules.get(name);
+  if (old !== undefined && rule !== undefined && carriesOn(old, rule, either)) {
+    old.author = rule.author;
+    return;
+  }
   if (old?.spec.alert !== undefined) editAlarm(state);
   if (old !== undefined) deactivate(state, old, either);
   state.rules.delete(name);

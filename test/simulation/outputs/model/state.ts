@@ -129,7 +129,7 @@ export interface Output extends Protected {
 
 export interface Rule {
   readonly spec: RuleSpec;
-  readonly author: string;
+  author: string;
   readonly isEnabled: boolean;
   /** The units of its inputs when it was saved or enabled. */
   readonly units: Readonly<Record<string, string | undefined>>;

@@ -3,6 +3,7 @@ import type { AuditEntry, GateFacts } from "@pi-controller/access";
 import type { Definition } from "@pi-controller/client/procedures";
 import { MeshError, statusOfCode } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
+import { resources } from "./resources/resources.ts";
 import { handshake } from "./testing/ask.ts";
 import {
   type CatalogApi,
@@ -30,6 +31,11 @@ interface Result {
 
 const isStream = (definition: Definition) => isProcedure(definition) && definition.yields === true;
 const pathOf = ({ http }: Definition) => (http?.path ?? "").replaceAll(/\{[^}]+\}/g, "x");
+
+/** The handlers that a REST request runs. A resource that was created is read once, for its entity tag. */
+function runsOf({ name }: Definition): string[] {
+  return [name, ...resources.filter(({ create }) => create === name).map(({ read }) => read)];
+}
 
 const rest: Send = async ({ url }, definition, user, body = {}) => {
   const method = definition.http?.method ?? "";
@@ -120,7 +126,7 @@ describe.each([
   it("runs once for an admin, and is audited once if it is a change or reads a secret", async () => {
     await expectResults({ send, definitions }, "ada", (definition) => ({
       status: "served",
-      handled: isStream(definition) ? [] : [definition.name],
+      handled: isStream(definition) ? [] : send === rest ? runsOf(definition) : [definition.name],
       audited: needsAudit(definition, edge) ? record("ada", "allowed") : [],
     }));
   });
@@ -165,7 +171,7 @@ describe("the gate for sensitive changes", () => {
     const granted = sensitive.filter(
       (each) => !ofCredentials.includes(each) && each.right !== "authenticated",
     );
-    expect(await openTo({ isProgram: true, hasScope: true }, sensitive)).toEqual(namesOf(granted));
+    expect(await openTo({ isProgram: true, hasScope: true }, sensitive)).toEqual(granted.flatMap(runsOf));
   });
 
   it("asks a session for a code before each of them, where codes are required", async () => {

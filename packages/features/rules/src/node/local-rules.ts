@@ -232,7 +232,16 @@ export class LocalRules implements Service {
       this.#markRepeated([record]);
       const rule = this.#rules.get(submission.name);
       const amended = rule && amendedFields(rule, record);
-      return rule && amended ? this.#amendment(rule, amended) : this.#replacement(record);
+      if (rule === undefined || amended === undefined) return this.#replacement(record);
+      const { item, start } = this.#amendment(rule, amended);
+      const startAsSaved = (): Promise<LocalRule> => {
+        // The record stays, but a newer copy must now judge it like one that was just saved.
+        this.#fromCard.delete(rule.record);
+        if (changeDigest === undefined) this.#changeDigests.delete(rule.record);
+        else this.#changeDigests.set(rule.record, changeDigest);
+        return start();
+      };
+      return { item, start: startAsSaved };
     });
     return saved.then(savedAs);
   }

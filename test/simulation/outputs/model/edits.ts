@@ -95,6 +95,7 @@ export function replaceRule(
   const old = state.rules.get(name);
   if (old !== undefined && rule !== undefined && carriesOn(old, rule, either)) {
     old.author = rule.author;
+    old.isFromCard = false;
     return;
   }
   if (old?.spec.alert !== undefined) editAlarm(state);

@@ -86,7 +86,7 @@ export class LocalRules implements Service {
   /** The rules that nobody has saved in this run. */
   #fromCard = new WeakSet<StoredRule>();
   /** The digest of the change that each rule was stored for in this run. */
-  readonly #changeDigests = new WeakMap<StoredRule, string>();
+  readonly #changeDigests = new WeakMap<StoredRule, string | undefined>();
   #phase: "waiting" | "running" | "stopped" = "waiting";
 
   constructor(components: LocalRulesComponents, file: RuleFile) {
@@ -228,7 +228,7 @@ export class LocalRules implements Service {
       if (replaces !== undefined && replaces !== this.#revisionOf(submission.name))
         throw new MeshError("FAILED_PRECONDITION", "Someone else changed the rule at the same time");
       const record = await this.#admit(submission, call, unstored);
-      if (changeDigest !== undefined) this.#changeDigests.set(record, changeDigest);
+      this.#changeDigests.set(record, changeDigest);
       this.#markRepeated([record]);
       const rule = this.#rules.get(submission.name);
       const amended = rule && amendedFields(rule, record);
@@ -237,8 +237,7 @@ export class LocalRules implements Service {
       const startAsSaved = (): Promise<LocalRule> => {
         // The record stays, but a newer copy must now judge it like one that was just saved.
         this.#fromCard.delete(rule.record);
-        if (changeDigest === undefined) this.#changeDigests.delete(rule.record);
-        else this.#changeDigests.set(rule.record, changeDigest);
+        this.#changeDigests.set(rule.record, changeDigest);
         return start();
       };
       return { item, start: startAsSaved };
@@ -377,6 +376,8 @@ export class LocalRules implements Service {
     const change = { ...newStamp(this.#components), ...fields };
     const start = async (): Promise<LocalRule> => {
       Object.assign(record, change);
+      // A newer copy may have arrived during the write.
+      this.#markRepeated([record]);
       rule.onRenewed();
       if (fields.spec !== undefined) this.#defineDevices(this.#recordsExcept(undefined));
       return rule;

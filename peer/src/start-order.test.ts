@@ -10,6 +10,8 @@ import { createPeer } from "./create-peer.ts";
 import "./member/stage.ts";
 import "./unclaimed/stage.ts";
 
+// Unit test files share their modules, and those that an earlier file has loaded would not see the mock.
+vi.hoisted(() => vi.resetModules());
 vi.mock(import("@pi-controller/runtime"), async (importOriginal) => {
   const runtime = await importOriginal();
   return { ...runtime, startAll: vi.fn<typeof runtime.startAll>(runtime.startAll) };

@@ -47,14 +47,28 @@ async function reopen(path = "/"): Promise<boolean> {
 async function untilPrepared(): Promise<void> {
   await waitFor("the values are stored", async () => String(await storedValues()) !== "");
   // `ready` also resolves for the worker of the previous build, which has no page any more.
-  await waitFor("the worker of this build is active", () =>
-    page.evaluate<boolean>(`(async () => {
+  await waitFor("the worker of this build is active", async () => {
+    await stopReplacedWorker();
+    return page.evaluate<boolean>(`(async () => {
       const cached = await (await caches.match("/", { ignoreVary: true }))?.text();
       const { active, installing, waiting } = (await navigator.serviceWorker.getRegistration()) ?? {};
       const script = document.querySelector("script[type=module]").getAttribute("src");
       return cached?.includes(script) === true && active?.state === "activated" && !installing && !waiting;
-    })()`),
-  );
+    })()`);
+  });
+}
+
+/**
+ * A request that arrives while the old worker stops starts it again, and the new one then waits until it is idle. Chromium
+ * stops an idle worker after 30 s, but never while a debugger such as Playwright is attached.
+ */
+async function stopReplacedWorker(): Promise<void> {
+  if (!(await page.evaluate("navigator.serviceWorker.getRegistration().then((own) => !!own?.waiting)")))
+    return;
+  const devTools = await phone.newCDPSession(page);
+  await devTools.send("ServiceWorker.enable");
+  await devTools.send("ServiceWorker.stopAllWorkers");
+  await devTools.detach();
 }
 
 async function logInAndStay(): Promise<void> {

@@ -6,11 +6,14 @@ import { MeshError } from "@pi-controller/schema";
 const MAX_UNPACKED_BYTES = 64 * 1024 ** 2;
 
 /** Packs files into a compressed tar. @param files by name. @throws MeshError RESOURCE_EXHAUSTED when `unpack` would refuse it */
-export async function pack(files: Readonly<Record<string, string>>, madeAtMs: number): Promise<Uint8Array> {
+export async function pack(
+  files: Readonly<Record<string, string | Uint8Array>>,
+  madeAtMs: number,
+): Promise<Uint8Array> {
   const { packTar } = await import("modern-tar");
   const mtime = new Date(madeAtMs);
-  const entries = Object.entries(files).map(([name, text]) => {
-    const body = Buffer.from(text);
+  const entries = Object.entries(files).map(([name, content]) => {
+    const body = typeof content === "string" ? Buffer.from(content) : content;
     return { header: { name, size: body.byteLength, type: "file" as const, mode: 0o600, mtime }, body };
   });
   const tar = await packTar(entries);

@@ -63,6 +63,42 @@ describe("a backup", () => {
     expect(JSON.parse(files.get("mesh.json") ?? "")).toEqual(content);
   });
 
+  it("has the same bytes as JSON.stringify gives, also for awkward values in a large mesh", async () => {
+    const awkward = {
+      left: undefined,
+      empty: [{}, []],
+      gap: [undefined, Number.NaN, -0],
+      '"\n': "\ud83d \u2028 🌡\\",
+    };
+    const statements = Array.from({ length: 2_000 }, (_, index) => ({
+      ...awkward,
+      index,
+      at: new Date(index),
+    }));
+    const large = { ...content, statements };
+    const file = await sealBackup(about, large, { recipients: [kit.recipient], sign: (bytes) => bytes });
+    const files = await unpack(await decrypt(file, kit));
+    expect(files.get("mesh.json")).toBe(`${JSON.stringify(large, null, 1)}\n`);
+    expect((await openBackup(file, kit)).content.statements).toHaveLength(2_000);
+  });
+
+  it("lets other work run while its content is serialized", async () => {
+    let hasTurned = false;
+    const seen: boolean[] = [];
+    const statements = Array.from({ length: 100 }, () => ({
+      toJSON() {
+        if (seen.push(hasTurned) === 1) setImmediate(() => (hasTurned = true));
+        return "x".repeat(1_000);
+      },
+    }));
+    await sealBackup(
+      about,
+      { ...content, statements },
+      { recipients: [kit.recipient], sign: (bytes) => bytes },
+    );
+    expect([seen[0], seen.at(-1)]).toEqual([false, true]);
+  });
+
   it("holds years of signed records, but is rejected above the size limit", async () => {
     const signed = (count: number) =>
       Array.from({ length: count }, () => ({

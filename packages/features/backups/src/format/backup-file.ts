@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { mapInTurns } from "@pi-controller/runtime/turns";
 import { MAX_BACKUP_FILE_BYTES, type NodeId, nodeIdSchema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { backupSummarySchema } from "../contract/backup.ts";
@@ -18,6 +19,7 @@ const SIGNATURE = "about.signature";
 const MESH = "mesh.json";
 /** The domain separator for the node's signature. */
 const DOMAIN = "pi-controller backup v1\0";
+const CHARACTERS_PER_TURN = 32 * 1_024;
 
 /** A backup's metadata. The node that made the backup signs it, which covers the content through `sha256`. */
 const aboutSchema = z.object({
@@ -75,10 +77,10 @@ export async function sealBackup(
     sign,
   }: { readonly recipients: readonly string[]; readonly sign: (bytes: Uint8Array) => Uint8Array },
 ): Promise<string> {
-  const mesh = jsonText(content);
-  const text = jsonText({ format: FORMAT, ...about, sha256: sha256Of(mesh) } satisfies About);
+  const mesh = await serialize(content);
+  const text = jsonText({ format: FORMAT, ...about, sha256: mesh.sha256 } satisfies About);
   const signature = Buffer.from(sign(signedBytes(text))).toString("base64");
-  const files = { "README.txt": README, [ABOUT]: text, [SIGNATURE]: `${signature}\n`, [MESH]: mesh };
+  const files = { "README.txt": README, [ABOUT]: text, [SIGNATURE]: `${signature}\n`, [MESH]: mesh.bytes };
   const file = await encrypt(await pack(files, Date.parse(about.madeAt)), recipients);
   if (file.length > MAX_BACKUP_CHARACTERS) throw tooLarge();
   return file;
@@ -146,6 +148,21 @@ function parsed(text: string): unknown {
   } catch {
     return undefined;
   }
+}
+
+/** The bytes of `jsonText`, made in short turns so that a large mesh does not hold up the main thread. */
+async function serialize(content: MeshContent): Promise<{ readonly bytes: Buffer; readonly sha256: string }> {
+  const { stringifyChunked } = await import("@discoveryjs/json-ext");
+  const hash = createHash("sha256");
+  const encode = (text: string): Buffer => {
+    hash.update(text);
+    return Buffer.from(text);
+  };
+  const pieces = await mapInTurns(
+    stringifyChunked(content, { space: 1, highWaterMark: CHARACTERS_PER_TURN }),
+    encode,
+  );
+  return { bytes: Buffer.concat([...pieces, encode("\n")]), sha256: hash.digest("hex") };
 }
 
 function jsonText(value: unknown): string {

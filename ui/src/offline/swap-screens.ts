@@ -1,5 +1,5 @@
 import { HARMLESS_PX, SETTLE_MS } from "../devices/tiles/move-guard.ts";
-import { isRecent, titleOf, type WaitingTaps } from "../start/early-taps.ts";
+import { isRecent, tileNameOf, type WaitingTaps } from "../start/early-taps.ts";
 
 const NOTICE_MS = 10_000;
 const CONTROLS = "a, button, input";
@@ -32,7 +32,7 @@ function replay(taps: WaitingTaps, twinOf: FindTwin): void {
   for (const [button, tappedAt] of taps) {
     const twin = twinOf(button);
     if (button.dataset["device"] === undefined || (twin !== undefined && isRecent(tappedAt))) twin?.click();
-    else unsent.push(titleOf(button));
+    else unsent.push(tileNameOf(button));
   }
   if (unsent.length > 0) warn(`Your tap on ${unsent.join(", ")} was not sent. Check the current state.`);
 }

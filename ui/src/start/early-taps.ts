@@ -89,7 +89,7 @@ export class EarlyTaps {
     this.#requests.discard();
     const outcome = send(name, button.value);
     this.#outcomes.set(name, outcome);
-    const title = titleOf(button);
+    const title = tileNameOf(button);
     // The node starts a refusal with the device's name, which a family member has never seen.
     const refusal = (await outcome)?.replace(`${name} `, () => `${title} `);
     this.#notice?.replaceChildren(refusal ?? `Told ${title} to turn ${button.value}. Updating…`);
@@ -110,7 +110,7 @@ export function isRecent(tappedAt: number): boolean {
 }
 
 /** The name on a switch's tile. */
-export function titleOf(button: Element): string {
+export function tileNameOf(button: Element): string {
   return button.closest(".device-tile")?.querySelector(".device-name")?.textContent ?? "";
 }
 

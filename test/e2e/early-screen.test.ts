@@ -162,6 +162,13 @@ describe.skipIf(skipWithout(capabilities.browser))("the screen of the last visit
       expect(await tileBoxes()).toEqual(before);
     });
 
+    it("says that it is checking, in place of the last visit's notices", async () => {
+      const load = await reopen();
+      await early().getByText("Checking what needs attention").waitFor();
+      expect(await early().getByRole("region", { name: "Needs attention" }).count()).toBe(0);
+      await load();
+    });
+
     it("shows a name with markup as text", async () => {
       const load = await reopen();
       await early().getByText(MARKUP_NAME, { exact: true }).waitFor();

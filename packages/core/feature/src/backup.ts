@@ -33,7 +33,7 @@ export interface BackupPart<Saved = unknown> {
   readonly schema: z.ZodType<Saved>;
   /** Set if the data refers to secrets, which are saved through the escrow. */
   readonly secrets?: PartSecrets<Saved>;
-  /** @returns JSON data, or undefined if there is nothing to save */
+  /** @returns JSON data that is not changed afterwards, or undefined if there is nothing to save */
   save(): Saved | undefined | Promise<Saved | undefined>;
   /**
    * Writes the data into a mesh that was just founded from a backup, before any user has logged in. It is called again after

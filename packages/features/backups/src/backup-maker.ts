@@ -7,7 +7,7 @@ import { MeshError } from "@pi-controller/schema";
 import type { KitView, Trial } from "./contract/index.ts";
 import type { EmergencyKit } from "./emergency-kit.ts";
 import { newAgeKey } from "./format/age.ts";
-import { MAX_BACKUP_CHARACTERS, sealBackup } from "./format/backup-file.ts";
+import { MAX_BACKUP_CHARACTERS, mapJsonPieces, sealBackup } from "./format/backup-file.ts";
 import { type MeshContent, partsOf } from "./format/mesh-content.ts";
 import type { manifest } from "./manifest.ts";
 import type { MeshSource } from "./mesh-source.ts";
@@ -120,6 +120,7 @@ export class BackupMaker {
     });
     const summary = source.summarize(content);
     const about = { version: this.#version, madeAt, node: nodes.self, mesh: source.describe(), summary };
+    const parts = await partsWithNodes(content);
     const file = await sealBackup(about, content, { recipients, sign });
     const stored = await storeBackupFile(files, file, this.#stopped.signal);
     const trial: Trial = { state: "running", at: madeAt, problem: null };
@@ -130,7 +131,7 @@ export class BackupMaker {
       ...stored,
       recipient: kit.recipient,
       summary,
-      parts: partsWithNodes(content),
+      parts,
       trial,
     };
     await own.collection(backupsCollection).put(record.id, record);
@@ -163,12 +164,15 @@ export class BackupMaker {
 }
 
 /** See `BackupRecord.parts`. */
-export function partsWithNodes(content: MeshContent): NonNullable<BackupRecord["parts"]> {
-  const parts = Object.entries(partsOf(content)).map(([name, data]) => {
-    const text = JSON.stringify(data);
-    return [name, content.nodes.flatMap(({ id }, index) => (text.includes(id) ? index : []))] as const;
-  });
-  return Object.fromEntries(parts);
+async function partsWithNodes(content: MeshContent): Promise<NonNullable<BackupRecord["parts"]>> {
+  const nodesIn = (text: string): number[] =>
+    content.nodes.flatMap(({ id }, index) => (text.includes(id) ? index : []));
+  const parts: Record<string, number[]> = {};
+  for (const [name, data] of Object.entries(partsOf(content))) {
+    const indexes = new Set((await mapJsonPieces(data, nodesIn)).flat());
+    parts[name] = [...indexes].sort((one, other) => one - other);
+  }
+  return parts;
 }
 
 /** @throws MeshError as `FileStore.add` */

@@ -19,7 +19,6 @@ const SIGNATURE = "about.signature";
 const MESH = "mesh.json";
 /** The domain separator for the node's signature. */
 const DOMAIN = "pi-controller backup v1\0";
-const CHARACTERS_PER_TURN = 32 * 1_024;
 
 /** A backup's metadata. The node that made the backup signs it, which covers the content through `sha256`. */
 const aboutSchema = z.object({
@@ -150,18 +149,27 @@ function parsed(text: string): unknown {
   }
 }
 
-/** The bytes of `jsonText`, made in short turns so that a large mesh does not hold up the main thread. */
-async function serialize(content: MeshContent): Promise<{ readonly bytes: Buffer; readonly sha256: string }> {
+/**
+ * Transforms a value's JSON text in pieces, one in each turn, so that a large mesh does not hold up the main thread. A piece
+ * never ends within a string.
+ */
+export async function mapJsonPieces<Result>(
+  value: unknown,
+  transform: (piece: string) => Result,
+): Promise<Result[]> {
   const { stringifyChunked } = await import("@discoveryjs/json-ext");
+  return mapInTurns(stringifyChunked(value, { space: 1 }), transform);
+}
+
+/** The same bytes as `jsonText` gives, and their hash. */
+async function serialize(content: MeshContent): Promise<{ readonly bytes: Buffer; readonly sha256: string }> {
   const hash = createHash("sha256");
   const encode = (text: string): Buffer => {
-    hash.update(text);
-    return Buffer.from(text);
+    const bytes = Buffer.from(text);
+    hash.update(bytes);
+    return bytes;
   };
-  const pieces = await mapInTurns(
-    stringifyChunked(content, { space: 1, highWaterMark: CHARACTERS_PER_TURN }),
-    encode,
-  );
+  const pieces = await mapJsonPieces(content, encode);
   return { bytes: Buffer.concat([...pieces, encode("\n")]), sha256: hash.digest("hex") };
 }
 

@@ -15,9 +15,13 @@ export interface Bucket {
 export type Buckets = Map<number, Bucket>;
 
 /** Buckets that may be decoded only when they are read. */
-export interface ReadableBuckets extends Iterable<[interval: number, bucket: Bucket]> {
+export interface ReadableBuckets {
   get(interval: number): Bucket | undefined;
+  /** Not an iterator, because a chain of generators takes twice as long. */
+  forEach(visit: BucketVisitor): void;
 }
+
+export type BucketVisitor = (bucket: Bucket, interval: number) => void;
 
 /** A map, or a more compact store, that buckets can be merged into. */
 export interface WritableBuckets {
@@ -65,10 +69,21 @@ export function between(buckets: ReadableBuckets, first: number, end: number): R
   const isInside = (interval: number): boolean => interval >= first && interval < end;
   return {
     get: (interval) => (isInside(interval) ? buckets.get(interval) : undefined),
-    *[Symbol.iterator]() {
-      for (const entry of buckets) if (isInside(entry[0])) yield entry;
+    forEach(visit) {
+      buckets.forEach((bucket, interval) => {
+        if (isInside(interval)) visit(bucket, interval);
+      });
     },
   };
+}
+
+/** Decodes all buckets into a new map. */
+export function toMap(buckets: ReadableBuckets): Buckets {
+  const map: Buckets = new Map();
+  buckets.forEach((bucket, interval) => {
+    map.set(interval, bucket);
+  });
+  return map;
 }
 
 /** Merges every `factor` intervals into one. */
@@ -85,10 +100,10 @@ export function downsampleInto(
   buckets: ReadableBuckets,
   { factor, origin }: { readonly factor: number; readonly origin: number },
 ): void {
-  for (const [interval, bucket] of buckets) {
+  buckets.forEach((bucket, interval) => {
     const index = Math.floor((interval - origin) / factor);
     merged.set(index, merge(type, merged.get(index), bucket));
-  }
+  });
 }
 
 /**

@@ -8,7 +8,7 @@ import {
   SingleTimer,
 } from "@pi-controller/runtime";
 import { HOUR_MS, MeshError, MINUTE_MS } from "@pi-controller/schema";
-import { type Buckets, type Column, keyOf, NODE_SERIES, type ReadableBuckets } from "./bucket.ts";
+import { type Buckets, type Column, keyOf, NODE_SERIES, type ReadableBuckets, toMap } from "./bucket.ts";
 import { Recorder } from "./recording/recorder.ts";
 import type { WrongRise } from "./recording/sensor-totals.ts";
 import type { Adjustment } from "./store/adjust.ts";
@@ -109,7 +109,7 @@ export class LocalHistory implements Service {
     span: Span,
     convert: (column: Column, buckets: Buckets) => Result,
   ): Promise<Map<Column, Result>> {
-    return this.scan(columns, span, (column, buckets) => convert(column, new Map(buckets)));
+    return this.scan(columns, span, (column, buckets) => convert(column, toMap(buckets)));
   }
 
   /** @param convert reduces a column's buckets before the next is read, which bounds the memory */

@@ -61,8 +61,8 @@ export async function saveDays(
 ): Promise<SavedSeries[]> {
   const span = keptDays(nowMs, timeZone);
   const saved = await history.scan(await history.columns(), span, (column, hours) => {
-    const [first] = hours;
-    return first === undefined ? [] : [encodeDays(column, daysOf(column, hours, span))];
+    const days = daysOf(column, hours, span);
+    return days.size === 0 ? [] : [encodeDays(column, days)];
   });
   return [...Map.groupBy(saved, ([{ series }]) => series)]
     .map(([series, entries]) => ({

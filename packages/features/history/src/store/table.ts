@@ -1,4 +1,4 @@
-import { type Bucket, type Buckets, readBucket, writeBucket } from "../bucket.ts";
+import { type Bucket, type Buckets, type BucketVisitor, readBucket, toMap, writeBucket } from "../bucket.ts";
 import { cellsOf, GROUP_PAGES, numberOf, PAGE_BYTES, ROWS, SLOTS, seal, type Tier } from "./layout.ts";
 import type { PageFile } from "./page-file.ts";
 
@@ -84,16 +84,16 @@ export class Table {
   }
 
   column(slot: number): Buckets {
-    return new Map(this.entries(slot));
+    return toMap(new ColumnView(this, slot));
   }
 
   /** Decodes a column's buckets one at a time. */
-  *entries(slot: number): Generator<[interval: number, bucket: Bucket]> {
+  forEachIn(slot: number, visit: BucketVisitor): void {
     for (const [number, page] of this.#pages) {
       const cells = cellsOf(page);
       for (let row = 0; row < ROWS; row++) {
         const bucket = readBucket(cells, row * SLOTS + slot);
-        if (bucket !== undefined) yield [number * ROWS + row, bucket];
+        if (bucket !== undefined) visit(bucket, number * ROWS + row);
       }
     }
   }
@@ -138,10 +138,11 @@ export class ColumnView {
   }
 
   /** The stored intervals, and then those that were added. */
-  *[Symbol.iterator](): Generator<[interval: number, bucket: Bucket]> {
-    for (const [interval, bucket] of this.#table?.entries(this.#slot) ?? [])
-      yield [interval, this.#replaced.get(interval) ?? bucket];
+  forEach(visit: BucketVisitor): void {
+    this.#table?.forEachIn(this.#slot, (bucket, interval) =>
+      visit(this.#replaced.get(interval) ?? bucket, interval),
+    );
     for (const [interval, bucket] of this.#replaced)
-      if (this.#table?.get(interval, this.#slot) === undefined) yield [interval, bucket];
+      if (this.#table?.get(interval, this.#slot) === undefined) visit(bucket, interval);
   }
 }

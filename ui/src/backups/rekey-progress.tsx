@@ -11,7 +11,8 @@ import { LoadedContent } from "../components/loaded-content.tsx";
 import { List, Panel } from "../components/panel.tsx";
 import { useClient } from "../context.ts";
 import { FormDialog, PasswordDialog } from "../forms/form.tsx";
-import { useLoaded, useSession } from "../session/session-context.ts";
+import { useSession } from "../session/session-context.ts";
+import { usePolled } from "../session/use-polled.ts";
 import { REKEYING_CALL } from "./rekey-plan-form.tsx";
 
 const nodeStates: Record<RekeyStatus["nodes"][number]["state"], string> = {
@@ -26,7 +27,7 @@ const nodeStates: Record<RekeyStatus["nodes"][number]["state"], string> = {
 export function RekeyProgress({ onDismissed }: { readonly onDismissed: () => void }) {
   const client = useClient();
   const { refreshes } = useSession();
-  const loaded = useLoaded((peer, call) => peer.call(getRekeying, {}, call), [refreshes.value]);
+  const loaded = usePolled((peer, call) => peer.call(getRekeying, {}, call), String(refreshes.value));
   const [open, setOpen] = useState<"finish" | "dismiss" | null>(null);
   const close = () => setOpen(null);
   return (

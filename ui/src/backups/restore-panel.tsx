@@ -11,7 +11,8 @@ import { List, Panel } from "../components/panel.tsx";
 import { useClient, useMay } from "../context.ts";
 import { Field } from "../forms/fields.tsx";
 import { type DialogCallbacks, FormDialog, PasswordDialog } from "../forms/form.tsx";
-import { useLoaded, useSession } from "../session/session-context.ts";
+import { useSession } from "../session/session-context.ts";
+import { usePolled } from "../session/use-polled.ts";
 
 /** To check a password and read the largest backup on a slow card. */
 const CONTINUE_CALL = { timeoutMs: 120_000 };
@@ -27,7 +28,7 @@ const HEADINGS: Readonly<Record<RestoreStatus["state"], string>> = {
 export function RestorePanel({ onDismissed }: { readonly onDismissed: () => void }) {
   const may = useMay();
   const { refreshes } = useSession();
-  const loaded = useLoaded((peer, call) => peer.call(getRestore, {}, call), [refreshes.value]);
+  const loaded = usePolled((peer, call) => peer.call(getRestore, {}, call), String(refreshes.value));
   const [open, setOpen] = useState<"continue" | "dismiss" | null>(null);
   const close = () => setOpen(null);
   return (
@@ -38,6 +39,9 @@ export function RestorePanel({ onDismissed }: { readonly onDismissed: () => void
             <p role="status">
               <b>{HEADINGS[state]}</b>
             </p>
+            {state === "running" && !remaining.some((step) => step.state === "running") && (
+              <p>Preparing the next step…</p>
+            )}
             {remaining.length > 0 && <Steps steps={remaining} showsProblems={state !== "running"} />}
             {remarks.length > 0 && (
               <>

@@ -4,7 +4,6 @@ import { runInNewContext } from "node:vm";
 import { csvDialect } from "@pi-controller/runtime/csv";
 import { DAY_MS } from "@pi-controller/schema";
 import { expect, it } from "vitest";
-import { toMap } from "./bucket.ts";
 import { changesTable } from "./changes/table.ts";
 import { csvFile } from "./csv-file.ts";
 import { HOURS } from "./store/layout.ts";
@@ -55,7 +54,10 @@ it("a scan of a year keeps no object for each hour on the heap", async () => {
   await seedHours(node.path, { ...span, columns, valueAt: () => ({ min: 0.5, value: 1.5, max: 2.5 }) });
   await node.start();
   const kept = await node.history.scan(columns, span, (_, hours) => hours);
-  expect([...kept.values()].map((hours) => toMap(hours).size)).toEqual([8_760]);
+  // A map of the hours could outlive this line, and be measured in place of the scan's result.
+  let count = 0;
+  for (const hours of kept.values()) hours.forEach(() => void count++);
+  expect(count).toBe(8_760);
   const withYear = liveHeapBytes();
   kept.clear();
   expect(withYear - liveHeapBytes()).toBeLessThan(8_760 * 50);

@@ -4,6 +4,7 @@ import { runInNewContext } from "node:vm";
 import { csvDialect } from "@pi-controller/runtime/csv";
 import { DAY_MS } from "@pi-controller/schema";
 import { expect, it } from "vitest";
+import type { ReadableBuckets } from "./bucket.ts";
 import { changesTable } from "./changes/table.ts";
 import { csvFile } from "./csv-file.ts";
 import { HOURS } from "./store/layout.ts";
@@ -16,6 +17,13 @@ const collectGarbage = runInNewContext("gc") as () => void;
 function liveHeapBytes() {
   collectGarbage();
   return process.memoryUsage().heapUsed;
+}
+
+/** Makes no map, which could stay alive and be measured in place of the buckets. */
+function sizeOf(buckets: ReadableBuckets) {
+  let count = 0;
+  buckets.forEach(() => void count++);
+  return count;
 }
 
 it("a CSV file is formatted only as far as it is read", async () => {
@@ -54,10 +62,7 @@ it("a scan of a year keeps no object for each hour on the heap", async () => {
   await seedHours(node.path, { ...span, columns, valueAt: () => ({ min: 0.5, value: 1.5, max: 2.5 }) });
   await node.start();
   const kept = await node.history.scan(columns, span, (_, hours) => hours);
-  // A map of the hours could outlive this line, and be measured in place of the scan's result.
-  let count = 0;
-  for (const hours of kept.values()) hours.forEach(() => void count++);
-  expect(count).toBe(8_760);
+  expect([...kept.values()].map(sizeOf)).toEqual([8_760]);
   const withYear = liveHeapBytes();
   kept.clear();
   expect(withYear - liveHeapBytes()).toBeLessThan(8_760 * 50);

@@ -13,7 +13,7 @@ export interface ApiRequest {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
 }
-/** Sends a request to one peer's API; `path` is like `/api/v1/session`. */
+/** Sends a request to one peer's API; `path` is like `/api/v2/session`. */
 export type AskApi = (path: string, request?: ApiRequest) => Promise<ApiAnswer>;
 
 /** Credentials for a mesh: name and password for people, and a token for programs. */
@@ -66,8 +66,8 @@ export async function claimMesh(
 ): Promise<MeshAccess> {
   const userName = FIRST_USER;
   const password = options.password ?? randomPassword();
-  await until("the peer responds", async () => (await ask("/api/v1/session")).status === 200);
-  await send(ask, "/api/v1/setup", { code: options.code, meshName: options.meshName, userName, password });
+  await until("the peer responds", async () => (await ask("/api/v2/session")).status === 200);
+  await send(ask, "/api/v2/setup", { code: options.code, meshName: options.meshName, userName, password });
   return createAccess(ask, { userName, password });
 }
 
@@ -77,18 +77,18 @@ export async function createAccess(
   { userName, password }: Pick<MeshAccess, "userName" | "password">,
 ): Promise<MeshAccess> {
   await becomesMember(ask);
-  const login = await send(ask, "/api/v1/session", { userName, password });
+  const login = await send(ask, "/api/v2/session", { userName, password });
   const cookie = login.headers["set-cookie"]?.split(";")[0] ?? "";
   const request = { name: "set-up", expiresInDays: TOKEN_DAYS, password };
-  const made = await send(ask, "/api/v1/api-tokens", request, { cookie });
-  await ask("/api/v1/session", { method: "DELETE", headers: { cookie } });
+  const made = await send(ask, "/api/v2/api-tokens", request, { cookie });
+  await ask("/api/v2/session", { method: "DELETE", headers: { cookie } });
   return { userName, password, apiToken: (made.body as { token: string }).token };
 }
 
 /** @returns the join token's text */
 export async function createJoinToken(ask: AskApi, access: MeshAccess): Promise<string> {
   const request = { expiresInHours: JOIN_TOKEN_HOURS, uses: JOIN_TOKEN_USES, password: access.password };
-  const made = await send(ask, "/api/v1/join-tokens", request, bearer(access));
+  const made = await send(ask, "/api/v2/join-tokens", request, bearer(access));
   return (made.body as { token: string }).token;
 }
 
@@ -111,13 +111,13 @@ export async function joinByToken(
 
 /** Tells a member where a peer with a join token waits. */
 async function lookUpPending(ask: AskApi, access: MeshAccess, address: string): Promise<void> {
-  await send(ask, "/api/v1/pending-nodes", { address }, bearer(access));
+  await send(ask, "/api/v2/pending-nodes", { address }, bearer(access));
 }
 
 /** Waits until a peer serves as a member of a mesh. */
 export async function becomesMember(ask: AskApi): Promise<void> {
   await until("the peer is a member", async () => {
-    const [session, ready] = [await ask("/api/v1/session"), await ask("/readyz")];
+    const [session, ready] = [await ask("/api/v2/session"), await ask("/readyz")];
     return (session.body as { state?: string }).state === "member" && ready.status === 200;
   });
 }

@@ -38,7 +38,7 @@ describe("a peer", () => {
       failures.push(error),
     );
     await peer.start(new AbortController().signal);
-    const answer = await fetch(`${peer.url()}/api/v1/setup`, {
+    const answer = await fetch(`${peer.url()}/api/v2/setup`, {
       method: "POST",
       headers: { "content-type": "application/json" },
       body: JSON.stringify({

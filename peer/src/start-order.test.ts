@@ -41,7 +41,7 @@ async function foundMesh(): Promise<void> {
     rmSync(directory, { recursive: true });
   });
   await peer.start(new AbortController().signal);
-  await fetch(`${peer.url()}/api/v1/setup`, {
+  await fetch(`${peer.url()}/api/v2/setup`, {
     method: "POST",
     headers: { "content-type": "application/json" },
     body: JSON.stringify({ code, meshName: "home", userName: "ada", password: "correct horse battery" }),

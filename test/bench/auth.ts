@@ -61,7 +61,7 @@ async function main(): Promise<void> {
   try {
     const ask = askAt(peer.url());
     const access = await claimMesh(ask, { code: await setupCodeIn(directory), meshName: "bench" });
-    const { node } = (await ask("/api/v1/session")).body as { node: string };
+    const { node } = (await ask("/api/v2/session")).body as { node: string };
     const credentials: Readonly<Record<string, Headers>> = {
       session: { cookie: await sessionCookie(ask, access) },
       "api token": bearer(access),
@@ -70,7 +70,7 @@ async function main(): Promise<void> {
     const shares: number[] = [];
     for (const [name, headers] of Object.entries(credentials)) {
       times.length = 0;
-      const task = { url: `${peer.url()}/api/v1/nodes/${node}`, headers, count: Number(flags.requests) };
+      const task = { url: `${peer.url()}/api/v2/nodes/${node}`, headers, count: Number(flags.requests) };
       const requestMs = await clientMedian(task);
       const authenticateMs = median(times.slice(WARM_UP));
       const share = (authenticateMs + decisionMs(principal)) / requestMs;
@@ -92,7 +92,7 @@ async function sessionCookie(
   ask: AskApi,
   { password, userName }: { readonly password: string; readonly userName: string },
 ): Promise<string> {
-  const answer = await ask("/api/v1/session", {
+  const answer = await ask("/api/v2/session", {
     method: "POST",
     headers: { "content-type": "application/json" },
     body: JSON.stringify({ userName, password }),
@@ -101,7 +101,7 @@ async function sessionCookie(
 }
 
 async function jwt(ask: AskApi, headers: Headers): Promise<string> {
-  const answer = await ask("/api/v1/session/jwt", { method: "POST", headers });
+  const answer = await ask("/api/v2/session/jwt", { method: "POST", headers });
   return (answer.body as { token: string }).token;
 }
 

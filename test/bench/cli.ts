@@ -18,7 +18,7 @@ const ROUNDS = 20;
 const SCRIPT = `
 const { rootCertificate, token, urls } = require(process.env.PICTL_CONFIG).contexts.bench;
 const options = { ca: rootCertificate, headers: { authorization: "Bearer " + token } };
-require("node:https").get(urls[0] + "/api/v1/nodes", options, (response) => {
+require("node:https").get(urls[0] + "/api/v2/nodes", options, (response) => {
   let text = "";
   response.on("data", (chunk) => (text += chunk));
   response.on("end", () => console.log(JSON.parse(text).items.map(({ name }) => name).join("\\n")));

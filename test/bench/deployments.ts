@@ -73,7 +73,7 @@ async function measureOperator(cleanup: Cleanup) {
 }
 
 async function submit(peer: PeerProcess, app: string): Promise<void> {
-  const { body, status } = await peer.request("/api/v1/deployments", {
+  const { body, status } = await peer.request("/api/v2/deployments", {
     method: "POST",
     headers: { "content-type": "application/json" },
     body: JSON.stringify({ source: `name: ${app}\nimage: hello:1.0\nport: 8080\nmin_replicas: 2` }),
@@ -84,7 +84,7 @@ async function submit(peer: PeerProcess, app: string): Promise<void> {
 
 async function waitUntilAll(peer: PeerProcess, states: readonly string[]): Promise<void> {
   const areAll = async () => {
-    const { items } = (await peer.request("/api/v1/deployments")).body as { items: DeploymentSummary[] };
+    const { items } = (await peer.request("/api/v2/deployments")).body as { items: DeploymentSummary[] };
     return items.every(({ status }) => states.includes(status.units[0]?.state ?? ""));
   };
   await waitFor(`all deployments are ${states.join(" or ")}`, areAll, WITHIN);

@@ -28,7 +28,7 @@ type Edge = keyof typeof READS;
 async function reserveInput(peer: PeerProcess): Promise<string> {
   const mode = { kind: "input", pull: "up" };
   const request = { node: await nodeOf(peer), resource: "GPIO17", mode, ttlMs: null };
-  const { body, status } = await peer.send("POST", "/api/v1/gpio", request);
+  const { body, status } = await peer.send("POST", "/api/v2/pins", request);
   if (status !== 201) throw new Error(`Cannot reserve the pin: ${JSON.stringify(body)}`);
   return (body as GpioView).id;
 }

@@ -90,7 +90,7 @@ async function writeTimes(asked: PeerProcess, owner: PeerProcess) {
     JSON.stringify({ token: tokenOf(held), value: { level } }),
   );
   const times = await httpTimes({
-    url: `${asked.url}/api/v1/gpio/${held.id}`,
+    url: `${asked.url}/api/v2/pins/${held.id}`,
     method: "PUT",
     headers: { ...bearer(asked.access), "content-type": "application/json" },
     bodies,

@@ -87,7 +87,7 @@ async function timeLock(peer: PeerProcess, name: string): Promise<number> {
 function post({ access, url }: PeerProcess, path: string, body: object): Promise<IncomingMessage> {
   const headers = { authorization: `Bearer ${access.apiToken}`, "content-type": "application/json" };
   return new Promise((resolve, reject) => {
-    request(`${url}/api/v1/locks/${path}`, { method: "POST", agent, headers }, (response) => {
+    request(`${url}/api/v2/locks/${path}`, { method: "POST", agent, headers }, (response) => {
       if ((response.statusCode ?? 0) < 300) return resolve(response);
       response.resume();
       reject(new Error(`${path} was answered with ${response.statusCode}`));

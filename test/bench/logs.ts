@@ -14,7 +14,7 @@ import { waitFor } from "../support/wait.ts";
 const LINES_PER_SECOND = 1_000;
 const WARM_UP_SECONDS = 5;
 const SECONDS = 20;
-const TEXT = "GET /api/v1/sensors/kitchen/temperature 200 1.4ms from 192.0.2.10, cache miss, 512 bytes sent";
+const TEXT = "GET /api/v2/sensors/kitchen/temperature 200 1.4ms from 192.0.2.10, cache miss, 512 bytes sent";
 /** A program that logs at a steady rate, in a process of its own so that its time is not counted. */
 const WRITER = `
   const startMs = performance.now();

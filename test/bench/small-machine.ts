@@ -41,7 +41,7 @@ try {
 
   let falseDeaths = 0;
   for (const peer of others) {
-    const { body } = await peer.request(`/api/v1/events?type=cluster.node.failed&node=${node}`);
+    const { body } = await peer.request(`/api/v2/events?type=cluster.node.failed&node=${node}`);
     falseDeaths += (body as { items: MeshEvent[] }).items.length;
   }
   const figures = [
@@ -69,7 +69,7 @@ async function addPeer(
   });
   // Without multicast, nothing else would repeat a look-up that has timed out.
   const isFound = async () =>
-    (await founder.send("POST", "/api/v1/pending-nodes", { address: peer.meshAddress })).status < 300 ||
+    (await founder.send("POST", "/api/v2/pending-nodes", { address: peer.meshAddress })).status < 300 ||
     (await peer.session()).state === "member";
   await waitFor(`${peer.name} is found`, isFound, SLOWLY);
   await becomesMember((path, init) => peer.request(path, init));

@@ -88,7 +88,7 @@ describe.skipIf(skipWithout(capabilities.browser))("accessibility", () => {
   it("has no axe violations on the device pages or their dialogs", async () => {
     const { node } = await peer.mesh();
     for (const device of DEVICES) {
-      expect(await peer.send("POST", "/api/v1/devices", { ...device, node })).toMatchObject({ status: 201 });
+      expect(await peer.send("POST", "/api/v2/devices", { ...device, node })).toMatchObject({ status: 201 });
     }
     const { page } = await openAsAdmin(cleanup, browser, peer);
     const dialogs: string[] = [];

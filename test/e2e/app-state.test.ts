@@ -204,7 +204,7 @@ describe.skipIf([capabilities.machines, capabilities.newestPrograms].some(skipWi
       prlimit --rtprio=2 --memlock=16777216 true || limits=', ulimits: !reset {}'
       echo "services: { pi-controller: { devices: !reset []$limits } }" > compose.override.yaml; docker compose up --detach`);
       await expect
-        .poll(() => shell(`curl --silent --fail http://127.0.0.1:${PORT}/api/v1/session`), SLOWLY)
+        .poll(() => shell(`curl --silent --fail http://127.0.0.1:${PORT}/api/v2/session`), SLOWLY)
         .toContain("state");
       expect(await shell("cd /srv; docker compose exec -T pi-controller pi-controller status")).toContain(
         "Set-up code",

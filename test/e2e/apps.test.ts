@@ -234,7 +234,7 @@ describe.skipIf(needs.some(skipWithout))("a Compose app on three machines", () =
       expect(await tab.evaluate("fetch('/cookies').then((answer) => answer.text())")).toBe(`for-${HOST}=1`);
       expect(await tab.context().cookies(peerUrl)).toEqual(cookies);
       // Cookies ignore ports, so the peer must not offer its login under the app's name.
-      const url = `https://${b.host.address}:${PORT}/api/v1/session`;
+      const url = `https://${b.host.address}:${PORT}/api/v2/session`;
       const { status } = await askFrom(laptop.machine.host, url, { headers: { host: `${HOST}:${PORT}` } });
       expect(status).toBe(403);
     });

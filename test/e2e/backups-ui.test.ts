@@ -25,12 +25,12 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
 
   it("add a target only after it passes its test", async () => {
     const [peer] = await startMesh(cleanup, 1);
-    const kit = await fetch(`${peer.url}/api/v1/backup-kit`, {
+    const kit = await fetch(`${peer.url}/api/v2/backup-kit`, {
       method: "POST",
       headers: { ...bearer(peer.access), "content-type": "application/json" },
       body: JSON.stringify({ password: peer.access.password }),
     });
-    await peer.send("POST", "/api/v1/backup-kit/confirm", {
+    await peer.send("POST", "/api/v2/backup-kit/confirm", {
       kitKey: await kit.text(),
       password: peer.access.password,
     });
@@ -51,7 +51,7 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
     expect(existsSync(folder)).toBe(true);
 
     // The same page, with a long error and a backup of a cluster.
-    const list = (await peer.request("/api/v1/backups")).body as BackupList;
+    const list = (await peer.request("/api/v2/backups")).body as BackupList;
     const targets = list.targets.map((target) => ({ ...target, problem: "The server refused. ".repeat(24) }));
     const at = new Date().toISOString();
     const clusters = list.targets.map(({ id, node, nodeName }) => ({
@@ -76,7 +76,7 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
   it("offer to continue a restore that has steps left", async () => {
     const [peer] = await startMesh(cleanup, 1);
     const { page } = await openAsAdmin(cleanup, browser, peer, { viewport: onPhone });
-    const list = (await peer.request("/api/v1/backups")).body as BackupList;
+    const list = (await peer.request("/api/v2/backups")).body as BackupList;
     const step = { id: "jobs/sync", title: "Restore job sync", operation: null };
     const json: RestoreStatus = {
       state: "incomplete",
@@ -133,8 +133,8 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
     await dialog.getByRole("button", { name: "Confirm kit" }).click();
 
     const { password } = first.access;
-    await first.send("PUT", "/api/v1/debian-updates/window", { days: ["sun"], at: "03:00", password });
-    await first.send("PUT", "/api/v1/flags/holiday", { value: true });
+    await first.send("PUT", "/api/v2/debian-updates/window", { days: ["sun"], at: "03:00", password });
+    await first.send("PUT", "/api/v2/flags/holiday", { value: true });
     await page.getByRole("button", { name: "Back up now" }).click();
     await page.getByRole("cell", { name: /^passed/ }).waitFor();
     await expectFits(page, "backups");
@@ -151,14 +151,14 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
     const part = page.getByRole("dialog", { name: "Partial restore" });
     await part.getByLabel("What to restore").selectOption({ label: "Node names and labels" });
     await part.getByLabel("Emergency kit key").fill(/AGE-SECRET-KEY-1\w+/.exec(kit)?.[0] ?? "");
-    await first.send("PUT", `/api/v1/nodes/${await nodeOf(first)}`, { labels: { shelf: "upper" } });
+    await first.send("PUT", `/api/v2/nodes/${await nodeOf(first)}`, { labels: { shelf: "upper" } });
     await part.getByRole("button", { name: "Show what would change" }).click();
     await part.getByText("labels: none, now shelf=upper").waitFor();
     await expectFits(page, "backups-part");
     await expectAccessible(page, "a part of a backup");
     await part.getByRole("button", { name: "Restore", exact: true }).click();
     await part.getByText("done. labels: none").waitFor();
-    await first.request("/api/v1/debian-updates/window", { method: "DELETE" });
+    await first.request("/api/v2/debian-updates/window", { method: "DELETE" });
     await part.getByLabel("What to restore").selectOption("debian-updates");
     await part.getByRole("button", { name: "Show what would change" }).click();
     await part.getByLabel("Your password", { exact: true }).fill(password);
@@ -233,8 +233,8 @@ async function restoreOnPhone(
   await page.getByRole("dialog").getByRole("button", { name: "Dismiss" }).click();
   await result.waitFor({ state: "hidden" });
   const headers = await logIn(fresh, { userName: "admin", password });
-  expect((await fresh.request("/api/v1/nodes", { headers })).body).toMatchObject({
+  expect((await fresh.request("/api/v2/nodes", { headers })).body).toMatchObject({
     items: [{ name: "pi-a" }],
   });
-  expect((await fresh.request("/api/v1/flags/holiday", { headers })).body).toMatchObject({ value: true });
+  expect((await fresh.request("/api/v2/flags/holiday", { headers })).body).toMatchObject({ value: true });
 }

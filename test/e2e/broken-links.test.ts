@@ -44,7 +44,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("a mesh of three", () => {
     it("switches every node's lamp through every node", async () => {
       for (const { peer } of all()) {
         for (const name of NAMES) {
-          const { body } = await peer.send("POST", `/api/v1/devices/lamp-${name}/state`, { value: 1 });
+          const { body } = await peer.send("POST", `/api/v2/devices/lamp-${name}/state`, { value: 1 });
           expect(body, `${peer.name} switches lamp-${name}`).toMatchObject({ values: { on: 1 } });
         }
       }
@@ -56,7 +56,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("a mesh of three", () => {
 
     it("runs a rule whose input is at the other end", async () => {
       for (const value of [0, 1]) {
-        await pis[to].peer.send("POST", `/api/v1/devices/frost-${to}/state`, { value });
+        await pis[to].peer.send("POST", `/api/v2/devices/frost-${to}/state`, { value });
         await expect.poll(() => heaterOf(pis[from]), SLOWLY).toMatchObject({ values: { on: value } });
       }
     });
@@ -67,7 +67,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("a mesh of three", () => {
 
     it("shows every node's log through every node", async () => {
       for (const { peer } of all()) {
-        for (const { id } of all()) expect((await peer.request(`/api/v1/nodes/${id}/logs`)).status).toBe(200);
+        for (const { id } of all()) expect((await peer.request(`/api/v2/nodes/${id}/logs`)).status).toBe(200);
       }
     });
   });
@@ -90,7 +90,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("a mesh of three", () => {
     it("stops relaying through a node once it is revoked, and names the node that is out of reach", async () => {
       await revoke(pis["pi-a"].peer, pis["pi-b"].id);
       const command = async () =>
-        (await pis["pi-a"].peer.send("POST", "/api/v1/devices/lamp-pi-c/state", { value: 0 })).body;
+        (await pis["pi-a"].peer.send("POST", "/api/v2/devices/lamp-pi-c/state", { value: 0 })).body;
       const detail = expect.stringMatching(/^(No connection to pi-c: [^/]+|pi-c is down)$/);
       await expect.poll(command, SLOWLY).toMatchObject({ code: "UNAVAILABLE", detail });
     });
@@ -113,7 +113,7 @@ async function startHome(): Promise<void> {
     for (const [device, gpio] of Object.entries({ lamp: 17, heater: 22, frost: 27 })) {
       await create(peer, "devices", { name: `${device}-${name}`, node, kind: "switch", gpio });
     }
-    await peer.send("POST", `/api/v1/devices/frost-${name}/state`, { value: 1 });
+    await peer.send("POST", `/api/v2/devices/frost-${name}/state`, { value: 1 });
   }
   for (const [from, to] of LINKS) {
     const keep = [{ device: `heater-${from}`, value: "on" }];
@@ -128,7 +128,7 @@ async function startHome(): Promise<void> {
 /** Repeats the request until the node has heard of the devices that it names. */
 async function create(peer: PeerProcess, collection: string, body: object): Promise<void> {
   await waitFor(`${peer.name} accepts one of its ${collection}`, async () => {
-    const answer = await peer.send("POST", `/api/v1/${collection}`, body);
+    const answer = await peer.send("POST", `/api/v2/${collection}`, body);
     if (answer.status !== 201) throw new Error(JSON.stringify(answer.body));
     return true;
   });
@@ -165,19 +165,19 @@ interface Device {
 }
 
 async function heaterOf({ name, peer }: Pi): Promise<Device["state"]> {
-  return ((await peer.request(`/api/v1/devices/heater-${name}`)).body as Device).state;
+  return ((await peer.request(`/api/v2/devices/heater-${name}`)).body as Device).state;
 }
 
 async function unknownDevicesAt(peer: PeerProcess): Promise<string[]> {
-  const { items } = (await peer.request("/api/v1/devices")).body as { items: Device[] };
+  const { items } = (await peer.request("/api/v2/devices")).body as { items: Device[] };
   expect(items).toHaveLength(3 * NAMES.length);
   return items.filter(({ state }) => state.values.on === undefined).map(({ name }) => name);
 }
 
 async function expectJobOutputs(peer: PeerProcess): Promise<void> {
   const job = { name: `job-${++jobCount}`, command: ["echo", "it ran"], placement: { kind: "all" } };
-  expect((await peer.send("POST", "/api/v1/jobs", job)).status).toBe(202);
-  const path = `/api/v1/jobs/${job.name}/runs`;
+  expect((await peer.send("POST", "/api/v2/jobs", job)).status).toBe(202);
+  const path = `/api/v2/jobs/${job.name}/runs`;
   const runs = async () => ((await peer.request(path)).body as { items: Run[] }).items;
   await expect.poll(runs, SLOWLY).toMatchObject(NAMES.map(() => ({ state: "succeeded" })));
   for (const { id, node } of await runs()) {
@@ -187,6 +187,6 @@ async function expectJobOutputs(peer: PeerProcess): Promise<void> {
 }
 
 async function problemTitlesAt(peer: PeerProcess): Promise<string[]> {
-  const { items } = (await peer.request("/api/v1/problems")).body as { items: { title: string }[] };
+  const { items } = (await peer.request("/api/v2/problems")).body as { items: { title: string }[] };
   return items.map(({ title }) => title);
 }

@@ -35,12 +35,12 @@ let house: PeerProcess;
 let shed: PeerProcess;
 
 async function send(method: string, path: string, body: object): Promise<void> {
-  const answer = await house.send(method, `/api/v1/${path}`, body);
+  const answer = await house.send(method, `/api/v2/${path}`, body);
   expect(answer.status, JSON.stringify(answer.body)).toBeLessThan(300);
 }
 
 async function expectState(name: string, state: object): Promise<void> {
-  expect((await house.request(`/api/v1/devices/${name}`)).body).toMatchObject({ state });
+  expect((await house.request(`/api/v2/devices/${name}`)).body).toMatchObject({ state });
 }
 
 /** @returns its port */

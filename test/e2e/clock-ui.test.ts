@@ -28,14 +28,14 @@ async function boot(
 }
 
 async function clockOf(peer: PeerProcess): Promise<{ source: string | null; time: string }> {
-  return (await peer.request("/api/v1/mesh/clock")).body as { source: string | null; time: string };
+  return (await peer.request("/api/v2/mesh/clock")).body as { source: string | null; time: string };
 }
 
 it.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.fakeTime))(
   "the page gives the browser's time to all nodes that wait for it",
   async ({ skip }) => {
     const before = await startMesh(cleanup, 2);
-    expect((await before[0].send("PUT", "/api/v1/mesh/clock", { afterBoot: "wait" })).status).toBe(200);
+    expect((await before[0].send("PUT", "/api/v2/mesh/clock", { afterBoot: "wait" })).status).toBe(200);
     await Promise.all(before.map((peer) => peer.kill("SIGTERM")));
     const first = await boot(before[0], []);
     const peers = [first, await boot(before[1], ["--join", first.meshAddress])];

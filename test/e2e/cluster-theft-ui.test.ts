@@ -27,7 +27,7 @@ describe.skipIf(skipWithout(capabilities.browser))("locking machines out of a cl
 
   const read = (path: string): string =>
     readFileSync(join(simulatedPlace(peers[0].dataDirectory).root, path), "utf8");
-  const cluster = async (): Promise<unknown> => (await peers[0].request("/api/v1/clusters/home")).body;
+  const cluster = async (): Promise<unknown> => (await peers[0].request("/api/v2/clusters/home")).body;
 
   async function pictl(line: string): Promise<string> {
     const { notes, printed, terminal } = testTerminal({ isInteractive: false });

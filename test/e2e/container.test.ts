@@ -51,7 +51,7 @@ describe.skipIf(skipWithout(capabilities.containers))("the container image, in c
       ...droppedCapabilities.flatMap((capability) => ["--cap-drop", `CAP_${capability}`]),
       ...[CONTAINER_IMAGE, name],
     );
-    const answers = async () => (await ask("/api/v1/session")).status === 200;
+    const answers = async () => (await ask("/api/v2/session")).status === 200;
     await waitFor("the peer answers", answers);
   };
   const stop = async (name: string) => {
@@ -70,7 +70,7 @@ describe.skipIf(skipWithout(capabilities.containers))("the container image, in c
     await becomesMember(ask);
     await stop("first");
     await start("second");
-    expect((await ask("/api/v1/session")).body).toMatchObject({ state: "member", meshName: "garden" });
+    expect((await ask("/api/v2/session")).body).toMatchObject({ state: "member", meshName: "garden" });
   });
 
   it("runs the output guard", async () => {
@@ -98,7 +98,7 @@ describe.skipIf(skipWithout(capabilities.containers))("the container image, in c
       "recover",
     );
     const request = { kitKey, resetCode: resetCodeIn(shown), newPassword: password };
-    expect(await ask("/api/v1/recovery", json("POST", request))).toMatchObject({ status: 200 });
+    expect(await ask("/api/v2/recovery", json("POST", request))).toMatchObject({ status: 200 });
   });
 });
 

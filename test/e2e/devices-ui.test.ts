@@ -55,7 +55,7 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
   const tile = (name: string, on = page) =>
     region("Devices", on).getByRole("listitem").filter({ hasText: name });
   const unfold = (summary: string) => page.locator("summary", { hasText: summary }).click();
-  const deviceOf = (name: string) => async () => (await house.request(`/api/v1/devices/${name}`)).body;
+  const deviceOf = (name: string) => async () => (await house.request(`/api/v2/devices/${name}`)).body;
 
   it("adds a relay on another node in one dialog, with a wiring diagram", async () => {
     await openAddDevice(page, "Relay");
@@ -141,7 +141,7 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
     await expectAccessible(page, "add-family-member");
     await button("Invite").click();
     const [, token] = (await field("Invitation link").inputValue()).split("#");
-    await house.send("POST", "/api/v1/invitations/accept", { token, newPassword: ANN.password });
+    await house.send("POST", "/api/v2/invitations/accept", { token, newPassword: ANN.password });
     await button("Done").click();
     await page.goto(house.url);
     annsPage = watched(await openLoggedIn(cleanup, browser, house.url, ANN, onPhone));
@@ -173,7 +173,7 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
 
   it("sets a dimmer with its slider, and deletes it", async () => {
     const lamp = { name: "lamp", displayName: "Lamp", node: await nodeOf(house), kind: "dimmer", gpio: 12 };
-    expect(await house.send("POST", "/api/v1/devices", lamp)).toMatchObject({ status: 201 });
+    expect(await house.send("POST", "/api/v2/devices", lamp)).toMatchObject({ status: 201 });
     await page.goto(house.url);
     await page.getByRole("slider", { name: "Level of Lamp" }).fill("40");
     await expect.poll(deviceOf("lamp")).toMatchObject({ state: { values: { level: 40 } } });
@@ -194,7 +194,7 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
       gpio: 5,
       interlock: "shutter",
     };
-    expect(await house.send("POST", "/api/v1/devices", down)).toMatchObject({ status: 201 });
+    expect(await house.send("POST", "/api/v2/devices", down)).toMatchObject({ status: 201 });
     await page.goto(`${house.url}/nodes/${node}`);
     await tile("Shutter down").waitFor();
     await openAddDevice(page, "Relay");
@@ -217,7 +217,7 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
     await page.getByRole("switch", { name: "Shutter up", checked: true }).click();
     await page.getByRole("switch", { name: "Shutter up", checked: false }).waitFor();
     for (const name of ["down", "shutter-up"])
-      await house.send("DELETE", `/api/v1/devices/${name}`, undefined);
+      await house.send("DELETE", `/api/v2/devices/${name}`, undefined);
   });
 
   it("accepts a decimal comma in a thermostat's target, and shows when an override ends", async () => {
@@ -228,9 +228,9 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
       kind: "switch",
       gpio: 22,
     };
-    expect(await house.send("POST", "/api/v1/devices", heater)).toMatchObject({ status: 201 });
+    expect(await house.send("POST", "/api/v2/devices", heater)).toMatchObject({ status: 201 });
     const thermostat = { sensor: "air", output: "heater", target: 5 };
-    await house.send("POST", "/api/v1/rules", { name: "frost-guard", thermostat });
+    await house.send("POST", "/api/v2/rules", { name: "frost-guard", thermostat });
     await page.goto(`${house.url}/rules`);
     await button("Edit frost-guard").click();
     await field("Shortest time off").fill("0");
@@ -258,7 +258,7 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
   it("lists the outputs that will go on again before it clears a stop", async () => {
     // The override would outlast the stop, and keep the heater off.
     for (const step of ["disable", "enable"])
-      await house.send("POST", `/api/v1/rules/frost-guard/${step}`, {});
+      await house.send("POST", `/api/v2/rules/frost-guard/${step}`, {});
     await page.goto(`${house.url}/devices/frost-guard-thermostat`);
     await page.getByRole("switch", { name: "Heater", checked: true }).waitFor();
     await stopButton(page).click();
@@ -280,14 +280,14 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
     await page.getByRole("dialog").getByText("The rule frost-guard is suspended: air was").waitFor();
     await expectUsable(page, "suspended-rules");
     await button("Done").click();
-    await house.send("DELETE", "/api/v1/rules/frost-guard", undefined);
-    await house.send("DELETE", "/api/v1/devices/heater", undefined);
-    await house.send("PUT", "/api/v1/devices/air", { unset: ["calibration"] });
+    await house.send("DELETE", "/api/v2/rules/frost-guard", undefined);
+    await house.send("DELETE", "/api/v2/devices/heater", undefined);
+    await house.send("PUT", "/api/v2/devices/air", { unset: ["calibration"] });
   });
 
   it("does not overwrite a count that was set while the edit form was open", async () => {
     const water = { name: "water", node: await nodeOf(house), kind: "counter", gpio: 23, unit: "L" };
-    expect(await house.send("POST", "/api/v1/devices", water)).toMatchObject({ status: 201 });
+    expect(await house.send("POST", "/api/v2/devices", water)).toMatchObject({ status: 201 });
     await page.goto(`${house.url}/devices/water`);
     await button("Set count").click();
     await field("Count (L)").fill("1234,5");
@@ -295,7 +295,7 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
     await expect.poll(deviceOf("water")).toMatchObject({ state: { values: { count: 1_234.5 } } });
     await button("Edit").click();
     await field("Room (optional)").waitFor();
-    await house.send("PUT", "/api/v1/devices/water", { startCount: 7 });
+    await house.send("PUT", "/api/v2/devices/water", { startCount: 7 });
     await region("Settings").getByText("7", { exact: true }).waitFor();
     await field("Room (optional)").fill("Cellar");
     await button("Save").click();

@@ -179,7 +179,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the screen of the last visit
       const load = await reopen();
       await toggle("Pump").dblclick();
       await expect
-        .poll(async () => (await peer.request("/api/v1/devices/pump")).body)
+        .poll(async () => (await peer.request("/api/v2/devices/pump")).body)
         .toMatchObject({ state: { values: { on: 1 } } });
       await load();
       await page.getByRole("switch", { name: "Pump", checked: true }).waitFor();
@@ -362,8 +362,8 @@ describe.skipIf(skipWithout(capabilities.browser))("the screen of the last visit
     it("is neither shown nor kept after her session was ended elsewhere", async () => {
       await openBrowser(ANN);
       const load = await reopen(async () => {
-        const { items } = (await peer.request("/api/v1/sessions?all=true")).body as SessionList;
-        for (const { id } of items) await peer.request(`/api/v1/sessions/${id}`, { method: "DELETE" });
+        const { items } = (await peer.request("/api/v2/sessions?all=true")).body as SessionList;
+        for (const { id } of items) await peer.request(`/api/v2/sessions/${id}`, { method: "DELETE" });
       });
       expect(await showsEarlyScreen()).toBe(false);
       await load();

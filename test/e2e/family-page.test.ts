@@ -25,7 +25,7 @@ describe.skipIf(skipWithout(capabilities.browser))("a family member's page with 
   let complaints: string[];
 
   async function send(method: string, path: string, body: object): Promise<void> {
-    const answer = await peer.send(method, `/api/v1/${path}`, body);
+    const answer = await peer.send(method, `/api/v2/${path}`, body);
     expect(answer.status, JSON.stringify(answer.body)).toBeLessThan(300);
   }
 
@@ -70,7 +70,7 @@ describe.skipIf(skipWithout(capabilities.browser))("a family member's page with 
       .getByRole("dialog", { name: "Open Garagentor?" })
       .getByRole("button", { name: "Cancel" })
       .click();
-    expect((await peer.request("/api/v1/devices/garage")).body).not.toHaveProperty("state.changedBy.name");
+    expect((await peer.request("/api/v2/devices/garage")).body).not.toHaveProperty("state.changedBy.name");
   });
 
   it("shows when the door was opened after one tap", async () => {

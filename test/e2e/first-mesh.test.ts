@@ -182,7 +182,7 @@ describe.skipIf([capabilities.machines, capabilities.history].some(skipWithout))
     });
 
     it("lets a user from before the upgrade log in", async () => {
-      const { status } = await askOver(laptop, mesh.machine("pi-b"))("/api/v1/session", {
+      const { status } = await askOver(laptop, mesh.machine("pi-b"))("/api/v2/session", {
         method: "POST",
         headers: { "content-type": "application/json" },
         body: JSON.stringify(bob),

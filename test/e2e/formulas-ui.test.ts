@@ -35,7 +35,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the formula editor on a phon
     await button("Add").click();
 
     await expect
-      .poll(async () => (await house.request("/api/v1/devices/limit")).body)
+      .poll(async () => (await house.request("/api/v2/devices/limit")).body)
       .toMatchObject({ state: { values: { value: 6 } } });
     expect(complaints).toEqual([]);
   });

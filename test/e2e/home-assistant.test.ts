@@ -91,13 +91,13 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
     brokerPassword: BROKER.password,
     caCertificate: broker.certificate,
   });
-  const overview = async (peer = a) => (await peer.request("/api/v1/mqtt")).body as MqttOverview;
-  const stateOf = async (name: string) => ((await a.request(`/api/v1/devices/${name}`)).body as Device).state;
+  const overview = async (peer = a) => (await peer.request("/api/v2/mqtt")).body as MqttOverview;
+  const stateOf = async (name: string) => ((await a.request(`/api/v2/devices/${name}`)).body as Device).state;
   const attributesOf = async (id: string) => (await homeAssistant.entities())[id]?.attributes;
   const lastRefusal = async () => (await overview()).nodes[0]?.lastRefusal;
 
   async function addDevice(peer: PeerProcess, name: string, settings: object): Promise<void> {
-    const answer = await peer.send("POST", "/api/v1/devices", {
+    const answer = await peer.send("POST", "/api/v2/devices", {
       name,
       node: await nodeOf(peer),
       ...settings,
@@ -144,7 +144,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
     ];
     for (const [change, cause] of failures) {
       const detail = async () =>
-        JSON.stringify((await a.send("PUT", "/api/v1/mqtt", { ...connection(), ...change })).body);
+        JSON.stringify((await a.send("PUT", "/api/v2/mqtt", { ...connection(), ...change })).body);
       await expect.poll(detail).toMatch(cause);
     }
     expect(await overview()).toEqual({ connection: null, nodes: [] });
@@ -153,7 +153,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
   it("connects every node, also one that was down, and ignores a retained command", async () => {
     await broker.publish(`${BASE}/devices/pump/set`, "ON", "--retain");
     await b.kill("SIGTERM");
-    const isSaved = async () => (await a.send("PUT", "/api/v1/mqtt", connection())).status === 200;
+    const isSaved = async () => (await a.send("PUT", "/api/v2/mqtt", connection())).status === 200;
     await waitFor("the connection is saved", isSaved);
     b = cleanup.peer(await b.again(["--join", a.meshAddress]));
     peers.push(b);
@@ -218,7 +218,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
     expect((await stateOf("lamp")).values).toEqual({ level: 40 });
     await performUntil("switch.turn_off", { entity_id: PUMP }, "off");
     await expect
-      .poll(async () => ((await a.request("/api/v1/audit")).body as { items: unknown[] }).items)
+      .poll(async () => ((await a.request("/api/v2/audit")).body as { items: unknown[] }).items)
       .toContainEqual(
         expect.objectContaining({
           actor: "mqtt:operator",
@@ -233,7 +233,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
     simulate(a, ["wire GPIO5 GPIO16"]);
     for (const [name, settings] of Object.entries(HOUSE)) await addDevice(a, name, settings);
     const thermostat = { sensor: "air", output: "chiller", mode: "cool", target: 28 };
-    expect(await a.send("POST", "/api/v1/rules", { name: "cellar", thermostat })).toMatchObject({
+    expect(await a.send("POST", "/api/v2/rules", { name: "cellar", thermostat })).toMatchObject({
       status: 201,
     });
     await shows({
@@ -254,7 +254,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
       supported_features: 3,
     });
     expect(await attributesOf("binary_sensor.motion")).toMatchObject({ device_class: "motion" });
-    await a.send("POST", "/api/v1/devices/walker/state", { value: "on" });
+    await a.send("POST", "/api/v2/devices/walker/state", { value: "on" });
     await shows({ "binary_sensor.motion": "on" });
   });
 
@@ -295,7 +295,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
   });
 
   it("replaces a switch's entity when its class changes", async () => {
-    expect(await a.send("PUT", "/api/v1/devices/holiday", { class: "light" })).toMatchObject({ status: 200 });
+    expect(await a.send("PUT", "/api/v2/devices/holiday", { class: "light" })).toMatchObject({ status: 200 });
     await shows({ "switch.holiday": undefined, "light.holiday": "off" });
     await performUntil("light.turn_on", { entity_id: "light.holiday" }, "on");
   });
@@ -308,7 +308,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
       [9_002, "2"],
     ] as const) {
       const values = { power: 800, energy, fault: 0 };
-      expect(await a.send("POST", "/api/v1/devices/solar/readings", { values })).toMatchObject({
+      expect(await a.send("POST", "/api/v2/devices/solar/readings", { values })).toMatchObject({
         status: 200,
       });
       await shows({ "sensor.solar_energy": String(energy), "sensor.solar": consumed });
@@ -354,7 +354,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
       reset: "manual",
       alert: { title: "No water" },
     };
-    expect(await a.send("POST", "/api/v1/rules", rule)).toMatchObject({ status: 201 });
+    expect(await a.send("POST", "/api/v2/rules", rule)).toMatchObject({ status: 201 });
     await showsProblems("off");
     await performUntil("switch.turn_on", { entity_id: "switch.empty" }, "on");
     await showsProblems("on");
@@ -375,8 +375,8 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
   });
 
   it("removes the problem sensors of a deleted rule", async () => {
-    await a.request("/api/v1/rules/dry", { method: "DELETE" });
-    expect(await a.send("POST", "/api/v1/devices/well/reset", {})).toMatchObject({ status: 200 });
+    await a.request("/api/v2/rules/dry", { method: "DELETE" });
+    expect(await a.send("POST", "/api/v2/devices/well/reset", {})).toMatchObject({ status: 200 });
     await showsProblems(undefined);
   });
 
@@ -400,7 +400,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
   it("recovers after the broker, a peer and Home Assistant restart", { timeout: 360_000 }, async () => {
     await broker.kill();
     await shows({ [PUMP]: "unavailable" });
-    await a.send("POST", "/api/v1/devices/pump/state", { value: "on" });
+    await a.send("POST", "/api/v2/devices/pump/state", { value: "on" });
     await broker.run();
     await shows({ [PUMP]: "on", "switch.heater": "off" });
 
@@ -416,7 +416,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
   });
 
   it("shows only sensors to a read-only role, and rejects its commands", async () => {
-    expect(await a.send("PUT", "/api/v1/mqtt", { role: "monitor", skipTest: true })).toMatchObject({
+    expect(await a.send("PUT", "/api/v2/mqtt", { role: "monitor", skipTest: true })).toMatchObject({
       status: 200,
     });
     await shows({
@@ -449,7 +449,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
   });
 
   it("removes the entities of a deleted device, a removed node and a removed connection", async () => {
-    await a.request("/api/v1/devices/door", { method: "DELETE" });
+    await a.request("/api/v2/devices/door", { method: "DELETE" });
     await shows({ "binary_sensor.door": undefined, "binary_sensor.heater": "on" });
     const node = await nodeOf(b);
     await b.kill("SIGKILL");
@@ -459,7 +459,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
       "binary_sensor.pi_b_online": undefined,
       "sensor.lamp": "40",
     });
-    expect(await a.request("/api/v1/mqtt", { method: "DELETE" })).toMatchObject({ status: 204 });
+    expect(await a.request("/api/v2/mqtt", { method: "DELETE" })).toMatchObject({ status: 204 });
     const remaining = () => homeAssistant.evaluate("integration_entities('mqtt')");
     await expect.poll(remaining).toEqual([]);
     await expect.poll(() => broker.retainedTopics()).toEqual([]);

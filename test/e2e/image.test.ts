@@ -104,7 +104,7 @@ const runs = (machine: Machine) =>
 
 /** Asks a machine for its set-up code, with the login that Imager was given. */
 function askForCode(from: Host, machine: Machine) {
-  return askOver({ host: from }, machine)("/api/v1/setup/code", {
+  return askOver({ host: from }, machine)("/api/v2/setup/code", {
     method: "POST",
     headers: { "content-type": "application/json" },
     body: JSON.stringify(PI_LOGIN),
@@ -234,7 +234,7 @@ describe.skipIf(
   it("share no set-up code, node identity, machine id or SSH host key", async () => {
     const identityOf = async (machine: Machine) => [
       await shownCode(machine),
-      ((await askOver({ host: phone }, machine)("/api/v1/session")).body as SessionStatus).node,
+      ((await askOver({ host: phone }, machine)("/api/v2/session")).body as SessionStatus).node,
       await machine.run(["grep", "--extended-regexp", "^[0-9a-f]{32}$", "/etc/machine-id"]),
       await machine.run(["cut", "--delimiter= ", "--fields=2", "/etc/ssh/ssh_host_ed25519_key.pub"]),
     ];

@@ -122,7 +122,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.br
           gpio: 17,
         },
       ];
-      for (const device of devices) await shed.send("POST", "/api/v1/devices", device);
+      for (const device of devices) await shed.send("POST", "/api/v2/devices", device);
 
       const root = await (await fetch(`${home.url}/root.pem`)).text();
       // The other node must forward the taps, so the browser finds nothing at the address of the pump's node.
@@ -249,12 +249,12 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.br
 
     it("loses its access when the session is ended on its node", async () => {
       await page.goto("about:blank");
-      const { items } = (await home.request("/api/v1/sessions?all=true")).body as SessionList;
-      for (const { id } of items) await home.request(`/api/v1/sessions/${id}`, { method: "DELETE" });
+      const { items } = (await home.request("/api/v2/sessions?all=true")).body as SessionList;
+      for (const { id } of items) await home.request(`/api/v2/sessions/${id}`, { method: "DELETE" });
       // A node's writes arrive in order, so pi-b knows of the end once it knows of this device.
       const door = { name: "door", node: await nodeOf(home), kind: "contact", gpio: 22 };
-      expect(await home.send("POST", "/api/v1/devices", door)).toMatchObject({ status: 201 });
-      await expect.poll(async () => (await other.request("/api/v1/devices/door")).status).toBe(200);
+      expect(await home.send("POST", "/api/v2/devices", door)).toMatchObject({ status: 201 });
+      await expect.poll(async () => (await other.request("/api/v2/devices/door")).status).toBe(200);
       await home.kill("SIGKILL");
       await reopen();
       await page.getByRole("heading", { name: "This node is not responding" }).waitFor();

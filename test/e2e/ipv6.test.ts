@@ -20,11 +20,11 @@ function ethernet(): Ethernet {
 /** Waits until a member has found a node by multicast, and admits it with the code that it shows. */
 async function approveFound(member: PeerProcess, found: PeerProcess): Promise<void> {
   const { id } = await waitFor(`${member.name} finds ${found.name}`, async () => {
-    const { items } = (await member.request("/api/v1/pending-nodes")).body as PendingNodeList;
+    const { items } = (await member.request("/api/v2/pending-nodes")).body as PendingNodeList;
     return items.find(({ name }) => name === found.name);
   });
   const code = await setupCodeIn(found.dataDirectory);
-  const answer = await member.send("POST", `/api/v1/pending-nodes/${id}/approve`, {
+  const answer = await member.send("POST", `/api/v2/pending-nodes/${id}/approve`, {
     code,
     password: member.access.password,
   });
@@ -63,7 +63,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("on a LAN with IPv6", () =
       const port = Number(new URL(peer.url).port);
       const origin = `https://[${host.address}]:${port}`;
       expect((await askFrom(laptop, `${origin}/`)).text).toContain("<html");
-      expect(await askFrom(laptop, `${origin}/api/v1/session`)).toMatchObject({ status: 200 });
+      expect(await askFrom(laptop, `${origin}/api/v2/session`)).toMatchObject({ status: 200 });
       const ca = (await askFrom(laptop, `${origin}/root.pem`)).text;
       const trusted = { protocol: "TLSv1.3", problem: null };
       expect(await connectTls(laptop, { host: host.address, port, ca })).toMatchObject(trusted);

@@ -52,7 +52,7 @@ async function newUser(name: string, role = "monitor") {
   const person = await addUser(second, name, [role]);
   await waitFor(
     "the user on both nodes",
-    async () => (await first.request(`/api/v1/users/${person.id}`)).status === 200,
+    async () => (await first.request(`/api/v2/users/${person.id}`)).status === 200,
   );
   return person;
 }
@@ -108,7 +108,7 @@ describe.skipIf(skipWithout(capabilities.browser))("logins", () => {
 
   it("go on in a new tab, with its stream, after links to the API", async () => {
     const { page } = await openSessions(first.access);
-    for (const path of ["session", "nodes"]) await page.goto(`${first.url}/api/v1/${path}`);
+    for (const path of ["session", "nodes"]) await page.goto(`${first.url}/api/v2/${path}`);
     const tab = await page.context().newPage();
     const message = tab.waitForEvent("websocket").then((socket) => socket.waitForEvent("framereceived"));
     await tab.goto(first.url);
@@ -125,7 +125,7 @@ describe.skipIf(skipWithout(capabilities.browser))("logins", () => {
   it("are replaced by the next one after the storage was cleared", async () => {
     const person = await newUser("cleo");
     const { page } = await openSessions(person);
-    await page.goto(`${first.url}/api/v1/session`);
+    await page.goto(`${first.url}/api/v2/session`);
     await page.evaluate("localStorage.clear()");
     await page.goto(`${first.url}/security/sessions`);
     await logInOn(page, person);
@@ -182,7 +182,7 @@ describe.skipIf(skipWithout(capabilities.browser))("logins", () => {
       format: "der",
     });
     const request = json("POST", { publicKey: point.subarray(-65).toString("base64url") });
-    await second.request("/api/v1/session/failover-pass", {
+    await second.request("/api/v2/session/failover-pass", {
       ...request,
       headers: { ...request.headers, ...monas },
     });
@@ -231,7 +231,7 @@ describe.skipIf(skipWithout(capabilities.browser))("logins", () => {
 
     it("revokes their token with a takeover", async () => {
       const request = { name: "deploy", expiresInDays: 1, password: first.access.password };
-      const { token } = (await first.send("POST", "/api/v1/api-tokens", request)).body as { token: string };
+      const { token } = (await first.send("POST", "/api/v2/api-tokens", request)).body as { token: string };
       await setUp(first, bearerOf(token), "cellar");
       const { page } = await openAsAdmin(cleanup, browser, first, { path: "/security/api-tokens" });
       await button(page, "Revoke deploy").click();

@@ -22,7 +22,7 @@ let houseHost: Host;
 let page: Page;
 
 async function send(peer: PeerProcess, method: string, path: string, body: object): Promise<void> {
-  const answer = await peer.send(method, `/api/v1/${path}`, body);
+  const answer = await peer.send(method, `/api/v2/${path}`, body);
   expect(answer.status, JSON.stringify(answer.body)).toBeLessThan(300);
 }
 
@@ -40,7 +40,7 @@ function saveSchedule(peer: PeerProcess, word: string): Promise<void> {
   });
 }
 
-const read = async (peer: PeerProcess, path: string) => (await peer.request(`/api/v1/${path}`)).body;
+const read = async (peer: PeerProcess, path: string) => (await peer.request(`/api/v2/${path}`)).body;
 const conflictsAt = async (peer: PeerProcess) =>
   ((await read(peer, "conflicts")) as { items: { kind: string }[] }).items;
 

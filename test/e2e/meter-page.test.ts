@@ -20,8 +20,8 @@ describe.skipIf(skipWithout(capabilities.browser))("the page of a meter that rep
     [peer] = await startMesh(cleanup, 1);
     const channels = { water: { unit: "m³", type: "total" } };
     const meter = { name: "water", kind: "sensor", source: "api", meter: "water", channels };
-    await peer.send("POST", "/api/v1/devices", { ...meter, node: await nodeOf(peer) });
-    for (const value of [1, 3, "x"]) await peer.send("POST", "/api/v1/devices/water/readings", { value });
+    await peer.send("POST", "/api/v2/devices", { ...meter, node: await nodeOf(peer) });
+    for (const value of [1, 3, "x"]) await peer.send("POST", "/api/v2/devices/water/readings", { value });
     ({ page } = await openAsAdmin(cleanup, await launchBrowser(cleanup), peer));
     await page.goto(new URL("/devices/water", page.url()).href);
   });

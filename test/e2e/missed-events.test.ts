@@ -21,7 +21,7 @@ describe.skipIf(skipWithout(capabilities.browser))(
     let first: PeerProcess;
     let second: PeerProcess;
 
-    const listed = async () => (await second.request("/api/v1/events?type=flags.*")).body as EventPage;
+    const listed = async () => (await second.request("/api/v2/events?type=flags.*")).body as EventPage;
 
     /** @returns all that it has printed */
     function pictl(...args: readonly string[]): string {
@@ -41,7 +41,7 @@ describe.skipIf(skipWithout(capabilities.browser))(
       [first, second] = await startMesh(cleanup, 2);
       await second.kill("SIGTERM");
       for (const name of ["early", "lost", "late"])
-        await first.send("PUT", `/api/v1/flags/${name}`, { value: 1 });
+        await first.send("PUT", `/api/v2/flags/${name}`, { value: 1 });
       await first.kill("SIGTERM");
       // As if retention had deleted it.
       {

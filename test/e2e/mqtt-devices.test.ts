@@ -32,10 +32,10 @@ describe.skipIf(skipWithout(capabilities.mosquitto))("devices on Mosquitto", () 
     session.publish(topic, payload, { retain });
   const plug = new TasmotaPlug("boiler", systemClock(), publish);
   const add = async (name: string, settings: object) =>
-    peer.send("POST", "/api/v1/devices", { name, node: await nodeOf(peer), ...settings });
-  const set = (command: object) => peer.send("POST", "/api/v1/devices/boiler/state", command);
+    peer.send("POST", "/api/v2/devices", { name, node: await nodeOf(peer), ...settings });
+  const set = (command: object) => peer.send("POST", "/api/v2/devices/boiler/state", command);
   const stateOf = async (name: string) =>
-    ((await peer.request(`/api/v1/devices/${name}`)).body as Device).state;
+    ((await peer.request(`/api/v2/devices/${name}`)).body as Device).state;
   const shows = (name: string, state: object) =>
     expect.poll(() => stateOf(name), { timeout: 45_000 }).toMatchObject(state);
   const runBroker = () => broker.start((log) => log.includes(" running"));
@@ -72,7 +72,7 @@ describe.skipIf(skipWithout(capabilities.mosquitto))("devices on Mosquitto", () 
   it("starts a device that was added before the broker", async () => {
     await add("boiler", { kind: "switch", class: "heater", mqtt: { tasmota: "boiler" } });
     await shows("boiler", { problem: expect.stringContaining("No MQTT broker") });
-    expect(await peer.send("PUT", "/api/v1/mqtt", { url })).toMatchObject({ status: 200 });
+    expect(await peer.send("PUT", "/api/v2/mqtt", { url })).toMatchObject({ status: 200 });
     await shows("boiler", { status: "ok", values: { on: 0 } });
   });
 
@@ -124,14 +124,14 @@ describe.skipIf(skipWithout(capabilities.mosquitto))("devices on Mosquitto", () 
 
   it("disables a device whose topic becomes the mesh's own", async () => {
     await add("proxy", { kind: "switch", mqtt: { topic: "x", commandTopic: "new/devices/pump/set" } });
-    await peer.send("PUT", "/api/v1/mqtt", { baseTopic: "new" });
+    await peer.send("PUT", "/api/v2/mqtt", { baseTopic: "new" });
     await shows("proxy", { status: "failed", problem: expect.stringContaining("own topics") });
   });
 
   it("finds Zigbee devices in a list of several hundred kilobytes", async () => {
     const { devices } = JSON.parse(readFileSync(ZIGBEE, "utf8")) as { devices: unknown[] };
     publish("zigbee2mqtt/bridge/devices", JSON.stringify([...devices, "x".repeat(500_000)]), true);
-    expect(JSON.stringify((await peer.send("POST", "/api/v1/mqtt/discover", {})).body)).toContain("SNZB-02");
+    expect(JSON.stringify((await peer.send("POST", "/api/v2/mqtt/discover", {})).body)).toContain("SNZB-02");
   });
 
   it.skipIf(skipWithout(capabilities.browser))("adds a found sensor in the page", async () => {

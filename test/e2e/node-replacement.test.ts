@@ -124,14 +124,14 @@ it("replaces the first of two nodes, which had the only vote on locks and keeps 
   await waitFor("a lock is granted", () => clientOf(b).call(acquireLock, { name: "door" }));
   await furnishAndKill(old, b);
   const request = { oldNode: "pi-a", newNode, password: b.access.password };
-  const asStolen = await b.send("POST", "/api/v1/replacements", { ...request, stolen: true });
+  const asStolen = await b.send("POST", "/api/v2/replacements", { ...request, stolen: true });
   expect(JSON.stringify(asStolen.body)).toContain("log in at another node");
 
-  expect(await b.send("POST", "/api/v1/replacements", request)).toMatchObject({ status: 202 });
+  expect(await b.send("POST", "/api/v2/replacements", request)).toMatchObject({ status: 202 });
   const send = await loggedInAt(b);
   expect(openSteps(await endOf(send, "pi-a"))).toEqual([]);
   await expect.poll(() => send("GET", "lock-voters")).toMatchObject({ items: [{ id: newNode }] });
-  expect(await b.request("/api/v1/devices/pump")).toMatchObject({ status: 200, body: { node: newNode } });
+  expect(await b.request("/api/v2/devices/pump")).toMatchObject({ status: 200, body: { node: newNode } });
 });
 
 it("is finished by the new node if its coordinator is killed after the revocation", async () => {

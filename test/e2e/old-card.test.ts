@@ -43,7 +43,7 @@ describe.skipIf(skipWithout(capabilities.browser))("a node that starts from an o
     await expect
       .poll(() => stateOf("pump"))
       .toMatchObject({ values: { on: 0 }, reason: { text: "its node started from a copy of its card" } });
-    const events = async () => (await house.request("/api/v1/events?type=storage.card.outdated")).body;
+    const events = async () => (await house.request("/api/v2/events?type=storage.card.outdated")).body;
     await expect.poll(events).toMatchObject({ items: [{ node }] });
 
     const browser = await launchBrowser(cleanup);

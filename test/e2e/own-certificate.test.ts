@@ -84,7 +84,7 @@ describe.skipIf(skipWithout(capabilities.acme))("a node with a certificate from 
 
   /** The first node's certificate, as the second reports it. */
   async function listed() {
-    const { body } = await second.request(`/api/v1/nodes/${await nodeOf(first)}/certificates`);
+    const { body } = await second.request(`/api/v2/nodes/${await nodeOf(first)}/certificates`);
     return listOwnCertificates.output.parse(body).items[0];
   }
 
@@ -97,7 +97,7 @@ describe.skipIf(skipWithout(capabilities.acme))("a node with a certificate from 
   const pictl = (...args: string[]) => onLaptop.run(pictlCommand(...args));
 
   it("runs before the files exist, and its doctor names the problem", async () => {
-    const { body } = await first.request(`/api/v1/nodes/${await nodeOf(first)}/doctor`);
+    const { body } = await first.request(`/api/v2/nodes/${await nodeOf(first)}/doctor`);
     const check = {
       name: "Own certificate",
       status: "failed",

@@ -147,7 +147,7 @@ describe.skipIf(skipWithout(capabilities.machines))("the installed package", () 
   const issueOf = (machine: Machine) =>
     machine.run(["script", "--quiet", "--command", "agetty --show-issue", "/dev/null"]);
   const meshOf = async (machine: Machine) =>
-    (await askOver(laptop, machine)("/api/v1/session")).body as { state: string; meshName: string };
+    (await askOver(laptop, machine)("/api/v2/session")).body as { state: string; meshName: string };
 
   it("shows setup instructions only to root, its group, the console and users who log in", async () => {
     const code = await shownCode(one);
@@ -317,7 +317,7 @@ describe.skipIf(skipWithout(capabilities.machines))("the installed package", () 
       kitKey: await makeKit(commandOver(ask, access), access.password),
       newPassword: access.password,
     };
-    const reset = (resetCode: string) => ask("/api/v1/recovery", json("POST", { ...request, resetCode }));
+    const reset = (resetCode: string) => ask("/api/v2/recovery", json("POST", { ...request, resetCode }));
     expect(await reset(resetCodeIn(await one.run(["pi-controller", "recover"])))).toMatchObject({
       status: 200,
     });

@@ -77,7 +77,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("a mesh with one node's ca
 
   it("accepts writes on both sides", async () => {
     const label = (peer: PeerProcess, node: string, side: string) =>
-      peer.send("PUT", `/api/v1/nodes/${node}`, { labels: { side } });
+      peer.send("PUT", `/api/v2/nodes/${node}`, { labels: { side } });
     expect((await label(far, ids.near, "lonely")).status).toBe(200);
     expect((await label(near, ids.owner, "many")).status).toBe(200);
   });
@@ -119,13 +119,13 @@ describe.skipIf(skipWithout(capabilities.namespaces))("a mesh with one node's ca
         return !UNREACHABLE.includes(status) && status;
       };
       expect(await waitFor("the owner answers", answered)).toBe(409);
-      const { observed } = (await owner.request(`/api/v1/gpio/${successor.id}`)).body as GpioView;
+      const { observed } = (await owner.request(`/api/v2/pins/${successor.id}`)).body as GpioView;
       expect(observed).toMatchObject({ status: "current", value: { level: "low" } });
     });
 
     it("does not grant a request that failed during the partition", async () => {
       const holders = async () => {
-        const { items } = (await far.request(`/api/v1/gpio?node=${ids.owner}`)).body as { items: GpioView[] };
+        const { items } = (await far.request(`/api/v2/pins?node=${ids.owner}`)).body as { items: GpioView[] };
         const found = items.filter(({ resource }) => resource === "GPIO17").map(({ id }) => id);
         return found.length > 0 && found;
       };
@@ -153,7 +153,7 @@ async function startAndCut(): Promise<void> {
 
 function reserve(through: PeerProcess, resource: string, more: object = {}) {
   const request = { node: ids.owner, resource, mode: { kind: "output" }, ttlMs: null, ...more };
-  return through.send("POST", "/api/v1/gpio", request);
+  return through.send("POST", "/api/v2/pins", request);
 }
 
 /** Asks for a pin until it is granted. */
@@ -166,7 +166,7 @@ function granted(through: PeerProcess, resource: string, more: object = {}): Pro
 }
 
 function switchHeaterOn() {
-  return far.send("PUT", `/api/v1/gpio/${heater.id}`, { token: heater.token, value: { level: "high" } });
+  return far.send("PUT", `/api/v2/pins/${heater.id}`, { token: heater.token, value: { level: "high" } });
 }
 
 async function listsSpare(peer: PeerProcess): Promise<boolean> {
@@ -174,7 +174,7 @@ async function listsSpare(peer: PeerProcess): Promise<boolean> {
 }
 
 async function linksAt(peer: PeerProcess) {
-  const { links, nodes } = (await peer.request("/api/v1/topology/links")).body as LinkMap;
+  const { links, nodes } = (await peer.request("/api/v2/topology/links")).body as LinkMap;
   const count = (state: string) => links.filter((link) => link.state === state).length;
   const silent = nodes.filter(({ report }) => report !== "answered").map(({ name }) => name);
   return { silent, up: count("up"), offline: count("offline") };

@@ -29,7 +29,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the list of problems in the 
   let familyComplaints: string[];
 
   async function send(method: string, path: string, body: object): Promise<void> {
-    const answer = await house.send(method, `/api/v1/${path}`, body);
+    const answer = await house.send(method, `/api/v2/${path}`, body);
     expect(answer.status, JSON.stringify(answer.body)).toBeLessThan(300);
   }
 
@@ -129,7 +129,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the list of problems in the 
   });
 
   it("folds a long list, but never a critical problem", async () => {
-    const { body } = await house.request("/api/v1/problems");
+    const { body } = await house.request("/api/v2/problems");
     const [sample] = (body as { readonly items: readonly object[] }).items;
     const items = Array.from({ length: 40 }, (_, index) => ({
       ...sample,

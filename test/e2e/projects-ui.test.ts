@@ -21,7 +21,7 @@ describe.skipIf(skipWithout(capabilities.browser))("projects that are built in t
     [peer] = await startMesh(cleanup, 1);
     setSensors(peer, "bme280 temperature=19");
     simulate(peer, ["GPIO25 low"]);
-    await peer.send("PUT", "/api/v1/mesh/time-zone", { timeZone: "Europe/Berlin" });
+    await peer.send("PUT", "/api/v2/mesh/time-zone", { timeZone: "Europe/Berlin" });
     const browser = await launchBrowser(cleanup);
     ({ page, complaints } = await openAsAdmin(cleanup, browser, peer, {
       path: "/devices",
@@ -34,7 +34,7 @@ describe.skipIf(skipWithout(capabilities.browser))("projects that are built in t
   const button = (name: string) => page.getByRole("button", { name, exact: true });
   const field = (label: string, within: Locator = page.getByRole("dialog")) =>
     within.getByLabel(label, { exact: true });
-  const saved = async (path: string) => (await peer.request(`/api/v1/${path}`)).body;
+  const saved = async (path: string) => (await peer.request(`/api/v2/${path}`)).body;
 
   async function addDevice(what: string, name: string, fillIn?: () => Promise<void>): Promise<void> {
     await openAddDevice(page, what);
@@ -201,7 +201,7 @@ describe.skipIf(skipWithout(capabilities.browser))("projects that are built in t
 
   it("builds a rule with an interval and a long press", async () => {
     const { node } = (await saved("devices/valve")) as { node: string };
-    await peer.send("POST", "/api/v1/devices", { name: "wall", node, kind: "button", gpio: 26 });
+    await peer.send("POST", "/api/v2/devices", { name: "wall", node, kind: "button", gpio: 26 });
     await page.goto(`${peer.url}/rules`);
     await button("Add rule").click();
     await field("Display name").fill("Mist");

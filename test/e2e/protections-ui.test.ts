@@ -46,12 +46,12 @@ describe.skipIf(skipWithout(capabilities.browser))("protections in the web UI", 
   let opened: [admin: TestPage, family: TestPage];
 
   async function send(method: string, path: string, body: object): Promise<void> {
-    const answer = await peer.send(method, `/api/v1/${path}`, body);
+    const answer = await peer.send(method, `/api/v2/${path}`, body);
     expect(answer.status, JSON.stringify(answer.body)).toBeLessThan(300);
   }
   const report = (name: string, value: number) =>
     send("POST", `devices/${name}/readings`, { values: { value } });
-  const saved = async (path: string) => (await peer.request(`/api/v1/${path}`)).body;
+  const saved = async (path: string) => (await peer.request(`/api/v2/${path}`)).body;
 
   beforeAll(async () => {
     [peer] = await startMesh(cleanup, 1);

@@ -70,9 +70,9 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.ng
     it("logs in through an OpenID provider at / and /pi/, and returns to the original page", async () => {
       const ada = await addUser(peer, "ada", ["operator"]);
       const link = { oidcSubject: "ada", password: peer.access.password };
-      expect(await peer.send("PUT", `/api/v1/users/${ada.id}`, link)).toMatchObject({ status: 200 });
+      expect(await peer.send("PUT", `/api/v2/users/${ada.id}`, link)).toMatchObject({ status: 200 });
       const confirmation = { password: peer.access.password };
-      expect(await peer.send("POST", "/api/v1/oidc-providers/trust", confirmation)).toMatchObject({
+      expect(await peer.send("POST", "/api/v2/oidc-providers/trust", confirmation)).toMatchObject({
         status: 200,
       });
       for (const path of ["/", "/pi/"]) {
@@ -121,8 +121,8 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.ng
 
     it("records the browser's address in the audit log, not the proxy's", async () => {
       const ask = { headers: { ...bearer(peer.access), "x-forwarded-for": "192.0.2.7" }, method: "DELETE" };
-      await peer.request("/api/v1/nodes/nobody", ask);
-      const { body } = await peer.request("/api/v1/audit?limit=5", { headers: bearer(peer.access) });
+      await peer.request("/api/v2/nodes/nobody", ask);
+      const { body } = await peer.request("/api/v2/audit?limit=5", { headers: bearer(peer.access) });
       expect(JSON.stringify(body)).toContain("192.0.2.7");
     });
   },

@@ -42,7 +42,7 @@ describe.skipIf(lacksTools)("a page whose last code is not recent", () => {
   beforeAll(async () => {
     [peer] = await startMesh(cleanup, 1);
     const { password, userName } = peer.access;
-    const factor = "/api/v1/session/second-factor";
+    const factor = "/api/v2/session/second-factor";
     const { secret } = (await peer.send("POST", `${factor}/begin`, {})).body as SecondFactorSetup;
     const confirmed = await peer.send("POST", `${factor}/confirm`, {
       secret,
@@ -50,7 +50,7 @@ describe.skipIf(lacksTools)("a page whose last code is not recent", () => {
       code: appCode(secret),
     });
     codes = (confirmed.body as RecoveryCodes).recoveryCodes;
-    await peer.send("PUT", "/api/v1/second-factor-policy", { requiredOf: "admins", password });
+    await peer.send("PUT", "/api/v2/second-factor-policy", { requiredOf: "admins", password });
     ({ page } = await openPage(cleanup, await launchBrowser(cleanup), peer.url));
     await type("User name", userName);
     await type("Password", password);

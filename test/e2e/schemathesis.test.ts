@@ -90,7 +90,7 @@ describe.skipIf(skipWithout(capabilities.schemathesis))("Schemathesis", () => {
     });
     const ask = peer.request.bind(peer);
     await createDemoHome(ask, ask, peer.access);
-    const send = (method: string, path: string, body?: object) => peer.send(method, `/api/v1/${path}`, body);
+    const send = (method: string, path: string, body?: object) => peer.send(method, `/api/v2/${path}`, body);
     // Nothing listens on that port.
     const house = { directory, peer, send, node: await nodeOf(peer), sinkPort: 9 };
     for (const name of MORE_OBJECTS) await samples[name]?.make(house);

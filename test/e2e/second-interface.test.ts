@@ -43,6 +43,6 @@ describe.skipIf(skipWithout(capabilities.namespaces))("a node whose cable is pul
 
     await allSee(peers, ["hall", "shed"], "alive");
     expect([...states]).not.toContain("dead");
-    expect((await first.request(`/api/v1/nodes/${await nodeOf(second)}/logs`)).status).toBe(200);
+    expect((await first.request(`/api/v2/nodes/${await nodeOf(second)}/logs`)).status).toBe(200);
   });
 });

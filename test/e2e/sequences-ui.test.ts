@@ -24,7 +24,7 @@ describe.skipIf(skipWithout(capabilities.browser))("sequences in the web UI", ()
     [peer] = await startMesh(cleanup, 1);
     const node = await nodeOf(peer);
     for (const [displayName, settings] of Object.entries(DEVICES))
-      await peer.send("POST", "/api/v1/devices", {
+      await peer.send("POST", "/api/v2/devices", {
         node,
         name: displayName.toLowerCase(),
         displayName,
@@ -36,7 +36,7 @@ describe.skipIf(skipWithout(capabilities.browser))("sequences in the web UI", ()
 
   afterEach(() => expect(opened.complaints.splice(0)).toEqual([]));
 
-  const saved = async (path: string) => (await peer.request(`/api/v1/${path}`)).body;
+  const saved = async (path: string) => (await peer.request(`/api/v2/${path}`)).body;
   const button = (name: string): Locator => page.getByRole("button", { name, exact: true });
   const field = (step: number, label: string): Locator =>
     page.getByRole("group", { name: `Step ${step}` }).getByLabel(label, { exact: true });

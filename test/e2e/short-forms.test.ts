@@ -67,7 +67,7 @@ describe.skipIf(skipWithout(capabilities.browser))("forms on a phone", () => {
     const node = await nodeOf(peer);
     for (const [name, settings] of Object.entries(DEVICES)) {
       const device = { node, name, displayName: `Greenhouse ${name}`, ...settings };
-      const { body, status } = await peer.send("POST", "/api/v1/devices", device);
+      const { body, status } = await peer.send("POST", "/api/v2/devices", device);
       expect(status, JSON.stringify(body)).toBe(201);
     }
     browser = await launchBrowser(cleanup);
@@ -82,7 +82,7 @@ describe.skipIf(skipWithout(capabilities.browser))("forms on a phone", () => {
   const button = (name: string, on = page) => on.getByRole("button", { name, exact: true });
   const link = (name: string) => page.getByRole("link", { name, exact: true });
   const field = (label: string, on = page) => on.getByLabel(label, { exact: true });
-  const saved = async (path: string) => (await peer.request(`/api/v1/${path}`)).body;
+  const saved = async (path: string) => (await peer.request(`/api/v2/${path}`)).body;
 
   async function fillIn(title: Title): Promise<void> {
     if (await page.getByRole("dialog").isVisible()) await button("Cancel").click();
@@ -290,7 +290,7 @@ describe.skipIf(skipWithout(capabilities.browser))("forms on a phone", () => {
   });
 
   it("keeps the link's token out of logs", async () => {
-    const audit = JSON.stringify((await other.request("/api/v1/audit")).body);
+    const audit = JSON.stringify((await other.request("/api/v2/audit")).body);
     expect(audit).toContain("accept invitation");
     expect([audit, peer.log, other.log].join()).not.toContain(new URL(invitation).hash.slice(1));
   });
@@ -304,13 +304,13 @@ describe.skipIf(skipWithout(capabilities.browser))("forms on a phone", () => {
     const client = clientOf(peer);
     const id = (await client.session.status()).principal?.userId ?? "";
     await client.call(updateUser, { id, displayName: "Jürgen", password: peer.access.password });
-    await peer.send("POST", "/api/v1/devices", {
+    await peer.send("POST", "/api/v2/devices", {
       node: await nodeOf(peer),
       name: "lamp",
       kind: "switch",
       gpio: 22,
     });
-    await peer.send("POST", "/api/v1/devices/lamp/state", { value: "on" });
+    await peer.send("POST", "/api/v2/devices/lamp/state", { value: "on" });
     const { page: phone } = await openLoggedIn(cleanup, browser, `${peer.url}/devices/lamp`, LI, PHONE);
     await phone.getByText("by Jürgen").first().waitFor();
   });

@@ -55,7 +55,7 @@ describe.skipIf(skipWithout(capabilities.browser))("a user with a phone", () => 
     const probe = await reserveInput(client, node, "GPIO27");
     pinLevel = () => levelOf(client, probe);
     const pump = { name: "pump", displayName: "Pump", node, kind: "switch", gpio: 17 };
-    expect(await garden.send("POST", "/api/v1/devices", pump)).toMatchObject({ status: 201 });
+    expect(await garden.send("POST", "/api/v2/devices", pump)).toMatchObject({ status: 201 });
     const browser = await launchBrowser(cleanup);
     ({ page, complaints } = await openLoggedIn(cleanup, browser, house.url, house.access, onPhone));
   });

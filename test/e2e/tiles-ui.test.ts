@@ -49,7 +49,7 @@ describe.skipIf(skipWithout(capabilities.browser))("tiles", () => {
     await page.getByLabel("Your password", { exact: true }).fill(house.access.password);
     await button("Invite").click();
     const [, token] = (await page.getByLabel("Invitation link", { exact: true }).inputValue()).split("#");
-    await house.send("POST", "/api/v1/invitations/accept", { token, newPassword: ANN.password });
+    await house.send("POST", "/api/v2/invitations/accept", { token, newPassword: ANN.password });
     ({ page: family } = await openLoggedIn(cleanup, browser, house.url, ANN, onPhone));
   });
 

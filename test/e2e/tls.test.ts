@@ -56,12 +56,12 @@ describe.skipIf(skipWithout(capabilities.namespaces))("a client on a peer's LAN"
 
   it("is always redirected from HTTP to HTTPS", async () => {
     const origin = `${addressOf(first)}:${apiPortOf(first)}`;
-    for (const path of ["/", "/api/v1/nodes?limit=1", "/healthz"]) {
+    for (const path of ["/", "/api/v2/nodes?limit=1", "/healthz"]) {
       const answer = await askFrom(laptop, `http://${origin}${path}`);
       expect(answer).toMatchObject({ status: 308, headers: { location: `https://${origin}${path}` } });
     }
     const authorization = `Bearer ${first.access.apiToken}`;
-    const withToken = await askFrom(laptop, `http://${origin}/api/v1/nodes`, { headers: { authorization } });
+    const withToken = await askFrom(laptop, `http://${origin}/api/v2/nodes`, { headers: { authorization } });
     expect(withToken.status).toBe(308);
     expect(withToken.text).toBe("");
   });
@@ -84,7 +84,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("a client on a peer's LAN"
     await waitFor(
       "pi-b serves a certificate of its own authority",
       async () => {
-        const { items } = (await second.request("/api/v1/certificates")).body as CertificateList;
+        const { items } = (await second.request("/api/v2/certificates")).body as CertificateList;
         // The token's certificate cannot be renewed.
         return items.some(({ kind, renewsAt }) => kind === "leaf" && renewsAt !== null);
       },
@@ -99,13 +99,13 @@ describe.skipIf(skipWithout(capabilities.namespaces))("a client on a peer's LAN"
   });
 
   it("gets only public information without credentials", async () => {
-    for (const path of ["/api/v1/nodes", "/api/v1/mesh", "/api/v1/events", "/api/v1/audit", "/metrics"]) {
+    for (const path of ["/api/v2/nodes", "/api/v2/mesh", "/api/v2/events", "/api/v2/audit", "/metrics"]) {
       const { status, text } = await secure(first, path);
       expect(status, path).toBe(401);
       expect(text).not.toContain("pi-b");
     }
     const authorization = `Bearer ${first.access.apiToken}`;
-    const url = `https://${addressOf(first)}:${apiPortOf(first)}/api/v1/nodes`;
+    const url = `https://${addressOf(first)}:${apiPortOf(first)}/api/v2/nodes`;
     expect((await askFrom(laptop, url, { headers: { authorization } })).status).toBe(200);
   });
 
@@ -153,7 +153,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("a client on a peer's LAN"
     const ca = (await secure(first, "/root.pem")).text;
     const certified = ["pi-a.local", `${machine}.local`, `${machine}.lan`];
     const statusAs = async (host: string) => {
-      const url = `https://${addressOf(first)}:${apiPortOf(first)}/api/v1/session`;
+      const url = `https://${addressOf(first)}:${apiPortOf(first)}/api/v2/session`;
       return (await askFrom(laptop, url, { headers: { host } })).status;
     };
     const expectFound = async (names: readonly string[]) => {
@@ -164,10 +164,10 @@ describe.skipIf(skipWithout(capabilities.namespaces))("a client on a peer's LAN"
       }
     };
     await expectFound([...certified, `${machine}-2.local`]);
-    const path = `/api/v1/nodes/${await nodeOf(first)}`;
+    const path = `/api/v2/nodes/${await nodeOf(first)}`;
     expect((await first.send("PUT", path, { name: "kitchen" })).status).toBe(200);
     // Also when a certificate was made since, under the new name.
-    const renewed = await first.request("/api/v1/certificates/renew", { method: "POST" });
+    const renewed = await first.request("/api/v2/certificates/renew", { method: "POST" });
     expect(renewed.status, JSON.stringify(renewed.body)).toBe(200);
     await expectFound([...certified, `${machine}-2.local`, "kitchen.local"]);
     expect(await statusAs(`${machine}.evil.example`)).toBe(403);

@@ -147,7 +147,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     await expectFits(admin, "users");
     // On a different node from the one where she was created.
     await expect
-      .poll(async () => JSON.stringify((await second.request("/api/v1/users")).body))
+      .poll(async () => JSON.stringify((await second.request("/api/v2/users")).body))
       .toContain('"ann"');
     const page = await visitAs(ann, second, "/nodes");
     await nodeRow(page, "pi-a").getByText("alive").waitFor();
@@ -167,7 +167,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     await page.getByText("You don’t have access to this page").waitFor();
     // Hidden actions are also refused by the API.
     const refused = await page.evaluate(
-      `fetch("/api/v1/nodes", { method: "POST",
+      `fetch("/api/v2/nodes", { method: "POST",
          headers: { "x-page-key": localStorage["page-key"], "content-type": "application/json" },
          body: JSON.stringify({ address: "10.1.2.3" }) }).then((answer) => answer.status)`,
     );
@@ -256,7 +256,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
 
     const headers = { authorization: `Bearer ${token}` };
     const statusAt = async (peer: PeerProcess) =>
-      (await fetch(`${peer.url}/api/v1/nodes`, { headers })).status;
+      (await fetch(`${peer.url}/api/v2/nodes`, { headers })).status;
     for (const peer of [first, second]) {
       await waitFor(`${peer.name} knows the token`, async () => (await statusAt(peer)) === 200);
     }
@@ -348,6 +348,6 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     await page.getByRole("heading", { name: "Set up pi-a" }).waitFor();
     // The old mesh's credentials do not work here.
     const headers = { authorization: `Bearer ${first.access.apiToken}` };
-    expect((await fetch(`${first.url}/api/v1/nodes`, { headers })).status).not.toBe(200);
+    expect((await fetch(`${first.url}/api/v2/nodes`, { headers })).status).not.toBe(200);
   });
 });

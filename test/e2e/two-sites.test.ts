@@ -43,11 +43,11 @@ describe.skipIf(skipWithout(capabilities.wireGuard))(
     it("admits a node at its VPN address, by its set-up code", async () => {
       const { house } = peers;
       const cabin = await start("cabin", { access: house.access });
-      const found = await house.send("POST", "/api/v1/pending-nodes", { address: stations.cabin.vpnAddress });
+      const found = await house.send("POST", "/api/v2/pending-nodes", { address: stations.cabin.vpnAddress });
       expect(found.body).toMatchObject({ name: "cabin" });
       const code = await setupCodeIn(cabin.dataDirectory);
       const approval = { code, labels: { site: "cabin" }, password: house.access.password };
-      const path = `/api/v1/pending-nodes/${(found.body as PendingNode).id}/approve`;
+      const path = `/api/v2/pending-nodes/${(found.body as PendingNode).id}/approve`;
       expect((await house.send("POST", path, approval)).body).not.toHaveProperty("code");
       await allSee([house, peers.garage, cabin], ["house", "garage", "cabin"], "alive");
     });
@@ -60,7 +60,7 @@ describe.skipIf(skipWithout(capabilities.wireGuard))(
       await joinsByItself(shed);
       await allSee(all(), NAMES, "alive");
       await allConnected(all());
-      const labelled = await house.send("PUT", `/api/v1/nodes/${await nodeOf(shed)}`, {
+      const labelled = await house.send("PUT", `/api/v2/nodes/${await nodeOf(shed)}`, {
         labels: { site: "cabin" },
       });
       expect(labelled.status).toBe(200);
@@ -96,15 +96,15 @@ describe.skipIf(skipWithout(capabilities.wireGuard))(
     it("runs a job at the other site", async () => {
       const node = await nodeOf(peers.shed);
       const job = { name: "far", command: ["true"], placement: { kind: "nodes", nodes: [node] } };
-      expect((await peers.garage.send("POST", "/api/v1/jobs", job)).status).toBe(202);
-      const runs = async () => (await peers.garage.request("/api/v1/jobs/far/runs")).body as { items: Run[] };
+      expect((await peers.garage.send("POST", "/api/v2/jobs", job)).status).toBe(202);
+      const runs = async () => (await peers.garage.request("/api/v2/jobs/far/runs")).body as { items: Run[] };
       await expect.poll(runs).toMatchObject({ items: [{ node, state: "succeeded" }] });
     });
 
     it("keeps a majority of the lock voters at the main site", async () => {
       await expect.poll(() => lockStatusAt("cabin", "first")).toBe(200);
       const voters = async () => {
-        const { items } = (await peers.house.request("/api/v1/lock-voters")).body as Voters;
+        const { items } = (await peers.house.request("/api/v2/lock-voters")).body as Voters;
         return items.map(({ site = "home", state }) => `${site} ${state}`).sort();
       };
       await expect.poll(voters).toEqual(["cabin ready", "home ready", "home ready"]);
@@ -155,7 +155,7 @@ describe.skipIf(skipWithout(capabilities.wireGuard))(
 
       it("merges the changes of both sites once the link is back", async () => {
         for (const name of ["garage", "shed"] as const) {
-          const path = `/api/v1/nodes/${await nodeOf(peers[name])}`;
+          const path = `/api/v2/nodes/${await nodeOf(peers[name])}`;
           expect((await peers[name].send("PUT", path, { displayName: `Cut off ${name}` })).status).toBe(200);
         }
         sites.repair();
@@ -208,7 +208,7 @@ async function askWithTls(from: Name, address: string): Promise<string> {
   const root = join(cleanup.temporaryDirectory(), "root.pem");
   writeFileSync(root, await curl(`${peers[from].url}/root.pem`));
   return (
-    JSON.parse(await curl("--cacert", root, `https://${address}:8080/api/v1/session`)) as { node: string }
+    JSON.parse(await curl("--cacert", root, `https://${address}:8080/api/v2/session`)) as { node: string }
   ).node;
 }
 
@@ -216,18 +216,18 @@ async function askWithTls(from: Name, address: string): Promise<string> {
 async function reservePin(through: Name, owner: Name, resource: string) {
   const peer = peers[through];
   const request = { node: await nodeOf(peers[owner]), resource, mode: { kind: "output" }, ttlMs: null };
-  const granted = await peer.send("POST", "/api/v1/gpio", request);
+  const granted = await peer.send("POST", "/api/v2/pins", request);
   expect(granted).toMatchObject({ status: 201 });
   const { id, token } = granted.body as GpioView;
   return async (level: string) => {
-    await peer.send("PUT", `/api/v1/gpio/${id}`, { token, value: { level } });
-    const { observed } = (await peers[owner].request(`/api/v1/gpio/${id}`)).body as GpioView;
+    await peer.send("PUT", `/api/v2/pins/${id}`, { token, value: { level } });
+    const { observed } = (await peers[owner].request(`/api/v2/pins/${id}`)).body as GpioView;
     return observed.value?.level;
   };
 }
 
 async function lockStatusAt(name: Name, lock: string): Promise<number> {
-  return (await peers[name].send("POST", `/api/v1/locks/${lock}/acquire`, { ttlMs: 10_000 })).status;
+  return (await peers[name].send("POST", `/api/v2/locks/${lock}/acquire`, { ttlMs: 10_000 })).status;
 }
 
 /** @returns a function that lists the log lines about deaths since this call */

@@ -64,7 +64,7 @@ async function statusOf(request: string, peer = home, header = authorization): P
   const [method = "", path] = request.split(" ");
   const headers = { authorization: header, "content-type": "application/json" };
   const body = method === "GET" ? {} : { body: JSON.stringify({ value: "off" }) };
-  return (await peer.request(`/api/v1/${path}`, { method, headers, ...body })).status;
+  return (await peer.request(`/api/v2/${path}`, { method, headers, ...body })).status;
 }
 
 async function start(): Promise<void> {
@@ -73,7 +73,7 @@ async function start(): Promise<void> {
   cpSync(uiDirectory, files, { recursive: true, filter: (path) => !path.endsWith("manual") });
   [home, shed] = await startMesh(cleanup, 2, { flags: ["--ui-dir", files] });
   const add = async (peer: PeerProcess, displayName: string, settings: object) =>
-    shed.send("POST", "/api/v1/devices", {
+    shed.send("POST", "/api/v2/devices", {
       name: displayName.toLowerCase(),
       displayName,
       node: await nodeOf(peer),
@@ -261,7 +261,7 @@ function describeTablet(): void {
   });
 
   it("loses a device that leaves its view, also on an open stream", async () => {
-    const socket = new WebSocket(`${home.url.replace("http", "ws")}/api/v1/device-changes?kinds=latest`, {
+    const socket = new WebSocket(`${home.url.replace("http", "ws")}/api/v2/device-changes?kinds=latest`, {
       headers: { authorization },
     });
     let received = "";
@@ -285,7 +285,7 @@ function describeTablet(): void {
     await tablet.unrouteAll();
     await home.kill("SIGKILL");
     await tablet.waitForResponse((response) =>
-      response.url().endsWith(`:${new URL(shed.url).port}/api/v1/views`),
+      response.url().endsWith(`:${new URL(shed.url).port}/api/v2/views`),
     );
     await switchPump(true);
   });
@@ -316,8 +316,8 @@ function describeTablet(): void {
   });
 
   it("does not inherit a new device with the name of a deleted one", async () => {
-    await shed.request("/api/v1/devices/pump", { method: "DELETE" });
-    await shed.send("POST", "/api/v1/devices", {
+    await shed.request("/api/v2/devices/pump", { method: "DELETE" });
+    await shed.send("POST", "/api/v2/devices", {
       name: "pump",
       node: await nodeOf(shed),
       kind: "switch",

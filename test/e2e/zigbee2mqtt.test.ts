@@ -34,7 +34,7 @@ describe.skipIf(skipWithout(capabilities.zigbee2mqtt))("devices behind Zigbee2MQ
   const firings = new Map<string, string>();
 
   async function call(method: "POST" | "PUT" | "DELETE", path: string, body?: object): Promise<unknown> {
-    const answer = await peer.send(method, `/api/v1/${path}`, body);
+    const answer = await peer.send(method, `/api/v2/${path}`, body);
     expect(answer.status, JSON.stringify(answer.body)).toBeLessThan(300);
     return answer.body;
   }
@@ -44,7 +44,7 @@ describe.skipIf(skipWithout(capabilities.zigbee2mqtt))("devices behind Zigbee2MQ
   const addFlag = (name: string) => add(name, { kind: "switch", virtual: true });
   const set = (name: string, value: string | number) => call("POST", `devices/${name}/state`, { value });
   const stateOf = async (name: string) =>
-    ((await peer.request(`/api/v1/devices/${name}`)).body as Device).state;
+    ((await peer.request(`/api/v2/devices/${name}`)).body as Device).state;
   const shows = (name: string, state: object) => expect.poll(() => stateOf(name)).toMatchObject(state);
 
   /** Resolves once the peer has its subscriptions, and has read everything that the broker has got so far. */
@@ -68,7 +68,7 @@ describe.skipIf(skipWithout(capabilities.zigbee2mqtt))("devices behind Zigbee2MQ
   }
 
   async function lastFiringOf(rule: string): Promise<string | null> {
-    return ((await peer.request(`/api/v1/rules/${rule}`)).body as Rule).lastFiredAt;
+    return ((await peer.request(`/api/v2/rules/${rule}`)).body as Rule).lastFiredAt;
   }
 
   async function expectToggled(name: string): Promise<void> {
@@ -126,7 +126,7 @@ describe.skipIf(skipWithout(capabilities.zigbee2mqtt))("devices behind Zigbee2MQ
   it("repeats an off that the radio has lost", async () => {
     await set("heater", "on");
     heater.losesNext.add("off");
-    await peer.send("POST", "/api/v1/devices/heater/state", { value: "off" });
+    await peer.send("POST", "/api/v2/devices/heater/state", { value: "off" });
     await expect.poll(() => heater.isOn).toBe(false);
     await shows("heater", { status: "ok", values: { on: 0 } });
   });

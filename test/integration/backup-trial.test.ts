@@ -30,7 +30,7 @@ async function apply(home: string): Promise<void> {
 async function send(method: string, path: string, body: object): Promise<string> {
   const request = json(method, body);
   const headers = { ...bearer(peer.access), ...request.headers };
-  const answer = await fetch(`${peer.url}/api/v1/${path}`, { ...request, headers });
+  const answer = await fetch(`${peer.url}/api/v2/${path}`, { ...request, headers });
   const text = await answer.text();
   expect(answer.ok, text).toBe(true);
   return text;
@@ -39,7 +39,7 @@ async function send(method: string, path: string, body: object): Promise<string>
 async function trialOfNewBackup(): Promise<BackupView["trial"]> {
   const { id } = JSON.parse(await send("POST", "backups", {})) as BackupView;
   return waitFor("the trial has ended", async () => {
-    const { items } = (await peer.request("/api/v1/backups")).body as BackupList;
+    const { items } = (await peer.request("/api/v2/backups")).body as BackupList;
     return items.find((each) => each.id === id && each.trial.state !== "running")?.trial;
   });
 }

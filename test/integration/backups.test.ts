@@ -46,16 +46,16 @@ async function textOf(peer: PeerProcess, path: string, request: ApiRequest = {})
 }
 
 async function listOf(peer: PeerProcess): Promise<BackupList> {
-  return (await peer.request("/api/v1/backups")).body as BackupList;
+  return (await peer.request("/api/v2/backups")).body as BackupList;
 }
 
 /** The API of a cluster, as `kubectl` gets to it. */
 async function kubeOf(peer: PeerProcess, cluster: string): Promise<KubeClient> {
-  return new KubeClient(await parseKubeconfig(await textOf(peer, `/api/v1/clusters/${cluster}/kubeconfig`)));
+  return new KubeClient(await parseKubeconfig(await textOf(peer, `/api/v2/clusters/${cluster}/kubeconfig`)));
 }
 
 async function endOfOperation(peer: PeerProcess, { operation }: ClusterChange): Promise<OperationView> {
-  const read = async () => (await peer.request(`/api/v1/operations/${operation.id}`)).body as OperationView;
+  const read = async () => (await peer.request(`/api/v2/operations/${operation.id}`)).body as OperationView;
   return endOf(read, PATIENCE_MS);
 }
 
@@ -78,14 +78,14 @@ beforeAll(async () => {
   const [first, second] = peers;
   access = first.access;
   for (const { dataDirectory } of peers) prepareForStandIn(dataDirectory);
-  const begun = await first.send("POST", "/api/v1/clusters", {
+  const begun = await first.send("POST", "/api/v2/clusters", {
     id: "lab",
     nodes: [{ node: await nodeOf(first) }],
   });
   bob = await addUser(first, "bob", ["operator"]);
-  await first.send("PUT", "/api/v1/gpio-quotas/default", { pins: 5 });
-  await second.send("PUT", "/api/v1/flags/holiday", { value: true });
-  await second.send("PUT", `/api/v1/nodes/${await nodeOf(second)}`, {
+  await first.send("PUT", "/api/v2/pin-quotas/default", { pins: 5 });
+  await second.send("PUT", "/api/v2/flags/holiday", { value: true });
+  await second.send("PUT", `/api/v2/nodes/${await nodeOf(second)}`, {
     displayName: "Küche oben",
     labels: { room: "Küche" },
   });
@@ -100,7 +100,7 @@ beforeAll(async () => {
       ttlMs: null,
       name: `pump-${peer.name}`,
     };
-    expect(await peer.send("POST", "/api/v1/gpio", request)).toMatchObject({ status: 201 });
+    expect(await peer.send("POST", "/api/v2/pins", request)).toMatchObject({ status: 201 });
   }
   const soil = {
     name: "soil",
@@ -109,7 +109,7 @@ beforeAll(async () => {
     chip: "ds18b20",
     serial: "28-0316a279b1ff",
   };
-  expect(await second.send("POST", "/api/v1/devices", soil)).toMatchObject({ status: 201 });
+  expect(await second.send("POST", "/api/v2/devices", soil)).toMatchObject({ status: 201 });
   expect(await endOfOperation(first, begun.body as ClusterChange)).toMatchObject({ state: "done" });
   const recipe = {
     apiVersion: "v1",
@@ -119,11 +119,11 @@ beforeAll(async () => {
   };
   await (await kubeOf(first, "lab")).create("/api/v1/namespaces/default/configmaps", recipe);
 
-  expect(await first.send("POST", "/api/v1/backups", {})).toMatchObject({ status: 412 });
+  expect(await first.send("POST", "/api/v2/backups", {})).toMatchObject({ status: 412 });
   expect((await listOf(second)).problem).toContain("create an emergency kit");
-  kit = await textOf(first, "/api/v1/backup-kit", json("POST", { password: access.password }));
+  kit = await textOf(first, "/api/v2/backup-kit", json("POST", { password: access.password }));
   await waitFor("the other node knows the kit", async () => (await listOf(second)).kit);
-  const made = await second.send("POST", "/api/v1/backups", {});
+  const made = await second.send("POST", "/api/v2/backups", {});
   expect(made).toMatchObject({ status: 201, body: { by: "admin", trial: { state: "running" } } });
   const { id } = made.body as BackupView;
   await waitFor("the backup was tried", async () =>
@@ -135,7 +135,7 @@ beforeAll(async () => {
   });
   // It is also copied to a folder, by a node that got the file from the other one.
   const usb = join(cleanup.temporaryDirectory(), "usb");
-  const places = `/api/v1/nodes/${await nodeOf(first)}/backup-targets`;
+  const places = `/api/v2/nodes/${await nodeOf(first)}/backup-targets`;
   expect(await second.send("POST", places, { kind: "folder", place: usb })).toMatchObject({ status: 200 });
   await waitFor("the backup is copied", async () => (await listOf(second)).targets[0]?.copies === 1);
   const clusterFile = join(usb, `pi-controller-${id}-lab.age`);
@@ -150,19 +150,19 @@ beforeAll(async () => {
   );
   const [saved] = (await listOf(first)).clusters;
   for (const { url } of peers) {
-    const download = await fetch(`${url}/api/v1/cluster-backups/${saved?.id}/file`, {
+    const download = await fetch(`${url}/api/v2/cluster-backups/${saved?.id}/file`, {
       headers: bearer(first.access),
     });
     expect(download.headers.get("content-disposition")).toContain(`pi-controller-${id}-lab.age`);
     expect(clusterCopy.equals(Buffer.from(await download.arrayBuffer()))).toBe(true);
   }
   copy = readFileSync(join(usb, `pi-controller-${id}.age`), "utf8");
-  expect(copy).toBe(await textOf(first, `/api/v1/backups/${id}/file`));
+  expect(copy).toBe(await textOf(first, `/api/v2/backups/${id}/file`));
   await putQuotaBack(second, id);
   await putBobBack(first, id);
   // Else the next one would be due at once.
-  await second.send("PUT", "/api/v1/backup-schedule", { everyHours: null, keep: 14 });
-  expect(await second.request(`/api/v1/backups/${id}`, { method: "DELETE" })).toMatchObject({ status: 204 });
+  await second.send("PUT", "/api/v2/backup-schedule", { everyHours: null, keep: 14 });
+  expect(await second.request(`/api/v2/backups/${id}`, { method: "DELETE" })).toMatchObject({ status: 204 });
   const isGone = async () => {
     const lists = await Promise.all(peers.map(listOf));
     const isListed = lists.some(({ clusters, items }) => clusters.length + items.length > 0);
@@ -190,7 +190,7 @@ describe("a lost mesh with only a backup and the emergency kit left", () => {
     const fresh = await startUnclaimed("new-a", mirror.flags);
     const code = await setupCodeIn(fresh.dataDirectory);
     const request = { code, backup: copy, key: kit, userName: "admin", replaces: "pi-a" };
-    const restore = (more: object) => fresh.send("POST", "/api/v1/setup/restore", { ...request, ...more });
+    const restore = (more: object) => fresh.send("POST", "/api/v2/setup/restore", { ...request, ...more });
     const fieldOf = (field: string) => ({ status: 400, body: { fields: [{ field }] } });
     expect(await restore({ password: "wrong" })).toMatchObject(fieldOf("password"));
     expect(await restore({ password: access.password, userName: "bob" })).toMatchObject(fieldOf("userName"));
@@ -207,24 +207,24 @@ describe("a lost mesh with only a backup and the emergency kit left", () => {
     fresh.useAccess(access);
     await waitFor("all is taken over", async () => (await listOf(fresh)).restoredFrom !== null);
     expect(await endOfRestore(fresh)).toMatchObject({ state: "waiting" });
-    expect((await fresh.request("/api/v1/api-tokens?all=true")).body).not.toMatchObject({
+    expect((await fresh.request("/api/v2/api-tokens?all=true")).body).not.toMatchObject({
       items: expect.arrayContaining([
         expect.objectContaining({ name: "Restore from a backup", state: "valid" }),
       ]),
     });
     await logIn(fresh, bob);
     expect(await fresh.nodes()).toMatchObject([{ name: "pi-a" }]);
-    const { items } = (await fresh.request("/api/v1/gpio")).body as GpioPage;
+    const { items } = (await fresh.request("/api/v2/pins")).body as GpioPage;
     expect(items).toMatchObject([
       { resource: "GPIO17", name: "pump-pi-a", state: "granted", holder: { userName: "admin" } },
     ]);
-    expect((await fresh.request("/api/v1/gpio-quotas")).body).toMatchObject({
+    expect((await fresh.request("/api/v2/pin-quotas")).body).toMatchObject({
       items: [{ namespace: "default", pins: 5 }],
     });
-    const clusters = (await fresh.request("/api/v1/clusters")).body as { items: ClusterView[] };
+    const clusters = (await fresh.request("/api/v2/clusters")).body as { items: ClusterView[] };
     expect(clusters.items).toMatchObject([{ id: "lab", nodes: [] }]);
     await restoreLab(fresh);
-    expect((await fresh.request("/api/v1/flags/holiday")).body).toMatchObject({ value: true });
+    expect((await fresh.request("/api/v2/flags/holiday")).body).toMatchObject({ value: true });
     expect((await listOf(fresh)).lostNodes).toMatchObject([
       { name: "pi-b", displayName: "Küche oben", reservations: 1 },
     ]);
@@ -237,7 +237,7 @@ describe("a lost mesh with only a backup and the emergency kit left", () => {
     const node = await nodeOf(next);
     await waitFor("it is in the roster", async () => (await fresh.stateOf("new-b")) === "alive");
     await waitFor("it has heard of the lost node", async () => (await listOf(next)).lostNodes.length === 1);
-    const replaced = await fresh.send("POST", "/api/v1/lost-nodes/pi-b/replace", { node });
+    const replaced = await fresh.send("POST", "/api/v2/lost-nodes/pi-b/replace", { node });
     expect(replaced).toMatchObject({
       status: 200,
       body: { reservations: 1, problems: [] } satisfies ReplacementResult,
@@ -249,10 +249,10 @@ describe("a lost mesh with only a backup and the emergency kit left", () => {
         name: "pi-b",
         displayName: "Küche oben",
       });
-    const pins = (await next.request(`/api/v1/gpio?node=${node}`)).body as { items: GpioView[] };
+    const pins = (await next.request(`/api/v2/pins?node=${node}`)).body as { items: GpioView[] };
     expect(pins.items).toMatchObject([{ resource: "GPIO27", name: "pump-pi-b" }]);
-    expect((await next.request("/api/v1/gpio-quotas")).body).toMatchObject({ items: [{ pins: 5 }] });
-    expect((await next.request("/api/v1/devices")).body).toMatchObject({ items: [{ name: "soil", node }] });
+    expect((await next.request("/api/v2/pin-quotas")).body).toMatchObject({ items: [{ pins: 5 }] });
+    expect((await next.request("/api/v2/devices")).body).toMatchObject({ items: [{ name: "soil", node }] });
     expect(await endOfRestore(fresh)).toMatchObject({ state: "done", remaining: [] });
   });
 
@@ -267,22 +267,22 @@ describe("a lost mesh with only a backup and the emergency kit left", () => {
       userName: "admin",
       newPassword: password,
     };
-    expect(await fresh.send("POST", "/api/v1/setup/restore", request)).toMatchObject({ status: 201 });
+    expect(await fresh.send("POST", "/api/v2/setup/restore", request)).toMatchObject({ status: 201 });
     await becomesMember((path, init) => fresh.request(path, init));
     const headers = await logIn(fresh, { userName: "admin", password });
-    const { items } = (await fresh.request("/api/v1/users", { headers })).body as { items: UserView[] };
+    const { items } = (await fresh.request("/api/v2/users", { headers })).body as { items: UserView[] };
     expect(items.map(({ name }) => name)).toEqual(["admin", "bob"]);
     expect(items[0]).toMatchObject({ canUnseal: true });
     const isTaken = async () =>
-      ((await fresh.request("/api/v1/backups", { headers })).body as BackupList).restoredFrom !== null;
+      ((await fresh.request("/api/v2/backups", { headers })).body as BackupList).restoredFrom !== null;
     await waitFor("all is taken over", isTaken);
     // It has the name of a saved node, but nobody has said that it replaces that one.
-    expect((await fresh.request("/api/v1/gpio", { headers })).body).toMatchObject({ items: [] });
+    expect((await fresh.request("/api/v2/pins", { headers })).body).toMatchObject({ items: [] });
     await fresh.kill("SIGKILL");
     const again = await fresh.again();
     cleanup.peer(again);
     expect(
-      ((await again.request("/api/v1/users", { headers })).body as { items: unknown[] }).items,
+      ((await again.request("/api/v2/users", { headers })).body as { items: unknown[] }).items,
     ).toHaveLength(2);
   });
 });
@@ -294,7 +294,7 @@ it("does not start a removed user's suspended rule and job in a restore", {
   const { password } = old.access;
   const sam = await addUser(old, "sam", ["admin"]);
   const asSam = sendWith(old, await logIn(old, sam));
-  await old.send("POST", "/api/v1/devices", {
+  await old.send("POST", "/api/v2/devices", {
     name: "lamp",
     node: await nodeOf(old),
     kind: "switch",
@@ -325,7 +325,7 @@ it("does not start a removed user's suspended rule and job in a restore", {
   const fresh = await startUnclaimed("new-a");
   const code = await setupCodeIn(fresh.dataDirectory);
   const request = { code, backup, key, userName: "admin", password, replaces: "pi-a" };
-  expect(await fresh.send("POST", "/api/v1/setup/restore", request)).toMatchObject({ status: 201 });
+  expect(await fresh.send("POST", "/api/v2/setup/restore", request)).toMatchObject({ status: 201 });
   await becomesMember((path, init) => fresh.request(path, init));
   fresh.useAccess(old.access);
   const { remarks, state } = await endOfRestore(fresh);
@@ -333,41 +333,41 @@ it("does not start a removed user's suspended rule and job in a restore", {
   expect(remarks.join("\n")).toMatch(
     /had lapsed, .*outlasting[^]*job-sam \(jobs\), paused[^]*by-sam \(rules\), disabled/,
   );
-  expect((await fresh.request("/api/v1/rules/by-sam")).body).toMatchObject({ enabled: false });
-  expect((await fresh.request("/api/v1/jobs/job-sam")).body).toMatchObject({ state: "paused" });
+  expect((await fresh.request("/api/v2/rules/by-sam")).body).toMatchObject({ enabled: false });
+  expect((await fresh.request("/api/v2/jobs/job-sam")).body).toMatchObject({ state: "paused" });
 });
 
 it("restores a stopped mesh without starting an output, and continues once the stop is cleared", async () => {
   const [old] = await startMesh(cleanup, 1);
   const { password } = old.access;
   const pin = { node: await nodeOf(old), resource: "GPIO17", mode: { kind: "output" }, ttlMs: null };
-  expect(await old.send("POST", "/api/v1/gpio", pin)).toMatchObject({ status: 201 });
+  expect(await old.send("POST", "/api/v2/pins", pin)).toMatchObject({ status: 201 });
   await clientOf(old).call(stopAllPins, { reason: "smoke" });
-  const kitKey = await textOf(old, "/api/v1/backup-kit", json("POST", { password }));
-  const { id } = (await old.send("POST", "/api/v1/backups", {})).body as BackupView;
-  const backup = await textOf(old, `/api/v1/backups/${id}/file`);
+  const kitKey = await textOf(old, "/api/v2/backup-kit", json("POST", { password }));
+  const { id } = (await old.send("POST", "/api/v2/backups", {})).body as BackupView;
+  const backup = await textOf(old, `/api/v2/backups/${id}/file`);
   await old.kill("SIGKILL");
 
   const fresh = await startUnclaimed("new-a");
   const code = await setupCodeIn(fresh.dataDirectory);
   const request = { code, backup, key: kitKey, userName: "admin", password, replaces: "pi-a" };
-  expect(await fresh.send("POST", "/api/v1/setup/restore", request)).toMatchObject({ status: 201 });
+  expect(await fresh.send("POST", "/api/v2/setup/restore", request)).toMatchObject({ status: 201 });
   await becomesMember((path, init) => fresh.request(path, init));
   fresh.useAccess(old.access);
   expect(await endOfRestore(fresh)).toMatchObject({
     state: "incomplete",
     remaining: [{ id: "lost-nodes/pi-a" }],
   });
-  expect((await fresh.request("/api/v1/gpio")).body).toMatchObject({ items: [] });
+  expect((await fresh.request("/api/v2/pins")).body).toMatchObject({ items: [] });
   for (const name of ["restore-content", "restore-content.spare"])
     expect(existsSync(join(fresh.dataDirectory, name))).toBe(false);
 
   await clientOf(fresh).call(clearStopOfAll, {});
-  expect(await fresh.send("POST", "/api/v1/restore/continue", { kitKey, password })).toMatchObject({
+  expect(await fresh.send("POST", "/api/v2/restore/continue", { kitKey, password })).toMatchObject({
     status: 202,
   });
   expect(await endOfRestore(fresh)).toMatchObject({ state: "done" });
-  expect((await fresh.request("/api/v1/gpio")).body).toMatchObject({ items: [{ resource: "GPIO17" }] });
+  expect((await fresh.request("/api/v2/pins")).body).toMatchObject({ items: [{ resource: "GPIO17" }] });
 });
 
 it("keeps the emergency kit valid when the user who made it changes their password", async () => {
@@ -377,21 +377,21 @@ it("keeps the emergency kit valid when the user who made it changes their passwo
   let login = await logIn(peer, peer.access);
   const ask = (path: string, request: ApiRequest = {}) =>
     fetch(peer.url + path, { ...request, headers: { ...request.headers, ...login } });
-  const listed = async () => (await (await ask("/api/v1/backups")).json()) as BackupList;
-  expect((await ask("/api/v1/backup-kit", json("POST", { password }))).ok).toBe(true);
+  const listed = async () => (await (await ask("/api/v2/backups")).json()) as BackupList;
+  expect((await ask("/api/v2/backup-kit", json("POST", { password }))).ok).toBe(true);
   const { kit } = await listed();
   expect(kit).toMatchObject({ createdBy: userName });
-  expect((await ask("/api/v1/session/password", json("PUT", { password, newPassword }))).ok).toBe(true);
+  expect((await ask("/api/v2/session/password", json("PUT", { password, newPassword }))).ok).toBe(true);
   login = await logIn(peer, { userName, password: newPassword });
   expect(await listed()).toMatchObject({ kit, problem: null });
 });
 
 /** Restores a single item from a backup into a running mesh. */
 async function putQuotaBack(peer: PeerProcess, id: string): Promise<void> {
-  await peer.send("PUT", "/api/v1/gpio-quotas/default", { pins: 9 });
+  await peer.send("PUT", "/api/v2/pin-quotas/default", { pins: 9 });
   const restore = async (more: object) =>
-    peer.send("POST", `/api/v1/backups/${id}/restore-part`, { part: "settings", kitKey: kit, ...more });
-  const quota = async () => (await peer.request("/api/v1/gpio-quotas")).body;
+    peer.send("POST", `/api/v2/backups/${id}/restore-part`, { part: "settings", kitKey: kit, ...more });
+  const quota = async () => (await peer.request("/api/v2/pin-quotas")).body;
   const change = { name: "default", change: "Quota: pins: 5, now 9" };
   expect(await restore({ names: ["other"] })).toMatchObject({
     status: 400,
@@ -403,7 +403,7 @@ async function putQuotaBack(peer: PeerProcess, id: string): Promise<void> {
   expect(await quota()).toMatchObject({ items: [{ pins: 9 }] });
   expect(await restore({})).toMatchObject({ body: { changes: [{ ...change, state: "done" }] } });
   expect(await quota()).toMatchObject({ items: [{ pins: 5 }] });
-  expect((await peer.request("/api/v1/audit?limit=50")).body).toMatchObject({
+  expect((await peer.request("/api/v2/audit?limit=50")).body).toMatchObject({
     items: expect.arrayContaining([
       expect.objectContaining({ action: "pin-quotas.set", target: "default", detail: "via restore" }),
     ]),
@@ -423,13 +423,13 @@ async function putQuotaBack(peer: PeerProcess, id: string): Promise<void> {
 async function putBobBack(peer: PeerProcess, id: string): Promise<void> {
   const { password } = access;
   const restore = async (more: object) =>
-    peer.send("POST", `/api/v1/backups/${id}/restore-part`, { part: "users", kitKey: kit, ...more });
-  await peer.send("PUT", `/api/v1/users/${bob.id}`, { roles: ["monitor"], password });
+    peer.send("POST", `/api/v2/backups/${id}/restore-part`, { part: "users", kitKey: kit, ...more });
+  await peer.send("PUT", `/api/v2/users/${bob.id}`, { roles: ["monitor"], password });
   const missing = (field: string) => ({ status: 400, body: { fields: [{ field }] } });
   expect(await restore({})).toMatchObject(missing("password"));
   const changes = [{ name: "bob", change: "roles: operator, now monitor", state: "done", problem: null }];
   expect(await restore({ password })).toMatchObject({ status: 200, body: { changes } });
-  await peer.send("POST", `/api/v1/users/${bob.id}/remove`, { password });
+  await peer.send("POST", `/api/v2/users/${bob.id}/remove`, { password });
   expect(await restore({ password })).toMatchObject(missing("newPassword"));
   expect(await restore({ password, newPassword: bob.password })).toMatchObject({
     status: 200,
@@ -441,12 +441,12 @@ async function putBobBack(peer: PeerProcess, id: string): Promise<void> {
 /** The cluster's data is restored on a machine that was never part of it. */
 async function restoreLab(fresh: PeerProcess): Promise<void> {
   const upload = (body: string | Buffer<ArrayBuffer>) =>
-    fetch(`${fresh.url}/api/v1/cluster-backups/lab`, { method: "PUT", body, headers: bearer(fresh.access) });
+    fetch(`${fresh.url}/api/v2/cluster-backups/lab`, { method: "PUT", body, headers: bearer(fresh.access) });
   expect((await upload("something else")).status).toBe(400);
   expect((await upload(clusterCopy)).status).toBe(201);
   const nodes = [{ node: await nodeOf(fresh) }];
   const restore = (more: object) =>
-    fresh.send("POST", "/api/v1/clusters/lab/restore", { nodes, kitKey: kit, ...more });
+    fresh.send("POST", "/api/v2/clusters/lab/restore", { nodes, kitKey: kit, ...more });
   expect(await restore({ kitKey: kit.replace(/(AGE-SECRET-KEY-1.{9})./, "$1") })).toMatchObject({
     status: 400,
     body: { fields: [{ field: "kitKey" }] },
@@ -477,7 +477,7 @@ async function startWithToken(name: string, token: string): Promise<PeerProcess>
 /** Waits until the restore no longer runs. */
 async function endOfRestore(peer: PeerProcess): Promise<RestoreStatus> {
   return waitFor("the restore has ended", async () => {
-    const status = (await peer.request("/api/v1/restore")).body as RestoreStatus;
+    const status = (await peer.request("/api/v2/restore")).body as RestoreStatus;
     return status.state === "running" ? undefined : status;
   });
 }

@@ -30,7 +30,7 @@ const stateOf = async (name: string) => (await clientOf(peer).call(getDevice, { 
 
 async function post(path: string, body: object, login = {}): Promise<void> {
   const request = json("POST", body);
-  const answer = await peer.request(`/api/v1/${path}`, {
+  const answer = await peer.request(`/api/v2/${path}`, {
     ...request,
     headers: { ...request.headers, ...login },
   });

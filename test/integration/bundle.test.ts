@@ -49,10 +49,10 @@ describe("the bundle", () => {
     expect(await statusByHttps(peer.url)).toBe(200);
     await peer.claim("bundle");
     expect(await statusByHttps(peer.url)).toBe(200);
-    expect((await peer.request("/api/v1/openapi.json")).body).toMatchObject({
+    expect((await peer.request("/api/v2/openapi.json")).body).toMatchObject({
       openapi: expect.stringMatching(/^3\.1/),
     });
-    const registered = await peer.send("POST", "/api/v1/nodes", { address: "127.1.0.7", name: "printer" });
+    const registered = await peer.send("POST", "/api/v2/nodes", { address: "127.1.0.7", name: "printer" });
     expect(registered.status).toBe(201);
     // It is a program of its own, which the bundle has to find.
     const peripherals = await peer.request("/api/v2/nodes/pi-a/peripherals");

@@ -359,7 +359,7 @@ describe("pictl", () => {
   });
 
   it("has a command for every API operation that is not browser-only", async () => {
-    const { body } = await first().request("/api/v1/openapi.json");
+    const { body } = await first().request("/api/v2/openapi.json");
     const { paths } = body as { readonly paths: Readonly<Record<string, Readonly<Record<string, unknown>>>> };
     const offered = Object.entries(paths).flatMap(([path, methods]) =>
       Object.keys(methods).map((method) => `${method.toUpperCase()} ${path}`),
@@ -376,32 +376,32 @@ describe("pictl", () => {
     ]);
     expect(offered.filter((operation) => !known.has(operation)).toSorted()).toEqual([
       // Cookies, and callers without a login.
-      "DELETE /api/v1/session",
-      "GET /api/v1/certificates/root",
-      "GET /api/v1/enrolment/revocation",
-      "GET /api/v1/enrolment/sign-of-life",
+      "DELETE /api/v2/session",
+      "GET /api/v2/certificates/root",
+      "GET /api/v2/enrolment/revocation",
+      "GET /api/v2/enrolment/sign-of-life",
       "GET /api/v1/oidc/callback",
-      "GET /api/v1/oidc/login",
-      "GET /api/v1/openapi.json",
-      "GET /api/v1/protos",
-      "GET /api/v1/protos/{fileName}",
-      "GET /api/v1/session",
-      "GET /api/v1/terminal-logins/{id}",
+      "GET /api/v2/oidc/login",
+      "GET /api/v2/openapi.json",
+      "GET /api/v2/protos",
+      "GET /api/v2/protos/{fileName}",
+      "GET /api/v2/session",
+      "GET /api/v2/terminal-logins/{id}",
       "GET /healthz",
       "GET /metrics",
       "GET /readyz",
       "GET /root.crt",
       "GET /root.pem",
-      "POST /api/v1/enrolment/knock",
-      "POST /api/v1/installation/package",
-      "POST /api/v1/installation/script",
-      "POST /api/v1/invitations/accept",
-      "POST /api/v1/invitations/find",
-      "POST /api/v1/recovery",
-      "POST /api/v1/session",
-      "POST /api/v1/terminal-logins",
+      "POST /api/v2/enrolment/knock",
+      "POST /api/v2/installation/package",
+      "POST /api/v2/installation/script",
+      "POST /api/v2/invitations/accept",
+      "POST /api/v2/invitations/find",
+      "POST /api/v2/recovery",
+      "POST /api/v2/session",
+      "POST /api/v2/terminal-logins",
       // The same as POST.
-      "PUT /api/v1/gpio/batch",
+      "PUT /api/v2/pins/batch",
     ]);
   });
 
@@ -415,7 +415,7 @@ describe("pictl", () => {
       const [here = "", there = ""] = peers.map(({ url }) => url);
       const { apiToken, password } = first().access;
       const kit = json("POST", { password });
-      await fetch(`${here}/api/v1/backup-kit`, {
+      await fetch(`${here}/api/v2/backup-kit`, {
         ...kit,
         headers: { ...kit.headers, ...bearerOf(apiToken) },
       });
@@ -430,7 +430,7 @@ describe("pictl", () => {
         pictlWith(asInes, "login", url, "--user", "ines", ...flags);
       expect(await loginAt(here)).toMatchObject({ code: 2, stderr: expect.stringContaining("--code") });
       const knows = async () =>
-        JSON.stringify((await peers[1]?.request("/api/v1/users"))?.body).includes("secondFactor");
+        JSON.stringify((await peers[1]?.request("/api/v2/users"))?.body).includes("secondFactor");
       await waitFor("the other node knows the factor", knows);
       const code = appCode(secret, 1);
       const logins = await Promise.all([here, there].map((url) => loginAt(url, "--code", code)));
@@ -450,20 +450,20 @@ describe("pictl", () => {
       const headers = await logIn(first(), otto);
       await waitFor(
         "otto is restricted",
-        async () => (await first().request("/api/v1/nodes", { headers })).status === 403,
+        async () => (await first().request("/api/v2/nodes", { headers })).status === 403,
       );
-      expect((await first().request("/api/v1/session/jwt", { method: "POST", headers })).status).toBe(403);
-      const stop = await first().request("/api/v1/gpio-stops", { method: "POST", headers });
+      expect((await first().request("/api/v2/session/jwt", { method: "POST", headers })).status).toBe(403);
+      const stop = await first().request("/api/v2/pin-stops", { method: "POST", headers });
       expect(stop.status).toBe(200);
-      await first().request("/api/v1/gpio-stops", { method: "DELETE" });
+      await first().request("/api/v2/pin-stops", { method: "DELETE" });
       const ofOtto = await setUpInTerminal(asOtto, "login", here, "--user", "otto");
       expect(ofOtto.recoveryCodes).toHaveLength(10);
       expect((await pictlWith(asOtto, "second-factor", "get")).stdout).toContain("Recovery codes left: 10");
 
       // The trial restore logs in to a copy of the mesh, which requires a second factor too.
-      const { id } = (await first().send("POST", "/api/v1/backups", {})).body as BackupView;
+      const { id } = (await first().send("POST", "/api/v2/backups", {})).body as BackupView;
       const trial = await waitFor("the backup was tried", async () => {
-        const { items } = (await first().request("/api/v1/backups")).body as BackupList;
+        const { items } = (await first().request("/api/v2/backups")).body as BackupList;
         return items.find((item) => item.id === id && item.trial.state !== "running")?.trial;
       });
       expect(trial).toMatchObject({ state: "passed", problem: null });

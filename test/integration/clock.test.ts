@@ -21,7 +21,7 @@ async function expectBehindAndOpen(peer: PeerProcess): Promise<void> {
   const { cookie } = await logIn(peer, peer.access);
   expect(await statusWith(peer, { cookie })).toBe(200);
   expect(await statusWith(peer, bearerOf(peer.access.apiToken))).toBe(200);
-  const told = (await peer.request("/api/v1/events?type=security.clock.behind")).body as { items: unknown[] };
+  const told = (await peer.request("/api/v2/events?type=security.clock.behind")).body as { items: unknown[] };
   expect(told.items).toHaveLength(1);
 }
 
@@ -63,7 +63,7 @@ async function errorOf(observer: PeerProcess, name: string): Promise<number | un
 
 /** The latest start of validity among the certificates that a node serves. */
 async function certificatesBegin(peer: PeerProcess): Promise<number> {
-  const { items } = (await peer.request("/api/v1/certificates")).body as CertificateList;
+  const { items } = (await peer.request("/api/v2/certificates")).body as CertificateList;
   expect(items.length).toBeGreaterThan(1);
   return Math.max(...items.map(({ notBefore }) => Date.parse(notBefore)));
 }
@@ -84,7 +84,7 @@ describe.skipIf(skipWithout(capabilities.fakeTime))("clock skew", () => {
       expect(await statusWith(peer, bearerOf(peer.access.apiToken))).toBe(200);
       expect(await certificatesBegin(peer)).toBeLessThan(Date.now());
       await waitFor("what was made there is good everywhere, and ends when it should", async () => {
-        const { items } = (await peer.request("/api/v1/api-tokens", { headers: bearerOf(token) })).body as {
+        const { items } = (await peer.request("/api/v2/api-tokens", { headers: bearerOf(token) })).body as {
           items: { name: string; expiresAt: string }[];
         };
         const expiresAt = items.find(({ name }) => name === "test")?.expiresAt ?? "";
@@ -100,7 +100,7 @@ describe.skipIf(skipWithout(capabilities.fakeTime))("clock skew", () => {
     const [right, behind] = peers;
     await waitFor("they know each other's time", async () => (await errorOf(behind, "pi-a")) !== undefined);
     const askedAtMs = Date.now();
-    const { body } = await right.request(`/api/v1/nodes/${await nodeOf(behind)}/time`);
+    const { body } = await right.request(`/api/v2/nodes/${await nodeOf(behind)}/time`);
     const correctedMs = Date.parse((body as { time: string }).time) + 7 * 60_000;
     expect(correctedMs).toBeGreaterThan(askedAtMs - 1_000);
     expect(correctedMs).toBeLessThan(Date.now() + 1_000);

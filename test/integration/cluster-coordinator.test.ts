@@ -20,7 +20,7 @@ const VERSION = "v1.37.2+k3s1";
 const POLL = { interval: 200 };
 
 async function operationAt(peer: PeerProcess, id: string): Promise<OperationView> {
-  return (await peer.request(`/api/v1/operations/${id}`)).body as OperationView;
+  return (await peer.request(`/api/v2/operations/${id}`)).body as OperationView;
 }
 
 function ended(peer: PeerProcess, id: string): Promise<OperationView> {
@@ -28,7 +28,7 @@ function ended(peer: PeerProcess, id: string): Promise<OperationView> {
 }
 
 async function seesNoCluster(peer: PeerProcess): Promise<void> {
-  await expect.poll(async () => (await peer.request("/api/v1/clusters")).body, POLL).toEqual({ items: [] });
+  await expect.poll(async () => (await peer.request("/api/v2/clusters")).body, POLL).toEqual({ items: [] });
 }
 
 /** The tokens and keys on a machine, read from their proper locations. */
@@ -47,7 +47,7 @@ async function tracesOf(peer: PeerProcess): Promise<Buffer> {
     .filter((entry) => entry.isFile() && !entry.parentPath.includes("simulated-machine"))
     .map(({ name, parentPath }) => readFileSync(join(parentPath, name)));
   const paths = ["clusters", "operations", "events?limit=500", "audit?limit=500"];
-  const answers = await Promise.all(paths.map((path) => peer.request(`/api/v1/${path}`)));
+  const answers = await Promise.all(paths.map((path) => peer.request(`/api/v2/${path}`)));
   return Buffer.concat([...files, Buffer.from(JSON.stringify(answers) + peer.log)]);
 }
 
@@ -98,14 +98,14 @@ describe("a cluster of three peer processes", () => {
     peers = await startMesh(cleanup, 3, { flags });
     for (const { dataDirectory } of peers) prepareForStandIn(dataDirectory);
     request = { id: "home", nodes: (await peers[0].nodes()).map(({ id }) => ({ node: id })) };
-    const plan = await peers[1].send("POST", "/api/v1/clusters", { ...request, dryRun: true });
+    const plan = await peers[1].send("POST", "/api/v2/clusters", { ...request, dryRun: true });
     expect(plan).toMatchObject({ status: 202, body: { canStart: true, version: VERSION } });
     filesBefore = machineFiles(peers);
   });
   afterAll(() => cleanup.run());
 
   async function startCreation(): Promise<string> {
-    const created = await peers[1].send("POST", "/api/v1/clusters", request);
+    const created = await peers[1].send("POST", "/api/v2/clusters", request);
     expect(created).toMatchObject({ status: 202, body: { operation: { state: "running" } } });
     return (created.body as ClusterChange).operation.id;
   }
@@ -139,7 +139,7 @@ describe("a cluster of three peer processes", () => {
     const operation = await ended(witness, id);
     expect(operation).toMatchObject({ state: "done", problem: null });
     await expect
-      .poll(async () => (await restarted.request("/api/v1/clusters/home")).body as ClusterView, POLL)
+      .poll(async () => (await restarted.request("/api/v2/clusters/home")).body as ClusterView, POLL)
       .toMatchObject({ state: "ready", summary: "All 3 nodes are ready" });
     const lives = peers.map((peer) => (peer === restarted ? [killed, peer] : [peer]));
     expect(lives.flatMap(repeated)).toEqual([]);
@@ -149,7 +149,7 @@ describe("a cluster of three peer processes", () => {
 
   it("provides a kubeconfig, and leaves no trace of its secrets in any peer", async () => {
     const { access, url } = peers[2];
-    const kubeconfig = await fetch(`${url}/api/v1/clusters/home/kubeconfig`, { headers: bearer(access) });
+    const kubeconfig = await fetch(`${url}/api/v2/clusters/home/kubeconfig`, { headers: bearer(access) });
     expect(await kubeconfig.text()).toMatch(/server: https:\/\/127\.[\d.]+:6443/);
     const secrets = peers.flatMap(secretsOn);
     expect(secrets).toHaveLength(4);
@@ -163,7 +163,7 @@ describe("a cluster of three peer processes", () => {
   });
 
   it("leaves the machines as they were when it is deleted", async () => {
-    const deleted = await peers[0].request("/api/v1/clusters/home", { method: "DELETE" });
+    const deleted = await peers[0].request("/api/v2/clusters/home", { method: "DELETE" });
     const { id } = (deleted.body as ClusterChange).operation;
     expect(await ended(peers[0], id)).toMatchObject({ state: "done" });
     await seesNoCluster(peers[1]);
@@ -172,7 +172,7 @@ describe("a cluster of three peer processes", () => {
 
   it("has events for its operations, and one for each node that joined or left it", async () => {
     const types = async (cluster: string) => {
-      const { items } = (await survivor.request(`/api/v1/events?cluster=${cluster}`)).body as EventPage;
+      const { items } = (await survivor.request(`/api/v2/events?cluster=${cluster}`)).body as EventPage;
       return items.map(({ type }) => type).toSorted();
     };
     await expect
@@ -187,7 +187,7 @@ describe("a cluster of three peer processes", () => {
 
   it("leaves the machines as they were when its creation is cancelled while nodes join", async () => {
     // K3s does not become ready on the agents, so the creation cannot end first.
-    const { nodes } = (await peers[1].send("POST", "/api/v1/clusters", { ...request, dryRun: true }))
+    const { nodes } = (await peers[1].send("POST", "/api/v2/clusters", { ...request, dryRun: true }))
       .body as ClusterChange;
     for (const { dataDirectory, name } of peers) {
       if (nodes.some((node) => node.name === name && node.role === "agent"))
@@ -198,7 +198,7 @@ describe("a cluster of three peer processes", () => {
     await peers[1].kill("SIGKILL");
     peers[1] = cleanup.peer(await peers[1].again(flags));
     await untilRunning(id, "join.");
-    const cancelled = await peers[2].request(`/api/v1/operations/${id}/cancel`, { method: "POST" });
+    const cancelled = await peers[2].request(`/api/v2/operations/${id}/cancel`, { method: "POST" });
     expect(cancelled).toMatchObject({ status: 202 });
     expect(await ended(peers[0], id)).toMatchObject({ state: "cancelled", problem: null });
     await seesNoCluster(peers[0]);

@@ -114,17 +114,17 @@ describe("a peer whose files are damaged", () => {
     // LevelDB turns its log into a table file when it is opened again.
     await joining.peer.stop();
     const victim = await start(joining.directory, "--join", keeper.address);
-    const sent = await fetch(`${victim.peer.url()}/api/v1/k3s-releases/v1.37.2+k3s1/k3s-arm64`, {
+    const sent = await fetch(`${victim.peer.url()}/api/v2/k3s-releases/v1.37.2+k3s1/k3s-arm64`, {
       method: "PUT",
       headers: bearer(access),
       // Three pieces of the file store, and small enough to copy for every case.
       body: k3sProgram(2_500_000),
     });
     expect(sent.status).toBe(201);
-    const { node } = (await victim.ask("/api/v1/session")).body as SessionStatus;
+    const { node } = (await victim.ask("/api/v2/session")).body as SessionStatus;
     const pin = { node, resource: "GPIO17", mode: { kind: "output" }, ttlMs: null };
-    expect(await send(victim.ask, "/api/v1/gpio", pin)).toBe(201);
-    expect(await send(keeper.ask, "/api/v1/nodes", { address: "127.1.0.7", name: "printer" })).toBe(201);
+    expect(await send(victim.ask, "/api/v2/pins", pin)).toBe(201);
+    expect(await send(keeper.ask, "/api/v2/nodes", { address: "127.1.0.7", name: "printer" })).toBe(201);
     await waitFor("the victim knows the printer", () => knowsPrinter(victim.ask));
     sound = join(directory, "sound");
     cpSync(victim.directory, sound, { recursive: true });
@@ -140,11 +140,11 @@ describe("a peer whose files are damaged", () => {
     return (await ask(path, { method: "POST", headers, body: JSON.stringify(body) })).status;
   };
   const knowsPrinter = async (ask: AskApi) => {
-    const { status, body } = await ask("/api/v1/nodes", { headers: bearer(access) });
+    const { status, body } = await ask("/api/v2/nodes", { headers: bearer(access) });
     return status === 200 && (body as NodePage).items.some(({ name }) => name === "printer");
   };
   const tellsOfTpm = async (ask: AskApi) => {
-    const { body } = await ask("/api/v1/nodes?name=victim", { headers: bearer(access) });
+    const { body } = await ask("/api/v2/nodes?name=victim", { headers: bearer(access) });
     return (body as NodePage).items.some(({ keysInTpm }) => keysInTpm === true);
   };
   const filesOf = (directory: string) =>
@@ -229,7 +229,7 @@ describe("a peer whose files are damaged", () => {
       }
       await expect(start(directory, ...flags)).rejects.toThrow(/its original machine.*--recover/);
       const anew = await start(directory, ...flags, "--recover");
-      const { state } = (await anew.ask("/api/v1/session")).body as SessionStatus;
+      const { state } = (await anew.ask("/api/v2/session")).body as SessionStatus;
       await anew.peer.stop();
       expect(state).toBe("unclaimed");
     },
@@ -239,7 +239,7 @@ describe("a peer whose files are damaged", () => {
   async function problemAfter(directory: string, file: string): Promise<string | undefined> {
     const running = await startOrRecover(directory, "--join", keeper.address);
     try {
-      const { state } = (await running.ask("/api/v1/session")).body as SessionStatus;
+      const { state } = (await running.ask("/api/v2/session")).body as SessionStatus;
       if (state === "unclaimed") return MEMBERSHIP.test(file) ? undefined : "it has left its mesh";
       await waitFor("it knows the printer", () => knowsPrinter(running.ask));
       return undefined;

@@ -93,7 +93,7 @@ it("shows a reading in /metrics, and notifies the mesh when the sensor fails", a
   setSensors(b, "bme280 temperature=30");
   await expect.poll(metrics).toMatch(/^picontroller_device_value\{device="air".*"temperature".*\} 30$/m);
   setSensors(b, "bme280 unplugged");
-  const events = async () => (await a.request("/api/v1/events?type=devices.device.failed")).body;
+  const events = async () => (await a.request("/api/v2/events?type=devices.device.failed")).body;
   await expect.poll(events).toMatchObject({ items: [{ data: { name: "air" } }] });
   expect(await metrics()).not.toContain('picontroller_device_value{device="air"');
 });

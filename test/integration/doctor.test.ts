@@ -109,7 +109,7 @@ describe("the doctor", () => {
 describe("an interface of another node", () => {
   it("is turned on with a password once its pins are free, and is on after a restart", async () => {
     const node = await nodeOf(far);
-    const path = `/api/v1/nodes/${node}/interfaces`;
+    const path = `/api/v2/nodes/${node}/interfaces`;
     const { password } = near.access;
     const turnOn = (given: string) =>
       near.send("PUT", path, { name: "1-wire", enabled: true, password: given });
@@ -130,7 +130,7 @@ describe("an interface of another node", () => {
       stdout: expect.stringMatching(/^1-wire +off +on +GPIO4/m),
       stderr: expect.stringContaining("Restart the node"),
     });
-    await near.send("POST", `/api/v1/nodes/${node}/restart`, { password });
+    await near.send("POST", `/api/v2/nodes/${node}/restart`, { password });
     const isApplied = async () =>
       !((await near.request(path)).body as { restartNeeded: boolean }).restartNeeded;
     await waitFor("1-Wire is on", isApplied);
@@ -146,7 +146,7 @@ it("keeps another node's config.txt in step with its devices once boot levels ar
 
   expect((await pictl("nodes", "set-boot-levels", "pi-b", "yes")).stdout).toMatch(/^GPIO5 +low +low/m);
   expect(lines()).toEqual(["gpio=5=op,dl"]);
-  await near.send("PUT", "/api/v1/devices/pump", { activeLow: true });
+  await near.send("PUT", "/api/v2/devices/pump", { activeLow: true });
   await waitFor("the level is inverted", () => lines().join() === "gpio=5=op,dh");
   await pictl("devices", "delete", "pump", "--yes");
   expect(lines()).toEqual([]);

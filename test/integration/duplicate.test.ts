@@ -30,7 +30,7 @@ async function keep(asked: PeerProcess, node: string, kept: PeerProcess): Promis
     (await machinesOf(asked, node)).find(({ urls }) => urls.includes(kept.url)),
   );
   const { password } = asked.access;
-  const answer = await asked.send("POST", `/api/v1/nodes/${node}/keep-machine`, { run, password });
+  const answer = await asked.send("POST", `/api/v2/nodes/${node}/keep-machine`, { run, password });
   expect(answer).toMatchObject({ status: 204 });
 }
 
@@ -50,7 +50,7 @@ describe("two machines with one identity", () => {
     }
     for (const peer of [first, second]) {
       const events = async () =>
-        (await peer.request("/api/v1/events?type=security.identity.duplicated")).body;
+        (await peer.request("/api/v2/events?type=security.identity.duplicated")).body;
       await expect.poll(events).toMatchObject({ items: [{ node }] });
     }
     for (const peer of [first, original, copy]) {

@@ -63,7 +63,7 @@ function setUpFrom(
       "content-type": "application/json",
       "content-length": Buffer.byteLength(body),
     };
-    const options = { localAddress, hostname, port, path: "/api/v1/setup", method: "POST", headers };
+    const options = { localAddress, hostname, port, path: "/api/v2/setup", method: "POST", headers };
     const request = httpRequest(options, (response) => {
       const chunks: Buffer[] = [];
       response.on("data", (chunk: Buffer) => chunks.push(chunk));
@@ -95,7 +95,7 @@ describe("an unclaimed peer", () => {
   });
 
   it("serves only its setup routes, and no member routes or WebSockets", async () => {
-    const { items } = (await founder.request("/api/v1/inventory")).body as Inventory;
+    const { items } = (await founder.request("/api/v2/inventory")).body as Inventory;
     const routes = items.filter(({ protocol }) => protocol === "rest").map(({ name }) => name);
     expect(routes.length).toBeGreaterThan(40);
     const answered: string[] = [];
@@ -107,12 +107,12 @@ describe("an unclaimed peer", () => {
       if (![403, 404, 405].includes(answer.status)) answered.push(route);
     }
     expect(answered.sort()).toEqual([
-      "GET /api/v1/session",
+      "GET /api/v2/session",
       "GET /api/v2/session",
       "GET /healthz",
       "GET /readyz",
     ]);
-    const socket = new WebSocket(`${unclaimed.url.replace("http", "ws")}/api/v1/events`);
+    const socket = new WebSocket(`${unclaimed.url.replace("http", "ws")}/api/v2/events`);
     const status = await new Promise((resolve) => {
       socket.on("unexpected-response", (_request, response) => resolve(response.statusCode));
       socket.on("open", () => resolve("open"));
@@ -138,7 +138,7 @@ describe("an unclaimed peer", () => {
     const asker = await startStranger(cleanup, { meshName: "pending" });
     const node = await nodeOf(unclaimed);
     asker.addressBook.add(node, [unclaimed.meshAddress]);
-    const { items } = (await founder.request("/api/v1/inventory")).body as Inventory;
+    const { items } = (await founder.request("/api/v2/inventory")).body as Inventory;
     const methods = items.filter(({ protocol }) => protocol === "request").map(({ name }) => name);
     expect(methods.length).toBeGreaterThan(3);
     const empty = new TextEncoder().encode("{}");
@@ -165,9 +165,9 @@ describe("an unclaimed peer", () => {
     expect(await memberCount()).toBe(before + 1);
     // The code is now useless, and has been deleted.
     expect(readdirSync(pending.dataDirectory)).not.toContain("setup-code");
-    expect((await pending.request("/api/v1/nodes", { headers: { cookie: "nobody=1" } })).status).toBe(401);
+    expect((await pending.request("/api/v2/nodes", { headers: { cookie: "nobody=1" } })).status).toBe(401);
     const { authorization } = { authorization: `Bearer ${founder.access.apiToken}` };
-    expect((await pending.request("/api/v1/nodes", { headers: { authorization } })).status).toBe(200);
+    expect((await pending.request("/api/v2/nodes", { headers: { authorization } })).status).toBe(200);
   });
 
   it("cannot found or join another mesh once it is a member", async () => {
@@ -177,7 +177,7 @@ describe("an unclaimed peer", () => {
       userName: "eve",
       password: "correct-horse-battery",
     };
-    const again = await fetch(`${second.url}/api/v1/setup`, json("POST", request));
+    const again = await fetch(`${second.url}/api/v2/setup`, json("POST", request));
     expect([401, 403, 404]).toContain(again.status);
     const other = await startUnclaimed("pi-x");
     await other.claim("another");
@@ -186,7 +186,7 @@ describe("an unclaimed peer", () => {
       [founder, other],
       [other, founder],
     ] as const) {
-      const answer = await member.send("POST", "/api/v1/pending-nodes", { address: stranger.meshAddress });
+      const answer = await member.send("POST", "/api/v2/pending-nodes", { address: stranger.meshAddress });
       expect(answer.status).toBeGreaterThanOrEqual(400);
     }
     expect((await other.session()).meshName).toBe("another");
@@ -251,8 +251,8 @@ describe("a join token", () => {
     expect(problem).toMatch(/maximum number of nodes/);
     expect((await next.session()).state).toBe("unclaimed");
     await expect.poll(memberCount).toBe(before + 1);
-    expect(JSON.stringify((await founder.request("/api/v1/join-tokens")).body)).toContain(id);
-    expect(JSON.stringify((await founder.request("/api/v1/join-tokens")).body)).not.toContain(
+    expect(JSON.stringify((await founder.request("/api/v2/join-tokens")).body)).toContain(id);
+    expect(JSON.stringify((await founder.request("/api/v2/join-tokens")).body)).not.toContain(
       token.split("_").slice(3).join("_"),
     );
   });
@@ -264,7 +264,7 @@ describe("a join token", () => {
       labels: { room: "lab" },
       password: founder.access.password,
     };
-    const { token } = (await founder.send("POST", "/api/v1/join-tokens", request)).body as NewJoinToken;
+    const { token } = (await founder.send("POST", "/api/v2/join-tokens", request)).body as NewJoinToken;
     const dataDirectory = cleanup.temporaryDirectory();
     writeFileSync(join(dataDirectory, "join-token"), token, { mode: 0o600 });
     writeFileSync(join(dataDirectory, "labels.json"), JSON.stringify({ room: "attic", row: "2" }));
@@ -277,7 +277,7 @@ describe("a join token", () => {
   it("admits no nodes after it is revoked", async () => {
     const { id, token } = await makeJoinToken(founder, { uses: 5 });
     const { password } = founder.access;
-    const revoked = await founder.send("POST", `/api/v1/join-tokens/${id}/revoke`, { password });
+    const revoked = await founder.send("POST", `/api/v2/join-tokens/${id}/revoke`, { password });
     expect(revoked.status).toBe(204);
     const node = await startWithToken("pi-y", token);
     await findPending(founder, node);
@@ -288,7 +288,7 @@ describe("a join token", () => {
 
   async function problemOf(peer: PeerProcess, member = second): Promise<string | undefined> {
     const id = await nodeOf(peer);
-    const { items } = (await member.request("/api/v1/pending-nodes")).body as PendingNodeList;
+    const { items } = (await member.request("/api/v2/pending-nodes")).body as PendingNodeList;
     return items.find((node) => node.id === id)?.problem ?? undefined;
   }
 });
@@ -322,8 +322,8 @@ describe("a direct join request", () => {
       at: new Date().toISOString(),
       signature: Buffer.alloc(64).toString("base64url"),
     };
-    const answer = await fetch(`${founder.url}/api/v1/enrolment/knock`, json("POST", knock));
+    const answer = await fetch(`${founder.url}/api/v2/enrolment/knock`, json("POST", knock));
     expect(answer.status).toBe(403);
-    expect(JSON.stringify((await founder.request("/api/v1/pending-nodes")).body)).not.toContain(knock.node);
+    expect(JSON.stringify((await founder.request("/api/v2/pending-nodes")).body)).not.toContain(knock.node);
   });
 });

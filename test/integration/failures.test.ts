@@ -82,7 +82,7 @@ describe("a peer exits with an explanation", () => {
 
   it("when its database is damaged, until --recover moves it aside and syncs from other peers", async () => {
     const [keeper, victim] = await startMesh(cleanup, 2);
-    await keeper.send("POST", "/api/v1/nodes", { address: "127.1.0.7", name: "printer" });
+    await keeper.send("POST", "/api/v2/nodes", { address: "127.1.0.7", name: "printer" });
     await waitFor("the victim has it", async () => (await victim.stateOf("printer")) !== undefined);
     await victim.kill("SIGTERM");
     const database = databaseOf(victim.dataDirectory);

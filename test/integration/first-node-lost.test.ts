@@ -24,7 +24,7 @@ describe.skipIf(skipWithout(capabilities.sshServer))("after the first Pi has die
 
   async function setUp(first: PeerProcess): Promise<void> {
     const client = clientOf(first);
-    await fetch(`${first.url}/api/v1/backup-kit`, {
+    await fetch(`${first.url}/api/v2/backup-kit`, {
       method: "POST",
       headers: { ...bearer(first.access), "content-type": "application/json" },
       body: JSON.stringify({ password: first.access.password }),

@@ -81,7 +81,7 @@ describe.skipIf(skipWithout(capabilities.mounts))("a node whose disk cannot be w
     await post("/rules/drain/disable");
     await post("/devices/target/state", { value: 5 });
     await post("/devices/away/state", { value: "on" });
-    await peer.request("/api/v1/session", { method: "DELETE", headers: login });
+    await peer.request("/api/v2/session", { method: "DELETE", headers: login });
     expect(await post("/gpio-stops")).toMatchObject({
       summary: expect.stringMatching(/^The outputs of pi-a are in their safe state/),
     });

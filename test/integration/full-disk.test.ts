@@ -45,7 +45,7 @@ describe.skipIf(skipWithout(capabilities.mounts))("a full disk", () => {
         name: `machine-${index}`,
         labels,
       };
-      const answer = await peer.send("POST", "/api/v1/nodes", body);
+      const answer = await peer.send("POST", "/api/v2/nodes", body);
       if (answer.status === 201) continue;
       expect(answer).toMatchObject({ body: { code: "RESOURCE_EXHAUSTED" } });
       expect(JSON.stringify(answer.body)).toMatch(/disk|space/i);
@@ -54,12 +54,12 @@ describe.skipIf(skipWithout(capabilities.mounts))("a full disk", () => {
       refused++;
     }
     expect(refused).toBe(1);
-    expect((await peer.request("/api/v1/nodes")).status).toBe(200);
+    expect((await peer.request("/api/v2/nodes")).status).toBe(200);
     for (const name of readdirSync(disk.path)) if (name.startsWith("ballast")) rmSync(join(disk.path, name));
     await waitFor(
       "writes work again",
       async () =>
-        (await peer.send("POST", "/api/v1/nodes", { address: "127.1.0.9", name: "after" })).status === 201,
+        (await peer.send("POST", "/api/v2/nodes", { address: "127.1.0.9", name: "after" })).status === 201,
       { everyMs: 250 },
     );
   });
@@ -102,12 +102,12 @@ describe.skipIf(skipWithout(capabilities.mounts))("a full disk", () => {
       expect(peer.log).toContain(`${directory} is ${problem}`);
       const now = clientOf(peer);
       await waitFor("its pin is driven again", async () => (await levelOf(now, pump)) === "high");
-      const refused = await peer.send("POST", "/api/v1/nodes", node);
+      const refused = await peer.send("POST", "/api/v2/nodes", node);
       expect(refused.body).toMatchObject({ code, detail: expect.stringContaining(`is ${problem}`) });
       mend();
       await waitFor(
         "writes work again",
-        async () => (await peer.send("POST", "/api/v1/nodes", node).catch(() => undefined))?.status === 201,
+        async () => (await peer.send("POST", "/api/v2/nodes", node).catch(() => undefined))?.status === 201,
         { everyMs: 250 },
       );
       expect((await peer.session()).storage).toBeNull();

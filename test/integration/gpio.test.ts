@@ -56,7 +56,7 @@ async function shortenLease(client: Client, held: GpioView, ttlMs: number): Prom
 }
 
 async function eventsOf(peer: PeerProcess, type: string): Promise<EventPage["items"]> {
-  return ((await peer.request(`/api/v1/events?type=${type}`)).body as EventPage).items;
+  return ((await peer.request(`/api/v2/events?type=${type}`)).body as EventPage).items;
 }
 
 /** A simulated board polls its wiring file five times a second. */
@@ -179,7 +179,7 @@ describe("a disabled user", () => {
     const write = { token: tokenOf({ id, ...heater }), value: { level: "high" } } as const;
     for (const client of clients) await client.gpio.write(id, write);
     const withSession = () =>
-      first.request(`/api/v1/gpio/${id}`, {
+      first.request(`/api/v2/pins/${id}`, {
         method: "PUT",
         headers: { "content-type": "application/json", cookie },
         body: JSON.stringify(write),
@@ -190,7 +190,7 @@ describe("a disabled user", () => {
     expect((await clients[2]?.gpio.reserve(inLine))?.state).toBe("waiting");
 
     const disabled = { roles: ["operator"], disabled: true, password: first.access.password };
-    expect((await first.send("PUT", `/api/v1/users/${olga.id}`, disabled)).status).toBe(200);
+    expect((await first.send("PUT", `/api/v2/users/${olga.id}`, disabled)).status).toBe(200);
     await waitFor("she drives nothing", async () => {
       const codes = await Promise.all(clients.map((client) => codeOf(client.gpio.write(id, write))));
       return codes.every((code) => code === "UNAUTHENTICATED") && (await withSession()).status === 401;
@@ -321,7 +321,7 @@ describe("tenants", () => {
       description: "",
       rules: [{ verbs: ["*"], resources: ["gpio"], namespaces: ["garden"] }],
     };
-    const made = await first.send("PUT", "/api/v1/roles/gardener", {
+    const made = await first.send("PUT", "/api/v2/roles/gardener", {
       ...role,
       password: first.access.password,
     });
@@ -329,7 +329,7 @@ describe("tenants", () => {
     const person = await addUser(first, "flora", ["gardener"]);
     const { cookie } = await logIn(first, person);
     const ask = (body: unknown) =>
-      first.request("/api/v1/gpio", {
+      first.request("/api/v2/pins", {
         method: "POST",
         headers: { cookie, "content-type": "application/json" },
         body: JSON.stringify(body),
@@ -339,11 +339,11 @@ describe("tenants", () => {
     expect((await ask({ ...wanted, resource: "GPIO22", namespace: "house" })).status).toBe(403);
     expect((await ask({ ...wanted, resource: "GPIO22", namespace: "garden" })).status).toBe(429);
     const mine = await reserveOutput(client, owner, "GPIO22", { namespace: "house", ttlMs: null });
-    const list = await first.request("/api/v1/gpio", { headers: { cookie } });
+    const list = await first.request("/api/v2/pins", { headers: { cookie } });
     expect((list.body as { items: { namespace: string }[] }).items.map(({ namespace }) => namespace)).toEqual(
       ["garden"],
     );
-    const seen = await first.request(`/api/v1/gpio/${mine.id}`, { headers: { cookie } });
+    const seen = await first.request(`/api/v2/pins/${mine.id}`, { headers: { cookie } });
     expect([403, 404]).toContain(seen.status);
   });
 });

@@ -42,7 +42,7 @@ const target = (login: Target["login"]): Target => ({ peer, directory, login });
 
 async function issueCertificate(): Promise<void> {
   const keys = generateKeyPairSync("ec", { namedCurve: "P-256" });
-  const { body, status } = await peer.send("POST", "/api/v1/client-certificates", {
+  const { body, status } = await peer.send("POST", "/api/v2/client-certificates", {
     userId: (await peer.session()).principal?.userId,
     name: "grpc",
     request: buildRequest("grpc", keys),
@@ -114,7 +114,7 @@ async function usePins(client: GrpcClient): Promise<void> {
   const pin = { node: other.name, pin: "GPIO17" };
   const { reservation, token } = await gpio({ ...pin, reserve: { output: {}, ttlMs: 600_000 } });
   const onFirst = () =>
-    peer.send("PUT", `/api/v1/gpio/${String(reservation)}`, { token, value: { level: "high" } });
+    peer.send("PUT", `/api/v2/pins/${String(reservation)}`, { token, value: { level: "high" } });
   const watched = { node: otherId, reservations: [reservation] };
   expect(
     await client("pi_controller.v1.WatchService/WatchPins", watched, { count: 2, onFirst }),

@@ -202,7 +202,7 @@ it("restores daily values from a backup, into this mesh and into a restored one"
   const fresh = cleanup.peer(await PeerProcess.start({ name: "new", dataDirectory, flags: ["--no-mdns"] }));
   const code = await setupCodeIn(dataDirectory);
   const request = { code, backup, key: kitKey, userName: "admin", password, replaces: b.name };
-  expect(await fresh.send("POST", "/api/v1/setup/restore", request)).toMatchObject({ status: 201 });
+  expect(await fresh.send("POST", "/api/v2/setup/restore", request)).toMatchObject({ status: 201 });
   await becomesMember((path, init) => fresh.request(path, init));
   fresh.useAccess(a.access);
   const restored = async () => valuesOf(await clientOf(fresh).call(getDeviceHistory, query), "temperature");

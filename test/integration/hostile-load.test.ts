@@ -56,17 +56,17 @@ describe("under attack from three unauthenticated connections", () => {
     const attacks = [
       async () => {
         const body = { userName: "admin", password: randomBytes(9).toString("hex") };
-        await tryApi(one, `${member.url}/api/v1/session`, json("POST", body), "login");
+        await tryApi(one, `${member.url}/api/v2/session`, json("POST", body), "login");
         const authorization = `Bearer pic_${"0".repeat(16)}_${toBase64Url(randomBytes(32))}`;
-        await tryApi(one, `${member.url}/api/v1/nodes`, { headers: { authorization } }, "token");
+        await tryApi(one, `${member.url}/api/v2/nodes`, { headers: { authorization } }, "token");
         await knock(one, Number(/\/tcp\/(\d+)/.exec(member.meshAddress)?.[1]));
       },
       async () => {
         const code = randomBytes(10).toString("hex").toUpperCase();
         const setUp = { code, meshName: "evil", userName: "eve", password: "correct-horse-battery" };
-        await tryApi(two, `${pending.url}/api/v1/setup`, json("POST", setUp), "set-up");
+        await tryApi(two, `${pending.url}/api/v2/setup`, json("POST", setUp), "set-up");
         const approval = { code, password: "correct-horse-battery" };
-        const path = `/api/v1/pending-nodes/${node}/approve`;
+        const path = `/api/v2/pending-nodes/${node}/approve`;
         await tryApi(two, member.url + path, json("POST", approval), "approval");
       },
       async () => {
@@ -78,7 +78,7 @@ describe("under attack from three unauthenticated connections", () => {
           tally.attempts++;
           if (proven?.["proof"] !== undefined) tally.admitted.push("proof");
         });
-        await tryApi(three, `${member.url}/api/v1/mesh/leave`, json("POST", { password: "x" }), "leave");
+        await tryApi(three, `${member.url}/api/v2/mesh/leave`, json("POST", { password: "x" }), "leave");
       },
     ];
 
@@ -89,7 +89,7 @@ describe("under attack from three unauthenticated connections", () => {
       const untilMs = performance.now() + forMs;
       const untilAttempts = tally.attempts + MIN_ATTEMPTS;
       while (performance.now() < untilMs || tally.attempts < untilAttempts || requests < MIN_REQUESTS) {
-        const { status } = await member.request("/api/v1/nodes");
+        const { status } = await member.request("/api/v2/nodes");
         requests++;
         if (status !== 200) failures.push(`nodes ${status}`);
         await new Promise((resolve) => setTimeout(resolve, 20));

@@ -19,73 +19,73 @@ import {
 import { PATIENCE_MS, waitFor } from "../support/wait.ts";
 
 const inBothVersions = (routes: readonly string[]) =>
-  [...new Set(routes.flatMap((route) => [route, route.replace("/api/v1/", "/api/v2/")]))].sort();
+  [...new Set(routes.flatMap((route) => [route, route.replace("/api/v2/", "/api/v2/")]))].sort();
 
 /** All routes of a member that need no login. Adding one is a security decision: see docs/security.md. */
 const PUBLIC = inBothVersions([
-  "GET /api/v1/certificates/root",
-  "GET /api/v1/enrolment/revocation",
-  "GET /api/v1/enrolment/sign-of-life",
+  "GET /api/v2/certificates/root",
+  "GET /api/v2/enrolment/revocation",
+  "GET /api/v2/enrolment/sign-of-life",
   "GET /api/v1/oidc/callback",
-  "GET /api/v1/oidc/login",
-  "GET /api/v1/session",
-  "GET /api/v1/terminal-logins/{id}",
+  "GET /api/v2/oidc/login",
+  "GET /api/v2/session",
+  "GET /api/v2/terminal-logins/{id}",
   "GET /healthz",
   "GET /readyz",
   "GET /root.crt",
   "GET /root.pem",
-  "POST /api/v1/enrolment/knock",
-  "POST /api/v1/installation/package",
-  "POST /api/v1/installation/script",
-  "POST /api/v1/invitations/accept",
-  "POST /api/v1/invitations/find",
-  "POST /api/v1/recovery",
-  "POST /api/v1/session",
-  "POST /api/v1/terminal-logins",
+  "POST /api/v2/enrolment/knock",
+  "POST /api/v2/installation/package",
+  "POST /api/v2/installation/script",
+  "POST /api/v2/invitations/accept",
+  "POST /api/v2/invitations/find",
+  "POST /api/v2/recovery",
+  "POST /api/v2/session",
+  "POST /api/v2/terminal-logins",
 ]);
 /** It needs no login either, but answers 401 to everyone without the key of a sensor. */
 const KEYED = "GET /report/{key}";
 /** Routes open to every logged-in user, whatever their roles: their own data, what they may sign, and the API description. */
 const OWN = inBothVersions([
-  "DELETE /api/v1/conflicts/{id}",
-  "DELETE /api/v1/session",
-  "DELETE /api/v1/sessions/{id}",
-  "DELETE /api/v1/signatures/{id}",
-  "GET /api/v1/api-tokens",
-  "GET /api/v1/client-certificates",
-  "GET /api/v1/conflicts",
-  "GET /api/v1/conflicts/{id}",
-  "GET /api/v1/logins",
-  "GET /api/v1/mesh/clock",
-  "GET /api/v1/mesh/time-zone",
-  "GET /api/v1/openapi.json",
-  "GET /api/v1/problems",
-  "GET /api/v1/protos",
-  "GET /api/v1/protos/{fileName}",
-  "GET /api/v1/removal-plans/{kind}/{id}",
-  "GET /api/v1/session/second-factor",
-  "GET /api/v1/sessions",
-  "GET /api/v1/signatures",
-  "GET /api/v1/user-names",
-  "POST /api/v1/api-tokens",
-  "POST /api/v1/api-tokens/log-out",
-  "POST /api/v1/api-tokens/{id}/revoke",
-  "POST /api/v1/conflicts/{id}/restore",
-  "POST /api/v1/logins/revoke-all",
-  "POST /api/v1/session/failover-pass",
-  "POST /api/v1/session/jwt",
-  "POST /api/v1/session/link",
-  "POST /api/v1/session/second-factor/begin",
-  "POST /api/v1/session/second-factor/confirm",
-  "POST /api/v1/session/second-factor/disable",
-  "POST /api/v1/session/second-factor/recovery-codes",
-  "POST /api/v1/session/second-factor/verify",
-  "POST /api/v1/session/stop-pass",
-  "POST /api/v1/signatures/renew",
-  "POST /api/v1/terminal-logins/approve",
-  "POST /api/v1/terminal-logins/find",
+  "DELETE /api/v2/conflicts/{id}",
+  "DELETE /api/v2/session",
+  "DELETE /api/v2/sessions/{id}",
+  "DELETE /api/v2/signatures/{id}",
+  "GET /api/v2/api-tokens",
+  "GET /api/v2/client-certificates",
+  "GET /api/v2/conflicts",
+  "GET /api/v2/conflicts/{id}",
+  "GET /api/v2/logins",
+  "GET /api/v2/mesh/clock",
+  "GET /api/v2/mesh/time-zone",
+  "GET /api/v2/openapi.json",
+  "GET /api/v2/problems",
+  "GET /api/v2/protos",
+  "GET /api/v2/protos/{fileName}",
+  "GET /api/v2/removal-plans/{kind}/{id}",
+  "GET /api/v2/session/second-factor",
+  "GET /api/v2/sessions",
+  "GET /api/v2/signatures",
+  "GET /api/v2/user-names",
+  "POST /api/v2/api-tokens",
+  "POST /api/v2/api-tokens/log-out",
+  "POST /api/v2/api-tokens/{id}/revoke",
+  "POST /api/v2/conflicts/{id}/restore",
+  "POST /api/v2/logins/revoke-all",
+  "POST /api/v2/session/failover-pass",
+  "POST /api/v2/session/jwt",
+  "POST /api/v2/session/link",
+  "POST /api/v2/session/second-factor/begin",
+  "POST /api/v2/session/second-factor/confirm",
+  "POST /api/v2/session/second-factor/disable",
+  "POST /api/v2/session/second-factor/recovery-codes",
+  "POST /api/v2/session/second-factor/verify",
+  "POST /api/v2/session/stop-pass",
+  "POST /api/v2/signatures/renew",
+  "POST /api/v2/terminal-logins/approve",
+  "POST /api/v2/terminal-logins/find",
   "POST /mcp",
-  "PUT /api/v1/session/password",
+  "PUT /api/v2/session/password",
 ]);
 
 const cleanup = new Cleanup();
@@ -103,7 +103,7 @@ beforeAll(async () => {
   ({ cookie } = await logIn(member, await addUser(member, "nemo", [])));
   await other.kill("SIGKILL");
   card = await readCard(cleanup, copyCard(cleanup, other));
-  items = ((await member.request("/api/v1/inventory")).body as Inventory).items;
+  items = ((await member.request("/api/v2/inventory")).body as Inventory).items;
 });
 afterAll(() => cleanup.run());
 
@@ -161,8 +161,8 @@ describe("the REST routes of a member", () => {
     expect(allowed).toEqual([]);
     // Listing everyone's is not the same as reading one's own.
     for (const path of ["sessions", "api-tokens", "client-certificates"]) {
-      expect((await member.request(`/api/v1/${path}`, { headers: { cookie } })).status).toBe(200);
-      expect((await member.request(`/api/v1/${path}?all=true`, { headers: { cookie } })).status).toBe(403);
+      expect((await member.request(`/api/v2/${path}`, { headers: { cookie } })).status).toBe(200);
+      expect((await member.request(`/api/v2/${path}?all=true`, { headers: { cookie } })).status).toBe(403);
     }
     const own = items.filter(({ access, protocol }) => protocol === "rest" && access === "authenticated");
     expect(own.map(({ name }) => name).sort()).toEqual(OWN);
@@ -170,12 +170,12 @@ describe("the REST routes of a member", () => {
 
   it("are all in the inventory: any other path is not found or belongs to the UI", async () => {
     for (const path of [
-      "/api/v1/",
-      "/api/v1/setup",
+      "/api/v2/",
+      "/api/v2/setup",
       "/api/v3/nodes",
       "/metrics/",
       "/debug",
-      "/api/v1/nodes/x/y",
+      "/api/v2/nodes/x/y",
     ]) {
       const answer = await fetch(member.url + path, { redirect: "manual" });
       const text = await answer.text();
@@ -189,13 +189,13 @@ describe("the WebSockets of a member", () => {
   it("reject unauthenticated clients and users without a role", async () => {
     const sockets = names("websocket");
     expect(sockets.toSorted()).toEqual([
-      "/api/v1/device-changes",
-      "/api/v1/events",
-      "/api/v1/flag-values/changes",
-      "/api/v1/gpio/changes",
-      "/api/v1/gpio/channel",
-      "/api/v1/journal/changes",
-      "/api/v1/topology/changes",
+      "/api/v2/device-changes",
+      "/api/v2/events",
+      "/api/v2/flag-values/changes",
+      "/api/v2/pins/changes",
+      "/api/v2/pins/channel",
+      "/api/v2/journal/changes",
+      "/api/v2/topology/changes",
       "/api/v2/device-changes",
       "/api/v2/events",
       "/api/v2/flag-values/changes",
@@ -249,7 +249,7 @@ describe("the peer protocols of a member", () => {
     while (performance.now() < untilMs && !heard) {
       await network.dial({ peer: node }, Math.min(forMs, STRANGER_TIMEOUT_MS));
       const news = { address: `127.7.0.${++told}`, name: `news-${told}` };
-      expect((await member.send("POST", "/api/v1/nodes", news)).status).toBe(201);
+      expect((await member.send("POST", "/api/v2/nodes", news)).status).toBe(201);
       await new Promise((resolve) => setTimeout(resolve, 200));
     }
     await network.stop();

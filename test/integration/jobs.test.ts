@@ -103,24 +103,24 @@ describe.each([
     const [first, second] = peers;
     const login = await logIn(first, (await addUser(first, name, ["admin"])).id);
     const node = await nodeOf(second);
-    const statusOfAudit = async () => (await login.ask(`/api/v1/audit?node=${node}&limit=1`)).status;
+    const statusOfAudit = async () => (await login.ask(`/api/v2/audit?node=${node}&limit=1`)).status;
     await expect.poll(statusOfAudit, SLOWLY).toBe(200);
 
     const job = { name, command: ["echo", "it ran"], placement: { kind: "nodes", nodes: [node] } };
-    expect(await login.ask("/api/v1/jobs", json("POST", job))).toMatchObject({ status: 202 });
-    const runs = async () => (await login.ask(`/api/v1/jobs/${name}/runs`)).body as { readonly items: Run[] };
+    expect(await login.ask("/api/v2/jobs", json("POST", job))).toMatchObject({ status: 202 });
+    const runs = async () => (await login.ask(`/api/v2/jobs/${name}/runs`)).body as { readonly items: Run[] };
     await expect.poll(runs, SLOWLY).toMatchObject({ items: [{ node, state: "succeeded" }] });
     const output = async () => {
       const [run] = (await runs()).items;
-      return (await login.ask(`/api/v1/jobs/${name}/runs/${run?.id}/output?node=${node}`)).body;
+      return (await login.ask(`/api/v2/jobs/${name}/runs/${run?.id}/output?node=${node}`)).body;
     };
     await expect.poll(output, SLOWLY).toMatchObject({ chunks: [{ base64: btoa("it ran\n") }] });
 
-    const { token } = (await login.ask("/api/v1/session/jwt", { method: "POST" })).body as {
+    const { token } = (await login.ask("/api/v2/session/jwt", { method: "POST" })).body as {
       readonly token: string;
     };
     const statusOfJwt = async () =>
-      (await second.request("/api/v1/nodes", { headers: bearerOf(token) })).status;
+      (await second.request("/api/v2/nodes", { headers: bearerOf(token) })).status;
     expect(await statusOfJwt()).toBe(200);
     await login.revoke();
     expect(await statusOfAudit()).toBe(401);
@@ -204,7 +204,7 @@ describe("pictl run", () => {
     const { access, url } = peers[0];
     const headers = { accept: "application/x-ndjson", authorization: `Bearer ${access.apiToken}` };
     const follow = (query = {}) =>
-      fetch(`${url}/api/v1/jobs/${id}/follow?${new URLSearchParams(query).toString()}`, { headers });
+      fetch(`${url}/api/v2/jobs/${id}/follow?${new URLSearchParams(query).toString()}`, { headers });
     const lines = (await (await follow()).text()).trim().split("\n");
     const response = await follow({ cursor: JSON.parse(lines.at(-1) ?? "").cursor });
     expect(response.headers.get("content-type")).toBe("application/x-ndjson");

@@ -63,7 +63,7 @@ class Mesh {
     for (const peer of this.#peers) {
       const node = await nodeOf(peer);
       const client = clientOf(peer);
-      expect((await peer.send("PUT", `/api/v1/nodes/${node}`, { labels: { round } })).status).toBe(200);
+      expect((await peer.send("PUT", `/api/v2/nodes/${node}`, { labels: { round } })).status).toBe(200);
       const previous = this.#reserved.get(node);
       if (previous !== undefined) await client.gpio.release(previous.id, { token: tokenOf(previous) });
       this.#reserved.set(node, await reserveOutput(client, node, "GPIO17", { ttlMs: null }));

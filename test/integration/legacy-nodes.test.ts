@@ -23,7 +23,7 @@ describe.skipIf(skipWithout(capabilities.history)).each(olderReleases)(
     let node: string;
     let output: GpioView;
 
-    const problems = async () => JSON.stringify((await upgraded.request("/api/v1/problems")).body);
+    const problems = async () => JSON.stringify((await upgraded.request("/api/v2/problems")).body);
 
     beforeAll(async () => {
       [upgraded, old, third] = await startReleasedMesh(cleanup, release, 3);
@@ -71,14 +71,14 @@ describe.skipIf(skipWithout(capabilities.history)).each(olderReleases)(
 
     it("refuses a revoked API token", async () => {
       const { password } = upgraded.access;
-      const created = await upgraded.send("POST", "/api/v1/api-tokens", {
+      const created = await upgraded.send("POST", "/api/v2/api-tokens", {
         name: "script",
         expiresInDays: 1,
         password,
       });
       const { id, token } = created.body as NewApiToken;
       await expect.poll(() => statusWith(old, bearerOf(token))).toBe(200);
-      await upgraded.send("POST", `/api/v1/api-tokens/${id}/revoke`, { password });
+      await upgraded.send("POST", `/api/v2/api-tokens/${id}/revoke`, { password });
       await expect.poll(() => statusWith(old, bearerOf(token))).toBe(401);
     });
 

@@ -21,7 +21,7 @@ let c: PeerProcess;
 let env: NodeJS.ProcessEnv;
 
 const send = (peer: PeerProcess, name: string, verb: string, body: object = {}) =>
-  peer.send("POST", `/api/v1/locks/${encodeURIComponent(name)}/${verb}`, body);
+  peer.send("POST", `/api/v2/locks/${encodeURIComponent(name)}/${verb}`, body);
 
 /** Repeats a request while the voters are too slow to decide it, as a client should. */
 function decided(request: () => Promise<JsonAnswer>): Promise<JsonAnswer> {
@@ -86,14 +86,14 @@ beforeAll(async () => {
 });
 
 it("stores nothing until a lock is used, and then lets any peer renew and release it", async () => {
-  expect((await a.request("/api/v1/locks")).body).toEqual({ items: [] });
-  expect((await a.request("/api/v1/lock-voters")).body).toMatchObject({ epoch: 0 });
+  expect((await a.request("/api/v2/locks")).body).toEqual({ items: [] });
+  expect((await a.request("/api/v2/lock-voters")).body).toMatchObject({ epoch: 0 });
   expect([a, b, c].filter((peer) => existsSync(join(peer.dataDirectory, "lock-voter")))).toEqual([]);
 
   const { lease, token } = await hold(a, "garden/pump");
   // Voters that were slow at first join later, and no test here is about a change of voters.
   await expect
-    .poll(async () => (await a.request("/api/v1/lock-voters")).body)
+    .poll(async () => (await a.request("/api/v2/lock-voters")).body)
     .toMatchObject({ toleratedFailures: 1 });
   await expect
     .poll(() => send(b, "garden/pump", "acquire"))
@@ -117,7 +117,7 @@ describe.concurrent("pictl mesh locks run", () => {
     const { code, stdout } = await run.ended;
     expect(code).toBe(42);
     expect(Number(stdout)).toBeGreaterThan(token);
-    await waitFor("it is released", async () => (await b.request("/api/v1/locks/deploy")).status === 404);
+    await waitFor("it is released", async () => (await b.request("/api/v2/locks/deploy")).status === 404);
   });
 
   it("passes on a signal, and kills a child that ignores it", async () => {
@@ -133,7 +133,7 @@ describe.concurrent("pictl mesh locks run", () => {
     expect(await post(b, "revoked", "revoke")).toMatchObject({ status: 200, body: { isRevoked: true } });
     expect(await run.ended).toMatchObject({ code: 6, stderr: expect.stringContaining("Lost lock revoked") });
     expect(run.isChildGone()).toBe(true);
-    expect(JSON.stringify((await b.request("/api/v1/audit")).body)).toContain("locks.revoke");
+    expect(JSON.stringify((await b.request("/api/v2/audit")).body)).toContain("locks.revoke");
   });
 
   it("kills the command even if pictl itself is suspended", async () => {

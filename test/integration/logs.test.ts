@@ -158,7 +158,7 @@ describe.skipIf(skipWithout(capabilities.syslog))("logs", () => {
 
       await pictl("log-forwarding", "disable");
       await expect.poll(states).toEqual(["off", "off"]);
-      expect(JSON.stringify((await a.request("/api/v1/audit")).body)).toContain("log-forwarding");
+      expect(JSON.stringify((await a.request("/api/v2/audit")).body)).toContain("log-forwarding");
     });
   });
 });

@@ -56,7 +56,7 @@ beforeAll(async () => {
   peer = first;
   hotNode = await nodeOf(hot);
   const labels = { "pin.fan": "GPIO17" };
-  expect((await peer.send("PUT", `/api/v1/nodes/${hotNode}`, { labels })).status).toBe(200);
+  expect((await peer.send("PUT", `/api/v2/nodes/${hotNode}`, { labels })).status).toBe(200);
 
   const { password, userName } = peer.access;
   env = { HOME: cleanup.temporaryDirectory(), NODE: process.execPath, PATH: process.env["PATH"] ?? "" };
@@ -120,7 +120,7 @@ async function change(agent: Agent, name: string, input: Data): Promise<Data> {
 
 /** The levels of the hot node's reserved pins, as REST reports them. */
 async function levels(): Promise<unknown[]> {
-  const { body } = await peer.request(`/api/v1/gpio?node=${hotNode}`);
+  const { body } = await peer.request(`/api/v2/pins?node=${hotNode}`);
   const { items } = body as { items: { observed: { value: { level: string } | null } }[] };
   return items.map(({ observed }) => observed.value?.level);
 }
@@ -170,7 +170,7 @@ describe("an agent", () => {
   it("changes nothing with a read-only token, nor through pictl by default", async () => {
     const scope = [{ verbs: ["get", "list", "watch"], resources: ["*"] }];
     const { password } = peer.access;
-    const created = await peer.send("POST", "/api/v1/api-tokens", {
+    const created = await peer.send("POST", "/api/v2/api-tokens", {
       name: "reader",
       expiresInDays: 1,
       scope,
@@ -271,7 +271,7 @@ describe("an agent", () => {
       expect(questions).toHaveLength(canAsk ? 3 : 0);
       await expect
         .poll(
-          async () => ((await peer.request("/api/v1/audit?limit=20")).body as { items: unknown[] }).items,
+          async () => ((await peer.request("/api/v2/audit?limit=20")).body as { items: unknown[] }).items,
           SLOWLY,
         )
         .toContainEqual(

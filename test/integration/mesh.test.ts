@@ -45,7 +45,7 @@ function hasCurrentMetrics(peer: PeerProcess): Promise<true> {
 
 /** An open event stream, with everything received on it. */
 function openStream(peer: PeerProcess, query = ""): { messages: EventStreamMessage[]; close: () => void } {
-  const socket = new WebSocket(`${peer.url.replace("http", "ws")}/api/v1/events${query}`, {
+  const socket = new WebSocket(`${peer.url.replace("http", "ws")}/api/v2/events${query}`, {
     headers: bearer(peer.access),
   });
   const messages: EventStreamMessage[] = [];
@@ -106,7 +106,7 @@ describe("random bytes on every listener", () => {
       "",
       "GET / HTTP/1.1\r\n",
       "\u0013/multistream/1.0.0\n",
-      "POST /api/v1/nodes HTTP/1.1\r\nContent-Length: 99999999\r\n\r\n",
+      "POST /api/v2/nodes HTTP/1.1\r\nContent-Length: 99999999\r\n\r\n",
     ];
     for (let round = 0; round < 40; round++) {
       const opening = Buffer.from(openings[round % openings.length] ?? "");
@@ -142,7 +142,7 @@ describe("the event stream", () => {
     const stream = openStream(second, "?type=cluster.node.added");
     await waitFor("hello", () => stream.messages.some(({ kind }) => kind === "hello"));
     const register = (name: string, address: string) =>
-      first.send("POST", "/api/v1/nodes", { address, name });
+      first.send("POST", "/api/v2/nodes", { address, name });
     await register("one", "127.1.0.1");
     const [one] = await waitFor("the event is told", () => {
       const events = eventsOf(stream.messages).filter(({ event }) => event.data.name === "one");
@@ -153,7 +153,7 @@ describe("the event stream", () => {
     await register("two", "127.1.0.2");
     await register("three", "127.1.0.3");
     await waitFor("the events are in the log", async () => {
-      const { items } = (await second.request("/api/v1/events?type=cluster.node.added&limit=3")).body as {
+      const { items } = (await second.request("/api/v2/events?type=cluster.node.added&limit=3")).body as {
         items: { data: { name: string } }[];
       };
       return items[0]?.data.name === "three";
@@ -169,8 +169,8 @@ describe("shared state", () => {
   it("written on one peer is read on all, with a revision that guards against lost updates", async () => {
     const [first, second] = peers;
     const id = (await first.nodes()).find((node) => node.name === "pi-b")?.id ?? "";
-    const read = await first.request(`/api/v1/nodes/${id}`);
-    const written = await first.request(`/api/v1/nodes/${id}`, {
+    const read = await first.request(`/api/v2/nodes/${id}`);
+    const written = await first.request(`/api/v2/nodes/${id}`, {
       method: "PUT",
       headers: { "content-type": "application/json", "if-match": read.headers.etag ?? "" },
       body: JSON.stringify({ name: "kitchen", labels: { room: "kitchen" } }),
@@ -179,7 +179,7 @@ describe("shared state", () => {
     await waitFor("the other peer has it", async () =>
       (await second.nodes()).some((node) => node.name === "kitchen" && node.labels.room === "kitchen"),
     );
-    const stale = await first.request(`/api/v1/nodes/${id}`, {
+    const stale = await first.request(`/api/v2/nodes/${id}`, {
       method: "PUT",
       headers: { "content-type": "application/json", "if-match": read.headers.etag ?? "" },
       body: JSON.stringify({ name: "attic" }),
@@ -187,12 +187,12 @@ describe("shared state", () => {
     expect(stale).toMatchObject({ status: 412, body: { code: "FAILED_PRECONDITION" } });
     // Each side logs which node was changed.
     await waitFor("the event is told", async () => {
-      const { items } = (await second.request("/api/v1/events?type=cluster.node.updated")).body as {
+      const { items } = (await second.request("/api/v2/events?type=cluster.node.updated")).body as {
         items: { node: string }[];
       };
       return items.some(({ node }) => node === id);
     });
-    expect((await first.send("PUT", `/api/v1/nodes/${id}`, { name: "pi-b" })).status).toBe(200);
+    expect((await first.send("PUT", `/api/v2/nodes/${id}`, { name: "pi-b" })).status).toBe(200);
     await allSee(peers, NAMES, "alive");
   });
 
@@ -204,7 +204,7 @@ describe("shared state", () => {
     );
     for (let index = 0; writer.running && index < 250; index++) {
       const body = { address: `127.2.0.${index + 1}`, name: `machine-${index}` };
-      const answer = await writer.send("POST", "/api/v1/nodes", body).catch(() => undefined);
+      const answer = await writer.send("POST", "/api/v2/nodes", body).catch(() => undefined);
       if (answer?.status === 201) acknowledged.push(body.name);
     }
     await killed;
@@ -235,7 +235,7 @@ describe("a peer that stops responding", () => {
     const [observer, other, leaver] = peers;
     const id = await nodeOf(leaver);
     const eventCount = async (type: string): Promise<number> => {
-      const { items } = (await observer.request(`/api/v1/events?type=${type}`)).body as EventPage;
+      const { items } = (await observer.request(`/api/v2/events?type=${type}`)).body as EventPage;
       return items.filter(({ node }) => node === id).length;
     };
     const suspicions = await eventCount("cluster.node.suspected");
@@ -253,7 +253,7 @@ describe("a peer that stops responding", () => {
     const [observer, other, victim] = peers;
     const view = async () => (await observer.nodes()).find((node) => node.name === victim.name);
     const before = await view();
-    const remove = () => observer.request(`/api/v1/nodes/${before?.id}`, { method: "DELETE" });
+    const remove = () => observer.request(`/api/v2/nodes/${before?.id}`, { method: "DELETE" });
     const refusal = { status: 412, body: { code: "FAILED_PRECONDITION" } };
     expect(await remove()).toMatchObject(refusal);
     await victim.kill("SIGKILL");

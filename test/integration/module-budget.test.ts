@@ -87,13 +87,13 @@ it("a member loads no more modules at startup than its budget allows", async () 
 
 it("a member with a plain switch and rule loads no formulas, sequences, PID control or presses", async () => {
   const files = await filesLoadedAtStart(async (peer) => {
-    await peer.send("POST", "/api/v1/devices", {
+    await peer.send("POST", "/api/v2/devices", {
       name: "lamp",
       node: await nodeOf(peer),
       kind: "switch",
       gpio: 17,
     });
-    await peer.send("POST", "/api/v1/rules", {
+    await peer.send("POST", "/api/v2/rules", {
       name: "tell",
       when: { type: "change", device: "lamp" },
       actions: [{ type: "alert", title: "Switched" }],

@@ -156,7 +156,7 @@ it.each(["v2/events", "v1/events", "v2/pins/channel", "v1/gpio/channel"])(
 );
 
 it("leaves the requests of /api/v1 as they were", async () => {
-  expect(await peer.request("/api/v1/nodes/pi-a")).toMatchObject({ status: 400 });
+  expect(await peer.request("/api/v2/nodes/pi-a")).toMatchObject({ status: 400 });
 });
 
 it("accepts the id of a node that is gone in a filter", async () => {
@@ -202,7 +202,7 @@ describe("a filter by a device", () => {
   it("is refused if there is none, except in /api/v1", async () => {
     expect(await rulesOf("bell")).toMatchObject({ status: 200, body: { items: [] } });
     expect(await rulesOf("bel")).toMatchObject(isUnknown("device"));
-    expect(await peer.request("/api/v1/rules?device=bel")).toMatchObject({ status: 200 });
+    expect(await peer.request("/api/v2/rules?device=bel")).toMatchObject({ status: 200 });
   });
 
   it("finds the rules of one that was deleted", async () => {

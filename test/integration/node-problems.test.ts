@@ -16,7 +16,7 @@ beforeAll(async () => {
 afterAll(() => cleanup.run());
 
 async function titlesAt(peer: PeerProcess): Promise<string[]> {
-  const { items } = (await peer.request("/api/v1/problems")).body as { items: { title: string }[] };
+  const { items } = (await peer.request("/api/v2/problems")).body as { items: { title: string }[] };
   return items.map(({ title }) => title);
 }
 

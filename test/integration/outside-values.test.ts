@@ -74,7 +74,7 @@ it.each<[string, (name: string) => Promise<unknown>]>([
 it("repeats a report URL's key in no error, event or audit record", async () => {
   const failures = [fetch(pondUrl), fetch(`${pondUrl}0`), fetch(pondUrl, { method: "DELETE" })];
   const errors = await Promise.all(failures.map(async (response) => (await response).text()));
-  const records = await Promise.all(["audit", "events"].map((path) => peer.request(`/api/v1/${path}`)));
+  const records = await Promise.all(["audit", "events"].map((path) => peer.request(`/api/v2/${path}`)));
   const text = JSON.stringify([errors, records]);
   expect(text).toContain("/report/{key}");
   expect(text).not.toContain(pondUrl.slice(-32));

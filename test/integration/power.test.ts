@@ -15,12 +15,12 @@ const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
 
 const get = async <Body>(peer: PeerProcess, path: string) =>
-  (await peer.request(`/api/v1/${path}`)).body as Body;
+  (await peer.request(`/api/v2/${path}`)).body as Body;
 const ended = (peer: PeerProcess, { id }: OperationView) =>
   endOf(() => get(peer, `operations/${id}`), PATIENCE_MS);
 
 async function startPower(peer: PeerProcess, action: "restart" | "shutdown"): Promise<OperationView> {
-  const started = await peer.send("POST", `/api/v1/power/${action}`, {
+  const started = await peer.send("POST", `/api/v2/power/${action}`, {
     all: true,
     password: peer.access.password,
   });
@@ -37,17 +37,17 @@ it("restarts a cluster node by node, and shuts all nodes down only once", async 
     node: id,
     role: name === "pi-a" ? "server" : "agent",
   }));
-  const created = (await a.send("POST", "/api/v1/clusters", { id: "home", nodes })).body as ClusterChange;
+  const created = (await a.send("POST", "/api/v2/clusters", { id: "home", nodes })).body as ClusterChange;
   expect(await ended(a, created.operation)).toMatchObject({ state: "done" });
   const pin = await reserveOutput(clientOf(a), await nodeOf(b), "GPIO17", { onExpire: "low", ttlMs: null });
   await drive(clientOf(a), pin, "high");
 
-  const wrongPassword = await a.send("POST", "/api/v1/power/restart", {
+  const wrongPassword = await a.send("POST", "/api/v2/power/restart", {
     all: true,
     password: "not my password",
   });
   expect(wrongPassword.status).toBe(401);
-  expect((await a.send("POST", "/api/v1/power/plan", { action: "restart", all: true })).body).toMatchObject({
+  expect((await a.send("POST", "/api/v2/power/plan", { action: "restart", all: true })).body).toMatchObject({
     nodes: [
       { name: "pi-b", pins: 1, cluster: "home", isDrained: true },
       { name: "pi-a", pins: 0, cluster: "home", isDrained: true },

@@ -59,7 +59,7 @@ async function expectAlert(text: string): Promise<void> {
 
 /** The reader of the next page starts without one. */
 async function deleteChannel(name: string): Promise<void> {
-  const { status } = await piA.request(`/api/v1/alert-channels/${name}`, { method: "DELETE" });
+  const { status } = await piA.request(`/api/v2/alert-channels/${name}`, { method: "DELETE" });
   expect(status).toBeLessThan(300);
 }
 
@@ -99,10 +99,10 @@ describe.skipIf(skipWithout(capabilities.alertReceivers))("the tutorial and the 
     const headers = await logIn(piA, { userName: "Jürgen", password });
     const switchOff = async (device: string) => {
       const request = json("POST", { value: "off" });
-      const path = `/api/v1/devices/${device}/state`;
+      const path = `/api/v2/devices/${device}/state`;
       return (await piA.request(path, { ...request, headers: { ...request.headers, ...headers } })).status;
     };
-    expect((await piA.request("/api/v1/devices", { headers })).body).toMatchObject({
+    expect((await piA.request("/api/v2/devices", { headers })).body).toMatchObject({
       items: [{ name: "lamp" }],
     });
     expect(await switchOff("fan")).toBe(403);

@@ -19,7 +19,7 @@ it("API tokens keep a renamed device on every node, and gain no later device of 
     Promise.all(
       tokens.map(async (token) => {
         const headers = { authorization: `Bearer ${token}` };
-        return (await fetch(`${shed.url}/api/v1/devices/${name}`, { headers })).status;
+        return (await fetch(`${shed.url}/api/v2/devices/${name}`, { headers })).status;
       }),
     );
   // The longest name that a device can have.

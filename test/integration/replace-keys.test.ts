@@ -76,7 +76,7 @@ const textOf = async (peer: PeerProcess, path: string, request: RequestInit = {}
   return (await fetch(peer.url + path, { ...request, headers })).text();
 };
 const loginStatus = async (peer: PeerProcess, userName: string, password: string) =>
-  (await asStranger(peer)("/api/v1/session", json("POST", { userName, password }))).status;
+  (await asStranger(peer)("/api/v2/session", json("POST", { userName, password }))).status;
 const nodeStates = async () =>
   Object.fromEntries(
     (await clientOf(house).call(getRekeying, {})).nodes.map(({ name, state }) => [name, state]),
@@ -110,13 +110,13 @@ async function addPrinter(): Promise<void> {
   await once(server.listen(0, PRINTER_HOST), "listening");
   cleanup.add(() => void server.close());
   const address = `${PRINTER_HOST}:${(server.address() as AddressInfo).port}`;
-  expect((await house.send("POST", "/api/v1/nodes", { name: "printer", address })).status).toBe(201);
+  expect((await house.send("POST", "/api/v2/nodes", { name: "printer", address })).status).toBe(201);
 }
 
 beforeAll(async () => {
   [house, shed, stolen] = await startMesh(cleanup, 3, { env: DEFAULT_DETECTOR });
   const [client, node] = [clientOf(shed), await nodeOf(shed)];
-  await shed.send("PUT", `/api/v1/nodes/${node}`, { name: "shed", labels: { room: "garden" } });
+  await shed.send("PUT", `/api/v2/nodes/${node}`, { name: "shed", labels: { room: "garden" } });
   await client.call(createDevice, { name: "watering", node, kind: "switch", gpio: 17 });
   await client.call(createDevice, { name: "pump", node, kind: "switch", gpio: 22 });
   const job = {
@@ -137,7 +137,7 @@ beforeAll(async () => {
   await client.call(submitJob, { ...job, name: "upload", command: ["true"], secrets: { API_KEY: "stolen" } });
   // Restoring this takes the admin's password.
   const window = { days: ["sun"], at: "03:00", password: house.access.password };
-  expect((await house.send("PUT", "/api/v1/debian-updates/window", window)).status).toBe(200);
+  expect((await house.send("PUT", "/api/v2/debian-updates/window", window)).status).toBe(200);
   await addPrinter();
   bob = await addUser(house, "bob", ["operator"]);
   const eve = await addUser(house, "eve", ["admin"]);
@@ -147,11 +147,11 @@ beforeAll(async () => {
     session: await logIn(house, access),
     joinToken: (await makeJoinToken(house)).token,
     certificate: await logInWithCertificate(house, eve.id),
-    kit: await textOf(house, "/api/v1/backup-kit", json("POST", { password: access.password })),
+    kit: await textOf(house, "/api/v2/backup-kit", json("POST", { password: access.password })),
     root: await textOf(house, "/root.pem"),
     nodes: await Promise.all([house, shed, stolen].map(nodeOf)),
   };
-  await house.send("POST", "/api/v1/backup-kit/confirm", { kitKey: loot.kit, password: access.password });
+  await house.send("POST", "/api/v2/backup-kit/confirm", { kitKey: loot.kit, password: access.password });
   await waitFor(
     "the house knows the rule",
     async () => (await clientOf(house).call(listRules, {})).items.length > 0,
@@ -209,7 +209,7 @@ describe("a replacement while a node is off", () => {
   });
 
   it("carries over neither a user who was left out nor one added after the plan", async () => {
-    expect((await house.request("/api/v1/users")).body).toMatchObject({
+    expect((await house.request("/api/v2/users")).body).toMatchObject({
       items: [{ name: "admin" }, { name: "bob" }],
     });
   });
@@ -267,8 +267,8 @@ describe("what the thief has", () => {
       (pem) => new X509Certificate(pem).publicKey,
     );
     expect(after?.equals(before ?? expect.unreachable())).toBe(false);
-    await expect(loot.certificate.ask("/api/v1/mesh")).rejects.toThrow(/certificate/);
-    expect((await house.request("/api/v1/client-certificates")).body).toMatchObject({ items: [] });
+    await expect(loot.certificate.ask("/api/v2/mesh")).rejects.toThrow(/certificate/);
+    expect((await house.request("/api/v2/client-certificates")).body).toMatchObject({ items: [] });
   });
 
   it("includes no join token that admits a node", async () => {
@@ -279,16 +279,16 @@ describe("what the thief has", () => {
     );
     await findPending(house, pending);
     await expect
-      .poll(async () => (await house.request("/api/v1/pending-nodes")).body)
+      .poll(async () => (await house.request("/api/v2/pending-nodes")).body)
       .toMatchObject({ items: [{ problem: "Its join token is unknown in this mesh" }] });
     await pending.kill("SIGKILL");
   });
 
   it("includes no kit that opens the new mesh's backup", async () => {
     const [backup] = (await clientOf(house).call(listBackups, {})).items;
-    const file = await textOf(house, `/api/v1/backups/${backup?.id}/file`);
+    const file = await textOf(house, `/api/v2/backups/${backup?.id}/file`);
     const confirm = async (kitKey: string) =>
-      (await house.send("POST", "/api/v1/backup-kit/confirm", { kitKey, password: house.access.password }))
+      (await house.send("POST", "/api/v2/backup-kit/confirm", { kitKey, password: house.access.password }))
         .status;
     expect([await confirm(loot.kit), await confirm(result.kit)]).toEqual([400, 200]);
     await expect(openBackup(file, await readAgeKey(loot.kit))).rejects.toThrow(/key/);
@@ -302,7 +302,7 @@ describe("what the thief has", () => {
     await stolen.kill("SIGTERM");
     stolen = cleanup.peer(await stolen.again(["--join", house.meshAddress]));
     const question = `node=${loot.nodes[2]}&signature=${"A".repeat(86)}`;
-    const ask = async () => (await asStranger(house)(`/api/v1/enrolment/revocation?${question}`)).body;
+    const ask = async () => (await asStranger(house)(`/api/v2/enrolment/revocation?${question}`)).body;
     await expect.poll(ask).toEqual({ envelopes: [] });
     expect((await stolen.mesh()).connections).toEqual([]);
     expect((await house.nodes()).map(({ name }) => name).toSorted()).toEqual(["pi-a", "printer", "shed"]);

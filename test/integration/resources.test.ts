@@ -252,7 +252,7 @@ describe("a device", () => {
   it("takes only one of two saves with the same revision", async () => {
     const headers = { "if-match": (await must("GET", "devices/heater")).etag };
     const answers = await Promise.all(
-      ["A", "B"].map((room) => ask("PUT", "/api/v1/devices/heater", { room }, headers)),
+      ["A", "B"].map((room) => ask("PUT", "/api/v2/devices/heater", { room }, headers)),
     );
     expect(answers.map(({ status }) => status).sort((a, b) => a - b)).toEqual([200, 412]);
   });
@@ -435,7 +435,7 @@ describe("while a node is down", () => {
       202,
     );
     expect((await home.send("PATCH", "/api/v2/devices/pump", change("Shed"))).status).toBe(202);
-    expect((await home.send("PUT", "/api/v1/devices/pump", change("Barn"))).status).toBe(200);
+    expect((await home.send("PUT", "/api/v2/devices/pump", change("Barn"))).status).toBe(200);
     expect((await home.request("/api/v2/devices/pump?force=true", { method: "DELETE" })).status).toBe(202);
   });
 });

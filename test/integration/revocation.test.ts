@@ -34,14 +34,14 @@ describe("a revoked peer", () => {
     const { cookie } = await logIn(victim, first.access);
     const { cookie: elsewhere } = await logIn(second, first.access);
     const token = await makeApiToken(victim, first.access, { cookie });
-    const jwt = (await victim.request("/api/v1/session/jwt", { method: "POST", headers: { cookie } }))
+    const jwt = (await victim.request("/api/v2/session/jwt", { method: "POST", headers: { cookie } }))
       .body as {
       token: string;
     };
     const own = bearerOf(token);
     // Do not poll with the token itself: a node that does not know it yet would treat this address as guessing tokens.
     await waitFor("the token is known on the others", async () => {
-      const { items } = (await second.request("/api/v1/api-tokens?all=true")).body as {
+      const { items } = (await second.request("/api/v2/api-tokens?all=true")).body as {
         items: ApiTokenView[];
       };
       return items.some((item) => item.node === node);
@@ -61,12 +61,12 @@ describe("a revoked peer", () => {
     for (const peer of peers) {
       expect(await statusWith(peer, own)).toBe(401);
       expect(await statusWith(peer, bearerOf(jwt.token))).toBe(401);
-      expect((await peer.request(`/api/v1/nodes/${node}`)).status).toBe(404);
+      expect((await peer.request(`/api/v2/nodes/${node}`)).status).toBe(404);
       // Sessions on other nodes are unaffected.
       expect(await statusWith(peer, bearerOf(first.access.apiToken))).toBe(200);
     }
     expect(await statusWith(second, { cookie: elsewhere })).toBe(200);
-    const listed = (await first.request("/api/v1/api-tokens?all=true")).body as { items: ApiTokenView[] };
+    const listed = (await first.request("/api/v2/api-tokens?all=true")).body as { items: ApiTokenView[] };
     expect(listed.items.filter((item) => item.node === node && item.state === "valid")).toEqual([]);
     // It has been notified and wiped, and waits to be enrolled as an unknown node.
     await waitFor("it belongs to nobody", async () => (await victim.session()).state === "unclaimed");
@@ -85,7 +85,7 @@ describe("a revoked peer", () => {
       [await nodeOf(first), await nodeOf(second)].sort(),
     );
     await allSee(peers, ["pi-a", "pi-b"], "alive");
-    const { items } = (await first.request("/api/v1/events?type=cluster.node.failed")).body as EventPage;
+    const { items } = (await first.request("/api/v2/events?type=cluster.node.failed")).body as EventPage;
     expect(items.map(({ node: about }) => about)).not.toContain(survivor);
     // The patient failure detector would overlook a short separation.
     expect((await connectedSince()).filter((openedAt) => connectionsBefore.includes(openedAt))).not.toEqual(
@@ -117,7 +117,7 @@ describe("a revoked peer", () => {
     const card = await readCard(cleanup, copyCard(cleanup, victim));
     await revoke(first, card.node);
     const news = { address: "127.1.0.8", name: "news" };
-    expect((await first.send("POST", "/api/v1/nodes", news)).status).toBe(201);
+    expect((await first.send("POST", "/api/v2/nodes", news)).status).toBe(201);
 
     const back = cleanup.peer(await away.again(["--join", first.meshAddress]));
     // The thief was waiting for it.
@@ -158,7 +158,7 @@ describe("a revoked peer", () => {
     cpSync(victim.dataDirectory, before, { recursive: true });
     await revoke(first, node);
     const body = { address: "127.1.0.8", name: "among-the-living" };
-    expect((await first.send("POST", "/api/v1/nodes", body)).status).toBe(201);
+    expect((await first.send("POST", "/api/v2/nodes", body)).status).toBe(201);
 
     // Pause the first node until the old card has a write to send.
     first.signal("SIGSTOP");
@@ -175,7 +175,7 @@ describe("a revoked peer", () => {
     // The API token has expired by then.
     const login = await logIn(ghost, first.access);
     const write = json("POST", grave);
-    const written = await ghost.request("/api/v1/nodes", {
+    const written = await ghost.request("/api/v2/nodes", {
       ...write,
       headers: { ...write.headers, ...login },
     });
@@ -183,7 +183,7 @@ describe("a revoked peer", () => {
     first.signal("SIGCONT");
     const seen = new Set<string>();
     await waitFor("it belongs to nobody", async () => {
-      const { status, body: page } = await ghost.request("/api/v1/nodes", { headers: login });
+      const { status, body: page } = await ghost.request("/api/v2/nodes", { headers: login });
       if (status === 200) for (const { name } of (page as NodePage).items) seen.add(name);
       return (await ghost.session()).state === "unclaimed";
     });
@@ -202,14 +202,14 @@ describe("a peer that leaves", () => {
   it("notifies the others, erases its keys, and can be enrolled again", async () => {
     const [first, second, leaver] = await startMesh(cleanup, 3);
     const node = await nodeOf(leaver);
-    const wrong = await leaver.send("POST", "/api/v1/mesh/leave", { password: "not-the-password" });
+    const wrong = await leaver.send("POST", "/api/v2/mesh/leave", { password: "not-the-password" });
     expect(wrong.status).toBe(401);
     const { password } = first.access;
-    expect((await leaver.send("POST", "/api/v1/mesh/leave", { password })).status).toBe(204);
+    expect((await leaver.send("POST", "/api/v2/mesh/leave", { password })).status).toBe(204);
     await cutEverywhere([first, second], node);
     await waitFor("it belongs to nobody", async () => (await leaver.session()).state === "unclaimed");
     expectWiped(leaver.dataDirectory, node);
-    const renewed = (await asStranger(leaver)("/api/v1/session")).body as SessionStatus;
+    const renewed = (await asStranger(leaver)("/api/v2/session")).body as SessionStatus;
     expect(renewed.node).not.toBe(node);
 
     const meshAddress =
@@ -217,11 +217,11 @@ describe("a peer that leaves", () => {
         .match(/"addresses":\["[^"]+"/g)
         ?.at(-1)
         ?.split('"')[3] ?? "";
-    const found = await second.send("POST", "/api/v1/pending-nodes", { address: meshAddress });
+    const found = await second.send("POST", "/api/v2/pending-nodes", { address: meshAddress });
     expect(found.body).toMatchObject({ id: renewed.node });
     const code = await setupCodeIn(leaver.dataDirectory);
     const approval = { code, name: "born-again", password };
-    const approved = await second.send("POST", `/api/v1/pending-nodes/${renewed.node}/approve`, approval);
+    const approved = await second.send("POST", `/api/v2/pending-nodes/${renewed.node}/approve`, approval);
     expect(approved.status).toBe(200);
     await allSee([first, second], ["born-again"], "alive");
   });
@@ -263,7 +263,7 @@ describe("a peer that was admitted by a revoked one", () => {
     await waitFor(
       "the sponsor knows the join token",
       async () =>
-        JSON.stringify((await sponsor.request("/api/v1/join-tokens")).body).split("createdAt").length > 2,
+        JSON.stringify((await sponsor.request("/api/v2/join-tokens")).body).split("createdAt").length > 2,
     );
     await sponsor.kill("SIGKILL");
     await revoke(first, node);
@@ -290,7 +290,7 @@ it("removes an admin only while more than half of the nodes respond", async () =
   const [first, second] = await startMesh(cleanup, 2);
   const [bob, eve] = [await addUser(first, "bob", ["admin"]), await addUser(first, "eve", ["admin"])];
   const remove = ({ id }: typeof bob) =>
-    first.send("POST", `/api/v1/users/${id}/remove`, { password: first.access.password });
+    first.send("POST", `/api/v2/users/${id}/remove`, { password: first.access.password });
   expect((await remove(bob)).status).toBe(204);
   await second.kill("SIGKILL");
   expect(await remove(eve)).toMatchObject({

@@ -48,7 +48,7 @@ describe.skipIf(skipWithout(capabilities.s3Servers))("an S3 target", () => {
   });
 
   it("is added only once, but accepts new credentials", async () => {
-    const path = `/api/v1/nodes/${await nodeOf(peer)}/backup-targets`;
+    const path = `/api/v2/nodes/${await nodeOf(peer)}/backup-targets`;
     const place = bucketAt(servers.rclone.host);
     const add = async (changes: Partial<TargetSettings>) => {
       const answer = await fetch(`${peer.url}${path}`, {
@@ -174,7 +174,7 @@ describe.skipIf(skipWithout(capabilities.s3Servers))("an S3 target", () => {
     it("is added even if its test takes longer than other requests may", async () => {
       // Reading the test file back takes over 8 seconds.
       const place = await proxied("client_max_body_size 0; limit_rate 520k;");
-      const path = `/api/v1/nodes/${await nodeOf(peer)}/backup-targets`;
+      const path = `/api/v2/nodes/${await nodeOf(peer)}/backup-targets`;
       const answer = await fetch(`${peer.url}${path}`, {
         method: "POST",
         headers: { ...bearer(peer.access), "content-type": "application/json" },

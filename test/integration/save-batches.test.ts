@@ -63,7 +63,7 @@ it("authorizes and audits each save by itself", async () => {
   });
   const { cookie } = await logIn(peer, await addUser(peer, "vera", ["fitter"]));
   const edit = { procedure: "devices.update", input: { name: "lamp", room: "Hall" } };
-  const answer = await fetch(`${peer.url}/api/v1/save-batches`, {
+  const answer = await fetch(`${peer.url}/api/v2/save-batches`, {
     method: "POST",
     headers: { cookie, "content-type": "application/json" },
     body: JSON.stringify({ saves: [relay("pump", 23), edit] }),

@@ -68,7 +68,7 @@ async function start(name: string, joinToken?: string): Promise<PeerProcess> {
 
 /** Everything that an admin can read from a peer, and the responses to anonymous requests. */
 async function answersOf(peer: PeerProcess): Promise<string> {
-  const { items } = (await peer.request("/api/v1/inventory")).body as Inventory;
+  const { items } = (await peer.request("/api/v2/inventory")).body as Inventory;
   const node = await nodeOf(peer);
   const texts: string[] = [];
   for (const { name, protocol } of items) {
@@ -88,7 +88,7 @@ async function answersOf(peer: PeerProcess): Promise<string> {
 /** Everything that comes over the event stream from now on. */
 function follow(peer: PeerProcess): { text: string } {
   const heard = { text: "" };
-  const socket = new WebSocket(`${peer.url.replace("http", "ws")}/api/v1/events`, {
+  const socket = new WebSocket(`${peer.url.replace("http", "ws")}/api/v2/events`, {
     headers: bearerOf(peer.access.apiToken),
   });
   socket.on("message", (data) => {
@@ -104,28 +104,28 @@ function follow(peer: PeerProcess): { text: string } {
 /** Sends secrets in the wrong places, as users do by mistake. */
 async function misplace(peer: PeerProcess, secret: string): Promise<void> {
   const ask = asStranger(peer);
-  await ask("/api/v1/session", json("POST", { userName: secret, password: "wrong-password" }));
-  await ask("/api/v1/session", json("POST", { userName: "admin", password: secret }));
-  await ask("/api/v1/session", json("POST", { [secret]: secret }));
-  await ask("/api/v1/session", {
+  await ask("/api/v2/session", json("POST", { userName: secret, password: "wrong-password" }));
+  await ask("/api/v2/session", json("POST", { userName: "admin", password: secret }));
+  await ask("/api/v2/session", json("POST", { [secret]: secret }));
+  await ask("/api/v2/session", {
     method: "POST",
     body: `{"password":"${secret}`,
     headers: json("POST", {}).headers,
   });
   // A secret that looks like an id cannot be told from one there.
   if (!/^[a-z0-9]{16}$/.test(secret)) {
-    await peer.send("POST", `/api/v1/api-tokens/${encodeURIComponent(secret)}/revoke`, { password: secret });
+    await peer.send("POST", `/api/v2/api-tokens/${encodeURIComponent(secret)}/revoke`, { password: secret });
   }
-  await peer.request(`/api/v1/events?type=${encodeURIComponent(secret)}`);
-  await peer.send("POST", "/api/v1/users", {
+  await peer.request(`/api/v2/events?type=${encodeURIComponent(secret)}`);
+  await peer.send("POST", "/api/v2/users", {
     name: secret,
     roles: [],
     newPassword: secret,
     // Not their own, or there would be a user of that name.
     password: "wrong-password",
   });
-  await peer.request("/api/v1/mesh", { headers: { authorization: `Bearer ${secret}x` } });
-  await peer.request("/api/v1/mesh", { headers: { cookie: `session-x=${secret}` } });
+  await peer.request("/api/v2/mesh", { headers: { authorization: `Bearer ${secret}x` } });
+  await peer.request("/api/v2/mesh", { headers: { cookie: `session-x=${secret}` } });
 }
 
 /**
@@ -158,7 +158,7 @@ async function useSecondFactor(
 ): Promise<void> {
   const post = async (path: string, body: object) => {
     const request = json("POST", body);
-    const answer = await peer.request(`/api/v1/session${path}`, {
+    const answer = await peer.request(`/api/v2/session${path}`, {
       ...request,
       headers: { ...request.headers, cookie },
     });
@@ -206,18 +206,18 @@ it("no secret appears in any log, event, document, file, metric or response", as
   const mona = await addUser(second, "mona", ["operator"]);
   const { cookie } = await waitFor("mona is known", () => logIn(third, mona), { everyMs: 500 });
   const apiToken = await makeApiToken(third, mona, { cookie });
-  const jwt = (await third.request("/api/v1/session/jwt", { method: "POST", headers: { cookie } }))
+  const jwt = (await third.request("/api/v2/session/jwt", { method: "POST", headers: { cookie } }))
     .body as Jwt;
   const newPassword = "another-long-password-of-mona";
   const change = json("PUT", { password: mona.password, newPassword });
-  const changed = await third.request("/api/v1/session/password", {
+  const changed = await third.request("/api/v2/session/password", {
     ...change,
     headers: { ...change.headers, cookie },
   });
   expect(changed.status).toBe(204);
   await useSecondFactor(third, { ...mona, password: newPassword }, cookie);
   const keys = generateKeyPairSync("ec", { namedCurve: "P-256" });
-  const issued = await first.send("POST", "/api/v1/client-certificates", {
+  const issued = await first.send("POST", "/api/v2/client-certificates", {
     userId: mona.id,
     name: "ci",
     request: buildRequest("ci", keys),
@@ -243,7 +243,7 @@ it("no secret appears in any log, event, document, file, metric or response", as
   keep("mona's JWT", jwt.token);
   keep("key of the client certificate", keys.privateKey.export({ format: "jwk" }).d);
   for (const { value } of [...secrets.values()]) await misplace(second, value);
-  await first.request("/api/v1/audit?node=" + (await nodeOf(second)));
+  await first.request("/api/v2/audit?node=" + (await nodeOf(second)));
   const ofPins = await usePins(first, second);
   const answers = [await answersOf(first), await answersOf(second), ofPins].join("\n");
   await revoke(first, await nodeOf(third));

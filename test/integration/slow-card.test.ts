@@ -65,7 +65,7 @@ describe.skipIf(process.platform !== "linux")("a node whose card has stopped fin
     for (let index = 1; index <= COMMANDS; index++) {
       await clientOf(other).call(setDevice, { name: "bell", value: index % 2 === 0 ? "on" : "off" });
       // Reading the log commits its events.
-      await slow.request("/api/v1/events?limit=1");
+      await slow.request("/api/v2/events?limit=1");
     }
     expect(await readingOf("bell")).toBe(1);
   });
@@ -86,7 +86,7 @@ describe.skipIf(process.platform !== "linux")("a node whose card has stopped fin
     "rules",
     "sessions",
   ])("answers a request for %s", async (path) => {
-    expect((await slow.request(`/api/v1/${path}`)).status).toBe(200);
+    expect((await slow.request(`/api/v2/${path}`)).status).toBe(200);
   });
 
   it("serves the web UI, which needs a free thread in the pool", async () => {

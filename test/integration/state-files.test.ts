@@ -39,12 +39,12 @@ async function startReceiver(): Promise<string> {
 }
 
 async function change(method: string, path: string, request: object): Promise<void> {
-  const { body, status } = await peer.send(method, `/api/v1/${path}`, request);
+  const { body, status } = await peer.send(method, `/api/v2/${path}`, request);
   expect(status, JSON.stringify(body)).toBeLessThan(300);
 }
 
 async function itemsOf(path: string): Promise<Record<string, unknown>[]> {
-  const { body, status } = await peer.request(`/api/v1/${path}`);
+  const { body, status } = await peer.request(`/api/v2/${path}`);
   expect(status, JSON.stringify(body)).toBe(200);
   return (body as { items: Record<string, unknown>[] }).items;
 }

@@ -92,7 +92,7 @@ beforeAll(async () => {
   // Also certifies the nodes that have come with a token.
   await logIn(first, access);
   await waitFor("the victim serves a certificate of its own authority", async () => {
-    const { items } = (await victim.request("/api/v1/certificates")).body as CertificateList;
+    const { items } = (await victim.request("/api/v2/certificates")).body as CertificateList;
     return items.some(({ kind, renewsAt }) => kind === "leaf" && renewsAt !== null);
   });
   await doomed.kill("SIGKILL");
@@ -230,8 +230,8 @@ describe("a thief with the card of a node cannot", () => {
   });
 
   claim("make a user, change a role, or make a token for a user", async () => {
-    const before = await listed("/api/v1/users");
-    const rolesBefore = await listed("/api/v1/roles");
+    const before = await listed("/api/v2/users");
+    const rolesBefore = await listed("/api/v2/roles");
     const user = card.trust.view.users.get(mona.id);
     const credential = card.trust.view.credentials.get(adminId);
     if (user === undefined || credential === undefined) throw new Error("They are in every member's trust");
@@ -280,9 +280,9 @@ describe("a thief with the card of a node cannot", () => {
         ...life,
       }),
     ]);
-    expect(await listed("/api/v1/users")).toEqual(before);
-    expect(await listed("/api/v1/roles")).toEqual(rolesBefore);
-    expect(await onBoth("/api/v1/mesh", bearerOf(formatApiToken(token)))).toEqual([401, 401]);
+    expect(await listed("/api/v2/users")).toEqual(before);
+    expect(await listed("/api/v2/roles")).toEqual(rolesBefore);
+    expect(await onBoth("/api/v2/mesh", bearerOf(formatApiToken(token)))).toEqual([401, 401]);
     // The passwords are unchanged.
     await logIn(first, first.access);
     await logIn(second, mona);
@@ -312,13 +312,13 @@ describe("a thief with the card of a node cannot", () => {
       ...storedDelegations(card).map((text) => makeJwt({ ...session, delegation: text }, life)),
     ];
     for (const { token } of forged) {
-      expect(await onBoth("/api/v1/mesh", bearerOf(token))).toEqual([401, 401]);
+      expect(await onBoth("/api/v2/mesh", bearerOf(token))).toEqual([401, 401]);
     }
     // A genuine one, by contrast, works everywhere.
     const own = await logIn(first, first.access);
-    const made = await first.request("/api/v1/session/jwt", { method: "POST", headers: own });
+    const made = await first.request("/api/v2/session/jwt", { method: "POST", headers: own });
     const { token } = made.body as Jwt;
-    expect(await onBoth("/api/v1/mesh", bearerOf(token))).toEqual([200, 200]);
+    expect(await onBoth("/api/v2/mesh", bearerOf(token))).toEqual([200, 200]);
   });
 
   claim("log in as anybody, or use a session, from what is on the disk", async () => {
@@ -343,7 +343,7 @@ describe("a thief with the card of a node cannot", () => {
     for (const credential of card.trust.view.credentials.values()) {
       for (const password of [credential.verifier, credential.sealedSeed, credential.salt]) {
         const login = json("POST", { userName: mona.userName, password });
-        expect((await asStranger(running)("/api/v1/session", login)).status).not.toBe(200);
+        expect((await asStranger(running)("/api/v2/session", login)).status).not.toBe(200);
       }
     }
     // With the node's own key the thief can sign as the node, but has no proof of any user who had logged in on it.
@@ -352,9 +352,9 @@ describe("a thief with the card of a node cannot", () => {
       const source = { via: "session", userId: mona.id, sessionId: "s", nodeKey: card.nodeKey } as const;
       const life = { meshId: card.trust.meshId, node: card.node, nowMs, endsAtMs: nowMs + DAY_MS };
       const { token } = makeJwt({ ...source, delegation }, life);
-      expect(await onBoth("/api/v1/mesh", bearerOf(token)), "a stored delegation").toEqual([401, 401]);
+      expect(await onBoth("/api/v2/mesh", bearerOf(token)), "a stored delegation").toEqual([401, 401]);
     }
-    const status = (await asStranger(running)("/api/v1/session")).body as SessionStatus;
+    const status = (await asStranger(running)("/api/v2/session")).body as SessionStatus;
     expect(status.principal).toBeNull();
     await running.kill("SIGKILL");
   });

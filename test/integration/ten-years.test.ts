@@ -130,7 +130,7 @@ describe.skipIf(skipWithout(capabilities.fakeTime))("a mesh that was set up with
 async function addDoorbell(send: Send, buttonNode: string, bellNode: string): Promise<void> {
   await send("POST", "devices", { name: "button", node: buttonNode, kind: "switch", virtual: true });
   await send("POST", "devices", { name: "bell", node: bellNode, kind: "switch", virtual: true });
-  const program = `fetch(process.env.PICTL_URL + "/api/v1/devices/bell/state", { method: "POST", body: '{"value":"on"}',
+  const program = `fetch(process.env.PICTL_URL + "/api/v2/devices/bell/state", { method: "POST", body: '{"value":"on"}',
     headers: { authorization: "Bearer " + process.env.PICTL_TOKEN, "content-type": "application/json" } })`;
   await send("POST", "jobs", {
     name: "ring",

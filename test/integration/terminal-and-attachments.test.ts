@@ -40,7 +40,7 @@ describe.skipIf(skipWithout(capabilities.pseudoTerminal))("on another node", () 
   });
 
   const auditOf = async (peer: PeerProcess) =>
-    JSON.stringify((await peer.request("/api/v1/audit?limit=200")).body);
+    JSON.stringify((await peer.request("/api/v2/audit?limit=200")).body);
 
   /** The logs, API responses and files of both peers that contain a text, in any encoding. */
   async function placesWith(text: string): Promise<string[]> {
@@ -48,7 +48,7 @@ describe.skipIf(skipWithout(capabilities.pseudoTerminal))("on another node", () 
     for (const peer of [a, b]) {
       places.set(`log of ${peer.name}`, Buffer.from(peer.log));
       places.set(`audit log of ${peer.name}`, Buffer.from(await auditOf(peer)));
-      places.set(`jobs of ${peer.name}`, Buffer.from(JSON.stringify(await peer.request("/api/v1/jobs"))));
+      places.set(`jobs of ${peer.name}`, Buffer.from(JSON.stringify(await peer.request("/api/v2/jobs"))));
       // A running peer deletes temporary files, and directories too, which fails the listing.
       const list = () => readdir(peer.dataDirectory, { recursive: true, withFileTypes: true });
       for (const entry of await waitFor(`a list of the files of ${peer.name}`, list)) {
@@ -122,7 +122,7 @@ describe.skipIf(skipWithout(capabilities.pseudoTerminal))("on another node", () 
 
     await expect.poll(() => auditOf(a)).toContain("terminals.open");
     await expect.poll(() => auditOf(b)).toContain("terminals.start");
-    const events = async () => JSON.stringify((await a.request("/api/v1/events?limit=100")).body);
+    const events = async () => JSON.stringify((await a.request("/api/v2/events?limit=100")).body);
     await expect.poll(events).toContain("jobs.terminal.closed");
     // Without systemd, the screen is in a file until the terminal has been removed.
     expect((await placesWith(typed)).filter((place) => !/terminal-\w+\/output/.test(place))).toEqual([]);

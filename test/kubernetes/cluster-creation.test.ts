@@ -72,7 +72,7 @@ manifests: [notes.yaml]`;
     }));
     const files = { "notes.yaml": objects.map((object) => JSON.stringify(object)).join("\n---\n") };
     writeFileSync(laptop.path("/root/template.json"), JSON.stringify({ source, files }));
-    return curl("--json", "@/root/template.json", `https://pi-b.local:${PORT}/api/v1/cluster-templates`);
+    return curl("--json", "@/root/template.json", `https://pi-b.local:${PORT}/api/v2/cluster-templates`);
   };
 
   const kubectlGet = async (path: string, ...what: readonly string[]) => {
@@ -121,7 +121,7 @@ manifests: [notes.yaml]`;
       const sha256 = createHash("sha256")
         .update(readFileSync(join(release, name)))
         .digest("hex");
-      const url = `https://pi-b.local:${PORT}/api/v1/k3s-releases/${K3S_VERSION}/${name}?sha256=${sha256}`;
+      const url = `https://pi-b.local:${PORT}/api/v2/k3s-releases/${K3S_VERSION}/${name}?sha256=${sha256}`;
       await curl("--upload-file", `/root/${name}`, url);
     }
   });
@@ -141,7 +141,7 @@ manifests: [notes.yaml]`;
 
   it("are reachable with kubectl from the laptop, by every name and address", async () => {
     for (const via of ["pi-a.local", "pi-b", one.host.address, undefined]) {
-      const url = `https://pi-b.local:${PORT}/api/v1/clusters/home/kubeconfig`;
+      const url = `https://pi-b.local:${PORT}/api/v2/clusters/home/kubeconfig`;
       const text = await curl(via === undefined ? url : `${url}?via=${via}`);
       writeFileSync(laptop.path("/root/home.yaml"), text);
       const nodes = await laptop.run([

@@ -71,7 +71,7 @@ export function describeCalls(clusters: () => TwoClusters): void {
     it("reach a service in another cluster from a pod, if its may_call allows that", async () => {
       await callFromPod("/api/class/callee/0/invokes/echo", /^200 from a pod$/);
       await callFromPod("/api/class/hello/0/invokes/web", /^403 .*may not call hello/);
-      await callFromPod("/api/v1/deployments", /^401 /);
+      await callFromPod("/api/v2/deployments", /^401 /);
     });
 
     it("fail once the deployments are deleted", async () => {

@@ -115,9 +115,9 @@ async function showWaitingPod({ mesh, page }: Scene): Promise<void> {
 
 async function hideOtherNamespaces({ agent }: Scene): Promise<void> {
   const rules = [{ verbs: ["list"], resources: ["gpio"], namespaces: ["garden"] }];
-  await agent.send("PUT", "/api/v1/roles/gardener", { rules, password: agent.access.password });
+  await agent.send("PUT", "/api/v2/roles/gardener", { rules, password: agent.access.password });
   const { cookie } = await logIn(agent, await addUser(agent, "mona", ["gardener"]));
-  const ask = (query = "") => agent.request(`/api/v1/clusters/home/pins${query}`, { headers: { cookie } });
+  const ask = (query = "") => agent.request(`/api/v2/clusters/home/pins${query}`, { headers: { cookie } });
   // The server checks the user again, so it must have heard of her and her role.
   await expect.poll(async () => (await ask()).body).toEqual({ items: [], total: 0, quotas: [] });
   expect((await ask("?namespace=default")).status).toBe(403);

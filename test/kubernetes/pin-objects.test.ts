@@ -253,7 +253,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("pin objects on a server a
 
     it("reports the deletion of its namespace, and works again once that has finished", async () => {
       const health = async () => ({
-        cluster: (await agent.request("/api/v1/clusters/home")).body as ClusterView,
+        cluster: (await agent.request("/api/v2/clusters/home")).body as ClusterView,
         failed: ((await server.request("/readyz")).body as Health).checks.filter(
           ({ name }) => name === "pins-controller",
         ),

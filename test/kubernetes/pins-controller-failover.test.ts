@@ -48,7 +48,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("the pins controller on th
     peers[peers.indexOf(peer)] = again;
     const isReady = async () => {
       await via(again).kubectl("get", "--raw=/readyz");
-      return ((await again.request("/api/v1/clusters/home")).body as ClusterView).state === "ready";
+      return ((await again.request("/api/v2/clusters/home")).body as ClusterView).state === "ready";
     };
     await waitFor(`${peer.name} is back`, isReady, { ...PATIENCE, withinMs: 180_000 });
   }

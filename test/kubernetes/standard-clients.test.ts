@@ -64,7 +64,7 @@ describe.skipIf(needs.some((each) => skipWithout(each)))("the default kubeconfig
 
   it("has no proxy, like the API's and one with --no-failover", async () => {
     const headers = { authorization: `Bearer ${peer.access.apiToken}` };
-    const ofApi = await (await fetch(`${peer.url}/api/v1/clusters/home/kubeconfig`, { headers })).text();
+    const ofApi = await (await fetch(`${peer.url}/api/v2/clusters/home/kubeconfig`, { headers })).text();
     expect([await download(), await download("--no-failover")]).toEqual([ofApi.trim(), ofApi.trim()]);
     expect(ofApi).not.toContain("proxy-url");
   });

@@ -20,7 +20,7 @@ export async function logIn(
   headers: Readonly<Record<string, string>> = {},
 ): Promise<{ readonly cookie: string }> {
   const request = json("POST", { userName, password });
-  const answer = await asStranger(peer)("/api/v1/session", {
+  const answer = await asStranger(peer)("/api/v2/session", {
     ...request,
     headers: { ...request.headers, ...headers },
   });
@@ -36,7 +36,7 @@ export async function addUser(
 ): Promise<Person> {
   const person = { userName, password: `${userName}-has-a-long-password` };
   const body = { name: userName, roles, newPassword: person.password, password: peer.access.password };
-  const answer = await peer.send("POST", "/api/v1/users", body);
+  const answer = await peer.send("POST", "/api/v2/users", body);
   expectStatus(answer, 201, "add a user");
   return { ...person, id: (answer.body as { id: string }).id };
 }
@@ -48,7 +48,7 @@ export async function makeApiToken(
   headers: Readonly<Record<string, string>>,
 ): Promise<string> {
   const request = json("POST", { name: "test", expiresInDays: 1, password });
-  const answer = await peer.request("/api/v1/api-tokens", {
+  const answer = await peer.request("/api/v2/api-tokens", {
     ...request,
     headers: { ...request.headers, ...headers },
   });
@@ -62,14 +62,14 @@ export async function makeJoinToken(
   limits: { readonly uses?: number; readonly expiresInHours?: number } = {},
 ): Promise<{ readonly id: string; readonly token: string }> {
   const body = { uses: 1, expiresInHours: 1, ...limits, password: peer.access.password };
-  const answer = await peer.send("POST", "/api/v1/join-tokens", body);
+  const answer = await peer.send("POST", "/api/v2/join-tokens", body);
   expectStatus(answer, 201, "make a join token");
   return answer.body as { id: string; token: string };
 }
 
 /** Makes a member look up an unclaimed peer, without multicast. @returns its peer id */
 export async function findPending(member: PeerProcess, pending: PeerProcess): Promise<string> {
-  const answer = await member.send("POST", "/api/v1/pending-nodes", { address: pending.meshAddress });
+  const answer = await member.send("POST", "/api/v2/pending-nodes", { address: pending.meshAddress });
   expectStatus(answer, 200, "look for a pending node");
   return (answer.body as { id: string }).id;
 }
@@ -84,13 +84,13 @@ export async function approve(
   const code = options.code ?? (await setupCodeIn(pending.dataDirectory));
   const name = options.name === undefined ? {} : { name: options.name };
   const body = { code, ...name, password: member.access.password };
-  return member.send("POST", `/api/v1/pending-nodes/${id}/approve`, body);
+  return member.send("POST", `/api/v2/pending-nodes/${id}/approve`, body);
 }
 
 /** Revokes a node permanently. */
 export async function revoke(member: PeerProcess, node: string): Promise<void> {
   const body = { reason: "stolen", password: member.access.password };
-  expectStatus(await member.send("POST", `/api/v1/nodes/${node}/revoke`, body), 204, "revoke");
+  expectStatus(await member.send("POST", `/api/v2/nodes/${node}/revoke`, body), 204, "revoke");
 }
 
 /** Sends requests without credentials. */
@@ -103,7 +103,7 @@ export function asStranger(peer: PeerProcess): AskApi {
 export async function statusWith(
   peer: PeerProcess,
   headers: Readonly<Record<string, string>>,
-  path = "/api/v1/mesh",
+  path = "/api/v2/mesh",
 ): Promise<number> {
   return (await peer.request(path, { headers })).status;
 }

@@ -139,7 +139,7 @@ export async function allAlive(peers: readonly BundledPeer[], access: MeshAccess
     async () => {
       const totals = await Promise.all(
         peers.map(async ({ url }) => {
-          const page = await askAt(url)("/api/v1/nodes?state=alive", { headers: bearer(access) });
+          const page = await askAt(url)("/api/v2/nodes?state=alive", { headers: bearer(access) });
           return (page.body as { total: number }).total;
         }),
       );

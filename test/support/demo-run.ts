@@ -58,12 +58,12 @@ export class DemoRun {
     return /^Data: +(\S+)/m.exec(this.output)?.[1] ?? "";
   }
 
-  /** Sends a GET to pi-a as the admin, or a POST if there is a body. @param path below `/api/v1/` */
+  /** Sends a GET to pi-a as the admin, or a POST if there is a body. @param path below `/api/v2/` */
   async api(path: string, body?: object): Promise<ApiAnswer> {
     const [url = ""] = await this.ready();
     const authorization = `Bearer ${readFileSync(join(this.directory, "api-token"), "utf8")}`;
     const headers = { authorization, "content-type": "application/json" };
-    return askAt(url)(`/api/v1/${path}`, {
+    return askAt(url)(`/api/v2/${path}`, {
       headers,
       ...(body && { method: "POST", body: JSON.stringify(body) }),
     });

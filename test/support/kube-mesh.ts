@@ -54,9 +54,9 @@ export async function startKubeMesh(
   for (const { dataDirectory } of peers) prepareForStandIn(dataDirectory, REAL_CONTROL_PLANE);
   const found = (await first.nodes()).toSorted((a, b) => (a.name < b.name ? -1 : 1));
   const nodes = found.map(({ id }, index) => ({ node: id, role: index < servers ? "server" : "agent" }));
-  const created = await first.send("POST", "/api/v1/clusters", { id: CLUSTER, nodes });
+  const created = await first.send("POST", "/api/v2/clusters", { id: CLUSTER, nodes });
   const { operation } = created.body as ClusterChange;
-  const read = async () => (await first.request(`/api/v1/operations/${operation.id}`)).body as OperationView;
+  const read = async () => (await first.request(`/api/v2/operations/${operation.id}`)).body as OperationView;
   const { problem, state } = await endOf(read, 300_000);
   if (state !== "done") throw new Error(`The cluster was not made: ${JSON.stringify(problem)}`);
 

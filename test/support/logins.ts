@@ -35,10 +35,10 @@ export async function logInWithCertificate(peer: PeerProcess, userId: string): P
 export async function logInWithOidc(peer: PeerProcess, userId: string): Promise<Login> {
   const { id } = (await confirmed(peer, "oidc-providers/trust")) as { readonly id: string };
   const link = { oidcSubject: userId, password: peer.access.password };
-  expect(await peer.send("PUT", `/api/v1/users/${userId}`, link)).toMatchObject({ status: 200 });
+  expect(await peer.send("PUT", `/api/v2/users/${userId}`, link)).toMatchObject({ status: 200 });
   // The provider was started before the peer had a port, so it knows only this redirect URI.
   const { host } = new URL(CALLBACK_URL);
-  const begun = await askWith(peer.url, {}, { host })("/api/v1/oidc/login");
+  const begun = await askWith(peer.url, {}, { host })("/api/v2/oidc/login");
   const { pathname, search } = new URL(await goThere(begun.headers["location"] ?? "", userId));
   const completed = await askWith(
     peer.url,
@@ -52,7 +52,7 @@ export async function logInWithOidc(peer: PeerProcess, userId: string): Promise<
 }
 
 async function confirmed(peer: PeerProcess, path: string, body: object = {}): Promise<unknown> {
-  const answer = await peer.send("POST", `/api/v1/${path}`, { ...body, password: peer.access.password });
+  const answer = await peer.send("POST", `/api/v2/${path}`, { ...body, password: peer.access.password });
   expect(answer.status, JSON.stringify(answer.body)).toBeLessThan(300);
   return answer.body;
 }

@@ -213,7 +213,7 @@ export class PeerProcess {
   }
 
   async session(): Promise<SessionStatus> {
-    return (await this.request("/api/v1/session")).body as SessionStatus;
+    return (await this.request("/api/v2/session")).body as SessionStatus;
   }
 
   /** Sends JSON. */
@@ -223,13 +223,13 @@ export class PeerProcess {
   }
 
   async nodes(): Promise<NodeView[]> {
-    const { status, body } = await this.request("/api/v1/nodes?limit=500");
+    const { status, body } = await this.request("/api/v2/nodes?limit=500");
     if (status !== 200) throw new Error(`${this.name} does not list its nodes: ${JSON.stringify(body)}`);
     return (body as NodePage).items;
   }
 
   async mesh(): Promise<MeshView> {
-    return (await this.request("/api/v1/mesh")).body as MeshView;
+    return (await this.request("/api/v2/mesh")).body as MeshView;
   }
 
   /** This peer's membership state for the named node. */

@@ -27,7 +27,7 @@ export function sendWith(peer: PeerProcess, login: Readonly<Record<string, strin
     const request =
       body instanceof Uint8Array ? { body: Buffer.from(body), headers: {} } : json(method, body);
     const headers = { ...(body && request.headers), ...login };
-    const response = await fetch(`${peer.url}/api/v1/${path}`, { ...request, method, headers });
+    const response = await fetch(`${peer.url}/api/v2/${path}`, { ...request, method, headers });
     const text = await response.text();
     if (!response.ok) throw new Error(`${method} ${path}: ${response.status} ${text}`);
     return response.headers.get("content-type")?.includes("json") === true

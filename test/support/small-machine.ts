@@ -45,7 +45,7 @@ export async function launchPeer(
 export async function backUpDuringLogin(peer: PeerProcess): Promise<BackupList["items"][number]> {
   const post = async (path: string, request: object) => {
     // Not `peer.send`, because the recovery kit is not JSON.
-    const answer = await fetch(`${peer.url}/api/v1/${path}`, {
+    const answer = await fetch(`${peer.url}/api/v2/${path}`, {
       method: "POST",
       headers: { ...bearer(peer.access), "content-type": "application/json" },
       body: JSON.stringify(request),
@@ -59,7 +59,7 @@ export async function backUpDuringLogin(peer: PeerProcess): Promise<BackupList["
   const [made] = await Promise.all([post("backups", {}), post("session", { userName, password })]);
   const { id } = JSON.parse(made) as { id: string };
   return waitFor("the trial restore has ended", async () => {
-    const { items } = (await peer.request("/api/v1/backups")).body as BackupList;
+    const { items } = (await peer.request("/api/v2/backups")).body as BackupList;
     return items.find((backup) => backup.id === id && backup.trial.state !== "running");
   });
 }

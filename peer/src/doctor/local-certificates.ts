@@ -26,7 +26,7 @@ export async function checkLocalCertificates(
 
 async function askPeer(node: NodeId): Promise<OwnCertificateView[]> {
   const answer = await askLocalPeer({
-    path: `/api/v1/nodes/${node}/certificates`,
+    path: `/api/v2/nodes/${node}/certificates`,
     unreachable: (reason) => `Could not ask the running peer (${reason}). Use sudo, or: pictl doctor NODE`,
   });
   return listOwnCertificates.output.parse(answer).items;

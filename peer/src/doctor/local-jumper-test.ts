@@ -35,7 +35,7 @@ export async function testDirectly(config: Config, board: Board, jumper: Jumper)
 /** Runs the test through the running peer, which knows which pins are reserved. @throws MeshError */
 export async function testThroughPeer(node: NodeId, jumper: Jumper): Promise<readonly Check[]> {
   const answer = await askLocalPeer({
-    path: `/api/v1/nodes/${node}/pin-test`,
+    path: `/api/v2/nodes/${node}/pin-test`,
     body: jumper,
     unreachable: (reason) =>
       `The running peer owns the pins, but is unreachable (${reason}). Use sudo, or: pictl doctor NODE --jumper PIN,PIN`,

@@ -108,7 +108,7 @@ async function checkLocalGuard(session: SessionStatus | undefined): Promise<read
     if (session === undefined) return [await checkGuardWithoutPeer(localAccess())];
     if (session.state !== "member") return skipped("This node is not set up yet.");
     const answer = await askLocalPeer({
-      path: `/api/v1/nodes/${session.node}/doctor`,
+      path: `/api/v2/nodes/${session.node}/doctor`,
       unreachable: (reason) => `Could not ask the running peer (${reason}). Use sudo, or: pictl doctor NODE`,
     });
     return diagnoseNode.output

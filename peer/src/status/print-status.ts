@@ -46,7 +46,7 @@ async function findStatus(config: Config): Promise<PeerStatus> {
 
 /** @returns undefined if no peer answers on this machine */
 export function askSession(config: Config): Promise<SessionStatus | undefined> {
-  return ask(config, "/api/v1/session", sessionStatusSchema);
+  return ask(config, "/api/v2/session", sessionStatusSchema);
 }
 
 function ownHost({ listen: [address = ""] }: Config): string {

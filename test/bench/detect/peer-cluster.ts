@@ -58,7 +58,7 @@ export class PeerCluster extends Cluster {
         if (!peer.running) throw new Error(`${name} ended:\n${peer.output}`);
         if (url === undefined || meshAddress === undefined)
           throw new Error(`${name} is starting:\n${peer.output}`);
-        const session = await askAt(url)("/api/v1/session");
+        const session = await askAt(url)("/api/v2/session");
         const { node, state } = session.body as { node: string; state: string };
         return { node, state, url, meshAddress };
       },

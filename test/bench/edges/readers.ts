@@ -26,7 +26,7 @@ export interface Target {
 
 export function restReader(target: Target): PinReader {
   return {
-    read: httpsReader(target, `/api/v1/gpio/${target.reservation}`, {}),
+    read: httpsReader(target, `/api/v2/pins/${target.reservation}`, {}),
     isValid: (response) => response.includes('"level":"high"'),
   };
 }

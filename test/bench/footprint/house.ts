@@ -29,7 +29,7 @@ await withCleanup(async (cleanup) => {
   copyFileSync(process.execPath, launchedNode);
   const peer = await peers.start(place, { launchedNode });
   const client = createClient({ baseUrl: peer.url, credentials: { bearer: access.apiToken } });
-  const { node } = (await askAt(peer.url)("/api/v1/session")).body as { readonly node: NodeId };
+  const { node } = (await askAt(peer.url)("/api/v2/session")).body as { readonly node: NodeId };
   const { alerts } = await installHouse(cleanup, client, [node]);
 
   const configuration = { history: {}, automation: RULES.map(({ name }) => automation(name)) };

@@ -34,7 +34,7 @@ export async function countFalseTrips(cleanup: Cleanup, bundle: string, minutes:
 
   const endMs = performance.now() + minutes * 60_000;
   for (let count = 0; performance.now() < endMs; count++) {
-    await Promise.all([peer.request(`/api/v1/${PATHS[count % PATHS.length]}`), sleep(1_000)]);
+    await Promise.all([peer.request(`/api/v2/${PATHS[count % PATHS.length]}`), sleep(1_000)]);
     // A trip ends the command.
     if (heater.edges.at(-1)?.isHigh === false) await heater.switchOn();
   }

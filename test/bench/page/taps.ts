@@ -59,7 +59,7 @@ export async function growHouse({ server }: House, total: number): Promise<void>
 
 async function addDevice(peer: PeerProcess, device: Readonly<Record<string, unknown>>): Promise<void> {
   await waitFor("the node's rate limit allows another device", async () => {
-    const { body, status } = await peer.send("POST", "/api/v1/devices", device);
+    const { body, status } = await peer.send("POST", "/api/v2/devices", device);
     if (status !== 201 && status !== 429)
       throw new Error(`Could not add ${JSON.stringify(device)}: ${JSON.stringify(body)}`);
     return status === 201;

@@ -17,7 +17,7 @@ import type { Turn } from "./workload.ts";
 
 const TIMEOUT_MS = 20_000;
 const STREAM_MS = 10_000;
-const SESSION = "/api/v1/session";
+const SESSION = "/api/v2/session";
 const LISTS = [
   "nodes",
   "gpio",
@@ -47,7 +47,7 @@ export async function browse({ anyMember, mesh, number }: Turn): Promise<void> {
     const { password, userName } = mesh.access;
     const login = { ":method": "POST", ":path": SESSION, "content-type": "application/json" };
     const { cookie } = await request(connection, login, JSON.stringify({ userName, password }));
-    await Promise.all(LISTS.map((list) => request(connection, { ":path": `/api/v1/${list}`, cookie })));
+    await Promise.all(LISTS.map((list) => request(connection, { ":path": `/api/v2/${list}`, cookie })));
     if (number % 5 > 0) await request(connection, { ":method": "DELETE", ":path": SESSION, cookie });
   } finally {
     if (number % 3 === 0) connection.destroy();

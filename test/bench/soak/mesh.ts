@@ -67,7 +67,7 @@ export async function startSoakMesh(cleanup: Cleanup, logDirectory: string): Pro
     const inspectorPort = await freePort();
     const env = { NODE_OPTIONS: `--inspect=127.0.0.1:${inspectorPort}` };
     const peer = await start(peers, place, { launchedNode: node, env });
-    const { node: id } = (await askAt(peer.url)("/api/v1/session")).body as { readonly node: NodeId };
+    const { node: id } = (await askAt(peer.url)("/api/v2/session")).body as { readonly node: NodeId };
     const client = createClient({ baseUrl: peer.url, credentials: { bearer: access.apiToken } });
     members.push({ ...place, ...peer, id, client, inspectorPort });
   }

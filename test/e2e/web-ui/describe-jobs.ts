@@ -65,7 +65,7 @@ export function describeJobsPage(ui: () => OneNodeUi): void {
       await button("Resume").waitFor();
       await page.getByRole("link", { name: "All jobs" }).click();
       await page.getByRole("row", { name: /^nightly paused/ }).waitFor();
-      await peer.send("POST", "/api/v1/jobs", { command: ["false"], placement: { kind: "all" } });
+      await peer.send("POST", "/api/v2/jobs", { command: ["false"], placement: { kind: "all" } });
       await page.getByRole("row", { name: /^false failed pi-a: exited with code 1/ }).waitFor();
       await expectFits(page, "jobs");
       await expectAccessible(page, "jobs");

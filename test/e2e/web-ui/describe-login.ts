@@ -15,7 +15,7 @@ export function describeLoginPage(ui: () => OneNodeUi): void {
 
     it("leads to the approval of a terminal's login", async () => {
       const { browser, peer } = ui();
-      const ask = (request: object) => peer.send("POST", "/api/v1/terminal-logins", request);
+      const ask = (request: object) => peer.send("POST", "/api/v2/terminal-logins", request);
       const { body } = await ask({ name: "pictl on laptop", publicKey: "A".repeat(43), expiresInDays: 30 });
       const { code, id } = body as NewTerminalLogin;
       const { page, complaints } = await openPage(
@@ -32,7 +32,7 @@ export function describeLoginPage(ui: () => OneNodeUi): void {
       await dialog.getByRole("textbox", { name: "Your password" }).fill(peer.access.password);
       await dialog.getByRole("button", { name: "Log in", exact: true }).click();
       await dialog.getByText("You can return to the terminal").waitFor();
-      const { body: state } = await peer.request(`/api/v1/terminal-logins/${id}`);
+      const { body: state } = await peer.request(`/api/v2/terminal-logins/${id}`);
       expect(state).toMatchObject({ token: { userName: peer.access.userName } });
       expect(complaints).toEqual([]);
     });

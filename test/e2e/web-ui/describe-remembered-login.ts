@@ -37,7 +37,7 @@ export function describeRememberedLogin(ui: () => TwoNodeUi): void {
       await later.getByText("You are logged out.").waitFor();
       const cookie = kept.map(({ name, value }) => `${name}=${value}`).join("; ");
       expect(
-        await restarted.request("/api/v1/nodes", { headers: { cookie, "x-page-key": pageKey } }),
+        await restarted.request("/api/v2/nodes", { headers: { cookie, "x-page-key": pageKey } }),
       ).toMatchObject({
         status: 401,
       });

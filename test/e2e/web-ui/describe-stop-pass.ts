@@ -16,7 +16,7 @@ async function openWithPass(cleanup: Cleanup, browser: Browser, peer: PeerProces
 }
 
 async function clearStops(peer: PeerProcess): Promise<void> {
-  expect(await peer.request("/api/v1/gpio-stops", { method: "DELETE" })).toMatchObject({
+  expect(await peer.request("/api/v2/pin-stops", { method: "DELETE" })).toMatchObject({
     body: { mesh: [] },
   });
 }
@@ -38,13 +38,13 @@ export function describeStopPass(ui: () => TwoNodeUi): void {
         async ([url, bearer]) => {
           const headers = { authorization: bearer ?? "", "content-type": "application/json" };
           const init = { method: "POST", headers, body: '{"reason":"smoke"}', credentials: "omit" } as const;
-          return (await fetch(`${url}/api/v1/gpio-stops`, init)).status;
+          return (await fetch(`${url}/api/v2/pin-stops`, init)).status;
         },
         [elsewhere, authorization],
       );
       expect(stopped).toBe(200);
       expect((await clientOf(peer).gpio.stops()).mesh).toMatchObject([{ reason: "smoke" }]);
-      for (const path of ["/api/v1/nodes", "/api/v1/gpio-stops", "/api/v1/sessions"]) {
+      for (const path of ["/api/v2/nodes", "/api/v2/pin-stops", "/api/v2/sessions"]) {
         const refused = await fetch(peer.url + path, { headers: { authorization } });
         expect([path, refused.status]).toEqual([path, 403]);
       }

@@ -26,7 +26,7 @@ export function describeLocksFlagsAndTerminal(ui: () => OneNodeUi): void {
     it("revokes a lock", async () => {
       // The first request in a mesh may be refused while the voters are chosen.
       const acquire = () =>
-        peer.send("POST", "/api/v1/locks/pump/acquire", { ttlMs: 300_000, waitMs: 2_000 });
+        peer.send("POST", "/api/v2/locks/pump/acquire", { ttlMs: 300_000, waitMs: 2_000 });
       await expect.poll(acquire).toMatchObject({ status: 200 });
       await page.goto(`${peer.url}/locks`);
       await button("Revoke… pump").click();

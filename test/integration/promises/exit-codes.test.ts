@@ -27,7 +27,7 @@ beforeAll(async () => {
 /** A login that may only list the nodes, so that commands get past the lookup of a node's name. */
 async function weakLogin(name: string): Promise<Place> {
   const scope = [{ verbs: ["list"], resources: ["nodes"] }];
-  const { body } = await peer.send("POST", "/api/v1/api-tokens", {
+  const { body } = await peer.send("POST", "/api/v2/api-tokens", {
     name,
     scope,
     expiresInDays: 1,

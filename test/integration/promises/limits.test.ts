@@ -64,7 +64,7 @@ beforeAll(async () => {
   };
   const post: TrialMesh["post"] = async (path, body) => {
     const headers = { authorization: `Bearer ${apiToken}`, "content-type": "application/json" };
-    const response = await fetch(`${peer.url}/api/v1/${path}`, { method: "POST", headers, body });
+    const response = await fetch(`${peer.url}/api/v2/${path}`, { method: "POST", headers, body });
     const answer = await response.text();
     if (!response.ok) throw new Error(answer);
   };

@@ -7,7 +7,7 @@ import type { PeerProcess } from "../../support/peer-process.ts";
 import type { SharedMesh } from "./shared.ts";
 
 async function upload(peer: PeerProcess, content: Buffer): Promise<{ status: number; body: unknown }> {
-  const answer = await fetch(`${peer.url}/api/v1/k3s-releases/v1.37.2+k3s1/k3s-arm64`, {
+  const answer = await fetch(`${peer.url}/api/v2/k3s-releases/v1.37.2+k3s1/k3s-arm64`, {
     method: "PUT",
     headers: { authorization: `Bearer ${peer.access.apiToken}` },
     body: content,

@@ -158,7 +158,7 @@ async function operate(home: PeerProcess): Promise<string> {
 
 /** What the meter's daily history adds up to. */
 export async function consumptionAt(peer: PeerProcess): Promise<number> {
-  const { body } = await peer.request("/api/v1/devices/water/history?range=month&step=1d");
+  const { body } = await peer.request("/api/v2/devices/water/history?range=month&step=1d");
   const { channels = [] } = body as { channels?: { increase?: (number | null)[] }[] };
   return channels
     .flatMap(({ increase = [] }) => increase)

@@ -87,7 +87,7 @@ export function grpcurlClient(target: Target): GrpcClient {
 /** Downloads the peer's .proto files, and generates Python's stubs from them and from those of health and reflection. */
 export async function generatePython({ directory, peer }: Omit<Target, "login">): Promise<void> {
   const get = (path: string) =>
-    fetch(`${peer.url}/api/v1/protos${path}`, {
+    fetch(`${peer.url}/api/v2/protos${path}`, {
       headers: { authorization: `Bearer ${peer.access.apiToken}` },
     });
   const { items } = (await (await get("")).json()) as { items: string[] };

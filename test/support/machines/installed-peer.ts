@@ -38,7 +38,7 @@ export function askItself({ host }: Machine): AskApi {
   return (path, request) => host.fetchJson(`http://127.0.0.1:${PORT}${path}`, request);
 }
 
-/** Requests a path below `/api/v1/` as the mesh's admin. Throws an Error with the peer's message on failure. */
+/** Requests a path below `/api/v2/` as the mesh's admin. Throws an Error with the peer's message on failure. */
 export type Command = <Answer>(
   method: string,
   path: string,
@@ -48,7 +48,7 @@ export type Command = <Answer>(
 
 export function commandOver(ask: AskApi, access: MeshAccess): Command {
   return async <Answer>(method: string, path: string, body?: object, headers = {}) => {
-    const answer = await ask(`/api/v1/${path}`, {
+    const answer = await ask(`/api/v2/${path}`, {
       method,
       headers: { ...bearer(access), "content-type": "application/json", ...headers },
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
@@ -79,7 +79,7 @@ export async function succeeds(
 /** Uploads a package of this computer to a machine's mesh, with curl on that machine. */
 export async function upload(machine: Machine, access: MeshAccess, packageFile: string): Promise<void> {
   await machine.copy(packageFile, "/root/new.deb");
-  const url = `https://${machine.host.address}:${PORT}/api/v1/upgrades/packages/`;
+  const url = `https://${machine.host.address}:${PORT}/api/v2/upgrades/packages/`;
   const curl = ["curl", "--silent", "--show-error", "--insecure", "--fail-with-body", "--header", "@-"];
   await machine.run(
     [...curl, "--upload-file", "/root/new.deb", url],
@@ -109,11 +109,11 @@ export async function approve(
 ): Promise<void> {
   const headers = { ...bearer(access), "content-type": "application/json" };
   const pending = await waitFor(`${machine.name} is found`, async () => {
-    const { body } = await ask("/api/v1/pending-nodes", { headers });
+    const { body } = await ask("/api/v2/pending-nodes", { headers });
     const { items } = body as { items: readonly { id: string; name: string }[] };
     return items.find(({ name }) => name === machine.name);
   });
-  const { status, body } = await ask(`/api/v1/pending-nodes/${pending.id}/approve`, {
+  const { status, body } = await ask(`/api/v2/pending-nodes/${pending.id}/approve`, {
     method: "POST",
     headers,
     body: JSON.stringify({ code: await shownCode(machine), password: access.password }),
@@ -122,7 +122,7 @@ export async function approve(
   await becomesMember(askOver(from, machine));
   // The node is listed from its admission on, before it has connected.
   const hasJoined = async () => {
-    const node = (await ask(`/api/v1/nodes/${pending.id}`, { headers })).body as Partial<NodeView>;
+    const node = (await ask(`/api/v2/nodes/${pending.id}`, { headers })).body as Partial<NodeView>;
     return node.membership?.state === "alive" && node.addresses?.length !== 0;
   };
   await waitFor(`${machine.name} has announced itself`, hasJoined);

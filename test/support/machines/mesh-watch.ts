@@ -36,7 +36,7 @@ export class MeshWatch {
 
   /** @returns whether the machine has answered */
   async #ask(machine: Machine, access: MeshAccess): Promise<boolean> {
-    const answer = await askItself(machine)("/api/v1/gpio", { headers: bearer(access) }).catch(
+    const answer = await askItself(machine)("/api/v2/pins", { headers: bearer(access) }).catch(
       () => undefined,
     );
     if (answer?.status !== 200) return false;

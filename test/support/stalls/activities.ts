@@ -18,7 +18,7 @@ const NEVER_EXPECTED: readonly number[] = [429, 500];
 export async function everyRead(peer: PeerProcess): Promise<Activity[]> {
   const node = await nodeOf(peer);
   const examples: Readonly<Record<string, string>> = { nodes: node, devices: SENSOR, rules: "watering" };
-  const { items } = (await peer.request("/api/v1/inventory")).body as Inventory;
+  const { items } = (await peer.request("/api/v2/inventory")).body as Inventory;
   const routes = items.filter(({ name, protocol }) => protocol === "rest" && name.startsWith("GET "));
   const get = (name: string, refusedFrom: number, names = examples): Activity => ({
     name,
@@ -35,11 +35,11 @@ export async function everyRead(peer: PeerProcess): Promise<Activity[]> {
   });
   const histories = ["devices/{name}", "nodes/{node}"].flatMap((subject) =>
     ["?range=year", "?range=year&step=6h", "/csv?range=year&locale=de"].map((query) =>
-      get(`GET /api/v1/${subject}/history${query}`, 400),
+      get(`GET /api/v2/${subject}/history${query}`, 400),
     ),
   );
   const changes = ["?limit=1000", "/csv?locale=de"].map((query) =>
-    get(`GET /api/v1/devices/{name}/changes${query}`, 400, { devices: CONTACT }),
+    get(`GET /api/v2/devices/{name}/changes${query}`, 400, { devices: CONTACT }),
   );
   return [
     ...routes.map(({ name }) => get(name, Number.POSITIVE_INFINITY)),
@@ -69,10 +69,10 @@ export function costlyChanges(peer: PeerProcess): Activity[] {
     "root-certificate/replace": { password },
   };
   return Object.entries(bodies).map(([path, body]) => ({
-    name: `POST /api/v1/${path}`,
+    name: `POST /api/v2/${path}`,
     async run() {
       const headers = { ...bearer(peer.access), "content-type": "application/json" };
-      const response = await fetch(`${peer.url}/api/v1/${path}`, {
+      const response = await fetch(`${peer.url}/api/v2/${path}`, {
         method: "POST",
         headers,
         body: JSON.stringify(body),

@@ -27,7 +27,7 @@ export async function startHouse(
   await first.claim("home");
   const client = clientOf(first);
   const node = await nodeOf(first);
-  await first.send("PUT", "/api/v1/mesh/time-zone", { timeZone: "Europe/Berlin" });
+  await first.send("PUT", "/api/v2/mesh/time-zone", { timeZone: "Europe/Berlin" });
   for (const device of Object.values(ROOMS).flat()) await client.call(createDevice, { ...device, node });
   for (const rule of RULES)
     await waitFor(`the rule ${rule.name} is saved`, () => client.call(createRule, rule));

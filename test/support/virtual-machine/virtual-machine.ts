@@ -85,7 +85,7 @@ export class VirtualMachine {
     kernel.once("exit", () => {
       this.#kernel = undefined;
     });
-    const hasSettled = async () => !this.isOn || (await this.ask("/api/v1/session")).status === 200;
+    const hasSettled = async () => !this.isOn || (await this.ask("/api/v2/session")).status === 200;
     try {
       await waitFor("the peer answers", hasSettled, { withinMs: BOOT_WITHIN_MS, everyMs: 1_000 });
       if (!this.isOn) throw new Error("The kernel exited");

@@ -25,7 +25,7 @@ describe("an emergency stop from a page", () => {
 
   it("goes to another node without any wait if its own peer refuses connections", async () => {
     await stopThrough(() => Promise.reject(new MeshError("UNAVAILABLE", "The connection was refused")));
-    expect(requested).toEqual(["https://pi-b.local:8080/api/v1/gpio-stops"]);
+    expect(requested).toEqual(["https://pi-b.local:8080/api/v2/pin-stops"]);
   });
 
   it("goes to another node after 600 ms if its own peer does not respond", async () => {

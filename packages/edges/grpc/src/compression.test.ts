@@ -25,7 +25,7 @@ const read = procedure({
   input: z.strictObject({}),
   output: z.string(),
   right: { verb: "get", resource: "jobs" },
-  http: { method: "GET", path: "/api/v1/things" },
+  http: { method: "GET", path: "/api/v2/things" },
 });
 
 /** Calls a procedure that returns `text` over plain HTTP/2, to see the response as it is sent. */
@@ -89,7 +89,7 @@ it("keeps the order of a stream's large and small messages", async () => {
     input: pollSchema,
     output: batchSchema(z.string()),
     yields: true,
-    http: { method: "GET", path: "/api/v1/things/changes" },
+    http: { method: "GET", path: "/api/v2/things/changes" },
   });
   const texts = [randomBytes(200_000).toString("hex"), "small", LARGE, "last"];
   const edge = await startEdge([

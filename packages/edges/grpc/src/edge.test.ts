@@ -32,7 +32,7 @@ const fields = {
   output: z.unknown(),
   right: { verb: "create", resource: "jobs" },
 } as const;
-const make = procedure({ ...fields, name: "things.make", http: { method: "POST", path: "/api/v1/things" } });
+const make = procedure({ ...fields, name: "things.make", http: { method: "POST", path: "/api/v2/things" } });
 const halt = procedure({ ...make, name: "things.halt", isUrgent: true });
 const internal = procedure({ ...fields, name: "things.internal" });
 const request = { procedure: make.name };
@@ -292,7 +292,7 @@ describe("admission", () => {
   });
 
   it("takes a procedure's largest body only from a user with its right", async () => {
-    const http = { method: "POST", path: "/api/v1/things", maxBodyBytes: 8 * 1024 ** 2 } as const;
+    const http = { method: "POST", path: "/api/v2/things", maxBodyBytes: 8 * 1024 ** 2 } as const;
     const edge = await startEdge([implement(procedure({ ...make, http }), () => null)]);
     const large = { ...request, input: { text: "x".repeat(8_000_000) } };
     await edge.connect("ada").call(call, large);

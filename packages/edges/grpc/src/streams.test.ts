@@ -117,7 +117,7 @@ it("polls a procedure only as fast as the client reads, and stops when it cancel
     output: batchSchema(z.string()),
     right: { verb: "watch", resource: "jobs" },
     yields: true,
-    http: { method: "GET", path: "/api/v1/things" },
+    http: { method: "GET", path: "/api/v2/things" },
   });
   // Flow control counts the bytes that are sent, so the text must stay large when it is compressed.
   const text = randomBytes(100_000).toString("base64");

@@ -8,7 +8,7 @@ import { contestFormat } from "./contest.ts";
 import { createIdentity, type Identity } from "./identity.ts";
 import type { manifest } from "./manifest.ts";
 
-const SIGN_OF_LIFE = "/api/v1/enrolment/sign-of-life";
+const SIGN_OF_LIFE = "/api/v2/enrolment/sign-of-life";
 const MAX_URLS = 16;
 
 export interface IdentityPorts {

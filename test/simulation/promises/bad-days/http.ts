@@ -28,7 +28,7 @@ export async function send<Body>(
   const [method, path = ""] = route.split(" ");
   const isJson = body !== undefined && !(body instanceof Uint8Array);
   const headers = { authorization: `Bearer ${token}`, ...(isJson && { "content-type": "application/json" }) };
-  const outgoing = request(new URL(path, `${url}/api/v1/`), { method, headers, agent: false });
+  const outgoing = request(new URL(path, `${url}/api/v2/`), { method, headers, agent: false });
   outgoing.end(isJson ? JSON.stringify(body) : body);
   const [response] = (await once(outgoing, "response")) as [IncomingMessage];
   const answer = await text(response);

@@ -29,7 +29,7 @@ const cutKey: ProcedureDefinition = procedure({
   output: z.string(),
   right,
   changes: "credentials",
-  http: { method: "POST", path: "/api/v1/keys" },
+  http: { method: "POST", path: "/api/v2/keys" },
 });
 
 function setUp() {
@@ -348,7 +348,7 @@ describe("the audit log", () => {
     ["", null, ""],
     ["", undefined, ""],
   ])("names the target of '%s' with %j as '%s'", (path, input, target) => {
-    expect(auditTargetOf({ ...cutKey, http: { method: "POST", path: `/api/v1/keys${path}` } }, input)).toBe(
+    expect(auditTargetOf({ ...cutKey, http: { method: "POST", path: `/api/v2/keys${path}` } }, input)).toBe(
       target,
     );
   });

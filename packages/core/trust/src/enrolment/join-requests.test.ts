@@ -138,7 +138,7 @@ describe("httpsJoinRequest", () => {
     const knock = signed({}, { id: "aaaaaaaaaaaaaaaa", seed: newSeed() });
     const { signal } = new AbortController();
     await httpsJoinRequest(origin, knock, signal);
-    expect(bodies).toEqual([["POST", "/api/v1/enrolment/knock", knock]]);
+    expect(bodies).toEqual([["POST", "/api/v2/enrolment/knock", knock]]);
     await expect(httpsJoinRequest(origin, knock, signal)).rejects.toMatchObject({ code: "UNAVAILABLE" });
     await close();
     await expect(httpsJoinRequest(origin, knock, signal)).rejects.toMatchObject({ code: "UNAVAILABLE" });

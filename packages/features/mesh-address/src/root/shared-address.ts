@@ -116,7 +116,7 @@ PATH=/usr/sbin:/usr/bin:/sbin:/bin
 function checkText({ page }: SharedAddress): string {
   return `#!/bin/bash
 exec 3<>/dev/tcp/${page.address}/${page.port} || exit 1
-printf 'GET /api/v1/session HTTP/1.0\\r\\nHost: localhost\\r\\n\\r\\n' >&3
+printf 'GET /api/v2/session HTTP/1.0\\r\\nHost: localhost\\r\\n\\r\\n' >&3
 read -r -t 2 _ status _ <&3
 # 308 where it listens at this address alone, and so takes this for another machine.
 [ "$status" = 200 ] || [ "$status" = 308 ]

@@ -5,7 +5,7 @@ import { readProblems } from "./read-problems.ts";
 const readFailing = (failure: MeshError) => readProblems({ call: () => Promise.reject(failure) }, {});
 
 it("says to upgrade a node that lacks the list", async () => {
-  await expect(readFailing(new MeshError("NOT_FOUND", "/api/v1/problems not found"))).rejects.toThrow(
+  await expect(readFailing(new MeshError("NOT_FOUND", "/api/v2/problems not found"))).rejects.toThrow(
     "upgrade it first",
   );
 });

@@ -169,5 +169,5 @@ export const findMachines = procedure({
 export function installCommand({ url, publicKey }: InstallationPage, token: string): string {
   const check = `--insecure --pinnedpubkey '${publicKey}'`;
   const body = `--json '{"token":"${token}"}'`;
-  return `curl -fsS ${check} ${body} ${url}/api/v1/installation/script | sudo sh`;
+  return `curl -fsS ${check} ${body} ${url}/api/v2/installation/script | sudo sh`;
 }

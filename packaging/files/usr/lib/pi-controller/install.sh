@@ -203,7 +203,7 @@ install_from_member() {
   printf '{"token":"%s","architecture":"%s"}' "$member_token" "$architecture" |
     curl --fail-with-body --silent --show-error --insecure --pinnedpubkey "$member_key" --retry 20 --retry-delay 10 \
       --header 'Content-Type: application/json' --data @- --output "$directory/pi-controller.deb" \
-      "$member/api/v1/installation/package" ||
+      "$member/api/v2/installation/package" ||
     fail "$member gives no package. $(sed -n 's/.*"detail":"\([^"]*\)".*/\1/p' "$directory/pi-controller.deb" 2> /dev/null)"
   install_file "$directory/pi-controller.deb"
 }

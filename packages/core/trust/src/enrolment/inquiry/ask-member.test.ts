@@ -26,7 +26,7 @@ describe("askMember", () => {
     });
     expect(await askMember(origin, question, signal)).toEqual({ envelopes: [] });
     const { node, signature } = question;
-    expect(heard).toEqual([`GET /api/v1/enrolment/revocation?node=${node}&signature=${signature}`]);
+    expect(heard).toEqual([`GET /api/v2/enrolment/revocation?node=${node}&signature=${signature}`]);
   });
 
   it("fails with UNAVAILABLE for any invalid response or connection error", async () => {

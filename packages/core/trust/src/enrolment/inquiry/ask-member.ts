@@ -3,7 +3,7 @@ import type { IncomingMessage } from "node:http";
 import { connect } from "node:net";
 import { describeNetworkError, MeshError, type RevocationQuestion } from "@pi-controller/schema";
 
-const PATH = "/api/v1/enrolment/revocation";
+const PATH = "/api/v2/enrolment/revocation";
 const HTTPS_PORT = 443;
 const TIMEOUT_MS = 4_000;
 /** Two statements, and room for their signatures and the quotes in them. */

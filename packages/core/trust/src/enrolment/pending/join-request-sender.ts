@@ -72,7 +72,7 @@ export async function sendJoinRequests(
   }
 }
 
-const PATH = "/api/v1/enrolment/knock";
+const PATH = "/api/v2/enrolment/knock";
 const TIMEOUT_MS = 5_000;
 
 /**

@@ -244,7 +244,7 @@ export type Procedure = Message<"pi_controller.v1.Procedure"> & {
   streaming: boolean;
 
   /**
-   * The equivalent REST request, such as "GET /api/v1/nodes".
+   * The equivalent REST request, such as "GET /api/v2/nodes".
    *
    * @generated from field: string route = 6;
    */

@@ -1,6 +1,6 @@
+import { isDeepStrictEqual } from "node:util";
 import { type Documents, defineCollection } from "@pi-controller/document";
 import type { FeatureContext, KnownNodes } from "@pi-controller/feature";
-import { requireCapability } from "@pi-controller/procedures";
 import { fieldError, MeshError, type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import { type NodeVersionView, nodeVersionViewSchema, type Rollout } from "./contract/index.ts";
 import { type InstalledPeer, PEER_ON_HOLD } from "./contract/machine-state.ts";
@@ -22,8 +22,7 @@ const NO_HELPER =
 const UNKNOWN =
   "Its version does not support remote upgrades: install the newer package on the node manually, once";
 
-export interface NodeVersionsComponents
-  extends Pick<FeatureContext, "boardOf" | "isSimulated" | "membership" | "roster"> {
+export interface NodeVersionsComponents extends Pick<FeatureContext, "boardOf" | "isSimulated" | "roster"> {
   readonly documents: Pick<Documents, "own" | "node">;
   readonly nodes: KnownNodes;
   readonly host: Pick<UpgradeClient, "installedPeer">;
@@ -53,7 +52,7 @@ export class NodeVersions {
       architecture: installed.architecture,
       obstacle: obstacleOf(installed, hasRoot()),
     };
-    if (JSON.stringify(records.get(nodes.self)) === JSON.stringify(record)) return;
+    if (isDeepStrictEqual(records.get(nodes.self), record)) return;
     await records.put(nodes.self, record);
   }
 
@@ -68,18 +67,10 @@ export class NodeVersions {
   /**
    * The nodes that an upgrade is for, sorted by name.
    *
-   * @throws MeshError INVALID_ARGUMENT for labels that are invalid or match no node; `upgradeNeeded` for `maxFailures`
+   * @throws MeshError INVALID_ARGUMENT for labels that are invalid or match no node
    */
-  selected({ labels, maxFailures }: Pick<Rollout, "labels" | "maxFailures">): readonly NodeVersionView[] {
-    const { membership } = this.#components;
+  selected({ labels }: Pick<Rollout, "labels">): readonly NodeVersionView[] {
     const all = this.all();
-    // Any node that is up may coordinate the operation.
-    for (const { id } of maxFailures === undefined ? [] : all.filter(({ isAlive }) => isAlive)) {
-      requireCapability(membership, id, {
-        capability: "tolerated-failures",
-        to: "go on after a failure (maxFailures)",
-      });
-    }
     if (labels === undefined) return all;
     const labelled = new Set(labelledNodes(this.#components, labels));
     const selected = all.filter(({ id }) => labelled.has(id));

@@ -1,7 +1,5 @@
 import type { Problem } from "@pi-controller/feature/problems";
 import { asSentence } from "@pi-controller/feature/sentence";
-import { lacksCapability, type MeshNodes } from "@pi-controller/procedures";
-import { FULL_SUPPORT, type NodeId } from "@pi-controller/schema";
 import type { DebianUpdateList, NodeUpdatesView, UpdateStatus } from "./contract/index.ts";
 import { type UpdateReminder, updateReminders } from "./contract/reminders.ts";
 import { DEBIAN_FAILURE_KEY } from "./debian/records.ts";
@@ -9,38 +7,6 @@ import { namesOf } from "./plan-upgrade.ts";
 
 const COMMON = { page: "updates", right: { verb: "list", resource: "upgrades" }, isMeshWide: true } as const;
 const HOW_TO_UPGRADE = "Upgrade on the Updates page, or see pictl updates status.";
-
-/** The nodes whose release is too old for all features, or for the list of problems. */
-export function olderNodeProblems(nodes: Pick<MeshNodes, "all" | "capabilitiesOf" | "nameOf">): Problem[] {
-  const older = nodes.all().filter((node) => lacksCapability(nodes, node, "problems"));
-  const limited = older.filter((node) => lacksCapability(nodes, node, FULL_SUPPORT));
-  const unlisted = older.filter((node) => !limited.includes(node));
-  const names = (ids: readonly NodeId[]): string => {
-    const sorted = ids.map((id) => nodes.nameOf(id)).toSorted();
-    return namesOf(sorted.map((name) => ({ name })));
-  };
-  const common = { ...COMMON, remedy: HOW_TO_UPGRADE, manual: "reference/mixed-versions" };
-  const problems: Problem[] = [];
-  if (limited.length > 0) {
-    problems.push({
-      ...common,
-      key: "versions limited",
-      severity: "warning",
-      title: `Pi-Controller on ${names(limited)} is too old for some features`,
-      text: "What runs there keeps running, but changes may be refused, and problems there may be missing from this list.",
-    });
-  }
-  if (unlisted.length > 0) {
-    problems.push({
-      ...common,
-      key: "versions unlisted",
-      severity: "info",
-      title: `Problems on ${names(unlisted)} may be missing from this list`,
-      text: "Pi-Controller 0.3.0 does not report its problems to other nodes.",
-    });
-  }
-  return problems;
-}
 
 /**
  * A new release, and checks that cannot be relied on. One failed check is no problem, because the next may succeed.

@@ -1,5 +1,5 @@
 import type { ScheduledOperation } from "@pi-controller/operations";
-import { type CallContext, endDryRun, hasCapability } from "@pi-controller/procedures";
+import { type CallContext, endDryRun } from "@pi-controller/procedures";
 import { Reconciler, rendezvousOrder, type Service, SingleTimer } from "@pi-controller/runtime";
 import { MeshError, parseJson } from "@pi-controller/schema";
 import type { UpgradesContext } from "../context.ts";
@@ -11,10 +11,7 @@ import { CATCH_UP_KIND, type MeshVersion, meshVersionSchema } from "./mesh-versi
 import { catchUpPlan, chooseVersion, dueNodes, isBehind, objectionToPlan } from "./plan-catch-up.ts";
 
 export interface CatchUpComponents
-  extends Pick<
-    UpgradesContext,
-    "caughtUp" | "clock" | "logger" | "membership" | "nodes" | "now" | "operations" | "random"
-  > {
+  extends Pick<UpgradesContext, "caughtUp" | "clock" | "logger" | "nodes" | "now" | "operations" | "random"> {
   readonly catalogue: Pick<PackageCatalogue, "confirmed">;
   readonly host: Pick<UpgradeClient, "installedPeer">;
   readonly meshVersion: MeshVersion;
@@ -88,11 +85,10 @@ export class CatchUp implements Service {
   }
 
   async #pass(): Promise<void> {
-    const { catalogue, clock, membership, meshVersion, nodes, now, operations, versions } = this.#components;
+    const { catalogue, clock, meshVersion, nodes, now, operations, versions } = this.#components;
     const signed = await meshVersion.get();
     const dueSinceMs = this.#dueSinceMs ?? clock.monotonic();
     this.#dueSinceMs = undefined;
-    const able = versions.all().filter(({ id }) => hasCapability(membership, id, "version-catch-up"));
     const own = versions.all().find(({ id }) => id === nodes.self);
     // A node that has only just joined has not published its version yet.
     if (
@@ -104,7 +100,7 @@ export class CatchUp implements Service {
     this.#timer.set(TURN_MS);
     const { items } = operations.list({ subject: UPGRADE_SUBJECT, limit: MAX_OPERATIONS });
     const facts = { version: signed.version, packages: await catalogue.confirmed(), self: nodes.self };
-    const due = dueNodes({ ...facts, nodes: able, operations: items, nowMs: now() });
+    const due = dueNodes({ ...facts, nodes: versions.all(), operations: items, nowMs: now() });
     const line = rendezvousOrder(
       `${CATCH_UP_KIND}\0`,
       due.map(({ id }) => id),

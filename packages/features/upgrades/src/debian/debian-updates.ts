@@ -1,12 +1,11 @@
 import { canonicalJson } from "@pi-controller/document";
 import { ZoneFollowers } from "@pi-controller/feature/zone-followers";
 import type { OperationPlan, OperationView } from "@pi-controller/operations";
-import { type CallContext, demand, requireCapability } from "@pi-controller/procedures";
+import { type CallContext, demand } from "@pi-controller/procedures";
 import { isTimeZone, type Service, startAll, stopAll, timeZoneOrUtc } from "@pi-controller/runtime";
 import {
   fieldError,
   MeshError,
-  type NodeId,
   standardTimeZone,
   TIME_ZONE_FORM,
   withStandardMidnight,
@@ -33,7 +32,6 @@ import { type Wanted, WindowKeeper } from "./window/window-keeper.ts";
 
 /** A node may have to start its root helper first. */
 const BEGIN_WITHIN_MS = 8_000;
-const TOLERATE = "go on after a failure (maxFailures)";
 
 /** Everything about Debian's updates that a peer needs only once they are used. */
 export class DebianUpdates implements Service {
@@ -76,12 +74,6 @@ export class DebianUpdates implements Service {
     nowMs = this.#components.now(),
   ): Promise<OperationPlan> {
     const { clusters, documents, nodes, power } = this.#components;
-    // Any node that is up may coordinate the operation.
-    if (maxFailures > 0 && window === null)
-      this.#requireRollouts(
-        nodes.all().filter((id) => nodes.isAlive(id)),
-        TOLERATE,
-      );
     const selected = nodeUpdates(this.#components, selection);
     return updatePlan({
       // Its owner has chosen a second system so that no update is without a rollback.
@@ -119,15 +111,12 @@ export class DebianUpdates implements Service {
     }: Omit<z.output<typeof scheduleDebianUpdates.input>, "password">,
     call: CallContext,
   ): Promise<UpdateWindowView> {
-    const { membership, now, timeZone: meshZone, windows } = this.#components;
+    const { now, timeZone: meshZone, windows } = this.#components;
     const timeZone = typed === undefined ? timeZoneOrUtc(meshZone()) : standardTimeZone(typed);
     if (!isTimeZone(timeZone)) throw fieldError("Invalid window: timeZone", "timeZone", TIME_ZONE_FORM);
     if (nodeUpdates(this.#components, { labels }).length === 0)
       throw fieldError("Invalid window: labels", "labels", "must match at least one node");
     const isBatched = batchSize !== undefined && batchSize > 1;
-    // An older node would drop these fields, and then find the window's signature invalid.
-    if (isBatched) this.#requireRollouts(membership.all(), "update in batches (batchSize)");
-    if (maxFailures > 0) this.#requireRollouts(membership.all(), TOLERATE);
     const settings = {
       ...withStandardMidnight(wanted),
       ...(labels !== undefined && { labels }),
@@ -168,11 +157,6 @@ export class DebianUpdates implements Service {
       },
     }));
     await this.#zones.move(schedules, to);
-  }
-
-  #requireRollouts(nodes: readonly NodeId[], to: string): void {
-    for (const node of nodes)
-      requireCapability(this.#components.membership, node, { capability: "tolerated-failures", to });
   }
 
   get #zones(): ZoneFollowers {

@@ -117,14 +117,6 @@ describe("a window that tolerates one failure", () => {
     const { steps } = await mesh.call(planDebianUpdates, { maxFailures: 1 });
     expect(steps.findLast(({ id }) => id.startsWith("install"))?.node).toBe(mesh.node(order[0] ?? "").id);
   });
-
-  it("is refused while a node runs 0.3.0", async () => {
-    const { mesh } = await startUpdateMesh(["a", "b"]);
-    await mesh.describe("b", { release: "0.3.0" });
-    await mesh.clock.advance(1_000);
-    const window = { days: ["thu" as const], at: "01:10", maxFailures: 1, password: TEST_PASSWORD };
-    await expect(mesh.call(scheduleDebianUpdates, window)).rejects.toThrow("maxFailures");
-  });
 });
 
 describe("a card with two systems", () => {

@@ -1,6 +1,6 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, globSync } from "node:fs";
-import { legacyRelease } from "./compatibility/releases.ts";
+import { latestRelease } from "./compatibility/releases.ts";
 import { fakeTimeLibrary } from "./support/fake-time.ts";
 import { findProgram } from "./support/find-program.ts";
 import { gpiozeroMissing, PYTHON } from "./support/gpiozero-build.ts";
@@ -111,8 +111,7 @@ function usbFileSystemsMissing(): string | undefined {
 }
 
 function historyMissing(): string | undefined {
-  // The oldest release that tests build.
-  const { commit } = legacyRelease;
+  const { commit } = latestRelease;
   const { status } = spawnSync("git", ["cat-file", "-e", commit], { cwd: import.meta.dirname });
   return status === 0 ? undefined : `needs git, and a clone that has commit ${commit}`;
 }

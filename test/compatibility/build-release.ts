@@ -33,10 +33,10 @@ touch built
  *
  * @throws Error if git does not have the commit, or the build fails
  */
-export async function buildRelease({ commit, unknownVariables = [] }: Release): Promise<BuiltRelease> {
+export async function buildRelease({ commit }: Release): Promise<BuiltRelease> {
   const tree = buildCache("release", commit, []);
   mkdirSync(dirname(tree), { recursive: true });
   await run("flock", [`${tree}.lock`, "sh", "-ec", BUILD, "sh", commit, tree], { cwd: repositoryRoot });
-  const peer = [process.execPath, "--disable-warning=ExperimentalWarning", join(tree, "dist", "peer.mjs")];
-  return { tree, program: ["env", ...unknownVariables.flatMap((name) => ["-u", name]), ...peer] };
+  const peer = join(tree, "dist", "peer.mjs");
+  return { tree, program: [process.execPath, "--disable-warning=ExperimentalWarning", peer] };
 }

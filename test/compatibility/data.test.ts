@@ -9,7 +9,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { uncorrected } from "./corrected.ts";
-import { legacyRelease, recordings, releases } from "./releases.ts";
+import { recordings } from "./releases.ts";
 import type { Player } from "./session.ts";
 import { startFor } from "./stored-data.ts";
 
@@ -20,6 +20,7 @@ const CLAIMS = [
 ] as const;
 /** As in the recordings. */
 const ADMIN_PASSWORD = "correct-horse-battery";
+const WITH_UNCONSTRAINED_ROOT = ["5d809ce", "e8588053", "ca314f6b"];
 const isSkipped = skipWithout(capabilities.fakeTime) || skipWithout(capabilities.mounts);
 
 function clientOf(player: Player) {
@@ -59,9 +60,7 @@ describe.skipIf(isSkipped).each(recordings("data.json"))("data stored by $commit
     if (occasion === "restored") await expectRestoreToEnd(player);
   });
 
-  // Later releases create a constrained root, which needs no replacement.
-  const hasOldRoot = releases.findIndex((each) => each.commit === commit) <= releases.indexOf(legacyRelease);
-  if (!hasOldRoot) return;
+  if (!WITH_UNCONSTRAINED_ROOT.includes(commit)) return;
 
   it("serves the release's root certificate until an admin replaces it", async () => {
     const player = await startFor(cleanup, { ...recorded, commit }, "found");

@@ -1,8 +1,7 @@
 // Features: jobs
 import { execFileSync } from "node:child_process";
-import { existsSync, globSync } from "node:fs";
+import { globSync } from "node:fs";
 import { join } from "node:path";
-import { DatabaseSync } from "node:sqlite";
 import { AuditLog, defaultSessionOptions, SessionStore } from "@pi-controller/access";
 import { openJobDatabase } from "@pi-controller/jobs/testing";
 import { type Service, silentLogger, systemClock, systemRandom } from "@pi-controller/runtime";
@@ -10,7 +9,7 @@ import { defaultRetention, EventLog } from "@pi-controller/telemetry";
 import { TrustStore } from "@pi-controller/trust";
 import { afterEach, describe, expect, it } from "vitest";
 import { Cleanup } from "../support/peer-process.ts";
-import { latestRelease, recordedPath, releases, unguardedRelease } from "./releases.ts";
+import { recordedPath, recordings } from "./releases.ts";
 
 const components = { clock: systemClock(), random: systemRandom(), logger: silentLogger, now: Date.now };
 const node = "node-pi-a";
@@ -30,20 +29,6 @@ const UPGRADES: Readonly<Record<string, (file: string) => Promise<void> | void>>
   "trust.db": (file) => TrustStore.open(join(file, ".."))?.close(),
 };
 
-/** Release ca314f6b inserts into these tables without naming the columns, so one more column would make it fail. */
-const FIXED_TABLES: ReadonlySet<unknown> = new Set(["runs", "spent_jobs"]);
-
-function schemaOf(file: string) {
-  using database = new DatabaseSync(file);
-  const columns = `
-    SELECT tables.name AS tableName, columns.name, columns.type, columns."notnull", columns.pk
-    FROM sqlite_schema AS tables, pragma_table_info(tables.name) AS columns WHERE tables.type = 'table'`;
-  return {
-    version: database.prepare("PRAGMA user_version").get(),
-    columns: database.prepare(columns).all(),
-  };
-}
-
 const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
 
@@ -54,7 +39,7 @@ function extract(commit: string): string {
   return directory;
 }
 
-describe.each(releases)("the databases of $commit", ({ commit }) => {
+describe.each(recordings("data.json"))("the databases of $commit", ({ commit }) => {
   it("are migrated without being set aside", async () => {
     const directory = extract(commit);
     for (const name of globSync("**/*.db", { cwd: directory })) {
@@ -62,19 +47,5 @@ describe.each(releases)("the databases of $commit", ({ commit }) => {
       await UPGRADES[name]?.(join(directory, name));
     }
     expect(globSync("**/*.damaged-*", { cwd: directory })).toEqual([]);
-  });
-});
-
-describe.each([unguardedRelease, latestRelease])("a node that goes back to $commit", ({ commit }) => {
-  it.each(Object.entries(UPGRADES))("can still use %s after an upgrade", async (name, upgrade) => {
-    const file = join(extract(commit), name);
-    expect(existsSync(file)).toBe(true);
-    const before = schemaOf(file);
-    await upgrade(file);
-    const after = schemaOf(file);
-    expect(after).toEqual({ version: before.version, columns: expect.arrayContaining(before.columns) });
-    const fixed = ({ columns }: typeof before) =>
-      columns.filter((each) => FIXED_TABLES.has(each["tableName"]));
-    expect(fixed(after)).toEqual(fixed(before));
   });
 });

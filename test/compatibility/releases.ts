@@ -11,33 +11,18 @@ import type { Written } from "./settings.ts";
 export interface Release {
   /** Abbreviated commit hash, and the name of its archive in `released/`. */
   readonly commit: string;
-  /** Variables that the tests give every peer, but that this release refuses as unknown. */
-  readonly unknownVariables?: readonly string[];
 }
 
-const TOLERATED_STALL = "PI_CONTROLLER_TOLERATED_STALL_SECONDS";
+/** Version 0.4.0: the release whose interfaces are recorded, and the only one that tests build. */
+export const latestRelease: Release = { commit: "f53a3ba5f" };
 
-/** The oldest release that the mesh can upgrade. The one before needs its package installed by hand. */
-export const firstUpgradableRelease: Release = { commit: "e8588053", unknownVariables: [TOLERATED_STALL] };
-
-/** The last release of version 0.1.0. It lacks many kinds of devices and rules, and announces its documents differently. */
-export const legacyRelease: Release = { commit: "ca314f6b", unknownVariables: [TOLERATED_STALL] };
-
-/** Version 0.2.0, the last one without the output guard, blocks and trips. */
-export const unguardedRelease: Release = { commit: "746ced91" };
-
-/** Version 0.3.0: the release that runs beside today's peer in a mixed mesh. */
-export const latestRelease: Release = { commit: "a1a2368cb" };
-
-/** Every release that today's code stays compatible with, oldest first. */
+/** Every release whose stored data must open, oldest first. */
 export const releases: readonly Release[] = [
-  {
-    commit: "5d809ce",
-    unknownVariables: ["PI_CONTROLLER_K3S_CHANNELS_URL", "PI_CONTROLLER_K3S_DOWNLOAD_URL", TOLERATED_STALL],
-  },
-  firstUpgradableRelease,
-  legacyRelease,
-  unguardedRelease,
+  { commit: "5d809ce" },
+  { commit: "e8588053" },
+  { commit: "ca314f6b" },
+  { commit: "746ced91" },
+  { commit: "a1a2368cb" },
   latestRelease,
 ];
 

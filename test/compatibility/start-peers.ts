@@ -55,27 +55,3 @@ export async function serveK3s(cleanup: Cleanup, startMirror = startK3sMirror): 
   cleanup.add(() => mirror.stop());
   return mirror.flags;
 }
-
-/** Stops the peers, and starts each one on its own data with the given program. */
-export async function restartPeers(
-  cleanup: Cleanup,
-  peers: readonly PeerProcess[],
-  choices: readonly PeerChoices[],
-): Promise<PeerProcess[]> {
-  await Promise.all(peers.map((peer) => peer.kill("SIGTERM")));
-  const started: PeerProcess[] = [];
-  for (const [index, { name, dataDirectory }] of peers.entries()) {
-    const flags = ["--no-mdns", ...started.flatMap(({ meshAddress }) => ["--join", meshAddress])];
-    started.push(
-      cleanup.peer(
-        await PeerProcess.start({
-          ...choices[index],
-          name,
-          dataDirectory,
-          flags,
-        }),
-      ),
-    );
-  }
-  return started;
-}

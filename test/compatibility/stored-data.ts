@@ -22,8 +22,6 @@ const FROM_SOURCE = [
 
 export interface StoredData extends RecordedData, Pick<PeerChoices, "program"> {
   readonly commit: string;
-  /** Whether today's peer runs on the data directory before `program`, as in an upgrade that is rolled back. */
-  readonly isRolledBack?: boolean;
 }
 
 export type Occasion = keyof typeof LATER_SECONDS;
@@ -59,10 +57,6 @@ async function openDataDirectory(cleanup: Cleanup, stored: StoredData, occasion:
     wrapper: withDrive(drive),
   };
   const choices = later(cleanup, stored, occasion);
-  if (stored.isRolledBack === true) {
-    const upgraded = cleanup.peer(await PeerProcess.start({ ...choices, ...node, program: FROM_SOURCE }));
-    await upgraded.kill("SIGTERM");
-  }
   const peer = cleanup.peer(await PeerProcess.start({ ...choices, ...node }));
   const hasNewcomer = stored[occasion]?.some(({ at }) => at === "pi-b");
   const { peers, names } = await startPeers(cleanup, hasNewcomer ? [choices] : [], ["pi-b"]);

@@ -61,7 +61,7 @@ async function measureIdling(fleet: Fleet): Promise<void> {
 
 async function measureStop(fleet: Fleet, asked: FleetPeer): Promise<void> {
   const startedMs = performance.now();
-  const answer = await fleet.send<{ unconfirmed: string[] }>(asked, "POST", "/gpio-stops", {});
+  const answer = await fleet.send<{ unconfirmed: string[] }>(asked, "POST", "/pin-stops", {});
   record("stop_s", (performance.now() - startedMs) / 1000, 1);
   record("unconfirmed", answer.unconfirmed.length);
 }

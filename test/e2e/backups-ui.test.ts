@@ -151,7 +151,7 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
     const part = page.getByRole("dialog", { name: "Partial restore" });
     await part.getByLabel("What to restore").selectOption({ label: "Node names and labels" });
     await part.getByLabel("Emergency kit key").fill(/AGE-SECRET-KEY-1\w+/.exec(kit)?.[0] ?? "");
-    await first.send("PUT", `/api/v2/nodes/${await nodeOf(first)}`, { labels: { shelf: "upper" } });
+    await first.send("PATCH", `/api/v2/nodes/${await nodeOf(first)}`, { labels: { shelf: "upper" } });
     await part.getByRole("button", { name: "Show what would change" }).click();
     await part.getByText("labels: none, now shelf=upper").waitFor();
     await expectFits(page, "backups-part");

@@ -50,7 +50,7 @@ async function startBroker(): Promise<number> {
   const broker = new Daemon(["/usr/sbin/mosquitto", "-c", config]);
   cleanup.add(() => broker.kill());
   await broker.start((log) => log.includes(" running"));
-  await send("PUT", "mqtt", { url: `mqtt://127.0.0.1:${port}` });
+  await send("PATCH", "mqtt", { url: `mqtt://127.0.0.1:${port}` });
   return port;
 }
 

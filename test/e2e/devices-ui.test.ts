@@ -282,7 +282,7 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
     await button("Done").click();
     await house.send("DELETE", "/api/v2/rules/frost-guard", undefined);
     await house.send("DELETE", "/api/v2/devices/heater", undefined);
-    await house.send("PUT", "/api/v2/devices/air", { unset: ["calibration"] });
+    await house.send("PATCH", "/api/v2/devices/air", { unset: ["calibration"] });
   });
 
   it("does not overwrite a count that was set while the edit form was open", async () => {
@@ -295,7 +295,7 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
     await expect.poll(deviceOf("water")).toMatchObject({ state: { values: { count: 1_234.5 } } });
     await button("Edit").click();
     await field("Room (optional)").waitFor();
-    await house.send("PUT", "/api/v2/devices/water", { startCount: 7 });
+    await house.send("PATCH", "/api/v2/devices/water", { startCount: 7 });
     await region("Settings").getByText("7", { exact: true }).waitFor();
     await field("Room (optional)").fill("Cellar");
     await button("Save").click();

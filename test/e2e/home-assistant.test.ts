@@ -144,7 +144,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
     ];
     for (const [change, cause] of failures) {
       const detail = async () =>
-        JSON.stringify((await a.send("PUT", "/api/v2/mqtt", { ...connection(), ...change })).body);
+        JSON.stringify((await a.send("PATCH", "/api/v2/mqtt", { ...connection(), ...change })).body);
       await expect.poll(detail).toMatch(cause);
     }
     expect(await overview()).toEqual({ connection: null, nodes: [] });
@@ -153,7 +153,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
   it("connects every node, also one that was down, and ignores a retained command", async () => {
     await broker.publish(`${BASE}/devices/pump/set`, "ON", "--retain");
     await b.kill("SIGTERM");
-    const isSaved = async () => (await a.send("PUT", "/api/v2/mqtt", connection())).status === 200;
+    const isSaved = async () => (await a.send("PATCH", "/api/v2/mqtt", connection())).status === 200;
     await waitFor("the connection is saved", isSaved);
     b = cleanup.peer(await b.again(["--join", a.meshAddress]));
     peers.push(b);
@@ -295,7 +295,9 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
   });
 
   it("replaces a switch's entity when its class changes", async () => {
-    expect(await a.send("PUT", "/api/v2/devices/holiday", { class: "light" })).toMatchObject({ status: 200 });
+    expect(await a.send("PATCH", "/api/v2/devices/holiday", { class: "light" })).toMatchObject({
+      status: 200,
+    });
     await shows({ "switch.holiday": undefined, "light.holiday": "off" });
     await performUntil("light.turn_on", { entity_id: "light.holiday" }, "on");
   });
@@ -416,7 +418,7 @@ describe.skipIf(skipWithout(capabilities.homeAssistant))("Home Assistant", () =>
   });
 
   it("shows only sensors to a read-only role, and rejects its commands", async () => {
-    expect(await a.send("PUT", "/api/v2/mqtt", { role: "monitor", skipTest: true })).toMatchObject({
+    expect(await a.send("PATCH", "/api/v2/mqtt", { role: "monitor", skipTest: true })).toMatchObject({
       status: 200,
     });
     await shows({

@@ -118,7 +118,7 @@ describe.skipIf(skipWithout(capabilities.machines))("job runs on a machine with 
   const sleepers = async () => (await machine.attempt(["pgrep", "--full", "^sleep 601"])).stdout;
   const submit = async (script: string, needs = {}) =>
     (await command<Job>("POST", "jobs", { script, needs, placement: { kind: "all" } })).id;
-  const reservations = async () => (await command<{ items: GpioView[] }>("GET", "gpio")).items;
+  const reservations = async () => (await command<{ items: GpioView[] }>("GET", "pins")).items;
   const isHigh = async () => (await reservations())[0]?.observed.value?.level === "high";
   async function ended(id: string): Promise<Job> {
     const report = async () => {

@@ -311,7 +311,7 @@ function request<Answer extends object>(method: string, path: string, body?: obj
 /** Replaces a node's labels with these keys. */
 async function label(machine: Machine, ...keys: readonly string[]): Promise<void> {
   const labels = Object.fromEntries(keys.map((key) => [key, "yes"]));
-  await request("PUT", `nodes/${nodeOf(machine)}`, { labels });
+  await request("PATCH", `nodes/${nodeOf(machine)}?shallow=true`, { labels });
 }
 
 function nodeOf({ name }: Machine): string {

@@ -72,7 +72,7 @@ describe.skipIf(skipWithout(capabilities.mosquitto))("devices on Mosquitto", () 
   it("starts a device that was added before the broker", async () => {
     await add("boiler", { kind: "switch", class: "heater", mqtt: { tasmota: "boiler" } });
     await shows("boiler", { problem: expect.stringContaining("No MQTT broker") });
-    expect(await peer.send("PUT", "/api/v2/mqtt", { url })).toMatchObject({ status: 200 });
+    expect(await peer.send("PATCH", "/api/v2/mqtt", { url })).toMatchObject({ status: 200 });
     await shows("boiler", { status: "ok", values: { on: 0 } });
   });
 
@@ -124,7 +124,7 @@ describe.skipIf(skipWithout(capabilities.mosquitto))("devices on Mosquitto", () 
 
   it("disables a device whose topic becomes the mesh's own", async () => {
     await add("proxy", { kind: "switch", mqtt: { topic: "x", commandTopic: "new/devices/pump/set" } });
-    await peer.send("PUT", "/api/v2/mqtt", { baseTopic: "new" });
+    await peer.send("PATCH", "/api/v2/mqtt", { baseTopic: "new" });
     await shows("proxy", { status: "failed", problem: expect.stringContaining("own topics") });
   });
 

@@ -24,7 +24,7 @@ function switchOffRule(name: string, ...devices: readonly string[]): object {
 /** Gives the old node one of everything, and kills it. Only the rule `all-off` is signed through the survivor. */
 async function furnishAndKill(old: PeerProcess, survivor: PeerProcess): Promise<string> {
   const [node, atOld, atSurvivor] = await Promise.all([nodeOf(old), loggedInAt(old), loggedInAt(survivor)]);
-  await atOld("PUT", `nodes/${node}`, { labels: { room: "shed" } });
+  await atOld("PATCH", `nodes/${node}`, { labels: { room: "shed" } });
   await atOld("POST", "devices", { name: "pump", kind: "switch", gpio: 17, node });
   await atSurvivor("POST", "devices", {
     name: "lamp",

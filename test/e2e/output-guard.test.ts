@@ -215,7 +215,7 @@ function describePackageChanges(): void {
   it.skipIf(skipWithout(capabilities.history))(
     "names a protected output and leaves it off when dpkg installs a release without trips",
     async () => {
-      await mesh.command("PUT", "devices/heater", { maxOnSeconds: 3_600, afterRestart: "last" });
+      await mesh.command("PATCH", "devices/heater", { maxOnSeconds: 3_600, afterRestart: "last" });
       await set("heater", "on");
       const before = edges().heater;
       expect(await install(await releasePackage(RELEASE_WITHOUT_GUARD))).toContain(

@@ -222,13 +222,13 @@ describe.skipIf(skipWithout(capabilities.machines))("the installed package", () 
 
     await becomesMember(askOver(laptop, one));
     const mode = { kind: "output", initial: "low" };
-    const held = await command<GpioView>("POST", "gpio", { node: id, resource: "GPIO17", mode });
+    const held = await command<GpioView>("POST", "pins", { node: id, resource: "GPIO17", mode });
     expect(held.observed.value).toMatchObject({ level: "low" });
-    await command("PUT", `gpio/${held.id}`, { token: held.token, value: { level: "high" } });
-    expect((await command<GpioView>("GET", `gpio/${held.id}`)).observed.value).toMatchObject({
+    await command("PUT", `pins/${held.id}`, { token: held.token, value: { level: "high" } });
+    expect((await command<GpioView>("GET", `pins/${held.id}`)).observed.value).toMatchObject({
       level: "high",
     });
-    await command("DELETE", `gpio/${held.id}?token=${held.token}`);
+    await command("DELETE", `pins/${held.id}?token=${held.token}`);
   });
 
   it("writes backups to drives below /mnt and /media, and says why it cannot write elsewhere", async () => {

@@ -77,7 +77,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("a mesh with one node's ca
 
   it("accepts writes on both sides", async () => {
     const label = (peer: PeerProcess, node: string, side: string) =>
-      peer.send("PUT", `/api/v2/nodes/${node}`, { labels: { side } });
+      peer.send("PATCH", `/api/v2/nodes/${node}`, { labels: { side } });
     expect((await label(far, ids.near, "lonely")).status).toBe(200);
     expect((await label(near, ids.owner, "many")).status).toBe(200);
   });

@@ -321,8 +321,8 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
   it("fits a phone with a long display name", async () => {
     const node = await idOf(first);
     const displayName = "Gewächshaus hinter der alten Garage, Pumpe links";
-    await first.send("PUT", `/api/v2/nodes/${node}`, { displayName });
-    cleanup.add(async () => void (await first.send("PUT", `/api/v2/nodes/${node}`, { displayName: null })));
+    await first.send("PATCH", `/api/v2/nodes/${node}`, { displayName });
+    cleanup.add(async () => void (await first.send("PATCH", `/api/v2/nodes/${node}`, { displayName: null })));
     const page = await visit(first, "/", onPhone);
     for (const path of ["/", `${headerOf(node)}&resource=GPIO26`, `/nodes/${node}`, "/mesh", "/events"]) {
       await page.goto(`${first.url}${path}`);
@@ -335,8 +335,8 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     const node = await idOf(first);
     const { id } = await reserveOutput(clientOf(first), node, "GPIO20", { ttlMs: null });
     cleanup.add(() => clientOf(first).gpio.release(id, { force: true }));
-    await first.send("PUT", `/api/v2/nodes/${node}`, { displayName: "Garage Pi" });
-    cleanup.add(async () => void (await first.send("PUT", `/api/v2/nodes/${node}`, { displayName: null })));
+    await first.send("PATCH", `/api/v2/nodes/${node}`, { displayName: "Garage Pi" });
+    cleanup.add(async () => void (await first.send("PATCH", `/api/v2/nodes/${node}`, { displayName: null })));
     const page = await visit(first, headerOf(node));
     await page.getByRole("region", { name: "Header of Garage Pi" }).waitFor();
     await page.goto(`${first.url}/pins/reservations`);

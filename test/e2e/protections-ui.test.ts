@@ -200,7 +200,7 @@ describe.skipIf(skipWithout(capabilities.browser))("protections in the web UI", 
     await field("Template").selectOption("Stuck float protection");
     await field("Longest run").fill("0.005");
     await submit("Save");
-    await send("PUT", "devices/valve", { maxOnSeconds: 3_600 });
+    await send("PATCH", "devices/valve", { maxOnSeconds: 3_600 });
     await button("Open").click();
     await button("Reset").waitFor();
     await expect

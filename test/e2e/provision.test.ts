@@ -81,7 +81,7 @@ describe.skipIf(skipWithout(capabilities.machines))("a fresh machine with nothin
       macAddress: MAC_ADDRESS,
       name: "shed",
     });
-    await command("PUT", `nodes/${id}`, { displayName: "Garden shed" });
+    await command("PATCH", `nodes/${id}`, { displayName: "Garden shed" });
     await bySsh(`nodes/${id}/provision`, {});
     expect((await nodes()).toSorted((a, b) => a.name.localeCompare(b.name))).toMatchObject([
       { kind: "peer", name: "pi-a" },

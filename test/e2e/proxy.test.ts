@@ -70,7 +70,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.ng
     it("logs in through an OpenID provider at / and /pi/, and returns to the original page", async () => {
       const ada = await addUser(peer, "ada", ["operator"]);
       const link = { oidcSubject: "ada", password: peer.access.password };
-      expect(await peer.send("PUT", `/api/v2/users/${ada.id}`, link)).toMatchObject({ status: 200 });
+      expect(await peer.send("PATCH", `/api/v2/users/${ada.id}`, link)).toMatchObject({ status: 200 });
       const confirmation = { password: peer.access.password };
       expect(await peer.send("POST", "/api/v2/oidc-providers/trust", confirmation)).toMatchObject({
         status: 200,

@@ -85,7 +85,7 @@ function stateOf(name: string) {
 }
 
 function reserve(resource: string, kind: string): Promise<unknown> {
-  return command("POST", "gpio", { node, resource, mode: { kind } });
+  return command("POST", "pins", { node, resource, mode: { kind } });
 }
 
 describe.skipIf(skipWithout(capabilities.wiredMachines))("a script in the sandbox", () => {
@@ -115,13 +115,13 @@ describe.skipIf(skipWithout(capabilities.wiredMachines))("a script in the sandbo
   });
 
   it("reads a BME280 with a library from PyPI, once it has the bus", async () => {
-    await command("PUT", "devices/air", { deviceFiles: [BUS] });
+    await command("PATCH", "devices/air", { deviceFiles: [BUS] });
     await stateOf("air").toMatchObject({ status: "ok", values: { value: expect.closeTo(25.08, 1) } });
   });
 
   it("holds the whole bus, unless it names its addresses", async () => {
     await expect(reserve(`i2c-${SENSOR_BUS}:0x48`, "i2c")).rejects.toThrow("script of the device air");
-    await command("PUT", "devices/air", { busDevices: [`i2c-${SENSOR_BUS}:0x76`] });
+    await command("PATCH", "devices/air", { busDevices: [`i2c-${SENSOR_BUS}:0x76`] });
     await waitFor("another address is free", () =>
       reserve(`i2c-${SENSOR_BUS}:0x48`, "i2c").catch(() => false),
     );

@@ -165,7 +165,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("a client on a peer's LAN"
     };
     await expectFound([...certified, `${machine}-2.local`]);
     const path = `/api/v2/nodes/${await nodeOf(first)}`;
-    expect((await first.send("PUT", path, { name: "kitchen" })).status).toBe(200);
+    expect((await first.send("PATCH", path, { name: "kitchen" })).status).toBe(200);
     // Also when a certificate was made since, under the new name.
     const renewed = await first.request("/api/v2/certificates/renew", { method: "POST" });
     expect(renewed.status, JSON.stringify(renewed.body)).toBe(200);

@@ -60,7 +60,7 @@ describe.skipIf(skipWithout(capabilities.wireGuard))(
       await joinsByItself(shed);
       await allSee(all(), NAMES, "alive");
       await allConnected(all());
-      const labelled = await house.send("PUT", `/api/v2/nodes/${await nodeOf(shed)}`, {
+      const labelled = await house.send("PATCH", `/api/v2/nodes/${await nodeOf(shed)}`, {
         labels: { site: "cabin" },
       });
       expect(labelled.status).toBe(200);
@@ -156,7 +156,9 @@ describe.skipIf(skipWithout(capabilities.wireGuard))(
       it("merges the changes of both sites once the link is back", async () => {
         for (const name of ["garage", "shed"] as const) {
           const path = `/api/v2/nodes/${await nodeOf(peers[name])}`;
-          expect((await peers[name].send("PUT", path, { displayName: `Cut off ${name}` })).status).toBe(200);
+          expect((await peers[name].send("PATCH", path, { displayName: `Cut off ${name}` })).status).toBe(
+            200,
+          );
         }
         sites.repair();
         await allSee(all(), NAMES, "alive");

@@ -84,8 +84,8 @@ describe.skipIf([capabilities.machines, capabilities.repositories].some(skipWith
     /** Reserves an output that stays high until its holder changes it. */
     const hold = async (node: string) => {
       const request = { node, resource: "GPIO17", mode: { kind: "output" }, ttlMs: null };
-      const granted = await command<GpioView>("POST", "gpio", request);
-      await command("PUT", `gpio/${granted.id}`, { token: granted.token, value: { level: "high" } });
+      const granted = await command<GpioView>("POST", "pins", request);
+      await command("PUT", `pins/${granted.id}`, { token: granted.token, value: { level: "high" } });
       return granted;
     };
     const haveVersion = (version: string) =>
@@ -184,9 +184,9 @@ describe.skipIf([capabilities.machines, capabilities.repositories].some(skipWith
     it("preserves every pin's holder and level", async () => {
       expect([...watch.levels]).toEqual(["high"]);
       for (const { id, token } of held) {
-        const observed = await command<GpioView>("GET", `gpio/${id}`);
+        const observed = await command<GpioView>("GET", `pins/${id}`);
         expect(observed).toMatchObject({ token, observed: { value: { level: "high" } } });
-        await command("PUT", `gpio/${id}`, { token, value: { level: "low" } });
+        await command("PUT", `pins/${id}`, { token, value: { level: "low" } });
       }
     });
   },

@@ -261,7 +261,7 @@ function describeTablet(): void {
   });
 
   it("loses a device that leaves its view, also on an open stream", async () => {
-    const socket = new WebSocket(`${home.url.replace("http", "ws")}/api/v2/device-changes?kinds=latest`, {
+    const socket = new WebSocket(`${home.url.replace("http", "ws")}/api/v2/device-changes`, {
       headers: { authorization },
     });
     let received = "";

@@ -33,7 +33,7 @@ describe.skipIf(skipWithout(capabilities.zigbee2mqtt))("devices behind Zigbee2MQ
   /** When each rule fired for its device's own report. */
   const firings = new Map<string, string>();
 
-  async function call(method: "POST" | "PUT" | "DELETE", path: string, body?: object): Promise<unknown> {
+  async function call(method: "POST" | "PATCH" | "DELETE", path: string, body?: object): Promise<unknown> {
     const answer = await peer.send(method, `/api/v2/${path}`, body);
     expect(answer.status, JSON.stringify(answer.body)).toBeLessThan(300);
     return answer.body;
@@ -100,7 +100,7 @@ describe.skipIf(skipWithout(capabilities.zigbee2mqtt))("devices behind Zigbee2MQ
     bridge = new Zigbee2Mqtt(cleanup, host, devices);
     [[peer]] = await Promise.all([startMesh(cleanup, 1, { host }), bridge.run()]);
     const { password: brokerPassword, plainPort, userName } = BROKER;
-    await call("PUT", "mqtt", { url: `mqtt://127.0.0.1:${plainPort}`, userName, brokerPassword });
+    await call("PATCH", "mqtt", { url: `mqtt://127.0.0.1:${plainPort}`, userName, brokerPassword });
     await add("mark", { kind: "sensor", mqtt: { topic: "mark" } });
     await addZigbee("heater", { kind: "switch", class: "heater" });
     await addZigbee("air", { kind: "sensor", channels: { temperature: { unit: "°C" } } });
@@ -233,7 +233,7 @@ describe.skipIf(skipWithout(capabilities.zigbee2mqtt))("devices behind Zigbee2MQ
       expect(shutter.position).toBeGreaterThan(10);
     }
 
-    const emergencyStop = async () => JSON.stringify(await call("POST", "gpio-stops", { reason: "test" }));
+    const emergencyStop = async () => JSON.stringify(await call("POST", "pin-stops", { reason: "test" }));
 
     it("shows as closing, although the bridge has published its target", async () => {
       await setOff();
@@ -244,7 +244,7 @@ describe.skipIf(skipWithout(capabilities.zigbee2mqtt))("devices behind Zigbee2MQ
       await emergencyStop();
       await expectHalted();
       await expect.poll(emergencyStop).not.toContain("shutter");
-      await call("DELETE", "gpio-stops");
+      await call("DELETE", "pin-stops");
     });
 
     it("is named by an emergency stop that cannot reach it", async () => {

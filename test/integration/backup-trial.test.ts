@@ -51,7 +51,7 @@ beforeAll(async () => {
   // The peer's own API stands in for a receiver and a broker that refuse everything.
   await send("POST", "alert-channels", { name: "phone", kind: "webhook", url: peer.url });
   const url = peer.url.replace("http", "mqtt");
-  await send("PUT", "mqtt", { url, userName: "pis", brokerPassword: "secret", skipTest: true });
+  await send("PATCH", "mqtt", { url, userName: "pis", brokerPassword: "secret", skipTest: true });
   await send("POST", "users", { name: "guest", roles: ["monitor"], newPassword: password, password });
   await send("PUT", "flags/holiday", { value: true });
   await send("PUT", "debian-updates/window", { days: ["wed"], at: "03:00", password });

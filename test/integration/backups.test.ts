@@ -85,7 +85,7 @@ beforeAll(async () => {
   bob = await addUser(first, "bob", ["operator"]);
   await first.send("PUT", "/api/v2/pin-quotas/default", { pins: 5 });
   await second.send("PUT", "/api/v2/flags/holiday", { value: true });
-  await second.send("PUT", `/api/v2/nodes/${await nodeOf(second)}`, {
+  await second.send("PATCH", `/api/v2/nodes/${await nodeOf(second)}`, {
     displayName: "Küche oben",
     labels: { room: "Küche" },
   });
@@ -424,7 +424,7 @@ async function putBobBack(peer: PeerProcess, id: string): Promise<void> {
   const { password } = access;
   const restore = async (more: object) =>
     peer.send("POST", `/api/v2/backups/${id}/restore-part`, { part: "users", kitKey: kit, ...more });
-  await peer.send("PUT", `/api/v2/users/${bob.id}`, { roles: ["monitor"], password });
+  await peer.send("PATCH", `/api/v2/users/${bob.id}`, { roles: ["monitor"], password });
   const missing = (field: string) => ({ status: 400, body: { fields: [{ field }] } });
   expect(await restore({})).toMatchObject(missing("password"));
   const changes = [{ name: "bob", change: "roles: operator, now monitor", state: "done", problem: null }];

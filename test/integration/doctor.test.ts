@@ -146,7 +146,7 @@ it("keeps another node's config.txt in step with its devices once boot levels ar
 
   expect((await pictl("nodes", "set-boot-levels", "pi-b", "yes")).stdout).toMatch(/^GPIO5 +low +low/m);
   expect(lines()).toEqual(["gpio=5=op,dl"]);
-  await near.send("PUT", "/api/v2/devices/pump", { activeLow: true });
+  await near.send("PATCH", "/api/v2/devices/pump", { activeLow: true });
   await waitFor("the level is inverted", () => lines().join() === "gpio=5=op,dh");
   await pictl("devices", "delete", "pump", "--yes");
   expect(lines()).toEqual([]);

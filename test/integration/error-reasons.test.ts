@@ -61,14 +61,11 @@ it("reports a lock that is held", async () => {
   await failsWith(mesh.locks.acquire({ name: "door" }), "LOCK_HELD");
 });
 
-it.each([
-  ["v2", 412, "NO_OIDC_PROVIDER"],
-  ["v1", 501, "UNIMPLEMENTED"],
-])("reports a missing OpenID provider in /api/%s as %i", async (version, status, reason) => {
+it("reports a missing OpenID provider", async () => {
   const { password } = first.access;
-  expect(await first.send("POST", `/api/${version}/oidc-providers/trust`, { password })).toMatchObject({
-    status,
-    body: { reason },
+  expect(await first.send("POST", "/api/v2/oidc-providers/trust", { password })).toMatchObject({
+    status: 412,
+    body: { reason: "NO_OIDC_PROVIDER" },
   });
 });
 

@@ -39,12 +39,12 @@ const fill = () =>
   );
 const free = () => rmSync(join(disk.path, "filler"));
 const untilWritable = () => expect.poll(async () => (await peer.session()).storage).toBeNull();
-const get = async <Body>(path: string, from = peer) => (await from.request(`/api/v1${path}`)).body as Body;
+const get = async <Body>(path: string, from = peer) => (await from.request(`/api/v2${path}`)).body as Body;
 const valuesOf = async (name: string) =>
   Object.values((await get<{ state: DeviceState }>(`/devices/${name}`)).state.values);
 
 async function post(path: string, body: object = {}, to = peer): Promise<unknown> {
-  const answer = await to.send("POST", `/api/v1${path}`, body);
+  const answer = await to.send("POST", `/api/v2${path}`, body);
   expect(answer.status, JSON.stringify(answer.body)).toBeLessThan(300);
   return answer.body;
 }
@@ -82,7 +82,7 @@ describe.skipIf(skipWithout(capabilities.mounts))("a node whose disk cannot be w
     await post("/devices/target/state", { value: 5 });
     await post("/devices/away/state", { value: "on" });
     await peer.request("/api/v2/session", { method: "DELETE", headers: login });
-    expect(await post("/gpio-stops")).toMatchObject({
+    expect(await post("/pin-stops")).toMatchObject({
       summary: expect.stringMatching(/^The outputs of pi-a are in their safe state/),
     });
     await crashAndRestart();
@@ -91,7 +91,7 @@ describe.skipIf(skipWithout(capabilities.mounts))("a node whose disk cannot be w
 
     await expect.poll(() => Promise.all(["target", "away"].map(valuesOf))).toEqual([[5], [1]]);
     await expect.poll(async () => JSON.stringify(await get("/rules/drain"))).toContain('"enabled":false');
-    expect((await get<StopList>("/gpio-stops")).mesh).toHaveLength(1);
+    expect((await get<StopList>("/pin-stops")).mesh).toHaveLength(1);
     expect(await statusWith(peer, login)).toBe(401);
   });
 
@@ -105,12 +105,12 @@ describe.skipIf(skipWithout(capabilities.mounts))("a node whose disk cannot be w
     const token = bearerOf(await makeApiToken(other, other.access, await logIn(other, other.access)));
     const id = (await tokenIds()).find((each) => !earlier.includes(each));
     await expect.poll(() => statusWith(peer, token)).toBe(200);
-    const meshStops = async () => (await get<StopList>("/gpio-stops")).mesh;
+    const meshStops = async () => (await get<StopList>("/pin-stops")).mesh;
 
     fill();
     await crashAndRestart(async () => {
       await post(`/api-tokens/${id}/revoke`, { password: other.access.password }, other);
-      await post("/gpio-stops", {}, other);
+      await post("/pin-stops", {}, other);
     }, joining);
     await expect.poll(() => statusWith(peer, token)).toBe(401);
     await expect.poll(meshStops).toHaveLength(1);

@@ -190,7 +190,7 @@ describe("a disabled user", () => {
     expect((await clients[2]?.gpio.reserve(inLine))?.state).toBe("waiting");
 
     const disabled = { roles: ["operator"], disabled: true, password: first.access.password };
-    expect((await first.send("PUT", `/api/v2/users/${olga.id}`, disabled)).status).toBe(200);
+    expect((await first.send("PATCH", `/api/v2/users/${olga.id}`, disabled)).status).toBe(200);
     await waitFor("she drives nothing", async () => {
       const codes = await Promise.all(clients.map((client) => codeOf(client.gpio.write(id, write))));
       return codes.every((code) => code === "UNAUTHENTICATED") && (await withSession()).status === 401;

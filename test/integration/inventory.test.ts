@@ -18,15 +18,12 @@ import {
 } from "../support/strangers.ts";
 import { PATIENCE_MS, waitFor } from "../support/wait.ts";
 
-const inBothVersions = (routes: readonly string[]) =>
-  [...new Set(routes.flatMap((route) => [route, route.replace("/api/v2/", "/api/v2/")]))].sort();
-
 /** All routes of a member that need no login. Adding one is a security decision: see docs/security.md. */
-const PUBLIC = inBothVersions([
+const PUBLIC = [
   "GET /api/v2/certificates/root",
   "GET /api/v2/enrolment/revocation",
   "GET /api/v2/enrolment/sign-of-life",
-  "GET /api/v1/oidc/callback",
+  "GET /api/v2/oidc/callback",
   "GET /api/v2/oidc/login",
   "GET /api/v2/session",
   "GET /api/v2/terminal-logins/{id}",
@@ -42,11 +39,11 @@ const PUBLIC = inBothVersions([
   "POST /api/v2/recovery",
   "POST /api/v2/session",
   "POST /api/v2/terminal-logins",
-]);
+];
 /** It needs no login either, but answers 401 to everyone without the key of a sensor. */
 const KEYED = "GET /report/{key}";
 /** Routes open to every logged-in user, whatever their roles: their own data, what they may sign, and the API description. */
-const OWN = inBothVersions([
+const OWN = [
   "DELETE /api/v2/conflicts/{id}",
   "DELETE /api/v2/session",
   "DELETE /api/v2/sessions/{id}",
@@ -86,7 +83,7 @@ const OWN = inBothVersions([
   "POST /api/v2/terminal-logins/find",
   "POST /mcp",
   "PUT /api/v2/session/password",
-]);
+];
 
 const cleanup = new Cleanup();
 let member: PeerProcess;
@@ -189,13 +186,6 @@ describe("the WebSockets of a member", () => {
   it("reject unauthenticated clients and users without a role", async () => {
     const sockets = names("websocket");
     expect(sockets.toSorted()).toEqual([
-      "/api/v2/device-changes",
-      "/api/v2/events",
-      "/api/v2/flag-values/changes",
-      "/api/v2/pins/changes",
-      "/api/v2/pins/channel",
-      "/api/v2/journal/changes",
-      "/api/v2/topology/changes",
       "/api/v2/device-changes",
       "/api/v2/events",
       "/api/v2/flag-values/changes",

@@ -92,7 +92,7 @@ it("skips a misspelt configuration key with a warning, as K3s does", async () =>
   await machine.startServer();
   expect(machine.log).toContain("Unknown flag --tls-sans found in config.yaml, skipping");
   await machine.says("is registered");
-  const { metadata } = await machine.cluster.client.get(`/api/v2/nodes/${machine.name}`);
+  const { metadata } = await machine.cluster.client.get(`/api/v1/nodes/${machine.name}`);
   expect(metadata.labels).toMatchObject({ disk: "ssd" });
 });
 

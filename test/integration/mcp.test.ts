@@ -56,7 +56,7 @@ beforeAll(async () => {
   peer = first;
   hotNode = await nodeOf(hot);
   const labels = { "pin.fan": "GPIO17" };
-  expect((await peer.send("PUT", `/api/v2/nodes/${hotNode}`, { labels })).status).toBe(200);
+  expect((await peer.send("PATCH", `/api/v2/nodes/${hotNode}`, { labels })).status).toBe(200);
 
   const { password, userName } = peer.access;
   env = { HOME: cleanup.temporaryDirectory(), NODE: process.execPath, PATH: process.env["PATH"] ?? "" };

@@ -171,7 +171,7 @@ describe("shared state", () => {
     const id = (await first.nodes()).find((node) => node.name === "pi-b")?.id ?? "";
     const read = await first.request(`/api/v2/nodes/${id}`);
     const written = await first.request(`/api/v2/nodes/${id}`, {
-      method: "PUT",
+      method: "PATCH",
       headers: { "content-type": "application/json", "if-match": read.headers.etag ?? "" },
       body: JSON.stringify({ name: "kitchen", labels: { room: "kitchen" } }),
     });
@@ -180,7 +180,7 @@ describe("shared state", () => {
       (await second.nodes()).some((node) => node.name === "kitchen" && node.labels.room === "kitchen"),
     );
     const stale = await first.request(`/api/v2/nodes/${id}`, {
-      method: "PUT",
+      method: "PATCH",
       headers: { "content-type": "application/json", "if-match": read.headers.etag ?? "" },
       body: JSON.stringify({ name: "attic" }),
     });
@@ -192,7 +192,7 @@ describe("shared state", () => {
       };
       return items.some(({ node }) => node === id);
     });
-    expect((await first.send("PUT", `/api/v2/nodes/${id}`, { name: "pi-b" })).status).toBe(200);
+    expect((await first.send("PATCH", `/api/v2/nodes/${id}`, { name: "pi-b" })).status).toBe(200);
     await allSee(peers, NAMES, "alive");
   });
 

@@ -147,16 +147,9 @@ it("finds fields in paths, queries, lists and variants", () => {
   );
 });
 
-it.each(["v2/events", "v1/events", "v2/pins/channel", "v1/gpio/channel"])(
-  "takes names on the WebSocket %s",
-  async (path) => {
-    expect(await firstOf(`/api/${path}?node=pi-a`)).toMatchObject({ kind: "hello", node: self });
-    expect(await firstOf(`/api/${path}?node=greenhouse`)).toMatchObject({ code: 4404 });
-  },
-);
-
-it("leaves the requests of /api/v1 as they were", async () => {
-  expect(await peer.request("/api/v2/nodes/pi-a")).toMatchObject({ status: 400 });
+it.each(["events", "pins/channel"])("takes names on the WebSocket %s", async (path) => {
+  expect(await firstOf(`/api/v2/${path}?node=pi-a`)).toMatchObject({ kind: "hello", node: self });
+  expect(await firstOf(`/api/v2/${path}?node=greenhouse`)).toMatchObject({ code: 4404 });
 });
 
 it("accepts the id of a node that is gone in a filter", async () => {
@@ -199,10 +192,9 @@ describe("a filter by a device", () => {
       await create("/devices", { name, node: "pi-a", kind: "switch", virtual: true });
   });
 
-  it("is refused if there is none, except in /api/v1", async () => {
+  it("is refused if there is none", async () => {
     expect(await rulesOf("bell")).toMatchObject({ status: 200, body: { items: [] } });
     expect(await rulesOf("bel")).toMatchObject(isUnknown("device"));
-    expect(await peer.request("/api/v2/rules?device=bel")).toMatchObject({ status: 200 });
   });
 
   it("finds the rules of one that was deleted", async () => {

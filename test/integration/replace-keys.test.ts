@@ -116,7 +116,7 @@ async function addPrinter(): Promise<void> {
 beforeAll(async () => {
   [house, shed, stolen] = await startMesh(cleanup, 3, { env: DEFAULT_DETECTOR });
   const [client, node] = [clientOf(shed), await nodeOf(shed)];
-  await shed.send("PUT", `/api/v2/nodes/${node}`, { name: "shed", labels: { room: "garden" } });
+  await shed.send("PATCH", `/api/v2/nodes/${node}`, { name: "shed", labels: { room: "garden" } });
   await client.call(createDevice, { name: "watering", node, kind: "switch", gpio: 17 });
   await client.call(createDevice, { name: "pump", node, kind: "switch", gpio: 22 });
   const job = {

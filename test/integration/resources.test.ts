@@ -252,7 +252,7 @@ describe("a device", () => {
   it("takes only one of two saves with the same revision", async () => {
     const headers = { "if-match": (await must("GET", "devices/heater")).etag };
     const answers = await Promise.all(
-      ["A", "B"].map((room) => ask("PUT", "/api/v2/devices/heater", { room }, headers)),
+      ["A", "B"].map((room) => ask("PATCH", "devices/heater", { room }, headers)),
     );
     expect(answers.map(({ status }) => status).sort((a, b) => a - b)).toEqual([200, 412]);
   });
@@ -377,8 +377,8 @@ describe("a refusal", () => {
 });
 
 describe("a change without a revision", () => {
-  it.each(["v1", "v2"])("refuses If-Match in %s, but takes *", async (version) => {
-    const path = `/api/${version}/restore`;
+  it("refuses If-Match, but takes *", async () => {
+    const path = "restore";
     expect((await ask("DELETE", path, undefined, STALE)).status).toBe(412);
     expect((await ask("DELETE", path, undefined, { "if-match": "*" })).text).not.toContain("If-Match");
   });
@@ -430,12 +430,11 @@ describe("while a node is down", () => {
     expect(await statusOf("PATCH", "devices/pump", change("Shed"))).toBe(204);
   });
 
-  it("answers 202 for a pending change, but only in /api/v2", async () => {
+  it("answers 202 for a pending change", async () => {
     expect((await home.request("/api/v2/rules/water?allowPending=true", { method: "DELETE" })).status).toBe(
       202,
     );
     expect((await home.send("PATCH", "/api/v2/devices/pump", change("Shed"))).status).toBe(202);
-    expect((await home.send("PUT", "/api/v2/devices/pump", change("Barn"))).status).toBe(200);
     expect((await home.request("/api/v2/devices/pump?force=true", { method: "DELETE" })).status).toBe(202);
   });
 });

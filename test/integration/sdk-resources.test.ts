@@ -82,9 +82,8 @@ describe("If-None-Match: *", () => {
     expect([(await put()).status, (await put("?dryRun=true")).status]).toEqual([412, 412]);
   });
 
-  it("is refused by other changes, except in /api/v1", async () => {
+  it("is refused by other changes", async () => {
     expect((await ask("PATCH", "v2/devices/lamp", { room: "Den" }, ifNew)).status).toBe(400);
-    expect((await ask("PUT", "v1/devices/lamp", { room: "Den" }, ifNew)).status).toBe(200);
   });
 });
 

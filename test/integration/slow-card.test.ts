@@ -80,7 +80,7 @@ describe.skipIf(process.platform !== "linux")("a node whose card has stopped fin
     "devices",
     "devices/bell/history",
     "events",
-    "gpio",
+    "pins",
     "jobs",
     "nodes",
     "rules",

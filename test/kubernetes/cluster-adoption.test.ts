@@ -73,7 +73,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("a cluster that wa
     waitFor(`${name} runs ${script}`, async () => ({
       output: await admin.kubectl("exec", name, "--", "sh", "-c", script),
     }));
-  const wire = async () => (await mesh.command<GpioView>("GET", `gpio/${probe.id}`)).observed.value?.level;
+  const wire = async () => (await mesh.command<GpioView>("GET", `pins/${probe.id}`)).observed.value?.level;
 
   /** Everything that must be the same after the cluster was let go, including the processes of K3s and of the pod. */
   async function snapshot() {
@@ -146,7 +146,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("a cluster that wa
   it("is let go with its pin safe and its pin object kept", async () => {
     await mesh.pictl("clusters", "detach", "home", "--yes");
     await expect.poll(wire, POLL).toBe("low");
-    const held = async () => (await mesh.command<GpioPage>("GET", "gpio")).items.map(({ id }) => id);
+    const held = async () => (await mesh.command<GpioPage>("GET", "pins")).items.map(({ id }) => id);
     await expect.poll(held, POLL).toEqual([probe.id]);
     const ready = "--output=jsonpath={.status.conditions[?(@.type=='Ready')].reason}";
     expect(await admin.kubectl("get", "gpiopin/pump", ready)).toBe("Detached");

@@ -36,7 +36,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("a cluster with re
   });
   afterAll(() => cleanup.run());
 
-  const reservedPins = async () => (await cluster.command<GpioPage>("GET", "gpio")).items;
+  const reservedPins = async () => (await cluster.command<GpioPage>("GET", "pins")).items;
 
   describeKubernetes("through its API", () => kubeconfig);
   describeClusterJobRuns(() => cluster);

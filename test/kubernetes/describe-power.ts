@@ -22,7 +22,7 @@ export function describePower(clusters: () => TwoClusters): void {
   }
 
   async function heldByPods() {
-    const { items } = await clusters().command<GpioPage>("GET", "gpio");
+    const { items } = await clusters().command<GpioPage>("GET", "pins");
     return items.filter(({ purpose }) => purpose.startsWith("Pod apps/lamp-"));
   }
 
@@ -31,12 +31,12 @@ export function describePower(clusters: () => TwoClusters): void {
       const { items } = await clusters().command<NodePage>("GET", "nodes");
       for (const { id: node } of items.filter(({ name }) => name === "pi-a" || name === "pi-c")) {
         const load = { node, resource: "GPIO5", mode: { kind: "output" }, ttlMs: null, powerMilliwatts: 80 };
-        loads.push(await clusters().command<GpioView>("POST", "gpio", load));
+        loads.push(await clusters().command<GpioView>("POST", "pins", load));
       }
     });
 
     afterAll(async () => {
-      for (const { id } of loads) await clusters().command("DELETE", `gpio/${id}?force=true`);
+      for (const { id } of loads) await clusters().command("DELETE", `pins/${id}?force=true`);
       await clusters().command("DELETE", "deployments/lamp");
       await waitFor("the pin is released", async () => (await heldByPods()).length === 0, PATIENTLY);
     });

@@ -40,9 +40,9 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))(
     it("lets a restricted pod drive the pin that it claims, and no other hardware", async () => {
       const { apply, becomesReady, command, kubectl } = cluster;
       const probe = await probeGpio17(cluster, "pi-b");
-      const wire = async () => (await command<GpioView>("GET", `gpio/${probe.id}`)).observed.value?.level;
+      const wire = async () => (await command<GpioView>("GET", `pins/${probe.id}`)).observed.value?.level;
       const heldByPod = async () =>
-        (await command<GpioPage>("GET", "gpio")).items.filter(({ id }) => id !== probe.id);
+        (await command<GpioPage>("GET", "pins")).items.filter(({ id }) => id !== probe.id);
       const inPod = (script: string) =>
         waitFor(`the pod runs ${script}`, () => kubectl("exec", "lamp", "--", "sh", "-c", script));
 

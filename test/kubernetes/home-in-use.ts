@@ -62,7 +62,7 @@ export async function startHome(cleanup: Cleanup, packageFile: string): Promise<
   const home = { ...cluster, plug, onFirst: (script: string) => first.run(["sh", "-ec", script]) };
   await home.apply([pinClaimTemplate, pod("blink", podSpec({ node: "pi-a", claimsPin: true }))]);
 
-  await home.command("PUT", "mqtt", {
+  await home.command("PATCH", "mqtt", {
     url: `mqtt://127.0.0.1:${BROKER.plainPort}`,
     userName: BROKER.userName,
     brokerPassword: BROKER.password,

@@ -103,7 +103,7 @@ async function startRecording(name: string): Promise<void> {
   const node = (await mesh.command<NodePage>("GET", "nodes")).items.find((each) => each.name === name)?.id;
   for (const input of Object.values(PROBES)) {
     const mode = { kind: "input", edges: "both", pull: "down" };
-    await mesh.command("POST", "gpio", { node, resource: `GPIO${input}`, mode, ttlMs: null });
+    await mesh.command("POST", "pins", { node, resource: `GPIO${input}`, mode, ttlMs: null });
   }
   const follow = `curl -sSN -H "Authorization: Bearer ${mesh.access.apiToken}" \\
     -H "Last-Event-ID: $(sed -n 's/^id: //p' ${RECORDING} | tail -1)" 'http://127.0.0.1:${PORT}/api/v2/pins/changes?node=${node}'`;

@@ -43,8 +43,8 @@ let probe: GpioView;
 
 const peerOfAgent = (action: string) => cluster.machine("pi-b").run(["systemctl", action, "pi-controller"]);
 const reserve = (resource: string, mode: object) =>
-  cluster.command<GpioView>("POST", "gpio", { node: nodeId, resource, mode, ttlMs: null });
-const takeAway = ({ id }: GpioView) => cluster.command("DELETE", `gpio/${id}?force=true`);
+  cluster.command<GpioView>("POST", "pins", { node: nodeId, resource, mode, ttlMs: null });
+const takeAway = ({ id }: GpioView) => cluster.command("DELETE", `pins/${id}?force=true`);
 const shell = (name: string, script: string) => cluster.kubectl("exec", name, "--", "sh", "-c", script);
 const curl = (name: string, request: string) =>
   shell(name, `curl -sS --unix-socket $GPIO17_SOCKET http://pin${request}`);
@@ -57,7 +57,7 @@ async function post(name: string, socket: string, path: string, body: object): P
 
 /** All reservations of the mesh but the probe. */
 async function reservations(): Promise<readonly GpioView[]> {
-  const { items } = await cluster.command<GpioPage>("GET", "gpio");
+  const { items } = await cluster.command<GpioPage>("GET", "pins");
   return items.filter(({ id }) => id !== probe.id);
 }
 
@@ -71,7 +71,7 @@ async function allPinsAreFree(): Promise<void> {
 }
 
 async function wireIs(level: Level): Promise<void> {
-  const read = async () => (await cluster.command<GpioView>("GET", `gpio/${probe.id}`)).observed.value?.level;
+  const read = async () => (await cluster.command<GpioView>("GET", `pins/${probe.id}`)).observed.value?.level;
   await waitFor(`the wire is ${level}`, async () => (await read()) === level, BY_API);
 }
 
@@ -164,14 +164,14 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("pods that claim p
 
   it("are notified of an emergency stop and of a forced release", async () => {
     await start("loser", [LED]);
-    await cluster.command("POST", `nodes/${nodeId}/gpio-stop`, { reason: "smoke" });
+    await cluster.command("POST", `nodes/${nodeId}/pin-stop`, { reason: "smoke" });
     expect(await setHigh("loser")).toMatchObject({ status: 412 });
-    await cluster.command("DELETE", `nodes/${nodeId}/gpio-stop`);
+    await cluster.command("DELETE", `nodes/${nodeId}/pin-stop`);
     await setHigh("loser");
     await wireIs("high");
 
     const held = await heldFor("Pod default/loser");
-    await expect(cluster.command("DELETE", `gpio/${held.id}`)).rejects.toThrow();
+    await expect(cluster.command("DELETE", `pins/${held.id}`)).rejects.toThrow();
     await takeAway(held);
     await wireIs("low");
     const person = await reserve("GPIO17", { kind: "output" });

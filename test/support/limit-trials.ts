@@ -13,7 +13,7 @@ export interface TrialMesh {
   readonly call: (procedure: string, input?: Fields) => Promise<unknown>;
   /** Calls a procedure in the way that is on trial: over HTTP, or with pictl. */
   readonly send: (procedure: string, input: Fields) => Promise<unknown>;
-  /** Posts a body as it is, to a path below /api/v1. @throws Error with the refusal */
+  /** Posts a body as it is, to a path below /api/v2. @throws Error with the refusal */
   readonly post: (path: string, body: string) => Promise<void>;
   /** A URL of the test's own for alerts. */
   readonly receiverUrl: string;

@@ -35,7 +35,7 @@ export async function logInWithCertificate(peer: PeerProcess, userId: string): P
 export async function logInWithOidc(peer: PeerProcess, userId: string): Promise<Login> {
   const { id } = (await confirmed(peer, "oidc-providers/trust")) as { readonly id: string };
   const link = { oidcSubject: userId, password: peer.access.password };
-  expect(await peer.send("PUT", `/api/v2/users/${userId}`, link)).toMatchObject({ status: 200 });
+  expect(await peer.send("PATCH", `/api/v2/users/${userId}`, link)).toMatchObject({ status: 200 });
   // The provider was started before the peer had a port, so it knows only this redirect URI.
   const { host } = new URL(CALLBACK_URL);
   const begun = await askWith(peer.url, {}, { host })("/api/v2/oidc/login");

@@ -110,8 +110,6 @@ export class PeerProcess {
   /** Starts a peer and waits until it serves: its mesh, or its set-up page. */
   static async start(options: PeerProcessOptions): Promise<PeerProcess> {
     const peer = new PeerProcess(options);
-    // Another program may be an earlier release. Today's would load its adapters for /api/v1, which an idle peer does not.
-    const sessionPath = `/api/${options.program === undefined ? "v2" : "v1"}/session`;
     try {
       await waitFor(
         `${options.name} serves`,
@@ -120,7 +118,7 @@ export class PeerProcess {
           (peer.#url !== undefined &&
             // Logged once start-up is complete, which is after the API starts answering.
             peer.#meshAddress !== undefined &&
-            ((await peer.request(sessionPath)).body as SessionStatus).state !== undefined),
+            ((await peer.request("/api/v2/session")).body as SessionStatus).state !== undefined),
       );
       if (!peer.running) throw new Error(`It ended with ${peer.#exitCode}`);
       return peer;

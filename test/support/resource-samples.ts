@@ -14,7 +14,7 @@ export interface House {
   readonly peer: PeerProcess;
   readonly node: string;
   readonly directory: string;
-  /** Calls /api/v1. */
+  /** Calls /api/v2. */
   readonly send: Send;
   /** A port on 127.0.0.1 that accepts connections and never answers. */
   readonly sinkPort: number;
@@ -57,7 +57,7 @@ export const withoutSample = ["quotas.set", "service-offers.set"];
 /** A sample that one PUT makes. */
 function saved(path: string, body: Fields, patch: Fields, more: Partial<Sample> = {}): Sample {
   const make = async ({ send }: House) => {
-    await send("PUT", path.replace("pin-", "gpio-"), body);
+    await send("PUT", path, body);
     return path;
   };
   return { make, fields: Object.keys({ ...body, ...patch }), patch, ...more };
@@ -146,7 +146,7 @@ export const samples: Readonly<Record<string, Sample>> = {
   },
   "mqtt.set": {
     async make({ send, sinkPort }) {
-      await send("PUT", "mqtt", {
+      await send("PATCH", "mqtt", {
         url: `mqtt://127.0.0.1:${sinkPort}`,
         userName: "pis",
         brokerPassword: "secret",
@@ -178,7 +178,7 @@ export const samples: Readonly<Record<string, Sample>> = {
   ),
   "nodes.update": {
     async make({ node, send }) {
-      await send("PUT", `nodes/${node}`, { displayName: "Kitchen", labels: { room: "Küche oben" } });
+      await send("PATCH", `nodes/${node}`, { displayName: "Kitchen", labels: { room: "Küche oben" } });
       return `nodes/${node}`;
     },
     fields: ["name", "displayName", "labels", "labelTexts"],
@@ -264,7 +264,7 @@ export const samples: Readonly<Record<string, Sample>> = {
       const architecture = process.arch === "x64" ? "amd64" : process.arch;
       await send("PUT", "images", await tarOf(dockerFiles({ names: ["hello:1.0"], architecture })));
       await send("POST", "deployments", { source: "name: hello\nimage: hello:1.0\nport: 8080\n" });
-      await send("PUT", "deployments/hello/backup-policy", { keep: 3, everyHours: 6 });
+      await send("PATCH", "deployments/hello/backup-policy?shallow=true", { keep: 3, everyHours: 6 });
       return "deployments/hello/backup-policy";
     },
     fields: ["enabled", "keeper", "target", "everyHours", "keep"],

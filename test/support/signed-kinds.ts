@@ -141,7 +141,7 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
   "node-label": {
     async make({ homeId, send }) {
       await send("PUT", "node-templates/desk", { labels: { room: "kitchen" } });
-      await send("PUT", `nodes/${homeId}`, { labels: { room: "kitchen" } });
+      await send("PATCH", `nodes/${homeId}`, { labels: { room: "kitchen" } });
     },
     whenLapsed: persists,
     backup: { part: "node-templates" },
@@ -203,7 +203,7 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
   },
   "mqtt-connection": {
     make: ({ send, sinkPort }) =>
-      send("PUT", "mqtt", { url: `mqtt://127.0.0.1:${sinkPort}`, skipTest: true }),
+      send("PATCH", "mqtt", { url: `mqtt://127.0.0.1:${sinkPort}`, skipTest: true }),
     whenLapsed: persists,
     backup: { part: "mqtt" },
   },
@@ -214,7 +214,7 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
     backup: { part: "log-forwarding" },
   },
   "pin-setting": {
-    make: ({ send }) => send("PUT", "gpio-quotas/garden", { pins: 3 }),
+    make: ({ send }) => send("PUT", "pin-quotas/garden", { pins: 3 }),
     whenLapsed: staysEverywhere,
     backup: { part: "settings" },
   },
@@ -298,7 +298,7 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
     about: /hello/,
   },
   "deployment-backup-policy": {
-    make: ({ send }) => send("PUT", "deployments/hello/backup-policy", { keep: 3 }),
+    make: ({ send }) => send("PATCH", "deployments/hello/backup-policy?shallow=true", { keep: 3 }),
     whenLapsed: persists,
     backup: { part: "deployments" },
     unsignedAfterRestore: CLUSTER,

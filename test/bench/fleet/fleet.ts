@@ -62,7 +62,7 @@ export class Fleet {
   async send<Answer>(peer: FleetPeer, method: string, route: string, input?: object): Promise<Answer> {
     const headers = { "content-type": "application/json", ...(this.#access && bearer(this.#access)) };
     const request = { method, headers, ...(input && { body: JSON.stringify(input) }) };
-    const { status, body } = await peer.ask(`/api/v1${route}`, request);
+    const { status, body } = await peer.ask(`/api/v2${route}`, request);
     if (status >= 300) throw new Error(`${method} ${route} at ${peer.name}: ${JSON.stringify(body)}`);
     return body as Answer;
   }

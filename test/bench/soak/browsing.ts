@@ -20,7 +20,7 @@ const STREAM_MS = 10_000;
 const SESSION = "/api/v2/session";
 const LISTS = [
   "nodes",
-  "gpio",
+  "pins",
   "devices",
   "rules",
   "flags",

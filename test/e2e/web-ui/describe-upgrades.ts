@@ -18,7 +18,7 @@ export function describeUpdatesPage(ui: () => TwoNodeUi): void {
       const other = writePeerPackage(directory, { name: "nginx", version: "1.2.3", processor });
       const newer = writePeerPackage(directory, { version: "9.0.0", processor });
       const rename = async (displayName: string | null) =>
-        first.send("PUT", `/api/v2/nodes/${await nodeOf(first)}`, { displayName });
+        first.send("PATCH", `/api/v2/nodes/${await nodeOf(first)}`, { displayName });
       await rename("Garage Pi");
       cleanup.add(() => rename(null));
       const { page, complaints } = await openAsAdmin(cleanup, browser, first, { path: "/upgrades" });

@@ -43,7 +43,7 @@ async function inLab(story: () => Promise<void>): Promise<void> {
   });
 }
 
-const label = (given: object) => home.send(`PUT nodes/${home.shed.id}`, { labels: given });
+const label = (given: object) => home.send(`PATCH nodes/${home.shed.id}?shallow=true`, { labels: given });
 const save = (entries: object) => home.send("PUT node-templates/bench", { labels, prune: true, ...entries });
 const createOwn = (device: object) => home.send("POST devices", { ...device, node: home.shed.id });
 
@@ -231,7 +231,7 @@ it("a replacement carries on with the old node's devices and rules", () =>
       interlock: "valves",
     }));
     await save({ devices: [pump, ...heating, guard, ...valves], rules: [lock] });
-    await home.send(`PUT nodes/${home.shed.id}`, { name: "seat" });
+    await home.send(`PATCH nodes/${home.shed.id}`, { name: "seat" });
     await expectNodes({ state: "applied" });
     await home.shed.powerOff();
     await home.wait(60_000);
@@ -336,7 +336,7 @@ it("a node shows as edited while its block is disabled, or its device differs", 
     await expectNodes({ state: "edited", edited: ["pi-b-lock"] });
     await home.send("POST rules/pi-b-lock/enable", {});
     await expectNodes({ state: "applied" });
-    await home.send("PUT devices/pi-b-pump", { ...pump, name: undefined, displayName: "Well" });
+    await home.send("PATCH devices/pi-b-pump", { ...pump, name: undefined, displayName: "Well" });
     await expectNodes({ state: "edited", edited: ["pi-b-pump"] });
   }));
 

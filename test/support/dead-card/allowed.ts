@@ -2,7 +2,7 @@
 
 /** By reason. They match a route of the inventory. */
 const UNREAD: Readonly<Record<string, RegExp>> = {
-  "It waits for a change": /^\/(flag-values|journal|gpio|topology)\/changes$|\/follow$/,
+  "It waits for a change": /^\/(flag-values|journal|pins|topology)\/changes$|^\/device-changes$|\/follow$/,
   "It is a log, which no backup holds":
     /^\/(audit|events|operations|alerts)\b|\/(journal|logs|runs|job-runs)\b|\/changes(\/csv)?$/,
   "It measures the machine or the network":
@@ -10,7 +10,7 @@ const UNREAD: Readonly<Record<string, RegExp>> = {
   "A backup holds only daily history, which the test reads itself": /^\/devices\/.+\/history/,
   "It describes the release": /^\/(inventory|openapi\.json|protos|sensors\/chips)/,
   "It is a step of a login or an enrolment": /^\/(oidc|enrolment|terminal-logins)\//,
-  "It is about the recovery itself": /^\/(restore|replacements|old-cards|key-replacement)\b|\/file$/,
+  "It is about the recovery itself": /^\/(restore|replacements|old-cards|keys\/replacement)\b|\/file$/,
 };
 
 /** By reason. They match a line of `differences`. */
@@ -34,7 +34,7 @@ const ALLOWED: Readonly<Record<string, RegExp>> = {
   "A renamed node requests a certificate, which the next login signs. Its present one has the old names":
     /^\/certificates \.waiting: /,
   "The new peer has another data directory": /^\/job-directories .*\.path: /,
-  "Pins are reserved anew": /^\/gpio\b.*\.(id|token): |\.header\[\d+\]\.reservation: /,
+  "Pins are reserved anew": /^\/pins\b.*\.(id|token): |\.header\[\d+\]\.reservation: /,
   "It is measured":
     /^\/nodes\b.*\.(metrics|membership)\.|^\/mesh \.(bootEpoch|document|localHealth|connections)|\.room\.\w+Bytes: |^\/log-forwarding\/status .*\.sent: /,
   "The house's broker never answers, so the connection keeps failing and starting again":

@@ -7,7 +7,7 @@ import type { PeerProcess } from "../peer-process.ts";
 /** By route and JSON path, such as `/devices/lamp .gpio`. Nodes are called by their names, because their ids change. */
 export type Answers = ReadonlyMap<string, string>;
 
-const API = "/api/v1";
+const API = "/api/v2";
 const PARAMETER = /\{[^}]+\}/;
 /** The first of these fields that an item has identifies it in its list. */
 const KEYS = ["name", "description", "key", "namespace", "place", "resource", "node", "id"];
@@ -47,8 +47,7 @@ async function pathsOf(peer: PeerProcess, route: string): Promise<(readonly [str
 }
 
 async function read(peer: PeerProcess, path: string): Promise<unknown> {
-  const headers = { ...bearerOf(peer.access.apiToken), "user-agent": "curl/8" };
-  const response = await pacedFetch(peer.url + API + path, { headers });
+  const response = await pacedFetch(peer.url + API + path, { headers: bearerOf(peer.access.apiToken) });
   const text = await response.text();
   if (!response.ok) return { status: response.status };
   return response.headers.get("content-type")?.includes("json") === true ? JSON.parse(text) : text;

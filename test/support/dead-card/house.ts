@@ -97,7 +97,7 @@ async function addSecrets({ homeId, send, sinkPort }: Scene): Promise<void> {
     secrets: { API_KEY: SECRETS.job },
   });
   const url = `127.0.0.1:${sinkPort}`;
-  await send("PUT", "mqtt", {
+  await send("PATCH", "mqtt", {
     url: `mqtt://${url}`,
     userName: "pis",
     brokerPassword: SECRETS.broker,
@@ -117,14 +117,14 @@ async function addSettings({ author: { password }, cleanup, home, homeId, send }
   const rules = [{ verbs: ["get", "list"], resources: ["devices"], names: ["lamp"] }];
   await send("PUT", "roles/family", { rules, password });
   await addUser(home, "guest", ["family"]);
-  await send("PUT", `nodes/${homeId}`, { displayName: "Küche", labels: { room: "kitchen" } });
+  await send("PATCH", `nodes/${homeId}`, { displayName: "Küche", labels: { room: "kitchen" } });
   await send("PUT", "node-templates/desk", {
     labels: { room: "kitchen" },
     devices: ["wish", "echo"].map((name) => ({ name, kind: "switch", virtual: true })),
     rules: [{ name: "repeat", while: { device: "wish", is: "on" }, keep: [{ device: "echo", value: "on" }] }],
   });
   await send("PUT", `nodes/${homeId}/boot-levels`, { enabled: true, password });
-  await send("POST", "gpio", {
+  await send("POST", "pins", {
     node: homeId,
     resource: "GPIO27",
     mode: { kind: "output" },

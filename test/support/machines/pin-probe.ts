@@ -14,6 +14,6 @@ export async function probeGpio17({ command, machine }: MachineMesh, name: strin
   const node = items.find((each) => each.name === name)?.id;
   const request = { node, resource: "GPIO27", mode: { kind: "input" }, ttlMs: null };
   return waitFor("GPIO27 is reserved", () =>
-    command<GpioView>("POST", "gpio", request, { "idempotency-key": `probe-${name}` }),
+    command<GpioView>("POST", "pins", request, { "idempotency-key": `probe-${name}` }),
   );
 }

@@ -122,7 +122,6 @@ function createFailover(memory: Memory, snapshot: Snapshot, nodeHere: string | u
   const connect = ({ id, url }: OtherPeer): CoreClient =>
     createCoreClient({
       baseUrl: url,
-      apiVersion: 1,
       credentials: {
         async bearer() {
           const pass = await memory.pass();

@@ -52,7 +52,7 @@ describe("an emergency stop whose own peer does not respond", () => {
     const asked: string[] = [];
     vi.stubGlobal("fetch", (url: unknown) => {
       const { hostname, pathname } = new URL(String(url));
-      const isStop = pathname.endsWith("gpio-stops");
+      const isStop = pathname.endsWith("pin-stops");
       if (isStop) asked.push(hostname);
       return answer(hostname, isStop);
     });

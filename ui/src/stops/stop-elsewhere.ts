@@ -112,7 +112,6 @@ const delay = (delayMs: number) => new Promise((resolve) => void setTimeout(reso
 /** A client that authenticates with the pass and sends no cookies. */
 export function clientWith(baseUrl: string, pass: string): CoreClient {
   return createCoreClient({
-    apiVersion: 1,
     baseUrl,
     credentials: { bearer: pass },
     fetch: (input, init) => fetch(input, { ...init, credentials: "omit" }),

@@ -73,7 +73,6 @@ export class Tablet {
   connect(url: string, node?: string): Client {
     return createClient({
       baseUrl: url,
-      apiVersion: url === ownUrl ? 2 : 1,
       ...(node !== undefined && { credentials: { bearer: () => this.key.tokenFor(node) } }),
       fetch: async (input, init) => {
         const response = await fetch(input, { ...init, credentials: "omit" });

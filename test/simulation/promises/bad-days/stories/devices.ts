@@ -87,7 +87,7 @@ export const deviceStories: readonly Story[] = [
     async begin(home) {
       await addDevice(home, "gas", { kind: "counter", gpio: 16 });
       return {
-        change: (step) => home.send("PUT devices/gas", { startCount: 100 + step }),
+        change: (step) => home.send("PATCH devices/gas", { startCount: 100 + step }),
         shows: (pi, step) => expectValue(pi, "gas", 100 + step),
       };
     },
@@ -103,7 +103,7 @@ export const deviceStories: readonly Story[] = [
         room: `Room ${step}`,
       });
       return {
-        change: (step) => home.send("PUT devices/nomad", place(step)),
+        change: (step) => home.send("PATCH devices/nomad", place(step)),
         async shows(pi, step) {
           const device = await pi.send("GET devices/nomad");
           expect(device).toMatchObject(place(step));
@@ -120,7 +120,7 @@ export const deviceStories: readonly Story[] = [
       await addDevice(home, "pump", { kind: "switch", gpio: 17 });
       const seconds = [10, 20, 30] as const;
       return {
-        change: (step) => home.send("PUT devices/pump", { maxOnSeconds: seconds[step] }),
+        change: (step) => home.send("PATCH devices/pump", { maxOnSeconds: seconds[step] }),
         shows: async (pi, step) =>
           expect(await pi.send("GET devices/pump")).toMatchObject({ longestOnSeconds: seconds[step] }),
         async works(step) {
@@ -174,7 +174,7 @@ export const deviceStories: readonly Story[] = [
         travelSeconds: 9,
       });
       return {
-        change: (step) => home.send("PUT devices/shutter", { travelSeconds: 4 + step }),
+        change: (step) => home.send("PATCH devices/shutter", { travelSeconds: 4 + step }),
         shows: async (pi, step) =>
           expect(await pi.send("GET devices/shutter")).toMatchObject({
             settings: { travelSeconds: 4 + step },
@@ -194,7 +194,7 @@ export const deviceStories: readonly Story[] = [
     async begin(home) {
       await addDevice(home, "air", { kind: "sensor", chip: "bme280" });
       return {
-        change: (step) => home.send("PUT devices/air", { intervalSeconds: 10 + step }),
+        change: (step) => home.send("PATCH devices/air", { intervalSeconds: 10 + step }),
         shows: async (pi, step) =>
           expect(await pi.send("GET devices/air")).toMatchObject({
             intervalSeconds: 10 + step,

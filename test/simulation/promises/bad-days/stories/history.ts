@@ -32,7 +32,7 @@ function meterStory(title: string, name: string, read: (home: Home) => Promise<n
       total += 100;
       await report(home.shed, name, total);
       return {
-        change: (step) => home.send(`PUT devices/${name}`, { room: `Cellar ${step}` }),
+        change: (step) => home.send(`PATCH devices/${name}`, { room: `Cellar ${step}` }),
         async shows(pi, step) {
           expect(await pi.send(`GET devices/${name}`)).toMatchObject({ room: `Cellar ${step}` });
           await expectValue(pi, name, total);
@@ -96,7 +96,7 @@ export const historyStories: readonly Story[] = [
       }
       let first: string | undefined;
       return {
-        change: (step) => home.send("PUT devices/siren", { room: `Hall ${step}` }),
+        change: (step) => home.send("PATCH devices/siren", { room: `Hall ${step}` }),
         shows: async (pi, step) =>
           expect(await pi.send("GET devices/siren")).toMatchObject({ room: `Hall ${step}` }),
         async works() {

@@ -35,8 +35,8 @@ export const settingStories: readonly Story[] = [
   ...creationAndDeletion({
     noun: "a pin quota",
     feature: "pins",
-    path: "gpio-quotas",
-    create: (home, name) => home.send(`PUT gpio-quotas/${name}`, { pins: 3 }),
+    path: "pin-quotas",
+    create: (home, name) => home.send(`PUT pin-quotas/${name}`, { pins: 3 }),
   }),
   ...creationAndDeletion({
     noun: "a cluster template",
@@ -105,6 +105,7 @@ export const settingStories: readonly Story[] = [
     features: ["nodes", "topology"],
     begin: (home) => ({
       ...setting(home, `nodes/${home.shed.id}`, (step) => ({ labels: { shelf: `shelf-${step}` } })),
+      change: (step) => home.send(`PATCH nodes/${home.shed.id}`, { labels: { shelf: `shelf-${step}` } }),
       works: (step) =>
         home.until(async () =>
           expect(JSON.stringify(await home.shed.send("GET topology"))).toContain(`shelf-${step}`),
@@ -114,7 +115,7 @@ export const settingStories: readonly Story[] = [
   {
     title: "the pins keep their safety policy",
     features: ["pins"],
-    begin: (home) => setting(home, "gpio-policy", (step) => ({ boardMilliwatts: 5_000 + step })),
+    begin: (home) => setting(home, "pin-policy", (step) => ({ boardMilliwatts: 5_000 + step })),
   },
   {
     title: "a node stays protected from shutdowns",

@@ -53,15 +53,8 @@ manifests: [notes.yaml]`;
     return mesh.call(applyTemplate, { source, files: { "notes.yaml": notes } });
   }
 
-  it("is not created on a node of an older release", async () => {
-    await apply({});
-    mesh.unimplemented.add("clusters.template-support");
-    const creation = mesh.call(createCluster, { id: "home", nodes: idsOf("pi-a"), template: "mine" });
-    await expect(creation).rejects.toThrow(/^pi-a .* cannot use cluster templates: upgrade it first$/);
-    mesh.unimplemented.clear();
-  });
-
   it("starts with its settings, registries and manifests", async () => {
+    await apply({});
     await mesh.ended(
       await mesh.call(createCluster, { id: "home", nodes: idsOf("pi-a"), version: OLD, template: "mine" }),
     );

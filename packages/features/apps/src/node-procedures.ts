@@ -32,7 +32,6 @@ const part = { isPart: true, idempotency: "none", isUntimed: true, at } as const
 export const planHere = procedure({
   name: "apps.plan-here",
   summary: "Plan an app on this node",
-  needs: [{ capability: "features-0.2", to: "run apps" }],
   input: onNode.extend({
     ...projectSchema.shape,
     files: appFilesSchema,
@@ -103,7 +102,6 @@ export const readMountsHere = procedure({
     /** Whether the peer's own disk refuses writes for lack of space. Releases up to 0.3.0 omit it. */
     isDiskFull: z.boolean().optional(),
   }),
-  needs: [{ capability: "features-0.3", to: "list the data of an app" }],
   right: { verb: "get", resource: "app-contents", name: "name" },
   ...slowRead,
 });
@@ -113,7 +111,6 @@ export const allowDeparture = procedure({
   summary: "Let another node take an app from this one, whose disk is too full to store the move",
   input: onNode.extend({ handOver: appRecordSchema, fallback: appRecordSchema }),
   output: z.null(),
-  needs: [{ capability: "full-disk-moves", to: "move an app off a full disk" }],
   right: deploy,
   ...part,
 });

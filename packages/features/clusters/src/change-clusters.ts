@@ -1,6 +1,6 @@
 // The handlers that change clusters, loaded on first use. Each plans an operation from the machines' current state, and starts it.
 import type { OperationPlan } from "@pi-controller/operations";
-import { type CallContext, demand, lacksCapability } from "@pi-controller/procedures";
+import { type CallContext, demand } from "@pi-controller/procedures";
 import { fieldError, MeshError, mainSiteOf, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { ClusterDirectory } from "./cluster-directory.ts";
@@ -158,7 +158,7 @@ export async function restore(
   const { datastore: chosen, roles } = chooseRoles(survey.candidates);
   // K3s cannot migrate from etcd back to SQLite.
   const datastore = (saved.datastore ?? described.datastore) === "etcd" ? "etcd" : chosen;
-  const { remarks, template } = await templateForRestore(components, described, requests, context);
+  const { remarks, template } = await templateForRestore(components, described, context);
   const record: ClusterRecord = { ...described, ...(template && { template }), id, uid: newId(), datastore };
   const planned = planNodes(survey.candidates, roles, { ...survey, ...record, use: "restore" });
   const first = planned.find(({ role }) => role === "server");
@@ -273,7 +273,7 @@ export async function addNodes(
   const members = directory.membersOf(record);
   const survey = await surveyMachines(components, requests, context);
   await releases.check(record.version, [...survey.architectures]);
-  await checkTemplateForJoining(components, record, requests, context);
+  await checkTemplateForJoining(components, record);
   const roles = new Map(
     survey.candidates.map(({ node, role }): [NodeId, ChosenRole] => [
       node,
@@ -331,10 +331,6 @@ export function drainNode(
     member: directory.memberOf(record, node),
     timeoutMs: drainTimeoutMs,
     ignoreUnmanaged,
-    olderServers: directory
-      .serversOf(record)
-      .filter((server) => lacksCapability(components.membership, server.record.node, "wirings"))
-      .map(({ name }) => name),
   });
   return carryOut(components, { record, nodes: [], plan }, dryRun, context);
 }

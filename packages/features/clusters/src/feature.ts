@@ -2,7 +2,6 @@ import type { Feature, FeatureContext, OpenTunnel } from "@pi-controller/feature
 import type { DoctorFinding } from "@pi-controller/feature/doctor";
 import type { Problem } from "@pi-controller/feature/problems";
 import type { ClusterAccess } from "@pi-controller/kube";
-import { lacksCapability } from "@pi-controller/procedures";
 import {
   abortable,
   backgroundService,
@@ -201,21 +200,13 @@ export function clustersFeature(
 
 interface ProblemComponents extends Pick<FeatureContext, "operations"> {
   readonly directory: ClusterDirectory;
-  readonly membership: Pick<FeatureContext["membership"], "capabilitiesOf">;
 }
 
-async function problemsInRecords({
-  directory,
-  membership,
-  operations,
-}: ProblemComponents): Promise<Problem[]> {
+async function problemsInRecords({ directory, operations }: ProblemComponents): Promise<Problem[]> {
   const settled = directory.all().filter(({ id }) => runningOperation(operations, id) === undefined);
   if (settled.length === 0) return [];
   const { clusterProblems } = await import("./status/cluster-problems.ts");
-  const listsOwnProblems = (node: NodeId): boolean => !lacksCapability(membership, node, "problems");
-  return settled.flatMap((record) =>
-    clusterProblems({ record, nodes: directory.nodesOf(record), listsOwnProblems }),
-  );
+  return settled.flatMap((record) => clusterProblems({ record, nodes: directory.nodesOf(record) }));
 }
 
 /** Keeps K3s' addresses current. Loads nothing, and has no timer, while this node is in no cluster. */

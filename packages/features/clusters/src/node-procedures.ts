@@ -28,7 +28,6 @@ export const findBlockedPorts = procedure({
   output: z.array(k3sPortSchema).max(512),
   right: readHostFacts.right,
   at,
-  needs: [{ capability: "port-checks", to: "look for firewalls" }],
 });
 
 export const readLonghornFacts = procedure({
@@ -44,7 +43,6 @@ export const readLonghornFacts = procedure({
   }),
   right: readHostFacts.right,
   at,
-  needs: [{ capability: "features-0.3", to: "check what Longhorn needs" }],
 });
 export type LonghornFacts = z.infer<typeof readLonghornFacts.output>;
 
@@ -91,7 +89,6 @@ export const readServerCondition = procedure({
   }),
   right: { verb: "get", resource: "clusters", name: "id" },
   at,
-  needs: [{ capability: "features-0.3", to: "take part in a recovery" }],
 });
 export type ServerCondition = z.infer<typeof readServerCondition.output>;
 
@@ -138,5 +135,4 @@ export const listUnknownNodes = procedure({
   output: z.array(z.string()),
   right: readKubeNodes.right,
   at,
-  needs: [{ capability: "features-0.3", to: "lock other machines out of a cluster" }],
 });

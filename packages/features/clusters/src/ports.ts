@@ -35,7 +35,6 @@ export interface ClustersComponents
     /** The nodes that were revoked or have left the mesh, by verified statements. */
     readonly view: { readonly revocations: ReadonlyMap<NodeId, unknown> };
   };
-  readonly membership: Pick<FeatureContext["membership"], "capabilitiesOf">;
   readonly roster: Pick<FeatureContext["roster"], "all">;
   readonly host: Host & K3sClient;
   readonly events: Pick<FeatureContext<typeof manifest>["events"], "emit">;

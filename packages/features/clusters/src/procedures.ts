@@ -3,7 +3,6 @@ import { type CallContext, type Implementation, implement } from "@pi-controller
 import { MeshError } from "@pi-controller/schema";
 import { adoptionProcedures, refusingAdopted } from "./adoption/procedures.ts";
 import type { ClusterDirectory } from "./cluster-directory.ts";
-import { confirmTunnelSupport } from "./compat/support-probes.ts";
 import {
   addClusterNodes,
   type ClusterView,
@@ -154,7 +153,6 @@ function ownNodeProcedures(components: ClusterProceduresComponents): readonly Im
         version: node.status?.nodeInfo?.kubeletVersion ?? null,
       }));
     }),
-    implement(confirmTunnelSupport, () => null),
     implement(readKubeconfig, async ({ id }) => {
       requireOwnServer(id);
       return host.kubeconfig();

@@ -112,9 +112,6 @@ export const findAtNode = procedure({
 export const inspectAtNode = procedure({
   name: "node-jobs.inspect",
   summary: "Report why this node cannot start a job now",
-  needs: [
-    { capability: "features-0.2", to: "send safe transactions", fields: ["demand.needs.safeTransactions"] },
-  ],
   input: z.strictObject({ node, demand: jobSpecSchema.pick({ asRoot: true, image: true, needs: true }) }),
   output: z.object({ reasons: z.array(reasonSchema).max(64), enforcesLimits: z.boolean() }),
   right: { verb: "list", resource: "jobs" },

@@ -2,7 +2,7 @@ import type { Feature, FeatureContext } from "@pi-controller/feature";
 import type { Problem } from "@pi-controller/feature/problems";
 import type { Build } from "@pi-controller/kube";
 import type { FailureReport } from "@pi-controller/kube/failures";
-import { implement, lacksCapability, type Requester } from "@pi-controller/procedures";
+import { implement, type Requester } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 import { GUEST_CLUSTER } from "./contract/holder.ts";
 import { electedController } from "./controller/elected-controller.ts";
@@ -92,12 +92,6 @@ export function kubernetesFeature(
     // The report of a deleted cluster stays behind.
     return guest.nodesOf(cluster).length > 0 ? pinObjectProblems(report, "nodes") : [];
   };
-  const isOlder = (node: NodeId) => lacksCapability(context.membership, node, "wirings");
-  const hasOlderServer = () => {
-    const own = components.ownNode.get();
-    const members = own === undefined ? [] : components.nodesOf(own.cluster);
-    return members.some(({ node, role }) => role !== "agent" && isOlder(node));
-  };
   const allClusters = (): KnownCluster[] => [
     ...clusters.access.names().flatMap((id) => clusters.find(id) ?? []),
     ...guest.clusters().map((members) => ({ id: GUEST_CLUSTER, nodes: members })),
@@ -119,13 +113,13 @@ export function kubernetesFeature(
     async handovers() {
       const { wiringHandover } = await import("./wiring/handover.ts");
       const nameOf = (node: NodeId) => nodes.nameOf(node);
-      return [wiringHandover({ ...components, clusters: allClusters, isOlder, nameOf })];
+      return [wiringHandover({ ...components, clusters: allClusters, nameOf })];
     },
     services: [
       guest,
       new FormerClusterPinReleaser(components, options),
       electedController({ ...components, onProblem, reports }, options),
-      new PinDriver({ ...components, hasOlderServer, host: nodeHost, openSocket, pins: ownPins }),
+      new PinDriver({ ...components, host: nodeHost, openSocket, pins: ownPins }),
     ],
     verify: (text) => evidence.verify(text),
     healthChecks: () =>

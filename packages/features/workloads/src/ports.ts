@@ -3,10 +3,7 @@ import type { ClusterAccess } from "@pi-controller/kube";
 import type { NodeId } from "@pi-controller/schema";
 import type { ClusterKey, OffersPorts } from "./offers/ports.ts";
 
-export type WorkloadsContext = Pick<
-  FeatureContext,
-  "calls" | "clock" | "documents" | "logger" | "membership" | "nodes"
->;
+export type WorkloadsContext = Pick<FeatureContext, "calls" | "clock" | "documents" | "logger" | "nodes">;
 
 /** Port: the clusters that the mesh has created. */
 export interface ClustersPort extends Pick<OffersPorts["clusters"], "find" | "ownNode"> {

@@ -1,11 +1,10 @@
 // Says why a node lacks an app's current revision, and whether it will get it by itself.
-import { lacksCapability } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 import type { AppsComponents } from "../components.ts";
 import type { AppRecord } from "../records.ts";
 import { sourcesOf } from "./sources.ts";
 
-export type ProgressComponents = Pick<AppsComponents, "documents" | "membership" | "nodes" | "registry">;
+export type ProgressComponents = Pick<AppsComponents, "documents" | "nodes" | "registry">;
 
 export interface Progress {
   readonly state: "failed" | "pending";
@@ -22,11 +21,10 @@ export function catchUpOf(
   record: AppRecord,
   node: NodeId,
 ): Progress | undefined {
-  const { membership, nodes, registry } = components;
+  const { nodes, registry } = components;
   const invitations = registry.invitations.loaded;
   const invitation = invitations?.openFor(record);
   if (invitation === undefined || registry.copyOn(record, node) === undefined) return undefined;
-  if (lacksCapability(membership, node, "app-catch-up")) return undefined;
   const [name, revision] = [nodes.nameOf(node), `revision ${record.revision.number}`];
   const status = invitations?.statuses.of(node, record.name, {
     version: invitation.version,
@@ -44,7 +42,7 @@ function conditionOf(components: ProgressComponents, record: AppRecord, node: No
   const { nodes } = components;
   if (!nodes.isAlive(node)) return "when it returns";
   if (record.state === "stopped") return "when the app is started";
-  if (sourcesOf(components, record, node).length === 0) return "when an upgraded node that runs it is up";
+  if (sourcesOf(components, record, node).length === 0) return "when a node that runs it is up";
   const alive = nodes.all().filter((each) => nodes.isAlive(each));
   return alive.length < Math.min(3, nodes.all().length) ? "once it has reached two other nodes" : "by itself";
 }

@@ -1,6 +1,5 @@
 // How a node that catches up gets an app's files, with their secrets, from a node that runs it.
 import { answerRequest, askPeer, type IncomingRequest, peerMethod } from "@pi-controller/mesh";
-import { hasCapability } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import { type Bundle, bundleDigest, bundleSchema } from "../bundle.ts";
@@ -19,12 +18,7 @@ const bundleMethod = peerMethod({
 
 /** The live nodes, except the one that asks, that report the record's revision. */
 export function sourcesOf(
-  {
-    documents,
-    membership,
-    nodes,
-    registry,
-  }: Pick<AppsComponents, "documents" | "membership" | "nodes" | "registry">,
+  { documents, nodes, registry }: Pick<AppsComponents, "documents" | "nodes" | "registry">,
   record: AppRecord,
   asker: NodeId,
 ): NodeId[] {
@@ -33,9 +27,7 @@ export function sourcesOf(
   return registry
     .withGuests(record)
     .instances.map(({ node }) => node)
-    .filter(
-      (node) => node !== asker && nodes.isAlive(node) && hasCapability(membership, node, "app-catch-up"),
-    )
+    .filter((node) => node !== asker && nodes.isAlive(node))
     .filter((node) => revisionOn(node) === record.revision.number);
 }
 

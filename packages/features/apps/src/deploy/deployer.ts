@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { deleterByName } from "@pi-controller/feature/signing";
 import type { OperationView } from "@pi-controller/operations";
-import { type CallContext, endDryRun, hasCapability } from "@pi-controller/procedures";
+import { type CallContext, endDryRun } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import { type Bundle, bundleDigest, hasSameFiles } from "../bundle.ts";
@@ -286,9 +286,9 @@ export class Deployer {
     change: InvitedChange,
     call: CallContext,
   ): Promise<AppStep[][]> {
-    const { membership, registry } = this.#components;
+    const { registry } = this.#components;
     const { labels, name } = record;
-    const node = nodes.findLast((each) => hasCapability(membership, each, "app-catch-up"));
+    const node = nodes.at(-1);
     if (labels === null || node === undefined) return [];
     const invitation = await (await registry.invitations.load()).sign(
       record,

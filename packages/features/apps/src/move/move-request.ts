@@ -1,5 +1,5 @@
 import type { OperationView } from "@pi-controller/operations";
-import { type CallContext, requireCapability } from "@pi-controller/procedures";
+import type { CallContext } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
 import { choosePolicy, policyRemarks } from "../backup/policy.ts";
@@ -29,7 +29,7 @@ async function survey(
   { name, node: to, withoutHostData }: MoveRequest,
   call: CallContext,
 ) {
-  const { calls, membership, nodes, registry } = components;
+  const { calls, nodes, registry } = components;
   const nameOf = (node: string): string => nodes.nameOf(node);
   const before = registry.requireWithGuests(name);
   requireIdle(components, name);
@@ -41,8 +41,6 @@ async function survey(
     );
   const [from] = liveNodesOf(components, before);
   if (from === to) throw new MeshError("FAILED_PRECONDITION", `App ${name} is already on ${nameOf(to)}`);
-  for (const node of [from, to])
-    requireCapability(membership, node, { capability: "features-0.3", to: "move an app" });
   const { bundle, revision } = await requireRevision(components, before, call);
   const [{ plan }, source, dependents] = await Promise.all([
     askForPlan(components, { node: to, name, bundle, web: revision.web }, call),
@@ -55,8 +53,6 @@ async function survey(
       "RESOURCE_EXHAUSTED",
       `The disk of ${nameOf(from)} is too full to record the move. Log in to another node, such as ${nameOf(to)}, and move the app from there`,
     );
-  if (isSourceFull)
-    requireCapability(membership, to, { capability: "full-disk-moves", to: "take an app from a full disk" });
   const verdict = judgeMove({
     name,
     from: nameOf(from),

@@ -272,14 +272,6 @@ it.each([
   await expect(mesh.call(moveApp, TO_B)).rejects.toThrow(message);
 });
 
-it.each(["a", "b"])("refuses a move while %s has version 0.2.0", async (node) => {
-  const mesh = await AppMesh.withWiki();
-  await mesh.describe(node, { release: "0.2.0" });
-  await expect(mesh.call(moveApp, TO_B, { at: "c" })).rejects.toThrow(
-    `${node} runs an older version, which cannot move an app: upgrade it first`,
-  );
-});
-
 it("names the apps that a move cuts off", async () => {
   const mesh = await AppMesh.withWiki();
   mesh.machine("a").networkUsers = [{ app: "bridge", name: "bridge-1", network: "iot", isRunning: true }];

@@ -9,7 +9,7 @@ import { runningOperation } from "../deploy/app-operations.ts";
 import { type AppRecord, copyOn, instanceReportsCollection } from "../records.ts";
 import { aboutApp } from "./about-app.ts";
 
-type Components = Pick<AppsComponents, "documents" | "membership" | "nodes" | "operations" | "registry">;
+type Components = Pick<AppsComponents, "documents" | "nodes" | "operations" | "registry">;
 type Wording = Pick<Problem, "causes" | "remedy" | "text" | "title">;
 
 /** Reads all stored operations, so it is too slow for polling. */

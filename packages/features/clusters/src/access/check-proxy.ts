@@ -1,6 +1,6 @@
 import { request } from "node:http";
 
-export const CHECK_WITHIN_MS = 5_000;
+const CHECK_WITHIN_MS = 5_000;
 
 /** Whether a kubeconfig's `proxy-url` leads from this computer to a server of its cluster. */
 export function opensTunnel(proxyUrl: string): Promise<boolean> {

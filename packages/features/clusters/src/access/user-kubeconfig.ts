@@ -2,16 +2,14 @@ import { isIPv4 } from "node:net";
 import { formatKubeconfig, parseKubeconfig } from "@pi-controller/kube";
 import type { CallContext } from "@pi-controller/procedures";
 import { urlHost } from "@pi-controller/runtime";
-import { isUpgradeNeeded } from "@pi-controller/schema";
 import { askServer, noServerError } from "../ask-server.ts";
 import type { ClusterDirectory } from "../cluster-directory.ts";
-import { confirmTunnelSupport } from "../compat/support-probes.ts";
 import { readKubeconfig } from "../node-procedures.ts";
 import type { ClustersComponents } from "../ports.ts";
 import type { KubeNodeRecord } from "../records.ts";
 import { reachableUrl, urlOf } from "../views/api-urls.ts";
 import { COMMON_TLS_NAME, tunnelPassword } from "./api-tunnel.ts";
-import { CHECK_WITHIN_MS, opensTunnel } from "./check-proxy.ts";
+import { opensTunnel } from "./check-proxy.ts";
 import { checkVia, serverNamed } from "./known-hosts.ts";
 import { isOutsideName, sharedHosts } from "./proxy-hosts.ts";
 
@@ -61,8 +59,7 @@ export async function userKubeconfig(
 
   const host = new URL(server).hostname.replace(/^\[|\]$/g, "");
   const reached = live.find(({ address, tlsNames }) => address === host || tlsNames.includes(host));
-  const proxy =
-    failover && reached ? await chooseProxy(components, { host, named: reached }, context) : undefined;
+  const proxy = failover && reached ? await chooseProxy(components, { host, named: reached }) : undefined;
   const spareServers = servers.flatMap(({ record: { address, adopted, kubeName } }) =>
     // A member writes its own address, and could otherwise add lines to the file.
     address === null || !isIPv4(address)
@@ -87,7 +84,6 @@ function failoverComment(host: string, proxy: Proxy | undefined): string {
 async function chooseProxy(
   components: Components,
   { host, named }: { readonly host: string; readonly named: KubeNodeRecord },
-  context: CallContext,
 ): Promise<Proxy | undefined> {
   const { apiUrlsOf, isSimulated, virtualAddress } = components;
   const { address, cluster, node } = named;
@@ -96,25 +92,10 @@ async function chooseProxy(
   const urlAt = (at: string): string =>
     `http://${cluster.id}:${tunnelPassword(named)}@${urlHost(at)}:${apiUrl.port || 443}`;
   const shared = isSimulated ? [] : sharedHosts({ host, address }, virtualAddress());
-  const [canShare, isOwnWorking, ...areWorking] = await Promise.all([
-    shared.length > 0 && allNodesOpenTunnels(components, cluster.id, context),
-    ...[address, ...shared].map((each) => opensTunnel(urlAt(each))),
-  ]);
-  const working = shared.find((_, index) => canShare && areWorking[index]);
+  const [isOwnWorking, ...areWorking] = await Promise.all(
+    [address, ...shared].map((each) => opensTunnel(urlAt(each))),
+  );
+  const working = shared.find((_, index) => areWorking[index]);
   if (working !== undefined) return { url: urlAt(working), isShared: true };
   return isOwnWorking ? { url: urlAt(host), isShared: false } : undefined;
-}
-
-/** Any node may come to hold a shared host, so none may be of a release before 0.3.0. */
-async function allNodesOpenTunnels(
-  { calls, nodes }: Components,
-  id: string,
-  context: CallContext,
-): Promise<boolean> {
-  const brief = { ...context, timeoutMs: CHECK_WITHIN_MS };
-  const live = nodes.all().filter((node) => nodes.isAlive(node));
-  const answers = await Promise.allSettled(
-    live.map((node) => calls.call(confirmTunnelSupport, { node, id }, brief)),
-  );
-  return !answers.some((answer) => answer.status === "rejected" && isUpgradeNeeded(answer.reason));
 }

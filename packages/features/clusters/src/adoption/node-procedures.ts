@@ -10,7 +10,6 @@ import { removalNoticeSchema } from "../removal-notices.ts";
 const onNode = {
   input: z.strictObject({ node: nodeIdSchema }),
   at: ({ node }: { readonly node: string }) => node,
-  needs: [{ capability: "cluster-adoption", to: "take part in an adopted cluster" }],
 } as const;
 
 export const readForeignK3s = procedure({

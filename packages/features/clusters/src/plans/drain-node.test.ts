@@ -3,7 +3,7 @@ import { clusterMembers, waves } from "../testing/members.fixture.ts";
 import { planDrain } from "./drain-node.ts";
 import type { ClusterMember } from "./members.ts";
 
-function drain(spec: string, index: number, olderServers: readonly string[] = []) {
+function drain(spec: string, index: number) {
   const members = clusterMembers(spec);
   const member = members[index] as ClusterMember;
   return planDrain({
@@ -12,7 +12,6 @@ function drain(spec: string, index: number, olderServers: readonly string[] = []
     member,
     timeoutMs: 1_000,
     ignoreUnmanaged: false,
-    olderServers,
   });
 }
 
@@ -28,9 +27,8 @@ describe("draining a node for maintenance", () => {
     expect(drain("s.a", 0).remarks[0]).toContain("No other node is up");
   });
 
-  it("promises that pods stay with their pins only if no server runs an older release", () => {
+  it("promises that pods stay with their pins", () => {
     expect(drain("sa", 1).remarks[0]).toContain("So do pods that use its pins");
-    expect(drain("sa", 1, ["pi-1"]).remarks[0]).toContain("use that of another Pi: upgrade pi-1 first");
   });
 
   it("is refused if the node or every server is down", () => {

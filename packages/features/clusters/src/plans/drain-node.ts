@@ -10,8 +10,6 @@ export interface DrainPlanOptions {
   readonly timeoutMs: number;
   /** Whether pods without a controller may stay. */
   readonly ignoreUnmanaged: boolean;
-  /** The names of the servers whose release lets a pod move to another Pi's pins. */
-  readonly olderServers?: readonly string[];
 }
 
 /**
@@ -52,16 +50,10 @@ export function planDrain(options: DrainPlanOptions): OperationPlan {
     remarks: [
       others.length === 0
         ? `No other node is up, so the pods of ${name} stop until you uncordon it.`
-        : `Pods that need a volume of ${name} cannot move, and stop until you uncordon it. ${pinRemark(options)}`,
+        : `Pods that need a volume of ${name} cannot move, and stop until you uncordon it. So do pods that use its pins or buses, unless they have asked for those of any Pi.`,
       "Files in emptyDir volumes are lost. Pods of DaemonSets keep running, and pin objects keep their pins.",
     ],
     access: { verb: "update", resource: "clusters", name: cluster },
     onFailure: "keep",
   };
-}
-
-function pinRemark({ olderServers = [] }: DrainPlanOptions): string {
-  return olderServers.length === 0
-    ? "So do pods that use its pins or buses, unless they have asked for those of any Pi."
-    : `Pods that claim a pin or bus and name no node may move, and then use that of another Pi: upgrade ${olderServers.join(", ")} first.`;
 }

@@ -7,13 +7,13 @@ import { clusterProblems } from "./cluster-problems.ts";
 /** @param spec see `clusterMembers` */
 function problemsOf(
   spec: string,
-  { drift = [] as string[], isOld = false, state = "member", version = VERSION } = {},
+  { drift = [] as string[], state = "member", version = VERSION } = {},
 ): Problem[] {
   const nodes = clusterMembers(spec).map(
     ({ isAlive, name, role }) =>
       ({ name, isAlive, record: { node: name, role, state }, health: { drift, version } }) as ViewedNode,
   );
-  return clusterProblems({ record: clusterRecord(), nodes, listsOwnProblems: () => !isOld });
+  return clusterProblems({ record: clusterRecord(), nodes });
 }
 
 it("blames an offline node for a degraded cluster", () => {
@@ -39,8 +39,7 @@ it("lists a node that never finished joining", () => {
   expect(problemsOf("s", { state: "joining" })[0]?.title).toContain("has not finished joining");
 });
 
-it("lists a node's drift only if it is too old to do that itself", () => {
+it("leaves a node's drift to that node's own list", () => {
   const drift = ["K3s is stopped"];
   expect(problemsOf("s", { drift })).toEqual([]);
-  expect(problemsOf("s", { drift, isOld: true })).toMatchObject([{ remedy: "K3s is stopped." }]);
 });

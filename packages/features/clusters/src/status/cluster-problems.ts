@@ -2,7 +2,6 @@
 import { nodeProblemKey, type Problem } from "@pi-controller/feature/problems";
 import { asSentence } from "@pi-controller/feature/sentence";
 import { clusterOutageKey } from "@pi-controller/kube/failures";
-import type { NodeId } from "@pi-controller/schema";
 import type { ClusterRecord } from "../records.ts";
 import { unfinishedChanges, type ViewedNode } from "../views/cluster-view.ts";
 
@@ -11,8 +10,6 @@ type Wording = Pick<Problem, "causes" | "key" | "remedy" | "severity" | "text" |
 export interface JudgedCluster {
   readonly record: ClusterRecord;
   readonly nodes: readonly ViewedNode[];
-  /** False for a node of release 0.3.0 or earlier, which only publishes the results of its checks as drift. */
-  readonly listsOwnProblems: (node: NodeId) => boolean;
 }
 
 /** @param cluster one that no operation is changing */
@@ -55,7 +52,7 @@ function outageOf({ nodes, record: { adopted, id } }: JudgedCluster): Wording | 
 }
 
 function nodeProblem(
-  { listsOwnProblems, record: cluster }: JudgedCluster,
+  { record: cluster }: JudgedCluster,
   { health, isAlive, name, record }: ViewedNode,
 ): Wording | undefined {
   const problem = (claim: string, remedy: string): Wording => ({
@@ -74,7 +71,6 @@ function nodeProblem(
   if (!isAlive) return problem("is offline", "Start it, replace it, or remove it from the cluster.");
   if (record.state === "joining")
     return problem("has not finished joining", "Remove it from the cluster, and add it again.");
-  const published = listsOwnProblems(record.node) ? [] : (health?.drift ?? []);
-  const drift = [...published, ...unfinishedChanges(cluster, record, health?.version ?? null)];
+  const drift = unfinishedChanges(cluster, record, health?.version ?? null);
   return drift.length === 0 ? undefined : problem("needs attention", drift.map(asSentence).join(" "));
 }

@@ -1,6 +1,6 @@
 import type { HostFacts } from "@pi-controller/hosts";
 import type { CallContext } from "@pi-controller/procedures";
-import { upgradeNeeded } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import { expect, it } from "vitest";
 import type { K3sPort } from "../node-procedures.ts";
 import type { ClustersComponents } from "../ports.ts";
@@ -11,7 +11,7 @@ const { network } = clusterRecord({});
 const ADDRESSES = { "pi-a": "127.64.0.1", "pi-b": "127.64.0.2" };
 
 /** Plans the server pi-a and the agent pi-b, between which every port is blocked. */
-async function messagesOf({ firewalls = [] as string[], isServerMember = false, isOld = false }) {
+async function messagesOf({ firewalls = [] as string[], isServerMember = false, isSilent = false }) {
   const [server, agent] = Object.entries(ADDRESSES).map(([node, address], index) => ({
     node,
     name: node,
@@ -24,7 +24,7 @@ async function messagesOf({ firewalls = [] as string[], isServerMember = false, 
   const planned = isServerMember ? [agent] : [server, agent];
   const members = isServerMember ? [{ name: "pi-a", isAlive: true, record: server }] : [];
   const call = async (_: unknown, { targets }: { targets: K3sPort[] }) =>
-    isOld ? Promise.reject(upgradeNeeded("pi-a")) : targets;
+    isSilent ? Promise.reject(new MeshError("UNAVAILABLE", "No answer")) : targets;
   const nodes = await withBlockedPorts(
     { calls: { call } } as unknown as ClustersComponents,
     { planned, candidates: planned, members, network } as unknown as Joining,
@@ -46,8 +46,8 @@ it("does not try ports that Pi-Controller's firewall opens when the node joins",
   ]);
 });
 
-it("makes a plan without the check if a node is too old for it", async () => {
-  expect(await messagesOf({ isOld: true })).toEqual([]);
+it("makes a plan without the check if a node does not answer", async () => {
+  expect(await messagesOf({ isSilent: true })).toEqual([]);
 });
 
 it("does not take a port without a program for a blocked one", async () => {

@@ -92,7 +92,7 @@ export async function withBlockedPorts(
     const targets = machines.flatMap((to) => portsBetween(from, to).map((target) => ({ ...target, to })));
     if (targets.length === 0) return [];
     const input = { node: from.node, targets: targets.map(({ address, port }) => ({ address, port })) };
-    // A node that is too old or too busy for the check must not hold up the plan.
+    // A node that is too busy for the check must not hold up the plan.
     const blocked = await calls
       .call(findBlockedPorts, input, context)
       .catch((error: unknown) => (error instanceof MeshError ? [] : Promise.reject(error)));

@@ -10,7 +10,6 @@ import { backgroundService, Emitter } from "@pi-controller/runtime";
 import { MeshError, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import type { ClusterDirectory } from "../cluster-directory.ts";
-import { confirmTemplateSupport } from "../compat/support-probes.ts";
 import { applyTemplate, deleteTemplate, getTemplate, listTemplates } from "../contract/index.ts";
 import { lendTemplate } from "../node-procedures.ts";
 import type { ClustersComponents } from "../ports.ts";
@@ -117,7 +116,6 @@ export function templatesFeature(components: TemplatesComponents): Templates {
       implement(applyTemplate, async (input, call) => (await api()).apply(input, call)),
       implement(deleteTemplate, async ({ name }, call) => (await api()).delete(name, call)),
       implement(lendTemplate, async (input, call) => (await used()).loans.lend(input, call)),
-      implement(confirmTemplateSupport, () => null),
     ],
     services: [store, loader],
     signedRecords: [{ kind: TEMPLATE_KIND, list: async () => (await ifUsed())?.signedRecords() ?? [] }],

@@ -2,9 +2,8 @@
 import { isDeepStrictEqual } from "node:util";
 import type { OperationPlan } from "@pi-controller/operations";
 import type { CallContext } from "@pi-controller/procedures";
-import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
+import { fieldError, MeshError } from "@pi-controller/schema";
 import type { ClusterDirectory } from "../cluster-directory.ts";
-import { confirmTemplateSupport } from "../compat/support-probes.ts";
 import { type ClusterCreation, NO_TEMPLATE } from "../contract/index.ts";
 import { readHostFacts } from "../node-procedures.ts";
 import type { ClusterMember } from "../plans/members.ts";
@@ -23,12 +22,10 @@ export interface PlanningComponents extends Pick<NodeComponents, "calls" | "node
   readonly directory: ClusterDirectory;
 }
 
-type Nodes = readonly { readonly node: NodeId }[];
-
 /** @returns the fields of a new cluster's record that follow from its template. @throws MeshError if it cannot be used */
 export async function templateForCreation(
   components: PlanningComponents,
-  { network, nodes, template: name = NO_TEMPLATE }: Pick<ClusterCreation, "network" | "nodes" | "template">,
+  { network, template: name = NO_TEMPLATE }: Pick<ClusterCreation, "network" | "template">,
   context: CallContext,
 ): Promise<{ readonly template?: ClusterTemplate; readonly flannelBackend: typeof network.flannelBackend }> {
   const asked = network.flannelBackend;
@@ -46,7 +43,6 @@ export async function templateForCreation(
       `must be ${flannelBackend}, as in the template ${name}`,
     );
   }
-  await requireSupport(components, nodes, context);
   return { template: clusterTemplateOf(latest), flannelBackend };
 }
 
@@ -58,12 +54,10 @@ export async function templateForCreation(
 export async function templateForRestore(
   components: PlanningComponents,
   saved: ClusterRecord,
-  nodes: Nodes,
   context: CallContext,
 ): Promise<{ readonly template?: ClusterTemplate; readonly remarks: readonly string[] }> {
   const { template } = saved;
   if (template === undefined) return { remarks: [] };
-  await requireSupport(components, nodes, context);
   const store = await components.templates();
   await store.loans.borrow([template.name], context, saved.id);
   if (store.find(template) !== undefined) return { template, remarks: [] };
@@ -82,11 +76,8 @@ export async function templateForRestore(
 export async function checkTemplateForJoining(
   components: PlanningComponents,
   { id, template }: ClusterRecord,
-  nodes: Nodes,
-  context: CallContext,
 ): Promise<void> {
   if (template === undefined) return;
-  await requireSupport(components, nodes, context);
   const store = await components.templates();
   if (store.isListed(template) || store.find(template) !== undefined) return;
   const message = `The revision of the template ${template.name} that cluster ${id} uses is gone: first roll out a template`;
@@ -116,7 +107,6 @@ export async function planTemplateChange(
   const changes = differences(before, next?.template ?? EMPTY_TEMPLATE);
   const plan = planRollout({ record, members, to, differences: changes });
   const alive = members.filter(({ isAlive }) => isAlive);
-  await requireSupport(components, alive, context);
   if (ingressPortsOf(disabledIn(record)).length === 0)
     await requireIngressPorts(components, alive, disabledIn({ ...record, template: to }), context);
   return plan;
@@ -132,15 +122,6 @@ function needsOf(
   const before = template === undefined ? EMPTY_TEMPLATE : store.find(template)?.template;
   const after = startupFiles(next?.template ?? EMPTY_TEMPLATE, role);
   return before !== undefined && isDeepStrictEqual(startupFiles(before, role), after) ? "files" : "restart";
-}
-
-/** Release 0.1.0 would start K3s without the template, and 0.2.0 cannot fetch its secrets. @throws MeshError `upgradeNeeded` */
-async function requireSupport(
-  { calls }: PlanningComponents,
-  members: Nodes,
-  context: CallContext,
-): Promise<void> {
-  await Promise.all(members.map(({ node }) => calls.call(confirmTemplateSupport, { node }, context)));
 }
 
 /** @throws MeshError FAILED_PRECONDITION if turning Traefik on would cut off a program */

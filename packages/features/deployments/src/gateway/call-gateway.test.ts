@@ -27,7 +27,6 @@ async function startGateway(deliver: (call: Call, node: string) => Promise<Relay
     clock: new VirtualClock(),
     membership: {
       all: () => [],
-      capabilitiesOf: () => undefined,
       stateOf: () => "alive",
       nameOf: String,
       observe: ignore,

@@ -1,6 +1,6 @@
 import type { CallContext } from "@pi-controller/procedures";
 import type { Clock } from "@pi-controller/runtime";
-import { isUpgradeNeeded, MeshError, type NodeId } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { I2cDeviceSpec } from "../contract/index.ts";
 import type { Grant, MeshPinsPort } from "../ports.ts";
 
@@ -73,8 +73,7 @@ export class DeviceProbes {
   }
 }
 
-/** Whether the node is too old for a probe, lacks the bus, or has a controller that cannot scan. */
+/** Whether the node lacks the bus, or has a controller that cannot scan. */
 function cannotProbe(error: unknown): boolean {
-  const isUnsupported = error instanceof MeshError && ["NOT_FOUND", "UNIMPLEMENTED"].includes(error.code);
-  return isUnsupported || isUpgradeNeeded(error);
+  return error instanceof MeshError && ["NOT_FOUND", "UNIMPLEMENTED"].includes(error.code);
 }

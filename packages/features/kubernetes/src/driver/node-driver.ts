@@ -7,7 +7,7 @@ import { Reconciler, type ReconcilerComponents } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { HeldPin, OwnKubeNode } from "../ports.ts";
 import { awaitAdmission } from "../quota/claim-admission.ts";
-import { awaitApproval, type ClaimApprovalComponents } from "../wiring/claim-approval.ts";
+import { awaitApproval } from "../wiring/claim-approval.ts";
 import { PREFERRED_DEVICES, WIRING_KEY } from "../wiring/kinds.ts";
 import { deviceNames, devicesOf, offered, type SliceDevice } from "./devices.ts";
 import type { KubeletClaim, PreparedDevice } from "./kubelet-protocol.ts";
@@ -20,9 +20,7 @@ import { type ResourceClaim, type WantedDevice, wantedDevices } from "./resource
 import { ResourceSlices } from "./resource-slices.ts";
 import { TakenPinRestorer } from "./taken-pin-restorer.ts";
 
-export interface NodeDriverComponents
-  extends ReconcilerComponents,
-    Pick<ClaimApprovalComponents, "hasOlderServer"> {
+export interface NodeDriverComponents extends ReconcilerComponents {
   readonly pins: NodePinsPort;
   readonly host: NodeHostPort;
   readonly claims: PreparedClaims;

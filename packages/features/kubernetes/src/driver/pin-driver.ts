@@ -16,8 +16,6 @@ export interface PinDriverComponents extends ReconcilerComponents {
   readonly pins: NodePinsPort;
   readonly host: NodeHostPort;
   readonly openSocket: OpenDeviceSocket;
-  /** See `ClaimApprovalComponents`. */
-  readonly hasOlderServer: () => boolean;
 }
 
 /** Lets pods claim this node's pins while it is in a cluster, and releases their pins when it leaves. */

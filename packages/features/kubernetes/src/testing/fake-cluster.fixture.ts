@@ -5,7 +5,7 @@ import { KubeError, type KubeEvent, type KubeObject } from "@pi-controller/kube"
 import type { FailureReport } from "@pi-controller/kube/failures";
 import { type Random, seededRandom, silentLogger, sleep } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
-import { MeshError, upgradeNeeded } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import { collectionPath } from "../contract/index.ts";
 import { UNOBSERVED } from "../contract/kind.ts";
 import { PinReconciler, type PinReconcilerComponents } from "../controller/pin-reconciler.ts";
@@ -378,7 +378,7 @@ export class FakeCluster {
       write: (node, { id }, value) => ask(node, (owner) => owner.write(id, value)),
       release: (node, { id }) => ask(node, (owner) => owner.release(id)),
       renew: (node) => ask(node, () => undefined),
-      amend: () => Promise.reject(upgradeNeeded("This node")),
+      amend: () => Promise.reject(new MeshError("UNIMPLEMENTED", "No amendments")),
       probe: async () => false,
       i2c: () => Promise.reject(new MeshError("UNIMPLEMENTED", "No bus")),
       follow: () => ({ close: () => undefined }),

@@ -10,11 +10,10 @@ interface Facts {
   readonly binding?: string | number;
   /** The controller's verdict, which arrives after the kubelet's request. */
   readonly verdict?: string;
-  readonly isOlder?: boolean;
 }
 
 /** @returns what pi-a says to a claim */
-async function ask({ binding, isOlder = false, verdict }: Facts): Promise<string> {
+async function ask({ binding, verdict }: Facts): Promise<string> {
   const clock = new VirtualClock();
   const claim = allocatedClaim(1, "gpio17");
   const spec = {
@@ -31,7 +30,7 @@ async function ask({ binding, isOlder = false, verdict }: Facts): Promise<string
     if (typeof binding === "number") throw new KubeError(binding, "refused");
     return { items: binding === undefined ? [] : [{ spec }] } as T;
   };
-  const answer = awaitApproval({ clock, kube: { get }, hasOlderServer: () => isOlder }, claim).then(
+  const answer = awaitApproval({ clock, kube: { get } }, claim).then(
     () => "approved",
     (error: Error) => error.message,
   );
@@ -46,8 +45,6 @@ it.each<[string, Facts]>([
     "is bound elsewhere, once the controller adds the node",
     { binding: "pi-b/gpio17", verdict: "pi-a/gpio17" },
   ],
-  ["is new while a server of 0.3.0 may lead", { isOlder: true }],
-  ["is in a cluster with the definitions of 0.3.0", { binding: 404, isOlder: true }],
 ])("approves a workload that %s", async (_, facts) => {
   expect(await ask(facts)).toBe("approved");
 });
@@ -57,11 +54,6 @@ it.each<[string, Facts, string]>([
     "is bound elsewhere",
     { binding: "pi-b/gpio17" },
     "Pod pod-1 is bound to other pins, on the wiring of pi-b",
-  ],
-  [
-    "is bound elsewhere while a server of 0.3.0 may lead",
-    { binding: "pi-b/gpio17", isOlder: true },
-    "is bound to",
   ],
   ["is bound to another pin of the node", { binding: "pi-a/gpio18" }, "does not get pi-a/gpio17"],
   ["may choose a pin of the node, but has not been recorded", { verdict: "pi-a/*" }, "has not recorded"],

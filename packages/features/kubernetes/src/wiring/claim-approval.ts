@@ -10,11 +10,9 @@ import { ALLOWED_DEVICES, coversClaim, NAMESPACE_LABEL, PIN_BINDINGS, type PinBi
 const VERDICT_TIMEOUT_MS = 10_000;
 const POLL_MS = 250;
 
-export interface ClaimApprovalComponents {
+interface ClaimApprovalComponents {
   readonly kube: Pick<KubeClient, "get">;
   readonly clock: Clock;
-  /** Whether a node of 0.3.0 or earlier may lead the cluster. It would never give a verdict. */
-  readonly hasOlderServer: () => boolean;
 }
 
 /** The devices that a claim was allocated, as bindings and verdicts name them: `pi-b/gpio17`. */
@@ -35,18 +33,18 @@ export function isApproved(claim: ResourceClaim): boolean {
  * @throws MeshError FAILED_PRECONDITION if the workload is bound to other devices; UNAVAILABLE if there is no verdict in time
  */
 export async function awaitApproval(
-  { clock, hasOlderServer, kube }: ClaimApprovalComponents,
+  { clock, kube }: ClaimApprovalComponents,
   claim: ResourceClaim,
 ): Promise<void> {
   if (isApproved(claim)) return;
   const { name, namespace } = claim.metadata;
   const paths = devicePaths(claim);
   const podNames = podsUsing(claim).map((pod) => pod.name);
-  const bindings = (await listBindings({ hasOlderServer, kube }, namespace)).filter((binding) =>
+  const bindings = (await listBindings(kube, namespace)).filter((binding) =>
     coversClaim(binding, name, podNames),
   );
   const elsewhere = bindings.find(({ spec }) => paths.some((path) => !spec.devices.includes(path)));
-  if (elsewhere === undefined && (bindings.length > 0 || hasOlderServer())) return;
+  if (elsewhere === undefined && bindings.length > 0) return;
   const deadlineMs = clock.monotonic() + VERDICT_TIMEOUT_MS;
   while (clock.monotonic() < deadlineMs) {
     await sleep(clock, POLL_MS);
@@ -66,7 +64,7 @@ export async function awaitApproval(
 }
 
 async function listBindings(
-  { hasOlderServer, kube }: Omit<ClaimApprovalComponents, "clock">,
+  kube: Pick<KubeClient, "get">,
   namespace: string,
 ): Promise<readonly PinBinding[]> {
   try {
@@ -74,8 +72,6 @@ async function listBindings(
     return (await kube.get<KubeList<PinBinding>>(path)).items;
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
-    // The definitions of 0.3.0 lack the kind, and the right to read it.
-    if ((error.status === 404 || error.status === 403) && hasOlderServer()) return [];
     throw new MeshError("UNAVAILABLE", `Could not read the PinBindings of ${namespace}: ${error.message}`);
   }
 }

@@ -12,7 +12,7 @@ const REPORT = {
   volumes: ["default/data"],
 };
 
-async function plan({ isOlder = false, isSilent = false, keepName = true, wasMember = true }) {
+async function plan({ isSilent = false, keepName = true, wasMember = true }) {
   const call = async () => {
     if (isSilent) throw new MeshError("UNAVAILABLE", "No answer");
     return REPORT;
@@ -23,7 +23,6 @@ async function plan({ isOlder = false, isSilent = false, keepName = true, wasMem
     calls: { call },
     isAlive: () => true,
     nameOf: (node: string) => node,
-    isOlder: () => isOlder,
   } as unknown as WiringHandoverComponents);
   const request = { oldNode: "old", oldName: "old", newNode: "new", keepName } as HandoverRequest;
   const saved = await handover.save?.("old");
@@ -51,11 +50,4 @@ it("hands over the wiring of a node that was removed from its cluster first", as
 it("keeps the replacement open while the node's cluster does not answer", async () => {
   const { tasks } = await plan({ isSilent: true });
   await expect(tasks[0]?.run()).rejects.toThrow("No answer");
-});
-
-it("only warns if all servers run an older release", async () => {
-  expect(await plan({ isOlder: true })).toEqual({
-    tasks: [],
-    said: expect.stringContaining("Upgrade them first"),
-  });
 });

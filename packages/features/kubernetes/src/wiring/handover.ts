@@ -24,14 +24,12 @@ export interface WiringHandoverComponents {
   readonly calls: Pick<Procedures, "call">;
   readonly isAlive: (node: NodeId) => boolean;
   readonly nameOf: (node: NodeId) => string;
-  /** Whether a node's release knows nothing of wirings. */
-  readonly isOlder: (node: NodeId) => boolean;
 }
 
 interface Finding {
   readonly cluster: KnownCluster;
-  /** `older` if no server's release knows wirings; `silent` if no server has answered. */
-  readonly report: WiringReport | "older" | "silent";
+  /** `silent` if no server has answered. */
+  readonly report: WiringReport | "silent";
   readonly ask: <T>(call: (query: WiringQuery) => Promise<T>) => Promise<T>;
 }
 
@@ -47,17 +45,15 @@ export function wiringHandover(components: WiringHandoverComponents): Handover<P
       )[0],
     async tasks(request, place) {
       const { call, newNode, oldName } = request;
-      return (await findAll(components, request, place))
-        .filter(({ report }) => report !== "older")
-        .map(
-          ({ ask, cluster: { id } }): Task => ({
-            key: id,
-            title: `Take over the wiring and Node settings of ${oldName} in cluster ${id}`,
-            async run() {
-              await ask((query) => calls.call(handOverWiring, { ...query, newNode }, call));
-            },
-          }),
-        );
+      return (await findAll(components, request, place)).map(
+        ({ ask, cluster: { id } }): Task => ({
+          key: id,
+          title: `Take over the wiring and Node settings of ${oldName} in cluster ${id}`,
+          async run() {
+            await ask((query) => calls.call(handOverWiring, { ...query, newNode }, call));
+          },
+        }),
+      );
     },
     async remarks(request, place) {
       const { keepName, newNode, oldName } = request;
@@ -75,7 +71,7 @@ async function findAll(
   { call, oldNode }: HandoverRequest,
   place: Place | undefined,
 ): Promise<Finding[]> {
-  const { calls, clusters, isAlive, isOlder } = components;
+  const { calls, clusters, isAlive } = components;
   const findings = clusters().map(async (cluster): Promise<Finding[]> => {
     const { id, nodes } = cluster;
     const isOwn = place?.cluster === id;
@@ -85,7 +81,6 @@ async function findAll(
     const query = { id, oldNode, ...(isOwn && { oldKubeName: place.kubeName }) };
     const ask: Finding["ask"] = (work) =>
       askAny(servers.filter(isAlive), id, (node) => work({ ...query, node }));
-    if (servers.length > 0 && servers.every(isOlder)) return isOwn ? [{ cluster, ask, report: "older" }] : [];
     try {
       const report = await ask((input) =>
         calls.call(inspectWiring, input, { ...call, timeoutMs: ASK_WITHIN_MS }),
@@ -119,10 +114,6 @@ async function askAny<T>(
 
 /** @param newName the new node's name in Kubernetes */
 function remarksOn(id: string, report: Finding["report"], newName: string): string[] {
-  if (report === "older")
-    return [
-      `The servers of cluster ${id} run an older version, so the Node's labels and taints are lost, and pin objects follow only under the same name. Upgrade them first.`,
-    ];
   if (report === "silent")
     return [
       `Cluster ${id} does not answer, so this plan cannot list the workloads that select the old node.`,

@@ -14,7 +14,6 @@ const input = z.strictObject({
 const common = {
   right: { verb: "update", resource: "clusters", name: "id" },
   at: ({ node }: { readonly node: string }) => node,
-  needs: [{ capability: "wirings", to: "hand over a node's wiring" }],
 } as const;
 
 const names = z.array(z.string().max(600));

@@ -84,7 +84,6 @@ export const blinkNode = procedure({
   }),
   right,
   at: ({ id }) => id,
-  needs: [{ capability: "blinking", to: "blink its LED" }],
   changes: "state",
   effect: "write",
   errors: ["FAILED_PRECONDITION", "UNAVAILABLE"],
@@ -144,7 +143,6 @@ export const listPeripherals = procedure({
   output: peripheralsSchema,
   right: { verb: "get", resource: "metrics", name: "id" },
   at: ({ id }) => id,
-  needs: [{ capability: "peripherals", to: "list what is plugged in" }],
   errors: ["UNAVAILABLE"],
   http: { method: "GET", path: `${node}/peripherals` },
 });

@@ -192,13 +192,6 @@ it("keeps a workload listed while another server takes over", async () => {
   expect(await after(30)).toEqual([]);
 });
 
-it("passes over a server of release 0.3.0", async () => {
-  const { after, cluster, mesh } = await startCrashing();
-  await mesh.describe("a", { release: "0.3.0" });
-  await after(60);
-  expect(cluster.readers).toContain("b");
-});
-
 it("keeps a workload listed while the API is down, until the cluster is deleted", async () => {
   const { after, cluster } = await startCrashing();
   await after(60);

@@ -1,6 +1,5 @@
 import { nodeProblemKey } from "@pi-controller/feature/problems";
 import { FailureReporter } from "@pi-controller/kube/failure-reporter";
-import { lacksCapability } from "@pi-controller/procedures";
 import { repeat, type Timer } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { ClusterKey } from "../offers/ports.ts";
@@ -21,16 +20,13 @@ export function watchWorkloads(
   clusters: ClustersPort,
   cluster: ClusterKey,
 ): Timer {
-  const { clock, documents, logger, membership, nodes } = context;
+  const { clock, documents, logger, nodes } = context;
   const reports = documents.mesh.collection(failingWorkloadsCollection);
   const reporter = new FailureReporter({ clock, reports }, cluster);
   let pauseMs = SUSPECT_PAUSE_MS;
 
   async function scan(): Promise<void> {
-    const first = clusters
-      .workingServers(cluster)
-      .find((node) => !lacksCapability(membership, node, "problems"));
-    if (first !== nodes.self) return;
+    if (clusters.workingServers(cluster)[0] !== nodes.self) return;
     const { failing, objectsRead, unsettled } = await clusters.access.withApi(cluster.id, (kube) =>
       scanWorkloads(kube, clock.now()),
     );

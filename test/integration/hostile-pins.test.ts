@@ -17,7 +17,6 @@ import { copyCard, Rogue, readCard } from "../support/stolen-card.ts";
 import { STRANGER_TIMEOUT_MS } from "../support/strangers.ts";
 import { waitFor } from "../support/wait.ts";
 
-const CALL = "gpio.call";
 /** Allows about 40 kB for each of 2,000 requests, because garbage is not collected immediately. */
 const MAX_GROWTH_BYTES = 80 * 1024 * 1024;
 const cleanup = new Cleanup();
@@ -76,11 +75,21 @@ function rssOf({ pid }: PeerProcess): number {
   return Number(kilobytes) * 1024;
 }
 
+function pinCall(evidence: string, operation: string, given: object): Uint8Array {
+  return encoded({
+    procedure: `pin-owner.${operation}`,
+    input: { ...given, node: secondNode },
+    evidence,
+    correlationId: "rogue-1",
+    idempotencyKey: null,
+    timeoutMs: STRANGER_TIMEOUT_MS,
+  });
+}
+
 /** Asks another node's owner as the rogue does. */
 function call(evidence: string, operation: string, given: object): Promise<unknown> {
-  const request = { operation, arguments: given, evidence, correlationId: "rogue-1", idempotencyKey: null };
   return rogue.stranger.network
-    .request(secondNode, CALL, encoded(request), { timeoutMs: STRANGER_TIMEOUT_MS })
+    .request(secondNode, CALL_METHOD, pinCall(evidence, operation, given), { timeoutMs: STRANGER_TIMEOUT_MS })
     .then((bytes) => JSON.parse(new TextDecoder().decode(bytes)) as unknown);
 }
 
@@ -134,19 +143,9 @@ describe("a hostile requester", () => {
       encoded([]),
       new Uint8Array(70_000),
       new Uint8Array(5_000_000),
-      encoded({
-        operation: "write",
-        arguments: { writes: [] },
-        evidence: "a.b.c",
-        correlationId: "x",
-        idempotencyKey: null,
-      }),
-      encoded({
-        operation: "write",
-        arguments: { writes: [{ id: pump.id, token: tokenOf(pump), value: { level: "high" } }] },
-        evidence: "a.b.c",
-        correlationId: "rogue-1",
-        idempotencyKey: null,
+      pinCall("a.b.c", "write", { writes: [] }),
+      pinCall("a.b.c", "write", {
+        writes: [{ id: pump.id, token: tokenOf(pump), value: { level: "high" } }],
       }),
     ];
     const codes = new Set<string>();
@@ -155,7 +154,7 @@ describe("a hostile requester", () => {
         garbage
           .slice(0, round % 10 === 0 ? garbage.length : 3)
           .map((payload) =>
-            codeOf(network.request(secondNode, CALL, payload, { timeoutMs: STRANGER_TIMEOUT_MS })),
+            codeOf(network.request(secondNode, CALL_METHOD, payload, { timeoutMs: STRANGER_TIMEOUT_MS })),
           ),
       );
       for (const code of refused) codes.add(code ?? "done");
@@ -164,7 +163,7 @@ describe("a hostile requester", () => {
     const before = rssOf(second);
     const flood = Promise.allSettled(
       Array.from({ length: 2_000 }, () =>
-        network.request(secondNode, CALL, garbage[4] ?? encoded({}), { timeoutMs: 5_000 }),
+        network.request(secondNode, CALL_METHOD, garbage[4] ?? encoded({}), { timeoutMs: 5_000 }),
       ),
     );
     expect((await drive(client, pump, "high")).observed.value?.level).toBe("high");

@@ -27,24 +27,6 @@ const at = (input: { readonly node: NodeId }): NodeId => input.node;
 const ownedSchema = z.object({ record: deviceRecordSchema, state: deviceStateSchema });
 export type OwnedDevice = z.infer<typeof ownedSchema>;
 
-const INVERTED_COVERS = {
-  capability: "inverted-covers",
-  to: "invert a cover",
-  fields: ["invertPosition"],
-} as const;
-
-const SERVO_RELEASE = {
-  capability: "servo-release",
-  to: "end a servo's signal",
-  fields: ["releaseWhenOff"],
-} as const;
-
-const TILE_LABELS = {
-  capability: "tile-labels",
-  to: "choose a tile's icon or value",
-  fields: ["icon", "show"],
-} as const;
-
 export const createAtOwner = procedure({
   name: "device-owner.create",
   summary: "Add a device to this node",
@@ -56,13 +38,6 @@ export const createAtOwner = procedure({
   }),
   output: ownedSchema,
   right: createDevice.right,
-  needs: [
-    { capability: "features-0.3", to: "add this device" },
-    { capability: "device-changes", to: "take in a device's history", fields: ["arrival"] },
-    INVERTED_COVERS,
-    SERVO_RELEASE,
-    TILE_LABELS,
-  ],
   at,
 });
 
@@ -76,13 +51,6 @@ export const updateAtOwner = procedure({
   }),
   output: ownedSchema,
   right: updateDevice.right,
-  needs: [
-    { capability: "features-0.3", to: "change this device" },
-    { capability: "device-changes", to: "take over a formula", fields: ["takesOver"] },
-    INVERTED_COVERS,
-    SERVO_RELEASE,
-    TILE_LABELS,
-  ],
   at,
 });
 
@@ -102,7 +70,6 @@ export const renameAtOwner = procedure({
   input: renameDevice.input.pick({ name: true, newName: true }).extend({ node }),
   output: ownedSchema,
   right: renameDevice.right,
-  needs: [{ capability: "device-changes", to: "rename a device" }],
   at,
 });
 
@@ -112,11 +79,7 @@ export const deleteAtOwner = procedure({
   input: z.strictObject({
     name: deleteDevice.input.shape.name,
     node,
-    /** Release 0.2.0 neither sends nor accepts it. */
-    knowsProtections: z.literal(true).optional(),
-    /** Only for a device with `hasNewerScript`, whose service release 0.3.0 would leave behind. */
-    knowsScripts: z.literal(true).optional(),
-    /** False for a move, and while another node has a device of this name. Release 0.2.0 does not know it either. */
+    /** False for a move, and while another node has a device of this name. */
     endsGrants: z.boolean().optional(),
   }),
   output: z.null(),
@@ -130,7 +93,6 @@ export const setAtOwner = procedure({
   input: setDevice.input.extend({ node }),
   output: deviceStateSchema,
   right: setDevice.right,
-  needs: [{ capability: "features-0.3", to: "fade an output", fields: ["overSeconds"] }],
   at,
 });
 
@@ -173,6 +135,5 @@ export const adoptKeyAtOwner = procedure({
   }),
   output: z.null(),
   right: createReportUrl.right,
-  needs: [{ capability: "device-changes", to: "take over a report URL" }],
   at,
 });

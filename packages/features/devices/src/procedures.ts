@@ -118,17 +118,13 @@ export function ownerProcedures(
         requester,
       });
     }),
-    implement(
-      deleteAtOwner,
-      async ({ endsGrants, knowsProtections, knowsScripts, name }, { beginChange, requester }) =>
-        (await local.load()).editor.delete(name, {
-          by: requester.userName,
-          beginChange,
-          requester,
-          endsGrants,
-          isFromOlderNode: knowsProtections !== true,
-          leavesScript: knowsScripts !== true,
-        }),
+    implement(deleteAtOwner, async ({ endsGrants, name }, { beginChange, requester }) =>
+      (await local.load()).editor.delete(name, {
+        by: requester.userName,
+        beginChange,
+        requester,
+        endsGrants,
+      }),
     ),
     implement(reportAtOwner, async ({ name, values }, { beginChange }) => {
       const devices = await local.load();

@@ -3,7 +3,7 @@ import { isIPv4 } from "node:net";
 import { canonicalJson, defineCollection } from "@pi-controller/document";
 import { type StateList, stateList } from "@pi-controller/feature/state";
 import { answerRequest, askPeer, peerMethod } from "@pi-controller/mesh";
-import { type CallContext, demand, hasCapability } from "@pi-controller/procedures";
+import { type CallContext, demand } from "@pi-controller/procedures";
 import type { Service } from "@pi-controller/runtime";
 import { MeshError, type NodeId, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
@@ -217,10 +217,9 @@ export class ReportUrls implements Service {
 
   /** The key that a node has signed for a sensor. It may be revoked. */
   copyOf(id: string, node: NodeId): Key | undefined {
-    const { documents, logger, membership, signer } = this.#components;
+    const { documents, logger, signer } = this.#components;
     const copy = documents.node(node).collection(keysCollection).get(id);
-    // An earlier release does not update the copy when it revokes a key.
-    if (copy?.device !== id || !hasCapability(membership, node, "device-changes")) return undefined;
+    if (copy?.device !== id) return undefined;
     const { signature, ...key } = copy;
     if (signer.verify(node, signedBytesOf(key), Buffer.from(signature, "base64url"))) return key;
     logger.warn({ device: id, node }, "Ignoring the copy of a report key that its node did not sign");

@@ -111,15 +111,6 @@ it.each([true, undefined] as const)(
   },
 );
 
-it("restores no device on a node of 0.2.0", async () => {
-  const home = await DeviceMesh.start({}, { nodes: 2 });
-  await home.mesh.describe("b", { release: "0.2.0" });
-  await expect(restore(home, [{ ...lamp, node: home.id("b"), nodeName: "b" }])).rejects.toThrow(
-    "upgrade it first",
-  );
-  expect(await home.names()).toEqual([]);
-});
-
 it("removes settings that were added since the backup", async () => {
   const home = await DeviceMesh.start({ lamp: { ...virtualSwitch, room: "Hall" } });
   expect(await restore(home, [lamp])).toMatchObject([{ change: expect.stringContaining("Hall") }]);

@@ -11,7 +11,6 @@ import {
   type PartComparison,
   type PartRestoreRequest,
 } from "@pi-controller/feature/backup";
-import { lacksCapability } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { CatalogEntry } from "./catalog.ts";
 import type { Belongings } from "./changes/pending-move.ts";
@@ -206,18 +205,13 @@ async function recreate(
   node: NodeId,
   { calls, context, occasion }: PartRestoreRequest,
 ): Promise<void> {
-  const { api, membership, now } = components;
+  const { api, now } = components;
   const { name } = saved;
   const { arrival, ...belongings } = belongingsOf(components, saved);
   // The history feature fetches the device's days from there, as after a move off a dead node.
   const former = occasion === "replacement" && { formerPlaces: [{ node: saved.node, name, untilMs: now() }] };
-  const takesArrival = !lacksCapability(membership, node, "device-changes");
   const device = { ...fromSharedSettings(saved.settings), ...belongings, name, node };
-  const created = await calls.call(
-    createAtOwner,
-    takesArrival ? { ...device, arrival: { ...arrival, ...former } } : device,
-    context,
-  );
+  const created = await calls.call(createAtOwner, { ...device, arrival: { ...arrival, ...former } }, context);
   await (await api.load()).lookup.viewOnceVisible(node, created);
 }
 

@@ -1,7 +1,6 @@
 import type { Feature, MeshContext } from "@pi-controller/feature";
 import { Emitter } from "@pi-controller/runtime";
 import { userByName } from "@pi-controller/trust";
-import { earlierPinMethods } from "./compat/earlier-methods.ts";
 import { createPins, type MemberPins, type PinsComponents } from "./create-pins.ts";
 import type { PinEventOptions, PinEventSubscription } from "./events/pin-event-subscription.ts";
 import type { manifest } from "./manifest.ts";
@@ -14,7 +13,7 @@ export type PinEvents = (
   options: PinEventOptions,
 ) => Promise<Pick<PinEventSubscription, "close" | "start" | "take">>;
 
-export interface PinsFeature extends MemberPins, Pick<Feature, "earlierMethods" | "healthChecks"> {
+export interface PinsFeature extends MemberPins, Pick<Feature, "healthChecks"> {
   readonly local: LocalPins & Pick<MemberPins, "waitReason">;
   readonly remote: RemotePins;
   readonly pinEvents: PinEvents;
@@ -50,7 +49,6 @@ export function pinsFeature(
   );
   return {
     ...pins,
-    earlierMethods: earlierPinMethods,
     healthChecks() {
       const detail = pins.waitReason();
       return detail === undefined ? [] : [{ name: "outputs", ok: false, detail }];

@@ -1,6 +1,5 @@
 export { preparePinRestore } from "./backup/saved-pins.ts";
 export { reservationsCollection, stopsCollection } from "./collections.ts";
-export { earlierPinMethods } from "./compat/earlier-methods.ts";
 export type { PinMachine } from "./create-pins.ts";
 export { type PinEvents, type PinsFeature, pinsFeature } from "./feature.ts";
 export { pinOwner } from "./mesh/owner-procedures.ts";

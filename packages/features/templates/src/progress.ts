@@ -1,8 +1,7 @@
 // The state of a template on each node, and what is wrong with it.
 import type { NodeStatuses } from "@pi-controller/feature/node-status";
 import type { Problem } from "@pi-controller/feature/problems";
-import { lacksCapability } from "@pi-controller/procedures";
-import { type Labels, type NodeId, upgradeNeeded } from "@pi-controller/schema";
+import type { Labels, NodeId } from "@pi-controller/schema";
 import { inLabelSyntax, labelText, type Template, type TemplateNode } from "./contract/index.ts";
 import type { TemplatesContext } from "./ports.ts";
 import { instancesCollection, type TemplateRecord } from "./records.ts";
@@ -48,7 +47,7 @@ export function viewOf(
 
 /** @returns undefined for a node that has nothing to do with the template */
 function stateAt(
-  { labels, membership, nodes, statuses }: ProgressComponents,
+  { labels, statuses }: ProgressComponents,
   record: TemplateRecord,
   node: NodeId,
   isFollowing: boolean,
@@ -63,8 +62,6 @@ function stateAt(
     if (status.state !== "applied") return status;
     return isExcluded(selector, own) ? { state: "pending" } : unsigned(selector, own);
   }
-  if (lacksCapability(membership, node, "node-templates"))
-    return { state: "failed", problem: upgradeNeeded(nodes.nameOf(node), "follow a template").message };
   // Only the node knows the labels on its card.
   const mayFollow = isFollowing ? !isExcluded(selector, own) : isVouchedFor(selector, own);
   return mayFollow || status.state === "failed" ? status : unsigned(selector, own);

@@ -127,14 +127,6 @@ describe("a template's labels", () => {
     expect(await states()).toEqual([]);
     expect(bench("b").steps).toEqual(["save b-led", "stop b-led"]);
   });
-
-  it("lists a node of release 0.3.0 as one to upgrade", async () => {
-    const { mesh } = await startWith();
-    await mesh.describe("b", { release: "0.3.0" });
-    expect((await mesh.call(getTemplate, { name })).nodes).toMatchObject([
-      { state: "failed", problem: expect.stringContaining("upgrade it first") },
-    ]);
-  });
 });
 
 describe("taking entries out of a template", () => {

@@ -1,15 +1,14 @@
 // Takes one device from its node to another, with its protection, total and values.
 import type { DeviceState } from "@pi-controller/device-model";
 import { hasRunningTotal } from "@pi-controller/device-model";
-import { type CallContext, demand, lacksCapability } from "@pi-controller/procedures";
+import { type CallContext, demand } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { CatalogEntry } from "../catalog.ts";
 import { moveAmong, type OpenChanges, renameAmong } from "../changes/open-changes.ts";
 import { type Belongings, type PendingMove, withoutTotal } from "../changes/pending-move.ts";
 import type { DeviceSettings } from "../contract/index.ts";
-import { isSetByRule, tripForHeldOutput, withKeptOff } from "../kinds/carried-wishes.ts";
+import { isSetByRule, tripForHeldOutput } from "../kinds/carried-wishes.ts";
 import { ownCountOf } from "../kinds/counter.ts";
-import { tripsAtLimit } from "../kinds/trips.ts";
 import { createAtOwner } from "../owner-procedures.ts";
 import { type Arrival, type DeviceRecord, type StoredProtection, withFormerPlace } from "../records.ts";
 import { savedBlocksOn } from "../saved-blocks.ts";
@@ -59,8 +58,7 @@ export async function carry(
         }
       : redirected(components, current, destination, waiting);
   const protection = move.belongings.original?.protection;
-  const isToOlderNode = lacksCapability(membership, node, "device-changes");
-  checkMove(name, state, isToOlderNode && state.status !== "unknown" ? protection : undefined);
+  checkMove(name, state);
   call.beginChange?.();
   const record = await arrive(components, current, { ...destination, move }, call);
   if (waiting === undefined) await leave(components, current, { node, record }, call);
@@ -119,17 +117,13 @@ function belongingsOf(
   destination: Destination,
   state: DeviceState,
 ): Belongings {
-  const { catalog, membership } = components;
   const { topicName, tripsByDefault } = current.record;
-  const { node, settings } = destination;
   const protection = protectionOf(components, current, state);
-  const values = catalog.valuesOf(current);
-  const isToOlderNode = lacksCapability(membership, node, "device-changes");
-  const needsOriginal = (protection ?? topicName) !== undefined || tripsAtLimit({ settings, tripsByDefault });
+  const values = components.catalog.valuesOf(current);
   return {
-    ...((needsOriginal || !isToOlderNode) && { original: { tripsByDefault, protection, topicName } }),
+    original: { tripsByDefault, protection, topicName },
     ...(values && { values }),
-    ...(!isToOlderNode && { arrival: arrivalOf(components, current, destination, state) }),
+    arrival: arrivalOf(components, current, destination, state),
   };
 }
 
@@ -146,8 +140,7 @@ function redirected(
   const formerPlaces = arrival?.formerPlaces?.filter(
     (each) => each.node !== node || each.name !== current.record.name,
   );
-  const isToOlderNode = lacksCapability(components.membership, node, "device-changes");
-  const onward = arrival && !isToOlderNode && { arrival: { ...arrival, formerPlaces, lastRanOn: from } };
+  const onward = arrival && { arrival: { ...arrival, formerPlaces, lastRanOn: from } };
   return { from, formerSettings, belongings: { original: { ...original, protection }, values, ...onward } };
 }
 
@@ -165,14 +158,13 @@ function protectionOf(
   device: CatalogEntry,
   state: DeviceState,
 ): StoredProtection | undefined {
-  const { catalog, membership, now } = components;
+  const { catalog, now } = components;
   const own = state.protection ?? (state.status === "unknown" ? catalog.protectionOf(device) : undefined);
   const saved = savedBlocksOn(components, device);
-  const isOlder = lacksCapability(membership, device.node, "device-changes");
   // A trip that only waits for blocks is made anew on the next node.
   const awaited = own?.trip?.awaits;
   const lasting = awaited === undefined ? own?.trip : undefined;
-  const trip = lasting ?? tripForHeldOutput(isOlder ? withKeptOff(state) : state, now());
+  const trip = lasting ?? tripForHeldOutput(state, now());
   if ((own ?? saved[0] ?? trip) === undefined) return undefined;
   return {
     rules: [...new Set([...(own?.rules ?? []), ...(awaited ?? []), ...saved])],
@@ -181,22 +173,20 @@ function protectionOf(
 }
 
 function arrivalOf(
-  { membership, newId, now }: EditComponents,
+  { now }: EditComponents,
   current: CatalogEntry,
   destination: Destination,
   state: DeviceState,
 ): Arrival {
   const { consumed, lastKnown, today, values } = state;
   const { node, record } = current;
-  // Release 0.3.0 tells a moved device from its original by its id.
-  const id = lacksCapability(membership, node, "device-changes") ? newId() : record.id;
   const count = keepsCount(current, destination)
     ? ownCountOf(record, lastKnown?.values ?? values)
     : undefined;
   const isSameMeter = record.settings.kind === "counter" ? count !== undefined : destination.keepsTotal;
   const unit = record.channels.find(({ type }) => type === "total")?.unit;
   const formerPlaces = withFormerPlace(record, { node, untilMs: now() });
-  const arrival = { id, formerPlaces, isSetByRule: isSetByRule(state) };
+  const arrival = { id: record.id, formerPlaces, isSetByRule: isSetByRule(state) };
   return isSameMeter && unit !== undefined
     ? { ...arrival, total: { count, consumed, today, unit } }
     : arrival;
@@ -225,18 +215,10 @@ function totalWarnings(
   return [`${reason}, so it continues from ${origin}${advice}`];
 }
 
-/**
- * The units of a formula's inputs are kept on its node.
- *
- * @param forOlderNode the device's protection, if its new node runs release 0.3.0, which could start it before its blocks arrive
- */
-function checkMove(name: string, state: DeviceState, forOlderNode: StoredProtection | undefined): void {
+/** The units of a formula's inputs are kept on its node. */
+function checkMove(name: string, state: DeviceState): void {
   if (state.problem?.startsWith(UNIT_PROBLEM_PREFIX) === true)
     throw new MeshError("FAILED_PRECONDITION", `${name} cannot be moved yet. ${state.problem}`, {
       manual: "guides/formulas",
     });
-  const { rules = [], trip } = forOlderNode ?? {};
-  if (rules.length === 0 && trip === undefined) return;
-  const message = `${name} is protected, and its new node runs an older version. Upgrade that node first`;
-  throw new MeshError("FAILED_PRECONDITION", message, { manual: "guides/protections" });
 }

@@ -2,11 +2,11 @@
 // stolen node can forge. So a user only ever signs what their request says, or what was signed before.
 import { isDeepStrictEqual } from "node:util";
 import type { Renaming } from "@pi-controller/device-model";
-import { type CallContext, requireCapability } from "@pi-controller/procedures";
+import type { CallContext } from "@pi-controller/procedures";
 import { errorMessage } from "@pi-controller/runtime";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
-import { type DeviceSettings, type DeviceUpdate, hasNewerScript } from "../contract/index.ts";
-import type { DevicesContext, DevicesPorts, SensorCommand } from "../ports.ts";
+import type { DeviceSettings, DeviceUpdate } from "../contract/index.ts";
+import type { DevicesPorts, SensorCommand } from "../ports.ts";
 import { commandOf, commandsIn } from "../sensor-command.ts";
 
 interface Placed {
@@ -35,7 +35,7 @@ const NOTHING: Completion = () => Promise.resolve();
  * @throws MeshError PERMISSION_DENIED; INVALID_ARGUMENT if the command or its secrets have to be given again
  */
 export async function prepareCommand(
-  ports: Pick<DevicesPorts, "commands"> & Pick<DevicesContext, "membership">,
+  ports: Pick<DevicesPorts, "commands">,
   { after, before, request, secrets }: Change,
   call: CallContext,
 ): Promise<Completion> {
@@ -44,8 +44,6 @@ export async function prepareCommand(
   if (secrets !== undefined && wanted === undefined)
     throw invalid("secrets", "only apply to a device with a command");
   if (old === undefined && wanted === undefined) return NOTHING;
-  if (after !== undefined && hasNewerScript(after.settings))
-    requireCapability(ports.membership, after.node, { capability: "script-devices", to: "run this script" });
   const commands = await commandsIn(ports);
   const signed = await commands.signed(name);
   // The job may belong to a device of the same name on another node.

@@ -54,17 +54,6 @@ it("keeps a copy of a damaged file of devices", async () => {
   expect(home.machine().definitionsFile.damagedCopy).toBe("{");
 });
 
-it("operates and deletes a device on a node of 0.2.0, but does not change it", async () => {
-  const home = await start();
-  await home.mesh.describe("b", { release: "0.2.0" });
-  await expect(home.update("pump", { room: "Shed" })).rejects.toThrow(
-    refusal("UNIMPLEMENTED", "upgrade it first"),
-  );
-  expect((await home.set("pump", "off")).values).toEqual({ on: 0 });
-  await home.mesh.call(deleteDevice, { name: "pump" });
-  expect(await home.names()).not.toContain("pump");
-});
-
 it("stops publishing the devices of a lost file", async () => {
   const home = await start();
   home.machine().definitionsFile.text = undefined;
@@ -102,18 +91,6 @@ describe("a move", () => {
       code: "PERMISSION_DENIED",
     });
     expect(home.directory().get("pump")?.node).toBe(home.id("b"));
-  });
-
-  it.each([false, true])("takes no protected output to a node of 0.3.0 (tripped: %s)", async (latches) => {
-    const home = await start();
-    await home.mesh.describe("b", { release: "0.3.0" });
-    home
-      .directory()
-      .blocks.set("dry", { targets: [{ device: "lamp" }], state: "holds", latches, text: "rule dry" });
-    await home.run();
-    await expect(home.update("lamp", { node: home.id("b") })).rejects.toThrow(
-      refusal("FAILED_PRECONDITION", "Upgrade that node first"),
-    );
   });
 });
 

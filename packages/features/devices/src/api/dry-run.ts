@@ -1,10 +1,10 @@
 // The checks of a dry run that saves a device.
-import { type CallContext, expectMember, isGone, lacksCapability } from "@pi-controller/procedures";
+import { type CallContext, expectMember } from "@pi-controller/procedures";
 import { checkAtOwner } from "../owner-procedures.ts";
 import type { EditComponents } from "./components.ts";
 import { checkedPlan, requirePendingAllowed, type Wanted } from "./pending.ts";
 
-/** Changes nothing. A node of 0.3.0 is not asked about its pins. @throws MeshError as `devices.update` */
+/** Changes nothing. @throws MeshError as `devices.update` */
 export async function checkSave(
   components: EditComponents,
   wanted: Wanted,
@@ -14,7 +14,6 @@ export async function checkSave(
   const { current, movedFrom, name, node } = wanted;
   expectMember(membership, node);
   const plan = await checkedPlan(components, wanted);
-  if (lacksCapability(membership, node, "device-changes") && !isGone(membership, node)) return;
   const record = { ...plan, id: current?.record.id ?? newId(), name, revision: 1 };
   await calls
     .call(checkAtOwner, { node, record, movedFrom }, call)

@@ -1,6 +1,6 @@
 // Saves a device for a node that is down.
 import { headerOf, parsePin } from "@pi-controller/hardware";
-import { type CallContext, lacksCapability } from "@pi-controller/procedures";
+import type { CallContext } from "@pi-controller/procedures";
 import { type Board, MeshError, type NodeId } from "@pi-controller/schema";
 import { NEEDS_PENDING } from "@pi-controller/schema/save-pending";
 import type { CatalogEntry } from "../catalog.ts";
@@ -51,13 +51,12 @@ export async function saveAsPending(
 
 /** @throws the `refusal` unless the node is out of reach and the caller allows a pending change */
 export async function requirePendingAllowed(
-  { lookup, membership }: EditComponents,
+  { lookup }: EditComponents,
   { allowPending, node }: Wanted,
   refusal: unknown,
 ): Promise<void> {
   const isUnavailable = refusal instanceof MeshError && refusal.code === "UNAVAILABLE";
-  if (!isUnavailable || lacksCapability(membership, node, "device-changes") || (await lookup.answers(node)))
-    throw refusal;
+  if (!isUnavailable || (await lookup.answers(node))) throw refusal;
   if (allowPending !== true)
     throw new MeshError("UNAVAILABLE", refusal.message, { ...refusal.details, ...NEEDS_PENDING });
 }

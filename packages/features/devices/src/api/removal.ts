@@ -1,10 +1,8 @@
 // Takes a device off its node, for a deletion or a move.
 
-import { type CallContext, demand, isGone, lacksCapability } from "@pi-controller/procedures";
+import { type CallContext, demand, isGone } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import type { CatalogEntry } from "../catalog.ts";
-import { requestDeletion } from "../compat/deletions.ts";
-import { hasNewerScript } from "../contract/index.ts";
 import { deleteAtOwner } from "../owner-procedures.ts";
 import { deviceIsDefinedByRule } from "../states.ts";
 import type { EditComponents } from "./components.ts";
@@ -38,19 +36,9 @@ export async function removeDevice(
   // All that is left of a stranded device is its pending move.
   if (!membership.all().includes(node)) return changes.loaded?.cancel({ name: record.name, node }, call);
   try {
-    const target = { name: record.name, node };
-    const options = {
-      endsGrants: removal.endsGrants,
-      knowsProtections: true,
-      ...(hasNewerScript(record.settings) && { knowsScripts: true }),
-    } as const;
-    // Nodes up to 0.2.0 refuse the options, and their devices must still be removable.
-    const isOlder = lacksCapability(membership, node, "features-0.3");
-    await calls.call(deleteAtOwner, isOlder ? target : { ...target, ...options }, call);
+    await calls.call(deleteAtOwner, { name: record.name, node, endsGrants: removal.endsGrants }, call);
   } catch (error) {
-    // UNIMPLEMENTED: the node went back to a version without devices.
-    const codes = ["UNAVAILABLE", "UNIMPLEMENTED"];
-    if (!(error instanceof MeshError) || !codes.includes(error.code)) throw error;
+    if (!(error instanceof MeshError) || error.code !== "UNAVAILABLE") throw error;
     if (!removal.isForced) throw isGone(membership, node) ? needsForce(components, entry) : error;
     await removeLater(components, entry, removal, call);
     call.tell?.({ isPending: true });
@@ -80,14 +68,12 @@ async function removeLater(
   { endsGrants }: Removal,
   call: CallContext,
 ): Promise<void> {
-  const { changes, endGrants, membership } = components;
+  const { changes, endGrants } = components;
   const { node, record } = entry;
   // The node checks the deletion when it is back, and by then a right for this name alone has ended.
   if (endsGrants) demand(call.requester, { verb: "delete", resource: "devices" });
   const beforeHiding = async (): Promise<void> => (endsGrants ? endGrants?.(record.name) : undefined);
-  if (lacksCapability(membership, node, "device-changes"))
-    await requestDeletion(components, entry, call, beforeHiding);
-  else await (await changes.load()).save({ name: record.name, node }, undefined, call, beforeHiding);
+  await (await changes.load()).save({ name: record.name, node }, undefined, call, beforeHiding);
 }
 
 function needsForce(

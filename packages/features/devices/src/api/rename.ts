@@ -1,6 +1,6 @@
 // Renames a device, and everything that refers to it.
 import type { Renaming } from "@pi-controller/device-model";
-import { type CallContext, demand, requireCapability } from "@pi-controller/procedures";
+import { type CallContext, demand } from "@pi-controller/procedures";
 import { fieldError, MeshError } from "@pi-controller/schema";
 import { NEEDS_PENDING } from "@pi-controller/schema/save-pending";
 import type * as z from "zod";
@@ -89,13 +89,12 @@ async function beginRename(
   request: Request,
   call: CallContext,
 ): Promise<Device> {
-  const { calls, changes, lookup, membership } = components;
+  const { calls, changes, lookup } = components;
   const { name, newName } = request;
   const { node } = current;
   demandRights(components, lookup.placed(current), request, call);
   checkRenaming(components, current, newName);
   checkBlocks(components, name);
-  requireCapability(membership, node, { capability: "device-changes", to: "rename a device" });
   const isUp = await lookup.answers(node);
   if (!isUp) checkPending(components, current, request, call);
   const commit = async (): Promise<unknown> =>

@@ -166,14 +166,6 @@ describe("an edit of a device whose node is off", () => {
     expect((await shown(home)).pending).toBeUndefined();
   });
 
-  it("is refused for a node of 0.3.0, which would never apply it", async () => {
-    const home = await DeviceMesh.start({}, { nodes: 3 });
-    await home.add("limit", LIMIT, "c");
-    await home.mesh.describe("c", { release: "0.3.0" });
-    home.mesh.crash("c");
-    await expect(edit(home, { max: 20 })).rejects.toMatchObject({ code: "UNAVAILABLE" });
-  });
-
   it("fails if its author has lost a right by then", async () => {
     const home = await homeWithNodeOff();
     home.mesh.users.setRights("kim", () => true);

@@ -1,9 +1,7 @@
 // How release 0.3.0 deletes a device whose node is down. Such a node reads no changes of devices, and writes none.
 import { hash } from "node:crypto";
 import { SignedCollection } from "@pi-controller/feature/signed-collection";
-import { signRecord } from "@pi-controller/feature/signing";
-import type { CallContext } from "@pi-controller/procedures";
-import type { CatalogComponents, CatalogEntry } from "../catalog.ts";
+import type { CatalogComponents } from "../catalog.ts";
 import type { DevicesContext } from "../ports.ts";
 import { type Deletion, deletionsCollection, devicesCollection } from "../records.ts";
 
@@ -42,27 +40,4 @@ export function createDeletions(
 
 function digestOf({ id, node }: Pick<Deletion, "id" | "node">): string {
   return hash("sha256", `device-deletion\n${node}\n${id}`);
-}
-
-/**
- * Hides a device from the mesh now, and tells its node to delete it when it is back.
- *
- * @param beforeHiding runs once the user has signed
- */
-export async function requestDeletion(
-  { documents, membership }: Pick<DevicesContext, "documents" | "membership">,
-  { node, record: { id } }: Pick<CatalogEntry, "node" | "record">,
-  call: CallContext,
-  beforeHiding?: () => Promise<void>,
-): Promise<void> {
-  const signature = await signRecord(call, digestOf({ id, node }));
-  await beforeHiding?.();
-  const members = membership.all();
-  await documents.mesh.transact((transaction) => {
-    // A node that was removed never comes back to collect its deletions.
-    for (const earlier of transaction.all(deletionsCollection)) {
-      if (!members.includes(earlier.node)) transaction.delete(deletionsCollection, earlier.id);
-    }
-    transaction.put(deletionsCollection, id, { id, node, signature });
-  });
 }

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { lastingCommandOf, tripForHeldOutput, withKeptOff } from "./carried-wishes.ts";
+import { lastingCommandOf } from "./carried-wishes.ts";
 
 const MINUTE_LATER = new Date(60_000).toISOString();
 const heater = { channels: [{ name: "on" }], settings: { kind: "switch" } } as never;
@@ -13,11 +13,4 @@ it("an override is carried on only until it ends", () => {
     value: "on",
     forSeconds: 60,
   });
-});
-
-it("a pause on a node of release 0.3.0 becomes a trip, and a plain off does not", () => {
-  const trips = [MINUTE_LATER, undefined].map((until) =>
-    tripForHeldOutput(withKeptOff(commanded(0, until)), 0),
-  );
-  expect(trips).toEqual([expect.objectContaining({ cause: "kept-off" }), undefined]);
 });

@@ -14,14 +14,6 @@ export function tripForHeldOutput({ isKeptOff }: DeviceState, nowMs: number): De
   return { cause: "kept-off", text, since: new Date(nowMs).toISOString() };
 }
 
-/** Adds `isKeptOff` to a state from release 0.3.0, as far as its reason tells. */
-export function withKeptOff(state: DeviceState): DeviceState {
-  const { reason, values } = state;
-  const isCommandedOff = reason?.source === "command" && Object.values(values)[0] === 0;
-  const isKeptOff = isCommandedOff && (reason.until ?? reason.overruled) !== undefined;
-  return isKeptOff ? { ...state, isKeptOff } : state;
-}
-
 /** The command that keeps an output on, if one does. Standing rules and thermostats ask again by themselves. */
 export function lastingCommandOf(
   { channels, settings }: DeviceRecord,

@@ -4,17 +4,10 @@ import type { CallOrigin, Requester } from "@pi-controller/procedures";
 import { sleepUntilWoken } from "@pi-controller/runtime";
 import { type Admitted, GroupCommit, type Solitary } from "@pi-controller/runtime/group-commit";
 import { type Access, MeshError, type NodeId } from "@pi-controller/schema";
-import {
-  type DeviceSettings,
-  type DeviceUpdate,
-  hasNewerScript,
-  isOutput,
-  operating,
-} from "../contract/index.ts";
+import { type DeviceSettings, type DeviceUpdate, isOutput, operating } from "../contract/index.ts";
 import { demandEffects, effectsInMesh } from "../demand-effects.ts";
 import type { DeviceEdit, PlacedDevice } from "../effects.ts";
 import type { DevicePlan } from "../kinds/kind.ts";
-import { isProtected } from "../kinds/trips.ts";
 import type { OwnedDevice } from "../owner-procedures.ts";
 import type { Arrival, DeviceRecord, FormerPlace, Original, RuntimeValues } from "../records.ts";
 import { updatedSettings } from "../settings-update.ts";
@@ -54,10 +47,6 @@ interface Creation extends Change {
 
 interface Removal extends Change {
   readonly endsGrants?: boolean | undefined;
-  /** Such a node also deletes a device as the last step of a move, which would leave only an unprotected copy. */
-  readonly isFromOlderNode?: boolean;
-  /** The caller's release does not know that the device may have a service to delete. */
-  readonly leavesScript?: boolean;
 }
 
 /** Adds, changes and deletes this node's devices, in order. Commands never wait for that. */
@@ -128,10 +117,7 @@ export class DeviceEditor {
   }
 
   /** Its pin goes to the safe state. @throws MeshError NOT_FOUND; as `RunningDevice.releaseInterlock` */
-  delete(
-    name: string,
-    { beginChange, by, endsGrants = false, isFromOlderNode = false, leavesScript, requester }: Removal,
-  ): Promise<void> {
+  delete(name: string, { beginChange, by, endsGrants = false, requester }: Removal): Promise<void> {
     return this.#changes.run(async () => {
       beginChange?.();
       const missing = this.#definitions.missing.find((record) => record.name === name);
@@ -144,13 +130,6 @@ export class DeviceEditor {
       }
       const [record, device] = this.#running.require(name);
       this.#demand(requester, { before: this.#placed(record) });
-      if (isFromOlderNode && isProtected(record, this.#definitions.protections.get(record.id)))
-        throw needsUpgradedNode(name);
-      if (leavesScript === true && hasNewerScript(record.settings))
-        throw new MeshError(
-          "FAILED_PRECONDITION",
-          `${name} has a script, so delete it through an upgraded node`,
-        );
       await this.#components.bootLevels.withdraw(record);
       const isInterlocked = record.settings.interlock !== undefined;
       if (isInterlocked) await this.#definitions.checkWritable();
@@ -473,12 +452,4 @@ function authorship(
   author: string | null | undefined,
 ): Pick<DeviceRecord, "author"> {
   return (formula ?? text) !== undefined && typeof author === "string" ? { author } : {};
-}
-
-function needsUpgradedNode(name: string): MeshError {
-  const advice = "If you were moving it, delete the unprotected copy on its new node";
-  return new MeshError(
-    "FAILED_PRECONDITION",
-    `${name} is protected, so move or delete it through an upgraded node. ${advice}`,
-  );
 }

@@ -1,42 +1,27 @@
 // The problems of devices that their own nodes cannot report.
 import type { DeviceInfo } from "@pi-controller/device-model";
 import { nodeProblemKey, type Problem } from "@pi-controller/feature/problems";
-import { lacksCapability } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 import type { Namesakes } from "../catalog.ts";
-import { problemsOfOlderNode } from "../compat/older-node-problems.ts";
 import type { DevicesContext } from "../ports.ts";
 import { about } from "./subject.ts";
 
-type Components = Pick<DevicesContext, "clock" | "logger" | "membership" | "network">;
+type Components = Pick<DevicesContext, "membership" | "network">;
 
 /** @param all the devices of the whole mesh */
-export async function meshWideProblems(
-  components: Components,
-  all: readonly Namesakes[],
-): Promise<Problem[]> {
+export function meshWideProblems(components: Components, all: readonly Namesakes[]): Problem[] {
   const byNode = Map.groupBy(
     all.map(([{ info }]) => info),
     ({ node }) => node,
   );
   byNode.delete(components.network.self);
-  const ofNodes = await Promise.all(
-    [...byNode].map(([node, devices]) => problemsOf(components, node, devices)),
-  );
+  const ofNodes = [...byNode].flatMap(([node, devices]) => problemsOf(components, node, devices));
   const duplicates = all.filter(({ length }) => length > 1).map((each) => duplicateName(components, each));
-  return [...ofNodes.flat(), ...duplicates].map((problem) => ({ ...problem, isMeshWide: true }));
+  return [...ofNodes, ...duplicates].map((problem) => ({ ...problem, isMeshWide: true }));
 }
 
-async function problemsOf(
-  components: Components,
-  node: NodeId,
-  devices: readonly DeviceInfo[],
-): Promise<Problem[]> {
-  const { membership } = components;
-  if (["alive", "suspect"].includes(membership.stateOf(node)))
-    return lacksCapability(membership, node, "problems")
-      ? problemsOfOlderNode(components, node, devices)
-      : [];
+function problemsOf({ membership }: Components, node: NodeId, devices: readonly DeviceInfo[]): Problem[] {
+  if (["alive", "suspect"].includes(membership.stateOf(node))) return [];
   return devices.map((info) => ({
     // Its thermostat is on the same node, and so has an entry of its own.
     ...about({ info, neighbours: [], nodeName: membership.nameOf(node) }, "is not responding"),

@@ -192,12 +192,10 @@ describe("another node's device", () => {
     ]);
   });
 
-  it("is judged here only if that node is too old to report problems", async () => {
+  it("is not judged here while that node is up", async () => {
     const home = await DeviceMesh.start({ heater }, { nodes: 2 });
     await block(home, "holds", true);
     expect(await seenFromB(home)).toEqual([]);
-    await home.mesh.describe("a", { release: "0.3.0" });
-    expect(await seenFromB(home)).toMatchObject([{ key: "trip heater" }]);
   });
 });
 

@@ -43,7 +43,7 @@ export function deviceProblems(components: Components): ProblemSource {
       const devices = all.flat();
       const problems = changes.loaded?.problems() ?? [];
       if (devices.some(({ node }) => node !== network.self))
-        problems.push(...(await (await import("./other-nodes.ts")).meshWideProblems(components, all)));
+        problems.push(...(await import("./other-nodes.ts")).meshWideProblems(components, all));
       if (devices.some(({ record }) => record.formerName !== undefined || membership.all().length > 1))
         problems.push(...(await (await import("./unfinished.ts")).unfinishedProblems(components, all)));
       return problems;

@@ -3,7 +3,7 @@ import { deviceNameSchema } from "@pi-controller/device-model";
 import type { Handover } from "@pi-controller/feature/recovery";
 import { type StateMap, stateMap } from "@pi-controller/feature/state";
 import { answerRequest, askPeer, peerMethod } from "@pi-controller/mesh";
-import { isGone, lacksCapability } from "@pi-controller/procedures";
+import { isGone } from "@pi-controller/procedures";
 import { attemptEach } from "@pi-controller/runtime";
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
@@ -139,7 +139,7 @@ async function findReplica(components: MovesComponents, wanted: Wanted): Promise
 function keepersOf({ membership }: MovesComponents, node: NodeId): NodeId[] {
   const running = membership
     .all()
-    .filter((each) => !isGone(membership, each) && !lacksCapability(membership, each, "device-changes"))
+    .filter((each) => !isGone(membership, each))
     .toSorted();
   return [...running.filter((each) => each > node), ...running.filter((each) => each < node)].slice(0, 3);
 }

@@ -33,7 +33,6 @@ async function moved() {
     const membership = {
       all: () => members,
       stateOf: () => state,
-      capabilitiesOf: () => undefined,
       observe: () => () => {},
     };
     const { changes, history } = present;
@@ -53,7 +52,7 @@ async function moved() {
 
 function renameMeter(node: TestNode, untilMs: number, devices = new Map()): Promise<void> {
   node.history.recorder.define("meter", []);
-  const membership = { all: () => ["here"], stateOf: () => "alive", capabilitiesOf: () => undefined };
+  const membership = { all: () => ["here"], stateOf: () => "alive" };
   const { changes, history } = node;
   const components = {
     changes,

@@ -1,7 +1,7 @@
 // Copies one device's history from its former node or name. A former node keeps its copy, as the history of a former device.
 import { deviceNameSchema } from "@pi-controller/device-model";
 import { answerRequest, askPeer, type PeerOutput, peerMethod } from "@pi-controller/mesh";
-import { isGone, lacksCapability, whileAlive } from "@pi-controller/procedures";
+import { isGone, whileAlive } from "@pi-controller/procedures";
 import { attemptEach } from "@pi-controller/runtime";
 import { DAY_MS, HOUR_MS, MeshError, MINUTE_MS } from "@pi-controller/schema";
 import * as z from "zod";
@@ -60,7 +60,7 @@ export function fetchAll(
   return attemptEach(formerPlaces.list(), async ({ device, place }) => {
     const { node } = place;
     const isMember = membership.all().includes(node);
-    if (!isMember || isGone(membership, node) || lacksCapability(membership, node, "device-changes")) {
+    if (!isMember || isGone(membership, node)) {
       const key = JSON.stringify(place);
       if (!filled.has(key) && (await fillFromReplica(components, device, place))) filled.add(key);
       const mayBeOnDownNode = !filled.has(key) && membership.all().some((each) => isGone(membership, each));

@@ -1,10 +1,8 @@
 import { reservationRequestSchema } from "@pi-controller/hardware/schemas";
 import type { Procedures } from "@pi-controller/procedures";
 import { seededRandom, silentLogger } from "@pi-controller/runtime";
-import { MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { pinStateDataSchema } from "../contract/schemas/changes.ts";
-import { pollPinStates } from "../mesh/owner-procedures.ts";
 import { type GpioMesh, nodeIdOf, startGpioMesh } from "../testing/gpio-mesh.ts";
 import { gpioChange } from "../testing/gpio-samples.ts";
 import { contextOf } from "../testing/test-users.ts";
@@ -41,16 +39,9 @@ async function set(at: number, gpio: number, level: "high" | "low"): Promise<voi
 }
 
 /** Subscribes at the first node. */
-async function subscribe({
-  user = "mona",
-  isResuming = false,
-  node = undefined as string | undefined,
-  areOwnersOld = false,
-} = {}) {
+async function subscribe({ user = "mona", isResuming = false, node = undefined as string | undefined } = {}) {
   const { clock, dispatcher, nodes } = mesh.peer(0).parts;
   const call = vi.fn<Procedures["call"]>(async (definition, input, context) => {
-    if (areOwnersOld && definition.name === pollPinStates.name)
-      throw new MeshError("UNIMPLEMENTED", "Unknown procedure");
     return dispatcher.call(definition, input, context);
   });
   const client = { isReading: true, messages: [] as PinEventMessage[] };
@@ -205,16 +196,6 @@ describe("a subscription to gpio.state.changed", () => {
     await mesh.connectAll();
     await mesh.run(10_000);
     expect(states()).toMatchObject([{ resource: "GPIO17", cause: "snapshot" }]);
-  });
-
-  it("merges the changes of an earlier release itself", async () => {
-    await reserve(1, "GPIO17");
-    const { accounted, states } = await subscribe({ areOwnersOld: true });
-    const edges = await flood(1_000);
-    await mesh.run(3_000);
-    expect(states().length).toBeLessThan(50);
-    expect(states().at(-1)).toMatchObject({ level: "high" });
-    expect(accounted()).toBe(edges);
   });
 
   it("gets one event for each pin when many pins change at once", () => {

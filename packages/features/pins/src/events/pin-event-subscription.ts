@@ -16,10 +16,9 @@ import {
   type Unsubscribe,
   ulidFactory,
 } from "@pi-controller/runtime";
-import { MeshError, type MeshEvent, type NodeId, type PinEventStreamMessage } from "@pi-controller/schema";
-import { watchPins } from "../contract/index.ts";
+import type { MeshEvent, NodeId, PinEventStreamMessage } from "@pi-controller/schema";
 import { pollPinStates } from "../mesh/owner-procedures.ts";
-import { mergeChanges, type PinState } from "./pin-states.ts";
+import type { PinState } from "./pin-states.ts";
 
 export interface PinEventComponents {
   readonly calls: Pick<Procedures, "call">;
@@ -146,15 +145,10 @@ export class PinEventSubscription {
 
   #pollerOf(node: NodeId): (poll: Poll, signal: AbortSignal) => Promise<Batch<PinState>> {
     const { calls, membership } = this.#components;
-    let isEarlierRelease = false;
     const ask = async (poll: Poll, context: CallContext): Promise<Batch<PinState>> => {
       try {
-        if (isEarlierRelease) return mergeChanges(await calls.call(watchPins, { ...poll, node }, context));
         return await calls.call(pollPinStates, { ...poll, node }, context);
       } catch (error) {
-        // After any other failure, the node may come back upgraded.
-        isEarlierRelease = !isEarlierRelease && error instanceof MeshError && error.code === "UNIMPLEMENTED";
-        if (isEarlierRelease) return ask(poll, context);
         if (!membership.all().includes(node)) this.#followMembers();
         throw error;
       }

@@ -4,11 +4,10 @@ import { describe, expect, it } from "vitest";
 import type * as z from "zod";
 import { watchPins } from "../contract/index.ts";
 import { reservationIdOf } from "../reservation-id.ts";
-import { exchangeFixture, OWNER, refusalOf, ULID } from "../testing/exchange.fixture.ts";
+import { CALL_METHOD, exchangeFixture, OWNER, refusalOf, ULID } from "../testing/exchange.fixture.ts";
 import { contextOf } from "../testing/test-users.ts";
 
 const id = reservationIdOf(OWNER, ULID);
-const CHANGES_METHOD = "gpio.changes";
 type Given = z.input<typeof watchPins.input>;
 
 function changeOf(given: Partial<GpioChange> = {}): GpioChange {
@@ -144,29 +143,30 @@ describe("long-polling another node for changes", () => {
     expect(await finish(refusalOf(poll({ waitMs: 0 })))).toBe("done");
   });
 
-  const good = {
-    evidence: "proof-of-ada",
-    filter: { namespace: null, ids: null },
-    cursor: null,
-    limit: 10,
-    waitMs: 0,
-    gatherMs: 0,
-  };
+  const good = { node: OWNER, limit: 10, waitMs: 0, gatherMs: 0 };
+  const callOf = (input: object) =>
+    encodeJson({
+      procedure: watchPins.name,
+      input,
+      evidence: "proof-of-ada",
+      correlationId: "",
+      idempotencyKey: null,
+      timeoutMs: 1_000,
+    });
   it.each(
     Object.entries({
       "that is not JSON": new TextEncoder().encode("?"),
-      "without a filter": { ...good, filter: undefined },
       "with a wait of years": { ...good, waitMs: 1e12 },
       "with a negative limit": { ...good, limit: -1 },
       "with a fractional limit": { ...good, limit: 1.5 },
       "with an oversized cursor": { ...good, cursor: "x".repeat(1_000) },
-      "with too many ids": { ...good, filter: { namespace: null, ids: Array(101).fill(id) } },
-      "with invalid ids": { ...good, filter: { namespace: null, ids: ["__proto__"] } },
+      "with too many ids": { ...good, id: Array(101).fill(id).join(",") },
+      "with invalid ids": { ...good, id: "__proto__" },
     }),
   )("rejects a request %s", async (_name, payload) => {
     const { network, finish } = await served();
-    const bytes = payload instanceof Uint8Array ? payload : encodeJson(payload);
-    const asked = network.request(OWNER, CHANGES_METHOD, bytes, { timeoutMs: 1_000 });
+    const bytes = payload instanceof Uint8Array ? payload : callOf(payload);
+    const asked = network.request(OWNER, CALL_METHOD, bytes, { timeoutMs: 1_000 });
     expect(await finish(refusalOf(asked))).toContain("INVALID_ARGUMENT");
   });
 
@@ -174,8 +174,8 @@ describe("long-polling another node for changes", () => {
     "starts afresh for the unknown cursor %j",
     async (cursor) => {
       const { network, finish } = await served();
-      const bytes = encodeJson({ ...good, cursor: cursor === "" ? null : cursor });
-      const asked = network.request(OWNER, CHANGES_METHOD, bytes, { timeoutMs: 1_000 });
+      const bytes = callOf({ ...good, cursor: cursor === "" ? undefined : cursor });
+      const asked = network.request(OWNER, CALL_METHOD, bytes, { timeoutMs: 1_000 });
       expect(JSON.parse(new TextDecoder().decode(await finish(asked)))).toMatchObject({
         changes: [],
         coalesced: 0,
@@ -197,7 +197,7 @@ describe("a node that is down", () => {
 });
 
 describe("a response with changes", () => {
-  const { type: _, node: __, ...change } = changeOf();
+  const change = changeOf();
   it.each(
     Object.entries({
       "is not JSON": new TextEncoder().encode("?"),
@@ -209,19 +209,13 @@ describe("a response with changes", () => {
         changes: [{ ...change, reservation: reservationIdOf("node-other-0001", ULID) }],
         coalesced: 0,
       },
+      "names another node": { cursor: "1", changes: [{ ...change, node: "node-other-0001" }], coalesced: 0 },
       "has a negative count": { cursor: "1", changes: [], coalesced: -1 },
       "has an invalid level": { cursor: "1", changes: [{ ...change, level: "maybe" }], coalesced: 0 },
     }),
   )("is rejected if it %s", async (_name, answer) => {
     const { answerWith, finish, poll } = await fixture();
-    answerWith(answer, CHANGES_METHOD);
+    answerWith(answer);
     expect(await finish(refusalOf(poll({ waitMs: 0 })))).toMatch(/^UNAVAILABLE .*sent an invalid response/);
-  });
-
-  it("is attributed to its sender, whichever node it names", async () => {
-    const { answerWith, finish, poll } = await fixture();
-    const lie = { ...change, node: "node-other-0001", type: "gpio.state.changed" };
-    answerWith({ cursor: "1", changes: [lie], coalesced: 0 }, CHANGES_METHOD);
-    expect((await finish(poll({ waitMs: 0 }))).changes).toEqual([changeOf()]);
   });
 });

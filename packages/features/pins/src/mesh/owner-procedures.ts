@@ -81,14 +81,11 @@ export const pinOwner = {
   ),
   renew: ofOwner("renew", { id, renewal: renewalSchema }, renewedSchema),
   setMode: ofOwner("set-mode", { id, change: modeChangeSchema }, ownedReservationSchema),
-  amend: {
-    ...ofOwner(
-      "amend",
-      { id, token: fencingTokenSchema, amendment: amendmentSchema },
-      ownedReservationSchema,
-    ),
-    needs: [{ capability: "pin-amendments", to: "change the settings of a reserved pin or device" }],
-  },
+  amend: ofOwner(
+    "amend",
+    { id, token: fencingTokenSchema, amendment: amendmentSchema },
+    ownedReservationSchema,
+  ),
   transfer: ofOwner("transfer", { id, transfer: transferSchema }, ownedReservationSchema),
   release: ofOwner("release", { id, token: fencingTokenSchema.nullable(), force: z.boolean() }, z.null()),
   write: ofOwner(
@@ -98,14 +95,11 @@ export const pinOwner = {
   ),
   i2c: ofOwner("i2c", { id, transaction: i2cTransactionSchema }, busResultSchema),
   spi: ofOwner("spi", { id, transaction: spiTransactionSchema }, busResultSchema),
-  scan: {
-    ...ofOwner(
-      "scan",
-      { bus: z.int().min(0).max(99), only: z.int().min(0).max(127).optional() },
-      z.array(z.int().min(0).max(127)).max(128).readonly(),
-    ),
-    needs: [{ capability: "pin-amendments", to: "probe a single address", fields: ["only"] }],
-  },
+  scan: ofOwner(
+    "scan",
+    { bus: z.int().min(0).max(99), only: z.int().min(0).max(127).optional() },
+    z.array(z.int().min(0).max(127)).max(128).readonly(),
+  ),
   stop: {
     ...ofOwner("stop", { request: stopRequestSchema, ofMesh: emergencyStopSchema.nullable() }, stops),
     isUrgent: true,

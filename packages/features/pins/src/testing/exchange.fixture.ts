@@ -5,7 +5,6 @@ import { type CallOrigin, Dispatcher, type MeshNodes } from "@pi-controller/proc
 import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { type MembershipState, MeshError, type NodeId } from "@pi-controller/schema";
-import { earlierPinMethods } from "../compat/earlier-methods.ts";
 import { gpioUseCases } from "../mesh/gpio-use-cases.ts";
 import { ownerProcedures } from "../mesh/owner-procedures.ts";
 import type { GpioUseCaseComponents } from "../mesh/ports.ts";
@@ -17,6 +16,7 @@ import { recordOf as recordOfLedger } from "./ledger.fixture.ts";
 import { evidence } from "./test-users.ts";
 
 const ASKER = "node-asker-0001";
+export const CALL_METHOD = "procedures.call";
 export const OWNER = "node-owner-0001";
 export const ULID = "01ARZ3NDEKTSV4RRFFQ69G5FAV";
 
@@ -140,7 +140,7 @@ export class RecordingOwner implements PinOwner {
   }
 }
 
-/** Two connected peers, one of which has pins. Until it serves, it answers like an earlier release. */
+/** Two connected peers, one of which has pins. */
 export async function exchangeFixture() {
   const clock = new VirtualClock();
   const hub = new SimulatedNetwork({ clock, random: seededRandom(1) });
@@ -163,7 +163,7 @@ export async function exchangeFixture() {
     await network.start(new AbortController().signal);
     const common = { clock, random: seededRandom(1), logger: silentLogger, network, nodes };
     const audit = { record() {} };
-    const procedures = new Dispatcher({ ...common, evidence, audit, earlier: earlierPinMethods });
+    const procedures = new Dispatcher({ ...common, evidence, audit });
     const gpio = gpioUseCases({ ...common, procedures, feed } as Partial<GpioUseCaseComponents> as never);
     procedures.add([...ownerProcedures(async () => owner), ...pinProcedures(gpio)]);
     return { network, procedures };
@@ -196,9 +196,9 @@ export async function exchangeFixture() {
     finish,
     serve: () => there.procedures.serve(),
     /** Stubs the other side's answer. */
-    answerWith: (answer: unknown, method = "gpio.call") => {
+    answerWith: (answer: unknown) => {
       const asked: unknown[] = [];
-      there.network.handle(method, async ({ payload }) => {
+      there.network.handle(CALL_METHOD, async ({ payload }) => {
         asked.push(decodeJson(payload));
         return answer instanceof Uint8Array ? answer : encodeJson(answer);
       });

@@ -23,7 +23,6 @@ import {
 } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import { earlierPinMethods } from "../compat/earlier-methods.ts";
 import { gpioUseCases } from "../mesh/gpio-use-cases.ts";
 import { clearedStopsProcedure, ownerProcedures, pinStatesProcedure } from "../mesh/owner-procedures.ts";
 import type { GpioEvents, PinOwnerComponents } from "../owner/components.ts";
@@ -289,7 +288,6 @@ export class GpioMesh {
       nodes,
       evidence,
       audit,
-      earlier: earlierPinMethods,
     });
     const components = {
       ownStops: () => service.ownStops(),

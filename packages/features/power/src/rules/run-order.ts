@@ -1,7 +1,7 @@
 // Takes nodes down for a rule of this node. It is no operation, because that needs a user's session, and stops at the first problem.
 import type { FeatureContext } from "@pi-controller/feature";
 import { askPeer } from "@pi-controller/mesh";
-import { isGone, requireCapability, whileAlive } from "@pi-controller/procedures";
+import { isGone, whileAlive } from "@pi-controller/procedures";
 import { errorMessage, sleep } from "@pi-controller/runtime";
 import { MeshError, type NodeId, RESTART_WITHIN_MS } from "@pi-controller/schema";
 import type { PowerState } from "../contract/index.ts";
@@ -103,7 +103,6 @@ async function ask(
   // A node that is down already needs no shutdown.
   if (isGone(membership, node))
     return { state: order.action === "shutdown" ? "skipped" : "refused", reason: "is down" };
-  requireCapability(membership, node, { capability: "power-rules", to: "be taken down by a rule" });
   return whileAlive(membership, node, (signal) =>
     askPeer(network, node, orderMethod, request, { timeoutMs: ANSWER_WITHIN_MS, signal }),
   );

@@ -5,7 +5,6 @@ import type { BackupPart } from "@pi-controller/feature/backup";
 import { describe, expect, it } from "vitest";
 import { toSharedSettings } from "../../compat/shared-settings.ts";
 import { type DeviceSettings, deleteDevice, getDevice, renameDevice, seeing } from "../../contract/index.ts";
-import { deleteAtOwner } from "../../owner-procedures.ts";
 import type { CommandResult, SensorCommand, SensorCommands, SetRequest } from "../../ports.ts";
 import type { SavedDevice } from "../../saved-device.ts";
 import { DeviceMesh } from "../../testing/device-mesh.ts";
@@ -429,15 +428,5 @@ describe("the settings of a script", () => {
       kind: "switch",
       newerScript: "script",
     });
-  });
-
-  it("keep a node of release 0.3.0 from deleting the device without its service", async () => {
-    const { home } = await start({ kind: "switch" });
-    const deletion = home.mesh.call(deleteAtOwner, {
-      name: "device",
-      node: home.id(),
-      knowsProtections: true,
-    });
-    await expect(deletion).rejects.toThrow("through an upgraded node");
   });
 });

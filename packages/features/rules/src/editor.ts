@@ -1,13 +1,6 @@
 import { canonicalJson } from "@pi-controller/document";
 import { followsAfterSave } from "@pi-controller/feature/zone-followers";
-import {
-  type CallContext,
-  demand,
-  endDryRun,
-  hasCapability,
-  requireCapability,
-  requireRevision,
-} from "@pi-controller/procedures";
+import { type CallContext, demand, endDryRun, requireRevision } from "@pi-controller/procedures";
 import { fieldError, MeshError, type NodeId, problemText } from "@pi-controller/schema";
 import { NEEDS_PENDING, NODE_DOWN } from "@pi-controller/schema/save-pending";
 import { digestOfSpec, fingerprintOf, rightToMake, specOfChange, targetsOf } from "./changes/change.ts";
@@ -19,7 +12,6 @@ import { checkFormulas, checkRule } from "./check-rule.ts";
 import {
   devicesOf,
   needsPassword,
-  powerActionsOf,
   type RuleRequest,
   type RuleSpec,
   rightsToRun,
@@ -148,7 +140,7 @@ export class Editor {
     if (state.running.some(isAbsent)) demand(call.requester, { verb: "delete", resource: "rules" });
     this.#demandControl(state, call);
     const copies = [...state.running, ...state.intended];
-    // Released programs take success to mean that a rule on one node has stopped.
+    // A script takes success to mean that a rule on one node has stopped.
     const allowPending = options.allowPending === true || isShared(copies);
     if (!allowPending && copies[0] !== undefined && copies.every(isAbsent))
       throw new MeshError(
@@ -263,9 +255,7 @@ export class Editor {
     this.#demandControl(state, call, spec);
     if (needsPassword(spec) && options.isConfirmed !== true) await this.#confirm(options.password, call);
     const signed = await this.#placeAndSign(spec, latest?.node ?? nodes.self, call);
-    const rule = this.#followsZone(signed, request, latest)
-      ? { ...signed, followsZone: true as const }
-      : signed;
+    const rule = this.#followsZone(request, latest) ? { ...signed, followsZone: true as const } : signed;
     const delivery = this.#delivery(
       state,
       { action: latest === undefined ? "create" : "update", rule },
@@ -362,11 +352,9 @@ export class Editor {
     );
   }
 
-  /** All nodes of a rule must be able to follow the mesh's zone, or their shares would run hours apart. */
-  #followsZone({ nodes }: ChangedRule, request: RuleRequest, earlier: PlacedRule | undefined): boolean {
-    const { membership, timeZone } = this.#components;
+  #followsZone(request: RuleRequest, earlier: PlacedRule | undefined): boolean {
+    const { timeZone } = this.#components;
     if (triggersOf(request).every(({ type }) => type !== "time")) return false;
-    if (nodes.some((node) => !hasCapability(membership, node, "rules-follow-zone"))) return false;
     const zones = {
       named: timeZoneOfRule(request),
       before: earlier && timeZoneOfRule(currentSpec(earlier, timeZone())),
@@ -377,27 +365,10 @@ export class Editor {
 
   /** @param fallback the node for a rule that names neither a node nor a device */
   #placeAndSign(spec: RuleSpec, fallback: NodeId, call: CallContext): Promise<ChangedRule> {
-    const { devices, membership, newId, nodes } = this.#components;
+    const { devices, newId, nodes } = this.#components;
     const watched = nodesWatchedBy(spec, devices);
     const candidates = [fallback, nodes.self, ...nodes.all().filter((node) => nodes.isAlive(node))];
     const shares = divide(spec, devices, candidates.find((node) => !watched.includes(node)) ?? fallback);
-    if (devicesOf(spec).some((name) => devices.get(name)?.isNode))
-      for (const { node } of shares)
-        requireCapability(membership, node, { capability: "node-devices", to: "read a node as a device" });
-    for (const action of powerActionsOf(spec))
-      for (const node of [...shares.map((share) => share.node), ...(action.nodes ?? nodes.all())])
-        requireCapability(membership, node, {
-          capability: "power-rules",
-          to: "be restarted or shut down by a rule",
-        });
-    for (const when of triggersOf(spec)) {
-      const button = when.type === "change" && when.press !== undefined && devices.get(when.device);
-      if (button)
-        requireCapability(membership, button.node, {
-          capability: "features-0.3",
-          to: "tell short, long and double presses apart",
-        });
-    }
     const placed = shares.length > 1 ? { ...spec, placement: { version: newId(), shares } } : spec;
     return signRule(this.#components, placed, shares[0].node, call);
   }

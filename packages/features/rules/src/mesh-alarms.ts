@@ -1,8 +1,8 @@
 import type { MeshAlarms, RuleAlarm } from "@pi-controller/device-model";
 import { Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import { withdrawalsCollection } from "./compat/withdrawals.ts";
 import { conditionDevicesOf } from "./contract/index.ts";
+import { withdrawalsCollection } from "./migrations/withdrawals.ts";
 import type { RulesContext } from "./ports.ts";
 import {
   type AlarmRecord,

@@ -13,7 +13,6 @@ const may = (verb: Right["verb"]): Right => ({ verb, resource: "rules", name: "n
 
 const submissionSchema = target.extend({
   ...signedRuleSchema.shape,
-  /** Only for nodes with the capability `rules-follow-zone`. */
   followsZone: ruleRecordSchema.shape.followsZone,
 });
 export type Submission = z.infer<typeof submissionSchema>;
@@ -42,7 +41,6 @@ export const applyAtNode = procedure({
   input: z.strictObject({ node: nodeIdSchema, change: changeSchema }),
   output: deliveredSchema,
   right: "authenticated",
-  needs: [{ capability: "rule-changes", to: "change this rule" }],
   at,
 });
 
@@ -53,7 +51,6 @@ export const checkAddAtNode = procedure({
   output: checkedSchema,
   right: { verb: "create", resource: "rules" },
   effect: "read",
-  needs: [{ capability: "features-0.3", to: "save this rule" }],
   at,
 });
 
@@ -64,7 +61,6 @@ export const checkReplaceAtNode = procedure({
   output: checkedSchema,
   right: may("update"),
   effect: "read",
-  needs: [{ capability: "features-0.3", to: "save this rule" }],
   at,
 });
 
@@ -75,7 +71,6 @@ export const checkDeleteAtNode = procedure({
   output: z.null(),
   right: may("delete"),
   effect: "read",
-  needs: [{ capability: "rule-changes", to: "check the deletion of this rule" }],
   at,
 });
 
@@ -85,7 +80,6 @@ export const addAtNode = procedure({
   input: submissionSchema,
   output: savedSchema,
   right: { verb: "create", resource: "rules" },
-  needs: [{ capability: "features-0.3", to: "save this rule" }],
   at,
 });
 
@@ -95,7 +89,6 @@ export const replaceAtNode = procedure({
   input: replacementSchema,
   output: savedSchema,
   right: may("update"),
-  needs: [{ capability: "features-0.3", to: "save this rule" }],
   at,
 });
 
@@ -127,15 +120,6 @@ export const definitionAtNode = procedure({
   at,
 });
 
-export const releaseAtNode = procedure({
-  name: "rule-node.release",
-  summary: "Remove a rule that has moved to another node",
-  input: target,
-  output: z.null(),
-  right: may("update"),
-  at,
-});
-
 export const deleteAtNode = procedure({
   name: "rule-node.delete",
   summary: "Delete a rule of this node",
@@ -164,11 +148,10 @@ export const explainAtNode = procedure({
 });
 
 export const listAtNode = procedure({
-  name: "rule-node.list-all-3",
+  name: "rule-node.list",
   summary: "List the rules of this node",
   input: z.strictObject({ node: nodeIdSchema }),
   output: z.array(ruleSchema),
   right: { verb: "list", resource: "rules" },
-  needs: [{ capability: "power-rules", to: "report the status of its rules" }],
   at,
 });

@@ -3,7 +3,7 @@ import type { CallContext } from "@pi-controller/procedures";
 import { type Clock, sleepUntilWoken } from "@pi-controller/runtime";
 import { type ErrorCode, MeshError, type NodeId } from "@pi-controller/schema";
 import type { Rule } from "./contract/index.ts";
-import { getAtNode } from "./messages.ts";
+import { deleteAtNode, getAtNode } from "./messages.ts";
 import type { RulesComponents, RulesContext } from "./ports.ts";
 import { rulesCollection } from "./published.ts";
 
@@ -84,4 +84,14 @@ export async function awaitSequence(
   await sleepUntilWoken(clock, SYNC_WITHIN_MS, (wake) =>
     devices.observe(() => void (hasArrived() && wake())),
   );
+}
+
+/** Deletes one node's copy of a rule, without a signed change. */
+export async function deleteAt(
+  components: Pick<RulesContext, "calls" | "clock" | "documents">,
+  target: { readonly name: string; readonly node: NodeId },
+  call: CallContext,
+): Promise<void> {
+  await components.calls.call(deleteAtNode, target, call);
+  await awaitDocument(components, target, undefined);
 }

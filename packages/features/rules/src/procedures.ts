@@ -1,7 +1,6 @@
 import { type CallContext, type Implementation, implement, withDryRun } from "@pi-controller/procedures";
 import type { Answers } from "./changes/delivery.ts";
 import type { RuleChanges } from "./changes/rule-changes.ts";
-import { listWithoutPowerAtNode, olderListAtNode, withoutNewer, withoutPower } from "./compat/older-lists.ts";
 import * as contract from "./contract/index.ts";
 import type { Editor } from "./editor.ts";
 import * as messages from "./messages.ts";
@@ -62,8 +61,6 @@ export function ruleProcedures(
     ),
     implement(messages.applyAtNode, async ({ change }) => (await changes()).receive(change)),
     implement(messages.listAtNode, async () => (await local()).list()),
-    implement(listWithoutPowerAtNode, async () => withoutPower((await local()).list())),
-    implement(olderListAtNode, async () => withoutNewer((await local()).list())),
     implement(messages.explainAtNode, async ({ name }, call) => (await local()).explain(name, call)),
     implement(messages.getAtNode, async ({ name }) => (await local()).find(name)),
     implement(messages.definitionAtNode, async ({ name }) => (await local()).get(name)),
@@ -78,7 +75,6 @@ export function ruleProcedures(
     implement(messages.replaceAtNode, async (submission, call) => (await local()).replace(submission, call)),
     implement(messages.renewAtNode, async (submission, call) => (await local()).renew(submission, call)),
     implement(messages.disableAtNode, async ({ name }, call) => (await local()).disable(name, call)),
-    implement(messages.releaseAtNode, async ({ name }, call) => (await local()).delete(name, call)),
     implement(messages.deleteAtNode, async ({ name }, call) => (await local()).delete(name, call)),
   ];
 }

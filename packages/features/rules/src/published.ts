@@ -3,7 +3,6 @@ import { defineCollection } from "@pi-controller/document";
 import { lineageField } from "@pi-controller/feature/lineage";
 import { type NodeId, nodeIdSchema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { withdrawalKey, withdrawalsCollection } from "./compat/withdrawals.ts";
 import {
   isOff,
   MAX_ACTIONS,
@@ -15,6 +14,8 @@ import {
   settingsOf,
   timeZoneOfRule,
 } from "./contract/index.ts";
+import { olderNodesField } from "./migrations/older-nodes.ts";
+import { withdrawalKey, withdrawalsCollection } from "./migrations/withdrawals.ts";
 import type { RulesContext } from "./ports.ts";
 
 const shareSchema = z.strictObject({
@@ -136,8 +137,7 @@ export const changeSchema = z.object({
   rule: changedRuleSchema.optional(),
   /** The revision of each published copy that the author has seen, by node. */
   replaces: z.record(nodeIdSchema, z.string().max(64)),
-  /** The nodes that read no records, and get this change in the way of release 0.3.0. */
-  olderNodes: z.array(nodeIdSchema),
+  ...olderNodesField,
   /** The `digestOfSpec` of what all nodes last ran, for cancelling. Null for no rule, and omitted if that is not known. */
   earlier: z.string().max(64).nullable().optional(),
   /** That rule, if the change has a node that never had it. Otherwise a node that has yet to apply the change still publishes it. */

@@ -1,11 +1,10 @@
-import { type CallContext, hasCapability } from "@pi-controller/procedures";
+import type { CallContext } from "@pi-controller/procedures";
 import { errorMessage } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { NODE_DOWN } from "@pi-controller/schema/save-pending";
 import { digestOfSpec } from "./changes/change.ts";
 import type { Answers } from "./changes/delivery.ts";
 import { pendingOf, publishedAt, type RuleState } from "./changes/progress.ts";
-import { listWithoutPowerAtNode } from "./compat/older-lists.ts";
 import {
   devicesOf,
   type Explanation,
@@ -40,17 +39,14 @@ export class Registry {
   }
 
   async list(device: string | undefined, call: CallContext): Promise<{ items: Rule[]; deleting: Rule[] }> {
-    const { calls, changes, membership } = this.#components;
+    const { calls, changes } = this.#components;
     const isWanted = ({ spec }: { readonly spec: RuleSpec }): boolean =>
       device === undefined ||
       (spec.kind === "sequence" && spec.name === device) ||
       devicesOf(spec).includes(device);
     const answers = new Map<NodeId, ReturnType<Ask>>();
     const ask: Ask = (node) => {
-      const list = hasCapability(membership, node, "power-rules")
-        ? messages.listAtNode
-        : listWithoutPowerAtNode;
-      const answer = answers.get(node) ?? calls.call(list, { node }, briefly(call));
+      const answer = answers.get(node) ?? calls.call(messages.listAtNode, { node }, briefly(call));
       answers.set(node, answer);
       return answer;
     };

@@ -28,7 +28,6 @@ it("the records of deleted rules count towards the mesh's total size, which neve
     action,
     version: 1,
     replaces: {},
-    olderNodes: [],
     author: "ada",
     savedAt: "2026-01-05T00:00:00Z",
     signature: "x".repeat(1_024),

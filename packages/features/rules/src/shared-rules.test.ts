@@ -2,8 +2,6 @@ import { successorsAmong } from "@pi-controller/feature/backup";
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it, vi } from "vitest";
 import { rulesBackupPart } from "./backup-part.ts";
-import { postWithdrawal } from "./compat/older-nodes.ts";
-import { withdrawalKey, withdrawalsCollection } from "./compat/withdrawals.ts";
 import {
   createRule,
   deleteRule,
@@ -16,6 +14,8 @@ import {
   updateRule,
 } from "./contract/index.ts";
 import { replaceAtNode } from "./messages.ts";
+import { postWithdrawal } from "./migrations/withdrawals.fixture.ts";
+import { withdrawalKey, withdrawalsCollection } from "./migrations/withdrawals.ts";
 import type { StoredRule } from "./node/rule-file.ts";
 import { rulesCollection } from "./published.ts";
 import { SignedRules } from "./signed-rules.ts";
@@ -329,11 +329,10 @@ describe.each(["this release", "0.3.0"])("a node of %s that was down", (release)
 });
 
 describe("a withdrawal", () => {
-  /** Leaves only the withdrawal, as a node of 0.3.0 does. */
   async function withdrawn(action: "delete" | "disable"): Promise<TestHome> {
     const home = await homeWith();
     await home.stop(SHED);
-    await home.run(postWithdrawal(home.componentsOf(HOUSE), { action, name, node: SHED }, home.as("ada")));
+    await postWithdrawal(home, action);
     return home;
   }
 

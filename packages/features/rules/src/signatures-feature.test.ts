@@ -1,9 +1,8 @@
 import { startAll, stopAll } from "@pi-controller/runtime";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { deleteRule, disableRule } from "./contract/index.ts";
 import { ruleSignaturesFeature } from "./signatures-feature.ts";
 import { is, set, when } from "./testing/sample-rules.ts";
-import { HOUSE, SHED, TestHome } from "./testing/test-home.ts";
+import { HOUSE, TestHome } from "./testing/test-home.ts";
 
 const shared = when(is("door", "on"), set("lamp", "on"), set("pump", "on"));
 
@@ -40,24 +39,4 @@ it("removes a rule through the list of signed records", async () => {
   });
   await home.run(Promise.resolve(record?.remove?.(home.as("ada"))));
   expect([await list("rule"), await list("rule-job")]).toEqual([[], []]);
-});
-
-it.each([
-  ["Removal", "delete"],
-  ["Disabling", "update"],
-])("lists a pending withdrawal as %s, with the right to %s", async (what, verb) => {
-  const { home, list } = await start();
-  await home.create(shared);
-  home.crash(SHED);
-  await home.describe(SHED, { release: "0.3.0" });
-  home.mergeDocuments();
-  await (verb === "delete"
-    ? home.call(deleteRule, { name: "rule" })
-    : home.call(disableRule, { name: "rule" }));
-  expect(await list("rule-withdrawal")).toMatchObject([
-    {
-      description: expect.stringContaining(`${what} of the rule rule on shed`),
-      rights: [{ verb, resource: "rules", name: "rule" }],
-    },
-  ]);
 });

@@ -1,7 +1,7 @@
 import type { Feature, SignedRecord } from "@pi-controller/feature";
 import { backgroundService, Reconciler, type Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import { signedWithdrawals } from "./compat/withdrawals.ts";
+import { signedWithdrawals } from "./migrations/withdrawals.ts";
 import type { RuleSignaturesContext, RuleSignaturesPorts } from "./ports.ts";
 import { publishedRules, rulesCollection, type SignedRule } from "./published.ts";
 import type { SignedRules } from "./signed-rules.ts";

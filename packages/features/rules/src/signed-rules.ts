@@ -2,11 +2,10 @@ import type { Signed, SignedRecord } from "@pi-controller/feature";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { type Access, type NodeId, parseJson, type SignatureProblem } from "@pi-controller/schema";
 import { submissionFor } from "./changes/change.ts";
-import { withdrawAt } from "./compat/older-nodes.ts";
 import { deleteRule, rightsToRun } from "./contract/index.ts";
 import { describeRule } from "./describe.ts";
 import { renewAtNode } from "./messages.ts";
-import { awaitDocument } from "./node-calls.ts";
+import { awaitDocument, deleteAt } from "./node-calls.ts";
 import type { RuleSignaturesContext, RuleSignaturesPorts, RulesComponents } from "./ports.ts";
 import {
   type PlacedRule,
@@ -183,7 +182,7 @@ export class SignedRules {
     demand(call.requester, { verb: "delete", resource: "rules", name });
     for (const { signed, spec: before } of own)
       demandEffects(this.#components, call.requester, { before, signature: signed?.signature });
-    for (const { node } of own) await withdrawAt(this.#components, { action: "delete", name, node }, call);
+    for (const { node } of own) await deleteAt(this.#components, { name, node }, call);
   }
 }
 

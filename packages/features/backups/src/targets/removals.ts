@@ -3,7 +3,7 @@ import { canonicalJson } from "@pi-controller/document";
 import type { FeatureContext } from "@pi-controller/feature";
 import { type StateFormat, type StateMap, stateMap } from "@pi-controller/feature/state";
 import { ownCopyIn, VersionedCollection } from "@pi-controller/feature/versioned-collection";
-import { type CallContext, requireCapability } from "@pi-controller/procedures";
+import type { CallContext } from "@pi-controller/procedures";
 import type { Service } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { TargetView } from "../contract/target.ts";
@@ -76,13 +76,9 @@ export class Removals implements Service {
       : target;
   }
 
-  /** @throws MeshError NOT_FOUND; PERMISSION_DENIED for a login that cannot sign; UNIMPLEMENTED if the node is too old */
+  /** @throws MeshError NOT_FOUND; PERMISSION_DENIED for a login that cannot sign */
   async request(target: Address, call: CallContext): Promise<void> {
     this.#requireListed(target);
-    requireCapability(this.#components.membership, target.node, {
-      capability: "target-removals",
-      to: "take a pending removal",
-    });
     await this.#save({ id: target.id, isCancelled: false }, call);
     await this.records.settled();
   }

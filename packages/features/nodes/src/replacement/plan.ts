@@ -16,7 +16,6 @@ import { currentSteps, translatedValue } from "./compat.ts";
 import { allHandovers, type SavedNode, saveNode } from "./handovers.ts";
 import type { ReplacementComponents } from "./ports.ts";
 import { type FormerNode, isDone, type Progress } from "./records.ts";
-import { endsTokens } from "./revocation.ts";
 import { readPieces, unpack } from "./saved-data.ts";
 import { isSignedThrough } from "./signatures.ts";
 
@@ -158,7 +157,7 @@ async function checkRequest(
   if (newNode === oldNode) throw invalidNewNode("must differ from the old node");
   if (!nodes.all().includes(newNode)) throw invalidNewNode("must be a member of the mesh: add it first");
   if (!nodes.isAlive(newNode)) throw refused(`${nodes.nameOf(newNode)} is down`);
-  const ending = { node: oldNode, withTokens: endsTokens(components, { oldNode, stolen }) };
+  const ending = { node: oldNode, withTokens: stolen };
   if (oldNode === nodes.self || isSignedThrough(components, await signRecord(call, "0".repeat(64)), ending))
     throw refused(
       `You logged in at ${oldName}, so revoking it would log you out: log in at another node first`,

@@ -143,15 +143,6 @@ it("accepts a token from the old node as the login, unless the card was stolen",
   expect(await scene.replace()).toMatchObject({ state: "done" });
 });
 
-it("names a node of release 0.3.0, which would refuse the old node's tokens", async () => {
-  const scene = await Scene.start();
-  await scene.mesh.add({ name: "older", release: "0.3.0" });
-  const { remarks } = await scene.mesh.call(planReplacement, { oldNode: "old", newNode: NEW });
-  expect(remarks).toContainEqual(expect.stringMatching(/^Upgrade older: /));
-  scene.login = { node: "node-id-a", cred: OLD_TOKEN };
-  await expect(scene.replace()).rejects.toThrow("log in at another node");
-});
-
 it("revokes a retired node again once its card turns out to be stolen", async () => {
   const scene = await Scene.start();
   await scene.replace();

@@ -4,12 +4,11 @@ import {
   requirePassword,
   type Task,
 } from "@pi-controller/feature/recovery";
-import { lacksCapability } from "@pi-controller/procedures";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import type { ReplacementComponents } from "./ports.ts";
 import { inspectReplacement } from "./records.ts";
 
-type Components = Pick<ReplacementComponents, "calls" | "membership" | "nodes" | "revoke" | "trust">;
+type Components = Pick<ReplacementComponents, "calls" | "nodes" | "revoke" | "trust">;
 
 const ALWAYS = [
   "Outputs and rules start at once, so the new node must be wired like the old one.",
@@ -46,32 +45,10 @@ export function revocationHandover(components: Components): Handover {
   };
 }
 
-/** Whether any member will refuse the API tokens that were created on the old node. */
-export function endsTokens(
-  components: Pick<Components, "membership" | "nodes">,
-  { oldNode, stolen }: Pick<HandoverRequest, "oldNode" | "stolen">,
-): boolean {
-  return stolen || unawareOfRetirement(components, oldNode).length > 0;
-}
-
-/** The other members that take a retirement for a theft, and so refuse the retired node's API tokens. */
-function unawareOfRetirement(
-  { membership, nodes }: Pick<Components, "membership" | "nodes">,
-  oldNode: NodeId,
-): NodeId[] {
-  return nodes.all().filter((node) => node !== oldNode && lacksCapability(membership, node, "retirements"));
-}
-
-function tokenRemarks(components: Components, { oldName, oldNode }: HandoverRequest): string[] {
-  const { nodes, trust } = components;
+function tokenRemarks({ trust }: Components, { oldName, oldNode }: HandoverRequest): string[] {
   const revocation = trust.view.revocations.get(oldNode);
-  if (revocation !== undefined && revocation.retired === undefined)
-    return [`API tokens that were created on ${oldName} ended when it was revoked. Create new ones.`];
-  const older = unawareOfRetirement(components, oldNode).map((node) => nodes.nameOf(node));
-  if (older.length === 0) return [];
-  return [
-    `Upgrade ${older.join(", ")}: older versions refuse the API tokens that were created on ${oldName}.`,
-  ];
+  if (revocation === undefined || revocation.retired !== undefined) return [];
+  return [`API tokens that were created on ${oldName} ended when it was revoked. Create new ones.`];
 }
 
 /** All nodes delete their copies of a revoked node's data, so the saved one must survive the loss of this node. */
@@ -83,12 +60,6 @@ async function requireSecondCopy(
     (id) => id !== nodes.self && id !== oldNode && nodes.isAlive(id),
   );
   if (node === undefined) return;
-  try {
-    if ((await calls.call(inspectReplacement, { node, oldNode }, call)).stored !== null) return;
-  } catch (error) {
-    // A node of 0.2.0 or earlier stores the record too, but cannot confirm that.
-    if (error instanceof MeshError && error.code === "UNIMPLEMENTED") return;
-    throw error;
-  }
+  if ((await calls.call(inspectReplacement, { node, oldNode }, call)).stored !== null) return;
   throw new MeshError("UNAVAILABLE", `${nodes.nameOf(node)} has not received the saved settings yet`);
 }

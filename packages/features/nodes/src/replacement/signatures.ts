@@ -3,7 +3,6 @@ import type { Handover, Task } from "@pi-controller/feature/recovery";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import type { ListedSignature, ReplacementComponents } from "./ports.ts";
-import { endsTokens } from "./revocation.ts";
 
 type Components = Pick<ReplacementComponents, "features" | "signatureList" | "trust">;
 
@@ -42,13 +41,12 @@ export function signaturesHandover(
     },
     async tasks(request, lapsedBefore = []) {
       const { call, oldNode, stolen } = request;
-      const withTokens = endsTokens(components, request);
-      const affected = await signedThrough(components, { node: oldNode, withTokens });
+      const affected = await signedThrough(components, { node: oldNode, withTokens: stolen });
       return (
         (await signatureList.list(call))
           .filter(({ id }) => affected.has(id) && !lapsedBefore.includes(id))
           // What stays valid after a retirement keeps its author.
-          .filter(({ id }) => withTokens || affected.get(id)?.problem !== undefined)
+          .filter(({ id }) => stolen || affected.get(id)?.problem !== undefined)
           .map(
             (listed): Task => ({
               key: listed.id,

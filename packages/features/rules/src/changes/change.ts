@@ -44,13 +44,6 @@ export function targetsOf({ rule }: Pick<Change, "rule">): readonly NodeId[] {
   return rule?.nodes ?? [];
 }
 
-/** Whether a node of an earlier release had stored the text before the change was committed. */
-export function wasSavedBeforehand(change: Change, node: NodeId): boolean {
-  const { action, olderNodes } = change;
-  const isSave = action === "create" || action === "update";
-  return isSave && olderNodes.includes(node) && targetsOf(change).includes(node);
-}
-
 /** Undefined unless the node is one of the targets. Only the lead gets the grants. */
 export function submissionFor(change: Pick<Change, "name" | "rule">, node: NodeId): Submission | undefined {
   if (change.rule === undefined || !targetsOf(change).includes(node)) return undefined;

@@ -1,13 +1,22 @@
 import { MAX_RECORD_LENGTH } from "@pi-controller/document";
-import { type CallContext, endDryRun, lacksCapability } from "@pi-controller/procedures";
+import { type CallContext, endDryRun } from "@pi-controller/procedures";
 import { unlessLate } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import { NEEDS_PENDING, NODE_DOWN } from "@pi-controller/schema/save-pending";
-import { forgetWithdrawals, postWithdrawal, saveAtOlderNode, withdrawAt } from "../compat/older-nodes.ts";
-import type { Withdrawal } from "../compat/withdrawals.ts";
+import { NEEDS_PENDING } from "@pi-controller/schema/save-pending";
 import type { Rule } from "../contract/index.ts";
 import * as messages from "../messages.ts";
-import { absentAmong, briefly, countDown, explained, isUnanswered, nothingChanged } from "../node-calls.ts";
+import { forgetWithdrawals } from "../migrations/withdrawals.ts";
+import {
+  absentAmong,
+  awaitDocument,
+  briefly,
+  countDown,
+  deleteAt,
+  explained,
+  hasCode,
+  isUnanswered,
+  nothingChanged,
+} from "../node-calls.ts";
 import type { RulesComponents } from "../ports.ts";
 import { type Change, isShared } from "../published.ts";
 import {
@@ -56,7 +65,7 @@ export class Delivery {
   #mayPend = true;
 
   constructor(components: DeliveryComponents, state: RuleState, request: Request, call: CallContext) {
-    const { membership, nodes } = components;
+    const { nodes } = components;
     const { name } = state;
     const replaces = Object.fromEntries(
       nodes.all().flatMap((node) => {
@@ -65,11 +74,10 @@ export class Delivery {
       }),
     );
     const concerned = nodesOf({ ...request, replaces });
-    const olderNodes = concerned.filter((node) => lacksCapability(membership, node, "rule-changes"));
     const gainsNode = targetsOf(request).some((node) => !(node in replaces));
     this.#components = components;
     this.#state = state;
-    this.#draft = { ...request, name, replaces, olderNodes, ...earlierOf(state, request, { gainsNode }) };
+    this.#draft = { ...request, name, replaces, ...earlierOf(state, request, { gainsNode }) };
     this.#call = call;
     this.#restOfCall = countDown(components.clock, { ...call, timeoutMs: call.timeoutMs - ANSWER_MS });
     this.#absent = new Set(concerned.filter((node) => !nodes.isAlive(node)));
@@ -82,15 +90,11 @@ export class Delivery {
    */
   async save({ absentNodes = [], allowPending }: DeliveryOptions): Promise<Answers> {
     for (const node of absentNodes) this.#absent.add(node);
-    const { olderNodes } = this.#draft;
-    const targets = targetsOf(this.#draft);
-    // A node of an earlier release would neither fetch the text, nor keep its block during a move.
-    this.#mayPend = allowPending && olderNodes.length === 0;
+    this.#mayPend = allowPending;
     this.#requireNodes();
     await Promise.all(nodesOf(this.#draft).map((node) => this.#check(node)));
     this.#requireNodes();
     endDryRun(this.#call);
-    for (const node of targets.filter((each) => olderNodes.includes(each))) await this.#saveAtOlderNode(node);
     await this.#deliverInOrder(await this.#commit());
     return this.#answers;
   }
@@ -108,15 +112,10 @@ export class Delivery {
     return this.#answers;
   }
 
-  /** Replaces the pending change. That needs only those nodes of an earlier release which have applied it. */
+  /** Replaces the pending change, which needs none of the rule's nodes. */
   async cancel(): Promise<void> {
-    const { name, olderNodes } = this.#draft;
-    const wanted = fingerprintOf(specOfChange(this.#draft));
-    for (const node of olderNodes)
-      if (fingerprintOf(publishedAt(this.#components, node, name)?.spec) !== wanted)
-        await this.#saveAtOlderNode(node);
     const change = await this.#commit();
-    await forgetWithdrawals(this.#components, name, olderNodes);
+    await forgetWithdrawals(this.#components, this.#state.change);
     if (change.action !== "keep") await this.#deliverInOrder(change);
   }
 
@@ -128,9 +127,7 @@ export class Delivery {
     const missing = [...this.#absent].find((node) => !isLeftBehind(node));
     if (missing === undefined || this.#mayPend) return;
     const message = `${nothingChanged(this.#components.nodes, missing)}. Save the rule when it is back`;
-    throw this.#draft.olderNodes.length === 0
-      ? new MeshError("UNAVAILABLE", `${message}, or send allowPending`, NEEDS_PENDING)
-      : new MeshError("UNAVAILABLE", message, NODE_DOWN);
+    throw new MeshError("UNAVAILABLE", `${message}, or send allowPending`, NEEDS_PENDING);
   }
 
   async #noteIfAbsent(node: NodeId): Promise<void> {
@@ -228,34 +225,17 @@ export class Delivery {
     }
   }
 
-  async #saveAtOlderNode(node: NodeId): Promise<void> {
-    const submission = submissionFor(this.#draft, node);
-    if (submission === undefined) return;
-    const options = { isNew: this.#isNewAt(node) };
-    this.#answers.set(node, await saveAtOlderNode(this.#components, submission, options, this.#call));
-  }
-
-  #withdrawalFor(node: NodeId): Pick<Withdrawal, "action" | "name" | "node"> {
-    const { action, name } = this.#draft;
-    return { action: action === "delete" || action === "disable" ? action : "release", name, node };
-  }
-
+  /** Deletes or disables the rule without a record. */
   async #withdrawAt(node: NodeId, call = this.#call): Promise<void> {
-    const rule = await withdrawAt(this.#components, this.#withdrawalFor(node), call);
-    if (rule !== undefined) this.#answers.set(node, rule);
-  }
-
-  /** Such a node reads no records, so it would never learn of a request that it has missed. */
-  async #withdrawAtOlderNode(node: NodeId): Promise<void> {
-    const post = () => postWithdrawal(this.#components, this.#withdrawalFor(node), this.#call);
-    if (this.#absent.has(node)) return post();
-    try {
-      await this.#withdrawAt(node, halved(this.#restOfCall()));
-    } catch (error) {
-      if (!isUnanswered(error)) throw error;
-      await post();
-      if (!this.#mayPend) throw error;
-    }
+    const { calls } = this.#components;
+    const target = { name: this.#draft.name, node };
+    if (this.#draft.action === "delete") return deleteAt(this.#components, target, call);
+    const saved = await calls.call(messages.disableAtNode, target, call).catch((error: unknown) => {
+      if (!hasCode(error, "NOT_FOUND")) throw error;
+    });
+    if (saved === undefined) return;
+    await awaitDocument(this.#components, target, saved.revision);
+    this.#answers.set(node, saved.rule);
   }
 
   /** The nodes that lose the rule come last, so that it is never missing. */
@@ -274,11 +254,6 @@ export class Delivery {
 
   async #deliverTo(change: Change, node: NodeId): Promise<void> {
     const { calls, changes, clock } = this.#components;
-    const { action, olderNodes } = change;
-    if (olderNodes.includes(node)) {
-      const isSaved = action !== "disable" && targetsOf(change).includes(node);
-      return isSaved ? undefined : this.#withdrawAtOlderNode(node);
-    }
     if (this.#absent.has(node)) return;
     const call = this.#mayPend ? halved(this.#restOfCall()) : this.#restOfCall();
     const answer = await calls.call(messages.applyAtNode, { node, change }, call).catch((error: unknown) => {

@@ -2,9 +2,10 @@
 import type { NodeStatus, NodeStatuses } from "@pi-controller/feature/node-status";
 import type { NodeId } from "@pi-controller/schema";
 import type { PendingChange } from "../contract/index.ts";
+import { wasSavedBeforehand, wasSentDirectly } from "../migrations/older-nodes.ts";
 import type { RulesContext } from "../ports.ts";
 import { type Change, type PlacedRule, type PublishedRule, rulesCollection } from "../published.ts";
-import { digestOfChange, fingerprintOf, targetsOf, wantedAt, wasSavedBeforehand } from "./change.ts";
+import { digestOfChange, fingerprintOf, targetsOf, wantedAt } from "./change.ts";
 
 export interface ProgressComponents extends Pick<RulesContext, "documents" | "nodes"> {
   readonly statuses: Pick<NodeStatuses, "has" | "of">;
@@ -34,7 +35,7 @@ export function publishedAt(
 }
 
 export function statusAt(components: ProgressComponents, change: Change, node: NodeId): NodeStatus {
-  const { name, olderNodes, replaces, version } = change;
+  const { name, replaces, version } = change;
   const { statuses } = components;
   const copy = publishedAt(components, node, name);
   const isConcerned =
@@ -47,8 +48,7 @@ export function statusAt(components: ProgressComponents, change: Change, node: N
   const isUnaffected =
     change.isCancellation === true &&
     fingerprintOf(copy?.spec) === fingerprintOf(wantedAt(change, node, copy?.spec));
-  // A node of an earlier release reports nothing, but its revision changes.
-  return (isUntouched ? isUnaffected : olderNodes.includes(node)) ? { state: "applied" } : status;
+  return (isUntouched ? isUnaffected : wasSentDirectly(change, node)) ? { state: "applied" } : status;
 }
 
 export function stateOf(

@@ -3,9 +3,10 @@ import { hasSeen, lineageField } from "@pi-controller/feature/lineage";
 import { stateMap } from "@pi-controller/feature/state";
 import type { NodeId } from "@pi-controller/schema";
 import * as z from "zod";
+import { wasSavedBeforehand, wasSentDirectly } from "../migrations/older-nodes.ts";
 import type { Change, PlacedSpec } from "../published.ts";
 import { shareOf } from "../shares.ts";
-import { blockedOutputsOf, fingerprintOf, targetsOf, wantedAt, wasSavedBeforehand } from "./change.ts";
+import { blockedOutputsOf, fingerprintOf, targetsOf, wantedAt } from "./change.ts";
 
 /** What a node remembers of the last change that it has applied to a rule. */
 const appliedSchema = z.object({
@@ -46,7 +47,7 @@ export function verdictOn(change: Change, situation: Situation): Verdict {
   if (change.replaces[self] === revision) return "apply";
   // The file was changed without a record: by an earlier release, or just before a crash.
   if (fingerprintOf(held) !== (applied?.result ?? null))
-    return isSame || change.olderNodes.includes(self) ? "done" : "unseen-edit";
+    return isSame || wasSentDirectly(change, self) ? "done" : "unseen-edit";
   const isConcurrent = applied !== undefined && !hasSeen(change, applied);
   return isConcurrent && endedBlocks(change, situation).length > 0 ? "unseen-block" : "apply";
 }

@@ -13,12 +13,12 @@ import {
 import { type Admitted, GroupCommit } from "@pi-controller/runtime/group-commit";
 import { MeshError } from "@pi-controller/schema";
 import { blockedOutputsOf } from "../changes/change.ts";
-import { followWithdrawals } from "../compat/withdrawal-follower.ts";
 import { type Explanation, inputsOf, outputsOf, type Rule, type RuleSpec } from "../contract/index.ts";
 import { findCycle } from "../cycles.ts";
 import { thermostatRules } from "../engine/thermostat.ts";
 import { TimeTriggers } from "../engine/time-triggers.ts";
 import type { Checked, Replacement, Saved, Submission } from "../messages.ts";
+import { followWithdrawals } from "../migrations/withdrawal-follower.ts";
 import type { RulesComponents } from "../ports.ts";
 import { OwnRuleProblems } from "../problems/own-rules.ts";
 import { type PublishedRule, rulesCollection } from "../published.ts";

@@ -41,7 +41,7 @@ function withoutUnreported({ local, nodes }: Components, state: RuleState): Rule
   const { change, name } = state;
   if (change?.action !== "disable") return state;
   const waiting = state.waiting.filter(({ node, state: status }) => {
-    if (status !== "pending" || !nodes.isAlive(node) || change.olderNodes.includes(node)) return true;
+    if (status !== "pending" || !nodes.isAlive(node)) return true;
     return node === nodes.self && local()?.held(name)?.spec.enabled !== false;
   });
   return { ...state, waiting };

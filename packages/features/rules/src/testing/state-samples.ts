@@ -14,7 +14,7 @@ export function storedRule(name: string, body: Body): StoredRule {
 
 function deletionOf(name: string): Change {
   const stamp = { author: "ada", savedAt: new Date(0).toISOString(), signature: "signed" };
-  return { name, version: 1, action: "delete", replaces: {}, olderNodes: [], ...stamp };
+  return { name, version: 1, action: "delete", replaces: {}, ...stamp };
 }
 
 export const stateSamples: StateSamples<typeof manifest> = {

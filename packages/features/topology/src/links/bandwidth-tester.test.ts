@@ -102,13 +102,6 @@ describe("a bandwidth test", () => {
     await mesh.call(testBandwidth, short(0, 1));
   });
 
-  it("names a peer at either end that is too old to support it", async () => {
-    const mesh = await startMesh(3, { older: [2] });
-    for (const test of [short(1, 2), short(2, 1)]) {
-      await expect(mesh.call(testBandwidth, test)).rejects.toThrow("pi-002 runs an older version");
-    }
-  });
-
   it("serves only the accepted peer, and only up to the accepted size", async () => {
     const mesh = await startMesh(3);
     await expect(sendChunk(mesh, 0, 1)).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });

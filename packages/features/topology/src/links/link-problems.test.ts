@@ -36,14 +36,6 @@ describe("a link between two running nodes", () => {
     expect(titlesAt(mesh, 2)).toEqual([]);
   });
 
-  it("has its alert at the end with the higher id if the other end runs 0.3.0", async () => {
-    const mesh = await startMesh(3, { older: [0], syncsDocuments: true });
-    await mesh.describe(id(0), { release: "0.3.0" });
-    mesh.network.cut(id(0), id(1));
-    await mesh.clock.advance(2 * MINUTE_MS);
-    expect(problemsAt(mesh, 1)).toMatchObject([{ alert: { topic: "nodes" } }]);
-  });
-
   it("is a problem if it has never worked", async () => {
     const blocked = [[0, 1] as const, [1, 0] as const];
     const mesh = await startMesh(3, { blocked });

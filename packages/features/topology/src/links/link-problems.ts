@@ -1,6 +1,6 @@
 import type { Problem } from "@pi-controller/feature/problems";
 import type { NetworkEvent } from "@pi-controller/mesh";
-import { isGone, lacksCapability } from "@pi-controller/procedures";
+import { isGone } from "@pi-controller/procedures";
 import { MINUTE_MS, type NodeId } from "@pi-controller/schema";
 import type { Components } from "./components.ts";
 
@@ -84,7 +84,7 @@ export class LinkProblems {
     return faults.map(({ fault, peer }) => this.#aboutOne(peer, fault));
   }
 
-  /** Both ends report the same key and title, so the list has one entry. The lower id sends the alert, unless it is too old. */
+  /** Both ends report the same key and title, so the list has one entry. The lower id sends the alert. */
   #aboutOne(peer: NodeId, fault: string): Problem {
     const { membership, network } = this.#components;
     const ends = [network.self, peer].sort();
@@ -95,8 +95,7 @@ export class LinkProblems {
       title: `The link between ${names.join(" and ")} ${fault}`,
       text: `Both are running. ${DETOUR}`,
       causes: [`links ${peer}`],
-      alert:
-        network.self < peer || lacksCapability(membership, peer, "problems") ? { topic: "nodes" } : undefined,
+      alert: network.self < peer ? { topic: "nodes" } : undefined,
     };
   }
 

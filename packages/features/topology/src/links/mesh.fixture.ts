@@ -16,8 +16,6 @@ interface Options {
   readonly blocked?: readonly (readonly [number, number])[];
   /** Also runs a real failure detector on each node. */
   readonly hasMembership?: boolean;
-  /** Lets the nodes learn each other's capabilities. */
-  readonly syncsDocuments?: boolean;
 }
 
 export type LinksMesh = TestMesh<typeof manifest, ReturnType<typeof createFeatures>>;
@@ -31,7 +29,7 @@ export async function startMesh(size: number, options: Options = {}): Promise<Li
     features: (context, peer) => createFeatures(context, peer, options),
     links: options.link ?? {},
     connectsNodes: false,
-    syncsDocuments: options.syncsDocuments ?? false,
+    syncsDocuments: false,
   });
   for (const [from, to] of options.blocked ?? []) mesh.network.links.blockDials(id(from), id(to));
   const ids = Array.from({ length: size }, (_, index) => id(index));

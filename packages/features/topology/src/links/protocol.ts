@@ -11,7 +11,6 @@ export const TRANSFER_METHOD = "topology.transfer";
 const step = {
   input: testBandwidth.input.extend({ id: z.string().max(64) }),
   right: testBandwidth.right,
-  needs: [{ capability: "features-0.2", to: "measure bandwidth" }],
   isPart: true,
 } as const;
 export type TestRun = z.infer<typeof step.input>;

@@ -5,7 +5,8 @@ import { SignedCollection } from "@pi-controller/feature/signed-collection";
 import { type Access, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { ruleNameSchema } from "../contract/index.ts";
-import type { RuleSignaturesContext } from "../ports.ts";
+import type { RuleSignaturesContext, RulesContext } from "../ports.ts";
+import type { Change } from "../published.ts";
 
 const withdrawalSchema = z.object({
   node: nodeIdSchema,
@@ -36,6 +37,16 @@ export function withdrawalDigest({ action, name, node, version }: Omit<Withdrawa
 /** The share's node also checks the signer's rights with `demandEffects`. */
 export function rightToWithdraw({ action, name }: Withdrawal): Access {
   return { verb: action === "delete" ? "delete" : "update", resource: "rules", name };
+}
+
+/** Deletes the withdrawals that release 0.4.0 has written beside a change that is now cancelled. */
+export async function forgetWithdrawals(
+  { documents }: Pick<RulesContext, "documents">,
+  cancelled: Change | undefined,
+): Promise<void> {
+  const withdrawals = documents.mesh.collection(withdrawalsCollection);
+  const keys = cancelled?.olderNodes?.map((node) => withdrawalKey({ name: cancelled.name, node })) ?? [];
+  for (const key of keys) if (withdrawals.get(key) !== undefined) await withdrawals.delete(key);
 }
 
 /** Lists the pending withdrawals among the signed records, so that they outlive a change of password. */

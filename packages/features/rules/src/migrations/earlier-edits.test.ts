@@ -1,8 +1,7 @@
 // Rules that release 0.3.0 has saved, and that so have no record or a stale one.
+import { signRecord } from "@pi-controller/feature/signing";
 import { describe, expect, it } from "vitest";
-import { submissionFor } from "../changes/change.ts";
-import { statusAt } from "../changes/progress.ts";
-import { verdictOn } from "../changes/verdict.ts";
+import { digestOfChange } from "../changes/change.ts";
 import {
   cancelRuleChange,
   deleteRule,
@@ -11,27 +10,32 @@ import {
   listRules,
   updateRule,
 } from "../contract/index.ts";
-import { changesCollection } from "../published.ts";
+import { deleteAtNode } from "../messages.ts";
+import { type Change, changesCollection, rulesCollection } from "../published.ts";
+import { ruleSignaturesFeature } from "../signatures-feature.ts";
 import { signRule } from "../signing.ts";
 import { type Body, is, set, specNamed, when } from "../testing/sample-rules.ts";
 import { HOUSE, MINUTE, SHED, TestHome } from "../testing/test-home.ts";
-import { saveAtOlderNode, withdrawAt } from "./older-nodes.ts";
+import { postWithdrawal } from "./withdrawals.fixture.ts";
 import { withdrawalsCollection } from "./withdrawals.ts";
 
 const name = "rule";
 const watering = when(is("door", "closed"), set("pump", "on"));
 const titled = (displayName: string): Body => ({ ...watering, displayName });
 
-/** Saves a rule with the request that 0.3.0 sends. */
+const signed = (home: TestHome, body: Body, node = SHED) =>
+  signRule(home.componentsOf(HOUSE), specNamed(name, body), node, home.as("ada"));
+const stampOf = (home: TestHome) => new Date(home.clock.now()).toISOString();
+
+/** Restarts a node with a rule that is only in its file. */
 async function saveAsEarlier(home: TestHome, body: Body, node = SHED): Promise<void> {
-  const components = home.componentsOf(node);
-  const call = home.caller({ at: node });
-  const submission = submissionFor(
-    { name, rule: await signRule(components, specNamed(name, body), node, call) },
-    node,
-  );
-  if (submission !== undefined)
-    await home.run(saveAtOlderNode(components, submission, { isNew: false }, call));
+  const { jobGrants, signature, text } = await signed(home, body, node);
+  const stamp = { author: "ada", updatedAt: stampOf(home), revision: "earlier" };
+  await home.stop(node);
+  const rule = { ...stamp, spec: JSON.parse(text), text, signature, jobGrants };
+  home.disks.set(node, JSON.stringify({ rules: [rule] }));
+  await home.start(node);
+  await home.clock.advance(MINUTE);
 }
 
 async function upgradedHome(): Promise<TestHome> {
@@ -125,9 +129,7 @@ describe("an edit through release 0.3.0", () => {
     await home.create(watering);
     home.partition([SHED]);
     await home.call(updateRule, { name, ...titled("Pending"), allowPending: true });
-    await home.run(
-      withdrawAt(home.componentsOf(SHED), { action: "delete", name, node: SHED }, home.as("ada")),
-    );
+    await home.call(deleteAtNode, { name, node: SHED }, { at: SHED });
     home.heal();
     await home.clock.advance(MINUTE);
     expect(home.disks.size).toBe(0);
@@ -145,84 +147,83 @@ describe("an edit through release 0.3.0", () => {
   });
 });
 
-describe("while a node of 0.3.0 is off", () => {
-  async function olderShedOff(): Promise<TestHome> {
+const withdrawalsIn = (home: TestHome) => home.node(HOUSE).documents.mesh.collection(withdrawalsCollection);
+
+/** Writes the record that 0.4.0 made while the shed ran 0.3.0. */
+async function postChange(home: TestHome, request: Pick<Change, "action" | "rule">): Promise<void> {
+  const { documents } = home.node(HOUSE);
+  const { revision = "" } = documents.node(SHED).collection(rulesCollection).get(name) ?? {};
+  const stamp = { version: home.clock.now(), author: "ada", savedAt: stampOf(home) };
+  const change = { ...request, ...stamp, name, replaces: { [SHED]: revision }, olderNodes: [SHED] };
+  const signature = await signRecord(home.as("ada"), digestOfChange(change));
+  await documents.mesh.collection(changesCollection).put(name, { ...change, signature });
+  await home.clock.advance(MINUTE);
+}
+
+describe("a pending withdrawal of release 0.3.0", () => {
+  it.each([
+    ["delete", []],
+    ["release", []],
+    ["disable", ["disabled"]],
+  ] as const)("to %s a rule is carried out when its node is back", async (action, statuses) => {
+    const home = await upgradedHome();
+    await whileShedIsOff(home, () => postWithdrawal(home, action));
+    expect((await home.call(listRules, {})).items.map(({ status }) => status)).toEqual(statuses);
+    expect(withdrawalsIn(home).all()).toEqual([]);
+  });
+
+  it("hides the rule while its node is off", async () => {
     const home = await upgradedHome();
     await home.stop(SHED);
-    await home.describe(SHED, { release: "0.3.0" });
-    home.mergeDocuments();
-    return home;
-  }
-  const withdrawalsIn = (home: TestHome) =>
-    home.node(HOUSE).documents.mesh.collection(withdrawalsCollection).all();
-
-  it("its rule cannot be saved, not even as pending", async () => {
-    const home = await olderShedOff();
-    await expect(home.call(updateRule, { name, ...watering, allowPending: true })).rejects.toThrow(
-      "shed is down",
-    );
+    await postWithdrawal(home, "delete");
+    expect((await home.call(listRules, {})).items).toEqual([]);
   });
 
-  it("disabling its rule is pending, and leaves it a withdrawal", async () => {
-    const home = await olderShedOff();
-    expect(await home.call(disableRule, { name })).toMatchObject({ pending: { change: "disable" } });
-    expect(withdrawalsIn(home)).toMatchObject([{ node: SHED, action: "disable" }]);
+  it("is cancelled together with its change", async () => {
+    const home = await upgradedHome();
+    await whileShedIsOff(home, async () => {
+      await postChange(home, { action: "delete" });
+      await postWithdrawal(home, "delete");
+      await home.call(cancelRuleChange, { name });
+    });
+    expect(await home.rule()).toMatchObject({ status: "active" });
   });
 
-  it.each<[string, (home: TestHome) => Promise<unknown>]>([
-    ["delete", (home) => home.call(deleteRule, { name, allowPending: true })],
-    ["disable", (home) => home.call(disableRule, { name })],
-  ])("a request to %s that goes unanswered leaves it a withdrawal", async (action, request) => {
-    const home = await olderShedOff();
-    home.setSeenAs(SHED, "alive");
-    await request(home);
-    expect(withdrawalsIn(home)).toMatchObject([{ node: SHED, action }]);
-  });
-
-  it("a deletion that it has missed can be repeated", async () => {
-    const home = await olderShedOff();
-    home.setSeenAs(SHED, "alive");
-    await home.call(deleteRule, { name, allowPending: true });
-    await expect(home.call(deleteRule, { name, allowPending: true })).resolves.toBeNull();
-  });
-
-  it("cancelling removes the withdrawal", async () => {
-    const home = await olderShedOff();
-    await home.call(deleteRule, { name, allowPending: true });
-    await home.call(cancelRuleChange, { name });
-    expect([withdrawalsIn(home), (await home.rule()).pending]).toEqual([[], undefined]);
+  it.each([
+    ["Removal", "delete", "delete"],
+    ["Disabling", "disable", "update"],
+  ] as const)("is listed among the signed records as %s", async (what, action, verb) => {
+    const home = await upgradedHome();
+    await home.stop(SHED);
+    await postWithdrawal(home, action);
+    const components = home.componentsOf(HOUSE);
+    const jobs = { ...components.jobs, grantDigestOf: String };
+    const { signedRecords = [] } = ruleSignaturesFeature(components, { ...components, jobs });
+    expect(await signedRecords.find(({ kind }) => kind === "rule-withdrawal")?.list()).toMatchObject([
+      {
+        description: expect.stringContaining(`${what} of the rule rule on shed`),
+        rights: [{ verb, resource: "rules", name }],
+      },
+    ]);
   });
 });
 
-async function cancelDeletion(home: TestHome): Promise<void> {
-  await whileShedIsOff(home, async () => {
-    await home.call(deleteRule, { name, allowPending: true });
-    await home.call(cancelRuleChange, { name });
-  });
-}
-
-it.each<[string, (home: TestHome) => Promise<unknown>]>([
-  ["its creation", async () => {}],
-  ["a cancellation", cancelDeletion],
-])(
-  "a rule that a node of 0.3.0 deletes after %s is neither pending nor applied again",
-  async (_what, edit) => {
+describe("a change that 0.4.0 has sent to a node of 0.3.0", () => {
+  it("does not bring back a rule that the node has deleted since", async () => {
     const home = await TestHome.start();
-    await home.describe(SHED, { release: "0.3.0" });
+    await postChange(home, { action: "create", rule: await signed(home, watering) });
+    expect(await home.call(listRules, {})).toEqual({ items: [] });
+    expect(home.disks.size).toBe(0);
+  });
+
+  it("is not left pending if the node has had another edit since", async () => {
+    const home = await TestHome.start();
     await home.create(watering);
-    await edit(home);
-    await home.run(
-      withdrawAt(home.componentsOf(SHED), { action: "delete", name, node: SHED }, home.as("ada")),
-    );
-    // That release neither reports nor remembers what it has applied.
-    const statuses = { has: () => false, of: () => ({ state: "pending" }) as const };
-    const situation = { self: SHED, held: undefined, revision: undefined, applied: undefined };
-    const changes = home.node(HOUSE).documents.mesh.collection(changesCollection).all();
-    expect(
-      changes.map((change) => [
-        statusAt({ ...home.componentsOf(SHED), statuses }, change, SHED).state,
-        verdictOn(change, situation),
-      ]),
-    ).toEqual([["applied", "done"]]);
-  },
-);
+    home.partition([SHED]);
+    await postChange(home, { action: "delete" });
+    await saveAsEarlier(home, titled("Earlier"));
+    home.heal();
+    await home.clock.advance(MINUTE);
+    expect([(await home.rule()).displayName, (await home.rule()).pending]).toEqual(["Earlier", undefined]);
+  });
+});

@@ -4,7 +4,7 @@ import type { Move } from "@pi-controller/backups";
 import { manifests } from "@pi-controller/catalog/manifests";
 import { stateIn } from "@pi-controller/feature/state";
 import { processGuard } from "@pi-controller/hardware";
-import { type KeyCipher, systemClock, systemRandom } from "@pi-controller/runtime";
+import { type KeyCipher, systemClock, systemRandom, type Timer } from "@pi-controller/runtime";
 import { MeshError, type StorageProblem } from "@pi-controller/schema";
 import { protectKeys, TrustStore } from "@pi-controller/trust";
 import type { Config } from "./config/config.ts";
@@ -15,6 +15,8 @@ import { memoryProfile } from "./machine/memory-profile.ts";
 import { discardGuardedOutputs, guardAddressOf } from "./machine/output-guard.ts";
 import { systemdNotifier } from "./machine/systemd.ts";
 import type { MemberStage } from "./member/stage.ts";
+import { expireKeptCopy } from "./migrations/expiry.ts";
+import { checkFormat, diskReason, migrate, notMigrated } from "./migrations/migrate.ts";
 import type { Stage, StageEnd, StopOptions } from "./stage.ts";
 import { StallLog } from "./stall-log.ts";
 import {
@@ -23,6 +25,7 @@ import {
   KEY_FILES,
   makeDataDirectory,
   NEXT_MESH,
+  TRUST,
 } from "./storage/data-directory.ts";
 import { probeDisk, problemOfError } from "./storage/disk-problem.ts";
 import { MemoryDirectory } from "./storage/memory-directory.ts";
@@ -56,6 +59,7 @@ export async function createPeer(
   let stage = await nextStage(config, context);
   // Outside the stages, because systemd kills a process that reports that it is stopping and then keeps running.
   const systemd = systemdNotifier(context.component("systemd"), environment.env);
+  let expiry: Timer | undefined;
   let stopping = false;
   const starting = new AbortController();
   /** The transition between two stages, if one is in progress. `stop` waits for it. */
@@ -85,6 +89,7 @@ export async function createPeer(
       await context.ownCertificates?.start();
       await stage.start(signal);
       follow(stage);
+      expiry = expireKeptCopy(config.dataDir, context.component("peer"));
       // Stalls are measured in real time.
       if (environment.platform === undefined) stalls.start();
       await systemd.start();
@@ -92,6 +97,7 @@ export async function createPeer(
     async stop(options) {
       stopping = true;
       stalls.stop();
+      expiry?.cancel();
       starting.abort(new Error("stopped"));
       await Promise.all([
         change.then(() => stage.stop(options)),
@@ -111,11 +117,18 @@ export async function createPeer(
  * @throws MeshError FAILED_PRECONDITION when the peer belongs to no mesh, or is running
  */
 export async function leaveMesh(config: Config, environment: PeerEnvironment): Promise<void> {
-  const store = TrustStore.open(config.dataDir);
-  if (store === undefined) throw new MeshError("FAILED_PRECONDITION", "This peer is not part of a mesh");
-  const memoryDirectory = await MemoryDirectory.open(config.dataDir);
+  const { dataDir } = config;
+  const memoryDirectory = await MemoryDirectory.open(dataDir);
+  const logger = environment.log.component("peer");
+  const isOld = await checkFormat(memoryDirectory, logger);
+  const notMember = new MeshError("FAILED_PRECONDITION", "This peer is not part of a mesh");
+  if (!existsSync(join(dataDir, TRUST))) throw notMember;
   const context = { ...(await contextOf(config, environment)), memoryDirectory };
-  const member = await createMember(config, store, { ...context, keys: await keysOf(config, context) });
+  const keys = await keysOf(config, context);
+  if (isOld) await migrate(dataDir, { clock: context.clock, keys, logger });
+  const store = TrustStore.open(dataDir);
+  if (store === undefined) throw notMember;
+  const member = await createMember(config, store, { ...context, keys });
   await member.start(new AbortController().signal);
   await member.leave();
   await member.ended;
@@ -127,18 +140,22 @@ export async function leaveMesh(config: Config, environment: PeerEnvironment): P
 async function nextStage(config: Config, peerContext: PeerContext): Promise<Stage> {
   const { dataDir, recover } = config;
   const context = { ...peerContext, memoryDirectory: await MemoryDirectory.open(dataDir) };
+  const logger = context.log.component("peer");
+  const isOld = await checkFormat(context.memoryDirectory, logger, recover);
   const problem = await prepareDisk(context);
   if (problem !== undefined) {
+    if (isOld && existsSync(join(dataDir, TRUST))) throw notMigrated(dataDir, diskReason(problem));
     const { createDisklessMember } = await import("./storage/diskless-member.ts");
     return createDisklessMember(config, { ...context, keys: await keysOf(config, context) }, problem);
   }
   if (existsSync(join(dataDir, NEXT_MESH))) await leaveForNextMesh(config, context);
   if (isForgetting(dataDir)) await finishLeaving(config, context);
-  const keys = await mendDataDirectory(dataDir, context.log.component("peer"), {
+  const keys = await mendDataDirectory(dataDir, logger, {
     recover,
     nowMs: context.clock.now(),
     openKeys: () => keysOf(config, context),
   });
+  if (isOld) await migrate(dataDir, { clock: context.clock, keys, logger });
   const store = TrustStore.open(dataDir);
   const move = await moveOf(dataDir, context).catch((error: unknown) => {
     // A member finishes its move once the file is readable. Any other node needs it now, to find its new mesh.

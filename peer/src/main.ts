@@ -28,6 +28,7 @@ async function main(argv: readonly string[]): Promise<void> {
   const [command] = argv;
   if (command === "doctor") return doctor(argv.slice(1));
   if (command === "recover") return recover(argv.slice(1));
+  if (command === "go-back") return goBack(argv.slice(1));
   const isStatus = command === "status";
   const isBoardPlugin = command === "board-plugin";
   // This process test-restores a backup; see backup-trial/temporary-peer.ts.
@@ -68,6 +69,18 @@ async function recover(args: readonly string[]): Promise<void> {
   if (config === undefined) return;
   const { printResetCode } = await import("./status/print-reset-code.ts");
   await orUsageError(() => printResetCode(config));
+}
+
+async function goBack(args: readonly string[]): Promise<void> {
+  const config = await readConfig(args);
+  if (config === undefined) return;
+  const command = await import("./migrations/go-back.ts");
+  try {
+    process.stdout.write(`${await command.goBack(config.dataDir)}\n`);
+  } catch (error) {
+    process.stderr.write(`${errorMessage(error)}\n`);
+    process.exitCode = 1;
+  }
 }
 
 /** The directory of the web UI: next to the bundle, or in the repository. The API checks whether it exists. */

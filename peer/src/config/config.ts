@@ -10,7 +10,7 @@ import {
   type SettingDefinition,
   type SettingsOf,
 } from "@pi-controller/schema";
-import { placeOfData } from "../storage/compat/first-release.ts";
+import { placeOfData } from "../migrations/data-place.ts";
 import { parseArguments } from "./arguments.ts";
 import { readSettings, type Setting } from "./config-file.ts";
 import { type Settings, settingDefinitions } from "./settings.ts";

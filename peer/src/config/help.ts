@@ -19,12 +19,14 @@ Usage: pi-controller [flags]
        pi-controller status [flags]
        pi-controller doctor [--jumper PIN,PIN] [--report [FILE]] [flags]
        sudo pi-controller recover [flags]
+       sudo pi-controller go-back [flags]
        sudo pi-controller allow-apps [--off]
 
   status  show the state of the peer on this machine: its address, mesh, set-up code and problems
   doctor  check this machine and show how to fix each problem. --jumper also drives and tests two pins that are
           connected by a jumper wire, and --report writes the results to a file for a bug report
   recover show a one-time code which, together with the emergency kit, resets an admin's forgotten password
+  go-back return the stopped peer's data to the moment before its last migration, for the earlier version to start on
   allow-apps
           let the mesh's admins deploy Compose apps on this machine, and install what they need
 

@@ -14,7 +14,7 @@ import {
   toNodeName,
 } from "@pi-controller/schema";
 import * as z from "zod";
-import { placeOfData } from "../storage/compat/first-release.ts";
+import { placeOfData } from "../migrations/data-place.ts";
 import type { FeatureManifest } from "./feature-manifest.ts";
 import { logLevelSetting } from "./log-levels.ts";
 

@@ -32,12 +32,6 @@ describe("AcceptedSignatures", () => {
     expect(statSync(path).mode & 0o777).toBe(0o600);
   });
 
-  it("reads the separate files of earlier releases", async () => {
-    writeFileSync(join(directory, "accepted-flag-signatures"), digest(1));
-    writeFileSync(join(directory, "accepted-deployment-signatures"), digest(2));
-    expect([await open().has(digest(1)), await open().has(digest(2))]).toEqual([true, true]);
-  });
-
   it("works in memory when the file cannot be written", async () => {
     const accepted = open(undefined, join(directory, "missing"));
     await accepted.add(digest(1));

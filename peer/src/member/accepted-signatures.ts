@@ -9,7 +9,6 @@ import {
   syncPath,
   writePrivateFile,
 } from "@pi-controller/runtime";
-import { OLD_DIGEST_FILES } from "../storage/compat/first-release.ts";
 import { ACCEPTED } from "../storage/data-directory.ts";
 
 /** How many digests are appended before those of replaced records are dropped: 64 KB. */
@@ -93,18 +92,16 @@ export class AcceptedSignatures implements Service {
   }
 
   #load(): Promise<Set<string>> {
-    this.#digests ??= (async () => {
-      const own = await this.#read(ACCEPTED);
-      const earlier = await Promise.all(OLD_DIGEST_FILES.map(({ name }) => this.#read(name)));
-      this.#untilCompaction -= own.length;
-      return new Set([...earlier.flat(), ...own]);
-    })();
+    this.#digests ??= this.#read().then((digests) => {
+      this.#untilCompaction -= digests.length;
+      return new Set(digests);
+    });
     return this.#digests;
   }
 
-  async #read(name: string): Promise<string[]> {
+  async #read(): Promise<string[]> {
     try {
-      const text = await ifThere(readFile(join(this.#directory, name), "utf8"));
+      const text = await ifThere(readFile(join(this.#directory, ACCEPTED), "utf8"));
       return text?.split("\n").filter((line) => DIGEST.test(line)) ?? [];
     } catch (error) {
       this.#components.logger.warn({ error }, "Could not read the accepted signatures");

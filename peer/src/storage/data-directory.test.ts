@@ -24,10 +24,8 @@ import { mendDataDirectory } from "./mend-data-directory.ts";
 import { openWorkingCopy } from "./working-copy.ts";
 
 const MOVED = ["documents", "files", "events.db", "boot-epoch", "identity.key", "trust.db"];
-/** Every name that a release has owned. Never remove one: an upgraded node may still have the file. */
+/** Every name that a release has owned. Remove one only with a migration that deletes the file. */
 const RELEASED = [
-  "accepted-deployment-signatures",
-  "accepted-flag-signatures",
   "accepted-signatures",
   "alert-channels",
   "alert-queue",
@@ -41,7 +39,6 @@ const RELEASED = [
   "device-states.json",
   "report-keys.json",
   "devices.json",
-  "document-clocks",
   "documents",
   "events.db",
   "files",
@@ -77,7 +74,8 @@ it("forgetMesh deletes the peer's files, including partial and damaged ones, and
     `identity.key.${randomUUID()}`,
     `node-authority.key.${randomUUID()}`,
     "boot-epoch.new",
-    "document-clocks",
+    "before-upgrade/trust.db",
+    "before-upgrade.new/trust.db",
     "gpio-leases",
     "trust.db",
     "trust.db-wal",
@@ -88,7 +86,14 @@ it("forgetMesh deletes the peer's files, including partial and damaged ones, and
     "documents/level/000003.log",
     "documents.damaged-2026-01-01T00-00-02-000Z/level/000003.log",
   ];
-  const others = ["documents.txt", "identity.key.pub", "my-trust.db", "config.yaml", "simulated-sensors"];
+  const others = [
+    "format.json",
+    "documents.txt",
+    "identity.key.pub",
+    "my-trust.db",
+    "config.yaml",
+    "simulated-sensors",
+  ];
   for (const name of [...own, ...others]) {
     mkdirSync(join(directory, name, ".."), { recursive: true });
     writeFileSync(join(directory, name), "content");

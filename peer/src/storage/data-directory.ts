@@ -5,7 +5,6 @@ import { manifests } from "@pi-controller/catalog/manifests";
 import { errorCode, errorMessage, makeDirectory, syncFile } from "@pi-controller/runtime";
 import { isManaged, type Manifest, MeshError, type StateFile } from "@pi-controller/schema";
 import { TPM_KEY, wipePaths } from "@pi-controller/trust";
-import { FIRST_RELEASE_FILES } from "./compat/first-release.ts";
 
 export const IDENTITY = "identity.key";
 /** How often this peer has started. */
@@ -34,6 +33,10 @@ export const PACKING = "packing";
 
 /** The files that replace all others when this node moves to a mesh with new keys. See `prepareNextMesh`. */
 export const NEXT_MESH = "next-mesh";
+
+/** The old files, after a migration and during one. See `kept-copy.ts`. */
+export const BEFORE_UPGRADE = "before-upgrade";
+export const MIGRATION_JOURNAL = "migration-journal";
 
 /** The peer's own managed files, declared like those of a feature. */
 export const ownState = {
@@ -105,7 +108,8 @@ const CORE_FILES: readonly StateFile[] = [
     kind: "journal",
     ifLost: "user signatures are verified again",
   },
-  ...FIRST_RELEASE_FILES,
+  { name: BEFORE_UPGRADE, backup: { omitted: "transient" }, kind: "directory", isLarge: true },
+  { name: MIGRATION_JOURNAL, backup: { omitted: "transient" }, kind: "directory", isLarge: true },
 ];
 
 /** Every file that a peer owns, including those of its features. Other files in the data directory are never touched. */

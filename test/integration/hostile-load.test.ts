@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { connect } from "node:net";
+import { PROTOCOL } from "@pi-controller/schema";
 import { toBase64Url } from "@pi-controller/trust";
 import { encodeMessage, HELLO_METHOD, NONCE_BYTES, PROVE_METHOD } from "@pi-controller/trust/testing";
 import { afterAll, describe, expect, it } from "vitest";
@@ -72,7 +73,7 @@ describe("under attack from three unauthenticated connections", () => {
       async () => {
         const nonce = toBase64Url(randomBytes(NONCE_BYTES));
         const proof = toBase64Url(randomBytes(32));
-        const hello = { version: 1, meshId: "0".repeat(32), nonce };
+        const hello = { version: PROTOCOL, meshId: "0".repeat(32), nonce };
         const answer = await askPending(HELLO_METHOD, hello);
         await askPending(PROVE_METHOD, { attempt: answer?.["nonce"] ?? nonce, proof }).then((proven) => {
           tally.attempts++;

@@ -6,7 +6,7 @@ import { DatabaseSync } from "node:sqlite";
 import { connect as connectTls, createServer as createTlsServer } from "node:tls";
 import { Membership, openGater } from "@pi-controller/mesh";
 import { silentLogger, sleep, systemClock, systemRandom } from "@pi-controller/runtime";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { MeshError, type NodeId, PROTOCOL } from "@pi-controller/schema";
 import { type Envelope, selfReportSigner, toBase64Url } from "@pi-controller/trust";
 import {
   ADMIT_METHOD,
@@ -52,7 +52,7 @@ export async function expectNotAdmitted(
   };
   for (const more of [[], ...forged.map((envelope) => [envelope])]) {
     const memberNonce = randomBytes(NONCE_BYTES);
-    const greeting = await ask(HELLO_METHOD, { version: 1, meshId, nonce: toBase64Url(memberNonce) });
+    const greeting = await ask(HELLO_METHOD, { version: PROTOCOL, meshId, nonce: toBase64Url(memberNonce) });
     const pendingNonce = Buffer.from(greeting["nonce"] ?? "", "base64url");
     const conversation = { meshId, member: asker.network.self, pending: node, memberNonce, pendingNonce };
     const proof = toBase64Url(proofOf(codeKey(code), transcriptOf(conversation, "member")));

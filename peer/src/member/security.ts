@@ -17,6 +17,7 @@ import { SerialQueue, type Service } from "@pi-controller/runtime";
 import {
   type CertificateNeed,
   DAY_MS,
+  isOutdated,
   MESH_HOST_NAME,
   type MoveTicket,
   type NodeId,
@@ -146,6 +147,7 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
     ...components,
     ...component("enrolment"),
     keyring,
+    isSplit: () => isSplit(components),
     openPendingNetwork: () => openPendingNetwork(component("network")),
     wipe: () => markForgetting(config.dataDir),
     signCertificates,
@@ -361,6 +363,7 @@ function createRevocationInquiry(
     trust,
     nodeKey,
     onTicket,
+    isSplit: () => isSplit({ documents, trust }),
     observeWitnesses: (listener) => observeWitnesses({ membership, network, trust }, listener),
     witnesses: () =>
       witnessesOf({
@@ -372,6 +375,12 @@ function createRevocationInquiry(
         joinOrigins,
       }),
   });
+}
+
+/** Whether some member last ran another protocol. */
+function isSplit({ documents, trust }: Pick<MemberSecurityComponents, "documents" | "trust">): boolean {
+  const announcements = documents.mesh.collection(announcementsCollection).all();
+  return announcements.some((each) => trust.view.members.has(each.id) && isOutdated(each));
 }
 
 /** The calling user, in the form that the trust package expects. */

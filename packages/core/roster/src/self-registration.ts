@@ -15,6 +15,7 @@ import {
   type Labels,
   type NodeRecord,
   ownCapabilities,
+  PROTOCOL,
 } from "@pi-controller/schema";
 import { announcementsCollection, boardsCollection, nodesCollection } from "./collections.ts";
 import { addLabels, handOver, registeredAt, uniqueNodeName } from "./entries.ts";
@@ -237,6 +238,7 @@ class SelfRegistration implements Service {
       id: network.self,
       addresses,
       version: this.#options.version,
+      protocol: PROTOCOL,
       capabilities: [...ownCapabilities],
       apiUrls: this.#options.apiUrls().slice(0, MAX_ADDRESSES),
       ...(this.#options.keysInTpm === true ? { keysInTpm: true } : {}),

@@ -35,6 +35,7 @@ export * from "./node-name.ts";
 export * from "./node-texts.ts";
 export * from "./primitives.ts";
 export * from "./problem.ts";
+export * from "./protocol.ts";
 export * from "./recovery-step.ts";
 export * from "./remote-value.ts";
 export * from "./rights.ts";

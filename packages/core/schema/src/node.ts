@@ -78,6 +78,8 @@ export const announcementSchema = z.object({
   /** The addresses of its mesh port, best first. */
   addresses: z.array(multiaddrTextSchema).max(32),
   version: z.string().max(64),
+  /** See `PROTOCOL`. The first protocol had no number. */
+  protocol: z.int().optional(),
   /** See `ownCapabilities`. Releases up to 0.3.0 announce none. */
   capabilities: z.array(z.string().max(64)).max(1_024).optional(),
   apiUrls: z.array(z.url()).max(32),

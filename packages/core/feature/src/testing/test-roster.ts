@@ -14,6 +14,7 @@ import {
   type MetricsSample,
   type NodeId,
   ownCapabilities,
+  PROTOCOL,
   siteOf,
 } from "@pi-controller/schema";
 import type { TestNode } from "./test-node.ts";
@@ -66,7 +67,9 @@ async function announce(
 ): Promise<void> {
   const announcements = documents.mesh.collection(announcementsCollection);
   const announced =
-    release === "current" ? { version: VERSION, capabilities: [...ownCapabilities] } : { version: release };
+    release === "current"
+      ? { version: VERSION, protocol: PROTOCOL, capabilities: [...ownCapabilities] }
+      : { version: release };
   if (release === "unannounced") await announcements.delete(id);
   else await announcements.put(id, { id, addresses: [], apiUrls: [], ...announced });
 }

@@ -1,4 +1,5 @@
 import { createCipheriv, hkdfSync, randomBytes, timingSafeEqual } from "node:crypto";
+import { PROTOCOL } from "@pi-controller/schema";
 
 /** Each side sends a random salt in the clear, which makes the connection's keystreams unique. */
 export const SALT_BYTES = 32;
@@ -55,14 +56,14 @@ export function answerCipher(
   listenerSalt: Uint8Array,
 ): NetworkCipher {
   const salt = Buffer.concat([diallerSalt, listenerSalt]);
-  return cipherOf(derive(networkKey, salt, "pi-controller fence, listener to dialler", KEY_BYTES));
+  return cipherOf(derive(networkKey, salt, "listener to dialler", KEY_BYTES));
 }
 
 function diallerSecrets(
   networkKey: Uint8Array,
   salt: Uint8Array,
 ): { readonly key: Uint8Array; readonly mark: Uint8Array } {
-  const bytes = derive(networkKey, salt, "pi-controller fence, dialler to listener", KEY_BYTES + MARK_BYTES);
+  const bytes = derive(networkKey, salt, "dialler to listener", KEY_BYTES + MARK_BYTES);
   return { key: bytes.subarray(0, KEY_BYTES), mark: bytes.subarray(KEY_BYTES) };
 }
 
@@ -70,7 +71,8 @@ function cipherOf(key: Uint8Array): NetworkCipher {
   return createCipheriv("chacha20", key, FIRST_BLOCK);
 }
 
-/** HKDF-SHA256, RFC 5869. */
-function derive(networkKey: Uint8Array, salt: Uint8Array, purpose: string, bytes: number): Uint8Array {
-  return new Uint8Array(hkdfSync("sha256", networkKey, salt, purpose, bytes));
+/** HKDF-SHA256, RFC 5869. The protocol number makes a peer with another one a stranger. */
+function derive(networkKey: Uint8Array, salt: Uint8Array, direction: string, bytes: number): Uint8Array {
+  const info = `pi-controller protocol ${PROTOCOL}, ${direction}`;
+  return new Uint8Array(hkdfSync("sha256", networkKey, salt, info, bytes));
 }

@@ -1,6 +1,8 @@
+import { hkdfSync } from "node:crypto";
 import type { ConnectionProtector, MessageStream } from "@libp2p/interface";
 import { byteStream, multiaddrConnectionPair } from "@libp2p/utils";
 import { type Random, seededRandom, silentLogger, systemClock } from "@pi-controller/runtime";
+import { PROTOCOL } from "@pi-controller/schema";
 import { Uint8ArrayList } from "uint8arraylist";
 import { describe, expect, it, vi } from "vitest";
 import type { NetworkKeys } from "../gating/ports.ts";
@@ -53,6 +55,16 @@ describe("networkProtector", () => {
       expect(arrived[1], `seed ${seed}`).toEqual(back);
     },
   );
+
+  it.each([
+    [`pi-controller protocol ${PROTOCOL}, dialler to listener`, true],
+    [`pi-controller protocol ${PROTOCOL + 1}, dialler to listener`, false],
+    ["pi-controller fence, dialler to listener", false],
+  ])("recognises the right key only under its own protocol number (%s)", (info, isRecognised) => {
+    const salt = randomBytes(seededRandom(1), SALT_BYTES);
+    const mark = new Uint8Array(hkdfSync("sha256", keyOf(1), salt, info, 48)).subarray(32);
+    expect(recogniseKey(Buffer.concat([salt, mark]), [keyOf(1)]) !== undefined).toBe(isRecognised);
+  });
 
   it("sends the parts of a message in one write", async () => {
     const [outbound] = multiaddrConnectionPair();

@@ -100,7 +100,7 @@ export function networkProtector(components: {
     const hello = await waiting.run(host, () => readHello(bytes, signal));
     const recognised = recogniseKey(hello, accepted);
     if (recognised === undefined) {
-      limited.info({ host }, "Rejected a connection without a valid mesh key");
+      limited.info({ host }, "Rejected a connection without a valid mesh key, or with another protocol");
       throw new MeshError("PERMISSION_DENIED", "The dialler does not have a valid mesh key");
     }
     const listenerSalt = randomBytes(SALT_BYTES);

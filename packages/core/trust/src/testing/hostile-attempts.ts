@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { pick, type Random, randomInteger, shuffle } from "@pi-controller/runtime";
-import type { NodeId } from "@pi-controller/schema";
+import { type NodeId, PROTOCOL } from "@pi-controller/schema";
 import { signingKey, toBase64Url } from "../crypto/index.ts";
 import {
   ADMIT_METHOD,
@@ -50,7 +50,12 @@ const METHODS = [HELLO_METHOD, PROVE_METHOD, ADMIT_METHOD];
 
 async function greet(ask: Ask, meshId: string, joinToken?: object): Promise<Begun> {
   const memberNonce = randomBytes(NONCE_BYTES);
-  const hello = { version: 1, meshId, nonce: toBase64Url(memberNonce), ...(joinToken && { joinToken }) };
+  const hello = {
+    version: PROTOCOL,
+    meshId,
+    nonce: toBase64Url(memberNonce),
+    ...(joinToken && { joinToken }),
+  };
   const answer = await ask(HELLO_METHOD, encodeMessage(hello));
   return { memberNonce, answer: helloAnswerSchema.parse(JSON.parse(Buffer.from(answer).toString())) };
 }
@@ -183,7 +188,7 @@ export const hostileAttempts: Readonly<Record<string, HostileAttempt>> = {
       "x",
       7,
       true,
-      { version: 2 },
+      { version: PROTOCOL + 1 },
       { attempt: "AAAA", proof: {} },
       mesh.envelopes,
     ];

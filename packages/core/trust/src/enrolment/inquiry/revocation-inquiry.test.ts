@@ -72,6 +72,11 @@ describe("revocationAnswers", () => {
     });
   });
 
+  it("do not call a node unknown while members with another protocol may have admitted it", () => {
+    answerTo = revocationAnswers({ trust: mesh.trust, clock, isSplit: () => true });
+    expect(answerTo(questionOf(testNode("stranger")), { address: ADDRESS })).toEqual({ envelopes: [] });
+  });
+
   it("return nothing for a forged request or one from another mesh", async () => {
     await revoke(lost);
     const questions = [
@@ -111,9 +116,11 @@ describe("RevocationInquiry", () => {
   const asked: string[] = [];
   const changes = new Emitter<void>((error) => expect.unreachable(String(error)));
   let inquiry: RevocationInquiry | undefined;
+  let isSplit = false;
   afterEach(async () => {
     await inquiry?.stop();
     asked.length = 0;
+    isSplit = false;
   });
 
   /** Starts the unreachable node's inquiry. Every witness responds with the result of `answer`. */
@@ -127,6 +134,7 @@ describe("RevocationInquiry", () => {
       trust,
       nodeKey: lost.key,
       witnesses: () => witnesses,
+      isSplit: () => isSplit,
       observeWitnesses: (listener) => changes.on(listener),
       clock,
       random: seededRandom(1),
@@ -179,6 +187,13 @@ describe("RevocationInquiry", () => {
     witnesses.pop();
     changes.emit();
     await clock.advance(2_000);
+    expect(inquiry?.unknownTo()).toEqual([]);
+  });
+
+  it("expects to be unknown to members with another protocol", async () => {
+    isSplit = true;
+    await start([member], () => ({ envelopes: [], isUnknown: true }));
+    await clock.advance(3_600_000);
     expect(inquiry?.unknownTo()).toEqual([]);
   });
 

@@ -39,6 +39,8 @@ export interface RevocationInquiryComponents {
   readonly witnesses: () => readonly Witness[];
   /** Calls back whenever the witnesses may have changed. */
   readonly observeWitnesses: (listener: () => void) => Unsubscribe;
+  /** Whether some member runs another protocol, and so cannot have heard of recent admissions. Defaults to never. */
+  readonly isSplit?: () => boolean;
   /** Verifies a ticket that the API at `origin` has offered, and moves this node. @throws MeshError if it is not genuine */
   readonly onTicket?: (ticket: MoveTicket, origin: string) => Promise<void>;
   readonly clock: Clock;
@@ -151,7 +153,7 @@ export function revocationInquiry(components: RevocationInquiryComponents): Revo
       logger.debug({ origin, reason: error.message }, "Failed to query a disconnected member");
       return false;
     }
-    note(id, isUnknown === true);
+    note(id, isUnknown === true && !components.isSplit?.());
     if (ticket !== undefined) await followTicket(components, ticket, origin);
     // Nothing else is taken from a sender that has not proven its identity.
     const keys = ["revocation", "departure", "mesh-secret"].map((kind) => `${kind}/${nodeKey.node}`);

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { type Clock, sleep } from "@pi-controller/runtime";
-import { MeshError } from "@pi-controller/schema";
+import { MeshError, PROTOCOL } from "@pi-controller/schema";
 import type * as z from "zod";
 import {
   equalBytes,
@@ -28,14 +28,7 @@ import {
   SALT_METHOD,
   TOKEN_PROOF_DOMAIN,
 } from "../protocol/messages.ts";
-import {
-  type Conversation,
-  codeKey,
-  ENROLMENT_VERSION,
-  NONCE_BYTES,
-  proofOf,
-  transcriptOf,
-} from "../protocol/transcript.ts";
+import { type Conversation, codeKey, NONCE_BYTES, proofOf, transcriptOf } from "../protocol/transcript.ts";
 import type { Contact } from "./contacts.ts";
 
 const STEP_TIMEOUT_MS = 10_000;
@@ -55,8 +48,8 @@ export interface Greeted {
  * Starts a conversation.
  *
  * @param joinToken the token that admits the node; omitted for admission by set-up code
- * @throws MeshError ALREADY_EXISTS if the node says that it is already in this mesh, FAILED_PRECONDITION if in another,
- *   RESOURCE_EXHAUSTED with `retryAfterMs`, UNAVAILABLE
+ * @throws MeshError ALREADY_EXISTS if the node says that it is already in this mesh, FAILED_PRECONDITION if it is in
+ *   another or has another protocol, RESOURCE_EXHAUSTED with `retryAfterMs`, UNAVAILABLE
  */
 export async function greet(
   clock: Clock,
@@ -65,7 +58,7 @@ export async function greet(
   joinToken?: Hello["joinToken"],
 ): Promise<Greeted> {
   const memberNonce = randomBytes(NONCE_BYTES);
-  const hello: Hello = { version: ENROLMENT_VERSION, meshId, nonce: toBase64Url(memberNonce), joinToken };
+  const hello: Hello = { version: PROTOCOL, meshId, nonce: toBase64Url(memberNonce), joinToken };
   const answer = await patiently(clock, () => ask(contact, HELLO_METHOD, hello, helloAnswerSchema));
   const { network, pending } = contact;
   const pendingNonce = Buffer.from(answer.nonce, "base64url");
@@ -155,6 +148,13 @@ function ownError({ code, details }: MeshError, method: string): MeshError {
   }
   if (code === "ALREADY_EXISTS") return new MeshError(code, "The node is already a member of this mesh");
   if (code === "UNIMPLEMENTED" && method === SALT_METHOD) return loginUnavailable();
+  if (code === "INVALID_ARGUMENT" && method === HELLO_METHOD) {
+    const message =
+      "The node runs a version that cannot join this mesh: install this node's version on it, and try again";
+    return new MeshError("FAILED_PRECONDITION", message, {
+      manual: "reference/compatibility#upgrade-it-first",
+    });
+  }
   if (code === "FAILED_PRECONDITION") {
     return refused("it is in another mesh, the attempt timed out, or it rejected the request");
   }

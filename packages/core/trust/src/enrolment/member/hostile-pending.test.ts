@@ -1,7 +1,7 @@
 import type { Network } from "@pi-controller/mesh";
 import { type Random, randomInteger, seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { MeshError, type NodeId, PROTOCOL } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { newSetupCode, parseJoinToken, toBase64Url } from "../../crypto/index.ts";
 import { wipePaths } from "../../files/secret-files.ts";
@@ -129,6 +129,23 @@ async function outcomeOf(promise: Promise<unknown>, clock: VirtualClock): Promis
   }
   return outcome;
 }
+
+describe("a member that contacts a node with another protocol", () => {
+  it("says to install the same version, and admits nobody", async () => {
+    const clock = new VirtualClock();
+    await startPending(clock);
+    const { enrolment, announce } = await memberOf(clock, node.node, (self) => (method, payload) => {
+      const hello = { ...JSON.parse(Buffer.from(payload).toString()), version: PROTOCOL + 1 };
+      return network.ask(self, "10.0.0.1", method, Buffer.from(JSON.stringify(hello)));
+    });
+    announce();
+    const approval = { code: pending.setupCode, password: "x" };
+    const approving = enrolment.approve(node.node, approval, actingAs(mesh.trust));
+    expect(await outcomeOf(approving, clock)).toBe("FAILED_PRECONDITION");
+    expect(enrolment.pending()[0]?.problem).toContain("install this node's version");
+    expect([mesh.trust.view.members.size, stored]).toEqual([1, []]);
+  });
+});
 
 describe("a member that contacts a hostile pending node", () => {
   it("never admits a node that cannot prove that it knows the set-up code", async () => {

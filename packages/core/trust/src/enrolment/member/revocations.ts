@@ -85,7 +85,7 @@ export function revoker(components: EnrolmentComponents): Enrolment["revoke"] {
   }
 }
 
-interface Components {
+interface Components extends Pick<EnrolmentComponents, "isSplit"> {
   readonly trust: Pick<Trust, "view" | "envelopes" | "now">;
   readonly clock: Pick<Clock, "monotonic">;
 }
@@ -100,7 +100,7 @@ const UNKNOWN: RevocationAnswer = { envelopes: [], isUnknown: true };
  * is still accepted. Keeps no record of callers, and returns nothing to one that impersonates another node or belongs
  * to another mesh. The exception is a node of the mesh that this one has replaced, which gets its move ticket.
  */
-export function revocationAnswers({ clock, trust }: Components): Enrolment["revocationOf"] {
+export function revocationAnswers({ clock, isSplit, trust }: Components): Enrolment["revocationOf"] {
   const limit = requestLimit({ perSecond: 0.2, burst: 10 }, { perSecond: 5, burst: 50 }, TOO_MANY);
 
   return ({ node, signature }, { address }) => {
@@ -112,7 +112,7 @@ export function revocationAnswers({ clock, trust }: Components): Enrolment["revo
     const question = revocationQuestionBytes(meshId, node);
     if (!verifyEncodedSignature(publicKeyOfNode(node), question, signature)) return NOTHING;
     // The signature covers the mesh id, so the node believes that it is a member.
-    if (!revocations.has(node) && !members.has(node)) return UNKNOWN;
+    if (!revocations.has(node) && !members.has(node)) return isSplit?.() ? NOTHING : UNKNOWN;
     const keys = revocations.has(node)
       ? [`revocation/${node}`, `departure/${node}`]
       : [`mesh-secret/${node}`];

@@ -75,6 +75,8 @@ export interface EnrolmentComponents {
   readonly aliveMembers: () => readonly NodeId[];
   /** Whether the mesh is too slow to take another member now. Defaults to never. */
   readonly isOverloaded?: () => boolean;
+  /** Whether some member runs another protocol, and so may have admitted nodes that this one cannot know. Defaults to never. */
+  readonly isSplit?: () => boolean;
   /** Returns a node's name. */
   readonly nameOf: (node: NodeId) => string;
   /** Records a new member's name and labels. Called again if an approval is repeated. */

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
-import { MeshError } from "@pi-controller/schema";
+import { MeshError, PROTOCOL } from "@pi-controller/schema";
 import { beforeEach, describe, expect, it } from "vitest";
 import { newSeed, newSetupCode, newTokenId, toBase64Url } from "../../crypto/index.ts";
 import { DirectNetwork } from "../../testing/direct-network.ts";
@@ -68,7 +68,7 @@ async function codeOf(request: Promise<unknown>): Promise<string> {
 async function greet(from: string, more: object = {}) {
   const memberNonce = randomBytes(32);
   const answer = await ask(from, HELLO_METHOD, {
-    version: 1,
+    version: PROTOCOL,
     meshId,
     nonce: toBase64Url(memberNonce),
     ...more,
@@ -157,10 +157,10 @@ describe("a pending node", () => {
     expect(await codeOf(greet(stranger, unknown))).toBe("NOT_FOUND");
   });
 
-  it("rejects another protocol version, and names the supported one", async () => {
-    await expect(greet(member, { version: 2 })).rejects.toMatchObject({
+  it("rejects a member with another protocol", async () => {
+    await expect(greet(member, { version: PROTOCOL - 1 })).rejects.toMatchObject({
       code: "INVALID_ARGUMENT",
-      message: expect.stringContaining("must be enrolment protocol version 1"),
+      message: expect.stringContaining("install the same version"),
     });
   });
 

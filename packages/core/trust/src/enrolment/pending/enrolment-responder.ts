@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import type { IncomingRequest, Network } from "@pi-controller/mesh";
-import type { Clock, Logger, Unsubscribe } from "@pi-controller/runtime";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { type Clock, type Logger, limitedLogger, type Unsubscribe } from "@pi-controller/runtime";
+import { MeshError, type NodeId, PROTOCOL } from "@pi-controller/schema";
 import {
   equalBytes,
   inDomain,
@@ -15,6 +15,7 @@ import {
   ADMIT_METHOD,
   type Application,
   admitSchema,
+  anyHelloSchema,
   applicationBytes,
   decodeMessage,
   encodeMessage,
@@ -28,14 +29,7 @@ import {
   TOKEN_PROOF_DOMAIN,
 } from "../protocol/messages.ts";
 import { type OpenAttempt, OpenAttempts } from "../protocol/open-attempts.ts";
-import {
-  type Conversation,
-  codeKey,
-  ENROLMENT_VERSION,
-  NONCE_BYTES,
-  proofOf,
-  transcriptOf,
-} from "../protocol/transcript.ts";
+import { type Conversation, codeKey, NONCE_BYTES, proofOf, transcriptOf } from "../protocol/transcript.ts";
 import type { AttemptLimits } from "./attempt-limits.ts";
 import type { MeshBinding } from "./mesh-binding.ts";
 
@@ -77,6 +71,7 @@ export interface EnrolmentResponderOptions {
 }
 
 const NEW_CONNECTION_MS = 100;
+const LOG_PERIOD_MS = 60_000;
 
 /** The message that an attempt waits for. */
 type Step =
@@ -97,6 +92,7 @@ export class EnrolmentResponder {
   readonly #token: (JoinTokenSecret & { readonly key: ReturnType<typeof joinTokenSigningKey> }) | undefined;
   readonly #codeKey: ReturnType<typeof codeKey>;
   readonly #attempts = new OpenAttempts<Step>();
+  readonly #limitedLogger: ReturnType<typeof limitedLogger>;
 
   constructor(components: EnrolmentResponderComponents, options: EnrolmentResponderOptions) {
     const { joinToken } = components;
@@ -104,6 +100,7 @@ export class EnrolmentResponder {
     this.#options = options;
     this.#token = joinToken && { ...joinToken, key: joinTokenSigningKey(joinToken) };
     this.#codeKey = codeKey(options.setupCode);
+    this.#limitedLogger = limitedLogger(components, LOG_PERIOD_MS);
   }
 
   /** Handles requests until the returned function is called. */
@@ -129,6 +126,12 @@ export class EnrolmentResponder {
     const { binding, clock, limits, network } = this.#components;
     const source = sourceOf(network, from);
     limits.greet(source);
+    const { version } = decodeMessage(anyHelloSchema, payload, "greeting");
+    if (version !== PROTOCOL) {
+      const message = "Cannot join a mesh that runs another protocol: install the same version on all nodes";
+      this.#limitedLogger.warn({ source, protocol: version, ownProtocol: PROTOCOL }, message);
+      throw new MeshError("INVALID_ARGUMENT", message);
+    }
     const hello = decodeMessage(helloSchema, payload, "greeting");
     binding.check(hello.meshId);
     const conversation: Conversation = {
@@ -140,7 +143,7 @@ export class EnrolmentResponder {
     };
     const presented = hello.joinToken && (await this.#presentToken(hello.joinToken, conversation));
     const answer: HelloAnswer = {
-      version: ENROLMENT_VERSION,
+      version: PROTOCOL,
       nonce: toBase64Url(conversation.pendingNonce),
       name: this.#options.name,
       board: this.#options.board,

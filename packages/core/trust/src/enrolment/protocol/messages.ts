@@ -5,12 +5,13 @@ import {
   MeshError,
   nodeIdSchema,
   nodeNameSchema,
+  PROTOCOL,
   problemText,
 } from "@pi-controller/schema";
 import * as z from "zod";
 import { fromBase64Url, utf8 } from "../../crypto/index.ts";
 import { envelopeSchema, meshIdSchema, tokenIdSchema } from "../../statements/statements.ts";
-import { ENROLMENT_VERSION, NONCE_BYTES, PROOF_BYTES } from "./transcript.ts";
+import { NONCE_BYTES, PROOF_BYTES } from "./transcript.ts";
 
 /** Request methods of a pending node: the only ones that it answers. */
 export const HELLO_METHOD = "enrolment.hello";
@@ -45,9 +46,12 @@ const plainText = (length: number) =>
     .max(length)
     .regex(/^[^\p{Cc}]*$/u, "must be plain text");
 
+/** The part of a hello that is the same in every protocol. */
+export const anyHelloSchema = z.object({ version: z.int() });
+
 /** Member to pending node. */
 export const helloSchema = z.strictObject({
-  version: z.literal(ENROLMENT_VERSION, `must be enrolment protocol version ${ENROLMENT_VERSION}`),
+  version: z.literal(PROTOCOL),
   meshId: meshIdSchema,
   nonce: nonceSchema,
   /** Present if the node is admitted by join token rather than by set-up code. */
@@ -91,7 +95,7 @@ export const TOKEN_PROOF_DOMAIN = "enrolment token proof";
 
 /** The pending node's answer. Its nonce names the attempt in what follows. */
 export const helloAnswerSchema = z.object({
-  version: z.literal(ENROLMENT_VERSION, `must be enrolment protocol version ${ENROLMENT_VERSION}`),
+  version: z.literal(PROTOCOL),
   nonce: nonceSchema,
   ...self,
   acceptsLogin: z.boolean().optional(),

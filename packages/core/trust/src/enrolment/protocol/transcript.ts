@@ -1,13 +1,11 @@
 import { createHmac } from "node:crypto";
-import type { EnrolmentKnock, NodeId } from "@pi-controller/schema";
+import { type EnrolmentKnock, type NodeId, PROTOCOL } from "@pi-controller/schema";
 import { deriveKey, inDomain, utf8 } from "../../crypto/index.ts";
 
-/** The version of the enrolment protocol. A peer with another version is refused. */
-export const ENROLMENT_VERSION = 1;
 export const NONCE_BYTES = 32;
 export const PROOF_BYTES = 32;
 
-const CONTEXT = `pi-controller enrolment ${ENROLMENT_VERSION}`;
+const CONTEXT = `pi-controller enrolment ${PROTOCOL}`;
 
 /** One conversation between a member and a pending node. A proof is valid only in its own conversation. */
 export interface Conversation {

@@ -38,7 +38,7 @@ describe.skipIf(skipWithout(capabilities.machines))("an app with labels on real 
     await importBusybox(first, "local/box:1");
     await first.run(["sh", "-ec", "mkdir -p /srv/agent; docker save --output /srv/box.tar local/box:1"]);
     await first.run(["tee", "/srv/agent/compose.yaml"], COMPOSE);
-    await mesh.pictl("images", "upload", "/srv/box.tar");
+    await mesh.pictl("apps", "images", "upload", "/srv/box.tar");
     await label("pi-a", "room=garden");
     await up("the-first-secret");
   });

@@ -80,7 +80,7 @@ describe.skipIf([capabilities.machines, capabilities.newestPrograms].some(skipWi
       await shell(`mkdir -p /srv/shop ${FOLDER}; mount -t tmpfs -o size=30m,mode=700 card ${FOLDER}
       docker save --output /srv/box.tar local/box:1; docker image rm local/box:1
       echo '{ "log-driver": "local" }' > /etc/docker/daemon.json; systemctl restart docker`);
-      await mesh.pictl("images", "upload", "/srv/box.tar");
+      await mesh.pictl("apps", "images", "upload", "/srv/box.tar");
       await up(SHOP);
     });
 

@@ -307,7 +307,7 @@ describe.skipIf(needs.some(skipWithout))("a Compose app on three machines", () =
     await laptop.uploadImage(images.newerValkey);
     await expect.poll(view, { interval: 500 }).toMatchObject({ hasNewerImage: true });
     await pushNode(images.newerNode);
-    await pictl("apps", "update", "notes");
+    await pictl("apps", "update-images", "notes");
     await expectServedBy(b);
     for (const service of ["web", "db"])
       await b.run(["docker", "exec", `notes-${service}-1`, "ls", "/patched"]);

@@ -49,8 +49,8 @@ describe.skipIf([capabilities.machines, capabilities.repositories].some(skipWith
       sources.offer("pi-controller", "99");
       await sources.publish();
       const ownVersions = await states("pi-controller");
-      expect(await mesh.pictl("debian-updates", "check")).toMatch(/^pi-a +1 +1 .*\npi-b +1 +1 /m);
-      expect(await mesh.pictl("debian-updates", "get", "pi-b")).toMatch(/^library +1 +2 +yes/m);
+      expect(await mesh.pictl("updates", "debian", "check")).toMatch(/^pi-a +1 +1 .*\npi-b +1 +1 /m);
+      expect(await mesh.pictl("updates", "debian", "get", "pi-b")).toMatch(/^library +1 +2 +yes/m);
 
       const ownBoot = await bootId(mesh.machine("pi-a"));
       const operation = await start(true);
@@ -72,7 +72,7 @@ describe.skipIf([capabilities.machines, capabilities.repositories].some(skipWith
       await sources.install("tool");
       sources.offer("tool", "2", withScript("postinst", "echo 'the database is missing' >&2; exit 1"));
       await sources.publish();
-      await mesh.pictl("debian-updates", "check");
+      await mesh.pictl("updates", "debian", "check");
       const { id } = await start(false);
       expect(
         await endOf(() => mesh.command<OperationView>("GET", `operations/${id}`), OPERATION_WITHIN_MS),

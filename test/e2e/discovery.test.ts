@@ -35,7 +35,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("peers on one Ethernet wit
     }
     // The clients know nothing about the mesh yet, and run on a separate machine.
     const laptop = lan.addHost("laptop");
-    const [program, ...args] = [...laptop.wrapper, join(bundleDirectory, "pictl"), "discover"];
+    const [program, ...args] = [...laptop.wrapper, join(bundleDirectory, "pictl"), "nodes", "discover"];
     const { stdout } = await promisify(execFile)(program, args, {
       env: { ...process.env, NODE: process.execPath },
     });

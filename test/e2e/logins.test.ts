@@ -169,7 +169,7 @@ describe.skipIf(skipWithout(capabilities.browser))("logins", () => {
     const pictl = async (line: string) =>
       (await promisify(execFile)(join(bundleDirectory, "pictl"), line.split(" "), { env })).stdout;
     await pictl(`login ${first.url} --user ${first.access.userName}`);
-    expect(await pictl("logins list --all")).toMatch(/session +tina +\w+ +pi-b/);
+    expect(await pictl("account logins list --all")).toMatch(/session +tina +\w+ +pi-b/);
     expect(await pictl("users log-out tina --revoke-tokens --yes")).toContain("ended on all nodes.");
     expect(await statusWith(second, login)).toBe(401);
   });

@@ -146,7 +146,7 @@ describe.skipIf(skipWithout(capabilities.acme))("a node with a certificate from 
     cleanup.add(() => follower.kill());
     /** Causes an event, by renewing the mesh's certificate. @returns what the follower has printed so far */
     const logAfterEvent = async () => {
-      await pictl("certificates", "renew");
+      await pictl("security", "certificates", "renew");
       return follower.log;
     };
     await follower.start(() => true);

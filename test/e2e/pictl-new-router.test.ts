@@ -59,7 +59,7 @@ async function replaceRouter() {
 
   for (const host of [pi, laptop]) renumber(host);
   await waitFor("the new address is announced", async () =>
-    (await pictl("discover").catch(() => "")).includes("10.98.0.1"),
+    (await pictl("nodes", "discover").catch(() => "")).includes("10.98.0.1"),
   );
   return { config, oldLogin: readFileSync(config, "utf8"), pictl, ping };
 }

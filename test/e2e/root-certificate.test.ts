@@ -143,10 +143,10 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.br
       page.setDefaultTimeout(PATIENCE_MS);
       await page.goto(urlOf(first, "/security/certificates"));
       await logInOn(page, first.access);
-      await pictl(inUse, "root-certificate", "replace", "--yes");
-      await pictl(inUse, "root-certificate", "cancel", "--yes");
+      await pictl(inUse, "security", "root-certificate", "replace", "--yes");
+      await pictl(inUse, "security", "root-certificate", "cancel", "--yes");
       expect(await rootOf(first)).toBe(oldRoot);
-      expect(await pictl(inUse, "certificates", "certify")).toContain("No node is waiting");
+      expect(await pictl(inUse, "security", "certificates", "certify")).toContain("No node is waiting");
       expect(await visitAll(withOld)).toEqual(["OK", "OK"]);
       copyFileSync(unused, inUse);
       await page.reload();
@@ -163,10 +163,12 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.br
       const newRoot = await rootOf(first);
       const withNew = await browserTrusting(newRoot);
       expect([await visitAll(withOld), await visitAll(withNew)].flat()).toEqual(["OK", "OK", "OK", "OK"]);
-      expect(await pictl(inUse, "root-certificate", "get")).toMatch(/pi-a +both roots\npi-b +both roots/);
+      expect(await pictl(inUse, "security", "root-certificate", "get")).toMatch(
+        /pi-a +both roots\npi-b +both roots/,
+      );
       expect(rootsIn(inUse)).toBe(newRoot + oldRoot);
 
-      await pictl(inUse, "root-certificate", "finish", "--yes");
+      await pictl(inUse, "security", "root-certificate", "finish", "--yes");
       await expect.poll(progress).toEqual(["new", "new"]);
       expect(await visitAll(withNew)).toEqual(["OK", "OK"]);
       expect(await visitAll(withOld)).toEqual(["ERR_CERT_AUTHORITY_INVALID", "ERR_CERT_AUTHORITY_INVALID"]);

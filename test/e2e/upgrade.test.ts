@@ -112,7 +112,15 @@ describe.skipIf([capabilities.machines, capabilities.repositories].some(skipWith
       await publish(packages.first);
       await haveVersion(FIRST);
       await first.run(["tee", "/root/key.asc"], key.publicKey);
-      await pictl("updates", "enable", "--address", site.address, "--release-key", "/root/key.asc");
+      await pictl(
+        "updates",
+        "pi-controller",
+        "enable",
+        "--address",
+        site.address,
+        "--release-key",
+        "/root/key.asc",
+      );
       const release = { version: FIRST, outdatedNodes: [] };
       expect(await check()).toMatchObject({ keyFingerprint: key.fingerprint, release, problem: null });
     });
@@ -153,7 +161,9 @@ describe.skipIf([capabilities.machines, capabilities.repositories].some(skipWith
 
     it("learns of a newer release", async () => {
       await publish(packages.good);
-      expect(await pictl("updates", "check")).toContain(`Pi-Controller ${FIRST}+3 is available`);
+      expect(await pictl("updates", "pi-controller", "check")).toContain(
+        `Pi-Controller ${FIRST}+3 is available`,
+      );
     });
 
     it("refuses a package that was changed on the server", async () => {

@@ -70,13 +70,13 @@ beforeAll(async () => {
   const reservations = new Reservations({ mesh, terminal: testTerminal().terminal });
   names = { id: (kind, text) => mesh.names.id(kind, text), reservation: (text) => reservations.find(text) };
   for (const line of [
-    "nodes register 127.1.0.9 --name printer",
+    "nodes create 127.1.0.9 --name printer",
     "users create mona monitor",
-    "api-tokens create deploy 1",
-    "join-tokens create 1 1 --label shed",
+    "account api-tokens create deploy 1",
+    "nodes join-tokens create 1 1 --label shed",
     "pins reserve pi-a GPIO23 output --name pump --ttl-ms never",
-    "pins write pi-a GPIO17 high",
-    "pin-quotas set garden --pins 4",
+    "pins set pi-a GPIO17 high",
+    "pins quotas set garden --pins 4",
   ]) {
     await succeed(line);
   }
@@ -181,17 +181,17 @@ describe("pictl", () => {
     expect(await completions("pins", "release", "pi-a", "")).toEqual(
       expect.arrayContaining(["GPIO17", "GPIO23"]),
     );
-    expect(await pictl("pins write pump high")).toEqual({
+    expect(await pictl("pins set pump high")).toEqual({
       code: 0,
       stdout: expect.stringMatching(/pi-a +GPIO23 +output +high +admin +pump +never/),
       stderr: "Simulated, not real hardware: pi-a\n",
     });
-    await succeed("pins write-batch pump,value=low pi-a/GPIO17,value=low");
+    await succeed("pins set-batch pump,value=low pi-a/GPIO17,value=low");
     expect(await succeed("pins list")).not.toContain("high");
   });
 
   it("reserves a pin without hardware PWM at the requested frequency", async () => {
-    expect(await succeed("pins write pi-a GPIO27 50%,1Hz")).toContain("50%,1Hz");
+    expect(await succeed("pins set pi-a GPIO27 50%,1Hz")).toContain("50%,1Hz");
   });
 
   it("reads and toggles pins, and does not keep a pin reserved after a read", async () => {
@@ -212,9 +212,9 @@ describe("pictl", () => {
 
   it("prints an overview", async () => {
     expect(await succeed("status")).toMatch(/^Nodes: +1 of 1 alive \(1 simulated\)$/m);
-    expect(await succeed("whoami")).toBe("admin\n");
+    expect(await succeed("account get")).toBe("admin\n");
     expect(await succeed("version")).toMatch(/^pictl .+\nPi-Controller .+ on pi-a\n$/);
-    expect(await succeed("top")).toMatch(/^pi-a +alive \(simulated\)/m);
+    expect(await succeed("nodes top")).toMatch(/^pi-a +alive \(simulated\)/m);
   });
 
   it("dismisses and restores a problem by the id that the status prints", async () => {
@@ -229,16 +229,16 @@ describe("pictl", () => {
   it("selects nodes by label, and never treats an empty match as all nodes", async () => {
     await succeed("nodes update pi-a -l room=garden");
     expect(await succeed("nodes ls -l room=garden -o name")).toBe("pi-a\n");
-    expect(await pictl("firewall try -l room=cellar")).toMatchObject({
+    expect(await pictl("security firewall try -l room=cellar")).toMatchObject({
       code: 5,
       stderr: "No node matches -l room=cellar\n",
     });
   });
 
   it("revokes tokens by their names", async () => {
-    await succeed("api-tokens revoke deploy --yes");
-    await succeed("join-tokens revoke shed --yes");
-    expect(await pictl("api-tokens revoke deploy --yes")).toMatchObject({ code: 5 });
+    await succeed("account api-tokens revoke deploy --yes");
+    await succeed("nodes join-tokens revoke shed --yes");
+    expect(await pictl("account api-tokens revoke deploy --yes")).toMatchObject({ code: 5 });
   });
 
   it("fails when a pin that it waits for does not become free", async () => {
@@ -251,10 +251,10 @@ describe("pictl", () => {
   it("fails when an import fails in the background", async () => {
     mkdirSync(join(dataDirectory, "import"), { recursive: true });
     writeFileSync(join(dataDirectory, "import", "k3s-arm64"), "not a program");
-    expect(await pictl("k3s-releases import v1.37.2+k3s1")).toMatchObject({
+    expect(await pictl("updates k3s import v1.37.2+k3s1")).toMatchObject({
       code: 1,
       stderr: expect.stringContaining("k3s-arm64: "),
     });
-    expect(await succeed("k3s-releases list")).toMatch(/k3s-arm64 +failed/);
+    expect(await succeed("updates k3s list")).toMatch(/k3s-arm64 +failed/);
   });
 });

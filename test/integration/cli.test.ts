@@ -185,12 +185,12 @@ describe("pictl", () => {
     );
     await waitFor("all know the new name", async () => (await first().stateOf("kitchen")) !== undefined);
     expect((await pictl("get", "node", "kitchen")).code).toBe(0);
-    const written = await pictl("pins", "write", "kitchen", "GPIO17", "high");
+    const written = await pictl("pins", "set", "kitchen", "GPIO17", "high");
     expect(written).toMatchObject({
       code: 0,
       stdout: expect.stringMatching(/^kitchen +GPIO17 +output +high +admin/m),
     });
-    expect((await pictl("pins", "write", "kitchen", "17", "off")).stdout).toMatch(
+    expect((await pictl("pins", "set", "kitchen", "17", "off")).stdout).toMatch(
       /^kitchen +GPIO17 +output +low/m,
     );
     expect((await pictl("pins", "release", "kitchen", "GPIO17")).code).toBe(0);
@@ -202,7 +202,7 @@ describe("pictl", () => {
   });
 
   it("follows the changes of a node's pins without --watch", async () => {
-    await pictl("pins", "write", "kitchen", "GPIO22", "low");
+    await pictl("pins", "set", "kitchen", "GPIO22", "low");
     const following = spawn(program, ["pins", "changes", "--node", "kitchen", "--id", "kitchen/GPIO22"], {
       env,
     });
@@ -212,7 +212,7 @@ describe("pictl", () => {
       shown += chunk.toString();
     });
     const isShown = async () => {
-      for (const level of ["high", "low"]) await pictl("pins", "write", "kitchen", "GPIO22", level);
+      for (const level of ["high", "low"]) await pictl("pins", "set", "kitchen", "GPIO22", level);
       return /kitchen {2}gpio\.state\.changed .*level=high/.test(shown);
     };
     await waitFor("a write is shown", isShown);
@@ -234,26 +234,26 @@ describe("pictl", () => {
     expect(statSync(login.PICTL_SOCKET).mode & 0o777).toBe(0o660);
     expect((await asMember("get", "nodes", "-o", "name")).stdout).toBe("kitchen\npi-a\n");
     expect((await asMember("logs", "pi-a", "--search", "serving")).stdout).toContain("Serving http");
-    expect(await asMember("pins", "write", "pi-a", "GPIO27", "high")).toMatchObject({
+    expect(await asMember("pins", "set", "pi-a", "GPIO27", "high")).toMatchObject({
       code: 0,
       stdout: expect.stringContaining(`unix:${username}`),
     });
-    expect(await asMember("pins", "write", "pi-a", "GPIO27", "off")).toMatchObject({
+    expect(await asMember("pins", "set", "pi-a", "GPIO27", "off")).toMatchObject({
       code: 0,
       stdout: expect.stringContaining("low"),
     });
     expect((await asMember("pins", "release", "pi-a", "GPIO27")).code).toBe(0);
-    expect((await asMember("pins", "write", "pi-a", "GPIO13", "50%")).code).toBe(0);
-    const off = await asMember("pins", "write", "pi-a", "GPIO13", "off", "-o", "json");
+    expect((await asMember("pins", "set", "pi-a", "GPIO13", "50%")).code).toBe(0);
+    const off = await asMember("pins", "set", "pi-a", "GPIO13", "off", "-o", "json");
     expect(JSON.parse(off.stdout)).toMatchObject({ observed: { value: { dutyCycle: 0 } } });
     expect((await asMember("pins", "release", "pi-a", "GPIO13")).code).toBe(0);
     for (const command of [
-      ["pins", "write", "kitchen", "GPIO27", "high"],
+      ["pins", "set", "kitchen", "GPIO27", "high"],
       ["logs", "kitchen"],
       ["nodes", "update", "kitchen", "--name", "cellar"],
       ["pins", "stop-all", "--reason", "test"],
       ["get", "users"],
-      ["get", "api-tokens"],
+      ["account", "api-tokens", "list"],
     ]) {
       const { code, stderr } = await asMember(...command);
       expect({ command, code, stderr }).toMatchObject({
@@ -261,12 +261,14 @@ describe("pictl", () => {
         stderr: expect.stringContaining("pictl login"),
       });
     }
-    const { items } = JSON.parse((await pictl("audit", "list", "--node", "pi-a", "-o", "json")).stdout);
+    const { items } = JSON.parse(
+      (await pictl("security", "audit", "list", "--node", "pi-a", "-o", "json")).stdout,
+    );
     expect(items).toContainEqual(expect.objectContaining({ actor: `unix:${username}`, via: "unix-group" }));
   });
 
   it("asks before destructive actions, and explains errors", async () => {
-    await pictl("nodes", "register", "127.1.0.9", "--name", "printer");
+    await pictl("nodes", "create", "127.1.0.9", "--name", "printer");
     expect(await pictl("nodes", "remove", "printer")).toMatchObject({
       code: 2,
       stderr: expect.stringContaining("--yes"),
@@ -284,12 +286,12 @@ describe("pictl", () => {
     program.write("\x7fELF\x02\x01", "latin1");
     program.writeUInt16LE(EM_AARCH64, 18);
     writeFileSync(file, program);
-    const uploaded = await pictl("k3s-releases", "upload", "v1.37.2+k3s1", file, "-o", "json");
+    const uploaded = await pictl("updates", "k3s", "upload", "v1.37.2+k3s1", file, "-o", "json");
     expect(JSON.parse(uploaded.stdout || uploaded.stderr)).toMatchObject({
       fileName: "k3s-arm64",
       bytes: 64,
     });
-    expect(await pictl("k3s-releases", "upload", "v1.37.2+k3s1", "/nowhere/k3s-arm64")).toMatchObject({
+    expect(await pictl("updates", "k3s", "upload", "v1.37.2+k3s1", "/nowhere/k3s-arm64")).toMatchObject({
       code: 2,
     });
   });
@@ -425,7 +427,7 @@ describe("pictl", () => {
       });
       const [asInes, asOtto] = [envOf(ines), envOf(otto)];
       await pictlWith(asInes, "login", here, "--user", "ines");
-      const { recoveryCodes, secret } = await setUpInTerminal(asInes, "second-factor", "enable");
+      const { recoveryCodes, secret } = await setUpInTerminal(asInes, "account", "second-factor", "enable");
       const loginAt = (url: string, ...flags: string[]) =>
         pictlWith(asInes, "login", url, "--user", "ines", ...flags);
       expect(await loginAt(here)).toMatchObject({ code: 2, stderr: expect.stringContaining("--code") });
@@ -439,14 +441,16 @@ describe("pictl", () => {
         expect.stringContaining("already been used"),
       ]);
 
-      const requireOfAll = ["second-factor", "require", "everybody"];
+      const requireOfAll = ["security", "second-factor-policy", "set", "everybody"];
       expect((await pictlWith(asInes, ...requireOfAll)).stderr).toContain(
         "pictl account second-factor verify",
       );
       const whenAsked = (shown: string) =>
         shown.includes("or a recovery code") ? recoveryCodes[0] : undefined;
       expect(await answerInTerminal(asInes, requireOfAll, whenAsked)).toContain("required of: everybody");
-      onTestFinished(async () => void (await pictlWith(asInes, "second-factor", "require", "nobody")));
+      onTestFinished(
+        async () => void (await pictlWith(asInes, "security", "second-factor-policy", "set", "nobody")),
+      );
       const headers = await logIn(first(), otto);
       await waitFor(
         "otto is restricted",
@@ -458,7 +462,9 @@ describe("pictl", () => {
       await first().request("/api/v2/pin-stops", { method: "DELETE" });
       const ofOtto = await setUpInTerminal(asOtto, "login", here, "--user", "otto");
       expect(ofOtto.recoveryCodes).toHaveLength(10);
-      expect((await pictlWith(asOtto, "second-factor", "get")).stdout).toContain("Recovery codes left: 10");
+      expect((await pictlWith(asOtto, "account", "second-factor", "get")).stdout).toContain(
+        "Recovery codes left: 10",
+      );
 
       // The trial restore logs in to a copy of the mesh, which requires a second factor too.
       const { id } = (await first().send("POST", "/api/v2/backups", {})).body as BackupView;

@@ -126,7 +126,7 @@ describe("an interface of another node", () => {
 
     expect((await turnOn(password)).body).toMatchObject({ restartNeeded: true });
     expect(config()).toContain("dtoverlay=w1-gpio\n");
-    expect(await pictl("nodes", "interfaces", "pi-b")).toMatchObject({
+    expect(await pictl("nodes", "list-interfaces", "pi-b")).toMatchObject({
       stdout: expect.stringMatching(/^1-wire +off +on +GPIO4/m),
       stderr: expect.stringContaining("Restart the node"),
     });

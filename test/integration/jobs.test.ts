@@ -254,7 +254,7 @@ describe("pictl run", () => {
     await eventually("devices get fan -o json").toMatchObject({
       stdout: expect.stringContaining('"job:cool"'),
     });
-    expect((await pictl("audit list --node pi-c")).stdout).toContain("job:cool");
+    expect((await pictl("security audit list --node pi-c")).stdout).toContain("job:cool");
     expect((await pictl("run pi-b --name look --role monitor --shell", setFan)).stderr).toContain(
       "job:look has no right",
     );
@@ -266,10 +266,10 @@ describe("pictl run", () => {
     await count();
     await pictl("jobs delete count --yes");
     expect(await count()).toMatchObject({ stdout: "xx" });
-    await eventually("job-directories list").toMatchObject({
+    await eventually("jobs directories list").toMatchObject({
       stdout: expect.stringMatching(/^count +pi-b +\w+ +[\d.]+ kB/m),
     });
-    expect(await pictl("job-directories delete count --yes")).toMatchObject({ code: 0 });
+    expect(await pictl("jobs directories delete count --yes")).toMatchObject({ code: 0 });
     expect(await count()).toMatchObject({ stdout: "x" });
   });
 

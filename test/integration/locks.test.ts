@@ -59,7 +59,7 @@ function pictl(...args: readonly string[]) {
 /** Runs a command under a lock. It starts a child that ignores SIGTERM, if `isStubborn`. */
 async function startLocked(name: string, ttl: string, { isStubborn = false } = {}) {
   const child = `${isStubborn ? 'trap "" TERM; ' : ""}echo $$; exec sleep 300`;
-  const run = pictl("lock", name, "--ttl", ttl, "--", "sh", "-c", `sh -c '${child}' & wait`);
+  const run = pictl("mesh", "locks", "run", name, "--ttl", ttl, "--", "sh", "-c", `sh -c '${child}' & wait`);
   const pid = await waitFor("the command starts", () => /^(\d+)\n/.exec(run.output.stdout)?.[1]);
   return { ...run, isChildGone: () => hasEnded(pid) };
 }
@@ -110,7 +110,7 @@ describe.concurrent("pictl mesh locks run", () => {
   it("waits for the lock, and passes on the token and the exit code", async () => {
     const { lease, token } = await hold(b, "deploy");
     const script = "echo $PI_CONTROLLER_FENCING_TOKEN; exit 42";
-    const run = pictl("lock", "deploy", "--ttl", "5m", "--", "sh", "-c", script);
+    const run = pictl("mesh", "locks", "run", "deploy", "--ttl", "5m", "--", "sh", "-c", script);
     await waitFor("pictl waits", () => run.output.stderr.includes("Waiting..."));
     expect(run.output.stdout).toBe("");
     await post(b, "deploy", "release", { lease });

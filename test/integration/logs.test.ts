@@ -147,16 +147,23 @@ describe.skipIf(skipWithout(capabilities.syslog))("logs", () => {
       );
       cleanup.add(() => stream.close());
 
-      await pictl("log-forwarding", "set", "127.0.0.1", `--port=${rsyslog.ports.tls}`, `--ca=${rsyslog.ca}`);
+      await pictl(
+        "logs",
+        "forwarding",
+        "set",
+        "127.0.0.1",
+        `--port=${rsyslog.ports.tls}`,
+        `--ca=${rsyslog.ca}`,
+      );
       const merged = await pictl("logs", "--unit", "ssh");
       for (const name of ["pi-a", "pi-b"]) expect(merged).toContain(`  ${name}  INFO     sshd[612]  `);
       expect(merged).not.toContain("CRON");
       const senders = () => new Set(rsyslog.lines("tls").map((line) => line.split("|")[0]));
       await expect.poll(() => senders().has("pi-a") && senders().has("pi-b")).toBe(true);
       await expect.poll(() => followed.length).toBeGreaterThan(0);
-      expect(await pictl("log-forwarding", "status")).toMatch(/^pi-a +forwarding/m);
+      expect(await pictl("logs", "forwarding", "status")).toMatch(/^pi-a +forwarding/m);
 
-      await pictl("log-forwarding", "disable");
+      await pictl("logs", "forwarding", "disable");
       await expect.poll(states).toEqual(["off", "off"]);
       expect(JSON.stringify((await a.request("/api/v2/audit")).body)).toContain("log-forwarding");
     });

@@ -47,6 +47,7 @@ it("ends the logins of an admin whom pictl resets", SLOW, async () => {
   await pictl("backups", "set-schedule", "48h", "5");
   password = "the new long password";
   await pictl(
+    "account",
     "recover",
     peer.url,
     "--kit",

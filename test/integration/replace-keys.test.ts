@@ -320,7 +320,7 @@ it("pictl replaces the keys of running nodes in one command", async () => {
   const url = house.url.replace("http:", "https:");
   await pictl("login", url, "--user", "admin", "--fingerprint", result.rootFingerprint);
 
-  const { stderr, stdout } = await pictl("keys", "replace", "--nodes", "shed");
+  const { stderr, stdout } = await pictl("security", "keys", "replace", "--nodes", "shed");
 
   expect(stdout).toMatch(/AGE-SECRET-KEY-1[^]*bob +[\w-]{23}/);
   expect(stderr).toMatch(/shed +moved/);

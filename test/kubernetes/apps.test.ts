@@ -36,7 +36,7 @@ async function helloAtHome() {
 /** Waits until a condition holds, and adds the deployment's state to the error if it does not. */
 function until<T>(what: string, condition: () => Promise<T>) {
   return waitFor(what, condition, PATIENTLY).catch(async (cause: unknown) => {
-    const state = await clusters.pictl("deployments", "get", "hello").catch(String);
+    const state = await clusters.pictl("apps", "get", "--kind", "cluster", "hello").catch(String);
     const pods = await clusters.home.kubectl("get", "pods", "--namespace=apps", "--output=wide");
     throw new Error(`Not within ${PATIENTLY.withinMs} ms: ${what}\n${state}\n${pods}`, { cause });
   });
@@ -114,7 +114,7 @@ describe.skipIf(skip)("apps on two clusters", () => {
     expect(output).toMatch(/^Hello from hello-web-.*\ntea/);
     // A store whose primary has just changed can be read before it has a replica to confirm writes.
     await until("the store takes a write", () =>
-      clusters.pictl("objects", "put", "hello", "order-8", "item=coffee"),
+      clusters.pictl("apps", "objects", "set", "hello", "order-8", "item=coffee"),
     );
     await until("other nodes have taken over its replicas", async () => {
       const nodes = await nodesOfReplicas();
@@ -124,8 +124,8 @@ describe.skipIf(skip)("apps on two clusters", () => {
 
     await clusters.machine(lost).powerOn();
     await until("the store is whole again", async () => (await helloAtHome()).state === "Available");
-    expect(await clusters.pictl("objects", "get", "hello", "order-7", "item")).toBe("tea");
-    expect(await clusters.pictl("objects", "get", "hello", "order-8", "item")).toBe("coffee");
+    expect(await clusters.pictl("apps", "objects", "get", "hello", "order-7", "item")).toBe("tea");
+    expect(await clusters.pictl("apps", "objects", "get", "hello", "order-8", "item")).toBe("coffee");
   });
 
   it("are updated, and rolled back by undo", async () => {

@@ -99,7 +99,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))(
     });
 
     it("answer kubectl at the virtual address", async () => {
-      await mesh.pictl("mesh-address", "set", "--address", VIRTUAL);
+      await mesh.pictl("mesh", "address", "set", "--address", VIRTUAL);
       lost = await waitFor("a node has the virtual address", holder, PATIENTLY);
       [one, two] = mesh.machines.filter((machine) => machine !== lost) as [Machine, Machine];
       admin = clusterAdmin(cleanup, mesh.lan.addHost("laptop"), await download(lost.host.address, VIRTUAL));

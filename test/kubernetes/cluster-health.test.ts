@@ -31,7 +31,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("a cluster with a 
     [server, agent] = [cluster.machine("pi-a"), cluster.machine("pi-b")];
     await agent.run(["systemd-run", "/usr/lib/pi-controller/node", "-e", RECEIVER]);
     const url = `http://${agent.host.address}:9000/`;
-    await cluster.pictl("alerts", "create-channel", "hook", "webhook", "--url", url, "--delay", "1s");
+    await cluster.pictl("alerts", "channels", "create", "hook", "webhook", "--url", url, "--delay", "1s");
     const container = { volumeMounts: [{ name: "data", mountPath: "/data" }] };
     const volumes = [
       { name: "data", hostPath: { path: `${K3S_DATA}/storage/notes`, type: "DirectoryOrCreate" } },

@@ -26,7 +26,7 @@ export function describeDataBackups(clusters: () => Omit<TwoClusters, "edge">): 
   const serves = (page: string) =>
     waitFor(
       `${NAME} serves "${page}"`,
-      async () => (await clusters().pictl("call", NAME, "web", "/")) === page,
+      async () => (await clusters().pictl("apps", "call", NAME, "web", "/")) === page,
       PATIENTLY,
     );
   const run = async (route: string, body: object) =>
@@ -50,7 +50,7 @@ export function describeDataBackups(clusters: () => Omit<TwoClusters, "edge">): 
         command: SERVE,
       });
       await machines[0].copy(archive, `/root/${NAME}.tar`);
-      await pictl("images", "upload", `/root/${NAME}.tar`);
+      await pictl("apps", "images", "upload", `/root/${NAME}.tar`);
       const app = { name: NAME, image: `${NAME}:1`, port: 8080, clusters: ["home"] };
       const apply = (fields: object) =>
         command("POST", "deployments", { source: JSON.stringify({ ...app, ...fields }) });
@@ -61,8 +61,12 @@ export function describeDataBackups(clusters: () => Omit<TwoClusters, "edge">): 
       await home.kubectl("uncordon", "pi-a");
       await waitFor(`${NAME} is available`, async () => (await unit())?.state === "Available", PATIENTLY);
       // kube-proxy may route to a new Service only some time after its pod is ready.
-      await waitFor("its store responds", () => pictl("objects", "list", NAME).then(() => true), PATIENTLY);
-      await pictl("objects", "put", NAME, "order", "item=tea");
+      await waitFor(
+        "its store responds",
+        () => pictl("apps", "objects", "list", NAME).then(() => true),
+        PATIENTLY,
+      );
+      await pictl("apps", "objects", "set", NAME, "order", "item=tea");
       first = await volumeNode();
     });
     afterAll(() => cleanup.run());
@@ -72,8 +76,10 @@ export function describeDataBackups(clusters: () => Omit<TwoClusters, "edge">): 
       const list = () => clusters().command<DataBackups>("GET", `${path}/backups`);
       const tested = { testedAt: expect.any(String) };
       await expect.poll(list, { timeout: 30_000 }).toMatchObject({ items: [tested, tested] });
-      expect(await clusters().pictl("deployments", "backups", NAME)).toContain("volumes of web");
-      expect(await clusters().pictl("call", NAME, "web", "/")).toBe("x");
+      expect(await clusters().pictl("apps", "backups", "--kind", "cluster", NAME)).toContain(
+        "volumes of web",
+      );
+      expect(await clusters().pictl("apps", "call", NAME, "web", "/")).toBe("x");
     });
 
     it("bring back files and objects, and keep the current files", async () => {
@@ -81,10 +87,10 @@ export function describeDataBackups(clusters: () => Omit<TwoClusters, "edge">): 
       const inVolumes = (script: string) =>
         machine(first).run(["sh", "-c", `cd /var/lib/rancher/k3s/storage; ${script}`]);
       await inVolumes("echo -n later >> $(grep --files-with-matches --line-regexp x */index.html)");
-      await pictl("objects", "delete", NAME, "order");
+      await pictl("apps", "objects", "delete", NAME, "order");
       await run("restore", {});
       await serves("xx");
-      expect(await pictl("objects", "get", NAME, "order", "item")).toBe("tea");
+      expect(await pictl("apps", "objects", "get", NAME, "order", "item")).toBe("tea");
       expect(await inVolumes("cat */index.html")).toContain("xlater");
     });
 
@@ -95,8 +101,8 @@ export function describeDataBackups(clusters: () => Omit<TwoClusters, "edge">): 
 
     it("keep their other settings when one is changed", async () => {
       const { command, pictl } = clusters();
-      await pictl("deployments", "set-backups", NAME, "--keeper", "pi-a");
-      await pictl("deployments", "set-backups", NAME, "--keep", "3");
+      await pictl("apps", "set-backups", NAME, "--keeper", "pi-a");
+      await pictl("apps", "set-backups", NAME, "--keep", "3");
       const { policy } = await command<DataBackups>("GET", `${path}/backups`);
       expect(policy).toMatchObject({ keeper: expect.stringMatching(/^12D3/), keep: 3, everyHours: 24 });
     });

@@ -24,7 +24,7 @@ export function describeImages(cleanup: Cleanup, cluster: () => MachineCluster):
       const directory = cleanup.temporaryDirectory();
       await writeTinyImage(join(directory, "note.tar"), "note:1", version);
       await machines[0].copy(directory, `/root/${version}`);
-      await pictl("images", "upload", `/root/${version}/note.tar`);
+      await pictl("apps", "images", "upload", `/root/${version}/note.tar`);
       const { items } = await command<ImageList>("GET", "images");
       return items.find(({ current, name }) => current && name === `${REPOSITORY}:1`)?.digest ?? "not listed";
     }
@@ -36,7 +36,7 @@ export function describeImages(cleanup: Cleanup, cluster: () => MachineCluster):
       expect(lineOf(`${REPOSITORY}:1`)).toContain(later);
       expect(lineOf(`${REPOSITORY}@${earlier}`)).toContain("io.cri-containerd.pinned=pinned");
 
-      await cluster().pictl("images", "delete", "note:1", "--yes");
+      await cluster().pictl("apps", "images", "delete", "note:1", "--yes");
       const isGone = async () =>
         !(await imagesOfNode()).some((line) => line.includes(earlier) || line.includes(later));
       await waitFor("containerd has no name for either image", isGone, PATIENTLY);

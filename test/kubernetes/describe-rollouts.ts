@@ -22,7 +22,7 @@ export function describeRollouts(clusters: () => TwoClusters): void {
     const archive = join(cleanup.temporaryDirectory(), `${NAME}.tar`);
     await writeProgramImage(archive, { reference: IMAGE, files: { "www/index.html": page }, command: SERVE });
     await clusters().machines[0].copy(archive, `/root/${NAME}.tar`);
-    await clusters().pictl("images", "upload", `/root/${NAME}.tar`);
+    await clusters().pictl("apps", "images", "upload", `/root/${NAME}.tar`);
   }
 
   async function apply(changes: object = {}): Promise<void> {
@@ -36,7 +36,7 @@ export function describeRollouts(clusters: () => TwoClusters): void {
     const units = ["edge", "home"].map((cluster) => ({ cluster, revision, state: "Available" }));
     const check = async (): Promise<true> => {
       expect(await status()).toMatchObject({ rollout, units });
-      expect(await clusters().pictl("call", NAME, "web", "/")).toBe(page);
+      expect(await clusters().pictl("apps", "call", NAME, "web", "/")).toBe(page);
       return true;
     };
     await waitFor(`revision ${revision} serves "${page}"`, check, PATIENTLY);
@@ -70,7 +70,7 @@ export function describeRollouts(clusters: () => TwoClusters): void {
       await upload("second");
       await apply();
       await settles("complete", 3, "second");
-      await clusters().pictl("deployments", "undo", NAME, "--no-wait");
+      await clusters().pictl("apps", "undo", "--kind", "cluster", NAME, "--no-wait");
       await settles("complete", 4, "first");
     });
   });

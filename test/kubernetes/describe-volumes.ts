@@ -36,7 +36,7 @@ export function describeVolumes(clusters: () => TwoClusters): void {
   }
 
   async function serves(page: string): Promise<void> {
-    const check = async () => (await clusters().pictl("call", NAME, "web", "/")) === page;
+    const check = async () => (await clusters().pictl("apps", "call", NAME, "web", "/")) === page;
     await waitFor(`${NAME} serves "${page}"`, check, PATIENTLY);
   }
 
@@ -45,7 +45,7 @@ export function describeVolumes(clusters: () => TwoClusters): void {
       const archive = join(cleanup.temporaryDirectory(), `${NAME}.tar`);
       await writeProgramImage(archive, { reference: IMAGE, files: { "data/.keep": "" }, command: SERVE });
       await clusters().machines[0].copy(archive, `/root/${NAME}.tar`);
-      await clusters().pictl("images", "upload", `/root/${NAME}.tar`);
+      await clusters().pictl("apps", "images", "upload", `/root/${NAME}.tar`);
       await apply("a", { clusters: ["edge"] });
       await serves("a");
     });
@@ -74,14 +74,14 @@ export function describeVolumes(clusters: () => TwoClusters): void {
     });
 
     it("finds its files again after a deletion, although the file names no cluster", async () => {
-      await clusters().pictl("deployments", "delete", NAME, "--yes");
+      await clusters().pictl("apps", "delete", "--kind", "cluster", NAME, "--yes");
       await waitFor("the Ingress is gone", async () => !(await names("ingresses")).includes(NAME), PATIENTLY);
       await apply("c");
       await serves("abc");
     });
 
     it("loses its volume when the user asks for that", async () => {
-      await clusters().pictl("deployments", "delete", NAME, "--delete-volumes", "--yes");
+      await clusters().pictl("apps", "delete", "--kind", "cluster", NAME, "--delete-volumes", "--yes");
       await waitFor("the claim is gone", async () => !(await names("pvc")).includes(NAME), PATIENTLY);
     });
   });

@@ -19,7 +19,16 @@ export function describeWorkloads(cluster: () => MachineCluster): void {
       waitFor(`the expected state of ${name}`, () => findWorkload(cluster(), name, matches), PATIENTLY);
 
     beforeAll(async () => {
-      await pictl("quotas", "set", "home", NAMESPACE, "--memory=1Gi", "--pods=2", "--create-namespace");
+      await pictl(
+        "clusters",
+        "quotas",
+        "set",
+        "home",
+        NAMESPACE,
+        "--memory=1Gi",
+        "--pods=2",
+        "--create-namespace",
+      );
       await cluster().apply([talker(), crasher()], IN_NAMESPACE);
     });
     afterAll(async () => {
@@ -34,7 +43,7 @@ export function describeWorkloads(cluster: () => MachineCluster): void {
       );
       const { pods } = await waitForWorkload("talker", ({ health }) => health === "healthy");
       const printsGreeting = async () =>
-        (await pictl("workloads", "logs", "home", NAMESPACE, pods[0]?.name ?? "")).trim() ===
+        (await pictl("clusters", "workloads", "logs", "home", NAMESPACE, pods[0]?.name ?? "")).trim() ===
         "grüß <b>dich</b>";
       await waitFor("the pod's log", printsGreeting, PATIENTLY);
     });
@@ -51,7 +60,7 @@ export function describeWorkloads(cluster: () => MachineCluster): void {
         { name: "pods", used: "2", ratio: 1 },
         { name: "requests.memory", used: "64Mi", limit: "1Gi" },
       ]);
-      await pictl("quotas", "delete", "home", NAMESPACE, "--yes");
+      await pictl("clusters", "quotas", "delete", "home", NAMESPACE, "--yes");
       expect(await cluster().kubectl("get", "quota,limits", IN_NAMESPACE, "--output=name")).toBe("");
     });
 

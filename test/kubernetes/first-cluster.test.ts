@@ -81,7 +81,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))(
       await expect.poll(units, POLL).toMatchObject([{ cluster: "home", state: "Available" }]);
 
       // The gateway may learn of the pod a moment after the status does.
-      await expect.poll(() => cluster.pictl("call", "greeter", "web", "/"), POLL).toBe("hello");
+      await expect.poll(() => cluster.pictl("apps", "call", "greeter", "web", "/"), POLL).toBe("hello");
     });
   },
 );

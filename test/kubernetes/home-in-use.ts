@@ -81,7 +81,7 @@ export async function startHome(cleanup: Cleanup, packageFile: string): Promise<
   await importBusybox(first, "local/box:1");
   await home.onFirst("mkdir /root/notes; docker save --output /root/box.tar local/box:1");
   await first.run(["tee", "/root/notes/compose.yaml"], COMPOSE_FILE);
-  await home.pictl("images", "upload", "/root/box.tar", "--no-wait");
+  await home.pictl("apps", "images", "upload", "/root/box.tar", "--no-wait");
   await home.pictl("apps", "up", "/root/notes", "--node", "pi-a", "--yes");
   await home.becomesReady("pod/blink");
   return home;

@@ -124,7 +124,7 @@ function describeUpgrade(): void {
 
   it("checks for updates at the address and with the key of the installed release", async () => {
     // Without arguments, this drops the source that was entered in the page.
-    await home.pictl("updates", "enable");
+    await home.pictl("updates", "pi-controller", "enable");
     expect(await home.command("POST", "updates/check", {})).toMatchObject({
       address: site.address,
       keyFingerprint: key.fingerprint,

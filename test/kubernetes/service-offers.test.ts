@@ -132,7 +132,7 @@ describe.skipIf([capabilities.kubernetesMachines, capabilities.coreDns].some(ski
         ["home", "edge"].map((id) => mesh.command<ClusterView>("GET", `clusters/${id}`)),
       );
       expect(one?.network).toEqual(other?.network);
-      const output = await mesh.pictl("service-offers", "set", "home", "default", "web", "edge");
+      const output = await mesh.pictl("clusters", "service-offers", "set", "home", "default", "web", "edge");
       expect(output).toMatch(/web\.default\.svc +80\/TCP +working/);
       await expect.poll(() => answersOf("http://web.default.svc"), POLL).toEqual(["pi-a", "pi-b"]);
     });
@@ -182,8 +182,8 @@ describe.skipIf([capabilities.kubernetesMachines, capabilities.coreDns].some(ski
       const fromLaptop = () => home.shell(`curl -s --max-time 3 ${url} || echo blocked`);
       expect(await fromLaptop()).toBe("pi-b");
       const pictl = await logIn(mesh.machine("pi-c"), mesh.access);
-      await pictl("firewall", "try", "--nodes", "pi-a,pi-b", "--within-seconds", "600");
-      await pictl("firewall", "confirm", "--nodes", "pi-a,pi-b");
+      await pictl("security", "firewall", "try", "--nodes", "pi-a,pi-b", "--within-seconds", "600");
+      await pictl("security", "firewall", "confirm", "--nodes", "pi-a,pi-b");
       expect(await fromLaptop()).toBe("blocked");
       await expect.poll(() => answersOf("http://web"), POLL).toEqual(["pi-a", "pi-b"]);
     });
@@ -224,7 +224,7 @@ describe.skipIf([capabilities.kubernetesMachines, capabilities.coreDns].some(ski
 
     it("leaves only the user's objects when it is withdrawn", async () => {
       for (const name of ["web", "dns"])
-        await mesh.pictl("service-offers", "delete", "home", "default", name, "edge");
+        await mesh.pictl("clusters", "service-offers", "delete", "home", "default", name, "edge");
       const namesIn = (admin: ClusterAdmin) =>
         admin.kubectl("get", "services,endpointslices", "--all-namespaces", "--output=name");
       await expect.poll(() => namesIn(edge), POLL).not.toMatch(/web|home-dns/);

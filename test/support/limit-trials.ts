@@ -114,7 +114,7 @@ function applyTemplate({ file, pictl }: TrialMesh, name: string, sizes: readonly
     const head = `apiVersion: v1\nkind: ConfigMap\nmetadata: { name: m${index} }\ndata:\n  text: |`;
     return file(`m${index}.yaml`, `${padded(head, bytes - 1, '    "A" line of text\n')}\n`);
   });
-  return pictl("cluster-templates", "apply", file("template.yaml", JSON.stringify({ name, manifests })));
+  return pictl("clusters", "templates", "apply", file("template.yaml", JSON.stringify({ name, manifests })));
 }
 
 /** Adds reservations of a few pins until the node has `count`, each in a namespace of its own. */
@@ -209,7 +209,7 @@ export const TRIALS: Readonly<Record<string, Trial>> = {
   "An app file": ({ call, file, pictl, usesPictl }, size) => {
     const source = padded("name: hello\nimage: hello:1.0\nport: 8080", size, `# ${wide(60)}\n`);
     return usesPictl
-      ? pictl("packages", "apply", file("app.yaml", source))
+      ? pictl("apps", "packages", "apply", file("app.yaml", source))
       : call("packages.apply", { source });
   },
   "Functions of a package": ({ call }, size) => {
@@ -291,7 +291,7 @@ export const SLOW_TRIALS: Readonly<Record<string, Trial>> = {
   "An input or output file": ({ file, pictl }, size) => {
     const path = file("input.bin", "");
     truncateSync(path, size);
-    return pictl("job-files", "upload", path);
+    return pictl("jobs", "files", "upload", path);
   },
   // These three come early, because each item makes the nodes check the author of every rule, flag and template.
   "API tokens of a user": filling("api-tokens.list", ({ password, send }) =>

@@ -25,7 +25,7 @@ export async function startBridge(
   writeFileSync(config, JSON.stringify({ current: "test", contexts }), { mode: 0o600 });
   const child = spawn(
     process.execPath,
-    [join(bundleDirectory, "pictl.mjs"), "pigpiod", ...args, "--port", "0"],
+    [join(bundleDirectory, "pictl.mjs"), "pins", "pigpiod", ...args, "--port", "0"],
     {
       env: { ...process.env, PICTL_CONFIG: config, XDG_CACHE_HOME: directory },
     },

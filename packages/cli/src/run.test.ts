@@ -19,7 +19,7 @@ it("explains how to pass a password without a terminal", async () => {
   const { notes, terminal } = testTerminal({ isInteractive: false });
   const env = { PICTL_PASSWORD: "nonsense, but long" };
   expect(await run(["users", "create", "mona", "monitor"], { terminal, env })).toBe(2);
-  expect(await run(["join-tokens", "create", "1", "1"], { terminal, env: {} })).toBe(2);
+  expect(await run(["nodes", "join-tokens", "create", "1", "1"], { terminal, env: {} })).toBe(2);
   expect(notes).toEqual([
     "Cannot prompt for the new password without a terminal: put it in newPassword of a --file\n",
     "There is no terminal to ask for the password: put it in the environment variable PICTL_PASSWORD\n",
@@ -32,8 +32,8 @@ it("passes a --help after -- through to the command", async () => {
 
 describe("a mistyped command", () => {
   it.each([
-    ["pins write kitchen GPIO17", "VALUE is missing"],
-    ["pins write kitchen GPIO17 hgh", "“hgh” must be high, low, or for PWM"],
+    ["pins set kitchen GPIO17", "VALUE is missing"],
+    ["pins set kitchen GPIO17 hgh", "“hgh” must be high, low, or for PWM"],
     ["nodes update kitchen --watch", "--watch only works with read-only commands"],
     ["get nods", "There is no command “get nods”. Did you mean “nodes”?"],
     ["stauts", "Did you mean “status”?"],
@@ -41,7 +41,7 @@ describe("a mistyped command", () => {
     ["nodes list --serach pi", "Did you mean “--search”?"],
     ["logs --folow", "Did you mean “--follow”?"],
     ["pins reserve kitchen GPIO17 input --ttl 30", "--ttl needs a unit, such as 30s"],
-    ["api-tokens create deploy 12h", "--expires-in must be a whole number of days"],
+    ["account api-tokens create deploy 12h", "--expires-in must be a whole number of days"],
     ["users list -l room=garden", "-l is for commands that"],
     ["get", "What do you want to get?"],
     ["--colour", "Unknown option '--colour'"],
@@ -111,7 +111,7 @@ it("links an error to the manual on the node that it talks to", async () => {
     manual: "guides/locks#voters",
   });
   const { notes, terminal } = testTerminal();
-  expect(await run(["locks", "list"], { terminal, env: { PICTL_CONFIG: loggedIn(url) } })).toBe(1);
+  expect(await run(["mesh", "locks", "list"], { terminal, env: { PICTL_CONFIG: loggedIn(url) } })).toBe(1);
   expect(notes).toEqual(["Too few voters\n", `Help: ${url}/manual/guides/locks.html#voters\n`]);
 });
 
@@ -122,7 +122,7 @@ async function listening(server: Server) {
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, stop };
 }
 
-it.each(["pins write kitchen high", "pins release kitchen"])(
+it.each(["pins set kitchen high", "pins release kitchen"])(
   "%s reports that the pin is missing",
   async (typed) => {
     const { url } = await node(200, { items: [], total: 0, nextCursor: null });
@@ -246,7 +246,7 @@ describe("a login", () => {
 it("explains how to set a virtual address when there is none", async () => {
   const { url } = await node(200, { address: null, nodes: [] });
   const { notes, terminal } = testTerminal();
-  expect(await run(["mesh-address", "get"], { terminal, env: { PICTL_CONFIG: loggedIn(url) } })).toBe(0);
+  expect(await run(["mesh", "address", "get"], { terminal, env: { PICTL_CONFIG: loggedIn(url) } })).toBe(0);
   expect(notes.join("")).toMatch(/no virtual address.*pictl mesh address set --address/);
 });
 
@@ -278,7 +278,7 @@ it("sends the name of an uploaded file only if the route needs it", async () => 
   });
   const { url } = await listening(server);
   const config = loggedIn(url);
-  for (const words of ["backups upload-cluster lab", "k3s-releases upload v1.37.2+k3s1"]) {
+  for (const words of ["backups upload-cluster lab", "updates k3s upload v1.37.2+k3s1"]) {
     const { terminal } = testTerminal();
     expect(await run([...words.split(" "), config], { terminal, env: { PICTL_CONFIG: config } })).toBe(5);
   }

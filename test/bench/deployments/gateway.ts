@@ -44,8 +44,8 @@ async function deployFunction(
   const programs = { node: process.execPath };
   await writeProgramImage(archive, { reference: "timed:1", programs, command: ["node", "--eval", SERVER] });
   await machine.copy(archive, "/root/timed.tar");
-  await pictl("images", "upload", "/root/timed.tar");
+  await pictl("apps", "images", "upload", "/root/timed.tar");
   await machine.run(["tee", "/root/timed.yaml"], `name: timed\nimage: timed:1\nport: ${FUNCTION_PORT}\n`);
-  await pictl("deployments", "apply", "/root/timed.yaml");
+  await pictl("apps", "apply", "/root/timed.yaml");
   return kubectl("get", "pods", "--namespace=apps", "--output=jsonpath={.items[0].status.podIP}");
 }

@@ -73,6 +73,6 @@ it("exits with 5 from every command for an object that does not exist", async ()
 
 it("exits with 4 from every command once the login has ended", async () => {
   const place = await weakLogin("ended");
-  await succeed("api-tokens revoke ended", admin);
+  await succeed("account api-tokens revoke ended", admin);
   expect(await wrongCodes(localLines, { situation: "ended login", codes: [4], place })).toEqual([]);
 });

@@ -1,7 +1,7 @@
 // Tries each row of docs/reference/limits.md at its value and just beyond, on two real peers with their default rate limits.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { commands } from "@pi-controller/cli/commands";
+import { commandName, commands } from "@pi-controller/cli/commands";
 import { testTerminal } from "@pi-controller/cli-kit/testing";
 import { createClient } from "@pi-controller/client";
 import {
@@ -76,7 +76,8 @@ beforeAll(async () => {
   withPictl = {
     ...overHttp,
     usesPictl: true,
-    send: (name, input) => pictl(...name.split("."), "--file", file("input.json", JSON.stringify(input))),
+    send: (name, input) =>
+      pictl(...commandName(name).split(" "), "--file", file("input.json", JSON.stringify(input))),
   };
 });
 afterAll(() => cleanup.run());

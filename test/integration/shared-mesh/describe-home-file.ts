@@ -35,7 +35,7 @@ export function describeHomeFile(mesh: SharedMesh): void {
     });
 
     it("scans another node, and reads the sensor until it is unplugged", async () => {
-      expect(await succeed("sensors scan pi-b")).toMatch(
+      expect(await succeed("devices sensors scan pi-b")).toMatch(
         /28-0316a279b1ff +ds18b20 +no.*i2c-1:0x76 +bme280 or bmp280 +yes/s,
       );
       const state = async (): Promise<unknown> => JSON.parse(await succeed("devices get air -o json")).state;

@@ -91,7 +91,7 @@ export async function bootLaptop(cleanup: Cleanup, mesh: MachineMesh): Promise<L
     curl: (...args) => machine.run([...curl, "--capath", "/nonexistent", ...args]),
     async uploadImage(archive) {
       await machine.copy(archive, "/root/image.tar");
-      await pictl("images", "upload", "/root/image.tar", "--no-wait");
+      await pictl("apps", "images", "upload", "/root/image.tar", "--no-wait");
     },
   };
 }

@@ -37,14 +37,14 @@ describe("the usage of a command", () => {
 
   it("is shown when an argument is missing", async () => {
     const { notes, terminal } = testTerminal();
-    expect(await run(["join-tokens", "create", "--uses", "1"], { terminal, env: {} })).toBe(2);
+    expect(await run(["nodes", "join-tokens", "create", "--uses", "1"], { terminal, env: {} })).toBe(2);
     expect(notes.join("")).toBe(`EXPIRES-IN is missing\n${usageOf(createJoinToken)}\n`);
   });
 
   it("shows that a boolean argument takes yes or no", async () => {
     expect(commandHelp(protectNode)).toContain("\n  PROTECTED, --protected yes|no ");
     const { notes, terminal } = testTerminal();
-    expect(await run(["nodes", "protect", "kitchen"], { terminal, env: {} })).toBe(2);
+    expect(await run(["nodes", "set-read-only", "kitchen"], { terminal, env: {} })).toBe(2);
     expect(notes.join("")).toContain("PROTECTED is missing: yes or no\n");
   });
 });

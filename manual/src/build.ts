@@ -8,7 +8,6 @@ import { readContents } from "./contents.ts";
 import { layout } from "./layout.ts";
 import { renderPage } from "./markdown.ts";
 import { HOME, OUTSIDE_PAGES, urlOf } from "./pages.ts";
-import { addRedirects } from "./redirects.ts";
 import { searchEntries } from "./search-entries.ts";
 
 interface TemplateData {
@@ -82,6 +81,5 @@ await new Eleventy("docs", relative(".", output), {
   configPath: false,
   config: configure,
 }).write();
-addRedirects(output);
 await bundleBrowserFiles(output);
 precompress(output);

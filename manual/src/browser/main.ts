@@ -18,16 +18,6 @@ function addCopyButton(block: HTMLElement): void {
   block.before(button);
 }
 
-/** Goes to the new place of a heading or page that has moved: see ../redirects.ts. */
-function followRedirect(): void {
-  const links = [...document.querySelectorAll<HTMLAnchorElement>("[data-redirect]")];
-  const linkFor = (hash: string) => links.find(({ dataset }) => dataset["redirect"] === hash);
-  const [exact, ofPage] = [linkFor(location.hash), linkFor("")];
-  if (exact) location.replace(exact.href);
-  else if (ofPage) location.replace(ofPage.hash === "" ? ofPage.href + location.hash : ofPage.href);
-}
-
-followRedirect();
 const box = document.querySelector<HTMLElement>(".search");
 if (box !== null) enableSearch(box, new URL(".", import.meta.url));
 // Browsers offer the clipboard only on secure pages.

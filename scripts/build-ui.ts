@@ -1,11 +1,14 @@
 // Builds the web UI and the manual, each when its sources have changed since the last time.
 import type { SpawnOptions } from "node:child_process";
 import { globSync } from "node:fs";
+import { readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { buildIfChanged } from "./build-if-changed.ts";
+import { loadPublicDocument } from "./build-openapi.ts";
 import { fingerprintOf } from "./fingerprint.ts";
 import { precompress } from "./precompress.ts";
 import { nodeCommand, repositoryRoot, run } from "./processes.ts";
+import { apiSchemasPage } from "./reference/api-schemas.ts";
 import { reserve } from "./reservation.ts";
 
 export const uiDirectory = join(repositoryRoot, "ui", "dist");
@@ -53,11 +56,23 @@ export function buildUncompressedUi(): Promise<void> {
   });
 }
 
+/** The one page that is not committed, because it is a quarter of the manual, and changes with every field. */
+export async function buildApiSchemasPage(): Promise<void> {
+  const path = join(repositoryRoot, "docs/reference/api-schemas.md");
+  const text = apiSchemasPage(await loadPublicDocument());
+  if (text === (await readFile(path, "utf8").catch(() => undefined))) return;
+  // Tests that run side by side read it meanwhile.
+  const unfinished = join(repositoryRoot, "node_modules", ".cache", `api-schemas-${process.pid}.md`);
+  await writeFile(unfinished, text);
+  await rename(unfinished, path);
+}
+
 /** @throws Error when the build fails */
-export function buildManual(): Promise<void> {
+export async function buildManual(): Promise<void> {
+  await buildApiSchemasPage();
   // Even in quiet mode, Eleventy prints a summary to standard output.
   const options: SpawnOptions = { stdio: ["ignore", "ignore", "inherit"] };
-  return buildIfChanged({
+  await buildIfChanged({
     what: "the manual",
     directory: manualDirectory,
     sources: () => fingerprintOf(MANUAL_SOURCES),

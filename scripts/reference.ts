@@ -3,8 +3,8 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { loadPublicDocument } from "./build-openapi.ts";
+import { buildApiSchemasPage } from "./build-ui.ts";
 import { repositoryRoot } from "./processes.ts";
-import { apiSchemasPage } from "./reference/api-schemas.ts";
 import { commandsPage } from "./reference/commands.ts";
 import { customResourceFiles } from "./reference/custom-resources.ts";
 import { errorsPage } from "./reference/errors.ts";
@@ -17,11 +17,11 @@ import { routesPage } from "./reference/routes.ts";
 import { sdkResources, sdkStreams, sdkTypes } from "./reference/sdk-exports.ts";
 import { settingsPage } from "./reference/settings.ts";
 
+await buildApiSchemasPage();
 const openApi = await loadPublicDocument();
 
 const files: Readonly<Record<string, string>> = {
   "docs/reference/all-settings.md": settingsPage(),
-  "docs/reference/api-schemas.md": apiSchemasPage(openApi),
   "docs/reference/commands.md": commandsPage(),
   "docs/reference/errors.md": errorsPage(),
   "docs/reference/events.md": eventsPage(),

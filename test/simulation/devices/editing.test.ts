@@ -76,7 +76,7 @@ describe("a new unit for a sensor", () => {
     expect([changes, (await home.rule("warm")).status]).toEqual([[], "active"]);
   });
 
-  it("is detected for a rule that an earlier release saved", async () => {
+  it("is detected for a rule that was stored without the meanings of its devices", async () => {
     const home = await homeWith({ thermostat: { ...thermostat, target: 60 } });
     const { rulesFile } = home.machine();
     rulesFile.text = rulesFile.text?.replace(/"meanings":\{.*?\},/, "");

@@ -1,8 +1,12 @@
 // The work that rules and sequences take up again after an outage, and the work that they must not.
 import type { DeviceSettings } from "@pi-controller/devices/contract";
+import { MemoryDisk, memoryState } from "@pi-controller/feature/testing";
 import { clearStop, stopPins } from "@pi-controller/pins/contract";
 import { nodeIdOf } from "@pi-controller/pins/testing";
 import type { Action, ActionOf, RuleInput } from "@pi-controller/rules/contract";
+import { manifest } from "@pi-controller/rules/manifest";
+import { migrate } from "@pi-controller/rules/migrations";
+import { silentLogger } from "@pi-controller/runtime";
 import { MINUTE_MS } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { Home } from "./home.ts";
@@ -332,19 +336,20 @@ describe("under the output guard", () => {
   });
 });
 
-describe("the checkpoint of release 0.3.0", () => {
-  it("finishes a pause on time if that release has dropped the snapshot", async () => {
+describe("a migrated checkpoint", () => {
+  it("finishes a pause on time", async () => {
     const home = await triggered({
       when: closing,
       actions: [set("pump", "off"), wait(180), set("pump", "on")],
     });
     await home.reboot(async () => {
       const { rulesFile } = home.machine();
-      const file: unknown = JSON.parse(rulesFile.text ?? "");
-      expect(file).toMatchObject({ rules: [{ checkpoint: { pause: { next: 2, wasTimeKnown: true } } }] });
-      await rulesFile.write(
-        JSON.stringify(file, (key, value: unknown) => (key === "snapshot" ? undefined : value)),
-      );
+      const [{ snapshot, ...rule }] = JSON.parse(rulesFile.text ?? "").rules;
+      const pause = { next: 2, startedAtMs: snapshot.data.progress.startedAtMs, wasTimeKnown: true };
+      const disk = new MemoryDisk();
+      disk.texts.set("rules.json", JSON.stringify({ rules: [{ ...rule, checkpoint: { pause } }] }));
+      await migrate({ logger: silentLogger, paths: {}, state: memoryState(manifest, disk) });
+      await rulesFile.write(disk.texts.get("rules.json") ?? "");
       await home.run(MINUTE_MS);
     });
     expect([await onAfter(home, 1.9), await onAfter(home, 0.1)]).toEqual(["", "pump"]);

@@ -18,16 +18,18 @@ import {
 } from "@pi-controller/pins/contract";
 import { contextOf } from "@pi-controller/pins/testing";
 import { createRule, deleteRule, enableRule, getRule, ruleSpecSchema } from "@pi-controller/rules/contract";
+import { encodePage } from "@pi-controller/runtime";
 import { describe, expect, it } from "vitest";
-import { addAtNode, deleteAtNode, disableAtNode } from "../../../packages/features/rules/src/messages.ts";
+import { deleteAtNode, disableAtNode } from "../../../packages/features/rules/src/messages.ts";
 import { signText } from "../../../packages/features/rules/src/signing.ts";
+import { rulesOn } from "../outputs/home-features.ts";
 import { House } from "./house.ts";
 
 const [FROST, STEADY, SAW, VALVE, PUMP, SAUNA, FAN, LAMP, SIREN] = [5, 6, 17, 18, 20, 21, 22, 23, 24];
 /** The outputs that are on both in the image and afterwards. */
 const AGREED = [FROST, STEADY];
 
-/** Changes rules with the requests of release 0.3.0, which leave no record in the mesh. */
+/** Changes rules only on their node, so that no signed change in the mesh repeats that. */
 const WITHOUT_RECORDS = { leavesRecords: false };
 
 /** Copies the card of a running home, and then switches off, releases, deletes and adds something of each kind. */
@@ -67,7 +69,11 @@ async function changedHouse({ leavesRecords } = { leavesRecords: true }) {
   if (leavesRecords) await house.call(createRule, evening);
   else {
     const { signature, text } = await signText(evening, node, contextOf("ada"));
-    await house.call(addAtNode, { name: evening.name, node, signature, text, jobGrants: {} });
+    const stamp = { author: "ada", revision: "first", updatedAt: new Date(0).toISOString() };
+    const rules = [...rulesOn(house.pi), { ...stamp, spec: evening, signature, text, jobGrants: {} }];
+    house.pi.disk.writeFile("rules.json", encodePage(JSON.stringify({ rules })));
+    house.pi.disk.files.sync("rules.json");
+    await house.reboot();
   }
   return { house, image };
 }

@@ -6,6 +6,7 @@ import type { PinsFeature } from "@pi-controller/pins";
 import { type RulesFeature, type RulesPorts, rulesFeature, type StoredRule } from "@pi-controller/rules";
 import { type Clock, type Random, sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
+import type { RuleSnapshot } from "../../../packages/features/rules/src/engine/snapshot.ts";
 import type { FeatureParts } from "../../../peer/src/member/core.ts";
 import { rulesPorts } from "../../../peer/src/member/rules-ports.ts";
 // Members import these on first use, which would take real time; see `loadLazyModules`.
@@ -137,11 +138,21 @@ export function storedRule(machine: SimulatedMachine, rule: string): StoredRule 
   return rulesOn(machine).find(({ spec }) => spec.name === rule);
 }
 
-/** The file also holds each snapshot in the format of 0.3.0. */
-type RuleOnCard = StoredRule & { readonly checkpoint?: object };
+export function rulesOn(machine: SimulatedMachine): StoredRule[] {
+  return (JSON.parse(stateTextOn(machine, "rules.json") ?? "{}") as { rules?: StoredRule[] }).rules ?? [];
+}
 
-export function rulesOn(machine: SimulatedMachine): RuleOnCard[] {
-  return (JSON.parse(stateTextOn(machine, "rules.json") ?? "{}") as { rules?: RuleOnCard[] }).rules ?? [];
+/** Which parts of its state a rule has saved on the card. */
+export function savedPartsOf({ snapshot }: StoredRule): string[] {
+  const { held, parts, progress, triggers, wasFalse } = (snapshot?.data ?? {}) as RuleSnapshot;
+  const saved = {
+    overridden: held?.overridden,
+    parts,
+    pause: progress?.paused,
+    trigger: triggers?.[0]?.settled,
+    wasFalse,
+  };
+  return Object.entries(saved).flatMap(([name, value]) => (value === undefined ? [] : name));
 }
 
 function sensorsIn({ clock, machine, random, room }: HomeComponents): Sensors {

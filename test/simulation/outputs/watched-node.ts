@@ -7,7 +7,7 @@ import type { FeatureParts } from "../../../peer/src/member/core.ts";
 import { type PinCall, safeCallOf } from "../gpio/watched-pins.ts";
 import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import type { World } from "../world/world.ts";
-import { homeFeatures, rulesOn, userNamesOf } from "./home-features.ts";
+import { homeFeatures, rulesOn, savedPartsOf, userNamesOf } from "./home-features.ts";
 import {
   CONTACT_GPIO,
   GARAGE_CONTACT_GPIO,
@@ -229,9 +229,7 @@ export class WatchedNode {
       bootId: this.machine.clock.bootId,
       hasSnapshots: this.#hasSnapshots,
       namePrefix: nameOn(this.machine, ""),
-      checkpoints: Object.fromEntries(
-        rulesOn(this.machine).map(({ checkpoint = {}, spec }) => [spec.name, Object.keys(checkpoint)]),
-      ),
+      onCard: Object.fromEntries(rulesOn(this.machine).map((rule) => [rule.spec.name, savedPartsOf(rule)])),
       ruleOrder: rulesOn(this.machine).map(({ spec }) => spec.name),
     });
     subscriptions.add(

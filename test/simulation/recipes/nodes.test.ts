@@ -209,16 +209,4 @@ describe("a node as a device", () => {
     await house.pass(10 * SECOND_MS);
     expect((await house.call(getDevice, { name: "watts" })).state).toMatchObject({ status: "failed" });
   });
-
-  it("cannot be read by a rule on a node of 0.3.0", async () => {
-    const house = await startHouse();
-    await house.mesh.describe("pi-a", { release: "0.3.0" });
-    await house.applyText("devices: [{ name: plug, node: pi-a, kind: switch, gpio: 22 }]");
-    const rule = {
-      name: "watchdog",
-      while: { device: "pi-b", is: "offline" },
-      keep: [{ device: "plug", value: "on" as const }],
-    };
-    await expect(house.mesh.call(createRule, rule, { at: "pi-b" })).rejects.toThrow(/upgrade/i);
-  });
 });

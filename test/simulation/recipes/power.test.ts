@@ -323,13 +323,6 @@ describe("the authority of a rule", () => {
     expect(await house.call(getRule, { name: "battery-low" })).toMatchObject({ enabled });
   });
 
-  it("is reported in advance if one of its nodes has gone back to 0.3.0", async () => {
-    const { house } = await startHouse();
-    await house.mesh.describe("pi-b", { release: "0.3.0" });
-    await house.pass(SECOND_MS);
-    expect(await problemOf(house, "battery-low")).toMatch(/Upgrade pi-b/);
-  });
-
   it("is reported in advance if one of its nodes is removed, and still shuts down the others", async () => {
     const { house, setBattery } = await startHouse();
     await house.mesh.run(house.mesh.remove("pi-b"));
@@ -339,11 +332,5 @@ describe("the authority of a rule", () => {
     setBattery(DRAINED);
     await house.pass(MINUTE_MS);
     expect(downsOf(house)).toEqual(["shutdown pi-a"]);
-  });
-
-  it("is not given for a node of 0.3.0", async () => {
-    const { house } = await startHouse();
-    await house.mesh.describe("pi-b", { release: "0.3.0" });
-    await expect(house.call(createRule, { ...rule, password: TEST_PASSWORD })).rejects.toThrow(/upgrade/i);
   });
 });

@@ -8,7 +8,7 @@ const lighting = when(is("door", "open"), set("lamp", "on"));
 it.each([
   ["off", lighting],
   ["keep", when(is("door", "open"), set("lamp", "off", 10))],
-])("shows released clients onStale: %s where that is closest to the default", async (onStale, body) => {
+])("shows onStale: %s where that is closest to the default", async (onStale, body) => {
   const home = await TestHome.start();
   const rule = await home.create(body);
   expect(rule).toMatchObject({ onStale, defaultOnStale: onStale });

@@ -19,9 +19,9 @@ import {
   specOf,
   timeZoneOfRule,
   triggersOf,
-  withOnStale,
 } from "./contract/index.ts";
 import * as messages from "./messages.ts";
+import { withOnStale } from "./migrations/old-copies.ts";
 import { absentAmong, awaitSequence, briefly, countDown, hasCode, nothingChanged } from "./node-calls.ts";
 import type { RulesComponents } from "./ports.ts";
 import {
@@ -374,7 +374,7 @@ export class Editor {
   }
 }
 
-/** For entity tags. It follows the text, so that it also changes with an edit through an earlier release, and not when a node applies one. */
+/** For entity tags. It follows the text, so that it also changes with an edit that has left no record, and not when a node applies one. */
 export function revisionOf(state: RuleState): string {
   return digestOfSpec(withoutPlacement(copiesOf(state)[0].spec)).slice(0, 16);
 }
@@ -386,7 +386,7 @@ export function copiesOf({ intended, name }: Pick<RuleState, "intended" | "name"
   return [latest, ...others];
 }
 
-/** The text of the latest change, unless a node has since been given another one through an earlier release. */
+/** The text of the latest change, unless a node has since been given another one without a record. */
 export function verifiedTextOf({ change, intended }: RuleState): PlacedSpec | undefined {
   const spec = change && specOfChange(change);
   if (change === undefined || spec === undefined) return undefined;

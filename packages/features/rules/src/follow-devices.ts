@@ -141,7 +141,7 @@ async function saveAgain(
   await calls.call(isStranded ? createRule : updateRule, { ...request, allowPending: true }, call);
 }
 
-/** For a rule that an earlier release has saved. Its published copy alone could be forged. */
+/** For a rule without a signed change. Its published copy alone could be forged. */
 async function signedTextOf(
   { signatures }: Components,
   { node, signed, spec: { name } }: PlacedRule,

@@ -1,7 +1,8 @@
 // Combines what the nodes of a rule say about their shares into one status and one list of outcomes.
 import { canonicalJson } from "@pi-controller/document";
 import type { NodeId } from "@pi-controller/schema";
-import { MAX_OUTCOMES, type Outcome, type Rule, specOf, withOnStale } from "./contract/index.ts";
+import { MAX_OUTCOMES, type Outcome, type Rule, specOf } from "./contract/index.ts";
+import { withOnStale } from "./migrations/old-copies.ts";
 import type { RulesContext } from "./ports.ts";
 
 type Nodes = Pick<RulesContext["nodes"], "all" | "nameOf">;

@@ -17,15 +17,10 @@ const submissionSchema = target.extend({
 });
 export type Submission = z.infer<typeof submissionSchema>;
 
-const replacementSchema = submissionSchema.extend({
+export interface Replacement extends Submission {
   /** The revision that the node must still have, or null for none. */
-  replaces: z.string().max(64).nullable().optional(),
-});
-export type Replacement = z.infer<typeof replacementSchema>;
-
-/** The node's present revision of the rule. */
-const checkedSchema = z.object({ revision: z.string().max(64).nullable() });
-export type Checked = z.infer<typeof checkedSchema>;
+  readonly replaces?: string | null;
+}
 
 /** A failure is not an error, so that a node which refuses a change is never taken for one that does not answer. */
 const deliveredSchema = z.discriminatedUnion("state", [
@@ -48,7 +43,7 @@ export const checkAddAtNode = procedure({
   name: "rule-node.check-add",
   summary: "Check that this node would store a new rule",
   input: submissionSchema,
-  output: checkedSchema,
+  output: z.null(),
   right: { verb: "create", resource: "rules" },
   effect: "read",
   at,
@@ -58,7 +53,7 @@ export const checkReplaceAtNode = procedure({
   name: "rule-node.check-replace",
   summary: "Check that this node would store a changed rule",
   input: submissionSchema,
-  output: checkedSchema,
+  output: z.null(),
   right: may("update"),
   effect: "read",
   at,
@@ -71,24 +66,6 @@ export const checkDeleteAtNode = procedure({
   output: z.null(),
   right: may("delete"),
   effect: "read",
-  at,
-});
-
-export const addAtNode = procedure({
-  name: "rule-node.add",
-  summary: "Store and start a new rule",
-  input: submissionSchema,
-  output: savedSchema,
-  right: { verb: "create", resource: "rules" },
-  at,
-});
-
-export const replaceAtNode = procedure({
-  name: "rule-node.replace",
-  summary: "Store and start a changed rule, which may come from another node",
-  input: replacementSchema,
-  output: savedSchema,
-  right: may("update"),
   at,
 });
 

@@ -71,8 +71,6 @@ export function ruleProcedures(
       (await local()).checkReplace(submission, call),
     ),
     implement(messages.checkDeleteAtNode, async ({ name }, call) => (await local()).checkDelete(name, call)),
-    implement(messages.addAtNode, async (submission, call) => (await local()).add(submission, call)),
-    implement(messages.replaceAtNode, async (submission, call) => (await local()).replace(submission, call)),
     implement(messages.renewAtNode, async (submission, call) => (await local()).renew(submission, call)),
     implement(messages.disableAtNode, async ({ name }, call) => (await local()).disable(name, call)),
     implement(messages.deleteAtNode, async ({ name }, call) => (await local()).delete(name, call)),

@@ -24,7 +24,7 @@ const shareSchema = z.strictObject({
 });
 export type Share = z.infer<typeof shareSchema>;
 
-/** A rule as it is signed and stored. Releases that know no `placement` cannot read a rule that has one, and so do not run all of it. */
+/** A rule as it is signed and stored. */
 export const placedSpecSchema = ruleSpecSchema.extend({
   /** Only for a rule with outputs on several nodes. */
   placement: z
@@ -48,7 +48,7 @@ export const ruleRecordSchema = z.object({
   updatedAt: timestampSchema,
   /** Changes with every save, even while the clock stands still. */
   revision: z.string().max(64),
-  /** Its author has named no time zone. The zone in `spec` is the mesh's at that time, and only 0.3.0 keeps to it. */
+  /** Its author has named no time zone. The zone in `spec` is the mesh's at that time. */
   followsZone: z.literal(true).optional(),
   /** Its node does not run it, for whatever reason. The mesh's copy says so, because a damaged file loses the reason. */
   isSuspended: z.literal(true).optional(),
@@ -80,7 +80,7 @@ export const signedRuleSchema = z.object({
 export type SignedRule = z.infer<typeof signedRuleSchema>;
 
 const publishedRuleSchema = ruleRecordSchema.extend({
-  /** Lets any node carry the signatures over to a new password. Omitted for a disabled rule, and by releases before 0.2.0. */
+  /** Lets any node carry the signatures over to a new password. Omitted for a disabled rule. */
   signed: signedRuleSchema.optional(),
 });
 export type PublishedRule = z.infer<typeof publishedRuleSchema>;
@@ -204,7 +204,7 @@ export function latestFirst(copies: readonly PlacedRule[]): PlacedRule[] {
   );
 }
 
-/** Copies with the same name are one rule if any has a placement. Otherwise an earlier release has let both sides of a split use the name. */
+/** Copies with the same name are one rule if any has a placement. Otherwise both sides of a split have used the name, and no signed change settles that. */
 export function groupCopies(all: readonly PlacedRule[]): Copies[] {
   return [...Map.groupBy(all, ({ spec }) => spec.name).values()].flatMap((namesakes): Copies[] => {
     const [latest, ...others] = latestFirst(namesakes);

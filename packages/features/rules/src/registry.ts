@@ -162,7 +162,7 @@ export class Registry {
     return { ...explanation, ...warningsField(await this.#warnings.ofDraft(spec, call.requester)) };
   }
 
-  /** Of twins that an earlier release has left, one whose node answers is preferred. */
+  /** Of two rules with the same name, one whose node answers is preferred. */
   #find(state: RuleState): Copies {
     const found = groupCopies(copiesOf(state));
     return found.find(([{ node }]) => this.#components.nodes.isAlive(node)) ?? found[0] ?? copiesOf(state);

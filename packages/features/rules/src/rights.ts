@@ -23,7 +23,7 @@ export interface RuleChange {
 
 /**
  * Checks the rights to everything that a change of a rule starts or ends. Both the user's node and the rule's nodes call it:
- * only the latter have the genuine rule, but they may be down or run 0.2.0.
+ * only the latter have the genuine rule, but they may be down.
  *
  * @throws MeshError PERMISSION_DENIED
  */

@@ -48,7 +48,7 @@ it.each([
   await expect(home.create({ when: { type: "change", device: "door" }, actions })).rejects.toThrow(reason);
 });
 
-it("a rule with the most actions of 0.2.0 is accepted, even if all its texts are quotes", async () => {
+it("a rule with 16 actions is accepted, even if all its texts are quotes", async () => {
   const home = await TestHome.start();
   const alert = { type: "alert", title: '"'.repeat(120), text: '"'.repeat(500) } as const;
   const actions = Array.from({ length: 16 }, () => alert);

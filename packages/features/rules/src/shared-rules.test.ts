@@ -13,7 +13,7 @@ import {
   specOf,
   updateRule,
 } from "./contract/index.ts";
-import { replaceAtNode } from "./messages.ts";
+import { checkReplaceAtNode } from "./messages.ts";
 import { postWithdrawal } from "./migrations/withdrawals.fixture.ts";
 import { withdrawalKey, withdrawalsCollection } from "./migrations/withdrawals.ts";
 import type { StoredRule } from "./node/rule-file.ts";
@@ -232,7 +232,7 @@ describe("editing a rule with several nodes", () => {
     await home.add({ name: "attic", id: "node-attic" });
     const { signature = "", text = "" } = stored(home, HOUSE)[0] ?? {};
     await expect(
-      home.call(replaceAtNode, { node: "node-attic", name, text, signature, jobGrants: {} }, at),
+      home.call(checkReplaceAtNode, { node: "node-attic", name, text, signature, jobGrants: {} }, at),
     ).rejects.toThrow("for other nodes");
   });
 });

@@ -64,13 +64,11 @@ it("offers to delete a rule, but not its job grant alone", async () => {
   expect(await signed.grants()).toMatchObject([{ remove: undefined }]);
 });
 
-it("publishes the signatures of a rule that an earlier release has stored", async () => {
+it("publishes the signatures of a rule whose published copy lacks them", async () => {
   const { home, signed } = await createHome();
-  const [{ text: _text, ...stored }] = (JSON.parse(home.disks.get(HOUSE) ?? "") as { rules: [StoredRule] })
-    .rules;
+  const [stored] = (JSON.parse(home.disks.get(HOUSE) ?? "") as { rules: [StoredRule] }).rules;
   const { author, revision, spec, updatedAt } = stored;
   await home.stop(HOUSE);
-  home.disks.set(HOUSE, JSON.stringify({ rules: [stored] }));
   await home
     .node(HOUSE)
     .documents.own.collection(rulesCollection)

@@ -153,8 +153,8 @@ export type NodeEvent =
       readonly ruleOrder: readonly string[];
       /** Whether the last process got as far as saving its snapshots. The model predicts their content. */
       readonly hasSnapshots: boolean;
-      /** By rule, the names of the fields of its checkpoint. The model predicts their values. */
-      readonly checkpoints: Readonly<Record<string, readonly string[]>>;
+      /** By rule, the parts of its state that the card has. The model predicts their values. */
+      readonly onCard: Readonly<Record<string, readonly string[]>>;
     }
   | ({ readonly type: "ended" } & End)
   | { readonly type: "card-copied" | "card-restored" }

@@ -144,7 +144,7 @@ export function apply(state: NodeState, event: NodeEvent, either: Either): void 
     case "started":
       state.namePrefix = event.namePrefix;
       state.ruleOrder = event.ruleOrder;
-      for (const [name, rule] of state.rules) rule.onCard = event.checkpoints[name];
+      for (const [name, rule] of state.rules) rule.onCard = event.onCard[name];
       recallBlocks(state, either);
       if (!event.hasSnapshots) forgetSnapshots(state);
       start(state, event.bootId, either);

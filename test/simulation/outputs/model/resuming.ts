@@ -33,7 +33,7 @@ function recallOnset(run: RuleRun, old: RuleRun): void {
     Object.assign(run, { onset: "late", isCatchingUp: true });
 }
 
-/** Gives a rule whose outputs were not kept what its checkpoint says. @returns the parts of its condition */
+/** Gives a rule whose outputs were not kept what the card says. @returns the parts of its condition */
 export function recallRun(
   state: NodeState,
   rule: RunningRule,

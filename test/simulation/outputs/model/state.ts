@@ -148,7 +148,7 @@ export interface Rule {
   before?: (Pick<Rule, "run" | "status"> & { readonly demands: readonly Demand[] }) | undefined;
   /** Its run when the last process ended, until it starts again. */
   memory?: RuleRun | undefined;
-  /** The fields of its checkpoint at the start. A rule that has changed too often has none. */
+  /** The parts of its state that the card had at the start. A rule that has changed too often has none. */
   onCard?: readonly string[] | undefined;
   /** Whether it has ever reported an interrupted sequence. */
   hasReported?: boolean;

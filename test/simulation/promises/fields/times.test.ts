@@ -110,14 +110,11 @@ describe.each(SPELLINGS)("$typed is stored as $standard", ({ standard, typed }) 
   });
 });
 
-it.each(END_OF_DAY)(
-  "the API stores a window from 00:00 to %s without an end, as 0.3.0 requires",
-  (before) => {
-    expect(conditionSchema.parse({ not: { after: "00:00", before } })).toStrictEqual({
-      not: { after: "00:00" },
-    });
-  },
-);
+it.each(END_OF_DAY)("the API stores a window from 00:00 to %s without an end", (before) => {
+  expect(conditionSchema.parse({ not: { after: "00:00", before } })).toStrictEqual({
+    not: { after: "00:00" },
+  });
+});
 
 it.each([
   ["30 min before Sunset", { after: "sunset-30m", days: ["fri"] }],

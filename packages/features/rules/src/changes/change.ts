@@ -2,8 +2,9 @@
 import { hash } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
 import { type Access, type NodeId, parseJson } from "@pi-controller/schema";
-import { blocksOf, type RuleSpec, withOnStale } from "../contract/index.ts";
+import { blocksOf, type RuleSpec } from "../contract/index.ts";
 import type { Submission } from "../messages.ts";
+import { withOnStale } from "../migrations/old-copies.ts";
 import { type Change, type PlacedSpec, placedSpecSchema, withoutPlacement } from "../published.ts";
 
 const YEAR_MS = 365 * 86_400_000;
@@ -74,7 +75,7 @@ export function digestOfSpec(spec: RuleSpec): string {
   return hash("sha256", canonicalJson(spec)).slice(0, 32);
 }
 
-/** Like `digestOfSpec`, but it stays the same when release 0.3.0 rewrites the file. Null stands for no rule. */
+/** Like `digestOfSpec`, but the same for all copies of a rule. Null stands for no rule. */
 export function fingerprintOf(spec: RuleSpec | undefined): string | null {
   return spec === undefined ? null : digestOfSpec(withOnStale(spec));
 }

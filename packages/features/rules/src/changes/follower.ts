@@ -38,7 +38,7 @@ interface Failure {
 }
 
 const REFUSALS = {
-  "unseen-edit": "The rule was changed through an older release in the meantime",
+  "unseen-edit": "The rule was changed on its node in the meantime",
   "unseen-block": "That would end a block which its author had not seen",
 } as const;
 

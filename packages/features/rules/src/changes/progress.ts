@@ -16,7 +16,7 @@ type Waiting = Exclude<NodeStatus, { state: "applied" }> & { readonly node: Node
 /** Everything that this node knows about one name. */
 export interface RuleState {
   readonly name: string;
-  /** The latest that this node has verified. An edit through an earlier release may have followed it. */
+  /** The latest that this node has verified. An edit without a record may have followed it. */
   readonly change: Change | undefined;
   /** The nodes that have not applied that change. */
   readonly waiting: readonly Waiting[];

@@ -45,7 +45,7 @@ export function verdictOn(change: Change, situation: Situation): Verdict {
   const isSame = held !== undefined && fingerprintOf(held) === fingerprintOf(wanted);
   if (isSame && change.isCancellation === true) return "done";
   if (change.replaces[self] === revision) return "apply";
-  // The file was changed without a record: by an earlier release, or just before a crash.
+  // The file was changed without a record, or just before a crash.
   if (fingerprintOf(held) !== (applied?.result ?? null))
     return isSame || wasSentDirectly(change, self) ? "done" : "unseen-edit";
   const isConcurrent = applied !== undefined && !hasSeen(change, applied);

@@ -39,7 +39,7 @@ export function formulasAmong(part: object, path: string, role: RuleFormula["rol
   });
 }
 
-/** A device that stands for a condition's threshold or for a value. `checkRule` checks those, and release 0.2.0 runs them. */
+/** A device that stands for a condition's threshold or for a value. `checkRule` checks those. */
 export function isNumberDevice({ field, formula, role }: RuleFormula): boolean {
   return role !== "trigger" && /\.(above|below|value)$/.test(field) && isDeviceName(formula);
 }

@@ -239,7 +239,6 @@ export const ruleSpecSchema = z.strictObject({
     .optional()
     .describe("Whether the block applies while its condition cannot be checked; by default it does"),
   alert: alertSchema.optional().describe("An alarm that is raised while the condition holds"),
-  // Not a part of `alert`, because released clients refuse unknown fields there.
   remindEverySeconds: z
     .number()
     .min(60)
@@ -391,7 +390,7 @@ export const ruleSchema = z.object({
   alarm: z.object({ since: timestampSchema }).optional(),
   /** Why it may not do what its author expects, although it is valid. Left out if there are none. */
   warnings: z.array(ruleWarningSchema).optional(),
-  /** The rule as a sentence, in the words of its devices. Nodes of releases before 0.2.0 give none. */
+  /** The rule as a sentence, in the words of its devices. */
   text: z.string().optional(),
 });
 export type Rule = z.infer<typeof ruleSchema>;

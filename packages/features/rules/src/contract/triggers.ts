@@ -1,4 +1,4 @@
-// A rule's triggers as one list. The first is stored in `when`, where released clients expect it, and the others in `orWhen`.
+// A rule's triggers as one list. The first is stored in `when`, and the others in `orWhen`.
 
 interface Triggers<When> {
   when?: When | undefined;

@@ -76,11 +76,6 @@ export function onlyPauses(spec: RuleSpec, output: string): boolean {
   return settings.every(({ forSeconds, value }) => isOff(value) && forSeconds !== undefined);
 }
 
-/** For comparing copies of a rule, since release 0.3.0 fills in `onStale` wherever it reads one. */
-export function withOnStale<Spec extends RuleSpec>(spec: Spec): Spec {
-  return { ...spec, onStale: spec.onStale ?? "off" };
-}
-
 /** Leaves out an `onStale: off` where the rule does the same without it, whatever its devices are. */
 export function withoutNeedlessOnStale(spec: RuleSpec): RuleSpec {
   const { onStale, ...others } = spec;

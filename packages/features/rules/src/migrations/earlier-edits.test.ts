@@ -121,7 +121,7 @@ describe("an edit through release 0.3.0", () => {
     home.heal();
     await home.clock.advance(MINUTE);
     expect(home.disks.get(SHED)).toContain("Earlier");
-    expect((await home.rule()).problem).toContain("changed through an older release");
+    expect((await home.rule()).problem).toContain("changed on its node");
   });
 
   it("that deletes a rule is not undone by a pending edit", async () => {

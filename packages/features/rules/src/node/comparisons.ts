@@ -1,7 +1,7 @@
 import { canonicalJson } from "@pi-controller/document";
 import { reportsCollection } from "@pi-controller/feature/node-status";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
-import { withOnStale } from "../contract/index.ts";
+import { withOnStale } from "../migrations/old-copies.ts";
 import { changesCollection, rulesCollection } from "../published.ts";
 import type { StoredRule } from "./rule-file.ts";
 
@@ -21,7 +21,6 @@ export function behavesAlike(before: StoredRule["spec"], after: StoredRule["spec
   return behaviourOf(before) === behaviourOf(after);
 }
 
-/** Whether two nodes mean the same rule, even if one of them runs release 0.3.0. */
 export function isSameRule(one: StoredRule["spec"], other: StoredRule["spec"]): boolean {
   return canonicalJson(withOnStale(one)) === canonicalJson(withOnStale(other));
 }

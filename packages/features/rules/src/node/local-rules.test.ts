@@ -2,14 +2,7 @@ import type { NewerCopy } from "@pi-controller/feature/old-card";
 import { refusal } from "@pi-controller/feature/testing";
 import { describe, expect, it, vi } from "vitest";
 import { deleteRule, disableRule, enableRule, updateRule } from "../contract/index.ts";
-import {
-  addAtNode,
-  checkAddAtNode,
-  deleteAtNode,
-  disableAtNode,
-  renewAtNode,
-  replaceAtNode,
-} from "../messages.ts";
+import { checkAddAtNode, checkReplaceAtNode, deleteAtNode, disableAtNode, renewAtNode } from "../messages.ts";
 import { rulesCollection } from "../published.ts";
 import { type Body, block, deviceOf, is, keep, set, wait, when } from "../testing/sample-rules.ts";
 import { HOUSE, MINUTE, TestHome } from "../testing/test-home.ts";
@@ -91,16 +84,15 @@ describe("a rule's own node", () => {
     [name, "kim"],
   ])("refuses a signature that is used as %s by %s", async (as, user) => {
     const home = await homeWith(lighting);
-    await expect(home.call(replaceAtNode, { ...submissionIn(home), name: as }, { user })).rejects.toThrow(
-      refusal("PERMISSION_DENIED", "another rule or another user"),
-    );
+    await expect(
+      home.call(checkReplaceAtNode, { ...submissionIn(home), name: as }, { user }),
+    ).rejects.toThrow(refusal("PERMISSION_DENIED", "another rule or another user"));
   });
 
   it("does not let a new rule replace one of its name", async () => {
     const home = await homeWith(lighting);
     const taken = refusal("ALREADY_EXISTS", "already a rule");
     await expect(home.call(checkAddAtNode, submissionIn(home))).rejects.toThrow(taken);
-    await expect(home.call(addAtNode, submissionIn(home))).rejects.toThrow(taken);
   });
 
   it("checks the right to end a block itself", async () => {
@@ -111,7 +103,7 @@ describe("a rule's own node", () => {
     const denied = { code: "PERMISSION_DENIED" };
     await expect(home.call(deleteAtNode, { node: HOUSE, name })).rejects.toMatchObject(denied);
     await expect(home.call(disableAtNode, { node: HOUSE, name })).rejects.toMatchObject(denied);
-    await expect(home.call(replaceAtNode, submission)).rejects.toMatchObject(denied);
+    await expect(home.call(checkReplaceAtNode, submission)).rejects.toMatchObject(denied);
     await expect(home.call(renewAtNode, submission)).rejects.toMatchObject(denied);
   });
 

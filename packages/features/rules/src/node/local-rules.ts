@@ -17,7 +17,7 @@ import { type Explanation, inputsOf, outputsOf, type Rule, type RuleSpec } from 
 import { findCycle } from "../cycles.ts";
 import { thermostatRules } from "../engine/thermostat.ts";
 import { TimeTriggers } from "../engine/time-triggers.ts";
-import type { Checked, Replacement, Saved, Submission } from "../messages.ts";
+import type { Replacement, Saved, Submission } from "../messages.ts";
 import { followWithdrawals } from "../migrations/withdrawal-follower.ts";
 import type { RulesComponents } from "../ports.ts";
 import { OwnRuleProblems } from "../problems/own-rules.ts";
@@ -30,7 +30,7 @@ import { AnnouncedRestarts } from "./announced-restarts.ts";
 import { appliedIn, isSameRule, markOutdated, thermostatsFirst } from "./comparisons.ts";
 import { LocalRule, sequenceCode } from "./local-rule.ts";
 import type { LostRules } from "./lost-rules.ts";
-import { publishRule, type RuleFile, readRules, type StoredRule } from "./rule-file.ts";
+import { publishRule, type RuleFile, type StoredRule } from "./rule-file.ts";
 import { nodeBudget } from "./snapshot-keeper.ts";
 import { type Submitter, verifySubmission } from "./verify-submission.ts";
 
@@ -115,7 +115,8 @@ export class LocalRules implements Service {
 
   async start(): Promise<void> {
     const { devices, observePlace, trust } = this.#components;
-    const stored = await readRules(this.#file);
+    await this.#file.load();
+    const stored = this.#file.all();
     if (stored.some(({ spec }) => spec.kind === "sequence")) await sequenceCode.load();
     this.#faultTimer.set(REPORT_FAULTS_AFTER_MS);
     this.#subscriptions.add(
@@ -191,31 +192,22 @@ export class LocalRules implements Service {
     return rule.explain();
   }
 
-  /** Changes nothing. @throws MeshError as `add` */
-  async checkAdd(submission: Submission, call: CallContext): Promise<Checked> {
-    this.#demandUnused(submission.name);
-    return this.checkReplace(submission, call);
+  /** Changes nothing. @throws MeshError ALREADY_EXISTS; as `replace` */
+  async checkAdd(submission: Submission, call: CallContext): Promise<void> {
+    const { name } = submission;
+    if (this.#rules.has(name)) throw new MeshError("ALREADY_EXISTS", `There is already a rule named ${name}`);
+    await this.checkReplace(submission, call);
   }
 
   /** Changes nothing. @throws MeshError as `replace` */
-  async checkReplace(submission: Submission, call: CallContext): Promise<Checked> {
+  async checkReplace(submission: Submission, call: CallContext): Promise<void> {
     await this.#trialWrites.add(await this.#admit(submission, call));
-    return { revision: this.#revisionOf(submission.name) };
   }
 
   /** Changes nothing. @throws MeshError as `delete` */
   async checkDelete(name: string, call: Caller): Promise<void> {
     this.#admitDeletion(name, call);
     await this.#file.checkWritable(this.#recordsExcept(name));
-  }
-
-  /** @throws MeshError ALREADY_EXISTS; as `replace` */
-  add(submission: Submission, call: CallContext): Promise<Saved> {
-    return this.#changes.run(async () => {
-      call.beginChange?.();
-      this.#demandUnused(submission.name);
-      return this.#commitAlone(this.#replacement(await this.#admit(submission, call)));
-    });
   }
 
   /**
@@ -225,7 +217,7 @@ export class LocalRules implements Service {
   replace({ replaces, ...submission }: Replacement, call: Caller, changeDigest?: string): Promise<Saved> {
     const saved = this.#changes.add(submission.name, async (unstored) => {
       call.beginChange?.();
-      if (replaces !== undefined && replaces !== this.#revisionOf(submission.name))
+      if (replaces !== undefined && replaces !== (this.held(submission.name)?.revision ?? null))
         throw new MeshError("FAILED_PRECONDITION", "Someone else changed the rule at the same time");
       const record = await this.#admit(submission, call, unstored);
       this.#changeDigests.set(record, changeDigest);
@@ -355,14 +347,6 @@ export class LocalRules implements Service {
   /** @param unstored the earlier rules of its group, which count in all checks */
   #admit(submission: Submission, call: Caller, unstored: readonly StoredRule[] = []): Promise<StoredRule> {
     return admitRule(this.#components, submission, { ...call, own: this.#recordsWith(unstored) });
-  }
-
-  #demandUnused(name: string): void {
-    if (this.#rules.has(name)) throw new MeshError("ALREADY_EXISTS", `There is already a rule named ${name}`);
-  }
-
-  #revisionOf(name: string): string | null {
-    return this.#rules.get(name)?.record.revision ?? null;
   }
 
   #demandControl(name: string, { requester }: Caller): void {

@@ -37,7 +37,7 @@ export async function repairRules(components: Components, file: RuleFile): Promi
       if ([...file.all(), ...lost].some(({ spec }) => spec.name === name)) continue;
       const rule = await verified(components, copy);
       if (rule === undefined || stagesOf(rule.spec.actions ?? []).length > 1) continue;
-      // A rule that was last saved by release 0.3.0 may have no such entry.
+      // A rule without a signed change has no such entry.
       const last = applied.get(name);
       if (last === undefined || last.result === fingerprintOf(rule.spec)) lost.push(rule);
     }

@@ -2,7 +2,7 @@ import { MemoryDisk, memoryState } from "@pi-controller/feature/testing";
 import { expect, it } from "vitest";
 import { manifest } from "../manifest.ts";
 import { storedRule } from "../testing/state-samples.ts";
-import { readRules, rulesFormat } from "./rule-file.ts";
+import { rulesFormat } from "./rule-file.ts";
 
 const rule = storedRule("warm", { thermostat: { sensor: "air", output: "heater", target: 20 } });
 
@@ -14,7 +14,8 @@ function fileWith(...rules: object[]) {
 
 it("exists only while there are rules", async () => {
   const { disk, file } = fileWith(rule);
-  expect(await readRules(file)).toEqual([rule]);
+  await file.load();
+  expect(file.all()).toEqual([rule]);
   await file.replace([]);
   expect(disk.texts.size).toBe(0);
 });
@@ -22,15 +23,8 @@ it("exists only while there are rules", async () => {
 it("keeps rules from a newer version without running them", async () => {
   const newer = { ...rule, spec: { ...rule.spec, name: "newer", onlyIf: "sunset" } };
   const { disk, file } = fileWith(newer, rule);
-  expect(await readRules(file)).toEqual([rule]);
+  await file.load();
+  expect(file.all()).toEqual([rule]);
   await file.replace([]);
   expect(disk.texts.get("rules.json")).toBe(JSON.stringify({ rules: [newer] }));
-});
-
-it.each([
-  ["keeps an enabled", true],
-  ["drops a disabled", false],
-])("%s block whose name was reused under 0.2.0", async (_claim, enabled) => {
-  const block = storedRule("warm", { enabled, while: { device: "air", above: 40 }, block: ["heater"] });
-  expect(await readRules(fileWith(block, rule).file)).toEqual([enabled ? block : rule]);
 });

@@ -2,20 +2,19 @@ import { storedSnapshotSchema } from "@pi-controller/device-model/snapshot";
 import type { Collection } from "@pi-controller/document";
 import { type StateList, stateList } from "@pi-controller/feature/state";
 import * as z from "zod";
-import { checkpointFields, withCheckpoint, withoutCheckpoint } from "../compat/snapshots.ts";
-import { withoutNamesakes, withoutReminders, withReminders } from "../compat/stored-rules.ts";
 import { outcomeSchema } from "../contract/index.ts";
 import { pausedSchema } from "../engine/pauses.ts";
+import { hasLostReminders } from "../migrations/old-copies.ts";
 import { type PublishedRule, ruleRecordSchema } from "../published.ts";
 
 const timeMsSchema = z.int().min(0).max(Date.UTC(9999, 0));
 
-const storedRuleSchema = ruleRecordSchema.extend({
-  /** The text that `signature` covers. Releases before 0.2.0 omit it. */
-  text: z.string().optional(),
+export const storedRuleSchema = ruleRecordSchema.extend({
+  /** The text that `signature` covers. */
+  text: z.string(),
   signature: z.string(),
   jobGrants: z.record(z.string(), z.string()),
-  /** The meanings of its devices when it was saved or, for a rule of a release before 0.2.0, first seen. */
+  /** The meanings of its devices when it was saved or, if those are not known, when they were first seen. */
   meanings: z.record(z.string(), z.string()).optional(),
   /** Why the loop guard or an old card has stopped it. */
   suspension: z.string().optional(),
@@ -42,11 +41,20 @@ export type StoredRule = z.infer<typeof storedRuleSchema>;
 
 /** The published form of a rule. */
 function publicationOf(record: StoredRule): PublishedRule {
-  const { author, followsZone, isSuspended, jobGrants, revision, signature, spec, template, updatedAt } =
-    record;
+  const {
+    author,
+    followsZone,
+    isSuspended,
+    jobGrants,
+    revision,
+    signature,
+    spec,
+    template,
+    text,
+    updatedAt,
+  } = record;
   // Enabling a rule signs it again, so the signatures of a disabled one do not matter.
-  const signed = spec.enabled &&
-    template === undefined && { text: record.text ?? JSON.stringify(spec), signature, jobGrants };
+  const signed = spec.enabled && template === undefined && { text, signature, jobGrants };
   return {
     author,
     revision,
@@ -61,30 +69,15 @@ function publicationOf(record: StoredRule): PublishedRule {
 
 export type RuleFile = StateList<StoredRule>;
 
-const entrySchema = storedRuleSchema
-  .extend(checkpointFields)
-  .transform((rule) => withReminders(withoutCheckpoint(rule)));
-
-export const rulesFormat = stateList<StoredRule>(entrySchema, {
-  field: "rules",
-  isRemovedWhenEmpty: true,
-  encode: (rule) => withoutReminders(withCheckpoint(rule)),
-});
-
-/** @throws MeshError UNAVAILABLE if the file is unreadable */
-export async function readRules(file: RuleFile): Promise<StoredRule[]> {
-  await file.load();
-  return withoutNamesakes(file.all());
-}
+export const RULES_LAYOUT = { field: "rules", isRemovedWhenEmpty: true };
+export const rulesFormat = stateList(storedRuleSchema, RULES_LAYOUT);
 
 /** Writes a rule's copy to its node's document, unless that has it. @throws MeshError as `Collection.put` */
 export async function publishRule(records: Collection<PublishedRule>, record: StoredRule): Promise<void> {
   const publication = publicationOf(record);
   const { isSuspended, revision, signed, spec } = publication;
   const published = records.get(spec.name);
-  // Release 0.2.0 publishes the same revision without its reminders.
-  const isSame =
-    published?.revision === revision && published.spec.remindEverySeconds === spec.remindEverySeconds;
+  const isSame = published?.revision === revision && !hasLostReminders(published.spec, spec);
   if (isSame && published.signed?.signature === signed?.signature && published.isSuspended === isSuspended)
     return;
   await records.put(spec.name, publication);

@@ -3,7 +3,7 @@ import { readSnapshot, type Snapshot } from "@pi-controller/device-model/snapsho
 import { canonicalJson } from "@pi-controller/document";
 import { RateLimiter, SingleTimer, type Unsubscribe } from "@pi-controller/runtime";
 import { MINUTE_MS } from "@pi-controller/schema";
-import { fromMemo, toMemo } from "../compat/snapshots.ts";
+import * as z from "zod";
 import { inputsOf, isOff, outputsOf, type RuleSpec, settingsOf } from "../contract/index.ts";
 import { Past } from "../engine/past.ts";
 import type { RunningRule } from "../engine/running-rule.ts";
@@ -19,6 +19,9 @@ const RENEW_HAZARDOUS_MS = 5 * MINUTE_MS;
 /** As for a formula sensor, a power cut loses this much of a long average, and all of a shorter one. */
 const RENEW_AVERAGES_MS = 60 * MINUTE_MS;
 const LONG_AVERAGE_MS = 6 * 60 * MINUTE_MS;
+
+/** What the output guard carries to the next peer. */
+const memoSchema = z.object({ revision: z.string(), snapshot: z.looseObject({}) });
 
 /** Limits writes to the card. Timers get only a share, so that they never crowd out a pause or the state of a trigger. */
 export type WriteBudget = Readonly<Record<"all" | "timers", RateLimiter>>;
@@ -92,7 +95,7 @@ export class SnapshotKeeper {
   takePast(): Past {
     const { handOver, snapshots } = this.#components.devices;
     const { snapshot: stored } = this.#record;
-    const left = this.#isInherited ? fromMemo(snapshots.inherited(this.#key), this.#record) : undefined;
+    const left = this.#isInherited ? this.#inherited() : undefined;
     const onCard = stored && snapshots.open(stored);
     this.#isInherited = false;
     this.#written = read(onCard);
@@ -141,9 +144,16 @@ export class SnapshotKeeper {
     this.flush();
   }
 
-  #forStore(): unknown {
+  /** @returns undefined unless the previous peer ran this revision of the rule */
+  #inherited(): Snapshot | undefined {
+    const left = this.#components.devices.snapshots.inherited(this.#key);
+    const memo = memoSchema.safeParse(left?.data).data;
+    return left && memo?.revision === this.#record.revision ? { ...left, data: memo.snapshot } : undefined;
+  }
+
+  #forStore(): z.infer<typeof memoSchema> | undefined {
     const isEmpty = Object.values(this.#latest).every((value) => value === undefined);
-    return isEmpty ? undefined : toMemo(this.#latest, this.#record);
+    return isEmpty ? undefined : { revision: this.#record.revision, snapshot: this.#latest };
   }
 
   #compare(): void {

@@ -1,0 +1,42 @@
+import type { MigrationContext } from "@pi-controller/feature/migration";
+import { stateList } from "@pi-controller/feature/state";
+import { parseJson } from "@pi-controller/schema";
+import * as z from "zod";
+import { ruleSpecSchema } from "../contract/index.ts";
+import type { manifest } from "../manifest.ts";
+import { RULES_LAYOUT, type StoredRule, storedRuleSchema } from "../node/rule-file.ts";
+import { checkpointFields, withoutCheckpoint } from "./checkpoints.ts";
+
+const oldRuleSchema = storedRuleSchema.partial({ text: true }).extend(checkpointFields);
+const remindersSchema = z.object({ remindEverySeconds: ruleSpecSchema.shape.remindEverySeconds });
+
+/** Rewrites this node's rules. Their revisions stay, because the output guard's memos and pending changes refer to those. */
+export async function migrate({ state }: MigrationContext<typeof manifest>): Promise<void> {
+  const file = state.open("rules", stateList(z.unknown(), RULES_LAYOUT));
+  await file.load();
+  if (file.all().length === 0) return;
+  const unreadable: unknown[] = [];
+  const rules: StoredRule[] = [];
+  for (const entry of file.all()) {
+    const rule = oldRuleSchema.safeParse(entry).data;
+    if (rule === undefined) unreadable.push(entry);
+    else rules.push(translate(rule));
+  }
+  await file.replace([...unreadable, ...withoutNamesakes(rules)], { mustReachDisk: true });
+}
+
+function translate(rule: z.infer<typeof oldRuleSchema>): StoredRule {
+  // Releases before 0.2.0 stored no text, and signed the spec.
+  const { text = JSON.stringify(rule.spec) } = rule;
+  // Releases 0.3.0 and 0.4.0 stored an alarm's reminders only in the text.
+  const spec = { ...rule.spec, ...remindersSchema.safeParse(parseJson(text)).data };
+  return withoutCheckpoint({ ...rule, spec, text });
+}
+
+/** After going back to 0.2.0, a user could reuse the name of a rule that the node could not read. The newer rule wins, but not against a block. */
+function withoutNamesakes(rules: readonly StoredRule[]): StoredRule[] {
+  return [...Map.groupBy(rules, ({ spec }) => spec.name).values()].flatMap(
+    (namesakes) =>
+      namesakes.find(({ spec }) => spec.enabled && spec.block !== undefined) ?? namesakes.slice(-1),
+  );
+}

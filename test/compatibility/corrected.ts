@@ -92,26 +92,9 @@ export function uncorrected(found: readonly string[]): readonly string[] {
   return found.filter((line) => !corrected.some(({ at }) => at.test(line)));
 }
 
-interface Item {
-  readonly name: string;
-  readonly kind?: string;
-  readonly address?: string;
-}
-
-/** By request, the item that its list has gained. */
-const ADDED_ITEMS: Readonly<Record<string, (item: Item) => boolean>> = {
-  // A built-in role since 0.3.0.
-  "GET /api/v1/roles": ({ name }) => name === "automation",
-  // It signs the rules and jobs that a restore brings back.
-  "GET /api/v1/api-tokens": ({ name }) => name === "Restore from a backup",
-  // A printer that is back from a backup without its address.
-  "GET /api/v1/nodes?sort=name": ({ address, kind }) => kind === "manual" && address === undefined,
-};
-
-/** Takes such an item out of a list, so that the others are compared exactly. */
+/** A restore signs the rules and jobs that it brings back with a token of its own, which is listed only from then on. */
 export function withoutAddedItem(ask: string, body: unknown): unknown {
-  const { items } = (body ?? {}) as { readonly items?: readonly Item[] };
-  const isAdded = ADDED_ITEMS[ask];
-  if (isAdded === undefined || items === undefined) return body;
-  return { ...(body as object), items: items.filter((item) => !isAdded(item)) };
+  const { items } = (body ?? {}) as { readonly items?: readonly { readonly name: string }[] };
+  if (ask !== "GET /api/v2/api-tokens" || items === undefined) return body;
+  return { ...(body as object), items: items.filter(({ name }) => name !== "Restore from a backup") };
 }

@@ -1,5 +1,6 @@
 // Features: all
 import { execFileSync } from "node:child_process";
+import { globSync } from "node:fs";
 import { getRootStatus, replaceRoot } from "@pi-controller/access/contract";
 import { getRestore } from "@pi-controller/backups/contract";
 import { createClient } from "@pi-controller/client";
@@ -8,7 +9,6 @@ import { opensslVerify } from "@pi-controller/trust/certificates-testing";
 import { afterEach, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { Cleanup } from "../support/peer-process.ts";
-import { uncorrected } from "./corrected.ts";
 import { recordings } from "./releases.ts";
 import type { Player } from "./session.ts";
 import { startFor } from "./stored-data.ts";
@@ -56,7 +56,8 @@ describe.skipIf(isSkipped).each(recordings("data.json"))("data stored by $commit
   it.each(CLAIMS.filter(([, occasion]) => occasion in recorded))("%s", async (_claim, occasion) => {
     const player = await startFor(cleanup, { ...recorded, commit }, occasion);
     if (occasion === "recent") await untilTimeIsKnown(player);
-    expect(uncorrected(await player.differences(recorded[occasion] ?? []))).toEqual([]);
+    expect(await player.differences(recorded[occasion] ?? [])).toEqual([]);
+    expect(globSync("**/*.damaged-*", { cwd: player.peer().dataDirectory })).toEqual([]);
     if (occasion === "restored") await expectRestoreToEnd(player);
   });
 

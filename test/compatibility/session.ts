@@ -97,7 +97,7 @@ export class Player {
       const [name, then] =
         "ask" in step ? [step.ask, step.answer] : [`stream of ${step.hear}`, step.messages];
       found.push(...differences(fill(then, this.names), now).map((line) => `${name}: ${line}`));
-      if ("ask" in step && step.at !== undefined && step.ask.includes("gpio-stops"))
+      if ("ask" in step && step.at !== undefined && step.ask.includes("pin-stops"))
         await this.#agreeOnStops();
     }
     return found;
@@ -106,7 +106,7 @@ export class Player {
   /** Other nodes learn of a change a moment after the one that was asked. */
   async #agreeOnStops(): Promise<void> {
     const stopsAt = async (at: string) => {
-      const { body } = await this.#ask({ ask: "GET /api/v1/gpio-stops", at });
+      const { body } = await this.#ask({ ask: "GET /api/v2/pin-stops", at });
       return JSON.stringify((body as { readonly mesh: unknown }).mesh);
     };
     const isSame = async () => new Set(await Promise.all([...this.#peers.keys()].map(stopsAt))).size === 1;

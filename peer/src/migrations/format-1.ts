@@ -1,10 +1,12 @@
 // From the directories of 0.4.0 and earlier to format 1. Each feature rewrites its own files.
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { manifests } from "@pi-controller/catalog/manifests";
 import type { MigrationContext } from "@pi-controller/feature/migration";
 import { stateIn } from "@pi-controller/feature/state";
 import { statePaths } from "@pi-controller/feature/state-paths";
 import { loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
+import { migrate as migrateRules } from "@pi-controller/rules/migrations";
 import { ifThere, type KeyCipher, type Logger, writePrivateFile } from "@pi-controller/runtime";
 import type { Manifest } from "@pi-controller/schema";
 import { ownVault } from "../member/own-seal.ts";
@@ -26,6 +28,7 @@ export async function migrateToFormat1(directory: string, keys: KeyCipher, logge
     };
     return { logger, paths: statePaths(manifest, directory), state: stateIn(directory, manifest, options) };
   }
+  await migrateRules(contextOf(manifests.rules));
   await mergeDigestFiles(directory);
   for (const name of FORMER_FILES) await rm(join(directory, name), { force: true });
 }

@@ -37,7 +37,7 @@ export function ChannelDialog({ channel, revision = null, taken, ...callbacks }:
   const [draft, field] = useDraft({
     displayName: channel === undefined ? "" : channelLabel(channel),
     service: channel === undefined ? "ntfy" : serviceOf(channel),
-    topics: TOPICS.filter((topic) => (channel?.allTopics ?? channel?.topics)?.includes(topic) ?? true),
+    topics: TOPICS.filter((topic) => channel?.topics.includes(topic) ?? true),
     delaySeconds: String(channel?.delaySeconds ?? DEFAULT_DELAY_SECONDS),
     paused: channel?.paused ?? false,
     hasNewDestination: channel === undefined || channel.senders.length === 0,

@@ -118,7 +118,7 @@ function State({ problem, state, waiting }: ChannelView) {
 }
 
 function reports(channel: ChannelView): string {
-  const topics = TOPICS.filter((topic) => (channel.allTopics ?? channel.topics).includes(topic));
+  const topics = TOPICS.filter((topic) => channel.topics.includes(topic));
   return topics.length === TOPICS.length
     ? "Everything"
     : topics.map((topic) => topicLabels[topic]).join(", ");

@@ -15,8 +15,7 @@ export function MissingChannel({ topic }: { readonly topic: Topic }) {
   const { reload, value } = useLoaded(async (client, call) =>
     may("list", "alerts") ? client.call(listChannels, {}, call) : null,
   );
-  const sends = ({ allTopics, paused, topics }: ChannelView) =>
-    !paused && (allTopics ?? topics).includes(topic);
+  const sends = ({ paused, topics }: ChannelView) => !paused && topics.includes(topic);
   if (value === null || value.items.some(sends)) return null;
   return (
     <p class="notice">

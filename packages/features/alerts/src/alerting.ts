@@ -212,7 +212,7 @@ export class Alerting implements Service {
       problem: await this.#workerOf(channel).alertSender.test(
         channel,
         channel.secret.destination,
-        store.displayNameOf(channel.record),
+        store.decode(channel.record).displayName ?? undefined,
       ),
     };
   }
@@ -279,7 +279,8 @@ export class Alerting implements Service {
     const records = channels.map(({ record }) => record);
     const wanting = records.filter(
       (record) =>
-        !record.paused && (ignoresTopics || this.store.topicsOf(record).some((each) => each === alert.topic)),
+        !record.paused &&
+        (ignoresTopics || this.store.decode(record).topics.some((each) => each === alert.topic)),
     );
     for (const { id } of wanting) this.#parts.state.updateJournal(id, (journal) => enqueue(journal, [alert]));
     this.#expedite();
@@ -321,10 +322,8 @@ export class Alerting implements Service {
     const conditions = [...this.#problems.of(findings.current()), ...this.#lasting.conditions()];
     for (const channel of store.all()) {
       const own = conditions.filter(({ isMeshWide }) => !isMeshWide || channel.secret !== undefined);
-      this.#workerOf(channel).conditions.tick(
-        { ...channel.record, topics: store.topicsOf(channel.record) },
-        own,
-        () => holders.isFirst(channel),
+      this.#workerOf(channel).conditions.tick(store.decode(channel.record), own, () =>
+        holders.isFirst(channel),
       );
     }
     this.#lasting.prune();

@@ -8,9 +8,7 @@ import { heldAsJson, type PartSecrets } from "@pi-controller/feature/escrow";
 import { displayNameSchema, sha256Schema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { ChannelStore, StoredChannel } from "./channels/channel-store.ts";
-import { allTopicsOf } from "./channels/topics.ts";
 import {
-  basicOptionsSchema,
   channelKindSchema,
   channelNameSchema,
   channelOptionsSchema,
@@ -18,13 +16,14 @@ import {
   destinationFieldsSchema,
   updateChannel,
 } from "./contract/index.ts";
+import { decodeSavedChannel } from "./migrations/old-channels.ts";
 import type { LazyAlerting } from "./procedures.ts";
 
 const savedChannelSchema = z.object({
   name: channelNameSchema,
   kind: channelKindSchema,
-  options: basicOptionsSchema.extend({ displayName: displayNameSchema.optional() }),
-  allTopics: channelOptionsSchema.shape.topics.optional(),
+  displayName: displayNameSchema.optional(),
+  ...channelOptionsSchema.shape,
   /** Left out if the node that made the backup was not a holder. The escrow has it either way. */
   destination: destinationFieldsSchema.optional(),
   secretDigest: sha256Schema.optional(),
@@ -43,7 +42,7 @@ export function alertsBackupPart(
   return {
     name: "alerts",
     description: "Alert channels",
-    schema: z.object({ channels: z.array(savedChannelSchema) }),
+    schema: z.object({ channels: z.array(z.preprocess(decodeSavedChannel, savedChannelSchema)) }),
     secrets: {
       observe,
       held: async () => heldAsJson((await alerting.loadIfUsed())?.store.all() ?? []),
@@ -74,22 +73,23 @@ export function alertsBackupPart(
 }
 
 function toSaved({ record, secret }: StoredChannel, store: ChannelStore): SavedChannel {
-  const displayName = store.displayNameOf(record);
-  const { delaySeconds, kind, name, paused, topics } = record;
+  const { delaySeconds, displayName, kind, name, paused, secretDigest, topics } = store.decode(record);
   const saved = {
     name,
     kind,
-    secretDigest: record.secretDigest,
-    allTopics: store.topicsOf(record),
-    options: { topics, delaySeconds, paused, ...(displayName && { displayName }) },
+    secretDigest,
+    topics,
+    delaySeconds,
+    paused,
+    ...(displayName && { displayName }),
   };
   if (secret === undefined) return saved;
   const { kind: _, ...destination } = secret.destination;
   return { ...saved, destination };
 }
 
-function optionsOf({ allTopics, options }: SavedChannel) {
-  return { ...options, topics: allTopicsOf(options.topics, allTopics) };
+function optionsOf({ delaySeconds, displayName, paused, topics }: SavedChannel) {
+  return { topics, delaySeconds, paused, ...(displayName && { displayName }) };
 }
 
 function differenceOf(

@@ -2,16 +2,14 @@ import { defineCollection } from "@pi-controller/document";
 import { lineageField } from "@pi-controller/feature/lineage";
 import { displayNameSchema, sha256Schema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import {
-  basicOptionsSchema,
-  channelKindSchema,
-  channelNameSchema,
-  channelOptionsSchema,
-} from "./contract/index.ts";
+import { channelKindSchema, channelNameSchema, channelOptionsSchema } from "./contract/index.ts";
+import { unsignedField } from "./migrations/old-channels.ts";
 
 /** One version of a channel, without its secret. A deleted channel keeps its record, so that no node brings it back. */
 export const channelRecordSchema = z.object({
   name: channelNameSchema,
+  /** Null for none. Read it and `topics` through `ChannelStore.decode`. */
+  displayName: displayNameSchema.nullable().optional(),
   /** Stays the same until the channel is deleted. */
   id: ulidSchema,
   /** The higher one wins. */
@@ -19,19 +17,12 @@ export const channelRecordSchema = z.object({
   /** The change that made this version, and so the right that its signer needs. */
   verb: z.enum(["create", "update", "delete"]),
   kind: channelKindSchema,
-  ...basicOptionsSchema.shape,
+  ...channelOptionsSchema.shape,
   to: z.array(z.string().max(254)).max(10),
   secretDigest: sha256Schema,
   signature: z.string().max(8_192),
   ...lineageField,
-  /**
-   * A copy of this version's entries in `topicsCollection` and `displayNamesCollection`, so that they win or lose with it.
-   * Releases up to 0.3.0 drop it, so the signature cannot cover it.
-   */
-  unsigned: z
-    .object({ topics: channelOptionsSchema.shape.topics, displayName: displayNameSchema.nullable() })
-    .optional()
-    .catch(undefined),
+  ...unsignedField,
 });
 export type ChannelRecord = z.infer<typeof channelRecordSchema>;
 
@@ -43,23 +34,6 @@ export const channelsCollection = defineCollection({
   name: "alert-channels",
   backup: { part: "alerts" },
   schema: channelRecordSchema,
-});
-
-/**
- * In the mesh document, by channel id. Release ca314f6b would strip a new field from the signed record, and then refuse its
- * signature, so display names are kept apart.
- */
-export const displayNamesCollection = defineCollection({
-  name: "alert-channel-names",
-  backup: { part: "alerts" },
-  schema: z.object({ displayName: displayNameSchema }),
-});
-
-/** In the mesh document, by channel id, if the topics do not follow from the signed record. See `channels/topics.ts`. */
-export const topicsCollection = defineCollection({
-  name: "alert-channel-topics",
-  backup: { part: "alerts" },
-  schema: channelOptionsSchema.pick({ topics: true }),
 });
 
 /** In a node's own document, by digest: the secrets that it holds. */

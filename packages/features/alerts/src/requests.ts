@@ -46,7 +46,7 @@ export type Handlers = {
   readonly [M in Method]: (input: Input<M>, from: NodeId) => Output<M> | Promise<Output<M>>;
 };
 
-/** Resolves with undefined if the node is out of reach, refuses, or is too old. */
+/** Resolves with undefined if the node is out of reach, or refuses. */
 export type Ask = <M extends Method>(
   node: NodeId,
   method: M,

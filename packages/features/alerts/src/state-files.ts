@@ -1,6 +1,6 @@
 import { stateMap } from "@pi-controller/feature/state";
-import { anyStoredChannelSchema } from "./compat/stored-channel.ts";
+import { storedChannelSchema } from "./channels/channel-store.ts";
 import { savedStateSchema } from "./queue/alert-state.ts";
 
-export const channelsFormat = stateMap(anyStoredChannelSchema);
+export const channelsFormat = stateMap(storedChannelSchema);
 export const queueFormat = stateMap(savedStateSchema);

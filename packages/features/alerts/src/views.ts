@@ -10,7 +10,7 @@ import { byTime, MAX_RECENT, type Report, reportOf } from "./queue/journal.ts";
 import type { Ask } from "./requests.ts";
 
 export interface AlertViewsComponents extends Pick<AlertsContext, "nodes"> {
-  readonly store: Pick<ChannelStore, "all" | "displayNameOf" | "get" | "topicsOf">;
+  readonly store: Pick<ChannelStore, "all" | "decode" | "get">;
   readonly holders: Pick<ChannelHolders, "isFirst" | "of">;
   readonly state: Pick<AlertState, "journal">;
   readonly ask: Ask;
@@ -57,7 +57,7 @@ export class AlertViews {
     const { holders, nodes, store } = this.#components;
     return store.all().map((channel) => {
       const { name, paused } = channel.record;
-      const common = { name, paused, displayName: store.displayNameOf(channel.record) };
+      const common = { name, paused, displayName: store.decode(channel.record).displayName ?? undefined };
       const senders = holders.of(channel);
       if (!senders.some((node) => nodes.isAlive(node))) {
         return { ...common, problem: this.whyUnreachable(name), downHolders: senders };
@@ -86,9 +86,8 @@ export class AlertViews {
 
   async #view(channel: StoredChannel): Promise<ChannelView> {
     const { holders, nodes, store } = this.#components;
-    const displayName = store.displayNameOf(channel.record);
+    const { displayName, topics } = store.decode(channel.record);
     const { delaySeconds, kind, name, paused, to } = channel.record;
-    const topics = store.topicsOf(channel.record);
     const unreachable = this.whyUnreachable(name);
     const report = await this.#report(channel, false);
     const { deliveredMs, problem, waitingCount } = report ?? {
@@ -101,8 +100,7 @@ export class AlertViews {
       ...{ name, kind, topics, delaySeconds, paused, to, problem },
       allTopics: topics,
       ...(displayName && { displayName }),
-      // Holders of release ca314f6b report no format, and have only JSON webhooks.
-      format: kind === "webhook" && report !== undefined ? (report.format ?? "json") : null,
+      format: report?.format ?? null,
       state: paused ? "paused" : health,
       waiting: waitingCount,
       deliveredAt: deliveredMs === null ? null : new Date(deliveredMs).toISOString(),

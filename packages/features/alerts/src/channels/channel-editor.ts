@@ -3,7 +3,6 @@ import { type CallContext, type CallOrigin, demand, endDryRun } from "@pi-contro
 import { SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import {
-  basicTopicsOf,
   type ChannelCreation,
   type ChannelOptions,
   type ChannelUpdate,
@@ -21,8 +20,7 @@ import type { ChannelHolders } from "./holders.ts";
 const DEFAULTS: ChannelOptions = { topics: [...TOPICS], delaySeconds: DEFAULT_DELAY_SECONDS, paused: false };
 
 type Caller = Pick<CallOrigin, "beginChange"> & Pick<CallContext, "ifMatch" | "isDryRun"> & Signer;
-type Draft = Omit<ChannelRecord, "signature" | "topics" | "version"> &
-  ChannelOptions & { readonly displayName: string | null };
+type Draft = Omit<ChannelRecord, "signature" | "version">;
 type GivenOptions = Pick<ChannelUpdate, keyof ChannelOptions>;
 
 export interface ChannelEditorComponents extends Pick<AlertsContext, "newId" | "nodes"> {
@@ -60,9 +58,9 @@ export class ChannelEditor {
   update(input: ChannelUpdate, call: Caller): Promise<void> {
     const { name, displayName, topics, delaySeconds, paused, ...fields } = input;
     return this.#change(async () => {
-      const record = this.#draftOf(this.#current(name, call));
+      const record = this.#current(name, call);
       const hasDestination = Object.values(fields).some((value) => value !== undefined);
-      // Programs from before there were formats always give a signing secret, and expect the body that they know.
+      // Only the JSON format is signed.
       const format =
         fields.format ?? (record.kind === "webhook" && fields.signingSecret ? "json" : undefined);
       const secret = hasDestination
@@ -80,7 +78,7 @@ export class ChannelEditor {
   /** @throws MeshError NOT_FOUND; FAILED_PRECONDITION for a stale revision */
   delete(name: string, call: Caller): Promise<void> {
     return this.#change(async () => {
-      const record = this.#draftOf(this.#current(name, call));
+      const record = this.#current(name, call);
       await this.#save({ ...record, verb: "delete", to: [], displayName: null }, call);
     });
   }
@@ -105,7 +103,7 @@ export class ChannelEditor {
         );
       }
       await this.#save(
-        { ...this.#draftOf(lost), verb },
+        { ...store.decode(lost), verb },
         call,
         store.settings.secretWith(lost.name, lost.secretDigest),
       );
@@ -116,12 +114,7 @@ export class ChannelEditor {
     const { store } = this.#components;
     const { record } = store.get(name);
     store.settings.records.requireRevision(name, `The alert channel ${name}`, call);
-    return record;
-  }
-
-  #draftOf(record: ChannelRecord): Draft {
-    const { store } = this.#components;
-    return { ...record, topics: store.topicsOf(record), displayName: store.displayNameOf(record) ?? null };
+    return store.decode(record);
   }
 
   #requireRoom(): void {
@@ -147,7 +140,7 @@ export class ChannelEditor {
     });
   }
 
-  async #save({ displayName, topics, ...fields }: Draft, call: Caller, secret?: Secret): Promise<void> {
+  async #save(fields: Draft, call: Caller, secret?: Secret): Promise<void> {
     const { holders, store } = this.#components;
     const { records } = store.settings;
     const before = store.all().find(({ record }) => record.name === fields.name)?.record;
@@ -155,16 +148,13 @@ export class ChannelEditor {
     const isCautious =
       before !== undefined && (fields.verb === "delete" || fields.secretDigest !== before.secretDigest);
     const version = records.newVersion(fields.name, { isCautious });
-    const unsigned = { topics, displayName };
-    const record = await records.sign({ ...fields, topics: basicTopicsOf(topics), unsigned, version }, call);
+    const record = await records.sign({ ...fields, version }, call);
     endDryRun(call);
     call.beginChange?.();
     await store.settings.keep(record, secret);
     // Before the record is published, because that makes the holders of the old secret delete it.
     if (secret !== undefined) await holders.spread({ record, secret });
-    await store.setTopics(record.id, record.verb === "delete" ? null : topics);
     await records.publish(record.name);
-    await store.setDisplayName(record.id, displayName);
     await holders.announce();
   }
 }

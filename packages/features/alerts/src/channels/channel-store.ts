@@ -6,19 +6,12 @@ import type { CallContext } from "@pi-controller/procedures";
 import { shuffle } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
-import { basicTopicsOf, deleteChannel, type Topic } from "../contract/index.ts";
+import { deleteChannel } from "../contract/index.ts";
+import { decodeChannel } from "../migrations/old-channels.ts";
 import type { AlertsContext } from "../ports.ts";
-import {
-  CHANNEL_KIND,
-  type ChannelRecord,
-  channelRecordSchema,
-  channelsCollection,
-  displayNamesCollection,
-  topicsCollection,
-} from "../records.ts";
+import { CHANNEL_KIND, type ChannelRecord, channelRecordSchema, channelsCollection } from "../records.ts";
 import type { Ask } from "../requests.ts";
 import { type Secret, secretDigest, secretSchema } from "./destination.ts";
-import { allTopicsOf } from "./topics.ts";
 
 export const storedChannelSchema = z.object({
   record: channelRecordSchema,
@@ -57,22 +50,18 @@ export class ChannelStore {
   constructor(components: ChannelStoreComponents) {
     this.#documents = components.documents;
     const { calls, file } = components;
-    const contentOf = (record: ChannelRecord) => ({
-      kind: record.kind,
-      displayName: this.displayNameOf(record),
-      destination: `secret ${record.secretDigest.slice(0, 8)}`,
-      to: record.to,
-      topics: this.topicsOf(record),
-      delaySeconds: record.delaySeconds,
-      paused: record.paused,
-    });
+    const contentOf = (record: ChannelRecord) => {
+      const { delaySeconds, displayName, kind, paused, to, topics } = this.decode(record);
+      const destination = `secret ${record.secretDigest.slice(0, 8)}`;
+      return { kind, displayName: displayName ?? undefined, destination, to, topics, delaySeconds, paused };
+    };
     this.settings = new SecretSettings(components, {
       kind: CHANNEL_KIND,
       collection: channelsCollection,
       file,
       digestOf: recordDigest,
       digestOfSecret: secretDigest,
-      // The digest lacks the display name and some topics.
+      // Saving an old record unchanged gives it another digest.
       revisedPartOf: contentOf,
       keyOf: ({ name }) => name,
       rightsOf: ({ verb }) => [{ verb, resource: "alerts" }],
@@ -100,33 +89,9 @@ export class ChannelStore {
       .sort((a, b) => (a.record.name < b.record.name ? -1 : 1));
   }
 
-  topicsOf({ id, topics, unsigned }: ChannelRecord): Topic[] {
-    return allTopicsOf(
-      topics,
-      (unsigned ?? this.#documents.mesh.collection(topicsCollection).get(id))?.topics,
-    );
-  }
-
-  /** Null forgets them. */
-  async setTopics(id: string, topics: Topic[] | null): Promise<void> {
-    const chosen = this.#documents.mesh.collection(topicsCollection);
-    const isImplied =
-      topics === null || topics.join() === allTopicsOf(basicTopicsOf(topics), undefined).join();
-    if (!isImplied) await chosen.put(id, { topics });
-    else if (chosen.get(id) !== undefined) await chosen.delete(id);
-  }
-
-  displayNameOf({ id, unsigned }: ChannelRecord): string | undefined {
-    return (
-      (unsigned ?? this.#documents.mesh.collection(displayNamesCollection).get(id))?.displayName ?? undefined
-    );
-  }
-
-  /** Null removes it. */
-  async setDisplayName(id: string, displayName: string | null): Promise<void> {
-    const names = this.#documents.mesh.collection(displayNamesCollection);
-    if (displayName === (names.get(id)?.displayName ?? null)) return;
-    await (displayName === null ? names.delete(id) : names.put(id, { displayName }));
+  /** See `decodeChannel`. */
+  decode(record: ChannelRecord): ChannelRecord {
+    return decodeChannel(record, this.#documents.mesh);
   }
 
   /** @throws MeshError NOT_FOUND */

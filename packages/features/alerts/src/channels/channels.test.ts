@@ -165,16 +165,6 @@ describe("a webhook for a service", () => {
     for (const name of "abcd") expect(await mesh.view(name)).toMatchObject({ format: "slack" });
   });
 
-  it("is read from where release 0.3.0 stored its secret", async () => {
-    const mesh = await meshWithChannel("a", slack);
-    const { record, secret } = mesh.pi("a").channelsFile.get("phone") ?? {};
-    mesh
-      .pi("a")
-      .disk.texts.set("alert-channels", JSON.stringify({ phone: { record, webhookSecret: secret } }));
-    await mesh.restart("a");
-    expect(await mesh.view("a")).toMatchObject({ format: "slack", problem: null });
-  });
-
   it("gets the JSON format from an update that has a signing secret and no format", async () => {
     const mesh = await meshWithChannel("a", slack);
     await mesh.update("a", { url: slack.url, signingSecret: "a-signing-secret" });
@@ -231,14 +221,6 @@ describe("a destination", () => {
   });
 });
 
-it("signs only the fields that release 0.3.0 keeps", async () => {
-  const mesh = await meshWithChannel("a", { displayName: "My phone" });
-  const { record } = mesh.pi("a").alerting.store.get("phone");
-  const { delaySeconds, id, kind, name, paused, secretDigest, to, topics, verb, version } = record;
-  const released = { delaySeconds, id, kind, name, paused, secretDigest, to, topics, verb, version };
-  expect(recordDigest(record)).toBe(recordDigest(released));
-});
-
 it("shows a display name on every node", async () => {
   const mesh = await meshWithChannel("ab", { displayName: "My phone" });
   await mesh.update("b", { paused: true });
@@ -248,7 +230,7 @@ it("shows a display name on every node", async () => {
 });
 
 it.each<Omit<ChannelUpdate, "name">>([{ displayName: "Mobile" }, { topics: ["nodes", "security"] }])(
-  "gives a channel a new revision for %j, which its signature does not cover",
+  "gives a channel a new revision for %j",
   async (change) => {
     const mesh = await meshWithChannel("a", { topics: ["nodes"] });
     const revision = () => mesh.pi("a").alerting.store.settings.records.revisionOf("phone");

@@ -118,7 +118,7 @@ describe("after a split, an alert channel", () => {
     await restore("c");
     expect(await mesh.call(getChannel, PHONE, { at: "b" })).toMatchObject({
       displayName: "Mine",
-      allTopics: ["nodes"],
+      topics: ["nodes"],
     });
   });
 

@@ -17,7 +17,7 @@ import { DEFAULT_URLS, webhookUrl } from "./webhook-url.ts";
 const fields = destinationFieldsSchema.shape;
 const serviceFormatSchema = webhookFormatSchema.exclude(["json"]);
 export type ServiceFormat = z.infer<typeof serviceFormatSchema>;
-/** The host names and addresses that all releases can store. */
+/** A host name or an IP address. */
 const smtpHostSchema = z.string().regex(/^([\w.-]{1,253}|[0-9a-f]*:[0-9a-f]*:[0-9a-f:.]{0,40})$/i);
 
 export const destinationSchema = z.discriminatedUnion("kind", [
@@ -25,7 +25,7 @@ export const destinationSchema = z.discriminatedUnion("kind", [
   z.object({
     kind: z.literal("webhook"),
     url: fields.url.unwrap(),
-    /** Absent for `json`. Release ca314f6b drops this field, so the digest differs and it refuses to hold the secret. */
+    /** Absent for `json`. */
     format: serviceFormatSchema.optional(),
     signingSecret: fields.signingSecret,
   }),

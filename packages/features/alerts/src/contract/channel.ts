@@ -114,8 +114,7 @@ export const channelViewSchema = z.object({
   format: webhookFormatSchema.nullable().default(null),
   ...channelOptionsSchema.shape,
   topics: z.array(z.string()).describe("What the channel reports"),
-  /** Released in `pictl -o json`. A node of 0.3.0 has the topic `security` only here. */
-  allTopics: z.array(z.string()).optional().describe("The same as topics"),
+  allTopics: z.array(z.string()).describe("The same as topics"),
   /** Empty unless the kind is `email`. */
   to: z.array(z.string()),
   /** `untested`: nothing has been sent yet. */

@@ -3,7 +3,6 @@ import type { StateMap } from "@pi-controller/feature/state";
 import { Reconciler } from "@pi-controller/runtime";
 import { type NodeId, nodeIdSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { describeKey } from "../compat/open-problems.ts";
 import { severitySchema, topicSchema } from "../contract/index.ts";
 import type { AlertsContext } from "../ports.ts";
 import { emptyJournal, type Journal, journalSchema, merge } from "./journal.ts";
@@ -39,17 +38,17 @@ export const savedStateSchema = z.object({
   /** By channel id: this node's own problems that it has reported, and that have not ended. */
   reported: z.record(ulidSchema, z.array(z.string())),
   /** By key: what a closing message needs to know about a reported problem that has vanished. */
-  descriptions: z.record(z.string(), descriptionSchema).optional(),
+  descriptions: z.record(z.string(), descriptionSchema),
   /** Nodes whose peer announced its shutdown, and whether it meant to come back. */
   departures: z.record(nodeIdSchema, z.enum(["restart", "shutdown"])),
-  /** Lasting alarms that are raised, or whose all-clear a channel still needs. Release ca314f6b leaves this out. */
-  alarms: z.array(savedAlarmSchema).optional(),
+  /** Lasting alarms that are raised, or whose all-clear a channel still needs. */
+  alarms: z.array(savedAlarmSchema),
 });
 export type SavedState = z.infer<typeof savedStateSchema>;
 export type Departure = SavedState["departures"][NodeId];
 
 const KEY = "state";
-const EMPTY: SavedState = { journals: {}, reported: {}, departures: {} };
+const EMPTY: SavedState = { journals: {}, reported: {}, descriptions: {}, departures: {}, alarms: [] };
 
 export interface AlertStateComponents extends Pick<AlertsContext, "clock" | "logger" | "nodes" | "random"> {
   readonly file: StateMap<SavedState>;
@@ -113,7 +112,7 @@ export class AlertState {
   /** Records that a channel has been told of these beginnings and ends. */
   setReported(channel: string, changes: readonly (OpenProblem & { readonly isBad: boolean })[]): void {
     const keys = new Set(this.reported(channel));
-    const descriptions = new Map(Object.entries(this.#state.descriptions ?? {}));
+    const descriptions = new Map(Object.entries(this.#state.descriptions));
     for (const { isBad, isMeshWide, key, page, title, topic } of changes) {
       if (isBad) {
         keys.add(key);
@@ -131,13 +130,14 @@ export class AlertState {
   /** The problems that any channel has been told of, and that have not ended. Rules' alarms are not among them. */
   openProblems(): OpenProblem[] {
     const { descriptions, reported } = this.#state;
-    return [...new Set(Object.values(reported).flat())]
-      .filter((key) => !this.alarms.some(({ id }) => id === key))
-      .map((key) => ({ key, ...(descriptions?.[key] ?? describeKey(key)) }));
+    const open = new Set(Object.values(reported).flat());
+    return Object.entries(descriptions)
+      .filter(([key]) => open.has(key) && !this.alarms.some(({ id }) => id === key))
+      .map(([key, description]) => ({ key, ...description }));
   }
 
   get alarms(): readonly SavedAlarm[] {
-    return this.#state.alarms ?? [];
+    return this.#state.alarms;
   }
 
   setAlarms(alarms: SavedAlarm[]): void {
@@ -195,6 +195,6 @@ function combine(saved: SavedState, current: SavedState, members: readonly NodeI
     reported,
     descriptions: { ...saved.descriptions, ...current.descriptions },
     departures: { ...saved.departures, ...current.departures },
-    alarms: [...(saved.alarms ?? []), ...(current.alarms ?? [])],
+    alarms: [...saved.alarms, ...current.alarms],
   };
 }

@@ -13,7 +13,7 @@ const count = z.int().nonnegative();
 const queuedAlertSchema = alertSchema.extend({
   /** Set if a node that may have been cut off itself reported this outage. `bootEpoch` is 0 if it never heard from the other. */
   unconfirmed: z.object({ outage: count, bootEpoch: count }).optional(),
-  /** Set on the alert of a rule, which is sent without waiting for others. Nodes of 0.3.0 drop the mark. */
+  /** Set on the alert of a rule, which is sent without waiting for others. */
   isPrompt: z.boolean().optional(),
   /** Set on a copy of the alert `id` for one email recipient, whom the server has deferred. */
   deferred: z.object({ id: alertSchema.shape.id, address: z.string().max(254), sinceMs: count }).optional(),
@@ -30,8 +30,8 @@ export const journalSchema = z.object({
   done: z.array(z.tuple([alertSchema.shape.id, count])).max(MAX_DONE),
   /** The latest alerts that were delivered, oldest first. */
   recent: z.array(alertSchema).max(MAX_RECENT),
-  /** The latest alerts that were set aside, oldest first. Release ca314f6b leaves this out. */
-  refused: z.array(refusedAlertSchema).max(MAX_RECENT).default([]),
+  /** The latest alerts that were set aside, oldest first. */
+  refused: z.array(refusedAlertSchema).max(MAX_RECENT),
   /** How often each node was reported as down or as back. It is odd while the node is down. */
   outages: z.record(nodeIdSchema, count),
   /** How many alerts the full queue has dropped so far, and how many of those a message has mentioned. */

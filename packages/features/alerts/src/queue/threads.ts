@@ -6,7 +6,7 @@ export function isCritical({ severity }: Alert): boolean {
   return severity === "critical";
 }
 
-/** Outages have no `thread`, because nodes of all releases derive the same alerts for them. */
+/** Outages have no `thread`, because all nodes derive the same alerts for them. */
 export function threadOf({ id, node, thread, topic }: Alert): string {
   return `${node} ${thread ?? (topic === "nodes" ? topic : id)}`;
 }

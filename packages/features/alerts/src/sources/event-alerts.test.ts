@@ -78,9 +78,9 @@ it.each([
 
 it("reports a new release once, although two nodes have found it", async () => {
   const mesh = await meshWithChannel("ab");
-  for (const name of "ab") mesh.emit(mesh.pi(name), "upgrades.update.available", { version: "0.3.0" });
+  for (const name of "ab") mesh.emit(mesh.pi(name), "upgrades.update.available", { version: "9.0.0" });
   await mesh.minutes(1);
-  expect(mesh.receiver.received).toMatchObject([{ alerts: [{ title: "Pi-Controller 0.3.0 is available" }] }]);
+  expect(mesh.receiver.received).toMatchObject([{ alerts: [{ title: "Pi-Controller 9.0.0 is available" }] }]);
 });
 
 it("reports a node that booted from an old copy of its SD card", async () => {

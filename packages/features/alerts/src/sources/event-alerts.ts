@@ -42,8 +42,8 @@ function emergencyStop({ field, node, period }: Facts): Description {
   const isMesh = field("scope") === "mesh";
   const isByUser = field("cause") === "user";
   const cause = isByUser ? field("by") : field("cause");
-  // Every node reports a stop of the whole mesh. Without its id, as from 0.1.0, each report is an alert.
-  const ofUser = isMesh && field("stop") !== "" ? [field("stop")] : undefined;
+  // Every node reports a stop of the whole mesh.
+  const ofUser = isMesh ? [field("stop")] : undefined;
   return {
     topic: "stops",
     severity: "critical",

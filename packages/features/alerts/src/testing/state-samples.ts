@@ -33,7 +33,19 @@ function channel(name: string): StoredChannel {
 export const stateSamples: StateSamples<typeof manifest> = {
   channels: stateSample(channelsFormat, [channel("phone"), channel("tablet")]),
   queue: stateSample(queueFormat, [
-    { journals: { [id]: emptyJournal }, reported: { [id]: ["disk"] }, departures: {} },
-    { journals: { [id]: { ...emptyJournal, dropped: 3 } }, reported: {}, departures: {} },
+    {
+      journals: { [id]: emptyJournal },
+      reported: { [id]: ["disk"] },
+      descriptions: { disk: { title: "The disk is full", topic: "disks" } },
+      departures: {},
+      alarms: [],
+    },
+    {
+      journals: { [id]: { ...emptyJournal, dropped: 3 } },
+      reported: {},
+      descriptions: {},
+      departures: {},
+      alarms: [],
+    },
   ]),
 };

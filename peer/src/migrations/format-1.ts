@@ -1,6 +1,7 @@
 // From the directories of 0.4.0 and earlier to format 1. Each feature rewrites its own files.
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { migrate as migrateAlerts } from "@pi-controller/alerts/migrations";
 import { manifests } from "@pi-controller/catalog/manifests";
 import type { MigrationContext } from "@pi-controller/feature/migration";
 import { stateIn } from "@pi-controller/feature/state";
@@ -29,6 +30,7 @@ export async function migrateToFormat1(directory: string, keys: KeyCipher, logge
     return { logger, paths: statePaths(manifest, directory), state: stateIn(directory, manifest, options) };
   }
   await migrateRules(contextOf(manifests.rules));
+  await migrateAlerts(contextOf(manifests.alerts));
   await mergeDigestFiles(directory);
   for (const name of FORMER_FILES) await rm(join(directory, name), { force: true });
 }

@@ -1,4 +1,4 @@
-// Builds the OpenAPI documents, unless they are there for these sources.
+// Builds the OpenAPI document, unless it is there for these sources.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { OpenApiDocument } from "../packages/edges/http/src/openapi/document.ts";
@@ -6,7 +6,7 @@ import { buildIfChanged } from "./build-if-changed.ts";
 import { fingerprintOf } from "./fingerprint.ts";
 import { nodeCommand, repositoryRoot, run } from "./processes.ts";
 
-/** Has `v1.json` and `v2.json`. A peer that runs from a checkout reads them here. */
+/** Has `v2.json`. A peer that runs from a checkout reads it here. */
 export const openApiDirectory = join(repositoryRoot, "node_modules", ".cache", "openapi");
 
 export const OPENAPI_SOURCES: readonly string[] = [
@@ -19,19 +19,19 @@ export const OPENAPI_SOURCES: readonly string[] = [
 /** @throws Error when the build fails */
 export function buildOpenApi(): Promise<void> {
   return buildIfChanged({
-    what: "the OpenAPI documents",
+    what: "the OpenAPI document",
     directory: openApiDirectory,
     sources: () => fingerprintOf(OPENAPI_SOURCES),
     async build() {
       // A process of its own, because the contracts must not have been loaded yet.
       const hook = ["--import", "./scripts/openapi/source-notes.ts"];
       const code = await run([...nodeCommand, ...hook, "scripts/openapi/write.ts", openApiDirectory]);
-      if (code !== 0) throw new Error("The OpenAPI documents failed to build: see above.");
+      if (code !== 0) throw new Error("The OpenAPI document failed to build: see above.");
     },
   });
 }
 
-/** The document of /api/v2, for the current sources. */
+/** The document for the current sources. */
 export async function loadPublicDocument(): Promise<OpenApiDocument> {
   await buildOpenApi();
   return JSON.parse(readFileSync(join(openApiDirectory, "v2.json"), "utf8")) as OpenApiDocument;

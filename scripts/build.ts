@@ -153,8 +153,7 @@ async function buildPrograms(): Promise<void> {
   writeFileSync(join(bundleDirectory, "pi-controller"), LAUNCHER, { mode: 0o755 });
   symlinkSync("pi-controller", join(bundleDirectory, "pictl"));
   cpSync(uiDirectory, join(bundleDirectory, "ui"), { recursive: true });
-  for (const name of ["v1.json", "v2.json"])
-    cpSync(join(openApiDirectory, name), join(bundleDirectory, "openapi", name));
+  cpSync(join(openApiDirectory, "v2.json"), join(bundleDirectory, "openapi", "v2.json"));
   copyAddons(bundleDirectory, repositoryRoot);
   await buildHelper(bundleDirectory);
   await buildCli(bundleDirectory, repositoryManifest().version);

@@ -1,4 +1,4 @@
-// Writes the OpenAPI documents into the directory that is its argument. See build-openapi.ts.
+// Writes the OpenAPI document into the directory that is its argument. See build-openapi.ts.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { contracts } from "../../packages/catalog/src/contracts.ts";
@@ -6,8 +6,6 @@ import { definitionsOf } from "../../packages/client/src/definitions.ts";
 import { publicDocument } from "../../packages/edges/http/src/openapi/public-document.ts";
 import { createRoutes, loadWithResources } from "../../packages/edges/http/src/routes/create-routes.ts";
 import { built } from "../../packages/edges/http/src/routes/deferred-route.ts";
-import { v1Document } from "../../packages/edges/http/src/v1/document.ts";
-import { v1Routes } from "../../packages/edges/http/src/v1/routes.ts";
 import { gatewayRelays } from "../../packages/features/deployments/src/gateway/relays.ts";
 import { namedKinds } from "../../peer/src/member/named-kinds.ts";
 import { repositoryManifest } from "../processes.ts";
@@ -25,7 +23,6 @@ const components = {
   health: unused,
   identity: unused,
   installation: unused,
-  openApi: unused,
   recovery: unused,
   security: unused,
   procedures: { definitions: definitions.filter((each) => "effect" in each) } as never,
@@ -40,18 +37,14 @@ const components = {
 const routes = createRoutes(components, { metricsText: unused });
 const { version } = repositoryManifest();
 
-const documents = {
-  v1: v1Document([...v1Routes(routes, components), ...routes].map(built), version),
-  v2: publicDocument((await loadWithResources(routes, components)).map(built), version, {
-    ...sourceNotes,
-    examples,
-    namedKinds: namedKinds(unused),
-    typeNames,
-  }),
-};
+const document = publicDocument((await loadWithResources(routes, components)).map(built), version, {
+  ...sourceNotes,
+  examples,
+  namedKinds: namedKinds(unused),
+  typeNames,
+});
 // A number says nothing, and would change with the order of a union.
-const numbered = Object.keys(documents.v2.components.schemas).filter((name) => /Form\d/.test(name));
+const numbered = Object.keys(document.components.schemas).filter((name) => /Form\d/.test(name));
 if (numbered.length > 0)
   throw new Error(`Put each of these into a constant whose name ends with Schema: ${numbered.join(", ")}`);
-for (const [api, document] of Object.entries(documents))
-  writeFileSync(join(process.argv[2] ?? "", `${api}.json`), JSON.stringify(document));
+writeFileSync(join(process.argv[2] ?? "", "v2.json"), JSON.stringify(document));

@@ -8,8 +8,8 @@ import { userInfo } from "node:os";
 import { dirname, join } from "node:path";
 import type { BackupList, BackupView } from "@pi-controller/backups";
 import { commands } from "@pi-controller/cli/commands";
-import { v1Method, v1Path } from "@pi-controller/procedures/v1";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { resources } from "../../packages/edges/http/src/resources/resources.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { addUser, bearerOf, json, logIn } from "../support/acts.ts";
 import { enrolMesh } from "../support/meshes.ts";
@@ -367,7 +367,11 @@ describe("pictl", () => {
       Object.keys(methods).map((method) => `${method.toUpperCase()} ${path}`),
     );
     const known = new Set([
-      ...commands.map(({ http }) => `${v1Method(http?.method ?? "")} ${v1Path(http?.path ?? "")}`),
+      ...commands.map(({ http }) => `${http?.method} ${http?.path}`),
+      // The edge derives the other ways to read and save a resource.
+      ...commands
+        .filter(({ name }) => resources.some(({ save }) => save === name))
+        .flatMap(({ http }) => ["GET", "PUT", "PATCH"].map((method) => `${method} ${http?.path}`)),
       // `pictl apps call` and `pictl apps objects` are written by hand.
       "POST /api/class/{class}/{partition}/invokes/{function}",
       "POST /api/class/{class}/{partition}/objects/{id}/invokes/{function}",

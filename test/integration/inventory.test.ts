@@ -20,6 +20,7 @@ import { PATIENCE_MS, waitFor } from "../support/wait.ts";
 
 /** All routes of a member that need no login. Adding one is a security decision: see docs/security.md. */
 const PUBLIC = [
+  "GET /api/v1/oidc/callback",
   "GET /api/v2/certificates/root",
   "GET /api/v2/enrolment/revocation",
   "GET /api/v2/enrolment/sign-of-life",

@@ -1,7 +1,6 @@
 // Every resource behaves alike. The tests of one resource continue from each other, and so do the resources.
 // Features: all
 import { type Definition, definitions } from "@pi-controller/client/procedures";
-import { v1Method, v1Path } from "@pi-controller/procedures/v1";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { resources } from "../../packages/edges/http/src/resources/resources.ts";
 import { startK3sMirror } from "../k3s/mirror.ts";
@@ -132,17 +131,13 @@ describe.each(Object.entries(samples))("%s", (name, { make, patch, shows = patch
     }
   });
 
-  it("refuses a stale revision in both versions", async () => {
+  it("refuses a stale revision", async () => {
     const before = await read();
-    const released = { ...before.settings, ...patch, ...extras };
     const answers = [
       await ask("PUT", path, { ...before.body, ...extras }, STALE),
       await ask("PATCH", path, { ...patch, ...extras }, STALE),
       await ask("PATCH", `${path}?dryRun=true`, { ...patch, ...extras }, STALE),
-      await ask(v1Method("PATCH"), v1Path(path), onlyIn(input.shape, released), STALE),
-      ...(remove === undefined
-        ? []
-        : [await removing(path, "", STALE), await removing(v1Path(path), "", STALE)]),
+      ...(remove === undefined ? [] : [await removing(path, "", STALE)]),
     ];
     for (const { text } of answers) expect(text).toMatch(/changed (since you read it|in the meantime)/);
     expect(answers.map(({ status }) => status)).toEqual(answers.map(() => 412));
@@ -182,12 +177,6 @@ describe.each(Object.entries(samples))("%s", (name, { make, patch, shows = patch
     });
   }
 });
-
-function onlyIn(shape: object, fields: Fields): Fields {
-  return Object.fromEntries(
-    Object.entries(fields).filter(([field, value]) => field in shape && value !== null),
-  );
-}
 
 describe("a device", () => {
   const settings = async () => (await must("GET", "devices/heater")).body["settings"];

@@ -90,7 +90,7 @@ export function createMemberApi(config: Config, components: MemberApiComponents)
           self: security.useCases.status(undefined).node,
         });
       },
-      readOpenApi: async (api) => (await import("./openapi-files.ts")).readOpenApi(api),
+      readOpenApi: async () => (await import("./openapi-files.ts")).readOpenApi(),
       protoFiles: async () => (await import("@pi-controller/grpc/proto-files")).protoFiles,
     },
     {

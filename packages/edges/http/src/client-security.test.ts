@@ -13,6 +13,7 @@ import {
   trustOidcProvider,
 } from "@pi-controller/access/contract";
 import { createClient } from "@pi-controller/client";
+import { meshMethods } from "@pi-controller/client/procedures";
 import { describe, expect, it } from "vitest";
 import { createRouter } from "./routes/router.ts";
 import { memberRoutes, nameOf } from "./testing/ask.ts";
@@ -43,7 +44,9 @@ describe("the client's security API", () => {
         return fetch(input, init);
       },
     });
-    const { session, sessions, apiTokens, users, roles, pendingNodes, joinTokens, certificates } = client;
+    const { session } = client;
+    const mesh = meshMethods(client);
+    const { sessions, apiTokens, users, roles, pendingNodes, joinTokens, certificates } = mesh;
     expect((await session.status()).principal?.userName).toBe("ada");
     await session.login({ userName: "ada", ...confirmation });
     await expect(session.logout()).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
@@ -51,11 +54,11 @@ describe("the client's security API", () => {
     expect((await session.jwt()).token).not.toBe("");
     expect((await session.stopPass()).token).not.toBe("");
     expect((await client.call(createFailoverPass, { publicKey: "A".repeat(88) })).token).not.toBe("");
-    const [own] = await sessions.list({ all: true });
-    await sessions.end(own?.id ?? "");
-    expect(await apiTokens.list()).toHaveLength(1);
+    const [own] = (await sessions.list({ all: "true" })).items;
+    await sessions.end({ id: own?.id ?? "" });
+    expect((await apiTokens.list()).items).toHaveLength(1);
     expect((await apiTokens.create({ name: "x", expiresInDays: 1, ...confirmation })).token).toMatch(/^pic_/);
-    await apiTokens.revoke(TOKEN_ID, confirmation);
+    await apiTokens.revoke({ id: TOKEN_ID, ...confirmation });
     const login = { name: "pictl", publicKey: "A".repeat(43), expiresInDays: 1 };
     const { code, id } = await session.beginTerminalLogin(login);
     expect(await client.call(findTerminalLogin, { code })).toMatchObject({ name: "pictl on laptop" });
@@ -71,18 +74,21 @@ describe("the client's security API", () => {
       newPassword: "staple-staple-staple",
       ...confirmation,
     });
-    expect((await users.update(user.id, { roles: ["monitor"], ...confirmation })).roles).toEqual(["monitor"]);
-    expect(await users.get(user.id)).toMatchObject({ name: "bob" });
-    await users.remove(user.id, confirmation);
-    expect(await users.list()).toHaveLength(2);
-    await roles.put("gardener", { rules: [], ...confirmation });
-    expect(await roles.list()).toHaveLength(1);
+    expect((await users.update({ id: user.id, roles: ["monitor"], ...confirmation })).roles).toEqual([
+      "monitor",
+    ]);
+    expect(await users.get({ id: user.id })).toMatchObject({ name: "bob" });
+    await users.remove({ id: user.id, ...confirmation });
+    expect((await users.list()).items).toHaveLength(2);
+    await roles.put({ name: "gardener", rules: [], ...confirmation });
+    expect((await roles.list()).items).toHaveLength(1);
     expect(await client.call(getRole, { name: "gardener" })).toMatchObject({ rules: [] });
-    await roles.remove("gardener", confirmation);
-    const [pending] = await pendingNodes.list();
+    await roles.remove({ name: "gardener", ...confirmation });
+    const [pending] = (await pendingNodes.list()).items;
     await pendingNodes.lookUp({ address: "192.168.1.27" });
-    await pendingNodes.approve(pending?.id ?? "", { code: SETUP_CODE, ...confirmation });
-    await pendingNodes.approveWithLogin(pending?.id ?? "", {
+    await pendingNodes.approve({ id: pending?.id ?? "", code: SETUP_CODE, ...confirmation });
+    await pendingNodes.approveWithLogin({
+      id: pending?.id ?? "",
       piUser: "pi",
       piPassword: PASSWORD,
       ...confirmation,
@@ -90,8 +96,8 @@ describe("the client's security API", () => {
     expect((await joinTokens.create({ expiresInHours: 1, uses: 1, ...confirmation })).token).toMatch(
       /^picjoin_/,
     );
-    expect(await joinTokens.list()).toHaveLength(1);
-    await joinTokens.revoke(TOKEN_ID, confirmation);
+    expect((await joinTokens.list()).items).toHaveLength(1);
+    await joinTokens.revoke({ id: TOKEN_ID, ...confirmation });
     await certificates.list();
     await certificates.renew();
     await client.call(getRootStatus, {});
@@ -99,25 +105,23 @@ describe("the client's security API", () => {
     await client.call(certifyNodes, confirmation);
     await client.call(cancelRootReplacement, confirmation);
     await client.call(finishRootReplacement, confirmation);
-    expect(await client.clientCertificates.list({ all: true })).toHaveLength(1);
+    expect((await mesh.clientCertificates.list({ all: "true" })).items).toHaveLength(1);
     const request = { userId: user.id, name: "ci", request: "PEM", expiresInDays: 1, ...confirmation };
-    await client.clientCertificates.issue(request);
-    await client.clientCertificates.revoke(FINGERPRINT, confirmation);
+    await mesh.clientCertificates.issue(request);
+    await mesh.clientCertificates.revoke({ fingerprint: FINGERPRINT, ...confirmation });
     const provider = await client.call(trustOidcProvider, confirmation);
     expect(await client.call(listOidcProviders, {})).toEqual({ items: [provider] });
     await client.call(revokeOidcProvider, { id: provider.id, ...confirmation });
-    await client.revokeNode(nodeId(4), confirmation);
-    await client.leaveMesh(confirmation);
-    await client.audit.list({ limit: 10 });
-    await client.inventory.get();
+    await mesh.nodes.revoke({ id: nodeId(4), ...confirmation });
+    await mesh.mesh.leave(confirmation);
+    await mesh.audit.list({ limit: 10 });
+    await mesh.inventory.get();
     await client.call(makeThing, { id: "jar", size: 4 });
     expect(await client.call(listThings, { size: 4 })).toMatchObject({ items: [{ id: "jar", by: "ada" }] });
     expect(await client.call(printThing, { id: "jar" })).toBe("size: 4\n");
     expect(await client.call(removeThing, { id: "jar", force: true })).toBeNull();
-    for (const link of [certificates.rootPemUrl, certificates.rootDerUrl, session.oidcLoginUrl]) {
-      expect(new URL(link).origin).toBe(url);
-      asked.add(`GET ${new URL(link).pathname}`);
-    }
+    expect(new URL(session.oidcLoginUrl).origin).toBe(url);
+    asked.add(`GET ${new URL(session.oidcLoginUrl).pathname}`);
     const others = names.filter((name) => !asked.has(name));
     expect(others).toEqual([
       "GET /api/v2/events/stream",
@@ -137,8 +141,6 @@ describe("the client's security API", () => {
       "GET /api/v2/protos/{fileName}",
       "GET /healthz",
       "GET /readyz",
-      // The link to it is that of /api/v1, which every release serves.
-      "GET /api/v2/oidc/login",
       "GET /api/v2/oidc/callback",
       // Called by nodes that have a join token, which do not use the client.
       "POST /api/v2/enrolment/knock",
@@ -150,6 +152,8 @@ describe("the client's security API", () => {
       "POST /api/v2/installation/script",
       "POST /api/v2/installation/package",
       "GET /api/v2/certificates/root",
+      "GET /root.pem",
+      "GET /root.crt",
     ]);
   });
 
@@ -167,7 +171,7 @@ describe("the client's security API", () => {
       code: "UNAUTHENTICATED",
       details: expect.not.objectContaining({ fields: expect.anything() }),
     });
-    const leave = createClient({ baseUrl: url, credentials }).leaveMesh({ password: "wrong" });
+    const leave = meshMethods(createClient({ baseUrl: url, credentials })).mesh.leave({ password: "wrong" });
     await expect(leave).rejects.toMatchObject({
       code: "UNAUTHENTICATED",
       details: { fields: [{ field: "password" }] },

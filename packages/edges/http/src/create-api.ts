@@ -16,16 +16,11 @@ import {
   RequestMetrics,
 } from "./prometheus/peer-metrics.ts";
 import { prometheusText } from "./prometheus/text.ts";
-import {
-  createRoutes,
-  loadOpenApi,
-  loadWithResources,
-  type RouteComponents,
-  type RouteOptions,
-} from "./routes/create-routes.ts";
-import { built, type ListedRoute } from "./routes/deferred-route.ts";
+import { createRoutes, loadWithResources, type RouteComponents } from "./routes/create-routes.ts";
+import { built } from "./routes/deferred-route.ts";
 import { isOAuthPath, mcpRoute, noOAuth } from "./routes/mcp-route.ts";
 import { reportRoute } from "./routes/peer-routes.ts";
+import { V1 } from "./routes/second-paths.ts";
 import { pageLinkRoute } from "./routes/session-routes.ts";
 import type { ServeStream } from "./routes/stream-routes.ts";
 import { channelSources } from "./stream/channel-sources.ts";
@@ -92,15 +87,19 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
     ]);
   const links = new PageLinks(clock);
   const serveStream = streamServer({ ...components, streams }, oneWay);
-  const { version } = options;
-  const { loadV1Routes, routes } = routeTables(components, { links, metricsText, serveStream, version });
+  const routes = [
+    ...createRoutes(components, { metricsText, serveStream }),
+    // The OpenAPI document leaves these out: MCP describes itself, links are for the web UI, and report URLs for devices.
+    mcpRoute({ gateway, clock, logger, version: options.version }),
+    pageLinkRoute(links),
+    ...(components.acceptKeyedReport === undefined ? [] : [reportRoute(components.acceptKeyedReport)]),
+  ];
   const isStopping = (): boolean => edge.isStopping();
   const edge = createEdge(
     {
       ...components,
       requestFilter,
       routes,
-      loadV1Routes,
       loadResourceRoutes: () => loadWithResources(routes, components),
       audit: auditRequests(gateway),
       access: requireAccess({ gateway, links, names, node }),
@@ -111,8 +110,7 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
         const objection = principal && gateway.objection(principal);
         if (objection !== undefined) throw objection;
       },
-      unknownPath: (path) =>
-        isOAuthPath(path) ? noOAuth() : new MeshError("NOT_FOUND", `${path} not found`),
+      unknownPath,
       isReserved: isOAuthPath,
       onUpgrade: handshakes({ requestFilter, gateway, node, streams, isStopping, random, logger }),
     },
@@ -145,6 +143,11 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
   };
 }
 
+function unknownPath(path: string): MeshError {
+  if (isOAuthPath(path)) return noOAuth();
+  return new MeshError("NOT_FOUND", `${path} not found${path.startsWith(V1) ? ". The API is /api/v2" : ""}`);
+}
+
 /** Serves sources as server-sent events, and loads that code on first use. */
 function streamServer(
   components: ApiComponents & { readonly streams: StreamSockets },
@@ -155,29 +158,4 @@ function streamServer(
     if (source === undefined) throw new MeshError("NOT_FOUND", `${path} not found`);
     return (await import("./stream/server-sent-events.ts")).serveEvents(components, source, request);
   };
-}
-
-/** The routes of /api/v2 and outside the API, and a function that loads those of /api/v1. */
-function routeTables(
-  components: ApiComponents,
-  options: Required<RouteOptions> & { readonly links: PageLinks; readonly version: string },
-): { readonly routes: readonly ListedRoute[]; readonly loadV1Routes: () => Promise<readonly ListedRoute[]> } {
-  const { clock, gateway, logger, procedures } = components;
-  const { links, version } = options;
-  const described = createRoutes(components, options);
-  // The OpenAPI document leaves these out: MCP describes itself, links are for the web UI, and report URLs for devices.
-  const undescribed = [
-    mcpRoute({ gateway, clock, logger, version }),
-    pageLinkRoute(links),
-    ...(components.acceptKeyedReport === undefined ? [] : [reportRoute(components.acceptKeyedReport)]),
-  ];
-  async function loadV1Routes(): Promise<readonly ListedRoute[]> {
-    const [{ v1Routes }, { adaptedRoutes }] = await Promise.all([
-      import("./v1/routes.ts"),
-      import("./v1/adapter.ts"),
-    ]);
-    const openApi = () => loadOpenApi(components, "v1");
-    return [...v1Routes(described, { gateway, procedures, openApi }), ...adaptedRoutes(undescribed)];
-  }
-  return { routes: [...described, ...undescribed], loadV1Routes };
 }

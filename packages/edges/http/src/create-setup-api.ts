@@ -30,7 +30,6 @@ export function createSetupApi(components: SetupApiComponents, options: ApiOptio
       ...components,
       requestFilter: createRequestFilter(components, settings),
       routes,
-      loadV1Routes: async () => (await import("./v1/adapter.ts")).adaptedRoutes(routes),
       access: strangersOnly(),
       metrics: new RequestMetrics(),
       ui: uiFiles(options.uiDirectory, SETUP_UI_NOT_BUILT),

@@ -93,7 +93,7 @@ async function expectResults(
 }
 
 function needsAudit(definition: Definition, edge: string): boolean {
-  // Released as a GET, which HTTP never audits, with the effect of its right, `create`. A new GET must declare that it only reads.
+  // It is a GET, which HTTP never audits, and has the effect of its right, `create`. A new GET must declare that it only reads.
   if (edge === "http" && definition.name === "installation.get") return false;
   if (isDownload(definition)) return true;
   return !isProcedure(definition) || definition.effect !== "read" || definition.isSecret === true;

@@ -192,11 +192,11 @@ describe("the GPIO audit log", () => {
     await send(api, "POST", "/api/v2/pins", { ...terms, resource: "GPIO18" });
     await send(api, "POST", "/api/v2/pin-stops", { reason: "smoke" });
     expect(told(api)).toEqual([
-      `create gpio ${id} (GPIO4 of pi-1 in plant): allowed 201`,
-      `transfer gpio ${id} (GPIO4 of pi-1 in plant) to mona: allowed 200`,
-      `delete gpio ${id}: allowed 204`,
-      `create gpio GPIO18 of ${nodeId(1)} in default: failed 409 ALREADY_EXISTS`,
-      "create gpio-stops all nodes: allowed 200",
+      `pins.reserve ${id} (GPIO4 of pi-1 in plant): allowed 201`,
+      `pins.transfer ${id} (GPIO4 of pi-1 in plant) to mona: allowed 200`,
+      `pins.release ${id}: allowed 204`,
+      `pins.reserve GPIO18 of ${nodeId(1)} in default: failed 409 ALREADY_EXISTS`,
+      "pins.stop-all all nodes: allowed 200",
     ]);
   });
 
@@ -213,9 +213,9 @@ describe("the GPIO audit log", () => {
     }
     const pins = `pins of ${mine.slice(0, 8)}`;
     expect(told(api)).toEqual([
-      `update gpio in a batch ${pins}: allowed 200`,
-      `update gpio in a batch ${pins}: denied 200 PERMISSION_DENIED`,
-      "update gpio in a batch no pin: denied 200 PERMISSION_DENIED",
+      `pins.write-batch ${pins}: allowed 200`,
+      `pins.write-batch ${pins}: denied 200 PERMISSION_DENIED`,
+      "pins.write-batch no pin: denied 200 PERMISSION_DENIED",
     ]);
   });
 
@@ -232,17 +232,17 @@ describe("the GPIO audit log", () => {
     await write(TOKEN, asUser("mona"));
     const target = `${reservationId(0)} (GPIO18 of pi-1 in default)`;
     const before = [
-      `update gpio ${target}: allowed 200`,
-      `renew gpio ${reservationId(0)}: allowed 200`,
-      `update gpio ${reservationId(0)}: failed 409 ABORTED`,
-      `update gpio ${reservationId(0)}: denied 403 PERMISSION_DENIED`,
-      `update gpio ${reservationId(0)}: denied 403 PERMISSION_DENIED`,
+      `pins.write ${target}: allowed 200`,
+      `pins.renew ${reservationId(0)}: allowed 200`,
+      `pins.write ${reservationId(0)}: failed 409 ABORTED`,
+      `pins.write ${reservationId(0)}: denied 403 PERMISSION_DENIED`,
+      `pins.write ${reservationId(0)}: denied 403 PERMISSION_DENIED`,
     ];
     expect(told(api)).toEqual(before);
     await api.gateway.stop();
     expect(told(api).slice(before.length)).toEqual([
-      `update gpio ${target}: allowed 200, 19 more times since the last record`,
-      `renew gpio ${reservationId(0)}: allowed 200, 19 more times since the last record`,
+      `pins.write ${target}: allowed 200, 19 more times since the last record`,
+      `pins.renew ${reservationId(0)}: allowed 200, 19 more times since the last record`,
     ]);
   });
 });

@@ -4,7 +4,6 @@ import { type Arrival, type CallContext, implement, procedure, takesKey } from "
 import type { Problem } from "@pi-controller/schema";
 import { describe, expect, it, onTestFinished } from "vitest";
 import * as z from "zod";
-import { routeAliases } from "./routes/route-names.ts";
 import { memoryProcedures } from "./testing/memory-procedures.ts";
 import { nodeId } from "./testing/samples.ts";
 import { asUser, startApi } from "./testing/start-api.ts";
@@ -139,32 +138,31 @@ describe("a procedure's route", () => {
     expect(nodes.contexts).toHaveLength(1);
   });
 
-  it("accepts the malformed and reused idempotency keys that a released route accepted", async () => {
+  it("refuses an idempotency key that is malformed, or was used for another request", async () => {
     const { url, fetch, nodes } = await startApi();
-    for (const name of ["roof", "shed"]) {
+    const rename = async (name: string, key: string) => {
       const answer = await fetch(`${url}/api/v2/nodes/${nodeId(1)}`, {
         method: "PATCH",
-        headers: { "content-type": "application/json", "idempotency-key": "x" },
+        headers: { "content-type": "application/json", "idempotency-key": key },
         body: JSON.stringify({ name }),
       });
-      expect([answer.status, nodes.get(nodeId(1)).value.name]).toEqual([200, name]);
-    }
+      return answer.status;
+    };
+    expect(await rename("roof", "key-0001")).toBe(200);
+    expect([await rename("shed", "key-0001"), await rename("shed", "x")]).toEqual([400, 400]);
+    expect(nodes.get(nodeId(1)).value.name).toBe("roof");
   });
 
-  it("does not cache responses of released routes that involve a password or token", () => {
+  it("does not cache responses that involve a password or token", () => {
     const secret = memoryProcedures().definitions.filter(({ name, input, output }) => {
       const givesToken =
         output instanceof z.ZodObject && "token" in output.shape && !name.startsWith("pins.");
-      return name in routeAliases && ("password" in input.shape || givesToken);
+      return "password" in input.shape || givesToken;
     });
     expect(secret.map(({ name }) => name)).toEqual(
       expect.arrayContaining(["users.create", "session.create-jwt"]),
     );
-    expect(secret.filter(takesKey)).toEqual([]);
-  });
-
-  it("has no alias for a procedure that does not exist", () => {
-    const names = memoryProcedures().definitions.map(({ name }) => name);
-    expect(names).toEqual(expect.arrayContaining(Object.keys(routeAliases)));
+    // The exception answers with nothing.
+    expect(secret.filter(takesKey).map(({ name }) => name)).toEqual(["terminal-logins.approve"]);
   });
 });

@@ -135,14 +135,14 @@ describe("REST API errors", () => {
     expect((await fetch(`${url}/api/v2/nodes?name=a&name=b`)).status).toBe(400);
   });
 
-  it("give the position of a JSON syntax error", async () => {
+  it("do not quote a body that is not JSON", async () => {
     const { url, fetch } = await startApi();
     const response = await fetch(`${url}/api/v2/nodes`, {
       method: "POST",
       headers: json,
       body: '{\n  "address": oops }',
     });
-    expect((await problem(response)).detail).toContain('unexpected "o" at line 2, column 14');
+    expect((await problem(response)).detail).toBe("The body is not valid JSON");
   });
 
   it("cover unsupported media types, oversized bodies and invalid UTF-8", async () => {

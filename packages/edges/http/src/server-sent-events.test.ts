@@ -49,11 +49,6 @@ describe("server-sent events", () => {
     expect(headers["content-encoding"]).toBeUndefined();
   });
 
-  it("have no twin in /api/v1", async () => {
-    const { url, fetch } = await startApi();
-    expect((await fetch(`${url}/api/v1/events/stream`)).status).toBe(404);
-  });
-
   it("refuse an invalid query with a status, and name the field", async () => {
     const { url, fetch } = await startApi();
     const response = await fetch(`${url}${EVENTS}?after=3`);

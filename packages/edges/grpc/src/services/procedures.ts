@@ -1,8 +1,6 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { accessText, jsonSchemaOf } from "@pi-controller/http";
-import { narrowDeviceStream } from "@pi-controller/http/v1/device-kinds";
 import { type Batch, type CallFacts, type ProcedureDefinition, subjectOf } from "@pi-controller/procedures";
-import { v1Method, v1Path } from "@pi-controller/procedures/v1";
 import { MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
 import { LOGGED_IN } from "../call.ts";
@@ -48,12 +46,8 @@ export function procedureService(definitions: readonly ProcedureDefinition[]): S
     async *watch({ input = {}, procedure }, call) {
       const definition = find(procedure);
       if (definition.yields !== true) throw invalidField("procedure", "is not a stream: use Call");
-      // As in /api/v1, a watcher gets the newer kinds of devices only if it asks for them.
-      const older = procedure === "devices.watch" ? narrowDeviceStream(input) : undefined;
-      for await (const message of call.follow(definition as Yielding, older?.query ?? input)) {
-        const shown = older === undefined ? message : older.narrow(message);
-        if (shown !== undefined) yield { kind: kindOf(shown, toValue) };
-      }
+      for await (const message of call.follow(definition as Yielding, input))
+        yield { kind: kindOf(message, toValue) };
     },
 
     listProcedures({ prefix }, call) {
@@ -82,6 +76,6 @@ function summaryOf(definition: ProcedureDefinition): MessageInitShape<typeof Pro
     right: accessText(right, withForce),
     effect: toEnum(EffectSchema, effect),
     streaming: yields === true,
-    route: `${v1Method(http?.method ?? "")} ${v1Path(http?.path ?? "")}`,
+    route: `${http?.method} ${http?.path}`,
   };
 }

@@ -1,7 +1,6 @@
 import type { Gateway } from "@pi-controller/access";
 import { PAGE_KEY_HEADER } from "@pi-controller/access/contract";
 import type { Requester } from "@pi-controller/procedures";
-import { V2 } from "@pi-controller/procedures/v1";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { Context, Middleware } from "koa";
 import { connectionInfo } from "../http/connection-info.ts";
@@ -10,6 +9,7 @@ import { statusOf } from "../http/problem.ts";
 import type { Names } from "../names/names.ts";
 import type { Route } from "../routes/route.ts";
 import { parseTarget } from "../routes/router.ts";
+import { V2 } from "../routes/second-paths.ts";
 import { bearerOf, type Caller, provesSessionEnded, refuseOtherSites } from "./caller.ts";
 import { cookieNames, setCookieHeaders } from "./cookies.ts";
 import { type IdentifyComponents, identify, strangerOf } from "./identify.ts";

@@ -1,4 +1,3 @@
-import { V1, V2 } from "@pi-controller/procedures/v1";
 import { describe, expect, it } from "vitest";
 import { loadWithResources } from "../routes/create-routes.ts";
 import { ask, handshake, memberRoutes, nameOf } from "../testing/ask.ts";
@@ -165,7 +164,9 @@ describe("the inventory", () => {
     };
     // The other three are /mcp, the page's links, and a request between peers.
     const all = await loadWithResources(routes, memoryComponents());
-    expect(items.filter(({ name }) => !name.includes(V1))).toHaveLength(all.length + sockets.length + 3);
+    expect(items.filter(({ name }) => !name.includes("/api/v1/"))).toHaveLength(
+      all.length + sockets.length + 3,
+    );
     expect(items).toContainEqual({
       protocol: "rest",
       name: "PUT /api/v1/nodes/{id}",
@@ -181,9 +182,7 @@ describe("the inventory", () => {
     expect(items).toContainEqual({ ...ofPins, access: "watch gpio in its namespace" });
     expect(items).toContainEqual({ protocol: "request", name: "documents.sync", access: "member" });
     const open = items.filter(({ access }) => access === "public").map(({ name }) => name);
-    expect(open.sort()).toEqual(
-      [...new Set(publicRoutes.flatMap((name) => [name, name.replace(V2, V1)]))].sort(),
-    );
+    expect(open.sort()).toEqual([...publicRoutes, "GET /api/v1/oidc/callback"].sort());
   });
 });
 

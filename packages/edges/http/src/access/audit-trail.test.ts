@@ -49,7 +49,7 @@ describe("the audit log", () => {
         userId: "user-ada0000000000000",
         via: "api-token",
         address: "127.0.0.1",
-        action: "revoke nodes",
+        action: "nodes.revoke",
         target: nodeId(4),
         outcome: "allowed",
         detail: "204",
@@ -57,7 +57,7 @@ describe("the audit log", () => {
       },
       expect.objectContaining({
         actor: "mona",
-        action: "update roles",
+        action: "roles.put",
         target: "gardener",
         outcome: "denied",
         detail: "403 PERMISSION_DENIED",
@@ -111,7 +111,7 @@ describe("the audit log", () => {
     await handshake(url, "/api/v2/events", {});
     await vi.waitUntil(() => security.records.length === 2);
     expect(security.records).toMatchObject([
-      { action: "delete nodes", target: nodeId(4), outcome: "denied" },
+      { action: "nodes.remove", target: nodeId(4), outcome: "denied" },
       { action: "watch events", outcome: "denied", detail: "401 UNAUTHENTICATED" },
     ]);
   });

@@ -1,8 +1,7 @@
-import { v1Path } from "@pi-controller/procedures/v1";
 import type { Inventory } from "@pi-controller/schema";
 import type { RouteSpec } from "../routes/route.ts";
+import { secondPathOf } from "../routes/second-paths.ts";
 import type { StreamSource } from "../stream/stream-sockets.ts";
-import { v1Bindings } from "../v1/bindings.ts";
 import { accessText, type PeerProtocol } from "./route-access.ts";
 
 /** Lists every entry point of this peer. */
@@ -12,18 +11,16 @@ export function inventoryOf(
   peerProtocols: readonly PeerProtocol[],
 ): Inventory {
   const rest = routes.flatMap((route) =>
-    [route, ...v1Bindings(route)].map(({ method, path }) => ({
+    [`${route.method} ${route.path}`, secondPathOf(route) ?? []].flat().map((name) => ({
       protocol: "rest" as const,
-      name: `${method} ${path}`,
+      name,
       access: accessText(route.access, route.policy?.withForce),
     })),
   );
-  const streams = webSockets.flatMap(({ path, access }) =>
-    [path, v1Path(path)].map((name) => ({
-      protocol: "websocket" as const,
-      name,
-      access: accessText(access),
-    })),
-  );
+  const streams = webSockets.map(({ path, access }) => ({
+    protocol: "websocket" as const,
+    name: path,
+    access: accessText(access),
+  }));
   return { items: [...rest, ...streams, ...peerProtocols] };
 }

@@ -1,6 +1,5 @@
 import type { Endpoint } from "@pi-controller/access";
 import type { Right } from "@pi-controller/procedures";
-import { v1Path } from "@pi-controller/procedures/v1";
 import type { Inventory } from "@pi-controller/schema";
 import type { RouteAccess, RouteSpec } from "../routes/route.ts";
 
@@ -33,10 +32,9 @@ export function endpointOf(route: RouteSpec): Endpoint {
   return endpoint;
 }
 
-/** An action is named after /api/v1, so that the audit log is the same for both versions. */
 function createEndpoint({ access, action, method, path, policy }: RouteSpec): Endpoint {
   return {
-    name: action ?? (typeof access === "string" ? `${method} ${v1Path(path)}` : rightText(access)),
+    name: action ?? (typeof access === "string" ? `${method} ${path}` : rightText(access)),
     right: access,
     ...policy,
     effect: method === "GET" ? "read" : (policy?.effect ?? "write"),

@@ -2,7 +2,6 @@ import type { IncomingMessage } from "node:http";
 import type { UploadedFile } from "@pi-controller/procedures/upload";
 import type { Clock } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { jsonErrorOffset } from "./json-position.ts";
 import { clientGone, HttpRejection } from "./problem.ts";
 
 const JSON_TYPE = /^application\/json\s*(;|$)/i;
@@ -86,15 +85,9 @@ export function parseJson(bytes: Uint8Array): unknown {
   }
   try {
     return JSON.parse(text) as unknown;
-  } catch (error) {
-    const offset = jsonErrorOffset(text);
-    const before = text.slice(0, offset).split("\n");
-    const found = offset < text.length ? `unexpected ${JSON.stringify(text[offset])}` : "unexpected end";
-    throw new MeshError(
-      "INVALID_ARGUMENT",
-      `The body is not valid JSON: ${found} at line ${before.length}, column ${(before.at(-1)?.length ?? 0) + 1} (offset ${offset})`,
-      { cause: error },
-    );
+  } catch {
+    // V8's message quotes the body, which may hold a password.
+    throw new MeshError("INVALID_ARGUMENT", "The body is not valid JSON");
   }
 }
 

@@ -2,7 +2,6 @@ import type { IncomingMessage } from "node:http";
 import { Readable } from "node:stream";
 import { notLoggedIn } from "@pi-controller/access/errors";
 import { SHALLOW } from "@pi-controller/procedures/route";
-import { V2 } from "@pi-controller/procedures/v1";
 import { type Clock, didYouMean } from "@pi-controller/runtime";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import type { Context, Middleware } from "koa";
@@ -11,6 +10,7 @@ import type { Caller } from "../access/caller.ts";
 import { cookieNames, setCookieHeaders } from "../access/cookies.ts";
 import type { Route, RouteAnswer } from "../routes/route.ts";
 import { type FindRoute, parseTarget } from "../routes/router.ts";
+import { V2 } from "../routes/second-paths.ts";
 import type { UiFiles } from "../ui/ui-files.ts";
 import {
   bodyTooLarge,
@@ -61,7 +61,10 @@ export function answerRequests(components: Answering, maxBodyBytes: number): Mid
     const state = stateOf(ctx);
     const { match, target, caller } = state;
     if (match.kind === "other-method") throw methodNotAllowed(ctx.method, target.path, match.allowed);
-    if (match.kind === "none") return answerFromUi(ctx, components, target.path);
+    if (match.kind === "none") {
+      if (match.advice === undefined) return answerFromUi(ctx, components, target.path);
+      throw new MeshError("NOT_FOUND", `${ctx.method} ${target.path} not found. ${match.advice}`);
+    }
     if (caller === undefined) throw notLoggedIn();
     const { route, params } = match;
     refuseUnknownQuery(ctx, route);
@@ -130,7 +133,7 @@ export function answerRequests(components: Answering, maxBodyBytes: number): Mid
 
 /**
  * Most routes with a body ignore the query, and would make a change that the caller only meant to try, as with `?dry-run`. Outside
- * /api/v2, any other query is ignored as released.
+ * /api/v2, other people's programs choose the query, so the rest of it is ignored.
  */
 function refuseUnknownQuery(ctx: Context, route: Route): void {
   if (isRead(ctx) || route.isRelay === true) return;
@@ -265,7 +268,7 @@ function send(ctx: Context, route: Route, { status, body, headers = {} }: RouteA
   }
 }
 
-/** Without it, some libraries read text as Latin-1. /api/v1 stays as released. */
+/** Without it, some libraries read text as Latin-1. */
 function withCharset(mediaType: string, { path }: Route): string {
   return path.startsWith(V2) && /^text\/[^;]+$/.test(mediaType) ? `${mediaType}; charset=utf-8` : mediaType;
 }

@@ -4,7 +4,7 @@ import Koa, { type Middleware } from "koa";
 import type { ApiSettings } from "../options.ts";
 import type { RequestMetrics } from "../prometheus/peer-metrics.ts";
 import type { ListedRoute } from "../routes/deferred-route.ts";
-import { type LazyRoutes, versionedRouter } from "../routes/router.ts";
+import { apiRouter } from "../routes/router.ts";
 import { type Answering, answerRequests, matchRoute } from "./dispatch.ts";
 import { HttpServer } from "./http-server.ts";
 import {
@@ -22,10 +22,11 @@ import type { ServerComponents } from "./request-parser.ts";
 /** The components that both the member's API and the set-up API need. */
 export type EdgeBasics = Pick<ServerComponents, "clock" | "logger" | "ownCertificates" | "random" | "tls">;
 
-interface Components extends Answering, LazyRoutes, Omit<ServerComponents, "onRequest"> {
+interface Components extends Answering, Omit<ServerComponents, "onRequest"> {
   readonly clock: Clock;
   readonly requestFilter: RequestFilter;
   readonly routes: readonly ListedRoute[];
+  readonly loadResourceRoutes?: () => Promise<readonly ListedRoute[]>;
   /** Records the outcome of a request. It wraps every layer that can refuse one. */
   readonly audit?: Middleware;
   /** Authenticates and authorizes. */
@@ -36,7 +37,7 @@ interface Components extends Answering, LazyRoutes, Omit<ServerComponents, "onRe
 /** Creates the server that both APIs use, with the layers that a request passes through, in this order. */
 export function createEdge(components: Components, settings: ApiSettings): HttpServer {
   const { access, audit, logger, requestFilter, routes } = components;
-  const findRoute = versionedRouter(routes, components);
+  const findRoute = apiRouter(routes, components.loadResourceRoutes);
   const koa = new Koa();
   koa.on("error", (error: Error) => {
     // `withProblems` reports all other errors to the client; this one occurred while the response was being sent.

@@ -1,13 +1,13 @@
 import { pipeline, Readable } from "node:stream";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
-import { V2, VERSION_HEADER } from "@pi-controller/procedures/v1";
 import type { Clock, Logger, Random } from "@pi-controller/runtime";
 import type { Context, Middleware, Next } from "koa";
 import type { Caller } from "../access/caller.ts";
 import type { RequestMetrics } from "../prometheus/peer-metrics.ts";
 import type { RouteAnswer } from "../routes/route.ts";
 import { type FindRoute, type RequestTarget, type RouteMatch } from "../routes/router.ts";
+import { V2 } from "../routes/second-paths.ts";
 import { acceptsEncoding } from "../ui/ui-files.ts";
 import { correlationIdOf, loggedProblem } from "./problem.ts";
 import type { RequestFilter, Traffic } from "./request-filter.ts";
@@ -98,7 +98,8 @@ export function withProblems(components: { readonly logger: Logger; readonly ran
       ctx.status = problem.status;
       ctx.body = JSON.stringify(problem);
       ctx.set({ ...dataHeaders, ...headers });
-      if (ctx.url.startsWith(V2)) ctx.set(VERSION_HEADER, "2");
+      // Without it, an installed SDK may take a 403 or 404 for a node that lacks /api/v2, and stop using that.
+      if (ctx.url.startsWith(V2)) ctx.set("api-version", "2");
     }
   };
 }

@@ -1,6 +1,5 @@
 import { STATUS_CODES } from "node:http";
 import { JSON_LINES } from "@pi-controller/procedures/contract";
-import { EXTENDED_JSON } from "@pi-controller/procedures/v1";
 import { type ErrorCode, idempotencyKeySchema, statusOfCode } from "@pi-controller/schema";
 import type * as z from "zod";
 import { accessText } from "../access/route-access.ts";
@@ -53,7 +52,7 @@ const ONLY_IF_NEW: JsonSchema = {
 /** The security schemes; any one of them is enough. */
 const LOGINS = ["session", "bearer", "clientCertificate"] as const;
 
-/** How one version of the API describes its schemas. */
+/** Describes the schemas of routes. */
 export interface Schemas {
   /** @returns an object schema with the fields of a path or a query */
   parameters(schema: z.ZodObject, route: RouteSpec): JsonSchema;
@@ -193,17 +192,15 @@ function responseOf(answer: AnswerSpec, describe: Describe): Response {
 }
 
 function contentOf(
-  { body, extendedBody, isStreamable, messages }: AnswerSpec,
+  { body, isStreamable, messages }: AnswerSpec,
   describe: Describe,
 ): Pick<Response, "content"> {
   if (body === null) return {};
   // OpenAPI 3.1 has no keyword for the items of a stream.
   const eventData = messages && { "x-event-data": describe(messages()) };
   if (typeof body === "string") return { content: { [body]: { schema: { type: "string" }, ...eventData } } };
-  const json = (schema: z.ZodType) => ({ schema: describe(schema) });
-  const extended = extendedBody && { [EXTENDED_JSON]: json(extendedBody) };
   const lines = isStreamable && { [JSON_LINES]: { schema: { type: "string" } } };
-  return { content: { "application/json": json(body), ...extended, ...lines } };
+  return { content: { "application/json": { schema: describe(body) }, ...lines } };
 }
 
 function problemResponses(route: RouteSpec): Record<string, Response> {

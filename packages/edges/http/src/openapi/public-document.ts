@@ -1,4 +1,4 @@
-// The OpenAPI document of /api/v2, for generating clients. Only the build loads this module.
+// The OpenAPI document, for generating clients. Only the build loads this module.
 import { problemSchema } from "@pi-controller/schema";
 import type { NamedKind } from "../names/names.ts";
 import type { RouteSpec } from "../routes/route.ts";

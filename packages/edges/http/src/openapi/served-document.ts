@@ -2,9 +2,6 @@ import { Readable } from "node:stream";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { cookieNames } from "../access/cookies.ts";
 
-/** Port: reads the OpenAPI document of a version of the API, as the build has written it. */
-export type ReadOpenApi = (api: "v1" | "v2") => Promise<Buffer>;
-
 /** The name of the session cookie is the only part of a document that differs between nodes. */
 export const COOKIE_PLACEHOLDER = "__Host-session-NODE";
 

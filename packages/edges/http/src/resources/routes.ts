@@ -47,7 +47,7 @@ export function withResources(
   const { definitions } = components.procedures;
   const find = (name: string | undefined): Served | undefined => {
     const definition = definitions.find((each) => each.name === name);
-    const operationId = definition && routeNames(definition).operationId;
+    const operationId = definition && routeNames(definition.name).operationId;
     const route = routes.find((each) => each.operationId === operationId);
     return definition && route && { definition, route: built(route) };
   };
@@ -107,7 +107,6 @@ class ServedResource {
     };
     return [
       overlay(route, {
-        isDerived: true,
         path: this.#save.route.path,
         operationId: this.#operationId("Get"),
         summary: `Show ${title}`,

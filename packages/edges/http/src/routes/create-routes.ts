@@ -8,7 +8,6 @@ import { type Health, MeshError } from "@pi-controller/schema";
 import type { AcceptKeyedReport } from "@pi-controller/schema/payload";
 import type { Caller } from "../access/caller.ts";
 import type { PeerProtocol } from "../access/route-access.ts";
-import type { ReadOpenApi } from "../openapi/served-document.ts";
 import type { EventReader } from "../stream/event-streams.ts";
 import type { ListedRoute } from "./deferred-route.ts";
 import {
@@ -45,12 +44,13 @@ export interface RouteComponents {
   readonly procedures: Procedures;
   /** Loads the text of the gRPC edge's .proto files, by file name. */
   readonly protoFiles?: () => Promise<Readonly<Record<string, string>>>;
-  readonly readOpenApi?: ReadOpenApi;
+  /** Reads the OpenAPI document, as the build has written it. */
+  readonly readOpenApi?: () => Promise<Buffer>;
   /** The request methods and gossip topics of this peer, for the inventory. */
   readonly peerProtocols?: () => readonly PeerProtocol[];
 }
 
-export interface RouteOptions {
+interface RouteOptions {
   readonly metricsText: () => string;
   /** Left out if the routes are only described. */
   readonly serveStream?: ServeStream;
@@ -63,7 +63,7 @@ export function createRoutes(components: RouteComponents, options: RouteOptions)
   const { gateway, health, security, procedures } = components;
   const maySeeChecks = ({ principal }: Caller) =>
     principal !== undefined && security.authorize(principal, healthAccess) === undefined;
-  const openApi = () => loadOpenApi(components, "v2");
+  const openApi = () => loadOpenApi(components);
   return [
     // First, because the router searches in order, and these get the most requests.
     ...relayRoutes(components.relays ?? [], gateway),
@@ -87,7 +87,7 @@ export function createRoutes(components: RouteComponents, options: RouteOptions)
   ];
 }
 
-/** Completes a member's routes with those that are derived for resources. /api/v1 has none of these. */
+/** Completes a member's routes with those that are derived for resources. */
 export async function loadWithResources(
   routes: readonly ListedRoute[],
   components: Pick<RouteComponents, "gateway" | "procedures">,
@@ -95,11 +95,8 @@ export async function loadWithResources(
   return (await import("../resources/routes.ts")).withResources(routes, components);
 }
 
-/** Reads the OpenAPI document of one version of the API. @throws MeshError UNIMPLEMENTED if this peer has none */
-export async function loadOpenApi(
-  { readOpenApi, security }: Pick<RouteComponents, "readOpenApi" | "security">,
-  api: "v1" | "v2",
-): Promise<Readable> {
+/** @throws MeshError UNIMPLEMENTED if this peer has no OpenAPI document */
+async function loadOpenApi({ readOpenApi, security }: RouteComponents): Promise<Readable> {
   const { servedDocument } = await import("../openapi/served-document.ts");
-  return servedDocument(await readOpenApi?.(api), security.status(undefined).node);
+  return servedDocument(await readOpenApi?.(), security.status(undefined).node);
 }

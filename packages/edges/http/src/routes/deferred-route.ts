@@ -3,7 +3,7 @@ import type { Route, RouteSpec } from "./route.ts";
 /** The fields by which a route is found. */
 export type RouteKey = Pick<
   RouteSpec,
-  "allowsFinalSlash" | "isDerived" | "isPrefix" | "method" | "operationId" | "path" | "tag"
+  "allowsFinalSlash" | "isPrefix" | "method" | "operationId" | "path" | "tag"
 >;
 
 interface DeferredRoute extends RouteKey {
@@ -15,11 +15,11 @@ export type ListedRoute = Route | DeferredRoute;
 
 /** Lists a route that is built once, when it is first needed. */
 export function deferred(key: RouteKey, build: () => Route): ListedRoute {
-  const { allowsFinalSlash, isDerived, isPrefix, method, operationId, path, tag } = key;
+  const { allowsFinalSlash, isPrefix, method, operationId, path, tag } = key;
   let route: Route | undefined;
   return {
     allowsFinalSlash,
-    isDerived,
+
     isPrefix,
     method,
     operationId,

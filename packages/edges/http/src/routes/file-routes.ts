@@ -71,7 +71,7 @@ function specOf({ description, http, input, name, right, summary }: DownloadDefi
   return {
     method: http.method,
     path: http.path,
-    ...routeNames({ name, right }),
+    ...routeNames(name),
     summary,
     description,
     access: right,

@@ -43,7 +43,7 @@ export function procedureRoutes(
   return procedures.definitions.flatMap((definition) => {
     const { http, yields } = definition;
     if (http === undefined || yields === true) return [];
-    const key = { method: http.method, path: http.path, ...routeNames(definition) };
+    const key = { method: http.method, path: http.path, ...routeNames(definition.name) };
     return deferred(key, () => routeOf(definition, http, components));
   });
 }
@@ -75,7 +75,7 @@ function routeOf(definition: ProcedureDefinition, http: HttpBinding, components:
           arrival: request.arrival,
           elapsedMs: request.elapsedMs(),
           isAbandoned: request.isAbandoned,
-          idempotencyKey: idempotencyKeyOf(definition, request, input),
+          idempotencyKey: idempotencyKeyOf(definition, request.idempotencyKey),
           ...(definition.isRevised === true ? { ifMatch: revisionsOfIfMatch(request.ifMatch) } : {}),
           ...request.call,
           ...options,
@@ -165,7 +165,7 @@ function specOf(definition: ProcedureDefinition, http: HttpBinding): RequestSpec
   return {
     method,
     path,
-    ...routeNames(definition),
+    ...routeNames(definition.name),
     summary: definition.summary,
     description: definition.description,
     access: right,
@@ -223,7 +223,7 @@ function answersOf(
   return {
     [success]: answer(returns ?? STATUS_CODES[success] ?? "Done"),
     ...(otherwise === undefined ? {} : { [otherwise.status]: answer(otherwise.returns) }),
-    ...(mayBePending === true ? { 202: { ...answer(PENDING), isPending: true } } : {}),
+    ...(mayBePending === true ? { 202: answer(PENDING) } : {}),
     ...(isConditional === true ? { 304: NOT_MODIFIED } : {}),
   };
 }

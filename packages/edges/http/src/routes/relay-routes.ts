@@ -62,7 +62,7 @@ function specOf({ description, http, name, params, right, summary }: RelayDefini
     path,
     isPrefix,
     isRelay: true,
-    ...routeNames({ name, right }),
+    ...routeNames(name),
     summary,
     description,
     access: right,

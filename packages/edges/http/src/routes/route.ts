@@ -17,14 +17,10 @@ export interface AnswerSpec {
   readonly description: string;
   /** The schema of a JSON body, the media type of another body, or null for none. */
   readonly body: z.ZodType | string | null;
-  /** Only in /api/v1: the schema of a body of the type `EXTENDED_JSON`. */
-  readonly extendedBody?: z.ZodType;
   /** With the body `EVENT_STREAM`: builds the schema of each event's `data`. */
   readonly messages?: () => z.ZodType;
   /** Whether a client can ask for `JSON_LINES` instead. */
   readonly isStreamable?: boolean;
-  /** The answer for a pending change, which /api/v1 does not tell from an applied one. */
-  readonly isPending?: true;
   readonly headers?: readonly ("ETag" | "Location" | "Set-Cookie")[];
 }
 
@@ -45,8 +41,8 @@ export interface RouteSpec {
   /** Takes any field in its query, as data. */
   readonly isLoose?: true;
   readonly operationId: string;
-  /** It adds a method to a resource, or a plain GET to a stream. /api/v1 lacks it. */
-  readonly isDerived?: true | undefined;
+  /** It adds a method to a resource, beside that of the resource's procedure. */
+  readonly isDerived?: true;
   /** See `HttpBinding.isInternal`. */
   readonly isInternal?: true;
   /** The OpenAPI tag, such as `nodes`. */

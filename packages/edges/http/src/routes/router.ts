@@ -1,7 +1,7 @@
-import { V1, V2 } from "@pi-controller/procedures/v1";
 import { MeshError } from "@pi-controller/schema";
 import { built, type ListedRoute, type RouteKey } from "./deferred-route.ts";
 import type { Route } from "./route.ts";
+import { secondPathOf, successorOf, V1, V2 } from "./second-paths.ts";
 
 export interface RequestTarget {
   /** Not decoded. */
@@ -33,7 +33,13 @@ export type RouteMatch =
   | { readonly kind: "route"; readonly route: Route; readonly params: Readonly<Record<string, string>> }
   /** The path exists, but only with these methods. */
   | { readonly kind: "other-method"; readonly allowed: readonly string[] }
-  | { readonly kind: "none" };
+  | {
+      readonly kind: "none";
+      /** For a path of /api/v1: the request to send instead. */
+      readonly advice?: string;
+    };
+
+type Router = (method: string, path: string) => RouteMatch;
 
 /** A tree of path patterns, with a level for each segment. */
 interface PathNode {
@@ -53,7 +59,7 @@ interface RouteEntry {
 const PARAMETER = "/";
 
 /** Creates a search for the first matching route. It takes the undecoded path without the query. */
-export function createRouter(routes: readonly ListedRoute[]): (method: string, path: string) => RouteMatch {
+export function createRouter(routes: readonly ListedRoute[]): Router {
   const root = emptyNode();
   for (const [rank, route] of routes.entries()) {
     insert(root, route.path, { route, rank });
@@ -79,28 +85,44 @@ export type FindRoute = (
   mayBeDryRun?: boolean,
 ) => RouteMatch | Promise<RouteMatch>;
 
-/** Routes that cost nothing until they are asked for. */
-export interface LazyRoutes {
-  readonly loadV1Routes: () => Promise<readonly ListedRoute[]>;
-  /** Loads the whole table of /api/v2, with what is derived for resources. An unclaimed node has none. */
-  readonly loadResourceRoutes?: () => Promise<readonly ListedRoute[]>;
-}
-
-/** Like `createRouter`, with the lazy routes. */
-export function versionedRouter(
+/**
+ * Like `createRouter`, with the routes of resources and the second paths.
+ *
+ * @param loadResourceRoutes loads the whole table, with what is derived for resources. An unclaimed node has none
+ */
+export function apiRouter(
   routes: readonly ListedRoute[],
-  { loadResourceRoutes, loadV1Routes }: LazyRoutes,
+  loadResourceRoutes?: () => Promise<readonly ListedRoute[]>,
 ): FindRoute {
   const match = createRouter(routes);
-  const matchV1 = lazyRouter(loadV1Routes);
-  const matchResource = loadResourceRoutes && lazyRouter(loadResourceRoutes);
-  return (method, path, mayBeDryRun = false) => {
-    if (path.startsWith(V1)) return matchV1(method, path);
+  let loading: Promise<Router> | undefined;
+  const find: FindRoute = (method, path, mayBeDryRun = false) => {
     const found = match(method, path);
-    if (matchResource === undefined || !path.startsWith(V2) || found.kind === "none") return found;
-    const isFinal = found.kind === "route" && !mayBeDryRun && !mayBeOfResource(found.route);
-    return isFinal ? found : matchResource(method, path);
+    if (loadResourceRoutes === undefined || !path.startsWith(V2) || found.kind === "none") return found;
+    if (found.kind === "route" && !mayBeDryRun && !mayBeOfResource(found.route)) return found;
+    return (loading ??= loadResourceRoutes().then(createRouter)).then((matchAll) => matchAll(method, path));
   };
+  return (method, path, mayBeDryRun) => {
+    if (!path.startsWith(V1)) return find(method, path, mayBeDryRun);
+    const found = matchSecondPath(match, method, path);
+    // The procedure's own PATCH is not a merge patch: it replaces the labels as a whole, as a PUT should.
+    if (found.kind !== "route" || found.route.method === "PATCH") return found;
+    return find(method, successorOf(path), mayBeDryRun);
+  };
+}
+
+/** Matches a request for /api/v1. Other routes must not answer it, because their PUT would remove the fields that it leaves out. */
+function matchSecondPath(match: Router, sent: string, path: string): RouteMatch {
+  const successor = successorOf(path);
+  const merges = sent === "PUT" && match("PATCH", successor).kind === "route";
+  const method = successor === `${V2}pins/batch` ? "POST" : merges ? "PATCH" : sent;
+  const found = match(method, successor);
+  if (found.kind === "none") return found;
+  if (found.kind === "other-method") return { kind: "none", advice: `Use ${successor}` };
+  const request = `${sent === "HEAD" ? "GET" : sent} ${path.split("/", 4).join("/")}`;
+  if (secondPathOf(found.route)?.startsWith(request) === true) return found;
+  const warning = merges ? ". A PUT there would remove the fields that you leave out" : "";
+  return { kind: "none", advice: `Use ${method} ${successor}${warning}` };
 }
 
 /** Spares reads and commands, such as switching a device, from loading the routes of resources. */
@@ -108,11 +130,6 @@ function mayBeOfResource({ access, method, params, policy }: Route): boolean {
   if (method !== "POST") return method !== "GET";
   const creates = typeof access === "object" && access.verb === "create" && params === undefined;
   return creates && (policy?.changes === "configuration" || policy?.changes === "credentials");
-}
-
-function lazyRouter(load: () => Promise<readonly ListedRoute[]>): FindRoute {
-  let loading: Promise<ReturnType<typeof createRouter>> | undefined;
-  return async (method, path) => (await (loading ??= load().then(createRouter)))(method, path);
 }
 
 function emptyNode(): PathNode {

@@ -1,5 +1,4 @@
 import type { SecurityUseCases } from "@pi-controller/access";
-import { v1Path } from "@pi-controller/procedures/v1";
 import {
   loginRequestSchema,
   MeshError,
@@ -141,9 +140,8 @@ export function terminalLoginRoutes(terminalLogins: SecurityUseCases["terminalLo
   ];
 }
 
-const CALLBACK_PATH = "/api/v2/oidc/callback";
-/** The one that owners have registered with their providers. */
-const REDIRECT_PATH = v1Path(CALLBACK_PATH);
+/** The callback's second path, which owners register with their providers. */
+const REDIRECT_PATH = "/api/v1/oidc/callback";
 
 /**
  * Login through an OpenID provider. The browser follows redirects, so a failure leads back to the UI with the error code in the
@@ -178,7 +176,7 @@ export function oidcRoutes({
     }),
     route({
       method: "GET",
-      path: CALLBACK_PATH,
+      path: "/api/v2/oidc/callback",
       operationId: "completeOidcLogin",
       isInternal: true,
       tag: "session",

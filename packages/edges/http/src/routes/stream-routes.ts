@@ -76,7 +76,7 @@ function specsOf(definition: ProcedureDefinition): readonly StreamSpec[] {
 
 function routeOf(spec: StreamSpec, serve: ServeStream): Route {
   const { description, path, right, socketPath = path, summary } = spec;
-  const { operationId, tag } = routeNames(spec);
+  const { operationId, tag } = routeNames(spec.name);
   // Built on first use, to keep the peer's start short.
   let query: z.ZodObject | undefined;
   return {
@@ -87,7 +87,6 @@ function routeOf(spec: StreamSpec, serve: ServeStream): Route {
     summary,
     description,
     access: right,
-    isDerived: true,
     errors: ["NOT_FOUND"],
     get query() {
       const lastEventId = z

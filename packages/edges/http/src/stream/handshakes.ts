@@ -2,7 +2,6 @@ import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import type { Endpoint, Gateway } from "@pi-controller/access";
 import { accessOf } from "@pi-controller/procedures";
-import { V1 } from "@pi-controller/procedures/v1";
 import type { Logger, Random } from "@pi-controller/runtime";
 import { MeshError, statusOfCode } from "@pi-controller/schema";
 import { type Caller, refuseOtherSites } from "../access/caller.ts";
@@ -11,6 +10,7 @@ import { rightText } from "../access/route-access.ts";
 import { answerOnSocket, correlationIdOf, loggedProblem } from "../http/problem.ts";
 import type { RequestFilter } from "../http/request-filter.ts";
 import { parseTarget } from "../routes/router.ts";
+import { successorOf, V1 } from "../routes/second-paths.ts";
 import type { Handshake, StreamSockets, StreamSource } from "./stream-sockets.ts";
 
 interface Components extends IdentifyComponents {
@@ -40,9 +40,7 @@ async function admit(components: Components, handshake: Handshake, correlationId
   const { request } = handshake;
   const { gateway, isStopping, requestFilter, streams } = components;
   const { path, query } = parseTarget(request.url ?? "");
-  const source = path.startsWith(V1)
-    ? (await import("../v1/streams.ts")).v1Source(streams.sources, path)
-    : streams.sources.find((each) => each.path === path);
+  const source = streams.sources.find((each) => each.path === path);
   const refuseWhileStopping = () => {
     if (isStopping()) throw new MeshError("UNAVAILABLE", "The node is shutting down");
   };
@@ -54,7 +52,7 @@ async function admit(components: Components, handshake: Handshake, correlationId
     // Browsers always send `Origin` here, whereas `Sec-Fetch-Site` may treat `ws:` and `https:` as different sites.
     if (request.headers.origin === undefined) refuseOtherSites(request.headers);
     isOurPage = true;
-    if (source === undefined) throw new MeshError("NOT_FOUND", `WebSocket ${path} not found`);
+    if (source === undefined) throw unknownSocket(path, streams.sources);
     const endpoint = endpointOf(source);
     await requestFilter.run(async () => {
       caller = await identify(components, request, correlationId, endpoint);
@@ -71,6 +69,14 @@ async function admit(components: Components, handshake: Handshake, correlationId
   const { principal } = caller;
   const objection = () => principal && gateway.objection(principal, accessOf(source.access, {}));
   streams.accept(handshake, source, { query, caller }, objection);
+}
+
+function unknownSocket(path: string, sources: readonly StreamSource[]): MeshError {
+  const successor = path.startsWith(V1) && sources.find((each) => each.path === successorOf(path));
+  return new MeshError(
+    "NOT_FOUND",
+    `WebSocket ${path} not found${successor ? `. Use ${successor.path}` : ""}`,
+  );
 }
 
 function endpointOf({ access }: StreamSource): Endpoint {

@@ -117,7 +117,6 @@ export function streamSockets({ sources, names, clock, logger }: Components, opt
     take(source.takesRequests === true ? twoWay : oneWay, handshake, (socket, address) => {
       const streamSocket = new StreamSocket({ socket, clock, logger }, { heartbeatMs, objection });
       socket.once("close", add(streamSocket, { path: source.path, address }));
-      // In /api/v1 too, because the SDK tries the other version after a failure.
       names.resolve(source, "query", request.query, request.caller);
       streamSocket.start(source.open(streamSocket, request));
     });

@@ -39,9 +39,6 @@ export const standIns: readonly Definition[] = definitions.map((definition) => {
   };
 });
 
-/** Has what the adapters of /api/v1 read of a list, a device, a role, a token and a channel. */
-const ANSWER = { items: [], settings: {}, rules: [], scope: null, topics: [] };
-
 export interface CatalogApi {
   readonly url: string;
   readonly gateway: Gateway;
@@ -57,7 +54,7 @@ export async function startCatalogApi(served: readonly Definition[] = standIns):
   const handled: string[] = [];
   async function handle({ name }: Definition): Promise<object> {
     handled.push(name);
-    return ANSWER;
+    return {};
   }
   const noChanges = async () => ({ cursor: "0", changes: [], coalesced: 0 });
   const procedures = localDispatcher();

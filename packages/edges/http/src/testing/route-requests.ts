@@ -13,7 +13,7 @@ const confirmation = { password: PASSWORD };
 const sessionId = "00000000-0000-4000-8000-000000000000";
 const rules = [{ verbs: ["get"], resources: ["nodes"] }];
 
-/** A valid request for each route that has no procedure, and for the released procedures that the tests of the edge use. */
+/** A valid request for each route that has no procedure, and for the procedures that the tests of the edge use. */
 export const routeRequests: Readonly<Record<string, RouteRequest>> = {
   "GET /api/v2/nodes": { path: "/api/v2/nodes" },
   "POST /api/v2/nodes": { path: "/api/v2/nodes", body: { address: "10.0.0.7" } },

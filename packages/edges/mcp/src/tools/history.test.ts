@@ -18,16 +18,3 @@ it("tells a family member a device's changes, and when it was coldest", async ()
     changes: [{ text: "Failed", seconds: 30 }],
   });
 });
-
-it("gives the readings of a device whose node is too old to record changes", async () => {
-  const { connect, standIn } = await startEdge();
-  const channel = { name: "count", type: "total", unit: "L", decimals: 0 } as const;
-  const channels = [{ ...channel, increase: [4, 2] }];
-  standIn(getDeviceHistory, () => ({ node: "a", since: at(0), until: at(2), stepSeconds: 3_600, channels }));
-  const { call } = await connect({ rules: familyRules(["water"]) });
-  expect((await call("read_device_history", { name: "water" })).data).toMatchObject({
-    readings: { channels: [{ total: "6 L" }] },
-    changes: [],
-    problem: expect.stringContaining("older version"),
-  });
-});

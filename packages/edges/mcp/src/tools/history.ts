@@ -1,6 +1,5 @@
 import { formatValue } from "@pi-controller/devices/contract";
 import {
-  type Changes,
   type ChannelHistory,
   type Extreme,
   extremesOf,
@@ -8,7 +7,6 @@ import {
   type History,
   listDeviceChanges,
 } from "@pi-controller/history/contract";
-import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import { tool } from "../tool.ts";
 
@@ -29,9 +27,7 @@ export const readDeviceHistory = tool({
   needs: [listDeviceChanges, getDeviceHistory],
   async read(query, mesh) {
     const history = await mesh.call(getDeviceHistory, query);
-    const { items, nextCursor, problem } = await mesh
-      .call(listDeviceChanges, { ...query, limit: CHANGES })
-      .catch(withoutChanges);
+    const { items, nextCursor, problem } = await mesh.call(listDeviceChanges, { ...query, limit: CHANGES });
     return {
       timeZone: history.timeZone,
       problem: problem ?? history.problem,
@@ -45,13 +41,6 @@ export const readDeviceHistory = tool({
     };
   },
 });
-
-/** A node of 0.1.0 has readings, but no list of changes. @throws any other error */
-function withoutChanges(error: unknown): Pick<Changes, "items" | "nextCursor" | "problem"> {
-  if (!(error instanceof MeshError) || error.code !== "UNIMPLEMENTED") throw error;
-  const problem = "The device's node runs an older version, which records readings but no changes.";
-  return { items: [], nextCursor: null, problem };
-}
 
 function readingsOf(history: History, channel: ChannelHistory): object[] {
   const { decimals, displayName, name, type, unit } = channel;

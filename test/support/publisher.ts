@@ -48,7 +48,7 @@ export function originOf(address: string, { chain, publicKey }: CertifiedKey): R
 }
 
 export interface SignedDescriptionOptions extends Omit<DescriptionOptions, "keyListCount"> {
-  /** Without a chain, the publisher has no root, as with the scripts of 0.2.0. */
+  /** Without a chain, the publisher has no root. */
   readonly key: SigningKey & { readonly chain?: KeyChain };
   readonly formerKeys?: readonly SigningKey[];
 }

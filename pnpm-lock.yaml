@@ -329,6 +329,9 @@ importers:
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../core/procedures
+      '@pi-controller/runtime':
+        specifier: workspace:*
+        version: link:../core/runtime
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../core/schema
@@ -824,18 +827,9 @@ importers:
       '@pi-controller/access':
         specifier: workspace:*
         version: link:../../core/access
-      '@pi-controller/alerts':
-        specifier: workspace:*
-        version: link:../../features/alerts
       '@pi-controller/catalog':
         specifier: workspace:*
         version: link:../../catalog
-      '@pi-controller/device-model':
-        specifier: workspace:*
-        version: link:../../core/device-model
-      '@pi-controller/devices':
-        specifier: workspace:*
-        version: link:../../features/devices
       '@pi-controller/feature':
         specifier: workspace:*
         version: link:../../core/feature
@@ -851,9 +845,6 @@ importers:
       '@pi-controller/roster':
         specifier: workspace:*
         version: link:../../core/roster
-      '@pi-controller/rules':
-        specifier: workspace:*
-        version: link:../../features/rules
       '@pi-controller/runtime':
         specifier: workspace:*
         version: link:../../core/runtime
@@ -879,6 +870,9 @@ importers:
       '@pi-controller/client':
         specifier: workspace:*
         version: link:../../client
+      '@pi-controller/devices':
+        specifier: workspace:*
+        version: link:../../features/devices
       '@pi-controller/nodes':
         specifier: workspace:*
         version: link:../../features/nodes
@@ -2530,6 +2524,9 @@ importers:
       '@preact/signals':
         specifier: 2.11.4
         version: 2.11.4(preact@11.2.0)
+      '@scure/base':
+        specifier: 2.4.0
+        version: 2.4.0
       '@xterm/addon-fit':
         specifier: 0.11.0
         version: 0.11.0

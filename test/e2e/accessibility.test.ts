@@ -14,7 +14,7 @@ const PAGES = [
   "alerts",
   "home-assistant",
   "nodes",
-  "upgrades",
+  "updates",
   "events",
   "logs?search=Traceback&since=15m",
   "logs/forwarding",

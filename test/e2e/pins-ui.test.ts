@@ -1,4 +1,6 @@
 // Features: pins
+
+import { meshMethods } from "@pi-controller/client/procedures";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
@@ -350,7 +352,7 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
   it("shows a monitor everything, but offers no actions that would be denied", async () => {
     const ann = { userName: "ann", password: "ann waters seven violet ferns" };
     const { password } = first.access;
-    await clientOf(first).users.create(
+    await meshMethods(clientOf(first)).users.create(
       { name: ann.userName, roles: ["monitor"], newPassword: ann.password, password },
       { timeoutMs: 60_000 },
     );

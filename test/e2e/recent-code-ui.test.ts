@@ -96,7 +96,7 @@ describe.skipIf(lacksTools)("a page whose last code is not recent", () => {
       version: "9.0.0",
       processor: process.arch,
     });
-    await page.goto(`${peer.url}/upgrades`);
+    await page.goto(`${peer.url}/updates`);
     await press("Upload a package");
     await page.getByRole("dialog").getByLabel("Files").setInputFiles(path);
     await press("Upload");

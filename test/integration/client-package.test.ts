@@ -64,12 +64,6 @@ async function wrong(read: typeof readAppFolder) {
     else data.seconds.toFixed();
   }
 }
-async function forRelease030() {
-  const [roles, token] = [await mesh.roles.list(), (await mesh.apiTokens.list()).items[0]];
-  const holders = [...roles.items, ...(await client.roles.list()), (await client.session.status()).principal!];
-  const rules = holders.flatMap(({ rules, laterRules = [], extraRules = [] }) => [...rules, ...laterRules, ...extraRules]);
-  client.events.stream({ onEvent: ({ data }) => console.log(data["anything"], rules, token.laterScope, token.extraScope) });
-}
 type Callable<Method> = [Method] extends [never] ? "has no type" : 0 extends 1 & Method ? "takes anything" : Method;
 const kindOf = <Method extends (...input: never) => Promise<unknown> | AsyncIterable<unknown>>(method: Method & NoInfer<Callable<Method>>) => typeof method;
 console.log(typeof client.nodes.list, typeof wrong, ...new Set([${methods.map((method) => `kindOf(${method})`).join(", ")}]));

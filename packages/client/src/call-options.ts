@@ -14,10 +14,7 @@ export interface ChangeOptions extends CallOptions {
 }
 
 export interface DryRunOption {
-  /**
-   * Only checks a change, and returns a preview or null. It never runs: one that cannot be tried fails with INVALID_ARGUMENT, or
-   * with UNIMPLEMENTED on a node up to release 0.3.0.
-   */
+  /** Only checks a change, and returns a preview or null. It never runs: one that cannot be tried fails with INVALID_ARGUMENT. */
   readonly dryRun: boolean;
 }
 

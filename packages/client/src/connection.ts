@@ -1,4 +1,3 @@
-import { v1Path } from "@pi-controller/procedures/v1";
 import type { pinEventStreamMessageSchema } from "@pi-controller/schema";
 import type * as z from "zod";
 import { authorizationOf, type ClientCredentials } from "./credentials.ts";
@@ -33,11 +32,6 @@ export interface ClientOptions {
   readonly retryMaximumMs?: number;
   /** Without it, a change that needs a code of the second factor fails with PERMISSION_DENIED. */
   readonly onCodeNeeded?: CodePrompt;
-  /**
-   * By default, the client uses `/api/v2`, and falls back to `/api/v1` on an older node. A page cannot do that across origins, so it
-   * sets 1 if the node may be older.
-   */
-  readonly apiVersion?: 1 | 2;
   readonly clock?: ClientClock;
   readonly random?: ClientRandom;
 }
@@ -60,13 +54,7 @@ export function connectionTo(options: ClientOptions) {
       clock,
       onCodeNeeded: options.onCodeNeeded,
     },
-    {
-      baseUrl: new URL(options.baseUrl),
-      timeoutMs,
-      passwordTimeoutMs,
-      credentials: options.credentials,
-      apiVersion: options.apiVersion,
-    },
+    { baseUrl: new URL(options.baseUrl), timeoutMs, passwordTimeoutMs, credentials: options.credentials },
   );
   const procedures = procedureCalls(http);
   const sockets = (): SocketComponents => ({
@@ -75,7 +63,7 @@ export function connectionTo(options: ClientOptions) {
     random: options.random ?? hostRandom,
   });
   const linkTo = (path: string): SocketLink => ({
-    url: (query, isFallback) => http.url({ path: http.isOnV1 || isFallback ? v1Path(path) : path, query }),
+    url: (query) => http.url({ path, query }),
     authorization: () => authorizationOf(options.credentials),
     timing: {
       connectTimeoutMs: timeoutMs,

@@ -4,7 +4,6 @@ import type { EventStreamOptions } from "./event-stream.ts";
 import { loginClient } from "./login-client.ts";
 
 export { errorOfAnswer } from "./problem.ts";
-export type { ReleasedSessionStatus } from "./released-types.ts";
 
 /** A subset of `Client`. */
 export type CoreClient = ReturnType<typeof createCoreClient>;

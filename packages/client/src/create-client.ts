@@ -3,12 +3,13 @@ import * as contract from "@pi-controller/nodes/contract";
 import { openPinChannel, watchPins } from "@pi-controller/pins/contract";
 import type { SendRelayRequest } from "@pi-controller/procedures/relay";
 import {
+  type AuditQuery,
   type EventQuery,
   healthSchema,
   type NodeId,
   pinEventStreamMessageSchema,
 } from "@pi-controller/schema";
-import { enrolmentClient, peopleClient, sessionClient } from "./access-client.ts";
+import { sessionClient } from "./access-client.ts";
 import type { CallOptions } from "./call-options.ts";
 import { Channel } from "./channel.ts";
 import { type ClientOptions, connectionTo, openSoon } from "./connection.ts";
@@ -18,6 +19,9 @@ import { gpioClient } from "./gpio-client.ts";
 import { nodesClient } from "./nodes-client.ts";
 import { operationsClient } from "./operations-client.ts";
 import { type PinChannel, type PinChannelOptions, pinChannel } from "./pin-channel.ts";
+
+/** The query of `GET /api/v2/audit`. */
+export type AuditListQuery = Partial<AuditQuery>;
 
 /** The query of `GET /api/v2/events`. */
 export type EventListQuery = Partial<EventQuery>;
@@ -62,8 +66,6 @@ export function createClient(options: ClientOptions) {
 
   return {
     ...sessionClient(http, procedures),
-    ...peopleClient(procedures),
-    ...enrolmentClient(http, procedures),
     call,
     /** Like `call`, and also returns the revision, which a later change takes as `ifMatch`. */
     callWithRevision,

@@ -1,3 +1,4 @@
+import { revokeApiToken } from "@pi-controller/access/contract";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import type { ClientOptions } from "./connection.ts";
 import { type Client, createClient } from "./create-client.ts";
@@ -34,7 +35,7 @@ describe("a change that needs a code", () => {
     const fetch = async () =>
       left-- > 0 ? Response.json(refusal, { status: 403 }) : new Response(null, { status: 204 });
     const client = createClient({ baseUrl: "http://127.0.0.1", fetch, onCodeNeeded });
-    return () => client.apiTokens.revoke("token", { password: "secret" });
+    return () => client.call(revokeApiToken, { id: "token", password: "secret" });
   }
 
   it("shares one prompt with others that are refused at the same time", async () => {
@@ -65,7 +66,12 @@ describe("the timeout", () => {
 
   it.each<[string, number, Send, Partial<ClientOptions>]>([
     ["a login", 90_000, logIn, {}],
-    ["a confirmed change", 90_000, ({ apiTokens }) => apiTokens.revoke("token", { password: "secret" }), {}],
+    [
+      "a confirmed change",
+      90_000,
+      ({ call }) => call(revokeApiToken, { id: "token", password: "secret" }),
+      {},
+    ],
     [
       "a first password",
       90_000,

@@ -3,8 +3,7 @@ import {
   type OutgoingRelayRequest,
   type ReceivedRelayResponse,
 } from "@pi-controller/procedures/relay";
-import { EVENT_STREAM, type HttpMethod, JSON_LINES } from "@pi-controller/procedures/route";
-import { V2 } from "@pi-controller/procedures/v1";
+import { type HttpMethod, JSON_LINES } from "@pi-controller/procedures/route";
 import {
   fieldError,
   fieldProblems,
@@ -18,7 +17,6 @@ import type { CallOptions, DryRunOption } from "./call-options.ts";
 import { authorizationOf, type ClientCredentials } from "./credentials.ts";
 import type { ClientFetch, ClientRequest, ClientResponse } from "./fetch-types.ts";
 import { jsonLines } from "./json-lines.ts";
-import { lacksV2, v1Request, withWholeRights } from "./older-nodes.ts";
 import { parseAnswer } from "./open-answers.ts";
 import { errorOfAnswer } from "./problem.ts";
 import { RequestTimeout } from "./request-timeout.ts";
@@ -40,8 +38,6 @@ export interface HttpRequest {
   readonly accept?: string | undefined;
   /** Statuses besides 2xx that do not count as errors. */
   readonly alsoAccept?: readonly number[];
-  /** It would mean something else in /api/v1, and is never sent there. */
-  readonly needsV2?: boolean;
 }
 
 /** A request whose method and headers the caller has chosen. */
@@ -92,7 +88,6 @@ interface HttpOptions {
   /** Replaces `timeoutMs` for a request that carries a password. */
   readonly passwordTimeoutMs?: number;
   readonly credentials: ClientCredentials | undefined;
-  readonly apiVersion?: 1 | 2 | undefined;
 }
 
 /** Sends requests to one peer's API, and turns every failure into a MeshError. */
@@ -101,17 +96,10 @@ export class HttpConnection {
   readonly #options: HttpOptions;
   /** Changes that are refused together share one prompt, because a code works only once. */
   #prompt: Promise<unknown> | undefined;
-  #isOnV1: boolean;
 
   constructor(components: HttpComponents, options: HttpOptions) {
     this.#components = components;
     this.#options = options;
-    this.#isOnV1 = options.apiVersion === 1;
-  }
-
-  /** True once a node has lacked /api/v2. It stays so, because every node serves /api/v1. */
-  get isOnV1(): boolean {
-    return this.#isOnV1;
   }
 
   /**
@@ -148,8 +136,7 @@ export class HttpConnection {
   ): Promise<HttpAnswer<z.infer<Schema>>> {
     const readAll = async (response: ClientResponse) => ({ response, text: await response.text() });
     const { response, text } = await this.#exchange(request, call, readAll);
-    const sent = response.ok && request.accept !== undefined ? text : parseJson(text || "null");
-    const body = this.#isOnV1 ? withWholeRights(sent) : sent;
+    const body = response.ok && request.accept !== undefined ? text : parseJson(text || "null");
     if (!response.ok && !request.alsoAccept?.includes(response.status)) throw errorOf(response, body);
     const hasNoPreview = call.dryRun && response.status === 204;
     const parsed = hasNoPreview ? undefined : schema && parseAnswer(schema, body);
@@ -261,7 +248,16 @@ export class HttpConnection {
     const timeout = new RequestTimeout(clock, timeoutMs, signal);
     timeout.start();
     try {
-      return await consume(await this.#respond(sent, authorization, timeout.signal), timeout);
+      const response = await this.#components.fetch(this.url(sent), {
+        method: sent.method,
+        headers: headersOf(sent, authorization),
+        body: sent.file ?? (sent.body === undefined ? null : JSON.stringify(sent.body)),
+        signal: timeout.signal,
+        cache: "no-store",
+        credentials: "same-origin",
+        redirect: sent.redirect ?? "error",
+      });
+      return await consume(response, timeout);
     } catch (error) {
       if (error instanceof MeshError) throw error;
       throw timeout.errorOf(error, `The peer at ${baseUrl.host} cannot be reached`);
@@ -269,41 +265,13 @@ export class HttpConnection {
       timeout.stop();
     }
   }
-
-  /** Sends a request in the newest version of the API that the node serves. */
-  async #respond(
-    request: AnyRequest,
-    authorization: string | undefined,
-    signal: AbortSignal,
-  ): Promise<ClientResponse> {
-    const send = (sent: AnyRequest) =>
-      this.#components.fetch(this.url(sent), {
-        method: sent.method,
-        headers: headersOf(sent, authorization),
-        body: sent.file ?? (sent.body === undefined ? null : JSON.stringify(sent.body)),
-        signal,
-        cache: "no-store",
-        credentials: "same-origin",
-        redirect: sent.redirect ?? "error",
-      });
-    const { needsV2 = request.accept === EVENT_STREAM } = request;
-    if (this.#isOnV1 && !needsV2) return send(v1Request(request));
-    const response = await send(request);
-    if (!lacksV2(request.path, response)) return response;
-    await response.text();
-    if (needsV2) throw new MeshError("UNIMPLEMENTED", "Upgrade this node first", { reason: "NODE_TOO_OLD" });
-    const fromV1 = await send(v1Request(request));
-    // The same refusal may mean that a proxy has removed the header.
-    this.#isOnV1 ||= fromV1.status !== response.status;
-    return fromV1;
-  }
 }
 
-/** Only /api/v2 refuses a dry run that it cannot make. A function, or an older node, would make the change. */
+/** Only the API refuses a dry run that it cannot make. A function would make the change. */
 function asDryRun(request: AnyRequest): AnyRequest {
-  if (!request.path.startsWith(V2) || request.redirect === "manual")
+  if (!request.path.startsWith("/api/v2/") || request.redirect === "manual")
     throw fieldError("Invalid option: dryRun", "dryRun", "is not supported by this request");
-  return { ...request, needsV2: true, query: { ...request.query, dryRun: true } };
+  return { ...request, query: { ...request.query, dryRun: true } };
 }
 
 function unexpectedResponse({ method, path }: HttpRequest, problem: string): MeshError {

@@ -6,16 +6,10 @@ export type {
   ObjectReference,
 } from "@pi-controller/deployments/calls-client";
 export { type ErrorCode, MeshError } from "@pi-controller/schema";
-export type {
-  AuditListQuery,
-  EnrolmentClient,
-  OwnOrAll,
-  PeopleClient,
-  SessionClient,
-} from "./access-client.ts";
+export type { SessionClient } from "./access-client.ts";
 export type { CallOptions, ChangeOptions, DryRunOption, ProcedureOptions } from "./call-options.ts";
 export type { ClientOptions } from "./connection.ts";
-export { type Client, createClient, type EventListQuery } from "./create-client.ts";
+export { type AuditListQuery, type Client, createClient, type EventListQuery } from "./create-client.ts";
 export type { ClientCredentials } from "./credentials.ts";
 export type { EventFilter, EventStream, EventStreamOptions } from "./event-stream.ts";
 export type { MeshEvent } from "./event-types.ts";

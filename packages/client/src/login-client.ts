@@ -6,7 +6,6 @@ import {
 } from "@pi-controller/schema";
 import type { CallOptions } from "./call-options.ts";
 import type { HttpConnection } from "./http.ts";
-import type { ReleasedSessionStatus } from "./released-types.ts";
 
 const SESSION = "/api/v2/session";
 
@@ -26,12 +25,12 @@ export function loginClient(http: HttpConnection, schema?: () => typeof sessionS
     async logout(options?: CallOptions): Promise<void> {
       await http.read({ method: "DELETE", path: SESSION }, undefined, options);
     },
-    /** Where to send the browser for a login through an OpenID provider. Every release serves it. */
-    oidcLoginUrl: http.url({ path: "/api/v1/oidc/login" }).href,
+    /** Where to send the browser for a login through an OpenID provider. */
+    oidcLoginUrl: http.url({ path: "/api/v2/oidc/login" }).href,
   };
 }
 
-function fromNode(status: SessionStatus): ReleasedSessionStatus {
+function fromNode(status: SessionStatus): SessionStatus {
   // This is a page's first request, so it is the one that finds another program at the address.
   if (status?.principal === undefined)
     throw new MeshError("INTERNAL", "The response is not from a Pi-Controller node");

@@ -24,8 +24,7 @@ export function errorOfAnswer(status: number, body: unknown, retryAfter: string 
   if (!isProblem(body)) {
     return new MeshError(codeFor(status), `The peer responded with status ${status}`, retry);
   }
-  // Nodes up to 0.3.0 send no reason.
-  const { code, detail, correlationId, fields, manual, reason = code } = body;
+  const { code, detail, correlationId, fields, manual, reason } = body;
   return new MeshError(code, detail, {
     ...retry,
     reason,
@@ -36,7 +35,7 @@ export function errorOfAnswer(status: number, body: unknown, retryAfter: string 
 }
 
 /** Checks the fields that are used, without `problemSchema`, which would load zod. */
-function isProblem(body: unknown): body is Omit<Problem, "reason"> & Partial<Pick<Problem, "reason">> {
+function isProblem(body: unknown): body is Problem {
   const {
     code,
     correlationId,

@@ -89,11 +89,7 @@ export function procedureCalls(http: HttpConnection): ProcedureCalls {
   };
   return {
     callWithResponse,
-    call: (definition, input, options) =>
-      callWithResponse(definition, input, options).then(
-        ({ body }) => body,
-        (error: unknown) => emptyListOr(error, definition.name) as never,
-      ),
+    call: async (definition, input, options) => (await callWithResponse(definition, input, options)).body,
     stream(definition, given, { idempotencyKey, ...options } = {}) {
       const { input, ...dryRun } = splitDryRun(definition, given);
       return http.stream({ ...requestOf(definition, input), idempotencyKey }, { ...options, ...dryRun });
@@ -121,19 +117,7 @@ export function procedureCalls(http: HttpConnection): ProcedureCalls {
   };
 }
 
-/** The SDK and `pictl` were released with an empty list for these filters, where /api/v2 refuses an unknown name. @throws any other error */
-function emptyListOr(error: unknown, procedure: string): object {
-  const isUnknown = error instanceof MeshError && error.details.reason === "UNKNOWN_NAME";
-  const filter = isUnknown ? `${procedure} ${error.details.fields?.[0]?.field}` : undefined;
-  if (filter === "rules.list device") return { items: [] };
-  if (filter === "events.list cluster") return { items: [], nextCursor: null };
-  throw error;
-}
-
-/**
- * Some procedures have `dryRun` in their input, so people put it there for the others too, where an older node may ignore it. It
- * becomes the option then.
- */
+/** Some procedures have `dryRun` in their input, so people put it there for the others too. It becomes the option then. */
 function splitDryRun(route: Route, given: Fields): { readonly input: Fields; readonly dryRun?: true } {
   const { dryRun, ...input } = given;
   if (dryRun === undefined) return { input };
@@ -153,7 +137,6 @@ function requestOf({ name, http }: Route, input: Fields): HttpRequest {
     query: { ...part(true), ...(method === "PATCH" && !isOfResource && { [SHALLOW]: true }) },
     ...(hasBody(method) && { body: part(false) }),
     accept: mediaType,
-    ...(isOfResource && { needsV2: true }),
   };
 }
 

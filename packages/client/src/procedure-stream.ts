@@ -1,9 +1,7 @@
 import type { Batch, Poll } from "@pi-controller/procedures/contract";
 import type { Route } from "@pi-controller/procedures/route";
-import { V2 } from "@pi-controller/procedures/v1";
 import type { NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
-import { v1StreamQueries } from "./older-nodes.ts";
 import { parseAnswer } from "./open-answers.ts";
 import {
   messageOf,
@@ -68,29 +66,13 @@ export function procedureStream<Input extends z.ZodObject, Change>(
   options: ProcedureStreamHandlers<Change> & SocketLink,
 ): ReconnectingSocket<LiveStream> {
   const { onChanges, onInterruption, ...link } = options;
-  const optIns = v1StreamQueries(definition.name);
-  let refusals = 0;
-  let optIn: (typeof optIns)[number] | undefined;
   const socket = new ReconnectingSocket<LiveStream>(components, {
     ...link,
     query: () => query as Record<string, string | number | undefined>,
-    url(given, isFallback) {
-      // A program that opts in by itself was written for /api/v1.
-      const optsIn = Object.keys(optIns[0] ?? {}).some((name) => given[name] !== undefined);
-      optIn = optsIn || link.url({}, isFallback).pathname.includes(V2) ? undefined : optIns[refusals];
-      return link.url({ ...given, ...optIn }, isFallback || optsIn);
-    },
-    triesAgainAfter({ code }) {
-      if (optIn === undefined || code !== "INVALID_ARGUMENT") return false;
-      refusals++;
-      return true;
-    },
     onMessage(data) {
       const message = messageOf<StreamMessage<Change>>(data);
       switch (message?.kind) {
         case "hello":
-          // The peer may have been upgraded by the next connection.
-          refusals = 0;
           return socket.markLive({ state: "live", node: message.node });
         case "changes": {
           // A message is a batch without its cursor, which stays at the peer.

@@ -11,8 +11,7 @@ import type { MeshEvent, MeshEventPage } from "./event-types.ts";
 import { type ResourceMethods, resources } from "./generated/resources.ts";
 import type { Download } from "./http.ts";
 import type { ProcedureClient } from "./procedure-client.ts";
-import type { StreamDefinition, StreamQuery } from "./procedure-stream.ts";
-import type { Released } from "./released-types.ts";
+import type { StreamQuery } from "./procedure-stream.ts";
 import { type Call, type Change, caller, resourceMethods } from "./resource-methods.ts";
 import { type WatchedRoute, type WatchOptions, watch } from "./watch.ts";
 
@@ -86,10 +85,8 @@ function watcherOf(client: ProcedureClient, route: WatchedRoute) {
 function methodOf(client: ProcedureClient, definition: Definition) {
   type Input = z.input<z.ZodObject>;
   const { download, upload } = client;
-  if ("yields" in definition) {
-    const stream = definition as StreamDefinition<z.ZodObject, unknown>;
-    return watcherOf(client, { name: stream.name, path: stream.http?.path ?? "", definition: stream });
-  }
+  if ("yields" in definition)
+    return watcherOf(client, { name: definition.name, path: definition.http?.path ?? "" });
   if ("maxBytes" in definition) {
     return (input: Input, file: Blob, options?: CallOptions) => upload(definition, input, file, options);
   }
@@ -124,8 +121,5 @@ type Method<Each> =
       : Each extends ProcedureDefinition<infer Input, infer Output> & Named<infer Name>
         ? Each extends { readonly yields: true }
           ? Watch<StreamQuery<Input>, z.output<Output>>
-          : Change<
-              z.input<Input>,
-              Name extends "events.list" ? MeshEventPage : Released<Name, z.output<Output>>
-            >
+          : Change<z.input<Input>, Name extends "events.list" ? MeshEventPage : z.output<Output>>
         : never;

@@ -1,3 +1,4 @@
+import { backoffMs } from "@pi-controller/runtime/backoff";
 import { MeshError, parseJson } from "@pi-controller/schema";
 import { type AnswerSchema, parseAnswer } from "./open-answers.ts";
 import { errorOfClose } from "./problem.ts";
@@ -19,8 +20,7 @@ interface SocketTiming {
 
 export interface SocketLink {
   readonly timing: SocketTiming;
-  /** @param isFallback asks for the URL that a node without /api/v2 serves */
-  readonly url: (query: Readonly<Record<string, string | number | undefined>>, isFallback: boolean) => URL;
+  readonly url: (query: Readonly<Record<string, string | number | undefined>>) => URL;
   /** Value of the `Authorization` header; undefined when there is none to send. */
   readonly authorization: () => string | undefined | Promise<string>;
 }
@@ -30,15 +30,11 @@ interface Options<Live> extends SocketLink {
   readonly query: () => Readonly<Record<string, string | number | undefined>>;
   /** The connection counts as dead after this much silence. The peer sends something every 15 s. */
   readonly deadAfterMs?: number | undefined;
-  /** Called when the peer refuses the stream for good. @returns true to connect again at once, with another query */
-  readonly triesAgainAfter?: (error: MeshError) => boolean;
   readonly onMessage: (data: unknown) => void;
   readonly onStatus?: ((status: LinkStatus<Live>) => void) | undefined;
 }
 
 const DEAD_AFTER_MS = 40_000;
-/** The close code for a lost connection (RFC 6455 section 7.4.1). */
-export const ABNORMAL_CLOSURE = 1006;
 
 /** A WebSocket that reconnects with backoff and jitter, until it is closed or permanently refused. */
 export class ReconnectingSocket<Live extends { readonly state: "live" }> {
@@ -48,9 +44,6 @@ export class ReconnectingSocket<Live extends { readonly state: "live" }> {
   #timer: { cancel(): void } | undefined;
   #status: LinkStatus<Live> = { state: "connecting", attempt: 1 };
   #failures = 0;
-  /** A WebSocket hides why its handshake failed, so each failure switches between the API's versions. */
-  #isFallback = false;
-  #isFirstAttempt = true;
 
   constructor(components: SocketComponents, options: Options<Live>) {
     this.#components = components;
@@ -81,7 +74,6 @@ export class ReconnectingSocket<Live extends { readonly state: "live" }> {
 
   markLive(status: Live): void {
     this.#failures = 0;
-    this.#isFirstAttempt = false;
     this.#report(status);
   }
 
@@ -105,7 +97,7 @@ export class ReconnectingSocket<Live extends { readonly state: "live" }> {
   }
 
   #connectAs(authorization: string | undefined): void {
-    const url = this.#options.url(this.#options.query(), this.#isFallback);
+    const url = this.#options.url(this.#options.query());
     url.protocol = url.protocol === "https:" ? "wss:" : "ws:";
     const socket = this.#newSocket(url, authorization);
     if (socket === undefined) return;
@@ -151,17 +143,7 @@ export class ReconnectingSocket<Live extends { readonly state: "live" }> {
 
   #closed(closeCode: number, reason: string): void {
     const { error, permanent } = errorOfClose(closeCode, reason);
-    const isUnanswered = closeCode === ABNORMAL_CLOSURE && this.#status.state === "connecting";
-    if (isUnanswered) this.#isFallback = !this.#isFallback;
-    // An older node must not look like an outage.
-    const triesAgain = permanent
-      ? this.#options.triesAgainAfter?.(error)
-      : isUnanswered && this.#isFirstAttempt;
-    this.#isFirstAttempt = false;
-    if (triesAgain === true) {
-      this.#abandonSocket();
-      this.#connect();
-    } else if (permanent) this.#end(error);
+    if (permanent) this.#end(error);
     else this.#lost(error);
   }
 
@@ -169,7 +151,7 @@ export class ReconnectingSocket<Live extends { readonly state: "live" }> {
     this.#abandonSocket();
     this.#failures += 1;
     const { retryInitialMs, retryMaximumMs } = this.#options.timing;
-    const waitMs = Math.min(retryInitialMs * 2 ** Math.min(this.#failures - 1, 20), retryMaximumMs);
+    const waitMs = backoffMs(this.#failures, { initialMs: retryInitialMs, maximumMs: retryMaximumMs });
     // Jitter keeps many clients from reconnecting at the same moment.
     const retryInMs = Math.round(waitMs * (0.5 + this.#components.random.next() / 2));
     this.#timer = this.#components.clock.setTimer(() => this.#connect(), retryInMs);

@@ -5,32 +5,19 @@ import { meshMethods } from "./procedures.ts";
 const changes = (id: string, ...items: unknown[]) =>
   `data: ${JSON.stringify({ kind: "changes", changes: items, coalesced: 0 })}\nid: ${id}\n\n`;
 
-/** Says hello, and then loses the connection. */
-class BriefSocket extends EventTarget {
-  constructor() {
-    super();
-    const hello = Object.assign(new Event("message"), { data: '{"kind":"hello","node":"pi"}' });
-    const loss = Object.assign(new Event("close"), { code: 1006, reason: "" });
-    for (const event of [hello, loss]) queueMicrotask(() => this.dispatchEvent(event));
-  }
-  close() {}
-}
-
 /** A peer that gives these answers in turn. A text is a stream that arrives byte by byte, and then ends. */
-function meshAnswering(...answers: (string | Response | Error)[]) {
+function meshAnswering(...answers: (string | Error)[]) {
   vi.useFakeTimers();
   vi.setTimerTickMode("nextTimerAsync");
   onTestFinished(() => void vi.useRealTimers());
   const queries: string[] = [];
   const client = createClient({
     baseUrl: "http://127.0.0.1",
-    WebSocket: BriefSocket as unknown as typeof WebSocket,
     async fetch(url, { signal }) {
       signal?.throwIfAborted();
       queries.push(url.search);
       const answer = answers.shift() ?? new Error("Connection refused");
       if (answer instanceof Error) throw answer;
-      if (answer instanceof Response) return answer;
       const bytes = [...new TextEncoder().encode(answer)].map((byte) => Uint8Array.of(byte));
       return new Response(
         new ReadableStream({
@@ -91,16 +78,5 @@ describe("a watched stream", () => {
   it("does not take the page of a proxy for a stream", async () => {
     const { mesh } = meshAnswering("<p>Log in</p>\n\n", changes("a", 1));
     await expect(take(mesh.events.watch(), 1)).rejects.toMatchObject({ code: "UNAVAILABLE" });
-  });
-});
-
-describe("a watched stream of a node without /api/v2", () => {
-  const unknownPath = () =>
-    new Response("{}", { status: 404, headers: { "content-type": "application/problem+json" } });
-
-  it("has a position, so that an upgraded node reports a gap", async () => {
-    const { mesh, queries } = meshAnswering(unknownPath(), changes("a", 2));
-    expect(await take(mesh.flags.watch(), 1)).toEqual([2]);
-    expect(queries.at(-1)).toContain("lastEventId=");
   });
 });

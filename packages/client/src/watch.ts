@@ -1,11 +1,9 @@
 // Follows a stream as an async iterable. It reads server-sent events, so a slow loop slows the peer down instead of filling memory.
 import { EVENT_STREAM } from "@pi-controller/procedures/route";
+import { backoffMs } from "@pi-controller/runtime/backoff";
 import { MeshError } from "@pi-controller/schema";
-import type * as z from "zod";
-import { type SocketClient, socketMessages } from "./older-streams.ts";
 import { isPermanent } from "./problem.ts";
 import type { ProcedureClient } from "./procedure-client.ts";
-import type { StreamDefinition } from "./procedure-stream.ts";
 import { type Message, messagesOf, type Received } from "./stream-messages.ts";
 import { hostRandom } from "./time.ts";
 
@@ -25,17 +23,12 @@ export interface WatchOptions {
 export interface WatchedRoute {
   readonly name: string;
   readonly path: string;
-  /** Left out for the stream of events, which is no procedure. */
-  readonly definition?: StreamDefinition<z.ZodObject, unknown>;
 }
 
 interface WatchRequest {
   readonly route: WatchedRoute;
   readonly query: Readonly<Record<string, unknown>>;
 }
-
-/** Without the methods for WebSockets, it cannot watch an older node. */
-export type WatchingClient = ProcedureClient | (ProcedureClient & SocketClient);
 
 /** The peer sends something every 15 s. */
 const DEAD_AFTER_MS = 40_000;
@@ -47,7 +40,7 @@ const RETRY = { initialMs: 500, maximumMs: 15_000 };
  * @throws MeshError any error of the first request; later, one that a retry cannot cure, such as UNAUTHENTICATED; CANCELLED
  */
 export async function* watch(
-  client: WatchingClient,
+  client: ProcedureClient,
   request: WatchRequest,
   options: WatchOptions = {},
 ): AsyncGenerator<unknown, never> {
@@ -72,28 +65,21 @@ export async function* watch(
       const isOutage = error instanceof MeshError && error.code !== "CANCELLED" && !isPermanent(error.code);
       if (!hasConnected || !isOutage) throw error;
       if (failures === 0) onInterruption?.(true, error.message);
-      await pause(Math.min(RETRY.initialMs * 2 ** failures++, RETRY.maximumMs), signal);
+      await pause(backoffMs(++failures, RETRY), signal);
     }
   }
 }
 
 async function connect(
-  client: WatchingClient,
-  { query, route: { definition, name, path } }: WatchRequest,
+  client: ProcedureClient,
+  { query, route: { name, path } }: WatchRequest,
   position: string | undefined,
   signal: AbortSignal | undefined,
 ): Promise<AsyncIterable<Received>> {
   const download = { name, http: { method: "GET", path }, mediaType: EVENT_STREAM } as const;
   const options = { timeoutMs: DEAD_AFTER_MS, ...(signal && { signal }) };
-  try {
-    return messagesOf(
-      (await client.download(download, { ...query, lastEventId: position }, options)).content,
-    );
-  } catch (error) {
-    const isOlder = error instanceof MeshError && error.details.reason === "NODE_TOO_OLD";
-    if (!isOlder || !("follow" in client)) throw error;
-    return socketMessages(client, { definition, query, isResuming: position !== undefined, signal });
-  }
+  const { content } = await client.download(download, { ...query, lastEventId: position }, options);
+  return messagesOf(content);
 }
 
 /** Reports a message that has no items to the callbacks. @throws MeshError with which the peer ends the stream */

@@ -11,7 +11,7 @@ export function describeDebianUpdates(ui: () => TwoNodeUi): void {
 
     it("lists updates, installs them, and sets a weekly window", async () => {
       const { browser, first } = ui();
-      const { page, complaints } = await openAsAdmin(cleanup, browser, first, { path: "/upgrades" });
+      const { page, complaints } = await openAsAdmin(cleanup, browser, first, { path: "/updates" });
       const dialog = page.getByRole("dialog");
       const confirm = async (name: string) => {
         await dialog.getByLabel("Your password", { exact: true }).fill(first.access.password);

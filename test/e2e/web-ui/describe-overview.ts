@@ -4,7 +4,6 @@ import { expectAccessible } from "../../support/accessibility.ts";
 import {
   expectFits,
   goToPage,
-  nodeRow,
   onPhone,
   openAddNode,
   openAsAdmin,
@@ -39,14 +38,6 @@ export function describeOverview(ui: () => TwoNodeUi): void {
       await goToPage(page, "Updates");
       await page.getByRole("heading", { level: 1, name: "Updates" }).waitFor();
       expect(complaints).toEqual([]);
-    });
-
-    it("opens an old bookmark of the filtered node list", async () => {
-      const { browser, first } = ui();
-      const { page } = await openAsAdmin(cleanup, browser, first, { path: "/?q=pi-b" });
-      await nodeRow(page, "pi-b").waitFor();
-      expect(await nodeRow(page, "pi-a").count()).toBe(0);
-      expect(page.url()).toBe(`${first.url}/nodes?q=pi-b`);
     });
 
     it("offers the one-line install first, and validates a name as it is typed", async () => {

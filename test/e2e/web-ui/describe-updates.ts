@@ -27,7 +27,7 @@ export function describeUpdatesPanel(ui: () => TwoNodeUi): void {
       const name = basename(writePeerPackage(directory, { version, processor: process.arch }).path);
       const packages = [{ architecture: ownArchitecture(), name }];
       await writeSignedDescription(directory, { version, key, packages, changelog });
-      const { page, complaints } = await openAsAdmin(cleanup, browser, first, { path: "/upgrades" });
+      const { page, complaints } = await openAsAdmin(cleanup, browser, first, { path: "/updates" });
       const panel = page.getByRole("region", { name: "New releases" });
       const dialog = page.getByRole("dialog");
       const confirm = async (action: string) => {

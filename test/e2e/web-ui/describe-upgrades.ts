@@ -21,7 +21,7 @@ export function describeUpdatesPage(ui: () => TwoNodeUi): void {
         first.send("PATCH", `/api/v2/nodes/${await nodeOf(first)}`, { displayName });
       await rename("Garage Pi");
       cleanup.add(() => rename(null));
-      const { page, complaints } = await openAsAdmin(cleanup, browser, first, { path: "/upgrades" });
+      const { page, complaints } = await openAsAdmin(cleanup, browser, first, { path: "/updates" });
       const versions = page.getByRole("table", { name: "Node versions" });
       await versions.getByRole("rowheader", { name: "pi-b" }).waitFor();
       await page.getByRole("banner").getByText("Garage Pi").waitFor();
@@ -49,7 +49,7 @@ export function describeUpdatesPage(ui: () => TwoNodeUi): void {
       await dialog.waitFor({ state: "detached" });
 
       // A user who looks at it from the other node sees the same.
-      const elsewhere = await openAsAdmin(cleanup, browser, second, { path: "/upgrades" });
+      const elsewhere = await openAsAdmin(cleanup, browser, second, { path: "/updates" });
       await elsewhere.page.getByRole("region", { name: "Upgrade Pi-Controller to 9.0.0" }).waitFor();
       await expectFits(elsewhere.page, "upgrades-running");
       const simulated = page.getByRole("region", { name: "Upgrade Pi-Controller to 9.0.0 (simulated)" });

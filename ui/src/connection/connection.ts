@@ -1,3 +1,4 @@
+import { backoffMs } from "@pi-controller/runtime/backoff";
 import { MeshError } from "@pi-controller/schema";
 
 /** The state of this page's connection to its peer. Times are monotonic, in ms. */
@@ -30,10 +31,8 @@ export const initialConnection: ConnectionState = {
   reconnects: 0,
 };
 
-const FIRST_RETRY_MS = 1000;
-const SLOWEST_RETRY_MS = 5000;
-/** Keeps pages that lost the same peer from all retrying at once. */
-const JITTER = 0.2;
+/** The jitter keeps pages that lost the same peer from all retrying at once. */
+const RETRY = { initialMs: 1_000, maximumMs: 5_000, jitterFraction: 0.2 };
 
 export function nextConnection(state: ConnectionState, change: ConnectionChange): ConnectionState {
   if (change.kind === "attempted") return { ...state, retryAt: null };
@@ -59,8 +58,7 @@ export function nextConnection(state: ConnectionState, change: ConnectionChange)
 
 /** The delay before the next attempt: doubles from 1 s up to 5 s, with 20 % jitter. */
 export function retryDelayMs(failures: number, chance: number): number {
-  const waitMs = Math.min(FIRST_RETRY_MS * 2 ** Math.min(failures - 1, 30), SLOWEST_RETRY_MS);
-  return waitMs * (1 + JITTER * (2 * chance - 1));
+  return backoffMs(failures, RETRY, { next: () => chance });
 }
 
 /** Whether the error means that the peer did not respond, or is unavailable. */

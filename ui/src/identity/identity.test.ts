@@ -1,4 +1,5 @@
 import { createClient } from "@pi-controller/client";
+import * as routes from "@pi-controller/client/routes";
 import { MeshError, type PrincipalView, type SessionStatus } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { ManualClock } from "../testing/fake-peer.ts";
@@ -108,7 +109,7 @@ describe("Identity", () => {
     const { peer, identity, clock, client } = world({ ...member, principal: ann });
     await clock.advance(0);
     peer.status = member;
-    await expect(client.sessions.end("s1")).rejects.toBeInstanceOf(MeshError);
+    await expect(client.call(routes.endSession, { id: "s1" })).rejects.toBeInstanceOf(MeshError);
     await clock.advance(0);
     expect(identity.phase.value).toBe("login");
     expect(identity.ended.value).toBe("expired");

@@ -69,7 +69,7 @@ function PasswordForm({
             This uses the link up, and logs {current.displayName ?? current.userName} out of this browser.
           </p>
         )}
-        {/* Password managers save this name, which also works on nodes up to 0.2.0. */}
+        {/* Password managers save this name. */}
         <FieldFrame
           label="User name"
           hint={displayName === userName ? undefined : `You can also log in as ${displayName}.`}

@@ -129,15 +129,8 @@ export class Failover {
     const { clock, connect } = this.#components;
     const client = connect(node);
     try {
-      const list = (filter: { readonly includeNodes?: true }) =>
-        client.call(listDevices, filter, { signal, timeoutMs: TIMEOUT_MS });
-      const { items } = await list(this.#components.withNodes ? { includeNodes: true } : {}).catch(
-        (error: unknown) => {
-          // A node of 0.3.0 refuses that filter.
-          if (error instanceof MeshError && error.code === "INVALID_ARGUMENT") return list({});
-          throw error;
-        },
-      );
+      const filter = this.#components.withNodes ? { includeNodes: true } : {};
+      const { items } = await client.call(listDevices, filter, { signal, timeoutMs: TIMEOUT_MS });
       return { node, client, devices: items };
     } catch (error) {
       if (isRefusal(error) && !hasSessionEnded(error))
@@ -151,7 +144,7 @@ function isRefusal(error: unknown): error is MeshError {
   return error instanceof MeshError && error.code === "UNAUTHENTICATED";
 }
 
-/** A node also refuses a good pass if its clock is wrong, it has another node's address, or it runs 0.1.0. */
+/** A node also refuses a good pass if its clock is wrong, or it has another node's address. */
 function hasSessionEnded(error: unknown): boolean {
   return isRefusal(error) && (error.details.fields ?? []).some(({ field }) => field === FAILOVER_ENDED_FIELD);
 }

@@ -6,6 +6,9 @@ import {
   type FailoverPass,
 } from "@pi-controller/access/contract";
 import type { Client } from "@pi-controller/client";
+import { base64urlnopad } from "@scure/base";
+
+export const base64Url = (bytes: Uint8Array): string => base64urlnopad.encode(bytes);
 
 export interface Pass extends FailoverPass {
   /** Scripts of this origin can sign with it, but not export it. */
@@ -37,11 +40,4 @@ export async function tokenFor({ key, token }: Pass, node: string, meshTimeMs: n
     .join(".");
   const signature = await crypto.subtle.sign({ name: "ECDSA", hash: "SHA-256" }, key, encoder.encode(signed));
   return `${token}${FAILOVER_SEPARATOR}${signed}.${base64Url(new Uint8Array(signature))}`;
-}
-
-export function base64Url(bytes: Uint8Array): string {
-  return btoa(String.fromCharCode(...bytes))
-    .replaceAll("+", "-")
-    .replaceAll("/", "_")
-    .replaceAll("=", "");
 }

@@ -2,12 +2,10 @@ import { PageHelp } from "../components/page-help.tsx";
 import { ReservedHeight } from "../components/reserved-height.tsx";
 import "./overview.css";
 import { rulesAllow } from "@pi-controller/schema";
-import { useEffect } from "preact/hooks";
 import { lazyPage } from "../components/pages.tsx";
 import { usePrincipal } from "../context.ts";
 import { Parts } from "../features/parts.tsx";
 import { NeedsAttention } from "../problems/needs-attention.tsx";
-import { query, redirect } from "../route/location.ts";
 
 const FirstKitPrompt = lazyPage(
   async () => (await import("../backups/first-kit-prompt.tsx")).FirstKitPrompt,
@@ -16,7 +14,6 @@ const FirstKitPrompt = lazyPage(
 
 /** The home page: what needs attention, then the sections that features add. */
 export function OverviewPage() {
-  useNodeListBookmarks();
   const { rules } = usePrincipal();
   return (
     <>
@@ -36,14 +33,6 @@ export function OverviewPage() {
       <FirstKitPrompt />
     </>
   );
-}
-
-/** Bookmarks from 0.1.0 have the node list's filters on the home page. */
-function useNodeListBookmarks(): void {
-  const parameters = query.value;
-  useEffect(() => {
-    if (["q", "state", "sort"].some((name) => parameters.has(name))) redirect(`nodes?${parameters}`);
-  }, [parameters]);
 }
 
 function NothingToShow() {

@@ -1,4 +1,3 @@
-import { v1Method, v1Path } from "@pi-controller/procedures/v1";
 import type { ClientFetch, ClientRequest, ClientResponse } from "../fetch-types.ts";
 import type { Failover } from "./failover.ts";
 
@@ -16,9 +15,7 @@ export function failoverFetch(
   repeatable: readonly Procedure[] = [],
 ): ClientFetch {
   const routes = repeatable.flatMap(({ http }) =>
-    http === undefined
-      ? []
-      : [patternOf(http.method, http.path), patternOf(v1Method(http.method), v1Path(http.path))],
+    http === undefined ? [] : patternOf(http.method, http.path),
   );
   return (url, request) => {
     const { method } = request;

@@ -1,5 +1,7 @@
-import { ABNORMAL_CLOSURE } from "../reconnecting-socket.ts";
 import type { Failover } from "./failover.ts";
+
+/** The close code for a lost connection (RFC 6455 section 7.4.1). */
+const ABNORMAL_CLOSURE = 1006;
 
 /** A WebSocket class that connects to the current node, and closes when that is replaced, so that its stream reconnects. */
 export function failoverSocket(Socket: typeof WebSocket, failover: Failover): typeof WebSocket {

@@ -40,7 +40,6 @@ import {
   specOf,
   timeZoneOfRule,
   updateRule,
-  withOnStale,
   withoutNeedlessOnStale,
 } from "@pi-controller/rules/contract";
 import { MeshError, standardUnit } from "@pi-controller/schema";
@@ -115,7 +114,7 @@ export function isSequence(item: Item): boolean {
 function ruleSatisfies(stored: RuleSpec, wanted: RuleSpec): boolean {
   if (isDeepStrictEqual(withoutNeedlessOnStale(stored), wanted)) return true;
   const pauses = outputsOf(wanted).some((output) => onlyPauses(wanted, output));
-  return !pauses && isDeepStrictEqual(stored, withOnStale(wanted));
+  return !pauses && isDeepStrictEqual(stored, { ...wanted, onStale: wanted.onStale ?? "off" });
 }
 
 export const rules: Section<RuleSpec> = {

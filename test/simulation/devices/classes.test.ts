@@ -5,7 +5,6 @@ import {
   getDevice,
   updateDevice,
 } from "@pi-controller/devices/contract";
-import type { BackupPart } from "@pi-controller/feature/backup";
 import { nodeIdOf } from "@pi-controller/pins/testing";
 import { expect, it } from "vitest";
 import { Home } from "./home.ts";
@@ -23,21 +22,11 @@ it("reads a motion sensor as active high, also after a restart", async () => {
   expect([describeState(device), device.settings]).toEqual(["detected", settings]);
 });
 
-it("stores a motion sensor's wiring for releases that ignore its class", async () => {
-  const home = await Home.start();
-  await home.add("hall", { kind: "contact", class: "motion", gpio: 4 });
-  expect(JSON.parse(home.machine().definitionsFile.text ?? "")).toMatchObject({
-    devices: [{ settings: { activeLow: false, pull: "down" } }],
-  });
-});
-
-it("spells out a motion sensor's wiring for released peers, which may move or restore it", async () => {
+it("moves a motion sensor without adding the wiring that its class implies", async () => {
   const home = await Home.start(2);
   const settings = { kind: "contact", class: "motion", gpio: 4 } as const;
   await home.add("hall", settings);
   await home.run(1_000);
-  const part = home.feature(1).backupParts?.[0] as Required<BackupPart>;
-  expect(await part.save()).toMatchObject([{ settings: { gpio: 4, activeLow: false, pull: "down" } }]);
   const moved = await home.call(updateDevice, { name: "hall", node: nodeIdOf(1) }, { at: 1 });
   expect(moved.settings).toEqual(settings);
 });
@@ -100,13 +89,4 @@ it("gives a float switch its words on every node, also after a restart", async (
   await home.run(10_000);
   const device = await home.call(getDevice, { name: "float" }, { at: 1 });
   expect([describeState(device), device.settings]).toEqual(["low", FLOAT]);
-});
-
-it("stores and shares a float switch as a plain contact for releases that refuse its class", async () => {
-  const home = await Home.start();
-  await home.add("float", FLOAT);
-  await home.run(1_000);
-  const part = home.feature(0).backupParts?.[0] as Required<BackupPart>;
-  for (const text of [home.machine().definitionsFile.text, JSON.stringify(await part.save())])
-    expect(text?.match(/"\w+":"level"/g)).toEqual(['"newerClass":"level"']);
 });

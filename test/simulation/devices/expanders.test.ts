@@ -1,9 +1,7 @@
 import { type DeviceSettings, deleteDevice, getDevice, updateDevice } from "@pi-controller/devices/contract";
-import type { BackupPart } from "@pi-controller/feature/backup";
 import { expanderLine } from "@pi-controller/hardware/schemas";
 import { nodeIdOf } from "@pi-controller/pins/testing";
 import { describe, expect, it } from "vitest";
-import { devicesCollection } from "../../../packages/features/devices/src/records.ts";
 import { Home } from "./home.ts";
 
 const BOARD = { chip: "mcp23017", bus: 1, address: 0x20 } as const;
@@ -67,17 +65,6 @@ describe("devices on an I/O expander", () => {
     await home.run(2_000);
     expect(await home.state("door")).toMatchObject({ status: "ok", values: { closed: 1 } });
     expect(seen).not.toContain(0);
-  });
-
-  it("are published and backed up without a gpio that a released peer would take for the header's", async () => {
-    const { home } = await start();
-    await home.add("valve", relay);
-    const [published] = home.mesh.peer(0).documents.own.collection(devicesCollection).all();
-    const part = home.feature().backupParts?.[0] as Required<BackupPart>;
-    const [saved] = (await part.save()) as { settings: object }[];
-    expect(published).toMatchObject({ name: "valve", settings: { kind: "switch" } });
-    expect(published?.settings).not.toHaveProperty("gpio");
-    expect(saved?.settings).toEqual(published?.settings);
   });
 
   it("keep their pin when they are moved through another node", async () => {

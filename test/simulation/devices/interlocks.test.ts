@@ -266,18 +266,6 @@ describe("an interlock", () => {
     expect(changes).toEqual([]);
   });
 
-  it("yields to a device that was added again under an earlier release", async () => {
-    const home = await shutter();
-    const { definitionsFile } = home.machine();
-    const { devices } = JSON.parse(definitionsFile.text ?? "") as { devices: { guarded: object }[] };
-    const again = { ...devices[0]?.guarded, settings: { kind: "switch", gpio: GPIOS.up } };
-    definitionsFile.text = JSON.stringify({ devices: [again, ...devices] });
-    await home.crash();
-    await home.call(deleteDevice, { name: "up" });
-    await home.crash();
-    expect(await home.names()).toEqual(["down"]);
-  });
-
   it("holds a thermostat's output off while a command has the other on", async () => {
     const home = await shutter();
     await home.add("air", { kind: "sensor", chip: "bme280" });
@@ -293,21 +281,6 @@ describe("an interlock", () => {
       await home.addRule(output, { thermostat: { sensor: "air", output, target: 30 } });
     expect(await closedAfter(home, 120_000)).toEqual(["down"]);
     expect((await home.rule("up")).activity).toContain("up is held off: interlocked with down, which is on");
-  });
-
-  it("runs outputs that are stored under the earlier key", async () => {
-    const home = await shutter();
-    const { definitionsFile } = home.machine();
-    definitionsFile.text = definitionsFile.text?.replaceAll('"guarded"', '"interlocked"');
-    await home.crash();
-    expect(await home.names()).toEqual(["down", "up"]);
-  });
-
-  it("is stored in a form that earlier releases do not run", async () => {
-    const home = await shutter();
-    expect(JSON.parse(home.machine().definitionsFile.text ?? "")).toEqual({
-      devices: ["up", "down"].map((name) => ({ guarded: expect.objectContaining({ name }) })),
-    });
   });
 
   it.each<[string, number, DeviceSettings]>([

@@ -235,7 +235,7 @@ describe("a plug without a class that a rule switches off", () => {
   });
 });
 
-describe("a plug that release 0.3.0 has switched off", () => {
+describe("a plug that is found off without a saved state", () => {
   it("is a problem until somebody operates it", async () => {
     const { home } = await homeWith({});
     const problemsAfterReboot = async (meanwhile?: () => Promise<void>) => {

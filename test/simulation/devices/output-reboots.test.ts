@@ -107,7 +107,7 @@ describe("a timed command", () => {
 
   it.each([
     ["resumes if the peer took a while to stop", 20, true],
-    ["does not resume if an older release has run since", 300, false],
+    ["does not resume if another peer has run since", 300, false],
   ])("%s", async (_title, seconds, resumes) => {
     const home = await watering();
     await home.end();
@@ -294,7 +294,7 @@ it("a person's off overrules a standing rule through a reboot, until its conditi
   expect(isOn(home)).toBe(true);
 });
 
-it("an upgrade from release 0.3.0, whose snapshots have no time, switches nothing early", async () => {
+it("a guard's snapshot that has no time switches nothing early", async () => {
   const home = await homeWith({ class: "valve" }, true);
   await home.set("load", "on", 100);
   const edges = home.board.record();

@@ -121,7 +121,7 @@ describe.each([
     });
   });
 
-  it("does not make a pump of an earlier release trip", async () => {
+  it("does not make a pump trip that was saved without tripsByDefault", async () => {
     const home = await Home.start();
     await restore(home, [{ name: "pump", node: nodeIdOf(0), nodeName: "shed", settings: pump }]);
     await runToLimit(home);
@@ -248,50 +248,11 @@ describe("an unreadable file", () => {
 });
 
 describe("the file of devices", () => {
-  type Entry = Partial<Record<"guarded" | "protected", { name: string }>>;
-
-  async function editWhileDown(home: Home, edit: (entries: Entry[]) => object[]): Promise<void> {
-    await home.end();
-    const file = home.machine().definitionsFile;
-    const { devices } = JSON.parse(file.text ?? "") as { devices: Entry[] };
-    file.text = JSON.stringify({ devices: edit(devices) });
-    await home.begin();
-  }
-
-  it("hides the downgrade notices of 0.3.0", async () => {
-    const home = await withBlocks();
-    const notice = { id: "7".padEnd(26, "Z"), name: "pump-needs-upgrade" };
-    await editWhileDown(home, (entries) => [...entries, { guarded: { ...entries[0]?.guarded, ...notice } }]);
-    expect(await home.names()).toEqual(["awning", "level", "pump"]);
-  });
-
-  it("prefers a cover that a user has added again under an earlier release", async () => {
-    const home = await withBlocks();
-    await editWhileDown(home, (entries) => {
-      const record = entries.find((entry) => entry.protected?.name === "awning")?.protected;
-      return [
-        { guarded: { ...record, id: "1".repeat(26), settings: { ...awning, room: "Patio" } } },
-        ...entries,
-      ];
-    });
-    expect(await home.call(getDevice, { name: "awning" })).toMatchObject({
-      room: "Patio",
-      state: { protection: { rules: ["flood"] } },
-    });
-  });
-
   it("is not written by a restart", async () => {
     const home = await withBlocks();
     await runToLimit(home);
     const { writes } = home.machine().definitionsFile;
     await home.restart();
     expect(home.machine().definitionsFile.writes).toBe(writes);
-  });
-
-  it("suits earlier releases again once the protections are removed", async () => {
-    const home = await withBlocks();
-    await home.call(deleteRule, { name: "flood" });
-    await home.call(updateDevice, { name: "pump", afterMaxOn: "off" });
-    expect(home.machine().definitionsFile.text).not.toMatch(/protected/);
   });
 });

@@ -45,10 +45,10 @@ describe("the longest time on", () => {
     expect(await causeOf(home)).toBe(cause);
   });
 
-  it("is only reported for a heater of an earlier release, even after an edit", async () => {
+  it("is only reported for a heater without tripsByDefault, even after an edit", async () => {
     const home = await homeWith(limited);
     const file = home.machine().definitionsFile;
-    const { tripsByDefault: _new, ...record } = JSON.parse(file.text ?? "").devices[0].protected;
+    const { tripsByDefault: _new, ...record } = JSON.parse(file.text ?? "").devices[0];
     file.text = JSON.stringify({ devices: [record] });
     await home.crash();
     await home.call(updateDevice, { name: "heater", maxOnSeconds: 30 });

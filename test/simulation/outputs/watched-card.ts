@@ -1,6 +1,6 @@
 import type { ReadonlyDocument } from "@pi-controller/document";
 import type { OldCardPart } from "@pi-controller/feature/old-card";
-import { devicesCollection, fromPublished } from "../../../packages/features/devices/src/records.ts";
+import { devicesCollection } from "../../../packages/features/devices/src/records.ts";
 import { rulesCollection } from "../../../packages/features/rules/src/published.ts";
 import type { FeatureParts } from "../../../peer/src/member/core.ts";
 import type { SimulatedMachine } from "../world/simulated-machine.ts";
@@ -23,7 +23,7 @@ export class WatchedCard {
       this.#note({
         type: "newer-copy",
         switches: Object.fromEntries(
-          switches.map(fromPublished).map(({ name, settings: { kind: _kind, ...rest } }) => [name, rest]),
+          switches.map(({ name, settings: { kind: _kind, ...rest } }) => [name, rest]),
         ),
         protections: switches.flatMap(({ name, protection }) => (protection ? { name, ...protection } : [])),
         rules: copy.all(rulesCollection).flatMap(({ spec: { enabled, ...spec } }) => (enabled ? [spec] : [])),

@@ -22,7 +22,7 @@ it("warns of nodes that cannot say which outputs will go on", () => {
   const { unknownNodes } = afterStop([
     output("b", "unknown"),
     output("b", "unknown"),
-    output("a", "stopped"),
+    output("a", "unknown"),
     sensor,
   ]);
   expect(unknownNodesText(unknownNodes)).toMatch(/^Outputs of a, b may switch on/);

@@ -10,16 +10,14 @@ interface Output {
 export interface AfterStop<Device> {
   /** The outputs that will go on, each with a text such as "thermostat frost-guard wants it on". */
   readonly resuming: readonly { readonly device: Device; readonly why: string }[];
-  /** The names of the nodes whose outputs are unknown: they are unreachable, or run 0.1.0. */
+  /** The names of the nodes whose outputs are unknown, because they are unreachable. */
   readonly unknownNodes: readonly string[];
 }
 
 /** What happens to these devices once no emergency stop holds them. */
 export function afterStop<Device extends Output>(devices: readonly Device[]): AfterStop<Device> {
   const outputs = devices.filter(({ kind }) => isOutput(kind));
-  const unknown = outputs.filter(
-    ({ state: { reason, status } }) => status === "unknown" || (status === "stopped" && reason === undefined),
-  );
+  const unknown = outputs.filter(({ state }) => state.status === "unknown");
   return {
     resuming: outputs.flatMap((device) => {
       const why = device.state.status === "stopped" ? device.state.reason?.overruled?.text : undefined;
@@ -31,5 +29,5 @@ export function afterStop<Device extends Output>(devices: readonly Device[]): Af
 
 /** The warning for `AfterStop.unknownNodes`. */
 export function unknownNodesText(names: readonly string[]): string {
-  return `Outputs of ${names.join(", ")} may switch on: a node that is down or runs an earlier release cannot report which.`;
+  return `Outputs of ${names.join(", ")} may switch on: a node that is down cannot report which.`;
 }

@@ -4,16 +4,16 @@ import { Emitter, Subscriptions, type Unsubscribe } from "@pi-controller/runtime
 import type { NodeId } from "@pi-controller/schema";
 import type { PendingChange } from "./contract/index.ts";
 import { infoOf } from "./device-info.ts";
+import { deletionsCollection } from "./migrations/deletions.ts";
 import type { DevicesContext } from "./ports.ts";
 import {
   type DeviceRecord,
-  deletionsCollection,
   devicesCollection,
-  fromPublished,
-  type PublishedRecord,
   type RuntimeValues,
+  type StoredDevice,
   type StoredProtection,
   valuesCollection,
+  withoutProtection,
 } from "./records.ts";
 
 export interface CatalogEntry {
@@ -45,7 +45,7 @@ export class DeviceCatalog {
   readonly #sources = new Subscriptions();
   readonly #nodeSources = new Map<NodeId, Unsubscribe>();
   /** Records are immutable, so an unchanged device keeps its entry, and entries can be compared by identity. */
-  readonly #entries = new WeakMap<PublishedRecord, CatalogEntry>();
+  readonly #entries = new WeakMap<StoredDevice, CatalogEntry>();
   #observers = 0;
   #cached: Index | undefined;
   #cachedNodes: ReadonlyMap<string, DeviceInfo> | undefined;
@@ -204,7 +204,7 @@ export class DeviceCatalog {
     return this.#components.overlay(node, published);
   }
 
-  #recordsOf(node: NodeId): readonly PublishedRecord[] {
+  #recordsOf(node: NodeId): readonly StoredDevice[] {
     const { documents, network, ownRecords } = this.#components;
     if (node === network.self) return ownRecords();
     const deletions = documents.mesh.collection(deletionsCollection);
@@ -212,10 +212,10 @@ export class DeviceCatalog {
     return published.filter(({ id }) => deletions.get(id)?.node !== node);
   }
 
-  #entryOf(published: PublishedRecord, node: NodeId): CatalogEntry {
+  #entryOf(published: StoredDevice, node: NodeId): CatalogEntry {
     const known = this.#entries.get(published);
     if (known !== undefined) return known;
-    const record = fromPublished(published);
+    const record = withoutProtection(published);
     const entry = { node, record, info: infoOf(record, node) };
     this.#entries.set(published, entry);
     return entry;

@@ -9,8 +9,8 @@ interface Components extends Pick<DevicesPorts, "ruleUses"> {
 }
 
 /**
- * Both the user's node and the device's node call it. Only the latter has the genuine device, but it may be down or run
- * 0.2.0, and a move must not end halfway.
+ * Both the user's node and the device's node call it. Only the latter has the genuine device, but it may be down,
+ * and a move must not end halfway.
  *
  * @throws MeshError PERMISSION_DENIED unless the user has the rights to all effects of the edit
  */

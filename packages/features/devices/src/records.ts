@@ -16,8 +16,8 @@ import {
   ulidSchema,
 } from "@pi-controller/schema";
 import * as z from "zod";
-import { fromSharedSettings, sharedSettingsSchema, toSharedSettings } from "./compat/shared-settings.ts";
-import { deviceSchema } from "./contract/index.ts";
+import { deviceSchema, deviceSettingsSchema } from "./contract/index.ts";
+import { sharedSettingsSchema } from "./migrations/shared-settings.ts";
 
 const MAX_FORMER_PLACES = 8;
 
@@ -100,33 +100,29 @@ export const arrivalSchema = deviceRecordSchema.pick({ id: true, formerPlaces: t
 });
 export type Arrival = z.infer<typeof arrivalSchema>;
 
-const publishedRecordSchema = deviceRecordSchema.extend({
-  settings: sharedSettingsSchema,
-  protection: storedProtectionSchema.optional(),
-});
-export type PublishedRecord = z.infer<typeof publishedRecordSchema>;
+/**
+ * A device in its node's file. Strict, because an unknown field may be a damaged one, such as a time limit or a block. Such a
+ * device is kept, but does not run.
+ */
+export const storedDeviceSchema = deviceRecordSchema
+  .extend({ settings: deviceSettingsSchema, protection: storedProtectionSchema.optional() })
+  .strict();
+export type StoredDevice = z.infer<typeof storedDeviceSchema>;
 
-export function toPublished(record: DeviceRecord, protection: StoredProtection | undefined): PublishedRecord {
-  return {
-    ...record,
-    settings: toSharedSettings(record.settings, protection),
-    ...(protection && { protection }),
-  };
+export function withProtection(record: DeviceRecord, protection: StoredProtection | undefined): StoredDevice {
+  return protection === undefined ? record : { ...record, protection };
 }
 
-export function fromPublished(record: PublishedRecord): DeviceRecord {
-  const { protection, settings, ...others } = record;
-  const { guardedGpio, impliedByClass, newerClass, newerScript } = settings;
-  return (protection ?? guardedGpio ?? impliedByClass ?? newerClass ?? newerScript) === undefined
-    ? record
-    : { ...others, settings: fromSharedSettings(settings) };
+export function withoutProtection(device: StoredDevice): DeviceRecord {
+  const { protection, ...record } = device;
+  return protection === undefined ? device : record;
 }
 
 /** In each node's document, by name. It is a copy for listing: the node itself only trusts its own file. */
 export const devicesCollection = defineCollection({
   name: "devices",
   backup: { part: "devices" },
-  schema: publishedRecordSchema,
+  schema: storedDeviceSchema.extend({ settings: sharedSettingsSchema }).strip(),
 });
 
 /** What commands have made of a virtual device or a thermostat. It is durable, but no part of the settings. */
@@ -219,21 +215,6 @@ export const changesCollection = defineCollection({
 export function keyOfChange({ id, name, node, part }: Pick<Change, "id" | "name" | "node" | "part">): string {
   return `${node}/${part === "name" ? id : name}/${part}`;
 }
-
-const deletionSchema = z.object({
-  /** The device's id. */
-  id: ulidSchema,
-  node: nodeIdSchema,
-  signature: z.string().max(8_192),
-});
-export type Deletion = z.infer<typeof deletionSchema>;
-
-/** In the mesh document, by device id: the deletions that release 0.3.0 has left for a node, or that wait for a node of that release. */
-export const deletionsCollection = defineCollection({
-  name: "device-deletions",
-  backup: { part: "devices" },
-  schema: deletionSchema,
-});
 
 /** What a backup holds of a report URL. The key itself is stored nowhere. */
 export const savedKeySchema = z.object({

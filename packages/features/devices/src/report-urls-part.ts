@@ -65,7 +65,7 @@ export function reportUrlPart(
       subscriptions.add(
         network.handle(KEYED_REPORT_METHOD, async ({ payload }) => (await load()).answerForwarded(payload)),
       );
-      // An earlier release may have made or revoked a key.
+      // The copies lag behind the file if the last peer could not publish them.
       await loader.loaded?.publish();
     }),
     procedures: [

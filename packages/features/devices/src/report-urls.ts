@@ -267,7 +267,7 @@ export class ReportUrls implements Service {
     return keys.filter((key) => this.revocations.covering(key) === undefined);
   }
 
-  /** Release 0.3.0 reads only the file. */
+  /** Also takes their copies out of the document, from which a new node or a backup would get them. */
   async #eraseRevoked(): Promise<void> {
     if ((await this.#read()).length === this.#file.all().length) return;
     await this.#file.update((keys) => this.#unrevoked(keys));

@@ -14,7 +14,6 @@ import {
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { CatalogEntry } from "./catalog.ts";
 import type { Belongings } from "./changes/pending-move.ts";
-import { fromSharedSettings, toSharedSettings } from "./compat/shared-settings.ts";
 import { type DeviceSettings, isOutput, updateDevice } from "./contract/index.ts";
 import { inOrderOfCreation } from "./creation-order.ts";
 import { isSetByRule } from "./kinds/carried-wishes.ts";
@@ -65,7 +64,7 @@ export async function devicesOf(components: BackupComponents, node: NodeId): Pro
       name,
       node,
       nodeName: membership.nameOf(node),
-      settings: toSharedSettings(settings, protection),
+      settings,
       ...(protection && { protection }),
       ...(tripsByDefault && { tripsByDefault }),
       ...(topicName !== undefined && { topicName }),
@@ -124,7 +123,7 @@ export async function adoptLost(components: BackupComponents, node: NodeId): Pro
     try {
       const devices = await local.load();
       if (catalog.find(name) === undefined)
-        await devices.editor.create(name, fromSharedSettings(settings), {
+        await devices.editor.create(name, settings, {
           by: "a restore",
           ...belongingsOf(components, saved),
         });
@@ -163,8 +162,7 @@ function differenceOf(
 ): Difference | undefined {
   const { catalog, membership } = components;
   const { calls, context, successorOf } = request;
-  const { name, node: savedNode, nodeName } = saved;
-  const settings = fromSharedSettings(saved.settings);
+  const { name, node: savedNode, nodeName, settings } = saved;
   const found = catalog.find(name);
   const current = found && isBeingReplaced(found.node, request) ? undefined : found;
   const node = successorOf(savedNode, nodeName) ?? current?.node;
@@ -210,7 +208,7 @@ async function recreate(
   const { arrival, ...belongings } = belongingsOf(components, saved);
   // The history feature fetches the device's days from there, as after a move off a dead node.
   const former = occasion === "replacement" && { formerPlaces: [{ node: saved.node, name, untilMs: now() }] };
-  const device = { ...fromSharedSettings(saved.settings), ...belongings, name, node };
+  const device = { ...saved.settings, ...belongings, name, node };
   const created = await calls.call(createAtOwner, { ...device, arrival: { ...arrival, ...former } }, context);
   await (await api.load()).lookup.viewOnceVisible(node, created);
 }

@@ -5,13 +5,13 @@ import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { DevicesApi } from "./api/devices-api.ts";
 import type { DeviceCatalog } from "./catalog.ts";
-import { sharedSettingsSchema } from "./compat/shared-settings.ts";
 import type { LocalDevices } from "./local/local-devices.ts";
+import { sharedSettingsSchema } from "./migrations/shared-settings.ts";
 import type { DevicesContext, DevicesPorts } from "./ports.ts";
 import { arrivalSchema, originalSchema, runtimeValuesSchema } from "./records.ts";
 
 export const savedDeviceSchema = z.object({
-  /** Backups up to 0.3.0 have none of these three. */
+  /** Without an id, the device gets a new one. */
   id: arrivalSchema.shape.id.optional(),
   total: arrivalSchema.shape.total,
   isSetByRule: arrivalSchema.shape.isSetByRule,

@@ -1,9 +1,8 @@
 import { expect, it } from "vitest";
-import { fromSharedSettings, toSharedSettings } from "./compat/shared-settings.ts";
 import type { DeviceSettings, DeviceUpdate } from "./contract/index.ts";
 import { editOf, withStoredUnits } from "./local/edit.ts";
-import { updatedSettings, withExplicitRemovals } from "./settings-update.ts";
-import { probe, recordOf, shutter, virtualSwitch } from "./testing/samples.ts";
+import { updatedSettings } from "./settings-update.ts";
+import { probe, recordOf, virtualSwitch } from "./testing/samples.ts";
 
 const relay = { kind: "switch", gpio: 3 } as const;
 const contact = { kind: "contact", gpio: 3 } as const;
@@ -84,22 +83,13 @@ it.each<[string, DeviceSettings, Omit<DeviceUpdate, "name">, DeviceSettings]>([
   ],
   ["adds no polarity to a replacement", contact, { ...motion, replace: true }, motion],
   [
-    "keeps protections that an older client omits",
+    "removes the protections that a replacement omits",
     { ...relay, room: "Shed", afterMaxOn: "trip" },
     { ...relay, replace: true },
-    { ...relay, afterMaxOn: "trip" },
+    relay,
   ],
 ])("an update %s", (_claim, before, update, after) => {
   expect(updatedSettings(before, { name: "pump", ...update })).toEqual(after);
-});
-
-it("removes the protections that a current client's replacement omits", () => {
-  const unsetBy = (update: Partial<DeviceUpdate>) =>
-    withExplicitRemovals({ ...relay, afterMaxOn: "trip" }, { name: "pump", ...update }).unset;
-  expect(unsetBy({ replace: true })).toEqual(["afterMaxOn"]);
-  expect(unsetBy({ replace: true, unset: ["room"] })).toEqual(["room", "afterMaxOn"]);
-  expect(unsetBy({ replace: true, afterMaxOn: "off" })).toBeUndefined();
-  expect(unsetBy({})).toBeUndefined();
 });
 
 it.each([
@@ -132,11 +122,3 @@ it.each<[DeviceSettings, Partial<DeviceUpdate>, object]>([
   const update = { ...change, name: "pump" };
   expect(editOf(recordOf(before), recordOf(updatedSettings(before, update)), update)).toMatchObject(edit);
 });
-
-it.each<DeviceSettings>([relay, onExpander, motion, { ...motion, pull: "none" }, shutter, virtualSwitch])(
-  "reads %j back from its published form",
-  (settings) => {
-    expect(fromSharedSettings(toSharedSettings(settings))).toStrictEqual(settings);
-    expect(fromSharedSettings(toSharedSettings(settings, { rules: [] }))).toStrictEqual(settings);
-  },
-);

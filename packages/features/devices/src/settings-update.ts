@@ -3,7 +3,6 @@ import {
   type DeviceSettings,
   type DeviceUpdate,
   originOf,
-  PROTECTING_SETTINGS,
   pinSettings,
   type SettingName,
   scriptSettings,
@@ -15,16 +14,6 @@ import {
 } from "./contract/index.ts";
 import { PIN_SETTINGS } from "./kinds/outputs.ts";
 import { settingsOnMqtt } from "./mqtt/address.ts";
-
-/** Makes a replacement also remove the protecting settings that it leaves out. */
-export function withExplicitRemovals(current: DeviceSettings, update: DeviceUpdate): DeviceUpdate {
-  const omitted = PROTECTING_SETTINGS.filter(
-    (name) => current[name] !== undefined && update[name] === undefined,
-  );
-  return update.replace === true && omitted.length > 0
-    ? { ...update, unset: [...(update.unset ?? []), ...omitted] }
-    : update;
-}
 
 /** Applies an update. When the kind changes, earlier settings that the new kind lacks are dropped. */
 export function updatedSettings(current: DeviceSettings, update: DeviceUpdate): DeviceSettings {
@@ -47,9 +36,7 @@ export function updatedSettings(current: DeviceSettings, update: DeviceUpdate): 
     ...(classesOf(kind).some((each) => each === current.class) ? [] : (["class"] as const)),
   ];
   const isKept = (setting: SettingName) =>
-    (!replace || PROTECTING_SETTINGS.includes(setting)) &&
-    !removed.includes(setting) &&
-    settingsOfKind[kind].includes(setting);
+    !replace && !removed.includes(setting) && settingsOfKind[kind].includes(setting);
   const kept = Object.entries(respelled(current, update)).filter(([setting]) =>
     isKept(setting as SettingName),
   );

@@ -25,7 +25,6 @@ import { checkWiring, planDevice } from "./local/plan.ts";
 import type { DevicesContext, DevicesPorts } from "./ports.ts";
 import type { DeviceRecord } from "./records.ts";
 import { renamedSettings } from "./references.ts";
-import { withExplicitRemovals } from "./settings-update.ts";
 
 export interface TemplateDevicesComponents
   extends Pick<DevicesContext, "network" | "newId">,
@@ -211,8 +210,7 @@ export class TemplateDevices {
     if (isDeepStrictEqual(before, settings)) return;
     demand(requester, { verb: "update", resource: "devices", name });
     const { editor } = await this.#components.local();
-    const update = withExplicitRemovals(before, { ...settings, name, replace: true });
-    await editor.update(update, { by: requester.userName, requester });
+    await editor.update({ ...settings, name, replace: true }, { by: requester.userName, requester });
   }
 
   async #held(name: string): Promise<DeviceRecord | undefined> {

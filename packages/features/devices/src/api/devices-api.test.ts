@@ -1,7 +1,6 @@
 import { refusal } from "@pi-controller/feature/testing";
 import { describe, expect, it } from "vitest";
 import { type DeviceFilter, deleteDevice, getDevice, listDevices, watchDevices } from "../contract/index.ts";
-import { deletionsCollection } from "../records.ts";
 import { DeviceMesh } from "../testing/device-mesh.ts";
 import { probe, virtualSwitch } from "../testing/samples.ts";
 
@@ -117,7 +116,6 @@ describe("a deletion while the node is down", () => {
       await home.mesh.start("b");
       await home.run(1_000);
       expect(await home.names()).toEqual(left);
-      expect(home.mesh.node("a").documents.mesh.collection(deletionsCollection).all()).toEqual([]);
     },
   );
 });
@@ -194,15 +192,4 @@ it("keeps the values of virtual devices when they move to another node", async (
   expect([home.directory("b").stateOf("holiday").values, home.directory("b").stateOf("away").values]).toEqual(
     [{ on: 1 }, { value: 12 }],
   );
-});
-
-it("stores virtual devices in a form that a released node does not run", async () => {
-  const home = await DeviceMesh.start();
-  await home.add("holiday", virtualSwitch);
-  await home.add("away", { kind: "number" });
-  expect(await home.names()).toEqual(["away", "holiday"]);
-  await home.mesh.call(deleteDevice, { name: "away" });
-  expect(JSON.parse(home.machine().definitionsFile.text ?? "")).toEqual({
-    devices: [{ guarded: expect.objectContaining({ name: "holiday" }) }],
-  });
 });

@@ -8,7 +8,7 @@ import type * as contract from "../contract/index.ts";
 import { demandEffects } from "../demand-effects.ts";
 import { setsCount, withStoredUnits } from "../local/edit.ts";
 import { createAtOwner, type OwnedDevice, updateAtOwner } from "../owner-procedures.ts";
-import { updatedSettings, withExplicitRemovals } from "../settings-update.ts";
+import { updatedSettings } from "../settings-update.ts";
 import { prepareCommand } from "./command-signing.ts";
 import type { EditComponents } from "./components.ts";
 import type { Wanted } from "./pending.ts";
@@ -87,7 +87,7 @@ export class DeviceEdits {
     if (call.isDryRun === true && force !== true) requireNodeUp(this.#components, entry);
     endDryRun(call);
     await removeDevice(this.#components, entry, { isForced: force === true, endsGrants }, call);
-    // The grants have already ended, unless the device's node runs a release before 0.3.0 or has not heard of a new grant yet.
+    // The grants have already ended, unless the device's node has not heard of a new grant yet.
     if (endsGrants)
       await endGrants?.(name).catch((error: unknown) =>
         logger.error({ device: name, error }, "Could not end the grants of a deleted device"),
@@ -102,18 +102,17 @@ export class DeviceEdits {
   }
 
   async #update(
-    { allowPending, secrets, ...request }: InputOf<"updateDevice">,
+    { allowPending, secrets, ...update }: InputOf<"updateDevice">,
     call: CallContext,
   ): Promise<contract.Device> {
     const { catalog, lookup } = this.#components;
-    const { name } = request;
+    const { name } = update;
     const named = catalog
       .all()
       .get(name)
-      ?.find(({ node }) => node === request.node);
+      ?.find(({ node }) => node === update.node);
     const current = named ?? this.#stranded(name) ?? lookup.resolve(name);
     requireRevision(revisionOf({ ...current.record, node: current.node }), `The device ${name}`, call);
-    const update = withExplicitRemovals(current.record.settings, request);
     const { node = current.node } = update;
     const settings = updatedSettings(current.record.settings, update);
     const before = lookup.placed(current);

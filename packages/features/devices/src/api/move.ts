@@ -7,7 +7,6 @@ import type { CatalogEntry, Namesakes } from "../catalog.ts";
 import { type Device, type DeviceSettings, isOutput, setDevice } from "../contract/index.ts";
 import { demandEffects } from "../demand-effects.ts";
 import { isSetByRule, lastingCommandOf } from "../kinds/carried-wishes.ts";
-import { resetAtOwner } from "../owner-procedures.ts";
 import { commandsIn } from "../sensor-command.ts";
 import { type Carried, carry, type Destination } from "./carry.ts";
 import { prepareCommand } from "./command-signing.ts";
@@ -178,24 +177,18 @@ async function resumeOutput(
   { former, protection: original }: Carried,
   call: CallContext,
 ): Promise<string[]> {
-  const { calls, lookup, membership } = components;
+  const { lookup, membership } = components;
   const { name } = device.record;
   if (device.pending?.change === "move-in" && original?.trip === undefined) {
     const gap = `${name} may be off, because nothing controls it until ${membership.nameOf(device.node)} is back`;
     return isSamePlug(device, former) && mayHaveRunByCommand(former.state) ? [`${gap}. ${SWITCH_ON}`] : [];
   }
   if (original === undefined || (original.rules.length === 0 && original.trip === undefined)) return [];
-  const staysOff = `${name} stays off until you reset it`;
   const { rules = [], trip = original.trip } = (await lookup.stateOf(device)).protection ?? {};
   if (trip === undefined) return switchPlugOnAgain(components, device, former, call);
   const missing = original.rules.filter((rule) => !rules.includes(rule));
   if (missing.length > 0) return [lacksBlocks(name, missing)];
-  if (original.trip !== undefined || trip.cause !== "lost-rule") return [`${staysOff}: It was ${trip.text}`];
-  // A node of release 0.3.0 does not end the trip by itself.
-  const warnings = await warningIfFails(staysOff, () =>
-    calls.call(resetAtOwner, { name, node: device.node }, call),
-  );
-  return warnings.length > 0 ? warnings : switchPlugOnAgain(components, device, former, call);
+  return [`${name} stays off until you reset it: It was ${trip.text}`];
 }
 
 /** The trip has switched the plug off. Unlike a pin, a plug still feeds the same load, such as a freezer. */

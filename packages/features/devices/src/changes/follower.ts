@@ -9,7 +9,6 @@ import { operating } from "../contract/index.ts";
 import type { LocalDevices } from "../local/local-devices.ts";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
 import { type Change, type DeviceRecord, keyOfChange } from "../records.ts";
-import { withExplicitRemovals } from "../settings-update.ts";
 import {
   digestOf,
   fingerprintOf,
@@ -170,8 +169,7 @@ export class Follower {
     if (wanted.settings.kind === "thermostat") await rules?.catchUp();
     if (held?.id !== wanted.id) return this.#create(change, wanted, editor, requester);
     if (name !== change.name) demand(requester, { verb: "update", resource: "devices", name });
-    const update = withExplicitRemovals(held.settings, { ...wanted.settings, name, replace: true });
-    await editor.update(update, { by, requester });
+    await editor.update({ ...wanted.settings, name, replace: true }, { by, requester });
   }
 
   /** @returns the change's signer @throws MeshError if the change is unreadable, outdated or not allowed */

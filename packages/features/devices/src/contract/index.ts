@@ -37,7 +37,7 @@ export const deviceSchema = deviceInfoSchema.extend({
   settings: z.object(deviceSettingsSchema.shape),
   /** Its current values. */
   state: deviceStateSchema,
-  /** Whether it trips at its longest time on if it is a heater, pump or valve without `afterMaxOn`. Not so if release 0.2.0 or an earlier one added it. */
+  /** Whether it trips at its longest time on if it is a heater, pump or valve without `afterMaxOn`. True for every device that is added now. */
   tripsByDefault: z.boolean().optional(),
   /** Why its wiring can switch it on while its Pi boots or is shut down, and what to do about that. */
   bootWarning: z.string().optional(),

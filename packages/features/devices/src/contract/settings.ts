@@ -141,7 +141,6 @@ export const deviceSettingsSchema = z.strictObject({
   formula: formulaSchema
     .optional()
     .describe("Computes a sensor's value from other devices, such as collector - tank"),
-  // Not a field of `channels`, where release 0.2.0 refuses unknown fields.
   paths: z
     .record(channelNameSchema, z.string().min(1).max(128))
     .optional()

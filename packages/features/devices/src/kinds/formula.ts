@@ -45,7 +45,7 @@ function resultUnitOf(formula: string, { devices, formerUnits = [], self }: Surr
   return formerUnits.length === 0 && omitsUnit(known.get(self.name), known) ? "" : checked.unit;
 }
 
-/** Sensors from 0.3.0 inherited no unit. Gaining one in an unrelated edit would suspend their rules. */
+/** A stored sensor may have inherited no unit. Gaining one in an unrelated edit would suspend its rules. */
 function omitsUnit(sensor: DeviceInfo | undefined, known: ReadonlyMap<string, DeviceInfo>): boolean {
   if (sensor?.formula === undefined || sensor.channels[0]?.unit !== "") return false;
   const checked = checkFormula(sensor.formula, (name) => known.get(name));

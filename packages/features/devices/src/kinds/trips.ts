@@ -1,5 +1,4 @@
 import { type Device, isHazardousClass } from "../contract/index.ts";
-import type { DeviceRecord, StoredProtection } from "../records.ts";
 
 /** Whether an output stays off after its longest time on, until a person resets it. */
 export function tripsAtLimit({
@@ -9,9 +8,4 @@ export function tripsAtLimit({
   if (settings.maxOnSeconds === undefined) return false;
   if (settings.afterMaxOn !== undefined) return settings.afterMaxOn === "trip";
   return tripsByDefault === true && isHazardousClass(settings.class);
-}
-
-/** Whether a release without blocks and trips must not run the device. */
-export function isProtected(record: DeviceRecord, protection: StoredProtection | undefined): boolean {
-  return protection !== undefined || tripsAtLimit(record) || record.settings.riseWithinSeconds !== undefined;
 }

@@ -65,8 +65,8 @@ export function returnsAfterRestart({ afterRestart }: DeviceSettings): boolean {
 
 /** Warnings about a plug that is off although nobody has asked for that. */
 export const LEFT_OFF = {
-  upgrade:
-    "It is off, and nothing here says why. If this node was just upgraded from 0.3.0, that may have switched it off",
+  unexplained:
+    "It is off, and nothing here says why. A restart or upgrade of its node may have switched it off",
   restart:
     "It was switched off after an outage, in case a rule would have done so meanwhile. For a freezer, set unattended: forever",
 } as const;

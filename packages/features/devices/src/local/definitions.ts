@@ -1,6 +1,14 @@
-import type { StateList } from "@pi-controller/feature/state";
-import { currentDevices, type StoredDevice, toStored } from "../compat/stored-devices.ts";
-import { type DeviceRecord, fromPublished, type PublishedRecord, type StoredProtection } from "../records.ts";
+import { type StateList, stateList } from "@pi-controller/feature/state";
+import {
+  type DeviceRecord,
+  type StoredDevice,
+  type StoredProtection,
+  storedDeviceSchema,
+  withoutProtection,
+  withProtection,
+} from "../records.ts";
+
+export const definitionsFormat = stateList(storedDeviceSchema, { field: "devices" });
 
 /** By device id. */
 export type StoredProtections = ReadonlyMap<string, StoredProtection>;
@@ -35,23 +43,23 @@ export class Definitions {
    * @param copies supplies the devices that a damaged file has lost
    * @throws MeshError UNAVAILABLE if the file is unreadable
    */
-  async load(copies: () => readonly PublishedRecord[] | undefined = () => undefined): Promise<void> {
+  async load(copies: (wasDamaged: boolean) => readonly StoredDevice[] | undefined): Promise<void> {
     await this.#file.load();
     const intact = this.#file.all();
-    const lost = (this.#file.wasDamaged ? (copies() ?? []) : [])
-      .filter(({ id, name }) => intact.every(({ record }) => record.id !== id && record.name !== name))
-      .map((copy) => toStored(fromPublished(copy), copy.protection));
+    const lost = (copies(this.#file.wasDamaged) ?? []).filter(({ id, name }) =>
+      intact.every((device) => device.id !== id && device.name !== name),
+    );
+    const stored = [...intact, ...lost];
     // The devices run even if the disk refuses, and the next change saves them.
-    if (lost.length > 0) await this.#file.replace([...intact, ...lost]).catch(() => undefined);
-    const stored = currentDevices([...intact, ...lost]);
-    const records = stored.map(({ record }) => record);
+    if (lost.length > 0) await this.#file.replace(stored).catch(() => undefined);
+    const records = stored.map(withoutProtection);
     this.#records = records.filter(({ isMissing }) => !isMissing);
     this.#missing = withoutNamesakes(
       records.filter(({ isMissing }) => isMissing),
       this.#records,
     );
     this.#protections = new Map(
-      stored.flatMap(({ protection, record }) => (protection ? [[record.id, protection]] : [])),
+      stored.flatMap(({ id, protection }) => (protection ? [[id, protection]] : [])),
     );
   }
 
@@ -78,7 +86,7 @@ export class Definitions {
   ): Promise<void> {
     const stillMissing = withoutNamesakes(missing, records);
     await this.#file.replace(
-      [...records, ...stillMissing].map((record) => toStored(record, protections.get(record.id))),
+      [...records, ...stillMissing].map((record) => withProtection(record, protections.get(record.id))),
     );
     this.#records = records;
     this.#missing = stillMissing;

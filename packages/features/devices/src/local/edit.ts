@@ -44,7 +44,7 @@ function repeatsAll({ kind, replace }: DeviceUpdate): boolean {
 }
 
 /**
- * Keeps the spelling of units that an update only repeats. Releases before 0.2.0 stored `l` where the page and pictl now send `L`,
+ * Keeps the spelling of units that an update only repeats. A device may be stored with `l` where the page and pictl send `L`,
  * and a new spelling would start the device's history, and its statistics in Home Assistant, afresh.
  */
 export function withStoredUnits(

@@ -14,11 +14,11 @@ import type { IncomingRequest } from "@pi-controller/mesh";
 import { abortable, SerialQueue, type Service } from "@pi-controller/runtime";
 import { fieldError, MeshError } from "@pi-controller/schema";
 import type { DeviceCatalog } from "../catalog.ts";
-import type { Deletions } from "../compat/deletions.ts";
-import { definitionsFormat } from "../compat/stored-devices.ts";
 import { MAX_DEVICES_PER_NODE, protectedOutputsOf, type ReportedValues } from "../contract/index.ts";
 import type { BlockTable, Demands } from "../demands.ts";
 import { resumeClassOf } from "../kinds/unattended.ts";
+import type { Deletions } from "../migrations/deletions.ts";
+import { copiesAfterMigration } from "../migrations/sealed-copy.ts";
 import type { OwnedDevice } from "../owner-procedures.ts";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
 import { OwnDeviceProblems } from "../problems/own-devices.ts";
@@ -27,7 +27,7 @@ import { unitsOf } from "../remote/protocol.ts";
 import type { RuleDefinitions } from "../rule-definitions.ts";
 import { deviceIsDefinedByRule, deviceIsMissing, deviceNotFound, MISSING, UNKNOWN } from "../states.ts";
 import { BootLevels } from "./boot-levels.ts";
-import { Definitions } from "./definitions.ts";
+import { Definitions, definitionsFormat } from "./definitions.ts";
 import { DeviceEditor } from "./device-editor.ts";
 import { DeviceEvents } from "./device-events.ts";
 import { loadCodeFor } from "./lazy-code.ts";
@@ -157,7 +157,9 @@ export class LocalDevices implements Service {
   /** Returns once the devices are known. They show as `unknown` until the pins are ready. */
   async start(): Promise<void> {
     void this.#components.snapshots.loaded();
-    await this.#definitions.load(() => sealedCopies(this.#components));
+    await this.#definitions.load((wasDamaged) =>
+      wasDamaged ? sealedCopies(this.#components) : copiesAfterMigration(this.#components),
+    );
     await Promise.all(this.records().map(({ settings }) => loadCodeFor(settings)));
     await this.#saved.load((id) => isRuleDeviceId(id) || this.records().some((record) => record.id === id));
     this.#components.catalog.refresh();

@@ -2,11 +2,16 @@
 import { isDeepStrictEqual } from "node:util";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
 import { MAX_DEVICES_PER_NODE } from "../contract/index.ts";
-import { type DeviceRecord, devicesCollection, fromPublished, type StoredProtection } from "../records.ts";
+import {
+  type DeviceRecord,
+  devicesCollection,
+  type StoredProtection,
+  withoutProtection,
+} from "../records.ts";
 import { withoutLabels } from "./edit.ts";
 
 export function devicesIn(copy: NewerCopy | undefined): readonly DeviceRecord[] {
-  return copy?.all(devicesCollection).map(fromPublished) ?? [];
+  return copy?.all(devicesCollection).map(withoutProtection) ?? [];
 }
 
 /** By device name. */

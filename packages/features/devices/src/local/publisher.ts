@@ -1,26 +1,22 @@
 import { canonicalJson } from "@pi-controller/document";
 import { Reconciler, Subscriptions } from "@pi-controller/runtime";
-import type { Deletions } from "../compat/deletions.ts";
+import { carryOutDeletions, type DeletingComponents, deletionsCollection } from "../migrations/deletions.ts";
 import type { DevicesContext } from "../ports.ts";
 import {
-  type Deletion,
   type DeviceRecord,
-  deletionsCollection,
   devicesCollection,
-  type PublishedRecord,
+  type StoredDevice,
   type StoredProtection,
-  toPublished,
+  withProtection,
 } from "../records.ts";
 import { SEAL_KEY, sealedCopies, sealOf, sealsCollection } from "./sealed-copy.ts";
 
 export interface PublisherComponents
-  extends Pick<DevicesContext, "clock" | "documents" | "logger" | "network" | "random" | "vault"> {
-  readonly deletions: Pick<Deletions, "problemOf">;
+  extends DeletingComponents,
+    Pick<DevicesContext, "clock" | "random" | "vault"> {
   /** Until the rules have started, their devices are unknown, and must stay published. */
   readonly areRulesStarted: () => boolean;
-  readonly records: () => readonly DeviceRecord[];
   readonly protectionOf: (record: DeviceRecord) => StoredProtection | undefined;
-  readonly remove: (record: DeviceRecord) => Promise<void>;
 }
 
 interface Source {
@@ -28,14 +24,14 @@ interface Source {
   readonly protection: StoredProtection | undefined;
 }
 
-/** Keeps this node's document equal to its file, and carries out the deletions that release 0.3.0 has left for it. */
+/** Keeps this node's document equal to its file, and carries out the deletions that wait for it. */
 export class Publisher {
   readonly #components: PublisherComponents;
   readonly #subscriptions = new Subscriptions();
   readonly #publishing: Reconciler;
   readonly #deleting: Reconciler;
   /** The copies that were found to be right. Records are immutable, so a change of one device compares only that one again. */
-  readonly #sources = new WeakMap<PublishedRecord, Source>();
+  readonly #sources = new WeakMap<StoredDevice, Source>();
 
   constructor(components: PublisherComponents) {
     this.#components = components;
@@ -44,7 +40,7 @@ export class Publisher {
       failureMessage: "Could not publish this node's devices; retrying",
     });
     this.#deleting = new Reconciler(components, {
-      pass: () => this.#takeDeletions(),
+      pass: () => carryOutDeletions(components),
       failureMessage: "Could not delete a device as requested; retrying",
       // An output that is stuck on cannot be deleted until it is repaired, and each attempt writes to its pin.
       retry: { initialMs: 1_000, maximumMs: 60_000, jitterFraction: 0.2 },
@@ -87,7 +83,7 @@ export class Publisher {
           transaction.put(
             devicesCollection,
             record.name,
-            toPublished(record, this.#components.protectionOf(record)),
+            withProtection(record, this.#components.protectionOf(record)),
           );
       }
       const sealed = sealOf(this.#components, {
@@ -99,7 +95,7 @@ export class Publisher {
     });
   }
 
-  #surplus(copies: readonly PublishedRecord[]): PublishedRecord[] {
+  #surplus(copies: readonly StoredDevice[]): StoredDevice[] {
     const { areRulesStarted, records } = this.#components;
     const names = new Set(records().map(({ name }) => name));
     return copies.filter(
@@ -107,40 +103,13 @@ export class Publisher {
     );
   }
 
-  #isCopy(copy: PublishedRecord | undefined, record: DeviceRecord): boolean {
+  #isCopy(copy: StoredDevice | undefined, record: DeviceRecord): boolean {
     if (copy === undefined) return false;
     const protection = this.#components.protectionOf(record);
     const source = this.#sources.get(copy);
     if (source?.record === record && source.protection === protection) return true;
-    if (canonicalJson(copy) !== canonicalJson(toPublished(record, protection))) return false;
+    if (canonicalJson(copy) !== canonicalJson(withProtection(record, protection))) return false;
     this.#sources.set(copy, { record, protection });
     return true;
-  }
-
-  /** One deletion that fails does not hold up the others. */
-  async #takeDeletions(): Promise<void> {
-    const { documents, network } = this.#components;
-    const failures: unknown[] = [];
-    for (const deletion of documents.mesh.collection(deletionsCollection).all()) {
-      if (deletion.node === network.self)
-        await this.#take(deletion).catch((error: unknown) => failures.push(error));
-    }
-    if (failures.length > 0) throw failures[0];
-  }
-
-  async #take(deletion: Deletion): Promise<void> {
-    const { deletions, documents, logger, records, remove } = this.#components;
-    const record = records().find(
-      ({ definedByRule, id }) => id === deletion.id && definedByRule === undefined,
-    );
-    if (record !== undefined) {
-      if ((await deletions.problemOf(deletion)) === undefined) await remove(record);
-      else
-        logger.warn(
-          { device: record.name },
-          "Ignoring a request to delete a device: it has no valid signature",
-        );
-    }
-    await documents.mesh.collection(deletionsCollection).delete(deletion.id);
   }
 }

@@ -36,7 +36,7 @@ export class PulseCounter implements Driver {
     this.#intervalMs = (record.intervalSeconds ?? settingDefaults.intervalSeconds.counter) * 1_000;
     this.#pulses = counter === undefined ? 0 : pulsesAfter(counter, record.settings);
     this.#baseline =
-      counter !== undefined && continues(counter, record.settings) ? (counter.baseline ?? 0) : this.#count;
+      counter !== undefined && continues(counter, record.settings) ? counter.baseline : this.#count;
     this.#rate = new PulseRate({
       meter: record.settings.meter,
       intervalMs: this.#intervalMs,

@@ -291,7 +291,7 @@ function inDeviceTerms({ code, details, message }: MeshError, field: SettingName
   const text = message.replace(". To join the queue, set waitMs", "");
   const isAboutWiring = code === "ALREADY_EXISTS" || details.fields?.[0]?.field === "resource";
   const fields = isAboutWiring ? { fields: [{ field, message: text }] } : {};
-  // To other nodes, UNIMPLEMENTED would mean that this one is too old for devices.
+  // The procedures of devices report hardware that lacks a function as FAILED_PRECONDITION.
   return new MeshError(code === "UNIMPLEMENTED" ? "FAILED_PRECONDITION" : code, text, {
     ...fields,
     ...(details.reason !== undefined && { reason: details.reason }),

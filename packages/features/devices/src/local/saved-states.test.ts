@@ -8,7 +8,8 @@ import { type SavedOutput, SavedStates, statesFormat } from "./saved-states.ts";
 
 const on: SavedOutput = {
   value: 1,
-  onForMs: 0,
+  onSinceMs: 0,
+  clockOffsetMs: 100,
   lastStopMs: 0,
   at: { wallMs: 0, bootId: "first", uptimeMs: 100 },
 };
@@ -69,11 +70,11 @@ it("retries a write once the card has room", async () => {
 
 it.each<[Partial<SavedOutput>, Partial<SavedOutput>, boolean]>([
   [{}, { value: 0 }, true],
-  [{ leftMs: 10 }, { leftMs: 9 }, true],
+  [{ timedUntilMs: 10 }, { timedUntilMs: 9 }, true],
   [{}, { at: { ...on.at, bootId: "second" } }, true],
-  [{ leftMs: 10 }, { leftMs: 11 }, false],
+  [{ timedUntilMs: 10 }, { timedUntilMs: 11 }, false],
   [{}, { value: 50 }, false],
-  [{ value: 0 }, { leftMs: 10 }, false],
+  [{ value: 0 }, { timedUntilMs: 10 }, false],
 ])("on a busy node, saves an output's change from %j to %j at once: %s", async (from, to, isUrgent) => {
   const { clock, saved, stored } = await open();
   const [before, after] = [

@@ -1,47 +1,55 @@
 import { actorSchema, deviceTripSchema } from "@pi-controller/device-model";
+import { storedSnapshotSchema } from "@pi-controller/device-model/snapshot";
 import { type StateMap, stateMap } from "@pi-controller/feature/state";
 import { RateLimiter, Reconciler, SingleTimer, sleep } from "@pi-controller/runtime";
 import { MeshError, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { trackSchema } from "../compat/meter-track.ts";
 import type { DevicesContext } from "../ports.ts";
 import { runtimeValuesSchema } from "../records.ts";
 import { isOn } from "./signals.ts";
 
-const savedOutputSchema = z.object({
+/** A `SavedPosition`, with the stamp of a snapshot. Its times are on the monotonic clock of the process that saved it. */
+const savedOutputSchema = storedSnapshotSchema.pick({ at: true, clockOffsetMs: true }).extend({
   value: z.number().nullable(),
   lastLevel: z.number().optional(),
-  /** How long it had been on. */
-  onForMs: z.number(),
-  /** The remaining time of a timed command. */
-  leftMs: z.number().optional(),
-  /** `untilMs` counts from `at`. */
+  onSinceMs: z.number(),
+  timedUntilMs: z.number().optional(),
   pause: z.object({ by: actorSchema, untilMs: z.number() }).optional(),
   changedBy: actorSchema.optional(),
   changedAt: timestampSchema.optional(),
-  /** When this was noted, by the wall clock and by the machine's monotonic clock. */
-  at: z.object({ wallMs: z.number(), bootId: z.string(), uptimeMs: z.number() }),
-  /** The latest emergency stop until then. */
+  /** The latest emergency stop until `at`. */
   lastStopMs: z.number(),
   /** For a device on MQTT: its latest run was meant to end, so a restart does not adopt it. */
   isDueOff: z.boolean().optional(),
 });
 export type SavedOutput = z.infer<typeof savedOutputSchema>;
 
-/** The total is `startCount + pulses * unitsPerPulse`. Releases before 0.2.0 saved only the first two. */
+/** The total is `startCount + pulses * unitsPerPulse`. */
 const savedCounterSchema = z.object({
   pulses: z.number(),
   startCount: z.number(),
   unitsPerPulse: z.number().optional(),
   unit: z.string().optional(),
-  /** The total at which `consumed` was zero. Releases before 0.2.0 saved none, and published the whole total as consumption. */
-  baseline: z.number().optional(),
+  /** The total at which `consumed` was zero. */
+  baseline: z.number(),
 });
 export type SavedCounter = z.infer<typeof savedCounterSchema>;
 
+const readingSchema = z.object({ value: z.number(), atMs: z.number() });
+const risesSchema = z.array(z.object({ from: readingSchema, to: readingSchema }));
+const jumpSchema = z.object({
+  from: readingSchema,
+  atMs: z.number(),
+  counted: z.number(),
+  rises: risesSchema,
+});
+
 const savedMeterSchema = z.object({
   unit: z.string(),
-  track: trackSchema.optional(),
+  /** See `TotalTrack`. */
+  track: z
+    .object({ last: readingSchema, jumps: z.array(jumpSchema).optional(), rises: risesSchema.optional() })
+    .optional(),
   consumed: z.number(),
   excess: z.number().optional(),
   today: z.number(),
@@ -284,6 +292,6 @@ export class SavedStates {
 /** Whether a restart from `stored` could keep the output on for longer than `current` allows. */
 function outlasts(stored: SavedOutput | undefined, current: SavedOutput): boolean {
   if (stored === undefined || !isOn(stored)) return false;
-  const endOf = ({ at, leftMs = Infinity }: SavedOutput) => at.uptimeMs + leftMs;
+  const endOf = ({ clockOffsetMs, timedUntilMs = Infinity }: SavedOutput) => clockOffsetMs + timedUntilMs;
   return !isOn(current) || stored.at.bootId !== current.at.bootId || endOf(stored) > endOf(current);
 }

@@ -2,7 +2,7 @@ import type { Problem } from "@pi-controller/feature/problems";
 import type { MeshEvent } from "@pi-controller/schema";
 import { infoOf } from "../device-info.ts";
 import type { DevicesContext } from "../ports.ts";
-import { devicesCollection, fromPublished } from "../records.ts";
+import { devicesCollection } from "../records.ts";
 import { about } from "./subject.ts";
 
 /** The incident for an output that the guard has switched off. Pins emit that event only for the outputs of devices. */
@@ -13,7 +13,7 @@ export function guardTrip(
   if (type !== "gpio.guard.tripped") return undefined;
   // From the document, because the guard reports before the devices have been loaded.
   const published = documents.own.collection(devicesCollection).all();
-  const neighbours = published.map((record) => infoOf(fromPublished(record), node));
+  const neighbours = published.map((record) => infoOf(record, node));
   const name = String(data["name"] ?? data["resource"]);
   const info = neighbours.find((each) => each.name === name) ?? { name, displayName: name };
   const nodeName = membership.nameOf(node);

@@ -9,7 +9,7 @@ import { unitsOf } from "./protocol.ts";
 interface Reading {
   readonly values: DeviceState["values"];
   /** See `unitsOf`. */
-  readonly units?: string | undefined;
+  readonly units: string;
 }
 
 /** By node: the states that this node has last received from it, by name. */
@@ -45,10 +45,7 @@ export function withLastKnown(
     { atMs: seen?.atMs ?? 0, ...seen?.get(name) },
     { atMs: published?.atMs ?? 0, ...published?.readings.find((each) => each.name === name) },
   ]
-    .filter(
-      ({ units, values = {} }) =>
-        Object.keys(values).length > 0 && (units ?? unitsOf(info)) === unitsOf(info),
-    )
+    .filter(({ units, values = {} }) => Object.keys(values).length > 0 && units === unitsOf(info))
     .sort((one, other) => other.atMs - one.atMs);
   if (latest?.values === undefined) return state;
   return { ...state, lastKnown: { values: latest.values, at: new Date(latest.atMs).toISOString() } };

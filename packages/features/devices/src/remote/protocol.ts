@@ -13,8 +13,8 @@ export const MAX_CHANGES = 512;
 const ANSWER_WITHIN_MS = 2_000;
 
 const sentStateSchema = deviceStateSchema.extend({
-  /** The units of its values, as `unitsOf` gives them. Releases before 0.2.0 leave them out. */
-  units: z.string().max(1_024).optional(),
+  /** The units of its values, as `unitsOf` gives them. */
+  units: z.string().max(1_024),
 });
 
 export const statesMethod = peerMethod({

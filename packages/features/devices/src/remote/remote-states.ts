@@ -23,7 +23,7 @@ const RETRY_MS = 1_000;
 
 interface Received {
   readonly state: DeviceState;
-  readonly units: string | undefined;
+  readonly units: string;
   /** What was published of a virtual device when its node stopped answering. */
   readonly published?: RuntimeValues | undefined;
 }
@@ -149,8 +149,8 @@ export class RemoteStates implements Service {
     }
     rememberStates(this.#components, node, {
       get: (name) => {
-        const { state, units } = states.get(name) ?? {};
-        return state && { values: state.values, units };
+        const received = states.get(name);
+        return received && { values: received.state.values, units: received.units };
       },
     });
   }
@@ -161,7 +161,7 @@ export class RemoteStates implements Service {
    */
   #usable(name: string, { state, units }: Received): DeviceState {
     const info = this.#components.catalog.find(name)?.info;
-    const isMisread = units !== undefined && info !== undefined && units !== unitsOf(info);
+    const isMisread = info !== undefined && units !== unitsOf(info);
     return isMisread && Object.keys(state.values).length > 0 ? UNKNOWN : state;
   }
 

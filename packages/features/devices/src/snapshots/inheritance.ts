@@ -8,7 +8,7 @@ import { type StateValue, stateValue } from "@pi-controller/feature/state";
 import type { SupervisedOutputs } from "@pi-controller/hardware";
 import { Emitter, type Subscriptions } from "@pi-controller/runtime";
 import * as z from "zod";
-import { fromGuardMemo, isUndated } from "../compat/guard-memo.ts";
+import { fromGuardMemo, isUndated } from "../migrations/guard-memo.ts";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
 
 export interface StoreComponents
@@ -161,7 +161,7 @@ export class Inheritance {
     }
   }
 
-  /** Whether another peer has run since, and has left the file: release 0.3.0, or one whose card was read-only. */
+  /** Whether another peer has run since, and has left the file, as one does whose card is read-only. */
   #isOutdated({ writtenAtMs }: SnapshotFile, outputs: SupervisedOutputs | undefined): boolean {
     const { lastRanAtMs = 0 } = this.#components;
     if (lastRanAtMs > writtenAtMs + STOPPING_MS) return true;
@@ -170,7 +170,7 @@ export class Inheritance {
     return [...outputs.memos().values(), ...notes].some(isUndated);
   }
 
-  /** The guard's note comes first, because a release that ignores the file may have run since that was written. */
+  /** The guard's note comes first, because a peer that could not remove the file may have run since that was written. */
   #left(key: string): StoredSnapshot | undefined {
     return this.#notes.get(key) ?? this.#card?.snapshots[key];
   }

@@ -1,8 +1,8 @@
 import { type StateSamples, stateSample } from "@pi-controller/feature/testing";
 import { changesFormat } from "../changes/device-changes.ts";
 import { appliedFormat } from "../changes/follower.ts";
-import { definitionsFormat, toStored } from "../compat/stored-devices.ts";
 import type { DeviceSettings } from "../contract/index.ts";
+import { definitionsFormat } from "../local/definitions.ts";
 import { statesFormat } from "../local/saved-states.ts";
 import type { manifest } from "../manifest.ts";
 import type { Change, DeviceRecord } from "../records.ts";
@@ -46,9 +46,9 @@ export const stateSamples: StateSamples<typeof manifest> = {
     { version: 2, digest: "second", before: "none", after: "made" },
   ]),
   definitions: stateSample(definitionsFormat, [
-    toStored(relay("lamp", 17)),
-    toStored(relay("heater", 18, { maxOnSeconds: 600 }), { rules: ["too-hot"], trip }),
-    toStored(relay("up", 22, { interlock: "motor" })),
+    relay("lamp", 17),
+    { ...relay("heater", 18, { maxOnSeconds: 600 }), protection: { rules: ["too-hot"], trip } },
+    relay("up", 22, { interlock: "motor" }),
   ]),
   reportKeys: stateSample(reportKeysFormat, [
     {
@@ -76,5 +76,5 @@ export const stateSamples: StateSamples<typeof manifest> = {
       snapshots: { "rule/lawn": { data: { dueMs: 30_000 }, clockOffsetMs: 700, at } },
     },
   ]),
-  states: stateSample(statesFormat, [{ trip }, { counter: { pulses: 1_200, startCount: 35 } }]),
+  states: stateSample(statesFormat, [{ trip }, { counter: { pulses: 1_200, startCount: 35, baseline: 35 } }]),
 };

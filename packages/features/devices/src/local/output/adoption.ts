@@ -147,13 +147,21 @@ export class Adoption {
   afterPass(remote: RemoteSwitch, facts: Facts): void {
     const { machineTime, now, record, saved } = this.#components;
     const { id, settings } = record();
-    // Without the note, the warning about the upgrade outlasts a restart.
+    // Without the note, the warning about its absence outlasts a restart.
     if (!keepsOwnState(settings) || this.warning !== undefined) return;
     const { output } = saved.get(id);
     const isDueOff = this.#isDueOff(remote, facts) ?? output?.isDueOff ?? false;
     if (isDueOff === output?.isDueOff) return;
     const at = { wallMs: now(), bootId: machineTime.bootId, uptimeMs: machineTime.uptimeMs() };
-    this.saved = saved.saveOutput(id, { value: 0, onForMs: 0, at, lastStopMs: 0, ...output, isDueOff });
+    this.saved = saved.saveOutput(id, {
+      value: 0,
+      onSinceMs: 0,
+      at,
+      clockOffsetMs: at.uptimeMs,
+      lastStopMs: 0,
+      ...output,
+      isDueOff,
+    });
   }
 
   /** Whether it is a new script with `afterRestart: on`. One that is moved here may have been switched off on purpose. */
@@ -205,9 +213,9 @@ export class Adoption {
     if (!keepsOwnState(settings) || !reliesOnOffRule(settings) || safety !== undefined) return undefined;
     const { isDueOff } = this.#components.saved.get(id).output ?? {};
     const isFoundOn = (reported ?? 0) > 0;
-    // 0.3.0 writes no such note. It switches a plug off as it stops, and keeps no record of that.
+    // Without the note, as after the loss of the saved states, the previous peer may have switched the plug off.
     if (isDueOff === undefined)
-      return isFoundOn || settings.mqtt === undefined ? undefined : LEFT_OFF.upgrade;
+      return isFoundOn || settings.mqtt === undefined ? undefined : LEFT_OFF.unexplained;
     return isDueOff && isFoundOn && this.awaitsOffRule ? LEFT_OFF.restart : undefined;
   }
 
@@ -232,7 +240,9 @@ export class Adoption {
     if (rest.by.type === "stop" || rest.by.type === "timer") return false;
     // Its restored command may be waiting for the time.
     return (
-      settings.afterRestart === "on" || output === undefined || (isOn(output) && output.leftMs === undefined)
+      settings.afterRestart === "on" ||
+      output === undefined ||
+      (isOn(output) && output.timedUntilMs === undefined)
     );
   }
 

@@ -4,7 +4,6 @@
 import type { Actor } from "@pi-controller/device-model";
 import { followResume, type Outage, type Snapshot } from "@pi-controller/device-model/snapshot";
 import type { Unsubscribe } from "@pi-controller/runtime";
-import { fromSavedOutput, toSavedOutput } from "../../compat/saved-output.ts";
 import { type DeviceSettings, settingDefaults } from "../../contract/index.ts";
 import { failsSafe } from "../../kinds/unattended.ts";
 import type { DeviceRecord } from "../../records.ts";
@@ -61,7 +60,7 @@ export class PositionRestorer {
       if (this.#unfollow === undefined) first = position;
       else this.#onResume(position);
     };
-    const snapshot = this.#components.snapshots.open(fromSavedOutput(saved));
+    const snapshot = this.#components.snapshots.open({ ...saved, data: saved });
     const outage = (): Outage => relevantOutage(snapshot.outage(), record, saved);
     this.#unfollow = followResume({ ...snapshot, outage }, "wanted", {
       onContinue: () => settle(this.#continued(record, snapshot)),
@@ -113,7 +112,7 @@ function dependsOnTime({ settings }: DeviceRecord, saved: SavedOutput): boolean 
   const mayEndByRule = saved.changedBy?.type === "rule" && settings.virtual !== true;
   return (
     maxOnMsOf(settings) < Infinity ||
-    (afterRestart === "last" && (saved.leftMs !== undefined || mayEndByRule))
+    (afterRestart === "last" && (saved.timedUntilMs !== undefined || mayEndByRule))
   );
 }
 
@@ -164,14 +163,14 @@ export class PositionSaver {
   }
 
   async #save(current: () => SavedPosition | undefined): Promise<void> {
-    const { clock, saved, snapshots } = this.#components;
+    const { saved, snapshots } = this.#components;
     // If that is unknown, any stop counts as later, which is the safe side.
     const lastStopMs = await snapshots.lastStopMs().catch(() => 0);
     const latest = current();
     if (latest === undefined) return;
-    const { at } = snapshots.stamp(latest);
-    const output = toSavedOutput(latest, { at, lastStopMs }, clock.monotonic());
-    await saved.saveOutput(this.#id, { ...output, isDueOff: saved.get(this.#id).output?.isDueOff });
+    const { at, clockOffsetMs } = snapshots.stamp(latest);
+    const { isDueOff } = saved.get(this.#id).output ?? {};
+    await saved.saveOutput(this.#id, { ...latest, at, clockOffsetMs, lastStopMs, isDueOff });
   }
 }
 

@@ -6,7 +6,6 @@ import {
   type Snapshot,
 } from "@pi-controller/device-model/snapshot";
 import { Subscriptions } from "@pi-controller/runtime";
-import { fromSavedOutput } from "../../compat/saved-output.ts";
 import type { HandOver } from "../../hand-over.ts";
 import { resumeClassOf } from "../../kinds/unattended.ts";
 import type { DeviceRecord } from "../../records.ts";
@@ -55,7 +54,7 @@ export class ResumedCommands {
       this.#resumeLatest(snapshot, before);
       this.#resumePause(snapshot, () => pauseOf((readOutput(snapshot) ?? before).commands));
     } else if (output !== undefined) {
-      const fromCard = snapshots.open(fromSavedOutput(output));
+      const fromCard = snapshots.open({ ...output, data: output });
       this.#resumePause(fromCard, () => readSavedPosition(fromCard)?.pause);
     }
   }

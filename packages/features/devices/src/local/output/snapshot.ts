@@ -1,5 +1,5 @@
 // The state that an output's controller leaves for the next peer.
-// That peer may be a later or an earlier release, so only add optional fields.
+// No migration reaches what the guard holds across an upgrade, so only add optional fields.
 
 import { type Actor, actorSchema, type ReasonSource } from "@pi-controller/device-model";
 import { readSnapshot, type Snapshot, type Times } from "@pi-controller/device-model/snapshot";

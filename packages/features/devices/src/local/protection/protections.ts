@@ -23,7 +23,7 @@ type Components = ProtectionComponents &
 
 /**
  * Gives each output and cover of this node its blocks. Trips and the names of the blocking rules are also stored with the
- * devices, so that neither a downgrade nor a lost file of rules lets a device run unprotected.
+ * devices, so that a lost file of rules does not let a device run unprotected.
  */
 export class Protections {
   readonly #components: Components;
@@ -163,7 +163,7 @@ export class Protections {
     return [...known].filter(([, { rules }]) => rules.includes(rule)).map(([id]) => id);
   }
 
-  /** Release 0.2.0 drops the saved states of the devices that it does not run, and a damaged file loses them too. */
+  /** The file of saved states may be lost or damaged. */
   #recoverTrips(): void {
     const { definitions, saved } = this.#components;
     for (const [id, { trip }] of definitions.protections) {

@@ -3,7 +3,6 @@ import { EventEmitter, on } from "node:events";
 import type { DeviceState } from "@pi-controller/device-model";
 import type { BackupPart } from "@pi-controller/feature/backup";
 import { describe, expect, it } from "vitest";
-import { toSharedSettings } from "../../compat/shared-settings.ts";
 import { type DeviceSettings, deleteDevice, getDevice, renameDevice, seeing } from "../../contract/index.ts";
 import type { CommandResult, SensorCommand, SensorCommands, SetRequest } from "../../ports.ts";
 import type { SavedDevice } from "../../saved-device.ts";
@@ -421,12 +420,5 @@ describe("the settings of a script", () => {
     const { home } = await start({ kind: "switch", stream: true, text: "hello", maxOnSeconds: 5 });
     const { settings } = await home.update("device", { virtual: true });
     expect(settings).toEqual({ kind: "switch", virtual: true, maxOnSeconds: 5 });
-  });
-
-  it("are published without the command that release 0.3.0 would sign as a sensor's", () => {
-    expect(toSharedSettings({ kind: "switch", ...SCRIPT })).toEqual({
-      kind: "switch",
-      newerScript: "script",
-    });
   });
 });

@@ -7,7 +7,7 @@ import { needsNewAuthor } from "../edit.ts";
 import { FormulaTotals } from "./formula-totals.ts";
 import { describeUnitChange, inputUnitsOf, unitChanges } from "./input-units.ts";
 
-/** Nodes of 0.2.0 take a formula for a chip, whose reading is stale after three minutes. */
+/** A steady value is reported again, which keeps its time fresh and gets its long windows saved. */
 const REPEAT_MS = 60_000;
 /** A power cut loses this much of a long window. Shorter windows are only saved when the peer stops, to spare the card. */
 const SAVE_EVERY_MS = 3_600_000;

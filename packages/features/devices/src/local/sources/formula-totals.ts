@@ -1,11 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import type { RunningTotal } from "@pi-controller/device-model/live-formula";
-import { standardUnit } from "@pi-controller/schema";
 import type { DevicesContext } from "../../ports.ts";
-import type { DeviceRecord } from "../../records.ts";
 import type { DriverComponents } from "../driver.ts";
 import { localTimeOf } from "../metering.ts";
-import type { SavedState } from "../saved-states.ts";
 
 interface Components
   extends Pick<DriverComponents, "now" | "record" | "saved">,
@@ -50,7 +47,7 @@ export class FormulaTotals {
     const { record, saved } = this.#components;
     const state = saved.get(record.id);
     const sums = this.#totals.map((total) => total.save());
-    const before = state.totals ?? totalsFromMeter(record, state);
+    const before = state.totals ?? {};
     const isSameFunction = before.sums?.[0]?.name === sums[0]?.name;
     const { carried, offset = 0 } = isSameFunction ? before : { carried: before.carried };
     const totals =
@@ -60,13 +57,4 @@ export class FormulaTotals {
     if (!isDeepStrictEqual(totals, state.totals)) saved.set(record.id, { ...state, totals });
     return result === undefined ? undefined : result + totals.offset;
   }
-}
-
-/** Release 0.3.0 drops `totals`, but keeps the last reading of a total channel. */
-function totalsFromMeter(
-  { channels: [channel] }: DeviceRecord,
-  { meter }: SavedState,
-): NonNullable<SavedState["totals"]> {
-  const isSameTotal = channel?.type === "total" && standardUnit(channel.unit) === meter?.unit;
-  return { carried: isSameTotal ? meter.track?.last.value : undefined };
 }

@@ -173,7 +173,7 @@ export class HeldReadings {
   #restore(reading: HeldReading): void {
     const channel = this.#options.channels.find(({ name }) => name === reading.channel);
     if (channel?.unit !== reading.unit || channel.type !== reading.type) return;
-    // An earlier release, which leaves snapshots alone, may have saved a newer one.
+    // The saved states and the snapshot can both have one, and the newer counts.
     const isOutdated = (this.get(channel.name)?.wallMs ?? 0) > reading.wallMs;
     if (!this.#heard.has(channel.name) && !isOutdated) this.#readings.set(channel.name, reading);
   }

@@ -50,7 +50,7 @@ function sensorProblem(devices: Devices, { channels, settings }: DeviceRecord): 
     : `${name} can no longer measure all targets. ${ADVICE}`;
 }
 
-/** A thermostat rule on the same output, which can only have been saved under a release before 0.2.0. The rule then wins. */
+/** A thermostat rule on the same output. Saving refuses that, but a stored rule may be older than the check. The rule then wins. */
 export function rivalRuleOf(devices: Devices, { settings }: DeviceRecord, node: string): string | undefined {
   return devices
     .list()

@@ -1,3 +1,4 @@
+// The output guard runs on through an upgrade, so it can hold the snapshots of any earlier peer.
 import { type StoredSnapshot, storedSnapshotSchema } from "@pi-controller/device-model/snapshot";
 import * as z from "zod";
 

@@ -3,6 +3,7 @@ import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { migrate as migrateAlerts } from "@pi-controller/alerts/migrations";
 import { manifests } from "@pi-controller/catalog/manifests";
+import { migrate as migrateDevices } from "@pi-controller/devices/migrations";
 import type { MigrationContext } from "@pi-controller/feature/migration";
 import { stateIn } from "@pi-controller/feature/state";
 import { statePaths } from "@pi-controller/feature/state-paths";
@@ -29,6 +30,7 @@ export async function migrateToFormat1(directory: string, keys: KeyCipher, logge
     };
     return { logger, paths: statePaths(manifest, directory), state: stateIn(directory, manifest, options) };
   }
+  await migrateDevices(contextOf(manifests.devices));
   await migrateRules(contextOf(manifests.rules));
   await migrateAlerts(contextOf(manifests.alerts));
   await mergeDigestFiles(directory);

@@ -8,7 +8,7 @@ import type { SchedulerRpc } from "./scheduler-rpc.ts";
 const FRESH_MS = 60_000;
 
 export interface ConfirmationComponents extends Pick<SchedulerContext, "nodes" | "now"> {
-  readonly peers: Pick<SchedulerRpc, "ask">;
+  readonly peers: Pick<SchedulerRpc, "tryAsk">;
 }
 
 /**
@@ -35,9 +35,5 @@ async function revisionAt(
   node: NodeId,
   job: string,
 ): Promise<number | undefined> {
-  try {
-    return (await peers.ask(node, "jobs.status", { job })).revision;
-  } catch (error) {
-    return error instanceof MeshError && error.code === "UNIMPLEMENTED" ? 0 : undefined;
-  }
+  return (await peers.tryAsk(node, "jobs.status", { job }))?.revision;
 }

@@ -11,7 +11,6 @@ import {
   type JobDefinition,
   runsAnywhere,
   type SignedJob,
-  textOf,
 } from "./model/definition.ts";
 import type { SchedulerContext } from "./ports.ts";
 import { demandNotRevoked } from "./revocation.ts";
@@ -39,7 +38,7 @@ export function delegableSchedule(components: DelegationComponents, name: string
 
 /** Signs a copy as this node, which is its first custodian. */
 export function signDelegated(signer: SelfReportSigner, copy: JobDefinition, grant: string): SignedJob {
-  const text = textOf(copy);
+  const text = JSON.stringify(copy);
   const proof = Buffer.from(signer.sign(provenBytes(text))).toString("base64url");
   return { text, signature: `${grant}${SEPARATOR}${proof}` };
 }

@@ -22,7 +22,7 @@ export const statusSchema = z.object({
   isExecuting: z.boolean(),
   /** Its latest runs. */
   runs: runRecordsSchema,
-  /** The latest run that the asking node is known to have started. Version 0.1.0 leaves it out. */
+  /** The latest run that the asking node is known to have started. */
   witnessed: runKeySchema.optional(),
 });
 export type Status = z.infer<typeof statusSchema>;

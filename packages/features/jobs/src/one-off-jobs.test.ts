@@ -96,7 +96,7 @@ describe("a job for named nodes", () => {
     expect(await mesh.job(id)).toMatchObject({ state: "failed", reason: "pi-c: not responding" });
   });
 
-  it("does not mistake a starting peer for a version without job support", async () => {
+  it("waits for a peer that is starting", async () => {
     const mesh = await JobMesh.start(ABC);
     await mesh.kill("pi-b");
     const { id } = await mesh.submit({ command: ["true"], placement: ALL, startWithinMs: 120_000 });

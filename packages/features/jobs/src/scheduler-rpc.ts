@@ -79,7 +79,6 @@ export class SchedulerRpc {
 /** Says why a request to a node failed, in words that can follow its name. */
 export function failureOf(error: unknown): string {
   const code = error instanceof MeshError ? error.code : undefined;
-  if (code === "UNIMPLEMENTED") return "its version does not support jobs";
   const isSilent = code === "UNAVAILABLE" || code === "DEADLINE_EXCEEDED" || code === "CANCELLED";
   return isSilent ? "not responding" : errorMessage(error).slice(0, 300);
 }

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { deleteJob, getJob, pauseJob } from "./contract/index.ts";
-import { parseJob, textOf } from "./model/definition.ts";
+import { parseJob } from "./model/definition.ts";
 import { JobMesh } from "./testing/job-mesh.ts";
 
 const id = "task";
@@ -13,7 +13,7 @@ async function createMesh() {
   async function forge(change: object): Promise<void> {
     const { signed: _signed, ...job } = parseJob(mesh.records.get(id) ?? { text: "", signature: "" });
     const forged = { ...job, revision: job.revision + 1, ...change };
-    await mesh.records.put(forged.id, { text: textOf(forged), signature: "forged" });
+    await mesh.records.put(forged.id, { text: JSON.stringify(forged), signature: "forged" });
     await mesh.clock.advance(1_000);
   }
   await mesh.submit({ name: id, command: ["true"], schedule: { cron: "@daily" } });

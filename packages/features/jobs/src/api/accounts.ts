@@ -1,6 +1,6 @@
 // No node knows everything about a job. These functions gather and combine what each one knows.
 import type { CallContext } from "@pi-controller/procedures";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { type NodeId } from "@pi-controller/schema";
 import type { Job, Unreachable } from "../contract/views.ts";
 import type { Members } from "../members.ts";
 import type { Account } from "../messages.ts";
@@ -51,8 +51,7 @@ export async function gather<Value>(
         return [{ node, value: await ask(node, node === nodes.self ? call : context) }];
       } catch (error) {
         if (node === nodes.self) throw error;
-        const isTooOld = error instanceof MeshError && error.code === "UNIMPLEMENTED";
-        if (!isTooOld) unreachable.push({ ...members.named(node), reason: failureOf(error) });
+        unreachable.push({ ...members.named(node), reason: failureOf(error) });
         return [];
       }
     }),

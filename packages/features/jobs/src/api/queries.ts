@@ -146,8 +146,7 @@ export class Queries {
     const nodes = covered
       .map((id) => {
         const answer = answers.find(({ node }) => node === id)?.value;
-        const silence =
-          unreachable.find((node) => node.id === id)?.reason ?? "its version does not support this job";
+        const silence = unreachable.find((node) => node.id === id)?.reason ?? "not responding";
         return {
           ...members.named(id),
           reasons: answer?.reasons ?? [silence],

@@ -33,7 +33,6 @@ import {
   lockNameOf,
   MAX_CUSTODIANS,
   runsAnywhere,
-  textOf,
 } from "../model/definition.ts";
 import { DEFAULT_START_WITHIN_MS, rescheduleWithinMs } from "../model/due-work.ts";
 import { mismatches } from "../model/placement.ts";
@@ -376,7 +375,7 @@ export class Submissions {
 
   /** @param validForMs omitted for a lasting signature */
   async #sign(definition: JobDefinition, call: CallContext, validForMs?: number): Promise<AcceptedJob> {
-    const text = textOf(definition);
+    const text = JSON.stringify(definition);
     const digest = digestOf(text);
     const lineage = isStanding(definition) && { lineage: this.#lineageOf(definition) };
     const signature = await (validForMs === undefined

@@ -1,6 +1,6 @@
 import type { JobSpec } from "./spec.ts";
 
-/** Marks the service that runs a device's command. Its value is the device's name. Releases up to 0.3.0 had these only for sensors. */
+/** Marks the service that runs a device's command. Its value is the device's name. */
 export const SENSOR_VARIABLE = "PICTL_SENSOR";
 
 /** Whether a job belongs to a device, and is created, changed and deleted with it. */

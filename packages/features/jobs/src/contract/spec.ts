@@ -23,7 +23,7 @@ const FULL_NAME =
   /\b(?:(?:sun|mon|tues|wednes|thurs|fri|satur)day|january|february|march|april|june|july|august|september|october|november|december)\b/gi;
 
 /**
- * Rewrites the forms that only some crons accept into their standard equivalents, which nodes of 0.1.0 can read too:
+ * Rewrites the forms that only some crons accept into their standard equivalents:
  * `0/5` becomes `0-59/5`, `Monday` becomes `Mon`, and the days `5-0` become `5-7`. Any other line is returned unchanged.
  */
 function standardCronLine(line: string): string {

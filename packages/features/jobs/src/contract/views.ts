@@ -172,7 +172,7 @@ export const placementPreviewSchema = z.object({
   ),
   /** The next five times of a schedule. */
   nextRuns: z.array(timestampSchema),
-  /** The time zone of a schedule. Nodes of 0.1.0 omit it. */
+  /** The time zone of a schedule. */
   timeZone: z.string().optional(),
   /** For a schedule in a cluster: how Kubernetes will treat it differently. */
   notes: z.array(z.string()).optional(),
@@ -224,7 +224,7 @@ export function isSuspension(reason: string | null): boolean {
   return reason?.endsWith(REMEDY) ?? false;
 }
 
-/** Whether a job waits for a user to resume it. The API reports it as `waiting`, which released clients know. */
+/** Whether a job waits for a user to resume it. The API reports it as `waiting`. */
 export function isSuspended({ reason, state }: Pick<Job, "reason" | "state">): boolean {
   return state === "waiting" && isSuspension(reason);
 }

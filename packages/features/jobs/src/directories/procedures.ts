@@ -70,8 +70,6 @@ async function find(
     try {
       found.items.push(...(await calls.call(listAtNode, { node, name }, context)).items);
     } catch (error) {
-      // Nodes of 0.1.0 have no such directories.
-      if (error instanceof MeshError && error.code === "UNIMPLEMENTED") return;
       found.unreachable.push({ id: node, name: nodes.nameOf(node), reason: reasonOf(error) });
     }
   };

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { abortable, errorMessage, SerialQueue, SingleTimer, sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { type AcceptedJob, lockNameOf } from "../model/definition.ts";
@@ -183,7 +184,7 @@ export class JobLock {
     const keepMs =
       expiresAtMs === null ? STANDING_NOTE_MS : Math.max(expiresAtMs - now(), 0) + NOTE_MARGIN_MS;
     const merged = [this.#inherited, this.#noted, progress].reduce(mergeProgress);
-    if (JSON.stringify(merged) === JSON.stringify(this.#noted)) return;
+    if (isDeepStrictEqual(merged, this.#noted)) return;
     await locks.setNote(lease, JSON.stringify(merged), Math.min(keepMs, STANDING_NOTE_MS));
     this.#noted = merged;
   }

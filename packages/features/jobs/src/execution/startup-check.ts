@@ -1,6 +1,6 @@
 import { isGone } from "@pi-controller/procedures";
 import { abortable, sleep } from "@pi-controller/runtime";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { type NodeId } from "@pi-controller/schema";
 import type { JobStore } from "../history/job-store.ts";
 import type { Members } from "../members.ts";
 import type { Status } from "../messages.ts";
@@ -88,10 +88,9 @@ export class StartupCheck {
     for (;;) {
       try {
         return await peers.ask(node, "jobs.status", { job }, signal);
-      } catch (error) {
+      } catch {
         signal.throwIfAborted();
-        const hasNoJobs = error instanceof MeshError && error.code === "UNIMPLEMENTED";
-        if (hasNoJobs || !members.isPresent(node) || clock.monotonic() >= untilMs) return undefined;
+        if (!members.isPresent(node) || clock.monotonic() >= untilMs) return undefined;
       }
       await sleep(clock, RETRY_MS, signal);
     }

@@ -84,7 +84,7 @@ function roleAccess({ apiUrl, signer }: SupplyComponents, { job, runId }: Supply
   }
 }
 
-/** The right is checked before each run, as for pins. Version 0.1.0 may also have admitted the job without checking it. */
+/** The right is checked before each run, as for pins. */
 function deviceAccess({ evidence }: SupplyComponents, job: AcceptedJob): Supplies {
   const deviceFiles = deviceFilesOf(job.spec);
   if (deviceFiles.length === 0) return {};

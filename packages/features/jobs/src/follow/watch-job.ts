@@ -1,5 +1,6 @@
 import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
 import { MeshError } from "@pi-controller/schema";
+import { base64 as codec } from "@scure/base";
 import type * as z from "zod";
 import {
   followJob,
@@ -126,7 +127,7 @@ export async function* readOutput(
   let cursor: string | undefined;
   for (;;) {
     const page = await client.call(readRunOutput, { ...input, cursor }, options);
-    yield page.chunks.map(({ base64, stream }) => ({ run, stream, bytes: bytesOf(base64) }));
+    yield page.chunks.map(({ base64, stream }) => ({ run, stream, bytes: codec.decode(base64) }));
     if (page.isDone || (!follow && page.chunks.length === 0)) return;
     ({ cursor } = page);
   }
@@ -152,7 +153,7 @@ class ProgressLog {
   #unseen({ base64, run: id, stream }: OutputChunk): JobOutput[] {
     const run = this.#runs.get(id);
     const key = `${id} ${stream}`;
-    const bytes = bytesOf(base64);
+    const bytes = codec.decode(base64);
     const start = this.#received.get(key) ?? 0;
     const seen = (this.#reported.get(key) ?? 0) - start;
     this.#received.set(key, start + bytes.length);
@@ -167,11 +168,4 @@ function isTransient(error: unknown): boolean {
   return (
     ["UNAVAILABLE", "DEADLINE_EXCEEDED"].includes(error.code) || error.details.retryAfterMs !== undefined
   );
-}
-
-function bytesOf(base64: string): Uint8Array {
-  const text = atob(base64);
-  const bytes = new Uint8Array(text.length);
-  for (let index = 0; index < text.length; index++) bytes[index] = text.charCodeAt(index);
-  return bytes;
 }

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { RateLimiter, type Timer } from "@pi-controller/runtime";
 import type { EventsOf, NodeId } from "@pi-controller/schema";
 import { isSensorJob, SENSOR_VARIABLE } from "../contract/sensor-jobs.ts";
@@ -112,7 +113,7 @@ export class Journal {
     const { nodes, now, store } = this.#components;
     const known = this.progressOf(job);
     const progress = mergeProgress(known, credibleProgress(job, known, heard, now()));
-    if (JSON.stringify(progress) !== JSON.stringify(known)) store.update(job.id, { progress });
+    if (!isDeepStrictEqual(progress, known)) store.update(job.id, { progress });
     const { latest } = progress;
     if (latest === undefined) return;
     for (const run of store.openRuns(job.id)) {
@@ -216,7 +217,7 @@ export class Journal {
 
   #isNews(run: RunRecord): boolean {
     const known = this.#components.store.run(run.id);
-    return known === undefined || (isAsRecent(run, known) && JSON.stringify(run) !== JSON.stringify(known));
+    return known === undefined || (isAsRecent(run, known) && !isDeepStrictEqual(run, known));
   }
 
   /** The nodes that learn of a scheduled run, so that an old copy of this node's card does not repeat it. */

@@ -61,7 +61,7 @@ describe("a crontab line", () => {
     ["0/5 * * * *", "0-59/5 * * * *"],
     ["0 8/4 * * Friday-0", "0 8-23/4 * * Fri-7"],
     ["*/5  2 * * SUN-0", "*/5  2 * * SUN-0"],
-  ])("%s is stored as %s, which nodes of 0.1.0 can read", (cron, stored) => {
+  ])("%s is stored as %s", (cron, stored) => {
     expect(scheduleSchema.parse({ cron }).cron).toBe(stored);
   });
 });

@@ -10,7 +10,6 @@ import {
   ulidSchema,
 } from "@pi-controller/schema";
 import * as z from "zod";
-import { decodeNewFields, encodeNewFields } from "../compat/new-fields.ts";
 import { secretsBindingSchema } from "../contract/attachments.ts";
 import {
   type JobSpec,
@@ -22,6 +21,7 @@ import {
   scheduleSchema,
 } from "../contract/spec.ts";
 import { jobIdSchema } from "../contract/views.ts";
+import { unwrapFields } from "../migrations/wrapped-fields.ts";
 
 export const MAX_CUSTODIANS = 3;
 
@@ -96,15 +96,10 @@ export function summaryOf(job: AcceptedJob): JobSummary {
   return { ...header, name, kind: jobKindOf(spec), placement, schedule, priority, reschedule, startWithinMs };
 }
 
-/** The text that is signed and stored. */
-export function textOf({ isNamed, ...job }: JobDefinition): string {
-  return JSON.stringify({ ...job, spec: encodeNewFields(job.spec, isNamed === true) });
-}
-
 /** Does not verify the signature. @throws MeshError INVALID_ARGUMENT */
 export function parseJob(signed: SignedJob): AcceptedJob {
   const job = parseInput(definitionSchema, parseJson(signed.text), "job");
-  const decoded = decodeNewFields(job.spec);
+  const decoded = unwrapFields(job.spec);
   return { ...(decoded ? parseInput(definitionSchema, { ...job, ...decoded }, "job") : job), signed };
 }
 

@@ -43,7 +43,7 @@ export function usesSystemd({
   return !isSimulated && (hasRoot() || existsSync(`/usr/lib/systemd/system/${SLICE}`));
 }
 
-/** A power cut or version 0.1.0 may have left some, with their secrets. */
+/** A power cut may have left some, with their secrets. */
 async function removeStrayContainers(root: RootClient<typeof jobActions>): Promise<void> {
   if ((await root.hasRuns()) && (await root.hasPodman())) await root.removeStrayContainers();
 }

@@ -1,6 +1,7 @@
 // The client's side of a terminal, for pictl and the browser alike.
 import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
 import { type ErrorCode, MeshError } from "@pi-controller/schema";
+import { base64 } from "@scure/base";
 import type * as z from "zod";
 import {
   closeTerminal,
@@ -52,8 +53,8 @@ export class TerminalConnection {
   readonly #session: TerminalSession;
   readonly #sleep: (delayMs: number) => Promise<void>;
   readonly #stopped = new AbortController();
-  /** Input that the node has not accepted yet, one character per byte. */
-  #unsent = "";
+  /** Input that the node has not accepted yet. */
+  #unsent: number[] = [];
   #sentBytes = 0;
   #unsentSize: TerminalSize | undefined;
   #isSending = false;
@@ -80,8 +81,8 @@ export class TerminalConnection {
         if (output.skippedBytes > 0 && showError)
           throw new MeshError("DATA_LOSS", "The node had no room for part of the output");
         if (output.skippedBytes > 0) await show(skipNotice(output.skippedBytes));
-        if (output.data !== "") await show(decode(output.data));
-        if (output.stderr) await showError?.(decode(output.stderr));
+        if (output.data !== "") await show(base64.decode(output.data));
+        if (output.stderr) await showError?.(base64.decode(output.stderr));
         if (output.end !== null) return output.end;
         offset = output.offset;
         await gap;
@@ -97,7 +98,7 @@ export class TerminalConnection {
   }
 
   type(bytes: Uint8Array): void {
-    for (const byte of bytes) this.#unsent += String.fromCharCode(byte);
+    for (const byte of bytes) this.#unsent.push(byte);
     void this.#send();
   }
 
@@ -109,7 +110,7 @@ export class TerminalConnection {
       for await (let rest of input) {
         while (rest.length > 0) {
           const gap = this.#sleep(REQUEST_GAP_MS);
-          const { offset } = await send(encode(rest.subarray(0, MAX_PIPED_INPUT_BYTES)), false);
+          const { offset } = await send(base64.encode(rest.subarray(0, MAX_PIPED_INPUT_BYTES)), false);
           await (offset === this.#sentBytes ? this.#sleep(BUSY_DELAY_MS) : gap);
           rest = rest.subarray(offset - this.#sentBytes);
           this.#sentBytes = offset;
@@ -141,10 +142,10 @@ export class TerminalConnection {
     if (this.#isSending) return;
     this.#isSending = true;
     try {
-      while (this.#unsent !== "" || this.#unsentSize !== undefined) {
+      while (this.#unsent.length > 0 || this.#unsentSize !== undefined) {
         const size = this.#unsentSize;
         this.#unsentSize = undefined;
-        const data = btoa(this.#unsent.slice(0, MAX_TERMINAL_INPUT_BYTES));
+        const data = base64.encode(Uint8Array.from(this.#unsent.slice(0, MAX_TERMINAL_INPUT_BYTES)));
         const { offset } = await this.#request(sendToTerminal, {
           ...this.#session,
           offset: this.#sentBytes,
@@ -192,10 +193,6 @@ export class TerminalConnection {
     this.#components.onInterrupted(isInterrupted);
   }
 }
-
-const decode = (base64: string): Uint8Array => Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0));
-const encode = (bytes: Uint8Array): string =>
-  btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
 
 /** Starts by cancelling (CAN) whatever escape sequence the gap has cut short. */
 function skipNotice(bytes: number): Uint8Array {

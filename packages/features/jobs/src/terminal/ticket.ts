@@ -24,11 +24,9 @@ export type Ticket = z.infer<typeof ticketSchema>;
 
 /** The bytes that the user's key signs. They cover the container and command, so that its ticket opens no shell on the node itself. */
 export function ticketBytes({ asRoot, container, expiresAtMs, id, isPiped, node }: Ticket): Uint8Array {
-  const place = container === undefined ? [] : [container.app, container.service];
-  const { argv, isOneOff, user, workdir } = container?.command ?? {};
-  // Nodes of 0.2.0 verify the tickets of plain shells.
-  const command = (argv ?? isPiped) === undefined ? [] : [argv, isOneOff, user, workdir, isPiped];
-  return inDomain("terminal ticket", JSON.stringify([id, node, asRoot, expiresAtMs, ...place, ...command]));
+  const { app, command: { argv, isOneOff, user, workdir } = {}, service } = container ?? {};
+  const fields = [id, node, asRoot, expiresAtMs, isPiped, app, service, argv, isOneOff, user, workdir];
+  return inDomain("terminal ticket", JSON.stringify(fields));
 }
 
 interface TicketFacts {

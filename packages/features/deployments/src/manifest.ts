@@ -4,7 +4,7 @@ import * as z from "zod";
 const unit = { deployment: z.string(), cluster: z.string() };
 const unitRevision = { ...unit, revision: z.int() };
 const backup = { deployment: z.string(), data: z.string(), cluster: z.string().optional() };
-/** The clusters that a change of a deployment affects. Releases before 0.2.0 leave them out. */
+/** The clusters that a change of a deployment affects. Old entries of the event log lack them. */
 const clusters = z.array(z.string()).optional();
 const scaling = { ...unit, function: z.string(), from: z.int(), to: z.int(), reason: z.string() };
 

@@ -58,7 +58,7 @@ describe("backup settings in a backup of the mesh", () => {
     ]);
   });
 
-  it("are absent if there are none, as in the backups of earlier releases", async () => {
+  it("are absent if there are none", async () => {
     expect(await partWith(undefined).save()).toStrictEqual(registered);
     expect(await restore(partWith(undefined))).toEqual({ names: ["kuma"], inputs: [] });
   });

@@ -56,8 +56,7 @@ export type OverruledChange = z.infer<typeof overruledChangeSchema>;
 /** A cluster app's revisions. Overruled changes are listed apart, so that the numbers in `items` are distinct. */
 const historySchema = z.object({
   items: z.array(historyEntrySchema),
-  /** Releases before 0.2.0 omit it. */
-  overruled: z.array(overruledChangeSchema).optional(),
+  overruled: z.array(overruledChangeSchema),
 });
 export type History = z.infer<typeof historySchema>;
 
@@ -70,7 +69,7 @@ export interface HistoryRow extends Omit<OverruledChange, "id" | "state"> {
 }
 
 /** Merges revisions and overruled changes, newest first. */
-export function historyRows({ items, overruled = [] }: History): HistoryRow[] {
+export function historyRows({ items, overruled }: History): HistoryRow[] {
   return [
     ...items.map((entry) => ({ ...entry, revision: entry })),
     ...overruled.map((change) => ({ ...change, runsIn: [] })),

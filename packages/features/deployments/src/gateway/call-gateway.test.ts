@@ -77,7 +77,7 @@ describe("a forwarded call", () => {
     await expect(call(undefined, mona)).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
   });
 
-  it("moves on to the next node if one is down or too old", async () => {
+  it("moves on to the next node if one is down or restarting", async () => {
     const { asked, call, failures } = await startGateway();
     failures.set("home-1", new NotConnectedError("home-1", "refused"));
     failures.set("home-2", new MeshError("UNIMPLEMENTED", "No such method"));

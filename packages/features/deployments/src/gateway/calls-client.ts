@@ -1,6 +1,7 @@
 // The client side of the gateway's routes, for the SDK and `pictl`. Safe to import in a browser.
 import type { ReceivedRelayResponse, SendRelayRequest } from "@pi-controller/procedures/relay";
 import { fieldError, MeshError, parseJson } from "@pi-controller/schema";
+import { base64 } from "@scure/base";
 import * as z from "zod";
 
 type Options = Parameters<SendRelayRequest>[1];
@@ -126,7 +127,7 @@ export function callsClient(send: SendRelayRequest): CallsClient {
       },
       async put(object, entries, options) {
         const encoded = Object.entries(entries).map(
-          ([key, value]) => [key, { data: toBase64(bytesOf(value)) }] as const,
+          ([key, value]) => [key, { data: base64.encode(bytesOf(value)) }] as const,
         );
         const body = new Blob([JSON.stringify({ entries: Object.fromEntries(encoded) })]);
         await send(
@@ -186,17 +187,10 @@ function pageIn(body: Uint8Array): ObjectIdPage {
 function entriesIn(body: Uint8Array): Record<string, Uint8Array> {
   const schema = z.object({ entries: z.record(z.string(), z.object({ data: z.base64() })) });
   return Object.fromEntries(
-    Object.entries(parsed(schema, body).entries).map(([key, { data }]) => [
-      key,
-      Uint8Array.from(atob(data), (each) => each.charCodeAt(0)),
-    ]),
+    Object.entries(parsed(schema, body).entries).map(([key, { data }]) => [key, base64.decode(data)]),
   );
 }
 
 function bytesOf(value: string | Uint8Array): Uint8Array {
   return typeof value === "string" ? new TextEncoder().encode(value) : value;
-}
-
-function toBase64(bytes: Uint8Array): string {
-  return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
 }

@@ -53,10 +53,7 @@ export class MeshCalls {
         if (isNotConnected(error, node))
           throw new NotDelivered(`Could not connect to ${membership.nameOf(node)}`, error);
         if (error instanceof MeshError && error.code === "UNIMPLEMENTED") {
-          throw new NotDelivered(
-            `${membership.nameOf(node)} is restarting, or its version is too old to deliver calls`,
-            error,
-          );
+          throw new NotDelivered(`${membership.nameOf(node)} is restarting`, error);
         }
         throw call.signal.aborted ? error : forwardedError(error, membership.nameOf(node));
       });

@@ -113,7 +113,7 @@ export class GatewayConfig implements Service {
     const { port, protocol } = new URL(apiUrl());
     const { rootCertificate, rootReplacement } = trust.view;
     const data = {
-      // Nodes of early 0.1.0 releases need the old root until its replacement is finished.
+      // A node that has not heard of the replacement yet still serves a chain to the old root.
       "ca.crt": rootCertificate + (rootReplacement?.isFinished === false ? rootReplacement.previous : ""),
       port: port || (protocol === "http:" ? "80" : "443"),
     };

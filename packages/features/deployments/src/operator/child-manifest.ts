@@ -1,7 +1,14 @@
-import { generationAnnotations, renderedGeneration } from "../compat/fenced-generation.ts";
+import { renderedGeneration } from "../migrations/fenced-generation.ts";
 import { CHILD_KINDS, type Child, type LiveChild } from "../runtime/children.ts";
 import type { ClassRuntime } from "../runtime/class-runtime.ts";
-import { API_VERSION, contentHash, GROUP, RUNTIME_LABEL, TEMPLATE_ANNOTATION } from "../runtime/names.ts";
+import {
+  API_VERSION,
+  contentHash,
+  GENERATION_ANNOTATION,
+  GROUP,
+  RUNTIME_LABEL,
+  TEMPLATE_ANNOTATION,
+} from "../runtime/names.ts";
 
 /** The hash of the manifest that was last applied. */
 export const HASH_ANNOTATION = `${GROUP}/hash`;
@@ -19,14 +26,14 @@ export interface Manifest {
 
 /** The object to apply for a child. */
 export function childManifest({ metadata: owner }: ClassRuntime, child: Child): Manifest {
-  const { body, isCreatedOnce, isFenced, isRetained, kind, labels, name } = child;
+  const { body, isCreatedOnce, isRetained, kind, labels, name } = child;
   const type: { readonly apiVersion: string; readonly kind?: string } = CHILD_KINDS[kind];
   const reference = { apiVersion: API_VERSION, kind: "ClassRuntime", name: owner.name, uid: owner.uid };
   const metadata = {
     name,
     namespace: owner.namespace,
     labels: { ...labels, [RUNTIME_LABEL]: owner.name, "app.kubernetes.io/managed-by": "pi-controller" },
-    annotations: generationAnnotations(owner.generation, isFenced),
+    annotations: { [GENERATION_ANNOTATION]: String(owner.generation) },
     ...(!isRetained && { ownerReferences: [{ ...reference, controller: true, blockOwnerDeletion: true }] }),
   };
   const manifest = {

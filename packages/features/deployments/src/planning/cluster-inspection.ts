@@ -3,37 +3,32 @@
 import { type KubeApi, unlessNotFound } from "@pi-controller/kube";
 import type { KubeList, PersistentVolume } from "@pi-controller/kube/objects";
 import type { CallContext } from "@pi-controller/procedures";
-import { MeshError } from "@pi-controller/schema";
 import type { DeploymentsContext, MeshCluster } from "../ports.ts";
 import type { LiveChild } from "../runtime/children.ts";
 import { listClaims } from "../volumes/volume-claims.ts";
-import type { PlanCluster } from "./facts.ts";
 import { type ClusterInspection, inspectCluster } from "./node-procedures.ts";
 
 const ANSWER_WITHIN_MS = 10_000;
 const DEFAULT_CLASS_ANNOTATION = "storageclass.kubernetes.io/is-default-class";
 
-/** Asks all live servers, because any of them may become the leader, and one of a release before 0.2.0 does not know the request. */
+/** @returns the answer of the first live server that gives one */
 export async function askServers(
   { calls, logger, nodes }: Pick<DeploymentsContext, "calls" | "logger" | "nodes">,
   cluster: MeshCluster,
   deployment: string,
   call: CallContext,
-): Promise<Pick<PlanCluster, "inspection" | "outdatedServers">> {
+): Promise<ClusterInspection | undefined> {
   const servers = cluster.nodes.filter(({ node, role }) => role === "server" && nodes.isAlive(node));
-  const outdated: string[] = [];
-  const answers = servers.map(async ({ kubeName, node }) => {
+  const answers = servers.map(async ({ node }) => {
     try {
       const input = { node, cluster: cluster.id, deployment };
       return await calls.call(inspectCluster, input, { ...call, timeoutMs: ANSWER_WITHIN_MS });
     } catch (error) {
-      if (error instanceof MeshError && error.code === "UNIMPLEMENTED") outdated.push(kubeName);
-      else logger.info({ error, node }, "Failed to read a cluster's volumes");
+      logger.info({ error, node }, "Failed to read a cluster's volumes");
       return undefined;
     }
   });
-  const inspection = (await Promise.all(answers)).find((answer) => answer !== undefined);
-  return { inspection, outdatedServers: outdated.sort() };
+  return (await Promise.all(answers)).find((answer) => answer !== undefined);
 }
 
 /** Runs on a server. @throws KubeError */

@@ -38,12 +38,12 @@ function syncMsOf({ board, dataDisk }: PlanNode): number | null {
   return dataDisk?.bytes === volumesDiskOf(board?.storage)?.bytes ? (dataDisk?.syncMs ?? null) : null;
 }
 
-/** A USB disk that was never measured counts as an SSD, so that apps can stay where releases before 0.2.0 put them. */
+/** A USB disk that was never measured counts as an SSD, so that the apps that already have volumes there can stay. */
 export function isAssumedSsd(node: PlanNode): boolean {
   return volumesDisk(node) === "usb" && syncMsOf(node) === null;
 }
 
-/** The system disk counts too: releases before 0.3.0 judged only that, and volumes tie their apps to those nodes. */
+/** The system disk counts too: existing apps were placed by it, and their volumes tie them to those nodes. */
 function hasDisk(node: PlanNode, wanted: keyof typeof DISK_NAMES): boolean {
   const storage = node.board?.storage ?? [];
   const system = storage.find(({ root }) => root);
@@ -102,7 +102,6 @@ function deviceProblem(placement: Placement, { pins }: PlanNode): string | undef
 
 function powerProblem({ powerMilliwatts }: Placement, { milliwattsLeft }: NodePins): string | undefined {
   if (powerMilliwatts === undefined) return undefined;
-  if (milliwattsLeft === undefined) return "needs an upgrade to report its power budget";
   if (milliwattsLeft >= powerMilliwatts) return undefined;
   return `${milliwattsLeft} mW of its power budget left, but ${powerMilliwatts} mW are needed`;
 }

@@ -13,8 +13,8 @@ export interface NodePins {
   readonly i2cBuses: readonly number[];
   /** Bus and chip select, such as `0.1`. */
   readonly spiDevices: readonly string[];
-  /** What others leave of the board's power budget: Infinity if it has none, and undefined if the node's release does not say. */
-  readonly milliwattsLeft?: number | undefined;
+  /** What others leave of the board's power budget: Infinity if it has none. */
+  readonly milliwattsLeft: number;
 }
 
 export interface PlanNode extends Uptime {
@@ -34,10 +34,8 @@ export interface PlanNode extends Uptime {
 export interface PlanCluster {
   readonly id: string;
   readonly nodes: readonly PlanNode[];
-  /** Undefined if no server answered, or the request does not need upgraded servers. */
+  /** Undefined if no server answered, or the request has neither volumes nor a host. */
   readonly inspection?: ClusterInspection | undefined;
-  /** The servers whose release has no volumes, hosts or placement by power. */
-  readonly outdatedServers?: readonly string[] | undefined;
 }
 
 export interface PlanFacts {

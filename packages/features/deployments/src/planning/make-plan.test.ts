@@ -118,11 +118,11 @@ describe("planning a function's replicas", () => {
 });
 
 describe("placement", () => {
-  const pins = { free: [17], i2cBuses: [1], spiDevices: ["0.1"] };
+  const pins = { free: [17], i2cBuses: [1], spiDevices: ["0.1"], milliwattsLeft: 0 };
   const mixed = sampleCluster("a", [
     { pins },
     {
-      pins: { free: [], i2cBuses: [], spiDevices: [] },
+      pins: { free: [], i2cBuses: [], spiDevices: [], milliwattsLeft: 0 },
       board: sampleBoard({ memoryBytes: GIBIBYTE, architecture: "x64" }, "sd-card"),
     },
   ]);

@@ -35,11 +35,7 @@ export function placementsOn(
     .map(({ placement }) => placement);
 }
 
-function milliwattsLeft(
-  { limits, reservedMilliwatts }: Description,
-  own: ReadonlySet<string>,
-): number | undefined {
-  if (reservedMilliwatts === undefined) return undefined;
+function milliwattsLeft({ limits, reservedMilliwatts = {} }: Description, own: ReadonlySet<string>): number {
   if (limits.boardMilliwatts === null) return Number.POSITIVE_INFINITY;
   const ofOthers = Object.entries(reservedMilliwatts).filter(([resource]) => !own.has(resource));
   const left = limits.boardMilliwatts - sum(ofOthers.map(([, milliwatts]) => milliwatts));

@@ -1,5 +1,4 @@
 import type { Plan, Unit } from "../contract/plan.ts";
-import { needsUpgradedServers } from "../registry/model.ts";
 import { ENGINES } from "../store/engines.ts";
 import { overcommitment } from "./capacity.ts";
 import { claimsDevices, isAssumedSsd } from "./eligibility.ts";
@@ -45,7 +44,6 @@ export function planClusters(facts: PlanFacts, clusters: readonly PlanCluster[])
   const general: Findings = {
     warnings: generalWarnings(facts, clusters, units),
     shortfalls: clusters.flatMap((cluster) => overcommitment(facts.request.functions, units, cluster)),
-    obstacles: facts.request.functions.some(needsUpgradedServers) ? clusters.flatMap(upgradeObstacle) : [],
   };
   const findings: Findings[] = [
     objects,
@@ -63,13 +61,6 @@ export function planClusters(facts: PlanFacts, clusters: readonly PlanCluster[])
     warnings: [...all("warnings"), ...(facts.isUndo ? all("shortfalls") : [])],
     obstacles: [...all("obstacles"), ...(facts.isUndo ? [] : all("shortfalls"))],
   };
-}
-
-function upgradeObstacle({ id, outdatedServers = [] }: PlanCluster): string[] {
-  if (outdatedServers.length === 0) return [];
-  return [
-    `Volumes, hosts and placement.power need a newer version of Pi-Controller on the servers of ${id}. Upgrade ${listed(outdatedServers)}.`,
-  ];
 }
 
 function planObjects(facts: PlanFacts, clusters: readonly PlanCluster[]): ObjectsPlan {

@@ -1,15 +1,10 @@
 import type { UploadedImage } from "@pi-controller/kube/images";
 import type { CallContext } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
-import { formerImageOf } from "../compat/store-image.ts";
 import type { Plan } from "../contract/plan.ts";
+import { formerImageOf } from "../migrations/store-image.ts";
 import type { DeploymentsComponents, MeshCluster } from "../ports.ts";
-import {
-  type DeploymentRequest,
-  hasVolumes,
-  needsUpgradedServers,
-  type Placement,
-} from "../registry/model.ts";
+import { type DeploymentRequest, hasVolumes, type Placement } from "../registry/model.ts";
 import type { Revision } from "../registry/revisions.ts";
 import { ENGINES, engineFor } from "../store/engines.ts";
 import { askServers } from "./cluster-inspection.ts";
@@ -60,14 +55,14 @@ export class Planner {
     const described = clusters.names().map(async (id): Promise<PlanCluster> => {
       const cluster = findCluster(id);
       if (cluster === undefined) return { id, nodes: [] };
-      const [described, inspected] = await Promise.all([
+      const [described, inspection] = await Promise.all([
         named.length === 0 || named.includes(id) ? this.#describe(cluster, input, call) : { id, nodes: [] },
         // A cluster that the request does not name may still have its volumes.
-        request.functions.some(needsUpgradedServers)
+        request.functions.some((spec) => hasVolumes(spec) || spec.host !== undefined)
           ? askServers(this.#components, cluster, request.name, call)
-          : {},
+          : undefined,
       ]);
-      return { ...described, ...inspected };
+      return { ...described, inspection };
     });
     const [planClusters, images] = await Promise.all([Promise.all(described), this.#images(input)]);
     const takenHosts = this.#takenHosts(input);

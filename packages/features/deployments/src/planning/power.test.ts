@@ -9,14 +9,14 @@ import { availablePins, placementsOn } from "./node-pins.ts";
 const lamp: Placement = { pins: [{ gpio: 17, mode: "output" }], buses: [], powerMilliwatts: 100 };
 const onlyPower: Placement = { pins: [], buses: [], powerMilliwatts: 100 };
 
-function nodesWith(...left: readonly (number | undefined)[]) {
+function nodesWith(...left: readonly number[]) {
   const pins = { free: [17, 18], i2cBuses: [], spiDevices: [] };
   return sampleCluster(
     "a",
     left.map((milliwattsLeft) => ({ pins: { ...pins, milliwattsLeft } })),
   );
 }
-const plan = (left: readonly (number | undefined)[], request: RequestChanges) =>
+const plan = (left: readonly number[], request: RequestChanges) =>
   makePlan(sampleFacts([nodesWith(...left)], request));
 
 describe("a plan with placement.power", () => {
@@ -30,18 +30,6 @@ describe("a plan with placement.power", () => {
 
   it("excludes nodes that join later", () => {
     expect(plan([165], { web: { placement: lamp } }).units[0]?.functions[0]?.nodes).toEqual(["a-1"]);
-  });
-
-  it("is refused if the only node has an earlier release", () => {
-    expect(plan([undefined], { web: { placement: lamp } }).obstacles).toEqual([
-      "No node of a can run function web: a-1 (needs an upgrade to report its power budget).",
-    ]);
-  });
-
-  it("is refused while a server has an earlier release", () => {
-    const cluster = { ...nodesWith(165), outdatedServers: ["a-1"] };
-    const { obstacles } = makePlan(sampleFacts([cluster], { web: { placement: lamp } }));
-    expect(obstacles.join()).toContain("Upgrade a-1");
   });
 
   it("is refused if the functions fit one by one, but not together", () => {
@@ -77,7 +65,7 @@ describe("a plan with placement.power", () => {
 describe("the power that a node has left", () => {
   function left(
     budget: number | null,
-    reservedMilliwatts?: Record<string, number>,
+    reservedMilliwatts: Record<string, number>,
     running: Placement[] = [],
   ) {
     const limits = { pinMilliamperes: 16, totalMilliamperes: 50, boardMilliwatts: budget, source: "" };
@@ -104,10 +92,6 @@ describe("the power that a node has left", () => {
 
   it("is unlimited on a board without a budget", () => {
     expect(left(null, { GPIO4: 80 })).toBe(Number.POSITIVE_INFINITY);
-  });
-
-  it("is unknown on a node of an earlier release", () => {
-    expect(left(165)).toBeUndefined();
   });
 });
 

@@ -77,9 +77,7 @@ export function planVolumes(facts: PlanFacts, clusters: readonly PlanCluster[]):
 }
 
 function clusterObstacles(request: DeploymentRequest, cluster: PlanCluster): string[] {
-  const { id, inspection, outdatedServers = [] } = cluster;
-  // `planClusters` reports those.
-  if (outdatedServers.length > 0) return [];
+  const { id, inspection } = cluster;
   if (inspection === undefined)
     return [
       `No server of ${id} answers, so the location of the volumes is unknown. Try again when one is back.`,

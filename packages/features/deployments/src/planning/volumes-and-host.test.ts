@@ -71,7 +71,6 @@ describe("a function with volumes", () => {
     ["The volumes are in edge, and cannot move", [home, cluster("edge", [0.9], dataOn("edge-1"))], ["home"]],
     ["home-7, which has left home", [cluster("home", [0.9], dataOn("home-7"))], []],
     ["no default storage class", [cluster("home", [0.9], { hasDefaultStorageClass: false })], []],
-    ["Upgrade home-1", [{ ...home, outdatedServers: ["home-1"] }], []],
   ])("is refused with: %s", (message, clusters, targetClusters) => {
     expect(deploy(clusters, { targetClusters }).plan.obstacles.join()).toContain(message);
   });
@@ -101,17 +100,12 @@ describe("a function with a host", () => {
   });
 });
 
-it("names the servers that run an earlier release, and uses another's answer", async () => {
-  const call = async (_procedure: unknown, { node }: { readonly node: string }) => {
-    if (node === "new") return EMPTY;
-    throw new MeshError(node === "old" ? "UNIMPLEMENTED" : "UNAVAILABLE", "Refused");
-  };
+it("uses another server's answer if one fails", async () => {
+  const call = async (_: unknown, { node }: { node: string }) =>
+    node === "busy" ? Promise.reject(new MeshError("UNAVAILABLE", "No answer")) : EMPTY;
   const components = { calls: { call }, logger: silentLogger, nodes: { isAlive: () => true } };
-  const nodes = ["old", "busy", "new"].map((node) => ({ node, kubeName: node, role: "server" as const }));
-  expect(
-    await askServers(components as never, { id: "home", uid: "1", nodes }, "hello", {} as never),
-  ).toEqual({
-    inspection: EMPTY,
-    outdatedServers: ["old"],
-  });
+  const nodes = ["busy", "idle"].map((node) => ({ node, kubeName: node, role: "server" as const }));
+  expect(await askServers(components as never, { id: "home", uid: "1", nodes }, "hello", {} as never)).toBe(
+    EMPTY,
+  );
 });

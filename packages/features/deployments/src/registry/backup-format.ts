@@ -13,7 +13,7 @@ export type SavedPolicy = z.infer<typeof savedPolicySchema>;
 export const savedSchema = z.object({
   packages: z.array(z.looseObject({ name: z.string(), version: z.string() })),
   deployments: z.array(z.looseObject({ name: z.string() })),
-  /** Releases before 0.2.0 neither save nor read these. */
+  /** Absent if there are none. */
   backupPolicies: z.array(savedPolicySchema).optional(),
 });
 export type Saved = z.infer<typeof savedSchema>;

@@ -75,7 +75,7 @@ export const functionSchema = z.strictObject({
   placement: placementSchema,
   /** The names of the other deployments that it may call. */
   mayCall: z.array(z.string()),
-  /** Undefined rather than empty, so that releases before 0.2.0 can read a function that has none. */
+  /** Undefined if it has none. */
   volumes: z.array(volumeSchema).min(1).optional(),
   /** The host name of its Ingress. */
   host: z.string().optional(),
@@ -86,11 +86,6 @@ export type FunctionSpec = z.infer<typeof functionSchema>;
 
 export function hasVolumes({ volumes }: FunctionSpec): boolean {
   return volumes !== undefined;
-}
-
-/** Whether the function has settings for which servers of a release before 0.2.0 would ignore its revision. */
-export function needsUpgradedServers(spec: FunctionSpec): boolean {
-  return hasVolumes(spec) || spec.host !== undefined || spec.placement.powerMilliwatts !== undefined;
 }
 
 /** Where a browser opens the function; undefined if it has no host. */

@@ -7,6 +7,8 @@ type Version = Pick<Package, "name" | "version">;
 type Dependent = Pick<Package, "dependencies" | "name" | "version">;
 type Dependency = Package["dependencies"][number];
 
+const { compare: compareText } = new Intl.Collator("en", { numeric: true });
+
 /** Orders as people expect: 1.9 comes before 1.10, and 2.0-beta before 2.0. */
 export function compareVersions(a: string, b: string): number {
   const [releaseOfA = "", ...previewOfA] = a.replace(/^v(?=\d)/, "").split("-");
@@ -16,13 +18,6 @@ export function compareVersions(a: string, b: string): number {
     Number(previewOfA.length === 0) - Number(previewOfB.length === 0) ||
     compareText(a, b)
   );
-}
-
-function compareText(a: string, b: string): number {
-  const [left = "", right = ""] = [a, b].map((text) =>
-    text.replaceAll(/\d+/g, (digits) => digits.padStart(40, "0")),
-  );
-  return Number(left > right) - Number(left < right);
 }
 
 /** @returns the versions of one package, lowest first */

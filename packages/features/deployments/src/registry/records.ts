@@ -10,8 +10,8 @@ const signedRecordSchema = z.object({
   /** Every cluster that the deployment has used. It is not signed, and only tells a node whether to load the rest. */
   clusters: z.array(z.string()).optional(),
   /**
-   * The ids of the recent entries that this one follows, by number. It is outside `text`, because releases before 0.2.0 refuse
-   * new fields there. Changing it can only hide a signed entry, as removing that entry's record would.
+   * The ids of the recent entries that this one follows, by number. It is not signed:
+   * changing it can only hide a signed entry, as removing that entry's record would.
    */
   ancestors: z.record(z.string(), z.string()).optional(),
 });
@@ -42,7 +42,7 @@ export const deletionsCollection = registryCollection("deployment-deletions", {
   verb: "delete",
   resource: "deployments",
 });
-/** By the deployment's name. Not part of a revision, because releases before 0.2.0 refuse new fields there. */
+/** By the deployment's name. Not part of a revision, so a change starts no rollout. */
 export const backupPoliciesCollection = registryCollection("deployment-backup-policies", {
   verb: "create",
   resource: "deployments",

@@ -306,7 +306,7 @@ describe("concurrent changes", () => {
     expect(lines(right).filter((line) => line.endsWith("overruled"))).toEqual(["2 99 overruled"]);
   });
 
-  it("are resolved by id if an earlier release made them", async () => {
+  it("are resolved by id if their records name no ancestors", async () => {
     const [left, right] = await partitioned();
     await left.apply(app(20));
     await right.apply(app(21));

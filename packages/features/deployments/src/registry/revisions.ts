@@ -31,7 +31,7 @@ export interface Deletion extends Entry {
   readonly kind: "deletion";
   /** Whether the user also asked to delete the stored objects. */
   readonly deletesObjects: boolean;
-  /** The same for the functions' volumes. Never false, because releases before 0.2.0 ignore a deletion that has this field. */
+  /** The same for the functions' volumes. */
   readonly deletesVolumes?: true | undefined;
 }
 

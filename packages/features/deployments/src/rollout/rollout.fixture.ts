@@ -1,5 +1,6 @@
 // Rollouts on a virtual clock. The ports to the documents and to ClassRuntimes are in memory; each test controls what the
 // pods do.
+import { isDeepStrictEqual } from "node:util";
 import type { Collection, CollectionDefinition, Transaction } from "@pi-controller/document";
 import { memoryCollection } from "@pi-controller/document/simulated";
 import { KubeError } from "@pi-controller/kube";
@@ -79,7 +80,7 @@ export class TestCluster {
   put({ annotations = {}, name, namespace, spec }: WantedRuntime): ClassRuntime {
     const image = spec.functions[0]?.image;
     if (image === "invalid") throw new KubeError(422, "spec.functions[0].image is invalid");
-    const isChanged = JSON.stringify(spec) !== JSON.stringify(this.runtime?.spec);
+    const isChanged = !isDeepStrictEqual(spec, this.runtime?.spec);
     const generation = (this.runtime?.metadata.generation ?? 0) + Number(isChanged);
     const metadata = {
       name,
@@ -132,7 +133,7 @@ export class TestCluster {
   }
 
   #set(runtime: ClassRuntime): void {
-    const isSameSpec = JSON.stringify(runtime.spec) === JSON.stringify(this.runtime?.spec);
+    const isSameSpec = isDeepStrictEqual(runtime.spec, this.runtime?.spec);
     this.runtime = isSameSpec && this.runtime ? { ...runtime, spec: this.runtime.spec } : runtime;
     this.#changes.emit(runtime);
   }
@@ -248,7 +249,7 @@ export class RolloutMesh {
       delete: (definition, id) => void this.#collection(node, definition).delete(id),
       put: (definition, id, value) => {
         const collection = this.#collection(node, definition);
-        if (JSON.stringify(collection.get(id)) === JSON.stringify(definition.schema.parse(value))) return;
+        if (isDeepStrictEqual(collection.get(id), definition.schema.parse(value))) return;
         this.documentWrites++;
         void collection.put(id, definition.schema.parse(value));
       },

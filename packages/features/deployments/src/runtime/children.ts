@@ -34,8 +34,6 @@ export interface Child {
   readonly isCreatedOnce?: boolean;
   /** Has no owner reference and is never pruned, so it outlives the ClassRuntime, as stored data does. */
   readonly isRetained?: boolean;
-  /** Keeps the operator of a release before 0.2.0 from updating it. That one would render it without its volumes. */
-  readonly isFenced?: boolean;
 }
 
 /** An object of any kind that an app consists of. Each has only some of these fields. */

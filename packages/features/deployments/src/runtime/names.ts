@@ -23,6 +23,8 @@ export const VOLUME_LABEL = `${GROUP}/volume`;
 export const RETAINED_AT_ANNOTATION = `${GROUP}/retained-at`;
 /** On pods: the hash of their template, which tells new pods from old ones during a rolling update. */
 export const TEMPLATE_ANNOTATION = `${GROUP}/template`;
+/** On a child: the generation of the ClassRuntime that it was rendered from. */
+export const GENERATION_ANNOTATION = `${GROUP}/generation`;
 
 /** Leaves room for the suffixes that Kubernetes and Knative add within the 63 characters of a DNS label. */
 const MAX_NAME_LENGTH = 45;

@@ -50,7 +50,7 @@ export function deploymentChildren(
   const children: readonly (Child | false | undefined)[] = [
     claim,
     ...volumeClaims(runtime, spec),
-    { kind: "Deployment", name, labels, body: { spec: deployment }, isFenced: hasVolumes },
+    { kind: "Deployment", name, labels, body: { spec: deployment } },
     { kind: "Service", name, labels, body: { spec: { selector: labels, ports: [port] } } },
     ingress(workload, labels),
     hasHpa && { kind: "HorizontalPodAutoscaler", name, labels, body: { spec: hpaSpec(runtime, workload) } },

@@ -48,15 +48,21 @@ describe("a function with a volume", () => {
     );
   });
 
-  it("has a Deployment that only earlier releases take to be ahead of its ClassRuntime", () => {
-    const metadata = {
-      ...metadataOf("web"),
-      ...childManifest(runtime, render(withVolume, "Deployment")).metadata,
+  it("takes over a Deployment that was stored with a fence, and applies it without one", () => {
+    const { metadata: applied } = childManifest(runtime, render(withVolume, "Deployment"));
+    const fencedAt = (generation: number) => {
+      const annotations = {
+        [`${GROUP}/generation`]: "9007199254740991",
+        [`${GROUP}/fenced-generation`]: String(generation),
+      };
+      return ownership(runtime, { metadata: { ...metadataOf("web"), ...applied, annotations } });
     };
-    const key = `${GROUP}/generation`;
-    const asEarlierReleasesReadIt = { ...metadata, annotations: { [key]: metadata.annotations[key] ?? "" } };
-    expect(ownership(runtime, { metadata })).toBe("owned");
-    expect(ownership(runtime, { metadata: asEarlierReleasesReadIt })).toBe("ahead");
+    const { generation } = runtime.metadata;
+    expect([fencedAt(generation), fencedAt(generation + 1)]).toEqual(["owned", "ahead"]);
+    expect(applied.annotations).toEqual({
+      [`${GROUP}/generation`]: String(generation),
+      [`${GROUP}/hash`]: expect.any(String),
+    });
   });
 });
 

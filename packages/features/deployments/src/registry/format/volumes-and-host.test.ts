@@ -29,7 +29,7 @@ describe("volumes", () => {
     expect(parse(`${APP}volumes: [/app/data]`).web?.volumes).toEqual([{ ...DATA, name: "app-data" }]);
   });
 
-  it("leave no trace in a record if there are none, so that earlier releases can read it", () => {
+  it("leave no trace in a record if there are none", () => {
     expect(JSON.stringify(parse(`${APP}volumes: []\nhost:`).request)).not.toMatch(/volumes|host|tls/);
   });
 

@@ -1064,6 +1064,9 @@ importers:
       '@pi-controller/trust':
         specifier: workspace:*
         version: link:../../core/trust
+      '@scure/base':
+        specifier: 2.4.0
+        version: 2.4.0
       zod:
         specifier: 4.6.7
         version: 4.6.7
@@ -1193,6 +1196,9 @@ importers:
       '@pi-controller/trust':
         specifier: workspace:*
         version: link:../../core/trust
+      '@scure/base':
+        specifier: 2.4.0
+        version: 2.4.0
       iovalkey:
         specifier: 0.4.0
         version: 0.4.0(supports-color@10.2.2)
@@ -1428,6 +1434,9 @@ importers:
       '@pi-controller/trust':
         specifier: workspace:*
         version: link:../../core/trust
+      '@scure/base':
+        specifier: 2.4.0
+        version: 2.4.0
       croner:
         specifier: 11.2.0
         version: 11.2.0

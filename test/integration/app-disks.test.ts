@@ -213,7 +213,7 @@ withDisks("replacing an app's data", { timeout: 300_000 }, () => {
     expect(site.read("db/rows")).toBe("old");
   });
 
-  it("keeps a linked library of which version 0.2.0 has saved only the link", async () => {
+  it("keeps a linked library of which a backup has only the link", async () => {
     const { site } = await photoApp();
     cpSync(site.pathOf("."), `${site.data.kept}/${SAVED.id}/project`, { recursive: true });
     site.write(`${site.data.kept}/${SAVED.id}/summary.json`, JSON.stringify({ ...SAVED, bytes: 1 }));

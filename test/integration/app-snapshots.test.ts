@@ -39,7 +39,7 @@ async function backedUp(data: FolderData): Promise<{ restic: Restic; snapshot: s
 }
 
 describe.skipIf(skipWithout(capabilities.restic))("a snapshot of an app", () => {
-  it("can be restored if it has the layout of release 0.2.0", async () => {
+  it("can be restored if it has the oldest layout", async () => {
     const [data, restic, label] = [folderData({ "volumes/db/rows": "old" }), localRestic(), newLabel()];
     const parts = await data.parts();
     data.write("backup.json", JSON.stringify({ record: null, bundle: null, parts }));

@@ -99,8 +99,8 @@ export const readMountsHere = procedure({
   input: onNode,
   output: z.object({
     items: z.array(appMountSchema),
-    /** Whether the peer's own disk refuses writes for lack of space. Releases up to 0.3.0 omit it. */
-    isDiskFull: z.boolean().optional(),
+    /** Whether the peer's own disk refuses writes for lack of space. */
+    isDiskFull: z.boolean(),
   }),
   right: { verb: "get", resource: "app-contents", name: "name" },
   ...slowRead,

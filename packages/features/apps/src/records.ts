@@ -76,7 +76,7 @@ export function termsOf(labels: string): { readonly key: string; readonly value:
 
 /**
  * Lets the nodes with an app's labels deploy one revision by themselves. It is separate from the app's record, which anybody who
- * may stop the app can sign, and to which a new field would be a forgery for release 0.3.0.
+ * may stop the app can sign.
  */
 export const invitationSchema = z.object({
   name: appNameSchema,

@@ -36,8 +36,7 @@ export const stepInputs = {
   }),
   "apps.copy": named.extend({ from: nodeIdSchema }),
   "apps.hold": named.extend({ handOverVersion: z.int(), fallback: appRecordSchema }),
-  /** Without `isLive`, it asks for the single pass of 0.2.0, which 0.3.0 makes too, and this release refuses. */
-  "apps.receive": named.extend({ from: nodeIdSchema, isLive: z.boolean().optional() }),
+  "apps.receive": named.extend({ from: nodeIdSchema }),
   "apps.hand-over": toRecord,
   /** In a move, it first waits for the record with `handOverVersion`. */
   "apps.apply": named.extend({ handOverVersion: z.int().optional() }),

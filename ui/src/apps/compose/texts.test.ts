@@ -12,9 +12,9 @@ it("shows a port's address and protocol if they are unusual", () => {
   ]);
 });
 
-it("says that a host folder is not backed up", () => {
+it("marks a read-only volume", () => {
   expect(volumeText({ kind: "host", source: "/mnt", target: "/media", isReadOnly: true })).toBe(
-    "/mnt → /media (read-only, not backed up)",
+    "/mnt → /media (read-only)",
   );
 });
 

@@ -14,14 +14,8 @@ export function portTexts(ports: readonly PublishedPort[]): string[] {
   return [...new Set(texts)];
 }
 
-/** @param isDataListed whether the plan says elsewhere what is backed up. Those of 0.2.0 do not */
-export function volumeText({ isReadOnly, kind, source, target }: Volume, isDataListed = false): string {
-  const isOutside = kind === "host" || kind === "external";
-  const notes = [
-    ...(isReadOnly ? ["read-only"] : []),
-    ...(isOutside && !isDataListed ? ["not backed up"] : []),
-  ];
-  return `${source || "volume"} → ${target}${notes.length === 0 ? "" : ` (${notes.join(", ")})`}`;
+export function volumeText({ isReadOnly, source, target }: Volume): string {
+  return `${source || "volume"} → ${target}${isReadOnly ? " (read-only)" : ""}`;
 }
 
 export function serviceStateText({

@@ -96,7 +96,6 @@ export async function plannedBackupRemarks(
   return remarks;
 }
 
-/** Nodes of version 0.1.0 do not answer, and so are never chosen. */
 async function findKeeper(
   { calls, clock, nodes }: Components,
   appNodes: readonly NodeId[],

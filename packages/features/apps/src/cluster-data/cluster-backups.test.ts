@@ -20,7 +20,7 @@ function startNode(policy: DataSet["policy"] = dataSet.policy) {
   const clock = new VirtualClock();
   const startMs = clock.monotonic();
   const now = () => NOON_MS + clock.monotonic() - startMs;
-  const [down, outdated] = [new Set<NodeId>(), new Set<NodeId>()];
+  const [down, full] = [new Set<NodeId>(), new Set<NodeId>()];
   const listed: StoredBackup[] = [];
   /** Day and time, and the keeper. */
   const made: [string, NodeId][] = [];
@@ -53,7 +53,7 @@ function startNode(policy: DataSet["policy"] = dataSet.policy) {
     runTask: async () => ({ backups: [], problem: null }),
     keepers: {
       async openShared(keeper: NodeId) {
-        if (outdated.has(keeper)) throw new MeshError("UNIMPLEMENTED", "Unknown method");
+        if (full.has(keeper)) throw new MeshError("RESOURCE_EXHAUSTED", "The disk is full");
         return { id: "r", offer: {} };
       },
       async close(keeper: NodeId) {
@@ -80,7 +80,7 @@ function startNode(policy: DataSet["policy"] = dataSet.policy) {
     await schedule.stop();
     schedule = start();
   };
-  return { clock, down, failures, list, made, outdated, restart };
+  return { clock, down, failures, list, made, full, restart };
 }
 
 describe("scheduled backups of data in a cluster", () => {
@@ -129,13 +129,13 @@ describe("scheduled backups of data in a cluster", () => {
     ]);
   });
 
-  it("are retried less and less often until another node is upgraded", async () => {
-    const { clock, failures, made, outdated } = startNode();
-    outdated.add(FIRST).add(SECOND);
+  it("are retried less and less often until another node can store them", async () => {
+    const { clock, failures, made, full } = startNode();
+    full.add(FIRST).add(SECOND);
     await clock.advance(DAY_MS);
     expect(failures).toHaveLength(8);
-    expect(String(failures[0])).toContain("needs an upgrade");
-    outdated.delete(SECOND);
+    expect(String(failures[0])).toContain("The disk is full");
+    full.delete(SECOND);
     await clock.advance(6 * HOUR_MS);
     expect(made).toEqual([[expect.any(String), SECOND]]);
   });

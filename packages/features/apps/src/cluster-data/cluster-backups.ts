@@ -154,7 +154,7 @@ export class ClusterBackups implements DataBackups {
       throw new MeshError("UNAVAILABLE", `The backup was made, but ${problems.join(", and ")}`);
   }
 
-  /** Opens the repository at the first keeper that can take it. A node of version 0.1.0 cannot. */
+  /** Opens the repository at the first keeper that can take it. */
   async #open(dataSet: DataSet): Promise<OpenRepository & { readonly isNew: boolean }> {
     const { keepers, nodes } = this.#components;
     let failure: unknown;
@@ -164,13 +164,9 @@ export class ClusterBackups implements DataBackups {
       } catch (error) {
         // The keeper works, but is restoring from this repository.
         if (error instanceof MeshError && error.code === "ABORTED") throw error;
-        const reason =
-          error instanceof MeshError && error.code === "UNIMPLEMENTED"
-            ? "it needs an upgrade"
-            : errorMessage(error);
         failure ??= new MeshError(
           "UNAVAILABLE",
-          `${nodes.nameOf(keeper)} cannot store the backup: ${reason}`,
+          `${nodes.nameOf(keeper)} cannot store the backup: ${errorMessage(error)}`,
         );
       }
     }

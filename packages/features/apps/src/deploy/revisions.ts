@@ -71,7 +71,6 @@ export async function revisionToReturnTo(
   const { calls, nodes } = components;
   const { instances, name, previous } = record;
   for (const { node } of instances.filter((each) => nodes.isAlive(each.node))) {
-    // A node of version 0.2.0 cannot answer, and ignores choices anyway.
     const found = await calls.call(readPreviousBundle, { node, name }, call).catch(() => undefined);
     if (!found?.bundle || previous === null || bundleDigest(found.bundle) !== previous.digest) continue;
     const running = await findRevision(components, record, call, [node]);

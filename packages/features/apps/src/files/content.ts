@@ -1,5 +1,6 @@
 // This folder also runs in browsers, so it does not use Buffer.
 import { decodeTyped } from "@pi-controller/runtime/typed-text";
+import { base64 } from "@scure/base";
 import type { AppFile } from "../contract/index.ts";
 
 /** Decodes a file as UTF-8, without its byte order mark. */
@@ -13,15 +14,11 @@ export function inUtf8(file: AppFile): AppFile {
 }
 
 function bytesOf({ content }: Pick<AppFile, "content">): Uint8Array {
-  return Uint8Array.from(atob(content), (character) => character.charCodeAt(0));
+  return base64.decode(content);
 }
 
 /** Makes an app's file from its text or bytes. It checks no limit. */
 export function appFile(path: string, content: string | Uint8Array, isExecutable = false): AppFile {
   const bytes = typeof content === "string" ? new TextEncoder().encode(content) : content;
-  return {
-    path,
-    isExecutable,
-    content: btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join("")),
-  };
+  return { path, isExecutable, content: base64.encode(bytes) };
 }

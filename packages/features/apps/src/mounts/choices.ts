@@ -1,5 +1,4 @@
 // The owner's choices for an app's mounts. They are a file of the bundle, so they are signed, and follow moves and backups.
-// A new field in the record or the bundle would break its digest on nodes of version 0.2.0.
 import * as z from "zod";
 import { type Bundle, bundleSchema, CHOICES_FILE, inPathOrder, withoutChoices } from "../bundle.ts";
 import { type AppFile, type AppRequest, MOUNT_USES, type MountUse } from "../contract/index.ts";
@@ -15,7 +14,7 @@ function knownUses(uses: readonly string[]): MountUse[] {
   return MOUNT_USES.filter((use) => uses.includes(use));
 }
 
-/** Nodes of 0.2.0 let users send any file under this name, so an invalid one counts as empty. */
+/** A stored bundle may have a user's file under this name, so an invalid one counts as empty. */
 export function parseChoices(text = "{}"): MountChoices {
   try {
     return storedSchema.parse(JSON.parse(text));

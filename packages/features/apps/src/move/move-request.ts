@@ -47,7 +47,7 @@ async function survey(
     calls.call(readMountsHere, { node: from, name }, call),
     remarksOnDependents(components, { name, nodes: [from] }, call),
   ]);
-  const isSourceFull = source.isDiskFull === true;
+  const isSourceFull = source.isDiskFull;
   if (isSourceFull && from === nodes.self)
     throw new MeshError(
       "RESOURCE_EXHAUSTED",
@@ -116,15 +116,14 @@ export async function startMove(
     fallback,
     ...(isSourceFull && { fullSourceVersion: handOverVersion }),
   };
-  const reception = { name, from, isLive: true };
   const lastPass = isSourceFull
     ? [
-        step(to, "apps.receive", reception, "Stop the app, and copy what has changed"),
+        step(to, "apps.receive", { name, from }, "Stop the app, and copy what has changed"),
         step(to, "apps.hand-over", { name, record: handOver }, "Take the app over"),
       ]
     : [
         step(from, "apps.hold", { name, handOverVersion, fallback }, "Stop the app"),
-        step(to, "apps.receive", reception, "Copy what has changed"),
+        step(to, "apps.receive", { name, from }, "Copy what has changed"),
         step(from, "apps.hand-over", { name, record: handOver }, "Hand the app over"),
       ];
   const steps = [

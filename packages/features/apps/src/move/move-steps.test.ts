@@ -92,7 +92,7 @@ describe("the source", () => {
 
   it.each([
     ["a move from another node", askingWith("node-id-c", "apps.copy", "apps.receive"), "not receiving"],
-    ["the single pass of version 0.2.0", askingWith("node-id-a", "apps.receive"), "upgrade it first"],
+    ["a move without a first pass", askingWith("node-id-a", "apps.receive"), "not receiving"],
   ])("sends no data for %s", async (_what, asking, message) => {
     await expect(start().steps.export({ ...OFFER, token: "a".repeat(43) }, asking)).rejects.toThrow(message);
   });

@@ -9,7 +9,7 @@ import {
   unlessLate,
 } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import * as z from "zod";
+import type * as z from "zod";
 import type { Changes } from "../node/changes.ts";
 import type { NodeComponents } from "../node/components.ts";
 import { type Change, copyIn, pinsOf } from "../node/local-apps.ts";
@@ -27,9 +27,6 @@ const RECORD_WAIT_MS = 120_000;
 /** Together they outlast a reboot of the source. */
 const GIVE_BACK_ATTEMPTS = 60;
 const GIVE_BACK_PAUSE_MS = 10_000;
-
-/** The question `apps.export`. Releases up to 0.3.0 neither send nor read `resumes`. */
-const exportSchema = offerSchema.extend({ resumes: z.boolean().optional() });
 
 export interface MoveComponents extends NodeComponents {
   readonly changes: Changes;
@@ -111,8 +108,7 @@ export class MoveSteps {
   }
 
   /** On the destination, once the app is held. It never repeats the first pass, which could keep the app down for hours. */
-  async receive({ from, isLive, name }: StepInput<"apps.receive">, step: StepContext): Promise<void> {
-    if (isLive !== true) throw singlePassRefusal();
+  async receive({ from, name }: StepInput<"apps.receive">, step: StepContext): Promise<void> {
     const kept = await this.#awaitedData(name, step);
     if (kept === undefined) return;
     const running = this.#imports.get(name);
@@ -141,10 +137,7 @@ export class MoveSteps {
     const ended = new AbortController();
     const ask = this.#askerOf(name, this.#components.changes.changeOf(name, step.operation)) ?? step.ask;
     const exported = async (): Promise<unknown> => {
-      while (
-        !ended.signal.aborted &&
-        (await ask(from, "apps.export", { ...running.offer, resumes: true })) !== true
-      );
+      while (!ended.signal.aborted && (await ask(from, "apps.export", running.offer)) !== true);
       return running.done;
     };
     try {
@@ -277,7 +270,6 @@ export class MoveSteps {
   async export(payload: unknown, from: AskingNode): Promise<boolean> {
     const name = askingStep(from, "apps.receive")?.name;
     const copy = askingStep(from, "apps.copy");
-    if (name !== undefined && copy === undefined) throw singlePassRefusal();
     if (copy?.from !== this.#components.nodes.self || name !== copy.name) throw notReceiving();
     return this.sendData(name, payload);
   }
@@ -285,7 +277,7 @@ export class MoveSteps {
   /** As `export`, for a node that is known to be the destination. */
   async sendData(name: string, payload: unknown): Promise<boolean> {
     const { apps, clock } = this.#components;
-    const offer = exportSchema.safeParse(payload).data;
+    const offer = offerSchema.safeParse(payload).data;
     if (offer === undefined) throw notReceiving();
     const sent = this.#exportTo(name, offer).then(
       () => true,
@@ -304,7 +296,7 @@ export class MoveSteps {
     }
   }
 
-  #exportTo(app: string, { resumes, ...offer }: z.infer<typeof exportSchema>): Promise<unknown> {
+  #exportTo(app: string, offer: Offer): Promise<unknown> {
     const { tasks, transfers } = this.#components;
     const running = this.#exports.get(app);
     if (running?.token === offer.token) return running.done;
@@ -314,7 +306,7 @@ export class MoveSteps {
     const done = tasks
       .cancelBackups(app)
       .then(() => transfers.reach(offer, signal))
-      .then((endpoint) => tasks.run({ kind: "export", app, endpoint, resumes }, { signal }));
+      .then((endpoint) => tasks.run({ kind: "export", app, endpoint }, { signal }));
     this.#exports.set(app, { token: offer.token, abort, done });
     return done;
   }
@@ -322,9 +314,4 @@ export class MoveSteps {
 
 function notReceiving(): MeshError {
   return new MeshError("PERMISSION_DENIED", "That node is not receiving an app from this one");
-}
-
-/** Nodes of 0.2.0 and 0.3.0 plan such a move whenever a node of 0.2.0 takes part. */
-function singlePassRefusal(): MeshError {
-  return new MeshError("FAILED_PRECONDITION", "A node in this move runs version 0.2.0: upgrade it first");
 }

@@ -233,7 +233,7 @@ async function keeperOf(
   const hasTarget = (each: NodeId): Promise<boolean> =>
     calls.call(findBackupDisk, { node: each, target }, call).then(
       () => true,
-      (error: unknown) => !["NOT_FOUND", "UNIMPLEMENTED"].includes(errorCode(error) ?? ""),
+      (error: unknown) => errorCode(error) !== "NOT_FOUND",
     );
   for (const each of new Set(trusted))
     if (nodes.all().includes(each) && nodes.isAlive(each) && (await hasTarget(each))) return each;

@@ -60,7 +60,7 @@ const changeSchema = z.object({
   formerCopy: ulidSchema.nullable(),
   /** Whether the node had data under this name, also in the volumes of a Compose project that was no app. */
   hadData: z.boolean(),
-  /** The mounts of `next`. Once the change has begun, every mount has a choice. Absent in changes of version 0.2.0. */
+  /** The mounts of `next`. Once the change has begun, every mount has a choice. Without it, the installed mounts count. */
   layout: layoutSchema.optional(),
   /** The sources of the mounts that the app writes to, and that a rollback does not bring back. */
   unsaved: z.array(z.string()).optional(),

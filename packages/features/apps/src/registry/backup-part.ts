@@ -3,8 +3,9 @@ import type { HeldSecret } from "@pi-controller/feature/escrow";
 import type { NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import type { AppsComponents } from "../components.ts";
+import { storedAppSchema } from "../migrations/saved-apps.ts";
 import { type AppRecord, copyOn, repositoriesCollection } from "../records.ts";
-import { type SavedApp, savedAppSchema } from "./saved-app.ts";
+import type { SavedApp } from "./saved-app.ts";
 
 /** Saves which apps there are, and where their backups are. Their files and data are only in those backups. */
 export function appsBackupPart(
@@ -39,7 +40,7 @@ export function appsBackupPart(
     description: "Compose apps, whose files and data are in their own backups",
     stepTitle: "Restore and start app",
     signedKind: "app",
-    schema: z.array(savedAppSchema),
+    schema: z.array(storedAppSchema),
     secrets: {
       held: async () => (ownRepositories().all().length === 0 ? [] : heldPasswords()),
       observe: (listener) => ownRepositories().observe(listener),

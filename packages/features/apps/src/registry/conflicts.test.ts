@@ -105,7 +105,7 @@ describe("an app", () => {
   });
 });
 
-it("an app's digest leaves out the lineage, which release 0.3.0 drops", () => {
+it("an app's digest leaves out the lineage", () => {
   const record = { ...DRAFT, version: 1 };
   expect(appDigest({ ...record, lineage: { writer: "a", seen: { a: 1 }, floor: 0 } })).toBe(
     appDigest(record),

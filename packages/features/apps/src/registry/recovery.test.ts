@@ -1,3 +1,4 @@
+import { storedAppSchema } from "../migrations/saved-apps.ts";
 import "./recovery.ts";
 import type { BackupPart, Difference, PartRestoreRequest } from "@pi-controller/feature/backup";
 import { applyAll, restoreRequest, savedBy } from "@pi-controller/feature/testing";
@@ -51,13 +52,15 @@ describe("a restore of the mesh", () => {
     mesh.ports.targets.set("nas", idOf("new"));
     return { mesh, data, saved };
   }
-  const savedByRelease = [{ name: "wiki", nodes: ["a"], backup: { keeper: "a", target: "nas" } }];
+  const withoutIds = [
+    storedAppSchema.parse({ name: "wiki", nodes: ["a"], backup: { keeper: "a", target: "nas" } }),
+  ];
 
-  it.each(["this release", "release 0.3.0"])(
-    "brings an app back with its data, as saved by %s",
-    async (by) => {
+  it.each(["with", "without"])(
+    "brings an app back with its data, from a backup %s the ids of its nodes",
+    async (ids) => {
       const { data, mesh, ...rest } = await afterDeadCard();
-      const saved = by === "this release" ? rest.saved : savedByRelease;
+      const saved = ids === "with" ? rest.saved : withoutIds;
       await carryOut(mesh, await compare(mesh, "new", saved, { kitKey: KIT_KEY }));
       expect(mesh.serving()).toEqual(["new"]);
       expect(mesh.data("new").slice(0, data.length)).toEqual(data);
@@ -76,7 +79,9 @@ describe("a restore of the mesh", () => {
   });
 
   describe("whose app had its backups on the card of c", () => {
-    const saved = [{ name: "wiki", nodes: ["a"], backup: { keeper: "c", target: null } }];
+    const saved = [
+      storedAppSchema.parse({ name: "wiki", nodes: ["a"], backup: { keeper: "c", target: null } }),
+    ];
     const successors = (keeper: string) => ({
       kitKey: KIT_KEY,
       successorOf: (_: string, name: string | undefined) => idOf(name === "a" ? "new" : keeper),
@@ -142,7 +147,7 @@ describe("a restore of the mesh", () => {
     ["Each of its instances", { nodes: ["a", "b"] }, {}],
   ])("starts no app, and says: %s", async (advice, app, request) => {
     const mesh = await AppMesh.of(["new"]);
-    const saved = [{ ...savedByRelease[0], ...app }];
+    const saved = [{ ...withoutIds[0], ...app }];
     expect(await compare(mesh, "new", saved, { kitKey: KIT_KEY, ...request })).toMatchObject([
       { name: "wiki", problem: expect.stringContaining(advice) },
     ]);

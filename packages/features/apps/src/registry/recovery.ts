@@ -38,7 +38,7 @@ export function compareApps(
       const name = instance.isOneOfSeveral === true ? `${app.name} on ${nodes}` : app.name;
       const change = `Run it on ${nodes}`;
       if (typeof plan === "string") return [{ name, change, problem: plan }];
-      const caveat = app.isStopped === true ? ", although it was stopped" : undefined;
+      const caveat = app.isStopped ? ", although it was stopped" : undefined;
       const apply = async () => {
         const source = typeof plan === "function" ? await plan() : plan;
         return request.calls.call(restoreApp, { name: app.name, ...source }, request.context);
@@ -51,7 +51,7 @@ export function compareApps(
 
 /** Each instance has data of its own. Without the ids of their nodes, nothing tells their backups apart. */
 function instancesOf(app: SavedApp, { occasion }: PartRestoreRequest): Instance[] {
-  const { backup, nodeIds = [], nodes } = app;
+  const { backup, nodeIds, nodes } = app;
   if (occasion !== "restore" || backup === null || nodeIds.length < 2) return [app];
   const instances = nodeIds.map((id, index) => ({
     ...app,
@@ -64,7 +64,7 @@ function instancesOf(app: SavedApp, { occasion }: PartRestoreRequest): Instance[
 }
 
 /** @param instance of one node */
-function isGuest({ guestIds = [], nodeIds = [] }: Instance): boolean {
+function isGuest({ guestIds = [], nodeIds }: Instance): boolean {
   return nodeIds.some((id) => guestIds.includes(id));
 }
 
@@ -74,7 +74,7 @@ function verdictOn(
   { app, record }: { readonly app: Instance; readonly record: AppRecord },
   node: NodeId | undefined,
 ): { readonly isMissing: boolean; readonly problem?: string | undefined } {
-  const [oldNode = ""] = app.nodeIds ?? [];
+  const [oldNode = ""] = app.nodeIds;
   const isOnNewNode = (each: AppRecord) => node !== undefined && copyOn(each, node) !== undefined;
   const isMissing = isGuest(app) ? !isOnNewNode(record) : copyOn(record, oldNode) !== undefined;
   if (node === oldNode || !isMissing) return { isMissing: false };
@@ -88,7 +88,7 @@ function planFor(components: Components, app: Instance, request: PartRestoreRequ
   if (record === undefined || record.state === "deleted") return planForMissingApp(app, request);
   if (app.isOneOfSeveral !== true) return planForReplacedNode(components, { app, record }, request);
   // The restore of one instance has brought back the record, which still names the lost nodes of the others.
-  const [oldNode = ""] = app.nodeIds ?? [];
+  const [oldNode = ""] = app.nodeIds;
   const node = request.successorOf(oldNode, app.nodes[0]);
   const { isMissing, problem } = verdictOn(components, { app, record }, node);
   return isMissing ? (problem ?? planForMissingApp(app, request)) : undefined;
@@ -115,7 +115,7 @@ function planForMissingApp(app: Instance, request: PartRestoreRequest): Plan {
     return onlyOnCard;
   if (nodes.length > 1)
     return `Each of its instances had data of its own. Restore them one at a time, with --backup ID: ${command}`;
-  const oldNode = nodeIds?.[0] ?? nodeName;
+  const oldNode = nodeIds[0] ?? nodeName;
   const node = successorOf(oldNode, nodeName);
   if (node === undefined) return `${nodeName} is no longer in the mesh. To use another node: ${command}`;
   if (newKeeper === undefined)
@@ -144,7 +144,7 @@ function planForReplacedNode(
   { app, record }: { readonly app: SavedApp; readonly record: AppRecord },
   request: PartRestoreRequest,
 ): Plan | undefined {
-  const oldNode = app.nodeIds?.[0];
+  const oldNode = app.nodeIds[0];
   if (request.occasion !== "replacement" || oldNode === undefined) return undefined;
   const node = request.successorOf(oldNode, app.nodes[0]);
   const { isMissing, problem } = verdictOn(components, { app, record }, node);

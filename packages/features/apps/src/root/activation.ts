@@ -2,8 +2,8 @@
 import { lstat } from "node:fs/promises";
 import { ifThere } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { finishRenaming } from "../compat/renaming.ts";
 import { isWithin } from "../files/paths.ts";
+import { finishRenaming } from "../migrations/renaming.ts";
 import {
   type AppData,
   flush,

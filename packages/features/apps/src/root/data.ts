@@ -40,11 +40,11 @@ export const dataTasks = {
     await discard(await wholeDataOf(context, app), kept);
   },
 
-  async export(context: TaskContext, { app, endpoint, resumes }: TaskOf<"export">) {
+  async export(context: TaskContext, { app, endpoint }: TaskOf<"export">) {
     const { clock, signal } = context;
     const requireHeld = (): Promise<void> => requireInactive(context, app);
     const data = await wholeDataOf(context, app);
-    return sendData({ clock, data, requireHeld, resumes }, endpoint, signal);
+    return sendData({ clock, data, requireHeld }, endpoint, signal);
   },
 
   async import(context: TaskContext, { app, endpoint, kept }: TaskOf<"import">) {

@@ -216,7 +216,7 @@ const taskSchema = z.discriminatedUnion("kind", [
   }),
   app.extend({ ...kind("discard"), kept: ulidSchema }),
   // These two meet at a relay on the destination. A first pass is copied while the app runs.
-  app.extend({ ...kind("export"), endpoint: endpointSchema, resumes: z.boolean().optional() }),
+  app.extend({ ...kind("export"), endpoint: endpointSchema }),
   app.extend({
     ...kind("import"),
     endpoint: endpointSchema,

@@ -50,14 +50,14 @@ it("does not overwrite a saved copy when the step is repeated", async () => {
   expectUndone(data);
 });
 
-it("brings back data that version 0.2.0 has kept", async () => {
+it("brings back kept data whose summary lists no parts", async () => {
   const data = await updatedApp();
   data.write(`kept/${SAVED.id}/summary.json`, JSON.stringify({ ...SAVED, bytes: 1 }));
   await activate(data, UNDO);
   expectUndone(data);
 });
 
-it("finishes a swap that version 0.2.0 has begun", async () => {
+it("finishes a swap that was begun by renaming folders", async () => {
   const data = await updatedApp();
   data.write(`kept/${SAVED.id}/summary.json`, JSON.stringify({ ...SAVED, bytes: 1 }));
   data.write("activation.json", JSON.stringify(UNDO));

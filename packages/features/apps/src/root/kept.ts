@@ -6,6 +6,7 @@ import { listFolder, type RootAccess } from "@pi-controller/hosts";
 import { errorCode, ifThere } from "@pi-controller/runtime";
 import { MeshError, ulidSchema } from "@pi-controller/schema";
 import type { AppNode } from "../contract/index.ts";
+import { decodeKept, type StoredKept } from "../migrations/root-files.ts";
 import {
   type AppData,
   flush,
@@ -44,9 +45,6 @@ export interface KeptData extends KeptSummary {
   readonly lost: readonly string[];
 }
 
-/** Version 0.2.0 stored only the summary. */
-type StoredKept = KeptSummary & Partial<KeptData>;
-
 /** The folder of a store in which an interrupted move keeps what it has received. Any other task deletes it. */
 export const LEFTOVERS = "leftovers";
 
@@ -55,10 +53,8 @@ export const summaryOf = ({ at, bytes, id, reason }: KeptSummary): KeptSummary =
 export async function readKept({ access, kept }: AppData, id: string): Promise<KeptData | undefined> {
   const stored = await readJson<StoredKept>(access, `${kept}/${id}/summary.json`);
   if (stored === undefined) return undefined;
-  const parts =
-    stored.parts?.map((part) => ({ ...part, path: resolve(kept, part.path) })) ??
-    (await partsIn(`${kept}/${id}`));
-  return { isLocal: false, untouched: [], lost: [], ...stored, parts };
+  const data = await decodeKept(stored, () => partsIn(`${kept}/${id}`));
+  return { ...data, parts: data.parts.map((part) => ({ ...part, path: resolve(kept, part.path) })) };
 }
 
 /** Makes kept data count, durably. Its parts must be on their disks. */

@@ -3,6 +3,7 @@ import type { RootAccess } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
 import { CHOICES_FILE } from "../bundle.ts";
 import type { AppMount } from "../contract/index.ts";
+import { installedLayout } from "../migrations/root-files.ts";
 import { parseChoices } from "../mounts/choices.ts";
 import { layoutOf } from "../mounts/layout.ts";
 import { readComposeOutput } from "../plan/compose-config.ts";
@@ -45,9 +46,6 @@ interface MountingContainer extends ContainerDescription {
     | null;
 }
 
-/** By digest: the layouts of revisions that version 0.2.0 installed, which Compose takes a second to work out. */
-const derivedLayouts = new Map<string, MountLayout>();
-
 export function siteOf(access: RootAccess, app: string, adopted?: MountQuery["adopted"]): MountSite {
   const { folder, gate } = placesOf(app);
   let dockerRoot: Promise<string> | undefined;
@@ -60,12 +58,9 @@ export function siteOf(access: RootAccess, app: string, adopted?: MountQuery["ad
     async layout() {
       const installation = await readInstallation(access, app);
       if (installation === undefined) return { mounts: [], choices: {} };
-      if (installation.layout !== undefined) return installation.layout;
-      const layout =
-        derivedLayouts.get(installation.digest) ??
-        (await readLayout(access, installation, await resolveApp(access, installation)));
-      derivedLayouts.set(installation.digest, layout);
-      return layout;
+      return installedLayout(installation, async () =>
+        readLayout(access, installation, await resolveApp(access, installation)),
+      );
     },
     volumes: (names) => findVolumes(access, app, names),
     createVolume: (name) => createAppVolume(access, app, name),

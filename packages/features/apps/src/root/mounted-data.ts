@@ -56,7 +56,7 @@ export async function noteBackup(site: MountSite): Promise<void> {
   await noteUse(site, Object.fromEntries(outside.map(({ name }) => [name, { wasSmall: true }])));
 }
 
-/** A plain folder is copied with the mount around it, so that nodes of 0.2.0 can read the copies of ordinary apps. */
+/** A plain folder is copied with the mount around it. */
 async function partsFor(site: MountSite, all: readonly PlacedMount[], use: MountUse): Promise<Part[]> {
   const picked = (await mountsFor(site, all, use)).toSorted(
     (one, other) => Number(one.isLinked) - Number(other.isLinked),

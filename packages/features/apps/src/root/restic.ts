@@ -12,12 +12,12 @@ import type { RepositoryAccess } from "./inputs.ts";
 
 /** `restic backup` has saved a snapshot, but could not read every file. */
 export const INCOMPLETE = 3;
-/** A keeper's answer when its storage is full. Release 0.2.0 sends 507. */
-const FULL = /\b(?:403 Forbidden|507 Insufficient Storage)\b/;
+/** A keeper's answer when its storage is full. */
+const FULL = /\b403 Forbidden\b/;
 /** Interrupts restic when it retries that answer, which version 0.14 would do for minutes. It then removes its lock. */
 const UNTIL_FULL = `exec "$@" 2> >(while IFS= read -r line || [ -n "$line" ]; do
   printf '%s\\n' "$line" >&2
-  case $line in *retrying*"403 Forbidden"* | *retrying*"507 Insufficient Storage"*) kill -INT $$ 2> /dev/null ;; esac
+  case $line in *retrying*"403 Forbidden"*) kill -INT $$ 2> /dev/null ;; esac
 done)`;
 
 /** Runs a command. @returns its standard output @throws MeshError with restic's own message; RESOURCE_EXHAUSTED if the keeper is full */

@@ -21,7 +21,7 @@ export interface Loss {
 }
 
 export interface Backup extends ListedBackup {
-  /** Empty in backups of release 0.2.0. */
+  /** Empty if the snapshot has no such tags. */
   readonly sizes: readonly FolderSize[];
   readonly losses: readonly Loss[];
 }

@@ -107,7 +107,7 @@ export async function eraseAppFolder(home: Home): Promise<void> {
   await removeAroundDisks(home.access, home.folder);
 }
 
-/** Deletes a folder, except for the disks that are mounted in it. A rollback of version 0.2.0 could carry one into kept data. */
+/** Deletes a folder, except for the disks that are mounted in it. */
 export async function removeAroundDisks(access: RootAccess, path: string): Promise<void> {
   if ((await entryKind(dirname(path), basename(path))) === "none") return;
   const folder = join(await followLinks(dirname(path)), basename(path));

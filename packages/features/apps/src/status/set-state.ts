@@ -12,7 +12,7 @@ import { isUnwritable } from "../unwritable.ts";
 import type { AppStatus } from "./app-status.ts";
 
 /** How long to wait for a node's report. A node with a full disk confirms its state, but cannot report it. */
-const REPORT_WAIT_MS = { confirmed: 3_000, unconfirmed: 120_000 };
+const REPORT_WAIT_MS = 3_000;
 const POLL_MS = 200;
 /** A node answers each poll within half a minute. */
 const MAX_POLLS = 30;
@@ -77,19 +77,13 @@ export async function confirmState(components: Components, goal: Goal, call: Cal
   if (!nodes.all().includes(node)) throw failure("The node has left the mesh");
   if (!nodes.isAlive(node))
     throw failure(`The node is down${version === null ? "" : `, and will ${verb} the app when it returns`}`);
-  const isConfirmed = await ask(components, goal, call).then(
-    () => true,
-    (error: unknown) => {
-      // A node of version 0.2.0 only follows the record.
-      if (error instanceof MeshError && error.code === "UNIMPLEMENTED") return false;
-      throw failure(errorMessage(error));
-    },
-  );
+  await ask(components, goal, call).catch((error: unknown) => {
+    throw failure(errorMessage(error));
+  });
   const seen = (): AppView["instances"][number] | undefined =>
     status.viewOf(registry.require(name)).instances.find((each) => each.node === node);
-  const deadlineMs = clock.monotonic() + REPORT_WAIT_MS[isConfirmed ? "confirmed" : "unconfirmed"];
+  const deadlineMs = clock.monotonic() + REPORT_WAIT_MS;
   while (seen()?.state !== state && clock.monotonic() < deadlineMs) await sleep(clock, POLL_MS);
-  if (!isConfirmed && seen()?.state !== state) throw failure(seen()?.problem ?? `It is ${seen()?.state}`);
 }
 
 async function ask({ calls, newId }: Components, goal: Goal, call: CallContext): Promise<void> {

@@ -49,7 +49,7 @@ export async function copyLive(
   });
   const endpoint = await listener.reach(offer, signal);
   const tasks = [
-    sendData({ clock, data: from, requireHeld: async () => {}, resumes: true }, endpoint, signal),
+    sendData({ clock, data: from, requireHeld: async () => {} }, endpoint, signal),
     receiveData(to, { ...endpoint, socket }, keptLabel(1, "move"), signal),
   ];
   try {

@@ -68,7 +68,7 @@ function NodePlanView({ plan: { mounts, refusals, remarks, services }, onChoose 
             { label: "Ports", cell: ({ ports }) => lines(portTexts(ports)) },
             {
               label: "Volumes",
-              cell: ({ volumes }) => lines(volumes.map((volume) => volumeText(volume, mounts !== undefined))),
+              cell: ({ volumes }) => lines(volumes.map(volumeText)),
             },
             ...(hasDevices ? [{ label: "Devices", cell: ({ devices }: Planned) => lines(devices) }] : []),
           ]}

@@ -10,7 +10,7 @@ const path = z.string().refine(isRelativePath);
 /** Other characters would become dots or slashes when they are turned into bytes. */
 const entry = path.refine((text) => Buffer.from(text, "latin1").toString("latin1") === text);
 const count = z.int().min(0);
-/** See `keyOf`. Releases up to 0.3.0 neither send nor read keys. */
+/** See `keyOf`. */
 const key = z.string().regex(/^[0-9a-f]{32}$/);
 
 const messageSchema = z.discriminatedUnion("kind", [

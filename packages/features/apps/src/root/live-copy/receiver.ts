@@ -68,7 +68,6 @@ export function receiveData(
     }
   };
   const receiveFirstPass = async (): Promise<void> => {
-    // A sender of 0.3.0 never fetches it.
     const offer = requestTo(endpoint, { method: "PUT", path: INVENTORY, signal }).on(
       "error",
       () => undefined,

@@ -26,8 +26,6 @@ export interface SenderComponents {
   readonly data: AppData;
   /** Called between the passes. @throws MeshError if the app could start again */
   readonly requireHeld: () => Promise<void>;
-  /** Whether the receiver offers an inventory of what it has. Releases up to 0.3.0 do not. */
-  readonly resumes?: boolean | undefined;
 }
 
 interface SentPart {
@@ -44,8 +42,7 @@ export async function sendData(
 ): Promise<void> {
   const { data, requireHeld } = components;
   const sent = new Map<string, SentPart>();
-  const inventory =
-    components.resumes === true ? await fetchInventory(endpoint, signal) : new Map<string, number>();
+  const inventory = await fetchInventory(endpoint, signal);
   await sendPass(data, { endpoint, signal, path: PASSES.first }, async (send, part) => {
     sent.set(part.name, await sendAll({ ...components, inventory }, send, part));
   });

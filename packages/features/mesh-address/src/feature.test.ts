@@ -2,11 +2,14 @@ import { syncBuiltinESMExports } from "node:module";
 import os from "node:os";
 import type { BackupPart } from "@pi-controller/feature/backup";
 import { applyAll, restoreRequest, savedBy, TestMesh } from "@pi-controller/feature/testing";
-import type { RootClientFactory } from "@pi-controller/hosts";
+import { directClient, type RootAccess, type RootClientFactory } from "@pi-controller/hosts";
 import { afterEach, expect, it, vi } from "vitest";
 import { getMeshAddress, setMeshAddress } from "./contract/index.ts";
 import { meshAddressFeature } from "./feature.ts";
 import { manifest } from "./manifest.ts";
+import { addressActions } from "./root/index.ts";
+// Preloaded, because the virtual clock does not wait for imports.
+import "./root/shared-address.ts";
 
 afterEach(() => {
   vi.restoreAllMocks();
@@ -20,12 +23,14 @@ function useAddress(address: string): void {
   syncBuiltinESMExports();
 }
 
-async function meshAt(own: string) {
+async function meshAt(own: string, host: object = new Proxy({}, { get: () => async () => null })) {
   useAddress(own);
-  const rootClient = (() => new Proxy({}, { get: () => async () => null })) as RootClientFactory;
+  const rootClient = (() => host) as RootClientFactory;
   const mesh = new TestMesh({
     manifests: [manifest],
-    features: (context) => ({ address: meshAddressFeature({ ...context, rootClient }) }),
+    features: (context) => ({
+      address: meshAddressFeature({ ...context, apiUrl: () => "http://127.0.0.1", rootClient }),
+    }),
   });
   await mesh.add("a");
   return { mesh, part: mesh.peer("a").features.address.backupParts?.[0] as Required<BackupPart> };
@@ -41,6 +46,31 @@ async function restoreAt(own: string) {
   await mesh.run(applyAll((await part.compare(saved, request)).differences));
   return [(await mesh.call(getMeshAddress, {})).address, (await part.compare(saved, request)).differences];
 }
+
+it("rewrites an outdated check script at its start, without stopping keepalived", async () => {
+  const files = new Map<string, string>();
+  const commands: string[] = [];
+  const access: Pick<RootAccess, "exists" | "read" | "run" | "write"> = {
+    exists: async () => files.size > 0,
+    read: async (path) => files.get(path),
+    write: async (path, text) => void files.set(path, text),
+    async run(_program, [command = ""]) {
+      commands.push(command);
+      return { exitCode: 0, stdout: "", stderr: "" };
+    },
+  };
+  const { mesh } = await meshAt("192.0.2.10", directClient(addressActions, access as RootAccess));
+  await mesh.call(setMeshAddress, { address: "192.0.2.50" });
+  await mesh.clock.advance(1_000);
+  const path = "/var/lib/pi-controller-address/page-answers";
+  files.set(path, (files.get(path) ?? expect.unreachable()).replace("/v2/", "/v1/"));
+  commands.length = 0;
+
+  await mesh.restart("a");
+  await mesh.clock.advance(1_000);
+  expect(files.get(path)).toContain("GET /api/v2/session ");
+  expect(commands).toEqual(["--version", "is-active", "reload"]);
+});
 
 it("brings the virtual address back from a backup", async () => {
   expect(await restoreAt("192.0.2.11")).toEqual(["192.0.2.50", []]);

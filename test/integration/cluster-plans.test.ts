@@ -117,10 +117,4 @@ describe("Pis with USB SSDs, a private switch, and Wi-Fi for the internet", () =
     const restore = mesh.call(restoreCluster, { id, nodes: idsOf("pi-c"), kitKey: "on paper" });
     await expect(restore).rejects.toThrow("pi-c: Longhorn needs");
   });
-
-  it("cannot join if their release is too old to check for Longhorn", async () => {
-    mesh.unimplemented.add("clusters.longhorn-facts");
-    const plan = mesh.call(addClusterNodes, { id, nodes: idsOf("pi-c"), dryRun: true });
-    await expect(plan).rejects.toThrow("cannot check what Longhorn needs: upgrade it first");
-  });
 });

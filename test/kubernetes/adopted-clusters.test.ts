@@ -261,7 +261,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))(
       expect(await mesh.call(contract.clusterKubeconfig, HOME)).toContain(`:${PORT}\n`);
     });
 
-    it("leaves no record where release 0.3.0 looks for its own clusters", () => {
+    it("leaves no record among those of created clusters", () => {
       expect(mesh.mesh.collection(clustersCollection).all()).toEqual([]);
       expect(mesh.machine("pi-a").own.collection(kubeNodesCollection).all()).toEqual([]);
     });

@@ -102,11 +102,6 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("a cluster on real etcd", 
     );
   });
 
-  it("refuses a rotation while a server runs an older release", async () => {
-    mesh.unimplemented.add("clusters.unknown-nodes");
-    await expect(rotate().finally(() => mesh.unimplemented.clear())).rejects.toThrow("upgrade it first");
-  });
-
   it("starts a server that still has the old token after a rotation has failed", async () => {
     await mesh.backups.save(mesh.machine("pi-a"));
     mesh.operations.onStep = (id) => {

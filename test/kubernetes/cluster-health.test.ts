@@ -59,7 +59,7 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("a cluster with a 
     expect(await cluster.pictl("clusters", "list")).toMatch(/[\d.]+\/\d+( +[\d.]+\/[\d.]+ GiB){2}/);
   });
 
-  it("adds the guard to a unit of an earlier release", async () => {
+  it("adds the guard to a unit that lacks it", async () => {
     await shell(
       server,
       `sed -i /data-guard/d /etc/systemd/system/k3s.service

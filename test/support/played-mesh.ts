@@ -19,14 +19,7 @@ import {
   systemClock,
   systemRandom,
 } from "@pi-controller/runtime";
-import {
-  type Board,
-  MeshError,
-  type MeshEvent,
-  type NodeId,
-  ownCapabilities,
-  upgradeNeeded,
-} from "@pi-controller/schema";
+import { type Board, MeshError, type MeshEvent, type NodeId, ownCapabilities } from "@pi-controller/schema";
 import type * as z from "zod";
 import { buildK3sStandIn } from "../k3s/build.ts";
 import { prepareForStandIn } from "../k3s/simulated-machine.ts";
@@ -108,8 +101,6 @@ export class PlayedMesh {
   readonly apiUrls = new Map<NodeId, readonly string[]>();
   /** Nodes that are down. */
   readonly away = new Set<NodeId>();
-  /** Names of procedures that fail as the dispatcher fails them for a node of an older release. */
-  readonly unimplemented = new Set<string>();
   readonly backups: PlayedBackups;
   readonly #trustListeners = new Set<() => void>();
   readonly #trust = {
@@ -173,8 +164,6 @@ export class PlayedMesh {
     const found = machine?.clusters.procedures.find((it) => it.definition.name === definition.name);
     if (found === undefined || this.away.has(node ?? ""))
       throw new MeshError("UNAVAILABLE", `${node} is away`);
-    if (this.unimplemented.has(definition.name))
-      throw upgradeNeeded(this.#byNode(node ?? "")?.[0] ?? "", definition.needs?.[0]?.to);
     return definition.output.parse(await found.run(parsed, context));
   }
 

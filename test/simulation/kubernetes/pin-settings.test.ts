@@ -1,6 +1,6 @@
 // The pins controller with a real owner, on a simulated board whose wires are recorded from outside.
 
-import { MeshError, upgradeNeeded } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { registerMemory } from "../../../packages/core/hardware/src/i2c/simulated-i2c.ts";
 import { claimKinds, collectionPath } from "../../../packages/features/kubernetes/src/contract/index.ts";
@@ -353,17 +353,19 @@ describe("a refused change", () => {
     expect([ready()?.reason, edges]).toEqual(["ChangeRefused", ["low"]]);
   });
 
-  it("keeps the lease of a pin on an older node alive, and is applied after the upgrade", async () => {
+  it("keeps the lease of a pin alive while its node refuses it, and is applied later", async () => {
     await create("GPIOPin", { ...HIGH, leaseDurationSeconds: 10, watchdogSeconds: 10 });
-    const old = vi.spyOn(pins, "amend").mockRejectedValue(upgradeNeeded("pi-a"));
+    const refusing = vi
+      .spyOn(pins, "amend")
+      .mockRejectedValue(new MeshError("FAILED_PRECONDITION", "Not now"));
     for (let second = 0; second < 8; second++)
       await change({
         leaseDurationSeconds: null,
         watchdogSeconds: 60,
         renewTime: new Date(second).toISOString(),
       });
-    expect(ready()?.message).toContain("upgrade it first");
-    old.mockRestore();
+    expect(ready()?.message).toContain("Not now");
+    refusing.mockRestore();
     await cluster.lead();
     await run();
     expect([ready()?.reason, (await record())?.ttlMs, edges]).toEqual(["Ready", null, []]);
@@ -391,8 +393,8 @@ describe("an I2C device", () => {
     expect([...state(), transfers.mock.calls]).toEqual(["Ready", true, []]);
   });
 
-  it("is ready on an older node, which cannot probe one address", async () => {
-    vi.spyOn(pins, "probe").mockRejectedValue(upgradeNeeded("pi-a"));
+  it("is ready on a controller that cannot probe one address", async () => {
+    vi.spyOn(pins, "probe").mockRejectedValue(new MeshError("UNIMPLEMENTED", "Cannot scan"));
     await create("I2CDevice", { address: "0x48" });
     expect(state()).toEqual(["Ready", true]);
   });

@@ -14,7 +14,7 @@ export function RecoveryNotice({ cluster, onStarted }: Properties) {
   const [isOpen, setOpen] = useState(false);
   return (
     <>
-      {cluster.needsRecovery === true && (
+      {cluster.needsRecovery && (
         <div class="notice with-remedy">
           <span>
             If servers have new addresses, or most of them are lost for good, you can recover the cluster

@@ -114,7 +114,7 @@ interface NamedPreview extends FirewallPreview {
   readonly name: string;
 }
 
-function Preview({ closes, dockerPorts, name, openings, rules }: NamedPreview) {
+function Preview({ closes, name, openings, rules }: NamedPreview) {
   return (
     <div class="stack" role="status">
       {closes.length === 0 ? (
@@ -125,12 +125,6 @@ function Preview({ closes, dockerPorts, name, openings, rules }: NamedPreview) {
           {closes
             .map(({ port, program, protocol }) => `${port}/${protocol} (${program ?? "unknown"})`)
             .join(", ")}
-        </p>
-      )}
-      {dockerPorts !== undefined && (
-        <p class="warning">
-          Docker publishes {dockerPorts.join(", ")} on {name}, which the firewall cannot close. To close such
-          a port, remove it from the Compose file, or publish it on 127.0.0.1 only.
         </p>
       )}
       <ul class="bullets">

@@ -17,7 +17,7 @@ export interface Definitions {
 
 /** The program that installs definitions. */
 export interface Build {
-  /** Such as `0.3.0`. */
+  /** Such as `1.2.0`. */
   readonly version: string;
   /** In ms since 1970. It only orders builds of one version, because anybody can build an old release today. */
   readonly dateMs: number;
@@ -77,7 +77,7 @@ export async function installDefinitions(
   return terminating.map(({ kind, metadata }) => `${kind} ${metadata.name}`);
 }
 
-/** Later builds sort later as text. Releases up to 0.3.0 wrote only the date, which sorts before the `v`. */
+/** Later builds sort later as text. A stored key that is only a date sorts before the `v`. */
 function sortKey({ dateMs, version }: Build): string {
   const padded = version.replace(/\d+/g, (digits) => digits.padStart(3, "0"));
   // A parenthesis sorts before the digits of a date, and so a release candidate before its release.

@@ -1,7 +1,7 @@
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { ClusterDirectory } from "./cluster-directory.ts";
 
-/** The errors of a server that is unreachable or runs an older version. Another server can give the same answer. */
+/** The errors of a server that is unreachable or restarting. Another server can give the same answer. */
 const TRY_NEXT: ReadonlySet<string> = new Set(["UNAVAILABLE", "DEADLINE_EXCEEDED", "UNIMPLEMENTED"]);
 
 /**

@@ -25,7 +25,7 @@ export async function rotateTokens(
   const { calls, directory } = components;
   const record = directory.get(id);
   const plan = planRotation(record, directory.membersOf(record));
-  // Fails before anything has changed if a server is too old, or its API is down.
+  // Fails before anything has changed if a server or its API is down.
   for (const { record: server } of directory.serversOf(record)) {
     await calls.call(listUnknownNodes, { node: server.node, id }, context);
   }

@@ -139,7 +139,7 @@ export const clusterRecordSchema = z.object({
   version: k3sVersionSchema,
   datastore: z.enum(["sqlite", "etcd"]),
   network: clusterNetworkSchema,
-  /** The network interface for nodes that name none. It is outside `network`, where releases before 0.3.0 would refuse it. */
+  /** The network interface for nodes that name none. */
   interface: interfaceNameSchema.optional(),
   disable: z.array(z.enum(k3sComponents)),
   /** A rollout changes it once all running nodes have the new one. */
@@ -195,7 +195,7 @@ export const clustersCollection = defineCollection({
   schema: clusterRecordSchema,
 });
 
-/** Adopted clusters and their nodes have collections of their own, so that release 0.3.0 cannot take them for its own. */
+/** Adopted clusters and their nodes have collections of their own, so that no code for created ones changes their K3s. */
 export const adoptedClustersCollection = defineCollection({
   name: "adopted-clusters",
   backup: { omitted: "separate-backup" },
@@ -218,7 +218,7 @@ export const savedBindingsCollection = defineCollection({
   }),
 });
 
-/** @param key without a `uid`, a created cluster wins: release 0.3.0 may have reused the name of an adopted one */
+/** @param key without a `uid`, a created cluster wins over an adopted one of the same name */
 export function findCluster(
   mesh: ReadonlyDocument,
   { id, uid }: { readonly id: string; readonly uid?: string },
@@ -271,10 +271,7 @@ const kubeNodeRecordSchema = z.object({
   dataIdentity: z.string().max(64).nullable(),
   /** Names and addresses in the certificate of its API; none for agents. */
   tlsNames: z.array(z.string().max(253)).max(64),
-  /**
-   * The operation that added the node; it distinguishes this membership from a later one. Early 0.1.0 releases did not store
-   * it.
-   */
+  /** The operation that added the node; it distinguishes this membership from a later one. The oldest records lack it. */
   addedBy: z.string().max(64).optional(),
   /** Whether that operation has rebooted the node to enable the memory cgroup. */
   hasRebooted: z.boolean().optional(),

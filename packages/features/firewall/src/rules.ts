@@ -50,7 +50,7 @@ export interface ClusterPlace {
 
 const SSH = 22;
 const KUBELET = 10_250;
-/** Ends the labels of an adopted cluster's openings. Stored rules can get no field for that, which release 0.3.0 would refuse. */
+/** Ends the labels of an adopted cluster's openings. The stored rules have no other mark of them. */
 const ADOPTED = " (adopted cluster)";
 const NODE_PORTS = "Kubernetes NodePorts";
 

@@ -45,7 +45,7 @@ describe("an upload to a mesh without a cluster", () => {
       expect(await archives.find(name)).toBeUndefined();
   });
 
-  it("stays validly signed without its ports, which older nodes drop", async () => {
+  it("stays validly signed without its ports", async () => {
     const records = mesh.node("a").documents.mesh.collection(imagesCollection);
     for (const { exposedPorts: _dropped, ...record } of records.all())
       await records.put(idOf(record), record);

@@ -26,8 +26,8 @@ const recordSchema = z.object({
   /** Null once a user has deleted the image. */
   upload: uploadSchema.nullable(),
   /**
-   * The TCP ports of the image's `EXPOSE` instructions, as a hint. They are not signed, because nodes of 0.1.0 drop the field before
-   * they verify the record. So an invalid list must not invalidate the record either.
+   * The TCP ports of the image's `EXPOSE` instructions, as a hint. They are not signed, so an invalid list must not
+   * invalidate the record.
    */
   exposedPorts: z.array(z.int().min(1).max(65_535)).max(MAX_EXPOSED_PORTS).catch([]).optional(),
   /** The user's signature over all other fields, except `exposedPorts`. */

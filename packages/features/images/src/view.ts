@@ -5,7 +5,7 @@ import { keepersOf } from "./keepers.ts";
 import type { ImagesComponents } from "./ports.ts";
 import { type ImageStatus, statusCollection } from "./records.ts";
 
-/** A node that has not reported for this long runs a release before ca314f6b, or has not finished joining its cluster. */
+/** A node that has not reported for this long has not finished joining its cluster. */
 const REPORT_WITHIN_MS = 60_000;
 
 type ViewComponents = Pick<ImagesComponents, "documents" | "isInCluster" | "nodes" | "now">;

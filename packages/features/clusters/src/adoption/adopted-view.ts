@@ -2,7 +2,7 @@ import type { ClusterNodeView, ClusterView } from "../contract/index.ts";
 import { clusterView, type ViewedCluster } from "../views/cluster-view.ts";
 import { adviceFor } from "./advice.ts";
 
-/** Released clients accept only a single label as `kubeName`. */
+/** In the API, `kubeName` is a single label. */
 export function shownKubeName(name: string): Pick<ClusterNodeView, "fullKubeName" | "kubeName"> {
   const kubeName = name.replace(/\..*/, "").slice(0, 63).replace(/-+$/, "");
   return { kubeName, ...(kubeName !== name && { fullKubeName: name }) };

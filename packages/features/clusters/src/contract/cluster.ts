@@ -159,9 +159,9 @@ export const clusterViewSchema = z.object({
   /** The URLs of its API, best first, such as `https://pi-a.local:6443`. */
   apiUrls: z.array(z.url()),
   nodes: z.array(clusterNodeViewSchema),
-  /** Whether only a recovery brings it back, unless servers that are down return. Releases up to 0.3.0 leave it out. */
-  needsRecovery: z.boolean().optional(),
-  /** The names of other nodes that Kubernetes lists. Releases before 0.3.0 leave it out. */
+  /** Whether only a recovery brings it back, unless servers that are down return. */
+  needsRecovery: z.boolean(),
+  /** The names of other nodes that Kubernetes lists. Absent if there are none. */
   unknownNodes: z.array(z.string()).optional(),
   /** Present if somebody else installed its K3s. Pi-Controller then refuses all changes of K3s itself. */
   adoption: z
@@ -180,7 +180,7 @@ export const clusterViewSchema = z.object({
   asOf: timestampSchema.nullable(),
   /** The operation that is changing the cluster, if any. */
   operation: operationIdSchema.nullable(),
-  /** Absent while none of its nodes has been measured, and from releases before 0.3.0. */
+  /** Absent while none of its nodes has been measured. */
   usage: clusterUsageSchema.optional(),
 });
 export type ClusterView = z.infer<typeof clusterViewSchema>;
@@ -194,7 +194,7 @@ export const plannedNodeSchema = clusterNodeViewSchema
     findings: z.array(nodeFindingSchema),
     /** The network interface that the user chose for it, if any. */
     interface: z.string().optional(),
-    /** Its interfaces with an IPv4 address. Early 0.1.0 releases leave them out. */
+    /** Its interfaces with an IPv4 address. Absent in a plan that has not surveyed them. */
     networks: z
       .array(
         z.object({
@@ -226,8 +226,7 @@ export const clusterChangeSchema = z.object({
   datastore: clusterViewSchema.shape.datastore,
   /** The role of each node, which the user can review in a dry run. */
   nodes: z.array(plannedNodeSchema),
-  /** Early 0.1.0 releases leave it out. */
-  volumes: z.array(plannedVolumeSchema).default([]),
+  volumes: z.array(plannedVolumeSchema),
   /** Whether the plan can run. Only a dry run returns false; a real request fails instead. */
   canStart: z.boolean(),
   operation: operationViewSchema,

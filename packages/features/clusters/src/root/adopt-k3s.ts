@@ -22,7 +22,7 @@ export async function adoptK3s(access: RootAccess, authority: string): Promise<v
 export async function detachK3s(access: RootAccess): Promise<void> {
   if (!(await access.exists(ADOPTION_FOLDER))) return;
   const { state } = await k3sState(access);
-  // Release 0.3.0 knows nothing of the mark, and may since have installed a K3s of ours that needs the devices.
+  // The mark may have outlasted the adopted K3s, and one of ours needs the devices.
   if (state === "foreign" || state === "removed") {
     await withdrawDevices(access);
     await removeEmptyFolders(access, ["/etc/cdi", `${UNIT_FOLDER}/pi-controller.service.wants`]);

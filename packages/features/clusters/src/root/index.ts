@@ -140,7 +140,7 @@ export const k3sActions = defineRootActions(
       effect: "read",
       run: async (access) => (await template()).inspectTemplate(access),
     }),
-    /** Makes a unit that a release before 0.3.0 wrote wait for K3s' data. Restarts nothing. */
+    /** Makes K3s' unit wait for its data, unless it does. Restarts nothing. */
     guardK3sData: rootAction({ effect: "write", run: async (access) => (await unit()).guardK3sData(access) }),
     /** Whether K3s' disks and database are there, and how large the database is. */
     inspectK3sData: rootAction({

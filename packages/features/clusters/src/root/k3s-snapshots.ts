@@ -34,7 +34,7 @@ export async function saveSnapshot(access: RootAccess, name: string): Promise<st
     throw new MeshError("ALREADY_EXISTS", `Snapshot ${name} already exists`);
   }
   const { numberSnapshot, pruneSnapshots } = await import("./prune-snapshots.ts");
-  // Makes room first: releases before 0.3.0 never pruned.
+  // Makes room first.
   await pruneSnapshots(access, snapshotsFolder);
   await access.write(mark, "", 0o600);
   // A power cut may have left part of it.

@@ -1,6 +1,6 @@
 // Limits the snapshots that operations take. They are ordered by a counter, because a Pi's clock may be wrong.
 import { type RootAccess, runChecked, unfinished } from "@pi-controller/hosts";
-import { isUncountedSnapshot } from "../compat/uncounted-snapshots.ts";
+import { isUncountedSnapshot } from "../migrations/uncounted-snapshots.ts";
 
 const KEPT = 3;
 const COUNTER_FILE = "sequence";
@@ -8,7 +8,7 @@ const OPERATION_NAME = /^before-[a-z0-9-]+-\d{14}$/;
 
 interface Snapshot {
   readonly name: string;
-  /** 0 if a release before 0.3.0 took it. */
+  /** 0 if it has no counter. */
   readonly sequence: number;
   readonly isComplete: boolean;
 }
@@ -60,9 +60,7 @@ async function listSnapshots(access: RootAccess, parent: string): Promise<readon
     const sequence = Number(await access.read(`${parent}/${name}/${COUNTER_FILE}`)) || 0;
     if (sequence > 0 || !isComplete || isUncountedSnapshot(name)) found.push({ name, sequence, isComplete });
   }
-  return found.toSorted((a, b) => a.sequence - b.sequence || (padded(a.name) < padded(b.name) ? -1 : 1));
-}
-
-function padded(name: string): string {
-  return name.replaceAll(/\d+/g, (digits) => digits.padStart(4, "0"));
+  return found.toSorted(
+    (a, b) => a.sequence - b.sequence || a.name.localeCompare(b.name, "en", { numeric: true }),
+  );
 }

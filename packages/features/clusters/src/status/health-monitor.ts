@@ -138,7 +138,7 @@ export class HealthMonitor {
     return clock.monotonic() - this.#operation.sinceMs < QUIET_OPERATION_MS;
   }
 
-  /** Updates the unit of a cluster that a release before 0.3.0 created. */
+  /** Brings K3s' unit and its guard up to date, once after each start of the peer. */
   async #guardData(): Promise<void> {
     const { host, logger } = this.#components;
     if (this.#isGuarded) return;

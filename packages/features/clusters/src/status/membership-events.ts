@@ -1,5 +1,5 @@
 // Each peer derives these events from the records, instead of the steps emitting them. So each change is logged once, even if a step
-// is repeated, and even if the node cannot report it because it is down, revoked or runs a release before 0.2.0.
+// is repeated, and even if the node cannot report it because it is down or revoked.
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { ClusterDirectory } from "../cluster-directory.ts";

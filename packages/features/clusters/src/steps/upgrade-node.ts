@@ -13,8 +13,8 @@ const inputSchema = z.object({
   to: k3sVersionSchema,
   /** The other servers. */
   servers: z.array(nodeIdSchema),
-  /** The snapshot from before the upgrade. Plans of early 0.1.0 releases do not name it. */
-  snapshot: z.object({ name: z.string(), node: nodeIdSchema }).optional(),
+  /** The snapshot from before the upgrade. */
+  snapshot: z.object({ name: z.string(), node: nodeIdSchema }),
 });
 
 const GATE_ADVICE = "Nothing was changed on this node. Fix that server, then start the upgrade again.";
@@ -56,10 +56,7 @@ export function upgradeNode({ host, k3s, nodes }: StepComponents) {
     { from, to, snapshot }: Pick<z.infer<typeof inputSchema>, "from" | "to" | "snapshot">,
     problem: StepFailure,
   ): StepFailure {
-    const saved =
-      snapshot === undefined
-        ? "the snapshot that this upgrade took on its first server"
-        : `the snapshot ${snapshot.name} on ${nodes.nameOf(snapshot.node)}`;
+    const saved = `the snapshot ${snapshot.name} on ${nodes.nameOf(snapshot.node)}`;
     return new StepFailure(
       `${problem.message}. This server stays on ${to}, which may have changed the data`,
       {

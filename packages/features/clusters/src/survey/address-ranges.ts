@@ -97,7 +97,7 @@ export function unusableRangeFindings(ranges: AddressRanges): readonly NodeFindi
   return messages.map((message) => ({ kind: "problem", message, advice }));
 }
 
-/** The machine's IPv4 networks. An early 0.1.0 release reports no prefix length, so only its own address is known. */
+/** The machine's IPv4 networks. */
 function subnetsOf({
   addresses,
 }: HostFacts): readonly { readonly interface: string; readonly cidr: string }[] {

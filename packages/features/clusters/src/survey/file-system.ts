@@ -6,7 +6,7 @@ const WITHOUT_OVERLAYS = /^(nfs4?|cifs|smb3|9p|vfat|exfat|ntfs3?|fuseblk|fuse\.(
 const NO_CONTAINERS = "cannot hold containers' files";
 const USE_LOCAL_DISK = "Mount a local or iSCSI disk with ext4 at /var/lib/rancher";
 
-/** Checks the file system that would hold K3s' data. Releases before 0.3.0 do not report it. */
+/** Checks the file system that would hold K3s' data. */
 export function fileSystemFindings({ fileSystem = "" }: HostFacts["disk"]): NodeFinding[] {
   if (WITHOUT_OVERLAYS.test(fileSystem)) {
     const advice = `${USE_LOCAL_DISK}, or use a template with snapshotter: native.`;

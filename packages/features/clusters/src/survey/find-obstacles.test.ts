@@ -34,7 +34,7 @@ describe("preflight checks of a machine", () => {
     [
       "a clock in the future",
       { nowMs: NOW_MS + 3 * 86_400_000 },
-      "problem: Its clock is 3 days ahead of the other nodes",
+      "problem: Its clock is 3 d ahead of the other nodes",
     ],
     [
       "a kernel without the memory cgroup",

@@ -1,5 +1,5 @@
 import type { HostFacts } from "@pi-controller/hosts";
-import { diskLife, diskNames, formatDiskBytes, isSsd } from "@pi-controller/schema";
+import { diskLife, diskNames, formatDiskBytes, formatDuration, isSsd } from "@pi-controller/schema";
 import type { ClusterRole, NodeFinding } from "../contract/index.ts";
 import { formatMemory, SLOW_SYNC_MS } from "./choose-roles.ts";
 import { INGRESS_PORTS } from "./ingress-ports.ts";
@@ -116,14 +116,6 @@ function clockFindings(facts: HostFacts, { nowMs }: Intention): NodeFinding[] {
     "Use a time server: sudo timedatectl set-ntp true. If you set the date by hand, also delete " +
     "/var/lib/systemd/timesync/clock and /etc/fake-hwclock.data, or a restart brings the wrong time back.";
   return [finding("problem", `Its clock is ${formatDuration(aheadMs)} ahead of the other nodes`, advice)];
-}
-
-function formatDuration(ms: number): string {
-  const minutes = Math.round(ms / 60_000);
-  if (minutes < 2) return `${Math.round(ms / 1_000)} seconds`;
-  if (minutes < 120) return `${minutes} minutes`;
-  const hours = Math.round(minutes / 60);
-  return hours < 48 ? `${hours} hours` : `${Math.round(hours / 24)} days`;
 }
 
 function portFindings(facts: HostFacts, { role }: Intention): NodeFinding[] {

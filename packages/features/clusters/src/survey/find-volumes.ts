@@ -15,7 +15,7 @@ export interface VolumeQuery {
 /**
  * Lists the volumes on nodes from which a plan removes K3s.
  *
- * @throws MeshError if a node does not answer, or is too old to list its volumes
+ * @throws MeshError if a node does not answer
  */
 export async function findVolumes(
   components: Pick<ClustersComponents, "calls" | "nodes">,

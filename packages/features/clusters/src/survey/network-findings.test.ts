@@ -60,8 +60,4 @@ describe("the check of a node's network", () => {
   it("warns if the server is on another network", () => {
     expect(found(piWith(CABLE), { serverAddress: "192.168.1.2" })).toMatch(/^warning: .*192.168.1.2/);
   });
-
-  it("refuses a choice that an older peer would ignore", () => {
-    expect(found(pi({ addresses: [member] }), member)).toMatch(/^problem: .*Upgrade/);
-  });
 });

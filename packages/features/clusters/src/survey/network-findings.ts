@@ -21,17 +21,13 @@ export function networksOf(facts: HostFacts, choice: AddressChoice): Network[] {
     .map((it) => ({
       interface: it.interface,
       address: it.address,
-      isWireless: isWireless(it),
+      isWireless: it.isWireless === true,
       isUsed: it === used,
     }));
 }
 
 /** Checks the network over which a machine would reach the cluster's other nodes. */
 export function networkFindings(facts: HostFacts, intention: NetworkIntention): readonly NodeFinding[] {
-  // The release that added `isWireless` also added the choice. An older one would silently ignore it.
-  if (intention.interface !== undefined && facts.addresses.some((it) => it.isWireless === undefined)) {
-    return [problem("Its version of Pi-Controller cannot use a chosen interface", "Upgrade it first.")];
-  }
   return [...routeFindings(facts, intention), ...addressFindings(facts, intention)];
 }
 
@@ -64,7 +60,7 @@ function addressFindings(facts: HostFacts, intention: NetworkIntention): NodeFin
 }
 
 function wifiFindings(used: NodeAddress, others: readonly Network[]): NodeFinding[] {
-  if (!isWireless(used)) return [];
+  if (!used.isWireless) return [];
   const wired = others.filter((it) => !it.isWireless);
   const message = `The cluster would use Wi-Fi (${used.interface}): dropouts interrupt pods' traffic, and can cost etcd its majority`;
   const advice =
@@ -86,10 +82,6 @@ function subnetFindings(
   return [
     { kind: "warning", message, advice: `Make sure that they can reach each other.${alternatives(others)}` },
   ];
-}
-
-function isWireless(address: NodeAddress): boolean {
-  return address.isWireless ?? address.interface.startsWith("wl");
 }
 
 function alternatives(others: readonly Network[]): string {

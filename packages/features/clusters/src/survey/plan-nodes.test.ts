@@ -78,11 +78,6 @@ describe("address ranges", () => {
     expect(found(piAt("10.42.0.20/24"), { use: "restore" })).toEqual([expect.stringMatching(/^problem/)]);
     expect(found(piAt("10.0.0.20/8"), { use: "restore" }).join()).toMatch(/^warning.*,warning/);
   });
-
-  it("are checked against the address alone if an older peer reports no subnet", () => {
-    const facts = pi({ addresses: [{ interface: "eth0", address: "10.42.0.20" }] });
-    expect(found(facts)).toEqual([expect.stringContaining("10.42.0.20/32")]);
-  });
 });
 
 describe("Kubernetes node names", () => {

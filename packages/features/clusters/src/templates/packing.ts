@@ -8,7 +8,7 @@ import type { PackedRevision } from "../records.ts";
 import { HIDDEN, withoutSecrets } from "./read-registries.ts";
 import { type Template, templateSchema } from "./template.ts";
 
-/** Releases before 0.3.0 repeat a refused request every few seconds, and unpacking is slow. */
+/** Unpacking is slow, and every request for a template needs the answer. */
 const secrecy = new WeakMap<readonly PackedRevision[], boolean>();
 
 /** Compresses a template into base64. */

@@ -14,6 +14,15 @@ async function read(body: string, files: Record<string, string> = {}, current?: 
 const configMap = (name: string) => `apiVersion: v1\nkind: ConfigMap\nmetadata: { name: ${name} }\n`;
 const LOGIN = "registries: { configs: { nas.local: { auth: { username: ada, password: 'hunter 2' } } } }\n";
 
+it("reads a template and a manifest that begin with a byte order mark", async () => {
+  const source = "\uFEFFname: mine\nmanifests: [notes.yaml]\n";
+  const files = { "notes.yaml": `\uFEFF${configMap("notes")}` };
+  expect(await readTemplateFile({ source, files }, () => undefined)).toMatchObject({
+    name: "mine",
+    template: { manifests: [{ name: "notes" }] },
+  });
+});
+
 describe("the settings of a template", () => {
   it("give each role its own on top of those for all nodes", async () => {
     const template = await read(`

@@ -79,7 +79,7 @@ export function templateFileText({ description, name, template }: NamedTemplate)
 }
 
 function topFields(reader: FileReader, source: string) {
-  const { problems, root, topKeys } = parseTypedYaml(source.replace(/^\uFEFF/, ""), ALL_KEYS);
+  const { problems, root, topKeys } = parseTypedYaml(source, ALL_KEYS);
   const otherKind = wrongFileKind(topKeys, "template");
   if (otherKind !== undefined) throw new MeshError("INVALID_ARGUMENT", `This ${otherKind}`);
   for (const { line, message } of problems) reader.report({ line, path: "" }, message);
@@ -191,7 +191,7 @@ function findManifest(
   const key = [path, fileNameOf(path)].find((each) => Object.hasOwn(files, each));
   const text = key === undefined ? undefined : files[key];
   if (text === undefined) return refuse(`refer to the file ${path}, which was not sent with the template`);
-  return { name, text: text.replace(/^\uFEFF/, "") };
+  return { name, text };
 }
 
 function nameOfFile(path: string): string {

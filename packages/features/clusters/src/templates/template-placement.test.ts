@@ -70,7 +70,6 @@ async function startMesh(source = sourceWith("correct-horse")) {
     ...{ cardOf, contextOf, copyCardTo, digest, holders, mesh, outsider, written },
     ...input,
     storeOf: (name: string) => mesh.run(mesh.peer(name).features.templates.store()),
-    /** As an earlier release fetches it. */
     fetch: () =>
       mesh.run(
         askPeer(
@@ -125,7 +124,7 @@ describe("a template's contents", () => {
     expect(holders()).toEqual(NAMES);
   });
 
-  it("are erased from the other nodes that an earlier release gave them to, once the holders respond", async () => {
+  it("are erased from the other nodes that have a copy, once the holders respond", async () => {
     const { copyCardTo, holders, mesh } = await startMesh();
     mesh.partition(...NAMES.map((name) => [name]));
     for (const name of NAMES) {

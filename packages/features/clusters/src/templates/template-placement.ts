@@ -3,7 +3,6 @@ import {
   type ProvenHolders,
   provenHolders,
 } from "@pi-controller/feature/proven-holders";
-import { secretFetcher } from "@pi-controller/feature/secret-placement";
 import type { SecretSettings } from "@pi-controller/feature/secret-settings";
 import { askPeer } from "@pi-controller/mesh";
 import { Reconciler, type Service, Subscriptions } from "@pi-controller/runtime";
@@ -36,7 +35,6 @@ export class TemplatePlacement implements Service {
   readonly #components: PlacementComponents;
   readonly #settings: TemplateSettings;
   readonly #proven: ProvenHolders<TemplateRecord, PackedRevision[]>;
-  readonly #fetcher: Service;
   readonly #reconciler: Reconciler;
   readonly #subscriptions = new Subscriptions();
 
@@ -51,13 +49,6 @@ export class TemplatePlacement implements Service {
       saltOf: (revisions) => revisions.map(({ salt }) => salt).join(),
       isNeededHere: ({ name }) => ownKubeNode(components).get()?.template?.name === name,
     });
-    // A release before 0.3.0 hands nothing over, so a template that was saved there has to be fetched.
-    this.#fetcher = secretFetcher(
-      components,
-      settings,
-      (node, digest) => this.fetch(node, digest),
-      (record) => this.holdersOf(record).length === 0,
-    );
     this.#reconciler = new Reconciler(components, {
       pass: () => this.#rebalance(),
       failureMessage: "Could not hand on the cluster templates",
@@ -65,17 +56,16 @@ export class TemplatePlacement implements Service {
     });
   }
 
-  async start(signal: AbortSignal): Promise<void> {
+  async start(): Promise<void> {
     const rebalance = () => this.#reconciler.trigger();
     this.#subscriptions.add(this.#settings.observe(rebalance), this.#components.trust.observe(rebalance));
     rebalance();
-    await this.#fetcher.start(signal);
   }
 
   async stop(): Promise<void> {
     this.#subscriptions.end();
     this.#reconciler.stop();
-    await Promise.all([this.#fetcher.stop(), this.#reconciler.settled()]);
+    await this.#reconciler.settled();
   }
 
   answer(request: HandOverRequest): Promise<Uint8Array> {

@@ -93,11 +93,11 @@ export class TemplateStore implements Service {
     this.loans = new TemplateLoans({ ...components, placement: this.placement, settings: this.#settings });
   }
 
-  async start(signal: AbortSignal): Promise<void> {
+  async start(): Promise<void> {
     await this.#settings.load();
     await this.#settings.records.adopt();
     await this.#settings.records.start();
-    await this.placement.start(signal);
+    await this.placement.start();
   }
 
   async stop(): Promise<void> {
@@ -166,7 +166,7 @@ export class TemplateStore implements Service {
     return stored && { name, revision, template: unpack(stored.packed) };
   }
 
-  /** Whether another member may still have a template's contents. A release before 0.3.0 does not announce that. */
+  /** Whether another member may still have a template's contents. One that is out of reach may not have announced it. */
   mayBeHeld(name: string): boolean {
     const { nodes } = this.#components;
     const isUnverified = this.#settings.records.unverifiedAt(name) !== undefined;

@@ -27,7 +27,7 @@ export function clusterUsage(
     const sample = machine?.metrics.value;
     if (!isAlive || !sample) return [];
     const cores = machine.board?.cpuCores ?? 0;
-    // Releases before 0.3.0 measure only the system's disk.
+    // The system's disk stands in until the node has measured that of K3s.
     const storage = health?.storage ?? { totalBytes: sample.diskTotalBytes, usedBytes: sample.diskUsedBytes };
     return [{ ...sample, ...storage, cores, usedCores: cores * (sample.cpuUsage ?? 0) }];
   });

@@ -19,9 +19,6 @@ const nodes = z
 /** Whether the node's machine is simulated: its firewall filters nothing. */
 const simulated = z.boolean().default(false);
 
-/** Ports such as `8080/tcp` that Docker publishes, and that the firewall leaves open. Omitted if there are none. */
-const dockerPorts = z.array(z.string()).optional();
-
 /** The state of a node's firewall. */
 export const nodeFirewallSchema = z.object({
   id: nodeIdSchema,
@@ -31,8 +28,8 @@ export const nodeFirewallSchema = z.object({
   settings: firewallSettingsSchema.nullable(),
   /** Why it cannot be changed now; null when it can. */
   obstacle: z.string().nullable(),
-  /** Those of apps. */
-  dockerPorts,
+  /** The ports that Docker publishes for its apps, such as `8080/tcp`. */
+  dockerPorts: z.array(z.string()).optional(),
   /** Its rules were confirmed with an earlier release, and do not filter the ports that Docker publishes. */
   leavesDockerOpen: z.literal(true).optional(),
   simulated,
@@ -68,8 +65,6 @@ export const firewallPreviewSchema = z.object({
   closes: z.array(
     z.object({ protocol: z.enum(["tcp", "udp"]), port: z.int(), program: z.string().nullable() }),
   ),
-  /** Only from nodes up to 0.3.0, whose rules do not filter Docker's ports. */
-  dockerPorts,
   /** The rules in the syntax of nft(8). */
   rules: z.string(),
 });

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import {
   enableUnit,
   NOT_FOUND_EXIT_CODE,
@@ -14,7 +15,8 @@ import {
   type FirewallTrial,
   firewallRulesSchema,
 } from "../contract/rules.ts";
-import { firewallText, isFilteringDocker, TABLE, WITHOUT_TABLE } from "./nft-rules.ts";
+import { isFilteringDocker } from "../migrations/unfiltered-docker.ts";
+import { firewallText, TABLE, WITHOUT_TABLE } from "./nft-rules.ts";
 
 /** The confirmed rules, which are applied at boot. Readable by everybody. */
 const KEPT_FOLDER = "/var/lib/pi-controller-firewall";
@@ -106,7 +108,7 @@ export async function changeFirewall(access: RootAccess, rules: FirewallRules): 
   if (kept === null) throw new MeshError("FAILED_PRECONDITION", "This machine's firewall is off");
   if (trying !== null)
     throw new MeshError("ABORTED", "Another firewall trial is in progress on this machine");
-  const isSame = JSON.stringify(kept) === JSON.stringify(rules);
+  const isSame = isDeepStrictEqual(kept, rules);
   // Something else may have flushed all tables, as a restart of nftables.service does.
   const isLoaded = (await access.run("nft", ["list", "table", ...TABLE.split(" ")])).exitCode === 0;
   if (isSame && isLoaded) return;

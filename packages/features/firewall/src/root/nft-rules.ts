@@ -10,7 +10,7 @@ const NODE_PORTS = "30000-32767";
 const DOCKER_BRIDGES = ["docker*", ..."0123456789abcdef".split("").map((digit) => `br-${digit}*`)];
 /** Docker's first choice for its networks. A bridge outside it may be the owner's own, such as `br-eth0`. */
 const DOCKER_ADDRESSES = "172.16.0.0/12";
-const DOCKER_CHAIN = "chain docker_ports";
+export const DOCKER_CHAIN = "chain docker_ports";
 
 /**
  * Renders the rules as one nft(8) transaction. A packet must pass all tables, so what other tables block stays blocked.
@@ -40,11 +40,6 @@ ${lines(allowedBy(rules, "dport"))}  }
   }
 ${hasOpenNodePorts || pods.length === 0 ? "" : NODE_PORT_CHAIN}${filtersDocker ? dockerChains(rules) : ""}}
 `;
-}
-
-/** Whether rules that `firewallText` has rendered filter Docker's ports. Those of releases up to 0.3.0 do not. */
-export function isFilteringDocker(text: string): boolean {
-  return text.includes(DOCKER_CHAIN);
 }
 
 /**

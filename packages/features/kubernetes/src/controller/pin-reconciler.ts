@@ -13,10 +13,10 @@ import {
   type Service,
   type Timer,
 } from "@pi-controller/runtime";
-import { type FormerNodesComponents, formerNodeOf } from "../compat/former-nodes.ts";
 import { holderOf } from "../contract/holder.ts";
 import { claimKinds, collectionPath, gpioQuota, type QuotaObject } from "../contract/index.ts";
 import type { ResourceClaim } from "../driver/resource-claim.ts";
+import { type FormerNodesComponents, formerNodeOf } from "../migrations/former-nodes.ts";
 import type { MeshPinsPort, OwnKubeNode } from "../ports.ts";
 import { QuotaController } from "../quota/quota-controller.ts";
 import { PIN_BINDINGS, type PinBinding, WIRINGS, type Wiring } from "../wiring/kinds.ts";

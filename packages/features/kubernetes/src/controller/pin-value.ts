@@ -44,7 +44,7 @@ export function isSameValue(one: Applied | undefined, other: Applied): boolean {
 
 /** Whether a pin is being driven with that value. */
 export function hasValue({ observed, record }: HeldPin, value: GpioValue): boolean {
-  // The records of early releases do not keep the value of a pin with a lease.
+  // Only a record with `keep` has the value.
   return !observed.stopped && (record.keep ? isSameValue(drivenValue(record), value) : true);
 }
 

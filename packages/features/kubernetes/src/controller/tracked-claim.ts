@@ -1,7 +1,7 @@
 import { isNewer } from "@pi-controller/kube/watch";
-import { assignedNodeOf } from "../compat/assigned-node.ts";
 import { purposeFor } from "../contract/holder.ts";
 import type { Condition } from "../contract/index.ts";
+import { assignedNodeOf } from "../migrations/assigned-node.ts";
 import type { Charge } from "../quota/quota-ledger.ts";
 import { objectUsage } from "../quota/usage.ts";
 import type { Claim, ClaimObject } from "./wanted.ts";

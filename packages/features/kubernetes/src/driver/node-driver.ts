@@ -185,7 +185,7 @@ export class NodeDriver implements Service {
 
   async #admit(claim: ResourceClaim): Promise<void> {
     const parts = { ...this.#components, kube: this.#kube };
-    // A pod that got its pins under an earlier release has no verdict, and keeps them.
+    // A pod keeps the pins that it has, with or without a verdict.
     if (!parts.claims.has(claim.metadata.uid)) await awaitApproval(parts, claim);
     await awaitAdmission(parts, claim);
   }

@@ -45,13 +45,9 @@ it("waits until every quota has admitted the claim", async () => {
   expect(await outcome(() => [{ claims: [] }])).toMatch(/^UNAVAILABLE: .* GPIOQuota few/);
 });
 
-it("does not wait for the controller of an earlier release", async () => {
-  expect(await outcome(() => [{ hard: { gpiopins: "1" } }])).toBe("admitted");
-});
-
 it.each([
   [404, /^admitted/],
-  [403, /^admitted/],
+  [403, /^UNAVAILABLE/],
   [500, /^UNAVAILABLE/],
   [0, /^UNAVAILABLE/],
 ])("handles status %i when listing quotas", async (status, expected) => {

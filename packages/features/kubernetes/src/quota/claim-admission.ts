@@ -24,7 +24,7 @@ export async function awaitAdmission(
 ): Promise<void> {
   const deadlineMs = clock.monotonic() + VERDICT_TIMEOUT_MS;
   for (;;) {
-    const verdicts = (await listQuotas(kube, namespace)).filter(countsClaims).map(({ metadata, status }) => ({
+    const verdicts = (await listQuotas(kube, namespace)).map(({ metadata, status }) => ({
       quota: metadata.name,
       verdict: status?.claims?.find((claim) => claim.uid === uid),
     }));
@@ -40,19 +40,14 @@ export async function awaitAdmission(
   }
 }
 
-/** A controller of an early 0.1.0 release writes a status without `claims`, and will never give a verdict. */
-function countsClaims({ status }: QuotaObject): boolean {
-  return status === undefined || status.claims !== undefined;
-}
-
 async function listQuotas(kube: Pick<KubeClient, "get">, namespace: string): Promise<readonly QuotaObject[]> {
   try {
     const path = collectionPath(gpioQuota.plural, namespace);
     return (await kube.get<KubeList<QuotaObject>>(path)).items;
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
-    // 404: the cluster has no such kind. 403: it has the roles of an early 0.1.0 release, where quotas do not cover pods.
-    if (error.status === 404 || error.status === 403) return [];
+    // The cluster has no such kind.
+    if (error.status === 404) return [];
     throw new MeshError("UNAVAILABLE", `Could not read the GPIOQuotas of ${namespace}: ${error.message}`);
   }
 }

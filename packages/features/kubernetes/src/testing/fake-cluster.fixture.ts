@@ -221,7 +221,7 @@ export class FakePinOwner {
   }
 }
 
-/** The records of deleted objects that a leader of 0.3.0 has left in its document. */
+/** The records of deleted objects that `formerNodeOf` reads. */
 function playedDocuments(records: ReadonlyMap<string, object>): PinReconcilerComponents["documents"] {
   return { node: () => ({ collection: () => records }) } as unknown as PinReconcilerComponents["documents"];
 }

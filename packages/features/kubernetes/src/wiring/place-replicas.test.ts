@@ -52,7 +52,7 @@ it("does not count a second pod without a controller as an added replica", () =>
   expect([...verdicts.values()].map(({ kind }) => kind)).toEqual(["bound", "bound"]);
 });
 
-it("binds the running pods of an earlier release where they are", () => {
+it("binds running pods without a binding where they are", () => {
   const pods = [running("a"), { ...running("b"), owner: "ReplicaSet/two" }];
   expect(place(undefined, pods)).toEqual({ verdicts: ["approved a", "approved b"], recorded: ["a", "b"] });
 });

@@ -45,7 +45,7 @@ beforeEach(async () => {
 });
 afterEach(() => cluster.resign());
 
-it("gives an object of 0.3.0 its wiring without a new reservation", async () => {
+it("gives an object that has none its wiring without a new reservation", async () => {
   await cluster.resign();
   cluster.objects.patch(GPIO_PINS, "pump", { status: { wiring: null } });
   remove(WIRINGS, "pi-b");
@@ -141,7 +141,7 @@ it("makes an object that is created again wait for its absent wiring, unless it 
   }
 });
 
-it("returns an object that was deleted under 0.3.0 to its node", async () => {
+it("returns a deleted object to the node that a former leader's document names", async () => {
   const id = hash("sha256", "home GPIOPin default/lamp", "base64url");
   cluster.formerNodes.set(id, { id, kubeName: "pi-b", atMs: 1 });
   create("lamp", { pin: 18 });

@@ -105,7 +105,7 @@ export class Acquirer {
       },
       onUndecided: withdraw,
     });
-    // The voters may not know of those leases yet, and those on 0.1.0 never do.
+    // The voters may not know of those leases yet.
     if (verdict.result === "granted" && foreign.remainingMs > 0) {
       withdraw(round);
       throw recovering(foreign.remainingMs);

@@ -12,7 +12,7 @@ export function firstLineage(random: Random, memberCount: number): string {
   return memberCount === 1 ? withRank(LONE_RANK, lineage) : lineage;
 }
 
-/** Only a lone first set changes its rank. Its one voter proposes the successor, so no node on 0.1.0 has to accept that. */
+/** Only a lone first set changes its rank. */
 export function successorLineage({ epoch, lineage }: SetId): string {
   return epoch === 1 && lineage.startsWith(LONE_RANK) ? withRank(GROWN_RANK, lineage) : lineage;
 }

@@ -105,8 +105,6 @@ const setOperations = {
       store: randomIdSchema.optional(),
       isSeated: z.boolean(),
       recoveryMs: remainingMs,
-      /** Absent from release 0.1.0. */
-      usesSites: z.boolean().optional(),
     }),
   },
   survey: {

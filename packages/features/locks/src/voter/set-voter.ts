@@ -30,7 +30,7 @@ export class SetVoter {
     const { header, progress } = state;
     const recoveryMs = Math.max(state.recoveryMs, foreign.remainingMs);
     const isSeated = set !== undefined && isSameSet(header.set, set);
-    return { store: progress?.store, isSeated, recoveryMs, usesSites: true };
+    return { store: progress?.store, isSeated, recoveryMs };
   }
 
   survey({ oldest }: RequestOf<"survey">): ReplyOf<"survey"> {
@@ -91,7 +91,7 @@ export class SetVoter {
 }
 
 function isPredecessor(set: VoterSet, next: VoterSet): boolean {
-  // Release 0.1.0 proposes a successor with the same lineage.
+  // A stored successor of a lone first set may have kept its rank.
   const isInherited = [set.lineage, successorLineage(set)].includes(next.lineage);
   return isInherited && next.generation === set.generation && next.epoch === set.epoch + 1;
 }

@@ -38,7 +38,7 @@ const storedHeaderSchema = headerSchema.extend({
   writes: z.int(),
   uptimeMs: z.int(),
   recoveryMs: z.int(),
-  /** The progress of the other voters, by node. Release 0.1.0 leaves it out. */
+  /** The progress of the other voters, by node. */
   seen: z.record(z.string(), progressSchema).optional(),
 });
 export type StoredHeader = z.infer<typeof storedHeaderSchema>;

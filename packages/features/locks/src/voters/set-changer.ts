@@ -71,13 +71,9 @@ export class SetChanger {
     return done;
   }
 
-  /**
-   * Replaces the set with a better one, if there is one and a majority agrees.
-   *
-   * @param usesSites false while a voter runs 0.1.0, which would keep taking remote nodes back in
-   */
-  async improve(current: VoterSet, health: Situation["voters"], usesSites: boolean): Promise<void> {
-    const voters = await this.#enlist(current, health, this.#aliveMembers(), usesSites);
+  /** Replaces the set with a better one, if there is one and a majority agrees. */
+  async improve(current: VoterSet, health: Situation["voters"]): Promise<void> {
+    const voters = await this.#enlist(current, health, this.#aliveMembers());
     if (voters === undefined) return;
     const proposed = {
       ...current,
@@ -146,7 +142,7 @@ export class SetChanger {
     const missing = missingToFound(members, founders, replies);
     if (missing !== undefined) {
       const names = missing.slice(0, 5).map((node) => membership.nameOf(node));
-      const message = `Setting up locks needs more nodes. These are not responding, or run an older version: ${names.join(", ")}`;
+      const message = `Setting up locks needs more nodes. These are not responding: ${names.join(", ")}`;
       throw new MeshError("UNAVAILABLE", message);
     }
     const voters = await this.#enlist(undefined, [], [...replies.keys()]);
@@ -167,7 +163,6 @@ export class SetChanger {
     set: VoterSet | undefined,
     voters: Situation["voters"],
     members: readonly NodeId[],
-    usesSites = true,
   ): Promise<Seat[] | undefined> {
     const { known, transport } = this.#components;
     const kept = voters.filter(({ health }) => health === "up" || health === "away").map(({ node }) => node);
@@ -175,7 +170,7 @@ export class SetChanger {
       set?.voters.filter(({ node }) => kept.includes(node)).map((seat) => [seat.node, seat]),
     );
     let candidates = rendezvousOrder("lock voters/", members);
-    const remote = new Set(usesSites ? this.#remoteMembers() : []);
+    const remote = new Set(this.#remoteMembers());
     while (!isNewer(known.current, set)) {
       const planned = planVoters({ voters, candidates, remote });
       if (planned === undefined) return undefined;

@@ -8,8 +8,6 @@ export interface VoterStatus {
   readonly node: NodeId;
   readonly state: VoterState;
   readonly recoveryMs: number;
-  /** Whether it answered, and runs a release that chooses voters without regard to sites. */
-  readonly ignoresSites: boolean;
 }
 
 /** Queries each voter's status. */
@@ -18,8 +16,7 @@ export async function surveyVoters(transport: Transport, set: VoterSet): Promise
   const { replies } = await transport.gather(nodes, { operation: "status", set, body: {} });
   return set.voters.map((seat) => {
     const reply = replies.get(seat.node);
-    const ignoresSites = reply !== undefined && reply.usesSites !== true;
-    return { node: seat.node, state: stateOf(seat, reply), recoveryMs: reply?.recoveryMs ?? 0, ignoresSites };
+    return { node: seat.node, state: stateOf(seat, reply), recoveryMs: reply?.recoveryMs ?? 0 };
   });
 }
 

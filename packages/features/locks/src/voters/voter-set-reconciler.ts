@@ -74,7 +74,6 @@ export class VoterSetReconciler {
     await changer.improve(
       set,
       statuses.map((status) => ({ node: status.node, health: this.#healthOf(status) })),
-      !statuses.some(({ ignoresSites }) => ignoresSites),
     );
   }
 

@@ -12,7 +12,7 @@ export const checkSchema = z.object({
   detail: z.string(),
   /** How to fix a warning or failure. */
   fix: z.string().optional(),
-  /** The place in the manual that explains a warning or failure. Release 0.1.0 sends none. */
+  /** The place in the manual that explains a warning or failure. */
   manual: z.string().optional(),
 });
 export type Check = z.infer<typeof checkSchema>;

@@ -1,9 +1,11 @@
 // Gives a node its saved machine settings. It only turns things on: what the node has besides may be in use.
+
 import type { PartRestoreRequest } from "@pi-controller/feature/backup";
 import type { Restoration } from "@pi-controller/feature/node-settings";
 import { fieldError, type NodeId } from "@pi-controller/schema";
 import { protectNode, setBootLevels, setInterface, showInterfaces } from "../contract/index.ts";
 import type { InterfaceName } from "../contract/interface-types.ts";
+import { savedInterfaces } from "../migrations/buses-from-board.ts";
 import {
   bootLevelsCollection,
   busesCollection,
@@ -24,11 +26,7 @@ export function restoreBuses(
   request: PartRestoreRequest,
 ): Restoration | undefined {
   const { boardOf, restart } = context;
-  const board = boardOf(node);
-  const isSameModel = saved.board?.family === board?.family;
-  // Some models have a PWM chip for their fan.
-  const hadPwm = isSameModel && (saved.board?.pwmChips ?? 0) > (board?.pwmChips.length ?? 0);
-  const wanted: readonly InterfaceName[] = hadPwm ? [...saved.enabled, "pwm"] : saved.enabled;
+  const wanted = savedInterfaces(saved, boardOf(node));
   const enabled = busesOf(context, node)?.enabled ?? [];
   const active = recordOf(context, busesCollection, node)?.active ?? enabled;
   // On other occasions the node is at work, and the owner chooses when to restart it.

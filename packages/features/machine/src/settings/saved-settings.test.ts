@@ -108,7 +108,7 @@ it("does not wait for the interfaces of a node that was left out of new keys", a
   expect(await compare("buses", await savedBy(part("buses")), request)).toEqual([]);
 });
 
-it("tells the interfaces of a node of release 0.3.0 from its board", async () => {
+it("tells the interfaces of a node that has published none from its board", async () => {
   const { compare, interfacesOfNew, mesh, part } = await twoNodes();
   await mesh.node(OLD).documents.own.collection(busesCollection).delete(OLD);
   await mesh.describe(OLD, { board: { uarts: ["uart-0"], pwmChips: [{ name: "pwm", channels: 2 }] } });

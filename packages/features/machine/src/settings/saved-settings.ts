@@ -3,9 +3,10 @@ import { type CollectionDefinition, defineCollection } from "@pi-controller/docu
 import type { FeatureContext } from "@pi-controller/feature";
 import type { PartRestoreRequest } from "@pi-controller/feature/backup";
 import type { Service } from "@pi-controller/runtime";
-import { boardSchema, type NodeId } from "@pi-controller/schema";
+import type { NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import { interfaceNameSchema } from "../contract/interface-types.ts";
+import { busesFromBoard, pwmHintSchema } from "../migrations/buses-from-board.ts";
 
 export type SettingsContext = Pick<FeatureContext, "boardOf" | "documents" | "logger" | "nodes">;
 
@@ -52,8 +53,7 @@ export const peerSettingsCollection = defineCollection({
 
 export const savedBusesSchema = z.object({
   enabled: interfacesSchema,
-  /** Set for a node of release 0.3.0 or earlier, whose hardware PWM shows only in the number of its PWM chips. */
-  board: boardSchema.pick({ family: true }).extend({ pwmChips: z.int() }).optional(),
+  board: pwmHintSchema.optional(),
 });
 export type SavedBuses = z.infer<typeof savedBusesSchema>;
 
@@ -81,16 +81,9 @@ export function settingPublisher<Value extends object>(
   return { name: `${collection.name} setting`, start: publish, stop: async () => undefined, publish };
 }
 
-/** A node of release 0.3.0 or earlier publishes no setting, but its board lists the devices that its kernel has. */
 export function busesOf(context: SettingsContext, node: NodeId): SavedBuses | undefined {
   const record = recordOf(context, busesCollection, node);
   if (record !== undefined) return { enabled: record.enabled };
   const board = context.boardOf(node);
-  if (board === undefined) return undefined;
-  const { family, i2cBuses, pwmChips, spiDevices, uarts = [] } = board;
-  const isOn = { i2c: i2cBuses.includes(1), spi: spiDevices.includes("0.0"), uart: uarts.length > 0 };
-  return {
-    enabled: (["i2c", "spi", "uart"] as const).filter((name) => isOn[name]),
-    ...(pwmChips.length > 0 && { board: { family, pwmChips: pwmChips.length } }),
-  };
+  return board && busesFromBoard(board);
 }

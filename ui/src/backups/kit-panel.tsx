@@ -11,7 +11,7 @@ import type { BackupsProperties } from "./panel-parts.tsx";
 export function KitPanel({ list: { kit, kitStatus }, onChange }: BackupsProperties) {
   const mayChange = useMay()("update", "backups");
   const [open, setOpen] = useState<"confirm" | "create" | null>(null);
-  const { checkedAt = null, task = null } = kitStatus ?? {};
+  const { checkedAt, task } = kitStatus;
   const needsNewKit = task === "create" || task === "replace";
   const callbacks = { onDone: onChange, onClose: () => setOpen(null) };
   return (

@@ -22,7 +22,7 @@ interface Properties {
 }
 
 /** Restores one part of a backup. It first lists the differences, so that the user can choose among them. */
-export function RestorePartDialog({ backup, onClose, parts = [] }: Properties) {
+export function RestorePartDialog({ backup, onClose, parts }: Properties) {
   const client = useClient();
   const [part, setPart] = useState("settings");
   const [kitKey, setKitKey] = useState("");

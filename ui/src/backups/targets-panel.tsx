@@ -24,11 +24,8 @@ export function TargetsPanel({ list: { targets }, onChange }: BackupsProperties)
   const may = useMay();
   const submission = useSubmission(onChange);
   const [isAdding, setAdding] = useState(false);
-  // Release 0.3.0 refuses the field, and a target whose node is down always has a problem.
-  const remove = ({ id, node, problem }: TargetView) =>
-    submission.run(() =>
-      client.call(removeBackupTarget, { id, node, ...(problem !== null && { allowPending: true }) }),
-    );
+  const remove = ({ id, node }: TargetView) =>
+    submission.run(() => client.call(removeBackupTarget, { id, node, allowPending: true }));
   const keep = ({ id, node }: TargetView) =>
     submission.run(() => client.call(keepBackupTarget, { id, node }));
   return (
@@ -46,7 +43,7 @@ export function TargetsPanel({ list: { targets }, onChange }: BackupsProperties)
         columns={[
           { label: "Target", cell: ({ place }) => <b>{place}</b> },
           { label: "Node", cell: ({ nodeName }) => <span class="target-node">{nodeName}</span> },
-          { label: "Standby", cell: ({ standbyNames = [] }) => standbyNames.join(", ") || "None" },
+          { label: "Standby", cell: ({ standbyNames }) => standbyNames.join(", ") || "None" },
           {
             label: "Backups",
             cell: ({ copies, problem }) => (problem === null ? copies : `${copies} when last seen`),

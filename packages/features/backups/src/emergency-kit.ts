@@ -30,7 +30,7 @@ export interface KitState {
   /** Belongs to `record`. */
   readonly confirmed: ConfirmedKit | undefined;
   readonly pending: PendingKit | undefined;
-  /** A kit that was created beside the confirmed one, on a node of version 0.2.0 or during a partition. */
+  /** A kit that was created beside the confirmed one, as during a partition. */
   readonly rival: KitRecord | undefined;
   readonly retired: readonly string[];
 }

@@ -1,9 +1,9 @@
 import type { WritableDocument } from "@pi-controller/document";
 import type { FeatureContext } from "@pi-controller/feature";
 import type { BackupPart, SavedNode } from "@pi-controller/feature/backup";
-import { type CallContext, procedure } from "@pi-controller/procedures";
+import { procedure } from "@pi-controller/procedures";
 import type { Logger } from "@pi-controller/runtime";
-import { MeshError, type NodeId, nodeNameSchema } from "@pi-controller/schema";
+import { MeshError, nodeNameSchema } from "@pi-controller/schema";
 import { type LostNode, type ReplacementResult, replaceLostNode } from "./contract/index.ts";
 import type { PinRestores } from "./ports.ts";
 import {
@@ -28,20 +28,6 @@ export const takeOverLostNode = procedure({
   effect: "write",
   at: ({ node }) => node,
 });
-
-/** Calls `takeOverLostNode`, which a node of 0.3.0 knows as `backups.replace-node`. */
-export async function requestTakeover(
-  calls: FeatureContext["calls"],
-  request: { readonly lostNode: string; readonly node: NodeId },
-  call: CallContext,
-): Promise<ReplacementResult> {
-  try {
-    return await calls.call(takeOverLostNode, request, call);
-  } catch (error) {
-    if (!(error instanceof MeshError) || error.code !== "UNIMPLEMENTED") throw error;
-    return calls.call({ ...takeOverLostNode, name: replaceLostNode.name }, request, call);
-  }
-}
 
 export interface LostNodesComponents {
   readonly mesh: WritableDocument;

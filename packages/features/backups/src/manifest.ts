@@ -69,7 +69,7 @@ export const manifest = defineManifest({
       backup: { omitted: "transient" },
       ifLost: "rules, jobs and settings have to be restored from the backup",
     },
-    /** The credentials of this node's backup targets. */
+    /** The settings of this node's backup targets that are folders. */
     targets: {
       ...sealed,
       name: "backup-targets",

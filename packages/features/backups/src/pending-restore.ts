@@ -10,7 +10,7 @@ import { type Clock, errorMessage, type Logger, type Service, sleep } from "@pi-
 import { MeshError, nodeIdSchema, nodeNameSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { backupScheduleSchema } from "./contract/index.ts";
-import { meshContentSchema, type SavedParts } from "./format/mesh-content.ts";
+import { meshContentSchema, type SavedParts, savedPartsSchema } from "./format/mesh-content.ts";
 import {
   confirmedKitCollection,
   confirmedKitSchema,
@@ -48,7 +48,9 @@ const pendingRestoreSchema = z.object({
   from: restorationSchema,
   /** The name of the node that this machine replaces, if any. */
   replaces: nodeNameSchema.nullable(),
-  ...meshContentSchema.pick({ nodes: true, reservations: true, clusters: true, parts: true }).shape,
+  ...meshContentSchema.pick({ nodes: true, reservations: true, clusters: true }).shape,
+  /** Only after new keys. A restore has them in its sealed content. */
+  parts: savedPartsSchema.optional(),
   schedule: backupScheduleSchema,
   /** Signed by the new mesh's authority. */
   kit: kitRecordSchema,
@@ -57,7 +59,7 @@ const pendingRestoreSchema = z.object({
   sealedRoot: sealedRootSchema.optional(),
   /** Pin quotas and policy, signed by the admin who restored the mesh. */
   settings: z.array(z.unknown()),
-  /** Nodes of 0.1.0 did not keep it. */
+  /** The backup itself, which becomes the new mesh's first one. */
   source: restoreSourceSchema.optional(),
 });
 export type PendingRestore = z.infer<typeof pendingRestoreSchema>;

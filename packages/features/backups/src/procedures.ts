@@ -4,7 +4,7 @@ import { restorableParts } from "@pi-controller/feature/backup";
 import { type CallContext, type Implementation, implement, isAway } from "@pi-controller/procedures";
 import * as contract from "./contract/index.ts";
 import type { KitChangeComponents } from "./kit/changes.ts";
-import { requestTakeover, takeOverLostNode } from "./lost-nodes.ts";
+import { takeOverLostNode } from "./lost-nodes.ts";
 import { problemOf } from "./maintenance-rules.ts";
 import type { manifest } from "./manifest.ts";
 import type { BackupModules, BackupsOptions, BackupsPorts } from "./modules.ts";
@@ -84,7 +84,7 @@ function restoreProcedures({
     ),
     implement(contract.dismissRestore, async (_, call) => (await restore.load()).dismiss(call)),
     implement(contract.replaceLostNode, async (request, call) => {
-      const result = await requestTakeover(calls, request, call);
+      const result = await calls.call(takeOverLostNode, request, call);
       // The machine's own record may not have arrived yet.
       await documents.mesh.collection(successorsCollection).put(request.lostNode, { node: request.node });
       await continueRestore(call);

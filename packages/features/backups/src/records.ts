@@ -28,21 +28,21 @@ import { savedReservationSchema } from "./format/mesh-content.ts";
 /** The key in collections of the mesh document that hold a single record. */
 export const MESH = "mesh";
 
-/** Unsigned: releases 5d809ce and e8588053 read and write only this one. */
+/** Unsigned, so it can only add backups; see `Schedule`. */
 export const scheduleCollection = defineCollection({
   name: "backup-schedule",
   backup: { part: "backups" },
   schema: backupScheduleSchema,
 });
 
-export const versionedScheduleSchema = z.object({
+const versionedScheduleSchema = z.object({
   schedule: backupScheduleSchema,
   /** The higher one wins, so that nobody can bring back an earlier schedule. */
   version: z.int().nonnegative(),
   ...lineageField,
 });
 export type VersionedSchedule = z.infer<typeof versionedScheduleSchema>;
-const signedScheduleSchema = versionedScheduleSchema.extend({ signature: z.string().max(8_192) });
+export const signedScheduleSchema = versionedScheduleSchema.extend({ signature: z.string().max(8_192) });
 export type SignedSchedule = z.infer<typeof signedScheduleSchema>;
 export const signedScheduleCollection = defineCollection({
   name: "signed-backup-schedule",
@@ -60,7 +60,7 @@ export const backupRecordSchema = z.object({
   sha256: sha256Schema,
   recipient: z.string().max(200),
   summary: backupSummarySchema,
-  /** By the name of each saved part, the nodes that it has data of, as indexes into `summary.nodes`. Releases up to 0.3.0 omit it. */
+  /** By the name of each saved part, the nodes that it has data of, as indexes into `summary.nodes`. Absent if that is not known. */
   parts: z.record(z.string(), z.array(z.int().nonnegative())).exactOptional(),
   trial: trialSchema,
 });
@@ -77,7 +77,7 @@ export const MAX_FORMER_NODES = 1_000;
 export const restorationSchema = z.object({
   meshName: z.string().max(64),
   madeAt: timestampSchema,
-  /** The nodes of the original mesh, whose signatures stay valid. Release 5d809ce did not store them. */
+  /** The nodes of the original mesh, whose signatures stay valid. */
   nodes: z.array(nodeIdSchema).max(MAX_FORMER_NODES).exactOptional(),
   /** Parts of the backup that the restoring peer could not read. */
   skippedParts: z.array(z.string()).exactOptional(),
@@ -167,7 +167,7 @@ export const MAX_CLUSTER_COPIES = 2_000;
 const copiesSchema = z.object({
   /** The ids of backups of the mesh. */
   copies: z.array(ulidSchema).max(MAX_COPIES),
-  /** The files with the data of clusters. Releases 5d809ce and e8588053 leave it out if there are none. */
+  /** The files with the data of clusters. */
   clusterCopies: z
     .array(z.object({ id: ulidSchema, backup: ulidSchema, cluster: savedClusterIdSchema }))
     .max(MAX_CLUSTER_COPIES)

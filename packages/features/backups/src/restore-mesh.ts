@@ -19,7 +19,6 @@ import {
   refoundMesh,
   verifySaved,
 } from "@pi-controller/trust";
-import { neverSaved } from "./compat/never-saved.ts";
 import { type AgeKey, badBackup, readAgeKey } from "./format/age.ts";
 import { type NodeSigner, type OpenedBackup, openBackup, requireSigned } from "./format/backup-file.ts";
 import { type MeshContent, peersOf } from "./format/mesh-content.ts";
@@ -109,7 +108,7 @@ export async function restoreMesh(
         remarks: [
           ...restoreNotes({ view: saved.view, isRootKept: kept !== undefined, request, nowMs }),
           accessNote(saved.view, about.madeAt),
-          ...neverSaved(content),
+          ...opened.remarks,
           "Keep the old cards switched off, and erase them only once your apps' data is back. An old card still runs the old mesh, which operates the same MQTT devices and sends the same alerts.",
           ...lapsedNotes(content.lapsed),
         ],

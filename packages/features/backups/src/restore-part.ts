@@ -55,7 +55,7 @@ export async function restorePart(
   const { madeAt, mesh, node } = backup.about;
   const request = {
     secrets: await openWithKit(backup.content, key),
-    suspects: backup.content.suspended?.[part.name] ?? [],
+    suspects: backup.content.suspended[part.name] ?? [],
     ...passwords,
     kitKey,
     calls: auditedCalls,

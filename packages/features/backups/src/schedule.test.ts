@@ -108,7 +108,7 @@ describe("the backup schedule", () => {
     expect((await start("b")).current()).toEqual(HOURLY);
   });
 
-  it("keeps an unsigned schedule stored by version e8588053", async () => {
+  it("keeps the unsigned schedule that it finds at its first start", async () => {
     const { putUnsigned, start } = await startMesh();
     await putUnsigned(NEVER);
     expect((await start("a")).current()).toEqual(NEVER);

@@ -11,7 +11,6 @@ import {
 import type { CallContext } from "@pi-controller/procedures";
 import type { Service } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { keptScheduleSchema } from "./compat/kept-schedule.ts";
 import { type BackupSchedule, scheduleBackups } from "./contract/index.ts";
 import type { BackupNodes } from "./ports.ts";
 import {
@@ -19,6 +18,7 @@ import {
   type SignedSchedule,
   scheduleCollection,
   signedScheduleCollection,
+  signedScheduleSchema,
   type VersionedSchedule,
 } from "./records.ts";
 import type { BackupsState } from "./state.ts";
@@ -26,7 +26,7 @@ import type { BackupsState } from "./state.ts";
 const defaultSchedule: BackupSchedule = { everyHours: 24, keep: 14 };
 
 export const scheduleFormat: StateFormat<SignedSchedule, StateMap<SignedSchedule>> = stateMap(
-  keptScheduleSchema,
+  signedScheduleSchema,
 );
 
 export interface ScheduleComponents extends VersionedCollectionComponents, Pick<MeshContext, "calls"> {
@@ -38,7 +38,7 @@ export interface ScheduleComponents extends VersionedCollectionComponents, Pick<
 
 /**
  * When the mesh is backed up. Any member can write to the mesh document, so each node follows the latest schedule that a
- * user has signed, and keeps it in a file of its own. The unsigned record, which 5d809ce and e8588053 use, can only add backups.
+ * user has signed, and keeps it in a file of its own. The unsigned record, which a restore and logins that cannot sign use, can only add backups.
  */
 export class Schedule implements Service {
   readonly name = "backup schedule";

@@ -143,13 +143,12 @@ export const backupListSchema = z.object({
     .array(
       z.object({ name: z.string(), description: z.string(), needsPassword: z.boolean().exactOptional() }),
     )
-    .exactOptional()
-    .describe("The parts that can be restored into the running mesh. Older peers leave this out"),
+    .describe("The parts that can be restored into the running mesh"),
   hasRestoreStatus: z
     .literal(true)
     .exactOptional()
     .describe("Set from the start of a restore of the mesh until its result is dismissed"),
-  kitStatus: kitStatusSchema.exactOptional().describe("Older peers leave this out"),
+  kitStatus: kitStatusSchema,
 });
 export type BackupList = z.infer<typeof backupListSchema>;
 

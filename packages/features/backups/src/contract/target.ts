@@ -7,8 +7,8 @@ export const targetViewSchema = z.object({
   /** The node that makes the copies. */
   node: nodeIdSchema,
   nodeName: z.string(),
-  /** The names of the other nodes that have the credentials, and take over in this order. Nodes of 0.2.0 leave it out. */
-  standbyNames: z.array(z.string()).optional(),
+  /** The names of the other nodes that have the credentials, and take over in this order. */
+  standbyNames: z.array(z.string()),
   kind: z.enum(["folder", "s3", "ssh"]),
   place: z.string(),
   /** The number of mesh backups that the target held when it was last checked. */

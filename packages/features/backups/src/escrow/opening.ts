@@ -11,7 +11,7 @@ import { keyOf, type SealedSecret } from "./records.ts";
 
 /** Opens a backup's secrets with the key that has opened the backup. A trial's key only lists those that the kit would open. */
 export async function openWithKit(
-  { backups, escrow = [] }: Pick<MeshContent, "backups" | "escrow">,
+  { backups, escrow }: Pick<MeshContent, "backups" | "escrow">,
   key: AgeKey,
 ): Promise<OpenedSecret[]> {
   const sealedTo = (recipient: string) => escrow.filter(({ kits }) => kits.includes(recipient));

@@ -27,6 +27,10 @@ beforeAll(async () => {
     nodes: [{ id: "node-one-00001", name: "pi-a", labels: { room: "Küche oben" }, model: null }],
     reservations: [],
     clusters: [],
+    parts: {},
+    escrow: [],
+    suspended: {},
+    lapsed: [],
     backups: {
       kit: { recipient: kit.recipient, createdAt: MADE_AT, createdBy: "ada" },
       schedule: { everyHours: 24, keep: 14 },
@@ -137,7 +141,7 @@ describe("a backup", () => {
   });
 
   it("is rejected if a newer version made it, and the error names that version", async () => {
-    const files = { "about.json": JSON.stringify({ format: 2, version: "9.0.0", new: true }) };
+    const files = { "about.json": JSON.stringify({ format: 3, version: "9.0.0", new: true }) };
     const file = await encrypt(await pack(files, Date.parse(MADE_AT)), [kit.recipient]);
     await expect(openBackup(file, kit)).rejects.toMatchObject(wrongField("backup", "newer version (9.0.0)"));
   });

@@ -3,11 +3,13 @@ import { mapInTurns } from "@pi-controller/runtime/turns";
 import { MAX_BACKUP_FILE_BYTES, type NodeId, nodeIdSchema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { backupSummarySchema } from "../contract/backup.ts";
+import { format1Schema } from "../migrations/format-1.ts";
 import { type AgeKey, badBackup, decrypt, encrypt } from "./age.ts";
 import { pack, tooLarge, unpack } from "./archive.ts";
 import { type MeshContent, meshContentSchema } from "./mesh-content.ts";
 
-const FORMAT = 1;
+/** Raise it whenever the previous release would misread a backup or one of its parts. */
+const FORMAT = 2;
 /**
  * The largest backup that an unclaimed node accepts. Real ones are much smaller: about 5 MB for 20,000 users, tokens and nodes,
  * including deleted ones.
@@ -22,7 +24,7 @@ const DOMAIN = "pi-controller backup v1\0";
 
 /** A backup's metadata. The node that made the backup signs it, which covers the content through `sha256`. */
 const aboutSchema = z.object({
-  format: z.literal(FORMAT),
+  format: z.int().min(1).max(FORMAT),
   /** The version of the program that made the backup. */
   version: z.string().max(64),
   madeAt: timestampSchema,
@@ -39,9 +41,13 @@ const aboutSchema = z.object({
 });
 export type About = z.infer<typeof aboutSchema>;
 
+const currentSchema = meshContentSchema.transform((content) => ({ content, remarks: [] }));
+
 export interface OpenedBackup {
   readonly about: About;
   readonly content: MeshContent;
+  /** What its format could not hold, as sentences for the result of a restore. */
+  readonly remarks: readonly string[];
   /** The bytes that `signature` must cover. */
   readonly signed: Uint8Array;
   readonly signature: Uint8Array;
@@ -103,10 +109,10 @@ export async function openBackup(
   const text = files.get(ABOUT) ?? "";
   const about = aboutOf(text);
   const mesh = files.get(MESH) ?? "";
-  const content = meshContentSchema.safeParse(parsed(mesh));
-  if (sha256Of(mesh) !== about.sha256 || !content.success) throw badBackup("is damaged", content.error);
+  const read = (about.format === FORMAT ? currentSchema : format1Schema).safeParse(parsed(mesh));
+  if (sha256Of(mesh) !== about.sha256 || !read.success) throw badBackup("is damaged", read.error);
   const signature = Buffer.from(files.get(SIGNATURE) ?? "", "base64");
-  return { about, content: content.data, signed: signedBytes(text), signature };
+  return { about, ...read.data, signed: signedBytes(text), signature };
 }
 
 /**

@@ -5,28 +5,32 @@ const backups = {
   kit: { recipient: "age1", createdAt: new Date().toISOString(), createdBy: "ada" },
   schedule: { everyHours: 24, keep: 14 },
 };
-const firstParts = {
+const foundingParts = {
   users: [{ statement: "{}" }],
   settings: { quotas: [{ namespace: "default", pins: 3 }], policy: { onUnderVoltage: "stop" } },
   nodes: [{ id: "node-one-00001", name: "pi-a", labels: {}, model: null }],
   reservations: [{ node: "node-one-00001", resource: "GPIO17", mode: "output" }],
   clusters: [{ id: "lab" }],
 };
-const { users, settings, ...sameName } = firstParts;
-const firstLayout = { statements: users, ...settings, ...sameName, backups };
+const { users, settings, ...sameName } = foundingParts;
+const layout = {
+  statements: users,
+  ...settings,
+  ...sameName,
+  backups,
+  escrow: [],
+  suspended: {},
+  lapsed: [],
+};
 
-it("writes the first release's parts in that release's layout", () => {
-  expect(contentOf({ ...firstParts, lamps: ["porch"] }, backups)).toEqual({
-    ...firstLayout,
+it("gives the founding parts their own fields", () => {
+  expect(contentOf({ ...foundingParts, lamps: ["porch"] }, backups)).toEqual({
+    ...layout,
     parts: { lamps: ["porch"] },
   });
 });
 
-it("reads the parts of a backup made by the first release", () => {
-  expect(partsOf(meshContentSchema.parse(firstLayout))).toEqual(firstParts);
-});
-
-it("round-trips the parts of features that were added later", () => {
-  const saved = { ...firstParts, lamps: ["porch"] };
+it("round-trips all parts", () => {
+  const saved = { ...foundingParts, lamps: ["porch"] };
   expect(partsOf(meshContentSchema.parse(contentOf(saved, backups)))).toEqual(saved);
 });

@@ -20,10 +20,7 @@ export type SavedParts = z.infer<typeof savedPartsSchema>;
 export const suspendedSchema = z.record(z.string(), z.array(z.string()));
 export type Suspended = z.infer<typeof suspendedSchema>;
 
-/**
- * The layout of `mesh.json`. The five parts of the first release keep their own fields, where every release looks for them.
- * All later parts go into `parts`, which releases 5d809ce and e8588053 ignore.
- */
+/** The layout of `mesh.json`. The five parts that founding a mesh needs have their own fields, and all others go into `parts`. */
 export const meshContentSchema = z.object({
   /** Users, roles and API tokens, each as it was signed. */
   statements: z.array(z.unknown()),
@@ -32,19 +29,18 @@ export const meshContentSchema = z.object({
   nodes: z.array(savedNodeSchema),
   reservations: z.array(savedReservationSchema),
   clusters: z.array(z.record(z.string(), z.unknown())),
-  parts: savedPartsSchema.exactOptional(),
-  /** The secrets that the parts refer to. Releases up to 0.3.0 ignore them, and only their backups lack this field. */
-  escrow: z.array(sealedSecretSchema).exactOptional(),
-  /** Releases up to 0.3.0 neither save nor read it. */
-  suspended: suspendedSchema.exactOptional(),
-  /** The descriptions of the records that stayed in effect although their signatures had lapsed. Those releases lack it too. */
-  lapsed: z.array(z.string()).exactOptional(),
+  parts: savedPartsSchema,
+  /** The secrets that the parts refer to. */
+  escrow: z.array(sealedSecretSchema),
+  suspended: suspendedSchema,
+  /** The descriptions of the records that stayed in effect although their signatures had lapsed. */
+  lapsed: z.array(z.string()),
   backups: z.object({
     kit: kitViewSchema,
     schedule: backupScheduleSchema,
-    /** Whether the kit can reset a password. The kits of version 0.2.0 say on paper that they cannot. */
+    /** Whether the kit can reset a password. */
     isKitConfirmed: z.boolean().exactOptional(),
-    /** The key of the root certificate, as an age file for these kits. Releases up to 0.3.0 neither save nor read it. */
+    /** The key of the root certificate, as an age file for these kits. */
     root: z.object({ recipients: z.array(z.string()), sealedKey: z.string() }).optional(),
     /** The public key of the trial restore, which opens the backup but not `escrow`. */
     trialRecipient: z.string().exactOptional(),
@@ -63,7 +59,7 @@ export function contentOf(saved: SavedParts, backups: MeshContent["backups"]): M
   const { quotas = [], policy = {} } = savedPartsSchema.parse(settings ?? {});
   const content = { statements: users, quotas, policy, nodes, reservations, clusters, parts, backups };
   // Not parsed: one invalid record must not prevent a backup. The trial restore finds and reports it.
-  return content as MeshContent;
+  return { ...content, escrow: [], suspended: {}, lapsed: [] } as MeshContent;
 }
 
 export function partsOf(content: MeshContent): SavedParts {

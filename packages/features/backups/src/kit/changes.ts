@@ -41,7 +41,7 @@ export interface KitChangeComponents extends SealRootComponents {
 
 /**
  * Generates a kit, which resets no password until it is confirmed. Without `needsConfirmation`, backups use it at once, because
- * released programs never confirm one. It then replaces an unconfirmed kit, or is used beside a confirmed one.
+ * a script may never confirm one. It then replaces an unconfirmed kit, or is used beside a confirmed one.
  *
  * @returns the page to print, which contains the secret key
  */

@@ -151,7 +151,7 @@ describe("an emergency kit", () => {
     expect(kit.status().task).toBe("create");
   });
 
-  it("stays in effect beside a kit that a node of version 0.2.0 creates", async () => {
+  it("stays in effect beside a rival kit", async () => {
     const { authority, confirm, kit, mesh, print, recover } = await setUp();
     const { identity, recipient } = await print();
     const view = { recipient: "age1", createdAt: new Date().toISOString(), createdBy: "ada" };
@@ -198,7 +198,7 @@ describe("an emergency kit", () => {
     await expect(confirm(printed.identity.slice(-8), true)).rejects.toThrow("previous kit");
   });
 
-  it("from version 0.2.0 stays in effect, and should be replaced", async () => {
+  it("that cannot be confirmed stays in effect, and should be replaced", async () => {
     const { authority, kit, mesh } = await setUp();
     const digest = hash("sha256", '{"kind":"backup kit","recipient":"age1"}');
     const signature = toBase64Url(authority.sign(inDomain("backup kit", digest)));

@@ -18,7 +18,7 @@ const recipient = z.string().max(200);
 /** A short hash of the key's last characters. */
 const endingHash = z.string().max(64);
 
-/** The kit that backups are encrypted for. Only `recipient` is signed. Nodes of 0.2.0 know no other record. */
+/** The kit that backups are encrypted for. Only `recipient` is signed. */
 export const kitRecordSchema = z.object({ ...kitViewSchema.shape, signature });
 export type KitRecord = z.infer<typeof kitRecordSchema>;
 export const kitCollection = defineCollection({
@@ -48,7 +48,7 @@ export const MAX_RETIRED_KITS = 100;
 
 /** A kit that its owner has confirmed. It must never get into a backup, which the kit alone opens. */
 export const confirmedKitSchema = z.object({
-  /** A copy, because nodes of 0.2.0 overwrite the original. */
+  /** A copy, because a rival kit can overwrite the original. */
   kit: kitRecordSchema,
   endingHash,
   checkedAt: timestampSchema,

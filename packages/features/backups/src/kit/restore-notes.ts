@@ -32,7 +32,7 @@ export function accessNote(view: TrustView, madeAt: string): string {
 }
 
 /** A restore signs these anew, which would hide them from the review of lapsed signatures. */
-export function lapsedNotes(lapsed: readonly string[] = []): string[] {
+export function lapsedNotes(lapsed: readonly string[]): string[] {
   if (lapsed.length === 0) return [];
   return [
     `Review these, which were still in effect although their signatures had lapsed, and now have yours: ${lapsed.join("; ")}.`,

@@ -26,7 +26,7 @@ export interface SealRootComponents {
 /**
  * Encrypts the key of the newest root for these kits.
  *
- * @returns undefined for a root of release 0.1.0, whose key could imitate any site on the internet
+ * @returns undefined for a root without name constraints, whose key could imitate any site on the internet
  */
 export async function sealRoot(
   roots: Parameters<typeof rootIssuer>[0],

@@ -9,7 +9,7 @@ type Advice = readonly (readonly [applies: boolean, text: string])[];
 const applicable = (advice: Advice) => advice.flatMap(([applies, text]) => (applies ? [text] : []));
 
 /** @param isOverNetwork whether the admin's request has crossed the network */
-export function effectsOf({ clusters, parts = {} }: MeshContent, isOverNetwork: boolean): string[] {
+export function effectsOf({ clusters, parts }: MeshContent, isOverNetwork: boolean): string[] {
   return applicable([
     [
       isOverNetwork,
@@ -52,7 +52,7 @@ export function effectsOf({ clusters, parts = {} }: MeshContent, isOverNetwork: 
 }
 
 export function tasksOf(
-  { clusters, parts = {}, suspended = {} }: MeshContent,
+  { clusters, parts, suspended }: MeshContent,
   view: Pick<TrustView, "oidcProviders" | "rootCertificate" | "secondFactorRequiredOf">,
 ): string[] {
   const { fingerprint256 } = new X509Certificate(view.rootCertificate);

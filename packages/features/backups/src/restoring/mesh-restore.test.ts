@@ -8,7 +8,6 @@ import { sampleNodeId } from "@pi-controller/runtime/testing";
 import { HOUR_MS, MeshError } from "@pi-controller/schema";
 import { expect, it, onTestFinished, vi } from "vitest";
 import * as z from "zod";
-import { neverSaved } from "../compat/never-saved.ts";
 import type { RestoreStatus } from "../contract/index.ts";
 import type { Listed } from "../directory.ts";
 import { newAgeKey } from "../format/age.ts";
@@ -383,9 +382,4 @@ it("sets emergency stops before it takes over lost nodes, and everything else af
     "rules",
     "earlier-rules",
   ]);
-});
-
-it("names what was never saved only for the backup of an earlier release", () => {
-  expect(neverSaved({ nodes: [] })).toEqual([expect.stringContaining("backup targets")]);
-  expect(neverSaved({ escrow: [], nodes: [] })).toEqual([]);
 });

@@ -2,7 +2,7 @@ import type { MeshContent } from "../format/mesh-content.ts";
 import { savedTargetSchema } from "../records.ts";
 
 /** What a restore needs of the new Pi, and only its owner can do there. */
-export function preparationsFor({ parts = {} }: Pick<MeshContent, "parts">): string[] {
+export function preparationsFor({ parts }: Pick<MeshContent, "parts">): string[] {
   const targets = savedTargetSchema.array().safeParse(parts["backup-targets"]).data ?? [];
   const drives = targets.flatMap(({ mountPoint, nodeName }) =>
     mountPoint === undefined ? [] : `If it replaces ${nodeName}, mount the backup drive at ${mountPoint}.`,

@@ -16,7 +16,7 @@ import {
   waitingStep,
 } from "@pi-controller/feature/recovery";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import { requestTakeover } from "../lost-nodes.ts";
+import { takeOverLostNode } from "../lost-nodes.ts";
 import { lostNodesCollection, successorsCollection } from "../records.ts";
 import type { Layer } from "./content.ts";
 import { UNRESTORED, unrestoredSchema } from "./unrestored.ts";
@@ -158,7 +158,7 @@ function lostNodesSource(
             problem: node === undefined ? advice : undefined,
             async run() {
               if (node === undefined) return;
-              const { problems } = await requestTakeover(calls, { lostNode: name, node }, context);
+              const { problems } = await calls.call(takeOverLostNode, { lostNode: name, node }, context);
               if (problems.length > 0) throw new MeshError("FAILED_PRECONDITION", problems.join("; "));
             },
           };

@@ -169,8 +169,9 @@ describe("a target on a server", () => {
   });
 
   it.each(FILES)("keeps its credentials through a read error of %s", async (file) => {
-    const { add, at, bucket, copy, mesh } = await startMesh("a");
+    const { add, contextOf, at, bucket, copy, mesh } = await startMesh("a");
     await add("a");
+    await contextOf("a").state.open("targets", targetsFormat).set(ID, BUCKET);
     const path = join(mesh.node("a").directory, file);
     renameSync(path, `${path}.away`);
     mkdirSync(path);
@@ -182,7 +183,7 @@ describe("a target on a server", () => {
     expect([bucket.writes, at("a").all()]).toMatchObject([[1], [{ problem: null }]]);
   });
 
-  it("is shared without a login if version 0.2.0 stored it", async () => {
+  it("is shared without a login if only the file of folders has it", async () => {
     const { bucket, contextOf, copy, mesh } = await startMesh("a", "b");
     const { documents, state } = contextOf("a");
     await state.open("targets", targetsFormat).set(ID, BUCKET);
@@ -197,11 +198,21 @@ describe("a target on a server", () => {
     expect(bucket.writes).toEqual([1]);
   });
 
-  it.each(["its card", "a card from version 0.2.0"])(
+  it("leaves the file of folders once it is shared", async () => {
+    const { add, contextOf, copy } = await startMesh("a", "b");
+    await add("a");
+    const file = contextOf("a").state.open("targets", targetsFormat);
+    await file.set(ID, BUCKET);
+    await copy();
+    expect(file.all()).toEqual([]);
+  });
+
+  it.each(["its card", "a card from before it was shared"])(
     "stays removed when its node returns with %s",
     async (card) => {
-      const { add, at, bucket, cardsWith, copy, mesh } = await startMesh("a", "b", "c");
+      const { add, at, bucket, cardsWith, contextOf, copy, mesh } = await startMesh("a", "b", "c");
       await add("a");
+      if (card !== "its card") await contextOf("a").state.open("targets", targetsFormat).set(ID, BUCKET);
       mesh.crash("a");
       await mesh.run(at("b").remove(ID));
       const file = join(mesh.node("a").directory, "shared-backup-targets");
@@ -235,19 +246,6 @@ describe("a target on a server", () => {
     await copy(1);
     expect([cardsWith("first-key"), cardsWith("second-key")]).toEqual([[], ["a", "b"]]);
     expect(at("b").all()).toMatchObject([{ id: ID, nodeName: "a", copies: 1, problem: null }]);
-  });
-
-  it("keeps new credentials from a standby where its node finds them after a downgrade", async () => {
-    const { add, contextOf, copy, mesh } = await startMesh("a", "b");
-    await add("a");
-    mesh.crash("a");
-    await copy(1);
-    await add("b", { ...BUCKET, targetPassword: "second-key" });
-    await mesh.start("a");
-    await copy(1);
-    const { vault } = contextOf("a");
-    const path = join(mesh.node("a").directory, "backup-targets");
-    expect(vault.open(readFileSync(path, "utf8"))).toContain("second-key");
   });
 
   it("has a fourth holder only while one has been down for six hours", async () => {

@@ -12,6 +12,7 @@ import { SerialQueue, type Service } from "@pi-controller/runtime";
 import { type NodeId, nodeIdSchema, sha256Schema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { targetAdditionSchema } from "../contract/target.ts";
+import { type FormerFile, moveServerTargets } from "../migrations/server-targets.ts";
 import {
   HAND_OVER_TARGET,
   isRetired,
@@ -59,13 +60,12 @@ export interface SharedTargetsComponents
   readonly onChange: () => void;
   /** Signs with this node's key, deterministically. */
   readonly sign: (bytes: Uint8Array) => Uint8Array;
-  /** The targets that were added on this node. They stay in that file, which is the one that nodes of 0.2.0 read. */
-  readonly secrets: Pick<StateMap<TargetSettings>, "all" | "get" | "set">;
+  readonly formerFile: FormerFile;
 }
 
 /**
- * Keeps the credentials of each SSH and S3 target on three nodes. No user signs them: targets from version 0.2.0 have no
- * signature, and one would lapse with the very node that the target has to outlive. So any member can plant one,
+ * Keeps the credentials of each SSH and S3 target on three nodes. No user signs them: a signature
+ * would lapse with the very node that the target has to outlive. So any member can plant one,
  * and the owner is asked to check each target that outlives a node that it came from.
  */
 export class SharedTargets implements Service {
@@ -73,7 +73,7 @@ export class SharedTargets implements Service {
   readonly #components: SharedTargetsComponents;
   readonly #file: StateMap<Entry>;
   readonly #placement: ProvenHolders<SharedRecord, Secret>;
-  /** A change spans both files and the mesh document. */
+  /** A change spans the file and the mesh document. */
   readonly #writes = new SerialQueue();
 
   constructor(components: SharedTargetsComponents) {
@@ -133,13 +133,13 @@ export class SharedTargets implements Service {
 
   /** Makes this node the home of a saved target. @param replaces the saved credentials' retirement token, for their holders */
   restore(id: string, settings: TargetSettings, replaces: string | null): Promise<void> {
-    const { nodes, secrets, siteOf } = this.#components;
+    const { formerFile, nodes, siteOf } = this.#components;
     return this.#writes.run(async () => {
       const record = { id, home: nodes.self, site: siteOf(nodes.self) };
       let entry = this.#entryOf(record, settings, replaces);
       // The target may have been restored and removed before.
       while (this.#isRetired(entry.record)) entry = this.#entryOf(record, settings, tokenOf(entry));
-      await secrets.set(id, settings);
+      if (formerFile.get(id) !== undefined) await formerFile.set(id, undefined);
       await this.#put(id, entry);
     });
   }
@@ -152,9 +152,8 @@ export class SharedTargets implements Service {
 
   /** Stores a new target, or new credentials for one. `reconcile` hands them on. */
   set(id: string, settings: TargetSettings): Promise<void> {
-    const { nodes, secrets } = this.#components;
     return this.#writes.run(async () => {
-      if ((this.#file.get(id)?.record.home ?? nodes.self) === nodes.self) await secrets.set(id, settings);
+      await this.#moveFormerEntries();
       await this.#create(id, settings);
     });
   }
@@ -185,12 +184,16 @@ export class SharedTargets implements Service {
     await holders.rebalance();
   }
 
+  #moveFormerEntries(): Promise<void> {
+    return moveServerTargets(this.#components.formerFile, {
+      settingsOf: (id) => this.settingsOf(id),
+      isListed: (id) => this.#isListed(id),
+      create: (id, settings) => this.#create(id, settings),
+    });
+  }
+
   async #updateFile(): Promise<void> {
-    // These were added or changed by version 0.2.0, or just before a power cut.
-    for (const [id, settings] of this.#components.secrets.all()) {
-      const isShared = canonicalJson(settings) === canonicalJson(this.settingsOf(id) ?? null);
-      if (settings.kind !== "folder" && !isShared && this.#isListed(id)) await this.#create(id, settings);
-    }
+    await this.#moveFormerEntries();
     for (const { record, secret } of this.#entries()) {
       if (secret.replaces !== null) await this.#publishRetirement(secret.replaces);
       if (this.#isRetired(record)) await this.#forget(record);
@@ -239,20 +242,18 @@ export class SharedTargets implements Service {
 
   /** Only a node that knows a target's credentials can replace them. */
   async #accept(entry: Entry): Promise<boolean> {
-    const { nodes, secrets } = this.#components;
-    const { home, id, secretDigest } = entry.record;
+    const { formerFile } = this.#components;
+    const { id, secretDigest } = entry.record;
     const held = this.#file.get(id);
     if (digestOfEntry(entry) !== secretDigest) return false;
     if (held?.record.secretDigest === secretDigest) return true;
     const isAllowed =
       held === undefined
-        ? secrets.get(id) === undefined && this.ids().length < MAX_TARGETS && !this.#isIdTaken(entry)
+        ? formerFile.get(id) === undefined && this.ids().length < MAX_TARGETS && !this.#isIdTaken(entry)
         : entry.secret.replaces === tokenOf(held);
     if (!isAllowed) return false;
-    if (secrets.get(id) !== undefined) await secrets.set(id, undefined);
+    if (formerFile.get(id) !== undefined) await formerFile.set(id, undefined);
     await this.#put(id, entry);
-    // For a downgrade. The old settings went first, or a power cut would make them look like the newer ones.
-    if (home === nodes.self) await secrets.set(id, entry.secret.settings);
     return true;
   }
 
@@ -267,11 +268,11 @@ export class SharedTargets implements Service {
 
   /** The entry goes last, so that the next pass finishes what a power cut has interrupted. */
   async #forget(record: SharedRecord): Promise<void> {
-    const { documents, secrets } = this.#components;
+    const { documents, formerFile } = this.#components;
     const { id } = record;
     if (this.#file.get(id)?.record !== record) return;
     if (this.#isListed(id)) await documents.own.collection(targetsCollection).delete(id);
-    if (secrets.get(id) !== undefined) await secrets.set(id, undefined);
+    if (formerFile.get(id) !== undefined) await formerFile.set(id, undefined);
     await this.#put(id, undefined);
   }
 

@@ -37,8 +37,8 @@ async function* contentOf(path: string): AsyncGenerator<Uint8Array> {
 }
 
 /**
- * Replaces the key and its passphrase by the decrypted key. The settings are sealed anyway, the passphrase may protect
- * other keys too, and releases 5d809ce and e8588053 can read neither that field nor every key format.
+ * Replaces the key and its passphrase by the decrypted key. The settings are sealed anyway, and the passphrase may protect
+ * other keys too.
  *
  * @throws MeshError INVALID_ARGUMENT naming `privateKey` or `passphrase`
  */

@@ -46,7 +46,7 @@ export const targetsFormat: StateFormat<TargetSettings, StateMap<TargetSettings>
 export interface TargetsComponents
   extends TargetSyncComponents,
     Pick<TargetWatchComponents, "onCopyFailed">,
-    Omit<SharedTargetsComponents, "onChange" | "secrets"> {
+    Omit<SharedTargetsComponents, "onChange" | "formerFile"> {
   readonly own: WritableDocument;
   readonly documentOf: (node: NodeId) => ReadonlyDocument;
   readonly openTarget: typeof openTarget;
@@ -59,7 +59,7 @@ type ListedTarget = TargetRecord & { readonly node: NodeId };
 /** The storage outside the mesh that this node copies backups to. Most of its code is loaded with the first target. */
 export class Targets implements Service {
   readonly name = "backup targets";
-  /** The addresses and credentials of the targets that were added on this node. */
+  /** This node's folders. */
   readonly #secrets: StateMap<TargetSettings>;
   readonly #shared: LazyService<SharedTargets>;
   readonly #subscriptions = new Subscriptions();
@@ -84,7 +84,7 @@ export class Targets implements Service {
       const { SharedTargets } = await import("./shared-targets.ts");
       return new SharedTargets({
         ...components,
-        secrets: this.#secrets,
+        formerFile: this.#secrets,
         onChange: () => this.#secretsChanged.emit(),
       });
     });

@@ -59,8 +59,6 @@ export function countOf(count: number, noun: string): string {
 
 function conditionOf({ report, state }: SurveyedNode): Pick<ShownNode, "look" | "problem"> {
   if (report === "answered") return { look: "alive", problem: null };
-  if (report === "unsupported")
-    return { look: "unknown", problem: "runs an older version, and cannot report" };
   if (state === "dead") return { look: "dead", problem: "is down" };
   if (state === "left") return { look: "left", problem: "was shut down" };
   return { look: "suspect", problem: report === "no-answer" ? "did not respond" : "could not be reached" };

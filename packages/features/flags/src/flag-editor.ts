@@ -94,7 +94,7 @@ export class FlagEditor {
   }
 }
 
-/** Includes the revisions that this node rejects, because older nodes may have accepted them. */
+/** Includes the revisions that this node rejects, because other nodes may have accepted them while their signatures were valid. */
 function latestRevision({ histories, rejected }: FlagState, name: string): Revision | undefined {
   const unverified = rejected.filter((each) => each.name === name && each.number <= MAX_UNVERIFIED_NUMBER);
   return [...(histories.get(name) ?? []), ...unverified].toSorted(

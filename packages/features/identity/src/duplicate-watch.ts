@@ -8,7 +8,7 @@ import {
   type SelfReportSigner,
 } from "@pi-controller/mesh";
 import { type Clock, type Logger, RecentMap, type Service, type Timer } from "@pi-controller/runtime";
-import { MeshError, type NodeId, parseInput, type SignOfLife, signOfLifeSchema } from "@pi-controller/schema";
+import { type NodeId, parseInput, type SignOfLife, signOfLifeSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { DuplicateRegistry } from "./duplicate-registry.ts";
 import type { OwnRun } from "./own-run.ts";
@@ -67,12 +67,7 @@ export function duplicateWatch(components: DuplicateWatchComponents): DuplicateW
 
   async function introduce(peer: NodeId, ask: (payload: Uint8Array) => Promise<Uint8Array>): Promise<void> {
     await introduction.introduce(peer, ask);
-    try {
-      await meet(peer, ask);
-    } catch (error) {
-      // Early builds of 0.1.0 do not support this request.
-      if (!(error instanceof MeshError && error.code === "INVALID_ARGUMENT")) throw error;
-    }
+    await meet(peer, ask);
   }
 
   async function answer(peer: NodeId, payload: Uint8Array): Promise<Uint8Array> {

@@ -84,11 +84,7 @@ describe("a member that watches a node", () => {
     expect(found).toEqual([]);
   });
 
-  it("accepts peers on earlier releases, which do not support signs of life", async () => {
-    const answer = async () => {
-      throw new MeshError("INVALID_ARGUMENT", "Invalid introduction: kind");
-    };
-    await connect({ ...agreeable, answer });
+  it("suspects no duplicate if the connection ends before the sign of life", async () => {
     await expect(
       connect({
         ...agreeable,

@@ -26,7 +26,7 @@ it("restores a machine that was added by its address once, and no peer", async (
   expect(await part.save()).toEqual([expect.objectContaining({ name: "pi" }), PRINTER]);
 });
 
-it("restores a machine whose address release 0.3.0 did not save", async () => {
+it("restores a machine that was saved without its address", async () => {
   const mesh = new TestMesh({ manifests: [manifest], features: () => ({}) });
   await mesh.add("pi");
   const part = nodesBackupPart(mesh.peer("pi").contextOf(manifest).roster);

@@ -1,7 +1,7 @@
 // How the node that a user asks collects the problems of all others.
 import type { Problem } from "@pi-controller/feature/problems";
 import { askPeer, NO_INPUT, peerMethod } from "@pi-controller/mesh";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import { byUrgency, type ReportedProblem } from "./grouping.ts";
 import { silentNode } from "./node-problems.ts";
@@ -58,8 +58,7 @@ async function askNode({ membership, network }: Components, node: NodeId): Promi
     // The first request to a node that has restarted may only find that the old connection is gone.
     const { problems } = await ask().catch(ask);
     return problems.map((problem) => ({ ...problem, node }));
-  } catch (error) {
-    if (error instanceof MeshError && error.code === "UNIMPLEMENTED") return [];
+  } catch {
     return [{ ...silentNode(node, membership.nameOf(node), membership.nameOf(network.self)), isGap: true }];
   }
 }

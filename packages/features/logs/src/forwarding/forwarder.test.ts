@@ -159,11 +159,4 @@ describe("typed settings", () => {
   it("must not name two different ports", () => {
     expect(() => toStoredSettings({ host: "s:1", port: 2, transport: "tcp" })).toThrow("port differs");
   });
-
-  it("are stored without the defaults that older nodes would refuse", () => {
-    const settings = { host: "s", transport: "tcp" } as const;
-    expect(toStoredSettings({ ...settings, framing: "octet-counting", maxLineBytes: 8_000 })).toStrictEqual(
-      settings,
-    );
-  });
 });

@@ -20,9 +20,7 @@ export async function nodeStatuses(
       return await calls.call(inspectForwarder, { node }, { ...call, timeoutMs: TIMEOUT_MS });
     } catch (error) {
       if (!(error instanceof MeshError)) throw error;
-      return error.code === "UNIMPLEMENTED"
-        ? idleStatus("off", "Its version of Pi-Controller cannot forward logs")
-        : idleStatus("unknown", error.message.slice(0, 500));
+      return idleStatus("unknown", error.message.slice(0, 500));
     }
   }
 

@@ -11,7 +11,7 @@ const decisionSchema = z.object({
   revision: z.int().nonnegative(),
   /** Null turns forwarding off. */
   settings: forwardingSettingsSchema.nullable(),
-  /** The latest revisions that its author had seen. Released digests do not cover them, so they never decide the winner. */
+  /** The latest revisions that its author had seen. The signature does not cover them, so they never decide the winner. */
   replaced: z.array(z.int()).max(MAX_REPLACED).optional().catch(undefined),
   signature: z.string().max(8_192),
 });

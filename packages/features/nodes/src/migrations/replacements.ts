@@ -1,7 +1,7 @@
 // Reads the replacements that release 0.3.0 has stored. It had a handover `interfaces` in place of the backup part `buses`.
 import { belongsTo, type Step } from "@pi-controller/feature/recovery";
 import { boardSchema } from "@pi-controller/schema";
-import type { FormerNode } from "./records.ts";
+import type { FormerNode } from "../replacement/records.ts";
 
 const INTERFACES = { name: "interfaces" };
 /** The devices that the old node's kernel had. */

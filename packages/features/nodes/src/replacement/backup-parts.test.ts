@@ -3,7 +3,7 @@ import type { SignedRecord } from "@pi-controller/feature";
 import type { BackupPart, Difference, PartRestoreRequest } from "@pi-controller/feature/backup";
 import { NEEDS_PASSWORD } from "@pi-controller/feature/recovery";
 import { MeshError } from "@pi-controller/schema";
-import { expect, it, vi } from "vitest";
+import { expect, it } from "vitest";
 import * as z from "zod";
 import { deleteReplacement, planReplacement, type Replacement } from "../contract/index.ts";
 import { formerNodesCollection } from "./records.ts";
@@ -198,22 +198,4 @@ it.each([
   scene.features.push({ backupParts: [{ ...part, name: "buses" }] });
   const { steps } = await scene.mesh.call(planReplacement, { oldNode: "old", newNode: NEW }, { at });
   expect(steps.map(({ id }) => id).filter((id) => id.endsWith("/plain"))).toEqual(ids);
-});
-
-it("turns on the interfaces that a replacement of release 0.3.0 had left open", async () => {
-  const scene = await Scene.start();
-  await scene.revokeByHand();
-  const compare = vi.fn<NonNullable<BackupPart["compare"]>>(() => ({ names: [], differences: [] }));
-  const part = { name: "buses", description: "", schema: z.unknown(), save: () => undefined, compare };
-  scene.features.push({ backupParts: [{ ...part, ofNode: (_, earlier) => earlier }] });
-  const interfaces = { family: "pi-5", i2cBuses: [1, 13], spiDevices: ["10.0"], pwmChips: [] };
-  const steps = [
-    { id: "interfaces/i2c", title: "Turn on I2C", state: "failed", problem: "", operation: null },
-  ];
-  const progress = { newNode: NEW, stolen: false, keepName: true, coordinator: null, steps, remarks: [] };
-  const text = JSON.stringify({ node: OLD, name: "old", savedAtMs: 0, saved: { interfaces }, progress });
-  const signature = await scene.mesh.caller().signIntent(hash("sha256", `former node\n${text}`), 1_000);
-  await scene.mesh.node("a").documents.mesh.collection(formerNodesCollection).put(OLD, { signature, text });
-  expect(await scene.replace()).toMatchObject({ state: "done" });
-  expect(compare.mock.lastCall?.[0]).toMatchObject([{ node: OLD, name: "old", value: { enabled: ["i2c"] } }]);
 });

@@ -16,8 +16,8 @@ function savedSchemaOf({ schema }: BackupPart) {
   return z.object({
     data: schema,
     doubts: z.array(doubtSchema),
-    /** The old node's copies of the secrets. Release 0.3.0 saved none. */
-    copies: z.array(sealedCopySchema).optional(),
+    /** The old node's copies of the secrets. */
+    copies: z.array(sealedCopySchema).default([]),
   });
 }
 type Saved = z.infer<ReturnType<typeof savedSchemaOf>>;

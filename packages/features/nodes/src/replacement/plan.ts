@@ -12,7 +12,7 @@ import { signRecord } from "@pi-controller/feature/signing";
 import type { CallContext } from "@pi-controller/procedures";
 import { fieldError, MeshError } from "@pi-controller/schema";
 import type { ReplacementRequest, ReplacementStep } from "../contract/replacement.ts";
-import { currentSteps, translatedValue } from "./compat.ts";
+import { currentSteps, translatedValue } from "../migrations/replacements.ts";
 import { allHandovers, type SavedNode, saveNode } from "./handovers.ts";
 import type { ReplacementComponents } from "./ports.ts";
 import { type FormerNode, isDone, type Progress } from "./records.ts";

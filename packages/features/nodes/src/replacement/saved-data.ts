@@ -27,7 +27,7 @@ const successorsCollection = defineCollection({
   schema: z.object({ oldNode: nodeIdSchema, newNode: nodeIdSchema }),
 });
 
-/** Stands in for a value. Release 0.3.0 cannot read it, and so asks for an upgrade instead of skipping the data. */
+/** Stands in for a value that does not fit in the record. */
 const referenceSchema = z.strictObject({ pieces: z.array(sha256Schema) });
 
 /** Texts by their SHA-256. */

@@ -45,7 +45,7 @@ const dismissalPath = "/api/v2/problems/{id}/dismissal";
 const changeOfDismissal = {
   input: z.strictObject({ id: z.string().trim().min(1).max(500).describe("The problem's id or key") }),
   output: z.null(),
-  // Operators have this right already, so the released roles stay as they are.
+  // Operators have this right.
   right: { verb: "update", resource: "alert-messages" },
   changes: "state",
   isUntimed: true,

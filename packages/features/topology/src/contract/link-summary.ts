@@ -13,7 +13,6 @@ export const linkLabels: Readonly<Record<Link["state"], string>> = {
 export const reportTexts: Readonly<Record<SurveyedNode["report"], string>> = {
   answered: "answered",
   "no-answer": "did not respond",
-  unsupported: "older version",
   "not-asked": "not reached",
 };
 

@@ -31,8 +31,8 @@ const surveyedNodeSchema = z.object({
   id: nodeIdSchema,
   name: z.string(),
   state: membershipStateSchema,
-  /** `unsupported`: it runs an older version. `not-asked`: no node that answered had a connection to it, or time ran out. */
-  report: z.enum(["answered", "no-answer", "unsupported", "not-asked"]),
+  /** `not-asked`: no node that answered had a connection to it, or time ran out. */
+  report: z.enum(["answered", "no-answer", "not-asked"]),
 });
 export type SurveyedNode = z.infer<typeof surveyedNodeSchema>;
 

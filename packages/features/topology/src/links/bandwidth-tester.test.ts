@@ -113,10 +113,10 @@ describe("a bandwidth test", () => {
   });
 
   it("does not count bytes that the other node never sent", async () => {
-    const mesh = await startMesh(2, { link, older: [1] });
+    const mesh = await startMesh(2, { link, withoutFeature: [1] });
     const { dispatcher, network } = mesh.peer(id(1));
     dispatcher.add([{ definition: acceptTest, run: async () => null }]);
-    network.handle(TRANSFER_METHOD, async () => new Uint8Array());
+    for (const method of [PING_METHOD, TRANSFER_METHOD]) network.handle(method, async () => new Uint8Array());
     await expect(mesh.call(testBandwidth, short(0, 1))).rejects.toThrow("it sent 0 bytes instead of 1024");
   });
 });

@@ -10,7 +10,7 @@ const RELEASE_TIMEOUT_MS = 1_000;
  * Has two nodes run a bandwidth test. It runs on the node that the user is connected to, because only that node can vouch for
  * the user to both.
  *
- * @throws MeshError RESOURCE_EXHAUSTED if either node is busy; UNAVAILABLE; UNIMPLEMENTED if either needs an upgrade; as `checkPair`
+ * @throws MeshError RESOURCE_EXHAUSTED if either node is busy; UNAVAILABLE; as `checkPair`
  */
 export async function coordinateTest(
   { calls, logger, membership, newId }: Pick<Components, "calls" | "logger" | "membership" | "newId">,

@@ -94,11 +94,11 @@ describe("the link map", () => {
     expect(map.links.map(({ state }) => state)).toEqual(["up", "offline", "offline"]);
   });
 
-  it("shows an older peer and a hanging one, with their links as the others see them", async () => {
-    const mesh = await startMesh(4, { older: [2, 3] });
+  it("shows a refusing peer and a hanging one, with their links as the others see them", async () => {
+    const mesh = await startMesh(4, { withoutFeature: [2, 3] });
     mesh.peer(id(3)).network.handle(REPORT_METHOD, () => new Promise(() => {}));
     const map = await mesh.call(getLinks, {});
-    expect(reportsOf(map)).toEqual(["answered", "answered", "unsupported", "no-answer"]);
+    expect(reportsOf(map)).toEqual(["answered", "answered", "no-answer", "no-answer"]);
     expect(map.links).toHaveLength(5);
     expect(notUp(map)).toEqual([]);
   });
@@ -132,7 +132,7 @@ describe("the link map", () => {
 
 describe("a lying peer", () => {
   it("cannot invent links or nodes", async () => {
-    const mesh = await startMesh(3, { older: [2] });
+    const mesh = await startMesh(3, { withoutFeature: [2] });
     mesh.network.cut(id(1), id(2));
     const claims = [id(0), id(1), id(1), id(2), "node-made-up"].map(connectedTo);
     lie(mesh, 2, (survey) => signReport(simulatedSigner(id(2)), survey, claims));
@@ -143,7 +143,7 @@ describe("a lying peer", () => {
   });
 
   it("cannot forge a report that it relays, and is bypassed", async () => {
-    const mesh = await startMesh(4, { older: [1] });
+    const mesh = await startMesh(4, { withoutFeature: [1] });
     mesh.network.cut(id(0), id(3));
     // The honest relay is slower, so the route through the liar is tried first.
     mesh.network.links.except({ from: id(2), to: id(0) }, { latencyMs: 50 });
@@ -160,7 +160,7 @@ describe("a lying peer", () => {
     ["too many links", (survey) => signReport(signer, survey, Array(129).fill(connectedTo(id(0))))],
     ["a negative time", (survey) => signReport(signer, survey, [{ ...connectedTo(id(0)), roundTripMs: -1 }])],
   ])("counts as not responding if it sends %s", async (_what, answer) => {
-    const mesh = await startMesh(2, { older: [1] });
+    const mesh = await startMesh(2, { withoutFeature: [1] });
     lie(mesh, 1, answer);
     expect(reportsOf(await mesh.call(getLinks, {}))).toEqual(["answered", "no-answer"]);
   });
@@ -194,11 +194,10 @@ describe("a probe", () => {
     });
   });
 
-  it("distinguishes an older peer, a one-way link and a cut link", async () => {
-    const mesh = await startMesh(4, { older: [3], blocked: [[1, 2]] });
+  it("distinguishes a one-way link from a cut link", async () => {
+    const mesh = await startMesh(3, { blocked: [[1, 2]] });
     const stateOf = async (from: number, to: number) =>
       (await mesh.call(probeLink, { from: id(from), to: id(to) })).state;
-    expect(await stateOf(1, 3)).toBe("connected");
     expect([await stateOf(1, 2), await stateOf(2, 1)]).toEqual(["inbound-only", "connected"]);
     mesh.network.cut(id(1), id(2));
     expect(await stateOf(2, 1)).toBe("unreachable");

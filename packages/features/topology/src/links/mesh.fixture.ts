@@ -10,8 +10,8 @@ import "./diagnostics.ts";
 
 interface Options {
   readonly link?: Partial<LinkConditions>;
-  /** Indexes of the peers that lack this feature. */
-  readonly older?: readonly number[];
+  /** Indexes of the peers whose answers the test supplies itself. */
+  readonly withoutFeature?: readonly number[];
   /** Pairs in which a firewall blocks the first peer from dialling the second. */
   readonly blocked?: readonly (readonly [number, number])[];
   /** Also runs a real failure detector on each node. */
@@ -41,7 +41,7 @@ export async function startMesh(size: number, options: Options = {}): Promise<Li
 function createFeatures(
   context: FeatureContext<typeof manifest>,
   { addressBook, network }: PeerParts,
-  { hasMembership = false, older = [] }: Options,
+  { hasMembership = false, withoutFeature = [] }: Options,
 ) {
   const components = { ...context, addressBook, gater: openGater, network };
   const members = () => context.nodes.all();
@@ -50,6 +50,6 @@ function createFeatures(
   const membership = hasMembership ? new Membership(components, { bootEpoch: 1 }) : undefined;
   return {
     core: { membership, services: membership === undefined ? [connector] : [connector, membership] },
-    links: older.map(id).includes(network.self) ? {} : linksFeature(context, { connector, network }),
+    links: withoutFeature.map(id).includes(network.self) ? {} : linksFeature(context, { connector, network }),
   };
 }

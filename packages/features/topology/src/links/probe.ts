@@ -56,12 +56,7 @@ export async function measureRoundTrip(
   const samples: number[] = [];
   do {
     const sentMs = clock.monotonic();
-    await network
-      .request(peer, PING_METHOD, new Uint8Array(), { timeoutMs: PING_TIMEOUT_MS })
-      .catch((error: unknown) => {
-        // The first builds of 0.1.0 lack this method, but their refusal makes the same round trip.
-        if (!(error instanceof MeshError && error.code === "UNIMPLEMENTED")) throw error;
-      });
+    await network.request(peer, PING_METHOD, new Uint8Array(), { timeoutMs: PING_TIMEOUT_MS });
     samples.push(Math.round((clock.monotonic() - sentMs) * 100) / 100);
   } while (samples.length < PINGS && clock.monotonic() < endMs);
   return { minMs: Math.min(...samples), medianMs: median(samples), maxMs: Math.max(...samples) };

@@ -1,11 +1,11 @@
 import { askPeer } from "@pi-controller/mesh";
 import { isGone } from "@pi-controller/procedures";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { type NodeId } from "@pi-controller/schema";
 import type { Components } from "./components.ts";
 import { MAX_HOPS, REPORT_TIMEOUT_MS, type Report, reportMethod, verifyReport } from "./report.ts";
 
 /** A node's report, or why there is none. */
-export type Outcome = Report | "no-answer" | "unsupported";
+export type Outcome = Report | "no-answer";
 
 /** The hops from this node to the one that reports. */
 type Route = readonly NodeId[];
@@ -67,17 +67,14 @@ export class LinkSurvey {
     try {
       const answer = await askPeer(network, first, reportMethod, { survey, route }, { timeoutMs });
       return verifyReport(signer, { author: node, survey }, answer) ?? "no-answer";
-    } catch (error) {
-      return error instanceof MeshError && error.code === "UNIMPLEMENTED" ? "unsupported" : "no-answer";
+    } catch {
+      return "no-answer";
     }
   }
 
   #record(node: NodeId, route: Route, outcome: Outcome): void {
-    if (typeof outcome === "string") {
-      if (this.#outcomes.get(node) !== "unsupported") this.#outcomes.set(node, outcome);
-      return;
-    }
     this.#outcomes.set(node, outcome);
+    if (outcome === "no-answer") return;
     this.#untried.delete(node);
     if (route.length >= MAX_HOPS) return;
     const reached = outcome.filter(({ state }) => state === "connected" || state === "inbound-only");

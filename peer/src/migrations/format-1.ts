@@ -2,6 +2,7 @@
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { migrate as migrateAlerts } from "@pi-controller/alerts/migrations";
+import { migrate as migrateBackups } from "@pi-controller/backups/migrations";
 import { manifests } from "@pi-controller/catalog/manifests";
 import { migrate as migrateDevices } from "@pi-controller/devices/migrations";
 import type { MigrationContext } from "@pi-controller/feature/migration";
@@ -33,6 +34,7 @@ export async function migrateToFormat1(directory: string, keys: KeyCipher, logge
   await migrateDevices(contextOf(manifests.devices));
   await migrateRules(contextOf(manifests.rules));
   await migrateAlerts(contextOf(manifests.alerts));
+  await migrateBackups(contextOf(manifests.backups));
   await mergeDigestFiles(directory);
   for (const name of FORMER_FILES) await rm(join(directory, name), { force: true });
 }

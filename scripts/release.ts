@@ -35,14 +35,14 @@ async function main(scratchDirectory: string): Promise<void> {
   await writeRelease(folder, { ...keys, address, packageFiles, previous, image, addMore: addDownloads });
   const built = `Built release ${version} (${secondsSince(startedMs)})`;
   console.log(
-    keys.signers === undefined
+    keys.signer === undefined
       ? `${built}.\nSign ${folder} with scripts/sign-release.ts, and then publish it at ${address}`
-      : `${built}, signed with the key ${keys.signers[0].fingerprint}.\nPublish ${folder} at ${address}`,
+      : `${built}, signed with the key ${keys.signer.fingerprint}.\nPublish ${folder} at ${address}`,
   );
 }
 
-function warnAbout({ keyWithoutRoot, signers }: BuildKeys): void {
-  if (signers === undefined) return;
+function warnAbout({ keyWithoutRoot, signer }: BuildKeys): void {
+  if (signer === undefined) return;
   const noRoot = keyWithoutRoot === undefined ? "" : ", and you have no root key that could replace it";
   process.stderr.write(`Warning: the build's dependencies could read your key${noRoot}.
 It is safer to sign in a separate step: see docs/reference/release-keys.md\n`);

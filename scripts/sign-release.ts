@@ -2,7 +2,7 @@
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { DEFAULT_KEY_FILE, readKeyFile } from "./release/key-file.ts";
-import { KEY_VARIABLE, openKeyring, PASSPHRASE_VARIABLE, releaseSigners } from "./release/release-key.ts";
+import { KEY_VARIABLE, openKeyring, PASSPHRASE_VARIABLE, releaseSigner } from "./release/release-key.ts";
 import { runCommand } from "./release/run-command.ts";
 import { signFolder } from "./release/sign-folder.ts";
 
@@ -32,11 +32,8 @@ await runCommand(async (scratchDirectory) => {
   const [from] = positionals;
   if (from === undefined || positionals.length > 1) throw new Error(`Expected one folder\n\n${USAGE}`);
   const chain = readKeyFile(values.keys);
-  const signers = await releaseSigners(chain, await openKeyring(process.env, join(scratchDirectory, "key")));
+  const signer = await releaseSigner(chain, await openKeyring(process.env, join(scratchDirectory, "key")));
   const to = resolve(values.to ?? from);
-  await signFolder(from, { to, chain, signers });
-  const [current, ...former] = signers;
-  console.log(`Signed ${to} with the key ${current.fingerprint}.`);
-  for (const { fingerprint } of former)
-    console.log(`Also signed it with ${fingerprint}, for nodes of 0.2.0.`);
+  await signFolder(from, { to, chain, signer });
+  console.log(`Signed ${to} with the key ${signer.fingerprint}.`);
 });

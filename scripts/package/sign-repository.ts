@@ -5,15 +5,8 @@ import type { SigningKey } from "./signing-key.ts";
 
 export const SUITE = "stable";
 
-/** Writes an apt repository's `InRelease`. @param others more keys from the same keyring; apt needs to know only one signer */
-export async function signRepository(
-  directory: string,
-  key: SigningKey,
-  ...others: readonly SigningKey[]
-): Promise<void> {
+/** Writes an apt repository's `InRelease`. */
+export async function signRepository(directory: string, key: SigningKey): Promise<void> {
   const suite = join(directory, "dists", SUITE);
-  writeFileSync(
-    join(suite, "InRelease"),
-    await key.sign(readFileSync(join(suite, "Release"), "utf8"), others),
-  );
+  writeFileSync(join(suite, "InRelease"), await key.sign(readFileSync(join(suite, "Release"), "utf8")));
 }

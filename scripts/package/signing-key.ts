@@ -11,8 +11,8 @@ export interface SigningKey {
   readonly publicKey: string;
   /** Whether the primary key is an Ed25519 key that can sign here, and that does not expire. */
   readonly isPermanentEd25519: boolean;
-  /** @param others more signers from the same keyring @returns the text with the signatures around it, as in `InRelease` */
-  readonly sign: (text: string, others?: readonly SigningKey[]) => Promise<string>;
+  /** @returns the text with the signatures around it, as in `InRelease` */
+  readonly sign: (text: string) => Promise<string>;
   /** @returns an armoured signature of the text's exact bytes */
   readonly signDetached: (text: string) => Promise<string>;
 }
@@ -112,8 +112,7 @@ async function keyOf(run: Gpg, name?: string): Promise<SigningKey> {
     fingerprint,
     publicKey: await run(["--armor", "--export-options", "export-minimal", "--export", fingerprint]),
     isPermanentEd25519: primarySigns && curve === "ed25519" && expiry === "",
-    sign: (text, others = []) =>
-      run([...signer, ...others.map((key) => `--local-user=${key.fingerprint}!`), "--clearsign"], text),
+    sign: (text) => run([...signer, "--clearsign"], text),
     signDetached: (text) => run([...signer, "--armor", "--no-textmode", "--detach-sign"], text),
   };
 }

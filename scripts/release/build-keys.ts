@@ -1,15 +1,9 @@
 import { existsSync } from "node:fs";
 import { type KeyChain, namesKey } from "../../packages/features/upgrades/src/updates/key-chain.ts";
 import type { ReleaseKey } from "../../packages/features/upgrades/src/updates/openpgp.ts";
-import { type Keyring, userKeyring } from "../package/signing-key.ts";
+import { type Keyring, type SigningKey, userKeyring } from "../package/signing-key.ts";
 import { DEFAULT_KEY_FILE, listForRelease, publicKeyOf, readKeyFile } from "./key-file.ts";
-import {
-  KEY_VARIABLE,
-  openKeyring,
-  PASSPHRASE_VARIABLE,
-  releaseSigners,
-  type Signers,
-} from "./release-key.ts";
+import { KEY_VARIABLE, openKeyring, PASSPHRASE_VARIABLE, releaseSigner } from "./release-key.ts";
 
 export interface BuildKeys {
   /** Empty for a publisher without a root. */
@@ -17,7 +11,7 @@ export interface BuildKeys {
   /** The only key of such a publisher. */
   readonly keyWithoutRoot?: ReleaseKey;
   /** Left out if the release is signed later. */
-  readonly signers?: Signers;
+  readonly signer?: SigningKey;
 }
 
 export interface KeyChoice {
@@ -44,10 +38,10 @@ export async function openBuildKeys(choice: KeyChoice, defaultFile = DEFAULT_KEY
   const publicKey = publicKeyOf(keyName === undefined ? KEY_VARIABLE : "--sign-with", key);
   // Reveals a wrong passphrase before the slow steps.
   await key.signDetached("");
-  if (namesKey(chain, publicKey)) return { chain, signers: await releaseSigners(chain, keyring) };
+  if (namesKey(chain, publicKey)) return { chain, signer: await releaseSigner(chain, keyring) };
   if (keyFile !== undefined) throw new Error(`--keys: ${keyFile} does not list the key ${key.fingerprint}`);
   // Any lists in the checkout are another publisher's.
-  return { chain: [], keyWithoutRoot: publicKey, signers: [key] };
+  return { chain: [], keyWithoutRoot: publicKey, signer: key };
 }
 
 async function takeKeyring({ directory, env, keyName }: KeyChoice): Promise<Keyring | undefined> {

@@ -1,12 +1,9 @@
-import { type KeyChain, MAX_SIGNATURES } from "../../packages/features/upgrades/src/updates/key-chain.ts";
+import type { KeyChain } from "../../packages/features/upgrades/src/updates/key-chain.ts";
 import { importedKeyring, type Keyring, type SigningKey, userKeyring } from "../package/signing-key.ts";
 import { listForRelease } from "./key-file.ts";
 
 export const KEY_VARIABLE = "PI_CONTROLLER_SIGNING_KEY";
 export const PASSPHRASE_VARIABLE = "PI_CONTROLLER_SIGNING_PASSPHRASE";
-
-/** The current release key, and then former ones from the same keyring. */
-export type Signers = readonly [SigningKey, ...SigningKey[]];
 
 /**
  * Opens the keys in the environment's variables, or else the user's keyring.
@@ -24,20 +21,11 @@ export async function openKeyring(env: NodeJS.ProcessEnv, directory: string): Pr
   });
 }
 
-/**
- * Former release keys sign too while the keyring has them, because nodes of 0.2.0 know only the key that they came with.
- *
- * @throws Error if the keyring lacks the current release key, or the root was exported along with it
- */
-export async function releaseSigners(chain: KeyChain, keyring: Keyring): Promise<Signers> {
+/** @throws Error if the keyring lacks the current release key, or the root was exported along with it */
+export async function releaseSigner(chain: KeyChain, keyring: Keyring): Promise<SigningKey> {
   const { releaseKey, rootKey } = listForRelease(chain);
   const available = await keyring.fingerprints();
   if (keyring !== userKeyring && available.includes(rootKey.fingerprint))
     throw new Error(`${KEY_VARIABLE} contains the root key, which must stay offline. Replace the root`);
-  const signers: [SigningKey, ...SigningKey[]] = [await keyring.key(releaseKey.fingerprint)];
-  const former = [...new Set(chain.map((list) => list.releaseKey.fingerprint))].filter(
-    (fingerprint) => fingerprint !== releaseKey.fingerprint && available.includes(fingerprint),
-  );
-  for (const fingerprint of former.slice(0, MAX_SIGNATURES - 1)) signers.push(await keyring.key(fingerprint));
-  return signers;
+  return keyring.key(releaseKey.fingerprint);
 }

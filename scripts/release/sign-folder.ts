@@ -9,8 +9,8 @@ import {
 } from "../../packages/features/upgrades/src/updates/key-chain.ts";
 import { filesIn } from "../files.ts";
 import { signRepository } from "../package/sign-repository.ts";
+import type { SigningKey } from "../package/signing-key.ts";
 import { CHECKSUMS, CHECKSUMS_SIGNATURE, checksumsOf, writeChecksums } from "./checksums.ts";
-import type { Signers } from "./release-key.ts";
 import { replaceFolder } from "./replace-folder.ts";
 
 export interface SigningOptions {
@@ -18,11 +18,11 @@ export interface SigningOptions {
   readonly to: string;
   /** From the checkout, not from the build. */
   readonly chain: KeyChain;
-  readonly signers: Signers;
+  readonly signer: SigningKey;
 }
 
 /** @throws Error if the folder is not a complete release with these keys, leaving both folders as they were */
-export async function signFolder(from: string, { chain, signers, to }: SigningOptions): Promise<void> {
+export async function signFolder(from: string, { chain, signer, to }: SigningOptions): Promise<void> {
   if (![CHECKSUMS, KEYS_FILE].every((name) => existsSync(join(from, name))))
     throw new Error(`${from} is not a release. Build one with npm run release`);
   // A link could get a secret published, or another file overwritten.
@@ -35,28 +35,26 @@ export async function signFolder(from: string, { chain, signers, to }: SigningOp
       throw new Error(`${from} was built with other key lists. Build it again`);
     if (read(CHECKSUMS) !== (await checksumsOf(directory)))
       throw new Error(`${from} has changed since it was built`);
-    await addSignatures(directory, signers);
+    await addSignatures(directory, signer);
   });
 }
 
 /** Signs a complete release that is not being served yet. */
-export async function addSignatures(directory: string, signers: Signers): Promise<void> {
-  await signDescription(directory, signers);
-  await signRepository(directory, ...signers);
+export async function addSignatures(directory: string, signer: SigningKey): Promise<void> {
+  await signDescription(directory, signer);
+  await signRepository(directory, signer);
   await writeChecksums(directory);
-  // gpg --verify fails unless it knows every signer, so former keys are left out.
-  const signature = await signers[0].signDetached(readFileSync(join(directory, CHECKSUMS), "utf8"));
+  const signature = await signer.signDetached(readFileSync(join(directory, CHECKSUMS), "utf8"));
   writeFileSync(join(directory, CHECKSUMS_SIGNATURE), signature);
 }
 
 /** Signs `update.json`. @throws Error if it holds another kind of text, such as a key list */
-export async function signDescription(directory: string, signers: Signers): Promise<void> {
+export async function signDescription(directory: string, signer: SigningKey): Promise<void> {
   const file = join(directory, "update.json");
   const fields = parseFields(readFileSync(file, "utf8"));
   const { description } = fields;
   if (typeof description !== "string" || parseFields(description).kind !== "pi-controller release")
     throw new Error("update.json does not describe a release");
-  const signatures: string[] = [];
-  for (const key of signers) signatures.push(await key.signDetached(description));
+  const signatures = [await signer.signDetached(description)];
   writeFileSync(file, `${JSON.stringify({ ...fields, signatures })}\n`);
 }

@@ -29,7 +29,7 @@ export interface ReleaseOptions extends BuildKeys {
 
 /** Writes a release to `target`, and replaces one that is there. @throws Error with the cause, leaving `target` as it was */
 export function writeRelease(target: string, options: ReleaseOptions): Promise<void> {
-  const { address, chain, keyWithoutRoot, signers, packageFiles, previous, image, addMore } = options;
+  const { address, chain, keyWithoutRoot, signer, packageFiles, previous, image, addMore } = options;
   return replaceFolder(target, async (directory) => {
     const releaseKey = keyWithoutRoot ?? listForRelease(chain).releaseKey;
     const rootKey = chain.at(-1)?.rootKey;
@@ -63,6 +63,6 @@ export function writeRelease(target: string, options: ReleaseOptions): Promise<v
       fingerprint: releaseKey.fingerprint,
       rootFingerprint: rootKey?.fingerprint,
     });
-    await (signers === undefined ? writeChecksums(directory) : addSignatures(directory, signers));
+    await (signer === undefined ? writeChecksums(directory) : addSignatures(directory, signer));
   });
 }

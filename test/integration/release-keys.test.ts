@@ -116,10 +116,10 @@ describe.skipIf(skipWithout(capabilities.repositories))("a publisher's keys", ()
       });
     });
 
-    it("looks for new keys although a node of 0.2.0 has just checked", async () => {
+    it("looks for new keys although a node that lacks them has just checked", async () => {
       const { mesh, status } = await start();
       const at = new Date(mesh.clock.now()).toISOString();
-      const check = { setting: 1, triedAt: at, succeededAt: at, failure: null };
+      const check = { setting: 1, keyListCount: 0, triedAt: at, succeededAt: at, failure: null };
       await mesh.node("c").documents.own.collection(checksCollection).put("own", check);
       await mesh.clock.advance(HOUR_MS);
       expect((await status()).keyFingerprint).toBe(third.fingerprint);

@@ -43,7 +43,7 @@ describe.skipIf(skipWithout(capabilities.repositories))("releases with changing 
   let home: GpgHome;
   let server: ReleaseServer;
   let bundle: string;
-  const folders = { first: "", second: "", third: "", withFirstKeyToo: "" };
+  const folders = { first: "", second: "", third: "" };
 
   function run(
     [program = "", ...args]: readonly string[],
@@ -98,13 +98,11 @@ describe.skipIf(skipWithout(capabilities.repositories))("releases with changing 
     folders.second = await release("2.0.0", "release 2");
     succeed(signKeys("--root", "root 2", "--release-key", "release 3"));
     folders.third = await release("3.0.0", "release 3");
-    folders.withFirstKeyToo = copyOf(folders.third);
-    succeed(sign(folders.withFirstKeyToo));
   }, 120_000);
 
   describe("apt", () => {
-    /** A root for apt with the first release's source. @param hasHook false for a machine with 0.2.0 */
-    function machine({ hasHook = true, source = folders.first } = {}) {
+    /** A root for apt with the first release's source. */
+    function machine({ source = folders.first } = {}) {
       const root = cleanup.temporaryDirectory();
       const [apt, program] = [join(root, "etc/apt"), copyOf(bundle)];
       for (const folder of ["etc/apt/apt.conf.d", "var/cache/apt"])
@@ -120,15 +118,14 @@ describe.skipIf(skipWithout(capabilities.repositories))("releases with changing 
       const env = { APT_CONFIG: join(root, "apt.conf") };
       writeFileSync(
         env.APT_CONFIG,
-        `Dir "${root}"; APT::Sandbox::User "root"; Acquire::http::Proxy "DIRECT";\n${hasHook ? hook : ""}`,
+        `Dir "${root}"; APT::Sandbox::User "root"; Acquire::http::Proxy "DIRECT";\n${hook}`,
       );
       /** As the first install script does, with the package of any release. */
       const install = (folder = folders.first) => {
         cpSync(join(source, "pi-controller.sources"), join(apt, "sources.list.d/pi-controller.sources"));
         execFileSync("sh", ["-c", 'dpkg-deb --extract "$0"/*.deb "$1"', folder, root]);
         cpSync(join(root, "usr/lib/pi-controller"), program, { recursive: true });
-        if (hasHook)
-          succeed(run(["node", join(program, "apt-keys.mjs"), "--offline", "--apt-directory", apt]));
+        succeed(run(["node", join(program, "apt-keys.mjs"), "--offline", "--apt-directory", apt]));
       };
       /** @returns the version that apt offers from the folder, or its error */
       const update = (folder: string): string => {
@@ -201,10 +198,6 @@ describe.skipIf(skipWithout(capabilities.repositories))("releases with changing 
       }
       expect(machine({ source }).update(source)).toMatch(/2\.0\.0 \|.*1\.0\.0 \|/s);
     });
-
-    it("upgrades a machine of 0.2.0 while the first key still signs too", () => {
-      expect(machine({ hasHook: false }).update(folders.withFirstKeyToo)).toContain("3.0.0 |");
-    });
   });
 
   describe("release-keys.ts", () => {
@@ -272,7 +265,7 @@ describe.skipIf(skipWithout(capabilities.repositories))("releases with changing 
     it("takes a key from the user's keyring without any key lists", async () => {
       vi.stubEnv("GNUPGHOME", home.directory);
       onTestFinished(() => void vi.unstubAllEnvs());
-      expect((await buildKeys({ keyName: "own" }, "missing.json")).signers).toHaveLength(1);
+      expect((await buildKeys({ keyName: "own" }, "missing.json")).signer).toBeDefined();
     });
 
     it("uses the key lists that name its key", async () => {

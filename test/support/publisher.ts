@@ -50,17 +50,16 @@ export function originOf(address: string, { chain, publicKey }: CertifiedKey): R
 export interface SignedDescriptionOptions extends Omit<DescriptionOptions, "keyListCount"> {
   /** Without a chain, the publisher has no root. */
   readonly key: SigningKey & { readonly chain?: KeyChain };
-  readonly formerKeys?: readonly SigningKey[];
 }
 
 /** Writes only the files that a node reads when it checks for a release. */
 export async function writeSignedDescription(
   directory: string,
-  { formerKeys = [], key, ...options }: SignedDescriptionOptions,
+  { key, ...options }: SignedDescriptionOptions,
 ): Promise<void> {
   if (key.chain !== undefined) writeFileSync(join(directory, KEYS_FILE), keysFileText(key.chain));
   await writeReleaseDescription(directory, { ...options, keyListCount: key.chain?.length ?? 0 });
-  await signDescription(directory, [key, ...formerKeys]);
+  await signDescription(directory, key);
 }
 
 export interface GpgHome {

@@ -31,7 +31,7 @@ export async function buildReleaseFolder(
 ): Promise<void> {
   const { chain } = key;
   await writeRelease(directory, { ...options, chain, packageFiles: [packageFile] });
-  await signFolder(directory, { to: directory, chain, signers: [key] });
+  await signFolder(directory, { to: directory, chain, signer: key });
 }
 
 /** Starts an ordinary static web server in the host's network namespace, or on loopback. The release is below a path, as on most hosts. */

@@ -538,6 +538,9 @@ importers:
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../schema
+      modern-tar:
+        specifier: 0.8.7
+        version: 0.8.7
       ssh2:
         specifier: 1.17.0
         version: 1.17.0
@@ -1947,6 +1950,9 @@ importers:
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../../core/procedures
+      '@pi-controller/roster':
+        specifier: workspace:*
+        version: link:../../core/roster
       '@pi-controller/runtime':
         specifier: workspace:*
         version: link:../../core/runtime

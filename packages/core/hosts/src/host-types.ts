@@ -20,10 +20,9 @@ export const hostFactsSchema = z.object({
     z.object({
       interface: z.string(),
       address: z.string(),
-      /** Length of the subnet's prefix in bits. Absent before ca314f6b. */
-      prefixLength: z.int().optional(),
-      /** Absent before 0.3.0. */
-      isWireless: z.boolean().optional(),
+      /** Length of the subnet's prefix in bits. */
+      prefixLength: z.int(),
+      isWireless: z.boolean(),
     }),
   ),
   /** Interface of the default route. K3s does not start without one. */
@@ -36,12 +35,12 @@ export const hostFactsSchema = z.object({
     freeBytes: z.int(),
     /** How long a small synced write takes; etcd wants less than 10 ms. Null when it was not measured. */
     syncMs: z.number().nullable(),
-    /** Such as `ext4`. Absent before 0.3.0. */
-    fileSystem: z.string().optional(),
+    /** Such as `ext4`. */
+    fileSystem: z.string(),
     /** Its mount point, if nothing will mount it there at the next boot. Checked only along with the speed. */
     temporaryMount: z.string().optional(),
   }),
-  /** The firewalls that are on: `ufw`, `firewalld` or `pi-controller`. Checked only along with ports, and absent up to 0.3.0. */
+  /** The firewalls that are on: `ufw`, `firewalld` or `pi-controller`. Checked only along with ports. */
   firewalls: z.array(z.string().max(32)).max(8).optional(),
   /** The requested ports that are in use. */
   busyPorts: z.array(z.object({ port: z.int(), program: z.string().nullable() })),

@@ -19,8 +19,7 @@ const NO_PACKAGE =
   "Pi-Controller was not installed from its Debian package: upgrade it the way it was installed";
 const NO_HELPER =
   "Its root helper is turned off: upgrade it with apt on the node, or start pi-controller-helper.socket";
-const UNKNOWN =
-  "Its version does not support remote upgrades: install the newer package on the node manually, once";
+const UNKNOWN = "It has not reported its version yet";
 
 export interface NodeVersionsComponents extends Pick<FeatureContext, "boardOf" | "isSimulated" | "roster"> {
   readonly documents: Pick<Documents, "own" | "node">;

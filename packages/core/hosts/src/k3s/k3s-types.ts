@@ -17,10 +17,9 @@ export const k3sStateSchema = z.object({
   sha256: sha256Schema.nullable(),
   /** The last lines of its log while it is `starting` or `failed`, without secrets. systemd keeps restarting it. */
   reason: z.string().nullable(),
-  /** How often systemd has restarted it since `startK3s` or the last boot. Absent until it is configured, and before ca314f6b. */
+  /** How often systemd has restarted it since `startK3s` or the last boot. Absent until it is configured. */
   restarts: z.int().optional(),
-  // Never set in `facts`: release 0.3.0 would take any state but `foreign` for a leftover of its own.
-  /** Set if this is the state of a K3s that somebody else installed, and that the mesh has adopted. */
+  /** Set if this is the state of a K3s that somebody else installed, and that the mesh has adopted. `facts` calls it `foreign`. */
   isAdopted: z.literal(true).optional(),
 });
 export type K3sState = z.infer<typeof k3sStateSchema>;

@@ -14,7 +14,6 @@ export type PackageFacts = Omit<z.infer<typeof factsSchema>, "package">;
 
 const MAGIC = "!<arch>\n";
 const HEADER_BYTES = 60;
-const BLOCK_BYTES = 512;
 /** The control archive holds only maintainer scripts and a list of files. */
 const MAX_CONTROL_BYTES = 1_048_576;
 const unpackers: Readonly<Record<string, (packed: Buffer) => Promise<Buffer>>> = {
@@ -66,15 +65,12 @@ async function controlText(file: FileHandle): Promise<string> {
 }
 
 /** The file `control` of a tar archive. */
-function controlIn(archive: Buffer): string {
-  for (let at = 0; at + BLOCK_BYTES <= archive.length; ) {
-    const name = archive.toString("latin1", at, at + 100).replace(/\0.*$/s, "");
-    const bytes = Number.parseInt(archive.toString("latin1", at + 124, at + 136), 8) || 0;
-    const start = at + BLOCK_BYTES;
-    if (name === "control" || name === "./control") return archive.toString("utf8", start, start + bytes);
-    at = start + Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES;
-  }
-  throw damaged("This Debian package has no control file");
+async function controlIn(archive: Buffer): Promise<string> {
+  const { unpackTar } = await import("modern-tar");
+  const entries = await unpackTar(archive).catch(() => []);
+  const control = entries.find(({ header }) => ["control", "./control"].includes(header.name));
+  if (control === undefined) throw damaged("This Debian package has no control file");
+  return new TextDecoder().decode(control.data);
 }
 
 function fieldsOf(control: string): ReadonlyMap<string, string> {

@@ -11,7 +11,6 @@ it("starts only the enabled units at boot", async () => {
   onTestFinished(() => rmSync(root, { recursive: true }));
   const units = join(root, "etc/systemd/system");
   mkdirSync(join(units, "multi-user.target.wants"), { recursive: true });
-  writeFileSync(join(units, "multi-user.target.wants/.keep"), "");
   writeFileSync(join(units, "one.service"), "ExecStart=/usr/bin/one\n");
   const started: (readonly string[])[] = [];
   const systemd = () =>

@@ -36,7 +36,6 @@ export class SimulatedSystemd {
     const names = await readdir(join(this.#components.root, WANTED)).catch(() => []);
     for (const name of names) {
       if (name.endsWith(".socket")) await this.#openSocket(name);
-      // Builds before e8588053 also left a file ".keep" here.
       else if (name.endsWith(".service")) this.#unit(name).start();
     }
   }

@@ -36,7 +36,7 @@ const board: Board = {
 export type TestMachine = Awaited<ReturnType<typeof startSimulatedMachine>>;
 
 /**
- * Starts a simulated machine that has Pi-Controller 0.1.0 installed.
+ * Starts a simulated machine that has Pi-Controller installed.
  *
  * @param sets the actions that it runs, besides the general ones
  * @param directory that of a machine which was switched off, to start the same one again

@@ -13,7 +13,7 @@ const MAX_NAMED_NODES = 3;
  * Messages for the list of problems and `pictl status` about failed updates, required restarts and pending security updates.
  * Skips nodes that are down, because their data may be stale, and those that are still running apt.
  */
-export function updateReminders({ items, window }: DebianUpdateList): readonly UpdateReminder[] {
+export function updateReminders({ items }: DebianUpdateList): readonly UpdateReminder[] {
   const idle = items.filter(({ activity, isAlive }) => isAlive && activity === null);
   const reminder = (
     kind: UpdateReminder["kind"],
@@ -26,19 +26,18 @@ export function updateReminders({ items, window }: DebianUpdateList): readonly U
     const severity = kind === "failed" ? "warning" : "info";
     return [{ kind, severity, text: `${what} on ${names.slice(0, MAX_NAMED_NODES).join(", ")}${more}` }];
   };
-  // A node of 0.2.0 does not say which nodes its window covers.
-  const coversAll = window !== null && window.nextAt !== null && window.labels === undefined;
-  const isScheduled = (node: NodeUpdatesView) => node.isScheduled ?? coversAll;
   // A failed check counts only if it was unattended. After a manual one, an offline mesh would show a reminder for ever.
   const hasFailed = (node: NodeUpdatesView) =>
-    node.unfinished > 0 || node.updateFailure !== undefined || (node.problem !== null && isScheduled(node));
+    node.unfinished > 0 ||
+    node.updateFailure !== undefined ||
+    (node.problem !== null && node.isScheduled === true);
   return [
     ...reminder("failed", "Updates have failed", hasFailed),
     ...reminder("restart", "Updates need a restart", (node) => node.restartReason !== null),
     ...reminder(
       "security",
       "Security updates are pending",
-      (node) => node.security > 0 && !isScheduled(node),
+      (node) => node.security > 0 && node.isScheduled !== true,
     ),
   ];
 }

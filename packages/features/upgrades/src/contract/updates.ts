@@ -139,7 +139,7 @@ export const checkFromNode = procedure({
   name: "updates.check-from",
   summary: "Check for a new release from this node",
   input: z.strictObject({ node: nodeIdSchema, setting: z.int() }),
-  output: z.object({ version: packageVersionSchema, keyListCount: z.int().optional() }),
+  output: z.object({ version: packageVersionSchema, keyListCount: z.int() }),
   at: ({ node }) => node,
   right: mayUpgrade,
   effect: "write",

@@ -117,7 +117,7 @@ function backupPart(components: DebianComponents): BackupPart<SavedWindow> {
       const zones = new ZoneFollowers(components, "update-window");
       return zones.isInStep(WINDOW_KEY, window.timeZone) ? { ...window, followsZone: true } : window;
     },
-    // Without `followsZone`, which older backups lack.
+    // The same times in the same zone are the same window, whether or not it follows the mesh's zone.
     comparable: (window) => updateWindowSchema.parse(window),
     describe: describeWindow,
     apply({ followsZone, timeZone, ...window }, { calls, context }) {

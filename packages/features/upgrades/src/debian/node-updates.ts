@@ -4,7 +4,7 @@ import { labelledNodes } from "../node-versions.ts";
 import type { DebianComponents } from "./components.ts";
 import { NEVER_CHECKED, nodeUpdatesCollection } from "./records.ts";
 
-const TOO_OLD = "Its version of Pi-Controller cannot install Debian's updates: upgrade Pi-Controller first";
+const UNKNOWN = "It has not reported its updates yet";
 const NO_HELPER =
   "It has no root helper: update it with apt on the node, or start pi-controller-helper.socket";
 
@@ -47,7 +47,7 @@ function viewOf({ boardOf, documents, nodes }: Components, id: NodeId): NodeUpda
     isAlive,
     ...summary,
     activity: isAlive ? summary.activity : null,
-    obstacle: record === undefined ? TOO_OLD : record.hasRoot ? null : NO_HELPER,
+    obstacle: record === undefined ? UNKNOWN : record.hasRoot ? null : NO_HELPER,
     simulated: boardOf(id)?.simulated ?? false,
   };
 }

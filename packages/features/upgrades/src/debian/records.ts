@@ -51,7 +51,7 @@ export const NEVER_CHECKED: UpdateSummary = {
   problem: null,
 };
 
-/** Each node's updates, in its own document. Nodes of 0.1.0 have no record. */
+/** Each node's updates, in its own document. */
 export const nodeUpdatesCollection = defineCollection({
   name: "debian-updates",
   backup: { omitted: "derived" },

@@ -37,7 +37,7 @@ export class UpdateSteps {
     const { documents, events, nodes, now, power, root } = this.#components;
     const task = taskOf(step, "install");
     if (window !== null && (await root.updateTask())?.id !== task.id) {
-      // A node of 0.3.0 still plans this step. Failing it would stop the nodes after this one.
+      // The plan may be older than the report of the second system. Failing would stop the nodes after this one.
       if (hasSecondSystem(documents, nodes.self)) return step.report("Skipped: this card has two systems");
       if (now() >= Date.parse(window.closesAt)) {
         throw new StepFailure(`The window closed before it was ${this.#name}'s turn`, {

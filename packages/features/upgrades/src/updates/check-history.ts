@@ -10,8 +10,8 @@ const OLD_AFTER_DAYS = 180;
 export const checkSchema = z.object({
   /** The version of the setting. Checks under another one do not count. */
   setting: z.int(),
-  /** How many key lists the node knew. Nodes of 0.2.0 do not look for any, and leave this out. */
-  keyListCount: z.int().optional(),
+  /** How many key lists the node knew. */
+  keyListCount: z.int(),
   triedAt: timestampSchema,
   succeededAt: timestampSchema.nullable(),
   failure: z

@@ -51,11 +51,11 @@ export class CheckRecords {
     return historyOf(this.#checks(), this.#components.now());
   }
 
-  /** Checks by nodes that lack the newest keys do not count, or a node of 0.2.0 would keep the mesh from learning of any. */
+  /** Checks by nodes that lack the newest keys do not count. */
   isCheckDue(): boolean {
     const nowMs = this.#components.now();
     const { chain } = this.#keys.current();
-    const checks = this.#checks().filter(({ keyListCount = -1 }) => keyListCount >= chain.length);
+    const checks = this.#checks().filter(({ keyListCount }) => keyListCount >= chain.length);
     return isCheckDue(historyOf(checks, nowMs), nowMs);
   }
 

@@ -73,7 +73,7 @@ export class UpdateSetting {
           address: source?.address,
           releaseKey: source?.releaseKey && `key ${hash("sha256", source.releaseKey).slice(0, 16)}`,
         }),
-        pageOf: () => "upgrades",
+        pageOf: () => "updates",
         needsPassword: true,
         restorerOf: ({ source }) =>
           source === null

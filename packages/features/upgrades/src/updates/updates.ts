@@ -215,7 +215,7 @@ export class Updates implements Service {
     for (const node of [...new Set([nodes.self, ...checker.order()])].slice(0, MAX_TRIES)) {
       try {
         const checking = calls.call(checkFromNode, { node, setting: checker.setting.version }, call);
-        const { keyListCount = 0, version } = await unlessLate(clock, OTHER_NODE_WITHIN_MS, checking, late);
+        const { keyListCount, version } = await unlessLate(clock, OTHER_NODE_WITHIN_MS, checking, late);
         await this.#awaitRecords(checker, version, keyListCount);
         return { node, version };
       } catch (error) {

@@ -31,7 +31,7 @@ export const PACKAGE_SOURCES: readonly string[] = [
   ...PEER_SOURCES,
   ...MANUAL_SOURCES,
   "scripts/{files,package,processes,programs}.ts",
-  "scripts/{build-addons.mjs,install/build.ts}",
+  "scripts/{build-addons.mjs,install/*.ts}",
   "{scripts/package,packaging}/**/*",
 ];
 

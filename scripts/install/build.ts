@@ -10,7 +10,7 @@ import { PACKAGE_SOURCES } from "../package.ts";
 import { repositoryManifest } from "../processes.ts";
 
 /**
- * The release's version and the time of the build, such as `0.3.0+20300131180000`. Many commits share a release's
+ * The release's version and the time of the build, such as `0.5.0+20300131180000`. Many commits share a release's
  * version, but apt and the other nodes only upgrade to a higher one.
  */
 function buildVersion(): string {

@@ -1,4 +1,5 @@
 // A step of ./install, as root: `upgrade.ts PACKAGE` upgrades a running peer, and leaves any other machine to install.sh.
+// The package has it as upgrade.mjs, which the upgrade command of install.sh runs.
 // It uses the same systemd unit as an upgrade from the web UI, which resumes after a power cut, and rolls back by itself.
 import { randomUUID } from "node:crypto";
 import { dirname, join } from "node:path";
@@ -96,9 +97,6 @@ async function upgradeTo(file: string): Promise<void> {
       `The new version failed, so ${installed} is back. ${outcome?.reason}.\nSee: ${LOG_COMMAND}`,
     );
   }
-  console.log(
-    "To upgrade your other Pis, open Updates in the web UI.\nChoose Share in this node's row, and then Upgrade.",
-  );
 }
 
 await upgradeTo(process.argv[2] ?? "").catch((error: unknown) => {

@@ -15,10 +15,12 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { build } from "esbuild";
 import { missingPackages } from "../../test/support/find-program.ts";
 import { programParts } from "../build.ts";
 import { copyAddons } from "../bundle-addons.ts";
 import { setPublicModes } from "../files.ts";
+import { OPTIONS } from "../peer-bundle.ts";
 import { bundleDirectory, repositoryManifest, repositoryRoot, run } from "../processes.ts";
 import { runProgram } from "../programs.ts";
 import { type Architecture, architectures, elfMachines } from "./architecture.ts";
@@ -70,6 +72,11 @@ export async function packFor(
     cpSync(join(packaging, "files"), root, { recursive: true });
     const program = join(root, "usr/lib/pi-controller");
     copyProgram(program, architecture, dependencies);
+    await build({
+      ...OPTIONS,
+      entryPoints: ["scripts/install/upgrade.ts"],
+      outfile: join(program, "upgrade.mjs"),
+    });
     await stripNode(join(program, "node"), architecture);
     checkNativeParts(program, architecture);
     mkdirSync(join(root, "usr/bin"), { recursive: true });

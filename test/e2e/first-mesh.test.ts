@@ -1,10 +1,8 @@
 // Features: jobs, upgrades, devices
 // What every user does first, and what every user of the last release does next. Part of the CI gate.
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import type { Device } from "@pi-controller/devices/contract";
 import { hasJobEnded, type Job, type OutputPage } from "@pi-controller/jobs/contract";
-import type { OperationView } from "@pi-controller/operations";
 import type { NodePage } from "@pi-controller/schema";
 import type { UpgradeList } from "@pi-controller/upgrades";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -24,14 +22,12 @@ import {
   PORT,
   shownCode,
   statusOf,
-  succeeds,
-  upload,
 } from "../support/machines/installed-peer.ts";
-import { packLater } from "../support/machines/later-package.ts";
 import type { Machine } from "../support/machines/machine.ts";
 import { MachineLan } from "../support/machines/machine-lan.ts";
 import { type MachineMesh, startMachineMesh } from "../support/machines/machine-mesh.ts";
 import { releasePackage } from "../support/machines/release-package.ts";
+import { upgradeFirst } from "../support/machines/upgrade-command.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
@@ -134,13 +130,6 @@ describe.skipIf([capabilities.machines, capabilities.history].some(skipWithout))
     let command: Command;
     let earlierJob: Job;
 
-    const waitUntilAllHave = (isWanted: (version: string) => boolean) =>
-      waitFor("all nodes are alive and report the expected version", async () => {
-        const { items } = await command<UpgradeList>("GET", "upgrades");
-        const ready = items.filter((node) => node.isAlive && node.version !== null && isWanted(node.version));
-        return ready.length === NAMES.length;
-      });
-
     beforeAll(async () => {
       const packageFile = await releasePackage(latestRelease);
       mesh = await startMachineMesh(cleanup, NAMES, { packageFile, kubernetes: false });
@@ -160,17 +149,16 @@ describe.skipIf([capabilities.machines, capabilities.history].some(skipWithout))
     });
     afterAll(() => cleanup.run());
 
-    it("is upgraded to this version through its own API", { timeout: UPGRADED_WITHIN_MS }, async () => {
+    it("is upgraded with the command that the first machine prints", {
+      timeout: UPGRADED_WITHIN_MS,
+    }, async () => {
       const [file = ""] = await makePackages([ownArchitecture()]);
-      // Between releases, both packages have the same version.
-      const later = join(cleanup.temporaryDirectory(), "later.deb");
-      packLater(file, later, { isPacked: true });
-      await upload(mesh.machine("pi-a"), mesh.access, later);
-      await waitUntilAllHave(() => true);
-
-      const operation = await command<OperationView>("POST", "upgrades", { password: mesh.access.password });
-      await succeeds(command, operation, UPGRADED_WITHIN_MS);
-      await waitUntilAllHave((installed) => installed === `${version}+later`);
+      const printed = await upgradeFirst(mesh.machine("pi-a"), file);
+      expect(printed.output).toContain("upgraded too: pi-b.");
+      await mesh.machine("pi-b").run(["sh", "-c", printed.command]);
+      await expect
+        .poll(async () => (await command<UpgradeList>("GET", "upgrades")).items)
+        .toMatchObject(NAMES.map(() => ({ isAlive: true, version })));
     });
 
     it("keeps each machine's settings", () => {

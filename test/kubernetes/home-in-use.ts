@@ -7,12 +7,17 @@ import { expect, it } from "vitest";
 import type { Daemon } from "../support/daemon.ts";
 import { DOCKER_PACKAGES, importBusybox } from "../support/machines/docker.ts";
 import { PORT } from "../support/machines/installed-peer.ts";
+import type { Machine } from "../support/machines/machine.ts";
 import { type MachineCluster, startMachineCluster } from "../support/machines/machine-cluster.ts";
+import { startMachinePigpiod, type WatchedPins } from "../support/machines/machine-pigpiod.ts";
 import { pinClaimTemplate, pod, podSpec } from "../support/machines/pod-manifests.ts";
 import { BROKER, Mosquitto } from "../support/mosquitto.ts";
 import type { Cleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
+export const NAMES = ["pi-a", "pi-b", "pi-c"];
+/** The heaters of pi-c. The boiler's block is on throughout, and the floor's is off. */
+export const GPIO = { boiler: 17, floor: 27 } as const;
 const SLOWLY = { interval: 1_000 };
 const HOME_FILE = `devices:
   - { name: pump, node: pi-a, kind: switch, class: pump, gpio: 20, maxOn: 2h }
@@ -23,9 +28,15 @@ const HOME_FILE = `devices:
   - { name: air, node: pi-b, kind: sensor, source: api, unit: °C }
   - { name: heating, node: pi-a, kind: thermostat, sensor: air, output: heater, target: 20, minOnSeconds: 1, minOffSeconds: 1 }
   - { name: drought, node: pi-b, kind: switch, virtual: true }
+  - { name: service, node: pi-b, kind: switch, virtual: true }
   - { name: valve, node: pi-a, kind: switch, class: valve, gpio: 24 }
   - { name: fridge, node: pi-a, kind: switch, unattended: forever, mqtt: { topic: fridge/state, commandTopic: fridge/set } }
+  - { name: boiler, node: pi-c, kind: switch, class: heater, gpio: ${GPIO.boiler} }
+  - { name: floor, node: pi-c, kind: switch, class: heater, gpio: ${GPIO.floor} }
+  - { name: window, node: pi-c, kind: switch, virtual: true }
 rules:
+  - { name: dry-boiler, while: { device: service, is: on }, block: [boiler] }
+  - { name: open-window, while: { device: window, is: on }, block: [floor] }
   - { name: save-water, while: { device: drought, is: on }, block: [valve] }
   - { name: show-pump, while: { device: pump, is: on }, keep: [{ device: lamp, value: on }] }
 jobs:
@@ -48,19 +59,41 @@ export interface Home extends MachineCluster {
   readonly onFirst: (script: string) => Promise<string>;
   /** The fridge's plug, on a broker that pi-a has on its loopback. */
   readonly plug: Daemon;
+  /** The pins of pi-c, seen from outside its peer. */
+  readonly pins: WatchedPins;
 }
 
-/** Needs `capabilities.kubernetesMachines` and `capabilities.mosquitto`. */
+/** Gives a machine pins that outlive its peer. pigpio needs a board with a header. */
+async function switchToPigpio(cleanup: Cleanup, machine: Machine): Promise<WatchedPins> {
+  const pins = await startMachinePigpiod(cleanup, machine);
+  const script = `printf 'Revision\\t: c03114\\nModel\\t\\t: Raspberry Pi 4 Model B Rev 1.4\\n' > /etc/cpuinfo
+    mkdir -p /etc/systemd/system/pi-controller.service.d
+    printf '[Service]\\nBindReadOnlyPaths=/etc/cpuinfo:/proc/cpuinfo\\n' > /etc/systemd/system/pi-controller.service.d/board.conf
+    echo 'gpio-driver: pigpio' > /etc/pi-controller/config.yaml
+    systemctl daemon-reload
+    systemctl restart pi-controller`;
+  await machine.run(["sh", "-ec", script]);
+  return pins;
+}
+
+/** Needs `capabilities.kubernetesMachines`, `capabilities.mosquitto` and `capabilities.pigpiod`. */
 export async function startHome(cleanup: Cleanup, packageFile: string): Promise<Home> {
   // An empty unit file masks the unit.
   const files = { "etc/systemd/system/caddy.service": "", "etc/systemd/system/docker-registry.service": "" };
-  const cluster = await startMachineCluster(cleanup, { packageFile, packages: DOCKER_PACKAGES, files });
+  const cluster = await startMachineCluster(cleanup, {
+    names: NAMES,
+    packageFile,
+    packages: DOCKER_PACKAGES,
+    files,
+  });
   const [first] = cluster.machines;
   const broker = new Mosquitto(cleanup, first.host);
   await broker.run();
   const plug = await broker.startPlug(cleanup, "fridge");
-  const home = { ...cluster, plug, onFirst: (script: string) => first.run(["sh", "-ec", script]) };
-  await home.apply([pinClaimTemplate, pod("blink", podSpec({ node: "pi-a", claimsPin: true }))]);
+  const pins = await switchToPigpio(cleanup, cluster.machine("pi-c"));
+  const home = { ...cluster, pins, plug, onFirst: (script: string) => first.run(["sh", "-ec", script]) };
+  const idlePods = ["pi-b", "pi-c"].map((node) => pod(`on-${node}`, podSpec({ node })));
+  await home.apply([pinClaimTemplate, pod("blink", podSpec({ node: "pi-a", claimsPin: true })), ...idlePods]);
 
   await home.command("PATCH", "mqtt", {
     url: `mqtt://127.0.0.1:${BROKER.plainPort}`,
@@ -73,6 +106,9 @@ export async function startHome(cleanup: Cleanup, packageFile: string): Promise<
   await set(home, "freezer", "on");
   await set(home, "fridge", "on");
   await set(home, "drought", "on");
+  await set(home, "service", "on");
+  await set(home, "window", "off");
+  await set(home, "floor", "on");
   await set(home, "heating", 22);
   await set(home, "pump", "on");
   await set(home, "pump", "off");
@@ -83,17 +119,17 @@ export async function startHome(cleanup: Cleanup, packageFile: string): Promise<
   await first.run(["tee", "/root/notes/compose.yaml"], COMPOSE_FILE);
   await home.pictl("apps", "images", "upload", "/root/box.tar", "--no-wait");
   await home.pictl("apps", "up", "/root/notes", "--node", "pi-a", "--yes");
-  await home.becomesReady("pod/blink");
+  for (const name of ["blink", "on-pi-b", "on-pi-c"]) await home.becomesReady(`pod/${name}`);
   return home;
 }
 
-function set(home: Home, device: string, value: string | number): Promise<unknown> {
+export function set(home: Home, device: string, value: string | number): Promise<unknown> {
   return waitFor(`${device} takes a command`, () =>
     home.command("POST", `devices/${device}/state`, { value }),
   );
 }
 
-async function valuesOf(home: Home, device: string): Promise<unknown> {
+export async function valuesOf(home: Home, device: string): Promise<unknown> {
   return (await home.command<Device>("GET", `devices/${device}`)).state.values;
 }
 
@@ -120,14 +156,14 @@ export interface Snapshot {
   readonly changes: readonly string[];
   /** The id of a backup of the app, whose note is "saved". The running app's note is "newer". */
   readonly backup: string;
-  /** The id of the pod's container. */
-  readonly container: string;
+  /** The ids of the pods' containers. */
+  readonly containers: string;
   /** The length of the plug's log. */
   readonly plugLogLength: number;
 }
 
-function containerOfPod(home: Home): Promise<string> {
-  return home.kubectl("get", "pod/blink", "--output=jsonpath={.status.containerStatuses[0].containerID}");
+function containersOfPods(home: Home): Promise<string> {
+  return home.kubectl("get", "pods", "--output=jsonpath={.items[*].status.containerStatuses[0].containerID}");
 }
 
 export async function takeSnapshot(home: Home): Promise<Snapshot> {
@@ -139,7 +175,7 @@ export async function takeSnapshot(home: Home): Promise<Snapshot> {
     homeFile: await home.pictl("export"),
     changes: await changesOfPump(home),
     backup: items[0].id,
-    container: await containerOfPod(home),
+    containers: await containersOfPods(home),
     plugLogLength: home.plug.log.length,
   };
 }
@@ -159,7 +195,7 @@ export function itStillWorks(home: () => Home, before: () => Snapshot): void {
     expect(await changesOfPump(home())).toEqual(expect.arrayContaining([...before().changes]));
   });
 
-  it("runs a rule across both nodes", async () => {
+  it("runs a rule across nodes", async () => {
     await set(home(), "pump", "on");
     await values("lamp").toMatchObject({ on: 1 });
     await set(home(), "pump", "off");
@@ -199,9 +235,9 @@ export function itStillWorks(home: () => Home, before: () => Snapshot): void {
     expect(await home().pictl("export")).toBe(before().homeFile);
   });
 
-  it("runs a command on both nodes", async () => {
+  it("runs a command on all nodes", async () => {
     const output = await home().pictl("run", "--all", "--shell", "--", "echo from-$(uname -n)");
-    expect(output.match(/from-pi-./g)?.toSorted()).toEqual(["from-pi-a", "from-pi-b"]);
+    expect(output.match(/from-pi-./g)?.toSorted()).toEqual(NAMES.map((name) => `from-${name}`));
   });
 
   it("serves the app with its data", async () => {
@@ -211,7 +247,7 @@ export function itStillWorks(home: () => Home, before: () => Snapshot): void {
     await expectNote(home(), "newer");
   });
 
-  it("restores the app from the other version's backup", async () => {
+  it("restores the app from an earlier backup", async () => {
     await home().pictl("apps", "restore", "notes", "pi-a", "--backup", before().backup, "--yes");
     await expectNote(home(), "saved");
   });
@@ -219,10 +255,11 @@ export function itStillWorks(home: () => Home, before: () => Snapshot): void {
   it("has a healthy cluster", () =>
     expect
       .poll(() => home().command<ClusterView>("GET", "clusters/home"), SLOWLY)
-      .toMatchObject({ state: "ready", nodes: [{ drift: [] }, { drift: [] }] }));
+      .toMatchObject({ state: "ready", nodes: NAMES.map(() => ({ drift: [] })) }));
 
-  it("has left the pod running", async () => {
-    expect(await containerOfPod(home())).toBe(before().container);
+  it("has restarted no pod", async () => {
+    expect(before().containers.split(" ")).toHaveLength(NAMES.length);
+    expect(await containersOfPods(home())).toBe(before().containers);
   });
 
   it("gives the pod's pin to a new pod", async () => {

@@ -1,136 +1,189 @@
-// Features: upgrades, devices, rules, history, mqtt, jobs, apps, clusters
-// The tests build on each other. test/e2e/upgrade.test.ts has the upgrades that fail.
-import { execFileSync } from "node:child_process";
+// Features: upgrades, provisioning, devices, rules, history, mqtt, jobs, apps, clusters
+// The tests build on each other. test/e2e/upgrade.test.ts has the upgrades between versions with the same protocol.
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Device } from "@pi-controller/devices/contract";
+import type { OperationView } from "@pi-controller/operations";
 import type { UpgradeList } from "@pi-controller/upgrades";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { ownArchitecture } from "../../scripts/package/architecture.ts";
 import { makePackages } from "../../scripts/package.ts";
-import { repositoryManifest, repositoryRoot } from "../../scripts/processes.ts";
+import { repositoryManifest } from "../../scripts/processes.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
-import { type Release, releases } from "../compatibility/releases.ts";
+import { latestRelease } from "../compatibility/releases.ts";
 import { expectFits, goToPage, launchBrowser, openLoggedIn } from "../support/browser.ts";
-import { PORT } from "../support/machines/installed-peer.ts";
+import { askItself, type Command, commandOver, PORT, upload } from "../support/machines/installed-peer.ts";
+import type { CommandResult } from "../support/machines/machine.ts";
 import { releasePackage } from "../support/machines/release-package.ts";
+import { upgradeFirst } from "../support/machines/upgrade-command.ts";
+import { endOf } from "../support/operation-end.ts";
 import { Cleanup } from "../support/peer-process.ts";
-import type { CertifiedKey } from "../support/publisher.ts";
 import {
-  buildReleaseFolder,
-  type ReleaseServer,
-  releaseKey,
-  releaseServer,
-} from "../support/release-folder.ts";
-import { type Home, itStillWorks, type Snapshot, startHome, takeSnapshot } from "./home-in-use.ts";
+  GPIO,
+  type Home,
+  itStillWorks,
+  NAMES,
+  type Snapshot,
+  set,
+  startHome,
+  takeSnapshot,
+} from "./home-in-use.ts";
 
 const UPGRADED_WITHIN_MS = 540_000;
-const { browser, history, kubernetesMachines, mosquitto, repositories } = capabilities;
+const TRY_EVERY_MS = 500;
+const SSH_PASSWORD = "raspberry";
+const KEPT_FILES = "/var/lib/pi-controller/before-upgrade";
+const { browser, history, kubernetesMachines, mosquitto, pigpiod } = capabilities;
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
+const newVersion = repositoryManifest().version;
+let oldVersion: string;
+let newPackage: string;
+let upgradeCommand: string;
 let home: Home;
 let before: Snapshot;
 let page: Page;
-let site: ReleaseServer;
-let key: CertifiedKey;
-let oldVersion: string;
-const newVersion = repositoryManifest().version;
+let boiler: ReturnType<typeof keepTryingBoiler>;
 
-/** The page offers to reload only when the peer's version changes, and the sources keep a release's version for a while. */
-function lastReleaseOfOtherVersion(): Release {
-  const release = releases.findLast(({ commit }) => {
-    const manifest = execFileSync("git", ["show", `${commit}:package.json`], {
-      cwd: repositoryRoot,
-      encoding: "utf8",
-    });
-    return (JSON.parse(manifest) as { readonly version: string }).version !== newVersion;
-  });
-  if (release === undefined) throw new Error(`Every release has the version ${newVersion}`);
-  return release;
+/** Calls a node's own API, with the session from before the upgrade. */
+const commandOn = (name: string): Command => commandOver(askItself(home.machine(name)), home.access);
+const installedOn = (name: string) =>
+  home.machine(name).run(["dpkg-query", "--show", "--showformat=${Version}", "pi-controller"]);
+const runUpgradeCommand = (name: string) => home.machine(name).run(["sh", "-c", upgradeCommand]);
+
+/** Waits until a node reaches exactly these nodes, and they have this version. */
+async function expectMesh(asked: string, names: readonly string[], version: string): Promise<void> {
+  const alive = async () => {
+    const { items } = await commandOn(asked)<UpgradeList>("GET", "upgrades");
+    return items.filter(({ isAlive }) => isAlive).map((node) => `${node.name} ${node.version}`);
+  };
+  await expect.poll(alive, { interval: 1_000 }).toEqual(names.map((name) => `${name} ${version}`));
 }
 
-async function publish(): Promise<void> {
-  const [packageFile = ""] = await makePackages([ownArchitecture()]);
-  [site, key] = await Promise.all([
-    releaseServer(cleanup, home.lan.addHost("releases")),
-    releaseKey(cleanup),
-  ]);
-  await buildReleaseFolder(site.directory, { address: site.address, key, packageFile });
+/** Asks the boiler's own node again and again to switch it on, so that any gap in its block shows at the pin. */
+function keepTryingBoiler() {
+  let isTrying = true;
+  let refusals = 0;
+  const trying = (async () => {
+    while (isTrying) {
+      await commandOn("pi-c")("POST", "devices/boiler/state", { value: "on" }).catch((error: unknown) => {
+        if (String(error).includes("dry-boiler")) refusals++;
+      });
+      await sleep(TRY_EVERY_MS);
+    }
+  })();
+  const end = () => {
+    isTrying = false;
+    return trying;
+  };
+  cleanup.add(end);
+  return { end, refusals: () => refusals };
 }
 
-async function versions(): Promise<Record<string, string | null>> {
-  const { items } = await home.command<UpgradeList>("GET", "upgrades");
-  return Object.fromEntries(
-    items.filter(({ isAlive }) => isAlive).map(({ name, version }) => [name, version]),
-  );
+async function expectBoilerBlocked(): Promise<void> {
+  const refusals = boiler.refusals();
+  await expect.poll(boiler.refusals).toBeGreaterThan(refusals);
+  expect(home.pins.edges(GPIO.boiler)).toBe(0);
 }
 
-async function confirm(action: string): Promise<void> {
-  const dialog = page.getByRole("dialog");
-  await dialog.getByLabel("Your password", { exact: true }).fill(home.access.password);
-  await dialog.getByRole("button", { name: action, exact: true }).click();
-  await dialog.waitFor({ state: "detached" });
-}
-
-/** @param step names the screenshots */
-async function reloadAndSwitchPump(step: string): Promise<void> {
-  await page.getByRole("status", { name: "Update" }).getByRole("button", { name: "Reload" }).click();
-  await goToPage(page, "Devices");
-  await page.getByRole("switch", { name: "pump", checked: false }).click();
-  await page.getByRole("switch", { name: "lamp", checked: true }).waitFor();
-  await expectFits(page, `${step}-devices`);
-  await page.getByRole("switch", { name: "pump", checked: true }).click();
-  await goToPage(page, "Overview");
-  await page.getByRole("main").getByRole("link", { name: "notes" }).first().waitFor();
-  await expectFits(page, `${step}-overview`);
-}
-
-/** @returns what apt printed */
-async function goBack(name: string): Promise<string> {
-  const script = "apt install --yes --allow-downgrades /root/old.deb 2>&1; apt-mark hold pi-controller";
-  await home.machine(name).copy(home.packageFile, "/root/old.deb");
-  return home.machine(name).run(["sh", "-ec", script]);
+/** Installs the package that the upgrade has kept, as the manual says. */
+function goBack(name: string): Promise<CommandResult> {
+  const file = `/var/lib/pi-controller-upgrade/${oldVersion}.deb`;
+  return home.machine(name).attempt(["sh", "-c", `apt install --yes --allow-downgrades ${file} 2>&1`]);
 }
 
 function describeUpgrade(): void {
-  beforeAll(async () => {
-    before = await takeSnapshot(home);
+  it("is refused by the old Updates page, which says what to do", async () => {
+    await upload(home.machine("pi-a"), home.access, newPackage);
+    const { id } = await home.command<OperationView>("POST", "upgrades", { password: home.access.password });
+    const ended = await endOf(
+      () => home.command<OperationView>("GET", `operations/${id}`),
+      UPGRADED_WITHIN_MS,
+    );
+    expect(ended.problem?.message).toMatch(/rolled back .*'\.\/install' .* a command for the other Pis\./);
+    await expectMesh("pi-a", NAMES, oldVersion);
+    await goToPage(page, "Updates");
+    await page.getByText("a command for the other Pis").first().waitFor();
+    await expectFits(page, "release-refused");
   });
 
-  it("finds the new release", async () => {
-    await page.getByRole("button", { name: "Turn on…" }).click();
-    await page.getByLabel("Release address").fill(site.address);
-    await page.getByLabel("Public key").fill(key.publicKey);
-    await confirm("Turn on");
-    await page.getByRole("button", { name: `Upgrade to ${newVersion}…` }).waitFor();
-    await expectFits(page, "release-available");
+  it("prints the command for the others on the first machine", async () => {
+    const { command, output } = await upgradeFirst(home.machine("pi-a"), newPackage);
+    upgradeCommand = command;
+    expect(output).toContain("upgraded too: pi-b, pi-c.");
+    await expectMesh("pi-a", ["pi-a"], newVersion);
   });
 
-  it("installs the release on both nodes", async () => {
-    await page.getByRole("button", { name: `Upgrade to ${newVersion}…` }).click();
+  it("shows the nodes that are left and the command in the page, without another login", async () => {
+    await page.getByRole("status", { name: "Update" }).getByRole("button", { name: "Reload" }).click();
+    await goToPage(page, "Overview");
+    await page.getByText("Pi-Controller must be upgraded on pi-b, pi-c").first().waitFor();
+    await expectFits(page, "release-problems");
+    await goToPage(page, "Updates");
+    const left = page.getByRole("region", { name: "Nodes left to upgrade" });
+    expect(await left.getByRole("textbox", { name: "Command" }).inputValue()).toBe(upgradeCommand);
+    expect(await left.getByRole("group").allInnerTexts()).toEqual([
+      expect.stringContaining(`pi-b runs ${oldVersion}`),
+      expect.stringContaining(`pi-c runs ${oldVersion}`),
+    ]);
+    await expectFits(page, "release-left");
+  });
+
+  it("takes edits on the nodes that are left", async () => {
+    await expectMesh("pi-b", ["pi-b", "pi-c"], oldVersion);
+    const command = commandOn("pi-b");
+    const { node } = await command<Device>("GET", "devices/floor");
+    await command("POST", "devices", { name: "fan", node, kind: "switch", gpio: 22, room: "Attic" });
+    const bob = { name: "bob", roles: ["monitor"], newPassword: "staple-staple-staple" };
+    await command("POST", "users", { ...bob, password: home.access.password });
+  });
+
+  it("upgrades the second machine with the command", async () => {
+    expect(await runUpgradeCommand("pi-b")).toContain("upgraded too: pi-c.");
+    await expectMesh("pi-a", ["pi-a", "pi-b"], newVersion);
+    await expectBoilerBlocked();
+  });
+
+  it("upgrades the third machine from the page, over SSH", async () => {
+    await home.machine("pi-c").run(["useradd", "--create-home", "--groups=sudo", "pi"]);
+    await home.machine("pi-c").run(["chpasswd"], `pi:${SSH_PASSWORD}\n`);
     await page
-      .getByRole("dialog")
-      .getByText(/All \d+ steps/)
-      .waitFor();
-    await expectFits(page, "release-plan");
-    await confirm("Upgrade");
-    const upgrade = page.getByRole("region", { name: `Upgrade Pi-Controller to ${newVersion}` });
-    await upgrade.getByRole("status").getByText("Done").waitFor({ timeout: UPGRADED_WITHIN_MS });
-    await expectFits(page, "release-done");
-    await expect.poll(versions).toEqual({ "pi-a": newVersion, "pi-b": newVersion });
+      .getByRole("group", { name: "pi-c" })
+      .getByRole("button", { name: "Upgrade over SSH…" })
+      .click();
+    const dialog = page.getByRole("dialog");
+    await dialog.getByRole("checkbox").check();
+    await dialog.getByLabel("Password for pi", { exact: true }).fill(SSH_PASSWORD);
+    await dialog.getByLabel("Your password", { exact: true }).fill(home.access.password);
+    await expectFits(page, "release-ssh");
+    await dialog.getByRole("button", { name: "Upgrade", exact: true }).click();
+    await page.getByRole("region", { name: "Upgrade Pi-Controller on pi-c" }).waitFor();
+    await expectFits(page, "release-ssh-running");
+    const latest = async () => (await home.command<{ items: [OperationView] }>("GET", "operations")).items[0];
+    expect(await endOf(latest, UPGRADED_WITHIN_MS)).toMatchObject({ state: "done", problem: null });
+    await expectMesh("pi-a", NAMES, newVersion);
+    await page.getByRole("region", { name: "Nodes left to upgrade" }).waitFor({ state: "detached" });
   });
 
-  it("switches a device in the new page, without another login", () =>
-    reloadAndSwitchPump("release-upgraded"));
+  it("has kept one heater blocked and the other on", async () => {
+    await expectBoilerBlocked();
+    expect(home.pins.edges(GPIO.floor)).toBe(1);
+  });
 
-  it("checks for updates at the address and with the key of the installed release", async () => {
-    // Without arguments, this drops the source that was entered in the page.
-    await home.pictl("updates", "pi-controller", "enable");
-    expect(await home.command("POST", "updates/check", {})).toMatchObject({
-      address: site.address,
-      keyFingerprint: key.fingerprint,
-      release: { version: newVersion, outdatedNodes: [] },
-      problem: null,
-    });
+  it("has the edits of the nodes that were left", async () => {
+    expect(await home.command("GET", "devices/fan")).toMatchObject({ nodeName: "pi-c", room: "Attic" });
+    expect(await home.pictl("users", "list")).toContain("bob");
+    await home.command("DELETE", "devices/fan");
+  });
+
+  it("accepts the old session on every node", async () => {
+    for (const name of NAMES) await expectMesh(name, NAMES, newVersion);
+  });
+
+  it("serves nothing for the command once no node is left", async () => {
+    const { stderr } = await home.machine("pi-b").attempt(["sh", "-c", upgradeCommand]);
+    expect(stderr).toContain("401");
   });
 
   itStillWorks(
@@ -141,17 +194,47 @@ function describeUpgrade(): void {
 
 function describeGoingBack(): void {
   beforeAll(async () => {
-    // The last release has to accept certificates that this one has issued.
-    await home.pictl("apps", "certify", "notes");
     before = await takeSnapshot(home);
   });
 
-  it("installs the last release with the manual's commands", async () => {
-    expect(await goBack("pi-a")).not.toContain("Warning: Pi-Controller");
-    await expect.poll(versions).toEqual({ "pi-a": oldVersion, "pi-b": newVersion });
+  it("is refused on a node whose old files are gone", async () => {
+    await home.machine("pi-b").run(["rm", "--recursive", KEPT_FILES]);
+    expect(await goBack("pi-b")).toMatchObject({
+      code: 100,
+      stdout: expect.stringContaining("has no old files to go back to"),
+    });
+    expect(await home.machine("pi-b").run(["dpkg", "--audit"])).toBe("");
+    expect(await installedOn("pi-b")).toBe(newVersion);
+    await expectMesh("pi-a", NAMES, newVersion);
   });
 
-  it("switches a device in the old page, without another login", () => reloadAndSwitchPump("release-back"));
+  it("returns to the moment of the upgrade, and says so", async () => {
+    expect(await goBack("pi-c")).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining("returns to the moment of its upgrade"),
+    });
+    await expectMesh("pi-c", ["pi-c"], oldVersion);
+    expect(await commandOn("pi-c")("GET", "devices/fan")).toMatchObject({ room: "Attic" });
+    await expectBoilerBlocked();
+  });
+
+  it("is upgraded again with the same command", async () => {
+    await runUpgradeCommand("pi-c");
+    for (const name of NAMES) await expectMesh(name, NAMES, newVersion);
+    await expectBoilerBlocked();
+  });
+
+  it("enforces both heaters' blocks until their conditions end", async () => {
+    await boiler.end();
+    await set(home, "window", "off");
+    await set(home, "floor", "on");
+    await expect.poll(() => home.pins.isHigh(GPIO.floor)).toBe(true);
+    await set(home, "window", "on");
+    await expect.poll(() => home.pins.isHigh(GPIO.floor)).toBe(false);
+    await set(home, "service", "off");
+    await set(home, "boiler", "on");
+    await expect.poll(() => home.pins.isHigh(GPIO.boiler)).toBe(true);
+  });
 
   itStillWorks(
     () => home,
@@ -159,15 +242,18 @@ function describeGoingBack(): void {
   );
 }
 
-describe.skipIf([kubernetesMachines, browser, history, mosquitto, repositories].some(skipWithout))(
+describe.skipIf([kubernetesMachines, browser, history, mosquitto, pigpiod].some(skipWithout))(
   "a home of the last release",
+  { timeout: UPGRADED_WITHIN_MS },
   () => {
     beforeAll(async () => {
-      home = await startHome(cleanup, await releasePackage(lastReleaseOfOtherVersion()));
-      oldVersion = await home.onFirst("dpkg-query --show pi-controller | cut -f 2");
-      await publish();
+      [newPackage = ""] = await makePackages([ownArchitecture()]);
+      home = await startHome(cleanup, await releasePackage(latestRelease));
+      oldVersion = await installedOn("pi-a");
+      before = await takeSnapshot(home);
+      boiler = keepTryingBoiler();
       const chromium = await launchBrowser(cleanup, home.lan.addHost("desk"));
-      const url = `https://${home.machine("pi-a").host.address}:${PORT}/upgrades`;
+      const url = `https://${home.machine("pi-a").host.address}:${PORT}/`;
       ({ page } = await openLoggedIn(cleanup, chromium, url, home.access));
     });
 
@@ -178,14 +264,7 @@ describe.skipIf([kubernetesMachines, browser, history, mosquitto, repositories].
       });
     });
 
-    describe("upgraded in the page", describeUpgrade);
-    describe("after one node has gone back", describeGoingBack);
-
-    it("warns of a setting that the last release refuses, when a node goes back", async () => {
-      await home
-        .machine("pi-b")
-        .run(["tee", "--append", "/etc/pi-controller/config.yaml"], "newer-limit: 5\n");
-      expect(await goBack("pi-b")).toMatch(/will not start.*\s+newer-limit /);
-    });
+    describe("upgraded one machine at a time", describeUpgrade);
+    describe("with a node that goes back", describeGoingBack);
   },
 );

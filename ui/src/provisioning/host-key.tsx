@@ -50,7 +50,7 @@ export function HostKeyFields({ node, check }: NodeProperties & { readonly check
       <LoadedContent loaded={loaded}>
         {(hostKey) => (
           <div class="stack">
-            <p>{node.address} identifies itself with this SSH host key:</p>
+            <p>{node.address ?? node.name} identifies itself with this SSH host key:</p>
             <p class="host-key">
               <Fingerprint text={hostKey} />
             </p>

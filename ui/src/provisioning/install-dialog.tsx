@@ -17,7 +17,7 @@ const loginMethods = [
   ["key", "Private key"],
 ] as const;
 
-/** Installs Pi-Controller on a machine over SSH. The user verifies its host key before any credentials are sent. */
+/** Installs Pi-Controller on a machine over SSH, or upgrades it on a node. The user verifies its host key before any credentials are sent. */
 export function InstallDialog({ node, onStarted, onClose }: InstallProperties) {
   const client = useClient();
   const check = useHostKeyCheck(node.id);
@@ -42,10 +42,11 @@ export function InstallDialog({ node, onStarted, onClose }: InstallProperties) {
     onClose();
   };
   const secret = method === "password" ? sshPassword : privateKey;
+  const action = node.kind === "peer" ? "Upgrade" : "Install";
   return (
     <PasswordDialog
-      title={`Install Pi-Controller on ${node.name}`}
-      action="Install"
+      title={`${action} Pi-Controller on ${node.name}`}
+      action={action}
       busyText="Starting…"
       disabled={check.verified === null || userName === "" || secret === ""}
       onSubmit={install}

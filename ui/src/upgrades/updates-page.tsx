@@ -14,6 +14,7 @@ import { useMay } from "../context.ts";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { LatestOperation } from "../operations/operation-panel.tsx";
 import { useChangeKey, useLatestOperation } from "../operations/use-operation.ts";
+import { NodesLeftPanel } from "../provisioning/nodes-left-panel.tsx";
 import { useChanges, useLoaded, useSession } from "../session/session-context.ts";
 import { usePolled } from "../session/use-polled.ts";
 import { CatchUpSection } from "./catch-up-section.tsx";
@@ -44,6 +45,7 @@ export function UpdatesPage() {
     latest.value?.endedAt,
   ]);
   const isRunning = latest.value !== null && latest.value.endedAt === null;
+  const left = (loaded.value?.items ?? []).filter(({ needsCommand }) => needsCommand).map(({ id }) => id);
   const showStarted: UpgradeCallbacks["onStarted"] = (operation) => {
     latest.replace(operation);
     // Its progress is at the top, which is far from most buttons on a phone. The closing dialog first returns the focus there.
@@ -56,6 +58,7 @@ export function UpdatesPage() {
         <PageHelp />
       </div>
       <LatestOperation latest={latest} onChange={loaded.reload} />
+      {left.length > 0 && <NodesLeftPanel ids={left} />}
       <SummaryPanel debian={debian} releases={releases} versions={loaded} />
       <UpdatesPanel loaded={releases} isRunning={isRunning} onStarted={showStarted} />
       <Panel title="Pi-Controller versions" label="Versions">

@@ -11,6 +11,7 @@ import { provisioningActions } from "./root/index.ts";
 import { SelfInstallation } from "./self-installation.ts";
 import { SshLoginStore, withRootBySsh } from "./ssh-login-store.ts";
 import { provisioningSteps } from "./steps.ts";
+import { UpgradeCommand } from "./upgrade-command.ts";
 
 // Few nodes ever install another, so this code and SSH are loaded on first use.
 const useCases = () => import("./provisioning.ts");
@@ -27,7 +28,7 @@ export interface ProvisioningDependencies {
   readonly certificate: () => Pick<CertificateFacts, "parsed">;
 }
 
-/** Installs the peer on new machines: over SSH, or through a script that they fetch from `installation`. */
+/** Installs the peer on new machines, and upgrades nodes of another protocol: over SSH, or through a script that they fetch from `installation`. */
 export function provisioningFeature(
   context: FeatureContext,
   { apiUrls, certificate, clusters, enrolment }: ProvisioningDependencies,
@@ -38,9 +39,13 @@ export function provisioningFeature(
     mesh: enrolmentMesh(enrolment, context.trust),
     page: () => installationPage(apiUrls(), certificate()),
   };
+  const upgradeCommand = new UpgradeCommand({ ...context, ...ports });
+  const installation = new SelfInstallation({ ...context, ...ports, upgradeCommand });
   const parts = {
     ...context,
     ...ports,
+    installation,
+    upgradeCommand,
     logins: new SshLoginStore(context),
     fetchHostKey,
     withRoot: withRootBySsh,
@@ -55,10 +60,11 @@ export function provisioningFeature(
         find ??= finder.machineFinder({ ...parts, host });
         return find(range);
       }),
-      implement(getInstallation, () => ports.page()),
+      implement(getInstallation, () => ({ ...ports.page(), upgradeToken: upgradeCommand.token() })),
       implement(deprovisionNode, async (input, call) => (await useCases()).deprovision(parts, input, call)),
     ],
     actions: provisioningSteps(parts),
-    installation: new SelfInstallation(parts),
+    services: [upgradeCommand.noticeService()],
+    installation,
   };
 }

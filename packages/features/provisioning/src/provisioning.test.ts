@@ -36,7 +36,7 @@ const context: CallContext = {
 };
 
 /** A mesh of one node, and a fake Debian machine that records its commands. */
-function world({ status = "" } = {}) {
+function world({ status = "", isOutdated = false } = {}) {
   const clock = new VirtualClock();
   const plans: OperationPlan[] = [];
   const commands: string[] = [];
@@ -46,6 +46,7 @@ function world({ status = "" } = {}) {
     simulated: true,
     async run(program, args) {
       commands.push([program, ...args].join(" "));
+      if (program === "sh") return { exitCode: 1, stdout: "Upgrading", stderr: "The new version failed.\n" };
       if (program === "apt-get") installed = "installed";
       if (args[0] === "--purge") installed = "";
       const answers: Readonly<Record<string, string>> = {
@@ -85,6 +86,7 @@ function world({ status = "" } = {}) {
   const none = async () => {
     throw new Error("no cluster");
   };
+  const upgradeCommand = { isNeededOn: () => isOutdated, token: () => "upgrade secret" };
   /** Simulates a peer process, whose in-memory state is lost on restart. */
   const start = () => {
     const logins = new SshLoginStore({ clock: systemClock() });
@@ -101,6 +103,10 @@ function world({ status = "" } = {}) {
       },
       fetchHostKey: async () => HOST_KEY,
       newId: () => "login-1",
+      upgradeCommand,
+      confirm: async (password) => {
+        if (password !== secrets.password) throw new MeshError("UNAUTHENTICATED", "Wrong password");
+      },
     };
     const packages = { find: async () => ({ path: "peer.deb", sha256: "" }) };
     const steps = provisioningSteps({
@@ -109,6 +115,8 @@ function world({ status = "" } = {}) {
       mesh,
       packages,
       clock,
+      upgradeCommand,
+      installation: { script: async () => "" },
       withRoot: (_login, act) => act(access),
     });
     const step = (id: string) => {
@@ -250,5 +258,27 @@ describe("installing the peer from a node's page", () => {
     await provision(provisioning, whole, context);
     await expect(step("install").run(AbortSignal.abort(new Error("cancelled")))).rejects.toThrow("cancelled");
     expect(isInstalled()).toBe("");
+  });
+});
+
+describe("upgrading a node of another protocol over SSH", () => {
+  it("needs the right to upgrade", async () => {
+    const { provisioning } = world({ isOutdated: true }).start();
+    const refusal: CallContext["requester"]["refusal"] = ({ resource }) =>
+      resource === "upgrades" ? "You may not upgrade" : undefined;
+    const call = { ...context, requester: { ...context.requester, refusal } };
+    await expect(provision(provisioning, whole, call)).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
+  });
+
+  it("needs the user's own password", async () => {
+    const { provisioning } = world({ isOutdated: true }).start();
+    const refused = provision(provisioning, { ...whole, password: "other" }, context);
+    await expect(refused).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
+  });
+
+  it("fails with what the script has said", async () => {
+    const { provisioning, step } = world({ isOutdated: true }).start();
+    await provision(provisioning, whole, context);
+    await expect(step("upgrade").run()).rejects.toThrow("shed: The new version failed.");
   });
 });

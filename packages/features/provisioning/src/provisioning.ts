@@ -4,11 +4,20 @@ import { decodePrivateKey, type fetchHostKey } from "@pi-controller/hosts/ssh";
 import type { OperationPlan, Operations, PlannedStep } from "@pi-controller/operations";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
-import type { Provisioning as Answer, DeprovisionInput, ProvisionInput } from "./contract/index.ts";
+import {
+  type Provisioning as Answer,
+  type DeprovisionInput,
+  type ProvisionInput,
+  SSH_UPGRADE_KIND,
+} from "./contract/index.ts";
 import type { MachineView, ProvisioningPorts } from "./ports.ts";
 import type { Login, SshLoginStore } from "./ssh-login-store.ts";
+import type { UpgradeCommand } from "./upgrade-command.ts";
 
-export interface ProvisioningParts extends Omit<ProvisioningPorts, "page">, Pick<FeatureContext, "newId"> {
+export interface ProvisioningParts
+  extends Omit<ProvisioningPorts, "page">,
+    Pick<FeatureContext, "confirm" | "newId"> {
+  readonly upgradeCommand: Pick<UpgradeCommand, "isNeededOn">;
   readonly operations: Pick<Operations, "start">;
   readonly logins: SshLoginStore;
   readonly fetchHostKey: typeof fetchHostKey;
@@ -33,6 +42,7 @@ export async function provision(
       `Pi-Controller is not installed on ${machine.name} yet: install it first`,
     );
   }
+  if (parts.upgradeCommand.isNeededOn(machine.id)) return upgrade(parts, machine, input, context);
   if (machine.kind === "peer") {
     throw new MeshError(
       "FAILED_PRECONDITION",
@@ -57,6 +67,22 @@ export async function provision(
       { id: "join", action: "provisioning.join", title: `Wait for ${machine.name} to join the mesh` },
     ],
   });
+}
+
+async function upgrade(
+  parts: ProvisioningParts,
+  machine: MachineView,
+  input: SshInput,
+  context: CallContext,
+): Promise<Answer> {
+  const access = { verb: "create", resource: "upgrades" } as const;
+  demand(context.requester, access);
+  if (input.hostKey === undefined) return hostKeyOf(parts, machine, input.port, context);
+  const { password, ...login } = await loginOf(machine, input, input.hostKey);
+  await parts.confirm(password, context);
+  const title = `Upgrade Pi-Controller on ${machine.name}`;
+  const steps = [{ id: "upgrade", action: "provisioning.upgrade", title: `${title} over SSH` }];
+  return start(parts, context, { machine, login, kind: SSH_UPGRADE_KIND, title, access, steps });
 }
 
 export async function deprovision(

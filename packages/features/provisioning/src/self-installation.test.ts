@@ -8,13 +8,17 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { SelfInstallation } from "./self-installation.ts";
 
 const TOKEN = "picjoin_good";
+const UPGRADE_TOKEN = "picjoin_upgrade";
 const page = { url: "https://10.0.0.1:8080", publicKey: "sha256//AAAA" };
 
 describe("SelfInstallation", () => {
   let directory: string;
   beforeEach(() => {
     directory = mkdtempSync(join(tmpdir(), "pi-controller-self-installation-"));
-    writeFileSync(join(directory, "install.sh"), "#!/bin/sh\nmember=\nmember_key=\nmember_token=\n");
+    writeFileSync(
+      join(directory, "install.sh"),
+      "#!/bin/sh\nmember=\nmember_key=\nmember_token=\nmember_upgrades=\n",
+    );
     writeFileSync(join(directory, "peer.deb"), "a package");
   });
   afterEach(() => rmSync(directory, { recursive: true }));
@@ -22,17 +26,22 @@ describe("SelfInstallation", () => {
   const installation = (find = async () => ({ path: join(directory, "peer.deb"), sha256: "" })) => {
     const clock = new VirtualClock();
     const mesh = { isGoodToken: (token: string) => token === TOKEN };
-    const parts = { packages: { find }, mesh, page: () => page, clock };
+    const upgradeCommand = { accepts: (token: string) => token === UPGRADE_TOKEN };
+    const parts = { packages: { find }, mesh, upgradeCommand, page: () => page, clock };
     return { clock, installation: new SelfInstallation(parts, join(directory, "install.sh")) };
   };
 
   it("serves the customized script and the package for a valid join token", async () => {
     const { installation: made } = installation();
     expect(await made.script(TOKEN)).toBe(
-      `#!/bin/sh\nmember='${page.url}'\nmember_key='${page.publicKey}'\nmember_token='${TOKEN}'\n`,
+      `#!/bin/sh\nmember='${page.url}'\nmember_key='${page.publicKey}'\nmember_token='${TOKEN}'\nmember_upgrades=\n`,
     );
     const { size, content } = await made.package(TOKEN, "arm64");
     expect([size, await text(content)]).toEqual([9, "a package"]);
+  });
+
+  it("serves a script that upgrades for the token of the upgrade command", async () => {
+    expect(await installation().installation.script(UPGRADE_TOKEN)).toContain("member_upgrades='yes'");
   });
 
   it("serves nothing without a valid join token", async () => {

@@ -7,10 +7,12 @@ import type { Clock } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { fillScript } from "./install-script.ts";
 import type { MeshPort, ProvisioningPorts } from "./ports.ts";
+import type { UpgradeCommand } from "./upgrade-command.ts";
 
 export interface SelfInstallationParts extends Pick<ProvisioningPorts, "page"> {
   readonly packages: Pick<PackageSource, "find">;
   readonly mesh: Pick<MeshPort, "isGoodToken">;
+  readonly upgradeCommand: Pick<UpgradeCommand, "accepts">;
   readonly clock: Clock;
 }
 
@@ -21,7 +23,7 @@ const PACKED_WITHIN_MS = 60_000;
 
 /**
  * Serves the script and package with which a new machine installs itself. A join token suffices, since that grants membership
- * anyway.
+ * anyway. With the token of the `UpgradeCommand`, the script upgrades a node instead.
  */
 export class SelfInstallation {
   readonly #parts: SelfInstallationParts;
@@ -38,7 +40,7 @@ export class SelfInstallation {
    */
   async script(token: string): Promise<string> {
     this.#check(token);
-    const { packages, page } = this.#parts;
+    const { packages, page, upgradeCommand } = this.#parts;
     const script = await readFile(this.#scriptFile, "utf8").catch((error: unknown) => {
       const message = "This node was not installed from the Debian package: use another node";
       throw new MeshError("FAILED_PRECONDITION", message, { cause: error });
@@ -46,7 +48,8 @@ export class SelfInstallation {
     const { url, publicKey } = page();
     // Start building the package, which the script fetches next. That request reports any error.
     packages.find(process.arch === "arm64" ? "arm64" : "amd64").catch(() => undefined);
-    return fillScript(script, { member: url, member_key: publicKey, member_token: token });
+    const purpose = upgradeCommand.accepts(token) && { member_upgrades: "yes" };
+    return fillScript(script, { member: url, member_key: publicKey, member_token: token, ...purpose });
   }
 
   /** @throws MeshError as `script`; UNAVAILABLE while the package is being built */
@@ -62,7 +65,8 @@ export class SelfInstallation {
   }
 
   #check(token: string): void {
-    if (this.#parts.mesh.isGoodToken(token)) return;
+    const { mesh, upgradeCommand } = this.#parts;
+    if (mesh.isGoodToken(token) || upgradeCommand.accepts(token)) return;
     throw new MeshError("UNAUTHENTICATED", "The join token is unknown, used up, expired or revoked");
   }
 }

@@ -5,18 +5,22 @@ import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { InstallStep, PeerInstallation } from "./install-peer.ts";
 import type { ProvisioningPorts } from "./ports.ts";
+import type { SelfInstallation } from "./self-installation.ts";
 import type { SshLoginStore, WithRoot } from "./ssh-login-store.ts";
+import type { UpgradeCommand } from "./upgrade-command.ts";
 
 export interface StepParts extends Pick<ProvisioningPorts, "machines" | "mesh"> {
   readonly logins: SshLoginStore;
   readonly withRoot: WithRoot;
   readonly packages: Pick<PackageSource, "find">;
+  readonly installation: Pick<SelfInstallation, "script">;
+  readonly upgradeCommand: Pick<UpgradeCommand, "isNeededOn" | "token">;
   readonly clock: Clock;
 }
 
 /** `login` is the id of credentials that exist only in this node's memory. */
-const removalSchema = z.object({ login: z.string(), node: nodeIdSchema, name: z.string() });
-const installationSchema = removalSchema.extend({ joinToken: z.string() });
+const machineSchema = z.object({ login: z.string(), node: nodeIdSchema, name: z.string() });
+const installationSchema = machineSchema.extend({ joinToken: z.string() });
 
 const stages: Readonly<Record<InstallStep, readonly [message: string, progress: number]>> = {
   check: ["Checking the machine", 0.05],
@@ -25,13 +29,15 @@ const stages: Readonly<Record<InstallStep, readonly [message: string, progress: 
   start: ["Starting Pi-Controller", 0.9],
 };
 const JOINED_WITHIN_MS = 10 * 60_000;
+/** A small Pi packs its old version first, and may wait for apt and then roll back. */
+const UPGRADED_WITHIN_MS = 45 * 60_000;
 const LOOK_EVERY_MS = 1_000;
 /** Only a fallback: multicast usually finds a new peer sooner. */
 const SEARCH_EVERY_MS = 20_000;
 const REMOVE_BY_HAND = "Remove it there with: sudo apt purge pi-controller";
 
 export function provisioningSteps(parts: StepParts): readonly StepAction[] {
-  return [installStep(parts), joinStep(parts), removeStep(parts)];
+  return [installStep(parts), joinStep(parts), upgradeStep(parts), removeStep(parts)];
 }
 
 function installStep({ logins, mesh, packages, withRoot }: StepParts): StepAction {
@@ -102,10 +108,46 @@ function joinStep({ clock, logins, machines, mesh }: StepParts): StepAction {
   });
 }
 
+/** Runs the script of the upgrade command. The machine rolls back by itself, so there is nothing to undo. */
+function upgradeStep({ clock, installation, logins, upgradeCommand, withRoot }: StepParts): StepAction {
+  return stepAction({
+    name: "provisioning.upgrade",
+    input: machineSchema,
+    isDone: async ({ node }) => !upgradeCommand.isNeededOn(node),
+    async run({ login: id, name, node }, { report, signal }) {
+      const login = logins.get(id);
+      logins.forget(id);
+      if (login === undefined) throw restarted(name);
+      report("Upgrading", 0.1);
+      const { exitCode, stderr } = await withRoot(login, async (access) => {
+        const input = await installation.script(upgradeCommand.token());
+        return access.run("sh", [], { input, timeoutMs: UPGRADED_WITHIN_MS });
+      }).catch((error: unknown) => {
+        throw asStepFailure(error);
+      });
+      if (exitCode !== 0) {
+        const lastLines = stderr.trim().split("\n").slice(-2).join(" ");
+        throw new StepFailure(`${name}: ${lastLines}`.slice(0, 1_000), {
+          advice: "Fix that, and try again.",
+        });
+      }
+      report("Waiting for the node", 0.9);
+      const deadlineMs = clock.monotonic() + JOINED_WITHIN_MS;
+      while (upgradeCommand.isNeededOn(node)) {
+        if (clock.monotonic() > deadlineMs) {
+          const advice = "Check there with: sudo pi-controller status";
+          throw new StepFailure(`${name} did not come back within 10 minutes`, { advice });
+        }
+        await sleep(clock, LOOK_EVERY_MS, signal);
+      }
+    },
+  });
+}
+
 function removeStep({ logins, mesh, withRoot }: StepParts): StepAction {
   return stepAction({
     name: "provisioning.remove",
-    input: removalSchema,
+    input: machineSchema,
     async run({ login: id, name, node }, { report }) {
       const login = logins.get(id);
       logins.forget(id);

@@ -102,6 +102,9 @@ export function upgradesFeature(peer: UpgradesContext): UpgradesFeature {
       implementUpload(uploadPackage, ({ sha256 }, file, context) => add.upload(file, sha256, context)),
     ],
     actions: [...upgradeSteps({ ...context, watch }), ...systems.actions, meshVersion.advanceAction()],
+    problems: {
+      onRequest: async () => (await import("./problems.ts")).leftBehindProblems(versions.all()),
+    },
     signedRecords: [catalogue.records, meshVersion.records],
     storageServices: catchUp.storageServices,
     services: [

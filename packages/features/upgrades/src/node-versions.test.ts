@@ -7,7 +7,7 @@ function node(isSimulated: boolean) {
   const stored = new Map<string, unknown>();
   const document = { collection: () => ({ get: stored.get.bind(stored), put: stored.set.bind(stored) }) };
   const versions = new NodeVersions({
-    documents: { own: document, node: () => document },
+    documents: { mesh: document, own: document, node: () => document },
     nodes: { self: "a", all: () => ["a"], nameOf: () => "a", isAlive: () => true },
     host: { installedPeer: async () => installed },
     hasRoot: () => true,

@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { type Documents, defineCollection } from "@pi-controller/document";
 import type { FeatureContext, KnownNodes } from "@pi-controller/feature";
-import { fieldError, MeshError, type NodeId, nodeIdSchema } from "@pi-controller/schema";
+import { announcementsCollection } from "@pi-controller/roster";
+import { fieldError, isOutdated, MeshError, type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import { type NodeVersionView, nodeVersionViewSchema, type Rollout } from "./contract/index.ts";
 import { type InstalledPeer, PEER_ON_HOLD } from "./contract/machine-state.ts";
 import type { UpgradeClient } from "./root/index.ts";
@@ -19,10 +20,11 @@ const NO_PACKAGE =
   "Pi-Controller was not installed from its Debian package: upgrade it the way it was installed";
 const NO_HELPER =
   "Its root helper is turned off: upgrade it with apt on the node, or start pi-controller-helper.socket";
+const OTHER_PROTOCOL = "Its version cannot talk to this one: run the command of the Updates page on it";
 const UNKNOWN = "It has not reported its version yet";
 
 export interface NodeVersionsComponents extends Pick<FeatureContext, "boardOf" | "isSimulated" | "roster"> {
-  readonly documents: Pick<Documents, "own" | "node">;
+  readonly documents: Pick<Documents, "mesh" | "own" | "node">;
   readonly nodes: KnownNodes;
   readonly host: Pick<UpgradeClient, "installedPeer">;
   /** Whether this peer can run root actions. */
@@ -82,13 +84,18 @@ export class NodeVersions {
     const { boardOf, documents, nodes } = this.#components;
     const views = nodes.all().map((id) => {
       const record = documents.node(id).collection(nodeVersionsCollection).get(id);
+      const isAlive = nodes.isAlive(id);
+      const announcement = documents.mesh.collection(announcementsCollection).get(id);
+      const needsCommand = !isAlive && announcement !== undefined && isOutdated(announcement);
+      const obstacle = record === undefined ? UNKNOWN : record.obstacle;
       return {
         id,
         name: nodes.nameOf(id),
-        isAlive: nodes.isAlive(id),
+        isAlive,
+        ...(needsCommand && { needsCommand }),
         version: record?.version ?? null,
         architecture: record?.architecture ?? null,
-        obstacle: record === undefined ? UNKNOWN : record.obstacle,
+        obstacle: needsCommand ? OTHER_PROTOCOL : obstacle,
         simulated: boardOf(id)?.simulated ?? false,
       };
     });

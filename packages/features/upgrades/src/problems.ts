@@ -1,12 +1,29 @@
 import type { Problem } from "@pi-controller/feature/problems";
 import { asSentence } from "@pi-controller/feature/sentence";
-import type { DebianUpdateList, NodeUpdatesView, UpdateStatus } from "./contract/index.ts";
+import type { DebianUpdateList, NodeUpdatesView, NodeVersionView, UpdateStatus } from "./contract/index.ts";
 import { type UpdateReminder, updateReminders } from "./contract/reminders.ts";
 import { DEBIAN_FAILURE_KEY } from "./debian/records.ts";
 import { namesOf } from "./plan-upgrade.ts";
 
 const COMMON = { page: "updates", right: { verb: "list", resource: "upgrades" }, isMeshWide: true } as const;
 const HOW_TO_UPGRADE = "Upgrade on the Updates page, or see pictl updates status.";
+
+/** The nodes that are cut off until they are upgraded. */
+export function leftBehindProblems(nodes: readonly NodeVersionView[]): Problem[] {
+  const left = nodes.filter(({ needsCommand }) => needsCommand === true);
+  if (left.length === 0) return [];
+  return [
+    {
+      ...COMMON,
+      key: "versions outdated",
+      severity: "critical",
+      title: `Pi-Controller must be upgraded on ${namesOf(left)}`,
+      text: "Nodes with the old version keep running, but look down from here. Rules between old and upgraded nodes do not work.",
+      remedy: "Run the command of the Updates page on each, or have that page run it over SSH.",
+      manual: "guides/updates#nodes-that-cannot-talk-to-the-new-version",
+    },
+  ];
+}
 
 /**
  * A new release, and checks that cannot be relied on. One failed check is no problem, because the next may succeed.

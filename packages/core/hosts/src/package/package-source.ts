@@ -60,7 +60,9 @@ export class PackageSource implements Service {
       .filter((name) => name.startsWith("pi-controller_") && name.endsWith(suffix))
       .toSorted((a, b) => comparePackageVersions(versionIn(a), versionIn(b)))
       .at(-1);
-    if (newest !== undefined) return hashed(join(importDirectory, newest));
+    // A package that was left there before an upgrade would bring the old version.
+    const isSuperseded = newest !== undefined && architecture === OWN && (await isInstalledNewerThan(newest));
+    if (newest !== undefined && !isSuperseded) return hashed(join(importDirectory, newest));
     try {
       if (architecture === OWN) return await this.installed();
     } catch (error) {
@@ -92,6 +94,11 @@ export class PackageSource implements Service {
 
 function versionIn(fileName: string): string {
   return fileName.split("_")[1] ?? "";
+}
+
+async function isInstalledNewerThan(fileName: string): Promise<boolean> {
+  const installed = await query(["--show", "--showformat=${Version}", PACKAGE]).catch(() => "");
+  return installed !== "" && comparePackageVersions(installed, versionIn(fileName)) > 0;
 }
 
 const PACKAGE = "pi-controller";

@@ -64,12 +64,16 @@ export const provisioningSchema = z.object({
 });
 export type Provisioning = z.infer<typeof provisioningSchema>;
 
+/** The `kind` of the operation that runs the upgrade command on a node. */
+export const SSH_UPGRADE_KIND = "nodes.upgrade";
+
 export const provisionNode = procedure({
   name: "nodes.provision",
   summary: "Install the peer on a registered machine over SSH, or add a node to a cluster",
   description:
     "Without `hostKey`, only returns the machine's host key for you to verify. With it and a login, returns the operation that " +
-    "installs the peer and joins it to the mesh. Passwords and keys stay in this node's memory until that ends.",
+    "installs the peer and joins it to the mesh, or upgrades a node whose version cannot talk to this one. " +
+    "Passwords and keys stay in this node's memory until that ends.",
   input: provisionInputSchema,
   output: provisioningSchema,
   right: { verb: "update", resource: "nodes", name: "id" },
@@ -108,7 +112,10 @@ export const getInstallation = procedure({
   name: "installation.get",
   summary: "Show where a new machine can fetch the install script with a join token",
   input: z.strictObject({}),
-  output: installationPageSchema,
+  output: installationPageSchema.extend({
+    /** Takes the place of a join token in the command that upgrades a node of another protocol. It admits nobody. */
+    upgradeToken: z.string(),
+  }),
   right: { verb: "create", resource: "join-tokens" },
   changes: "state",
   http: { method: "GET", path: "/api/v2/installation", isInternal: true },
@@ -165,7 +172,7 @@ export const findMachines = procedure({
   http: { method: "POST", path: "/api/v2/machines/find" },
 });
 
-/** The command that installs the peer on a new machine. It pins this node's key, and keeps the token out of the URL. */
+/** The command that installs the peer on a new machine, or upgrades it. It pins this node's key, and keeps the token out of the URL. */
 export function installCommand({ url, publicKey }: InstallationPage, token: string): string {
   const check = `--insecure --pinnedpubkey '${publicKey}'`;
   const body = `--json '{"token":"${token}"}'`;

@@ -36,6 +36,8 @@ export const nodeVersionViewSchema = z.object({
   id: nodeIdSchema,
   name: z.string(),
   isAlive: z.boolean(),
+  /** Set if its version cannot talk to this one, so that only a command on the node can upgrade it. */
+  needsCommand: z.literal(true).optional(),
   /** Null if unknown. */
   version: packageVersionSchema.nullable(),
   architecture: packageArchitectureSchema.nullable(),

@@ -115,7 +115,7 @@ describe("a plan", () => {
     const { remarks, steps } = await mesh.call(planDebianUpdates, {});
     expect(steps.map(({ nodeName }) => nodeName)).toEqual(["a", "a"]);
     expect(remarks.join("\n")).toMatch(
-      /^There is no rollback.*Down: down.*old\. Its version.*rootless\. It has no root/s,
+      /^There is no rollback.*Down: down.*old\. It has not reported.*rootless\. It has no root/s,
     );
   });
 

@@ -11,6 +11,8 @@ made=0
 member=
 member_key=
 member_token=
+# "yes" if that token is not for joining, but for upgrading a node that the member cannot talk to.
+member_upgrades=
 
 usage() {
   cat << 'END'
@@ -81,7 +83,7 @@ read_arguments() {
 }
 
 check_arguments() {
-  if [ -n "$member" ] && [ -z "$from$server$token" ] && [ "$first" = no ]; then
+  if [ -n "$member" ] && [ -z "$member_upgrades$from$server$token" ] && [ "$first" = no ]; then
     server=$member token=$member_token
   fi
   if [ "$first" = yes ] && [ -n "$server$token" ]; then
@@ -192,11 +194,15 @@ install_from_member() {
     echo "Would install: the package that $member has"
     return
   fi
-  if [ -n "$(installed_version)" ]; then
+  if [ -n "$member_upgrades" ]; then
+    [ -x /usr/lib/pi-controller/node ] ||
+      fail "this command upgrades a node, and this machine is none. To add it, choose Add node on the Nodes page"
+  elif [ -n "$(installed_version)" ]; then
     echo "Pi-Controller $(installed_version) is installed already."
     return
   fi
-  directory=$(mktemp -d)
+  # /tmp is in memory on Debian 13.
+  directory=$(mktemp -d -p /var/tmp)
   trap 'rm -rf "$directory"' EXIT
   echo "Getting the package from $member. It may have to make it first, which takes a minute."
   # The node's key is known, its certificate is not yet: nobody else can answer in its place. The token is on no command line.
@@ -205,7 +211,16 @@ install_from_member() {
       --header 'Content-Type: application/json' --data @- --output "$directory/pi-controller.deb" \
       "$member/api/v2/installation/package" ||
     fail "$member gives no package. $(sed -n 's/.*"detail":"\([^"]*\)".*/\1/p' "$directory/pi-controller.deb" 2> /dev/null)"
+  [ -z "$member_upgrades" ] || upgrade_running_peer "$directory/pi-controller.deb"
   install_file "$directory/pi-controller.deb"
+}
+
+# As ./install does: the upgrade resumes after a power cut, and rolls back if the new version fails.
+upgrade_running_peer() {
+  dpkg-deb --fsys-tarfile "$1" | tar -x -C "$directory" --strip-components=4 ./usr/lib/pi-controller/upgrade.mjs 2> /dev/null ||
+    fail "$member has only an old package for $architecture. Put a new one into /var/lib/pi-controller/import there"
+  if dpkg --compare-versions "$(installed_version)" gt "$(dpkg-deb --field "$1" Version)"; then return; fi
+  run /usr/lib/pi-controller/node "$directory/upgrade.mjs" "$1" || exit 1
 }
 
 install_from_repository() {
@@ -329,7 +344,8 @@ main() {
   pi-controller status || fail "the service does not run, see above"
   echo
   [ -z "$role" ] || echo "To run Kubernetes on it as a $role, add it to a cluster on the page, under Clusters."
-  echo "To remove Pi-Controller again: sudo apt purge pi-controller"
+  # The peer writes this while its mesh has nodes that need the upgrade command.
+  cat /run/pi-controller/nodes-left 2> /dev/null || echo "To remove Pi-Controller again: sudo apt purge pi-controller"
 }
 
 # Last, so that a script that was cut on its way does nothing.

@@ -1,8 +1,7 @@
 // The page of all pictl commands, from the same descriptions as their help.
 import { COMMON_FLAGS, type CommandHelp, describeCommand } from "../../packages/cli/src/help/help.ts";
-import { clusterVariants } from "../../packages/cli/src/tree/names.ts";
 import { outline } from "../../packages/cli/src/tree/outline.ts";
-import { declaredCommands, shownCommands } from "../../packages/cli/src/tree/tree.ts";
+import { clusterVariantOf, shownCommands, type TreeCommand } from "../../packages/cli/src/tree/tree.ts";
 import { exitCodes } from "../../packages/core/cli-kit/src/exit-codes.ts";
 import { code, codeList, page, prose, section, subsection, table } from "./markdown.ts";
 
@@ -48,20 +47,17 @@ export function commandsPage(): string {
 
 /** A section for each top-level word, in the order of the help. */
 function wordSections(): readonly string[] {
-  const [shown, definitions] = [shownCommands(), declaredCommands()];
-  const sectionOf = (title: string, declared = ""): readonly string[] => {
-    const command = definitions.get(declared);
-    return command === undefined ? [] : [commandSection(title, describeCommand(command))];
-  };
+  const sectionOf = (title: string, command: TreeCommand | undefined): readonly string[] =>
+    command === undefined ? [] : [commandSection(title, describeCommand(command.load()))];
   return Object.values(outline)
     .flatMap((words) => Object.keys(words))
     .map((word) => {
-      const own = shown.filter(({ name }) => name.split(" ")[0] === word);
+      const own = shownCommands.filter(({ name }) => name.split(" ")[0] === word);
       return section(
         word,
-        ...own.flatMap(({ declared, name }) => [
-          ...sectionOf(`pictl ${name}`, declared),
-          ...sectionOf(`pictl ${name}, in a cluster`, clusterVariants[declared]),
+        ...own.flatMap((command) => [
+          ...sectionOf(`pictl ${command.name}`, command),
+          ...sectionOf(`pictl ${command.name}, in a cluster`, clusterVariantOf(command)),
         ]),
       );
     });

@@ -1,8 +1,7 @@
 // The page of all resources, their verbs, and what the built-in roles may do with them.
 
 import { manifests } from "../../packages/catalog/src/manifests.ts";
-import { commandName, declaredName } from "../../packages/cli/src/commands.ts";
-import { hidden } from "../../packages/cli/src/tree/names.ts";
+import { commandName, placeOf } from "../../packages/cli/src/commands.ts";
 import { definitions } from "../../packages/client/src/procedures.ts";
 import { type Access, type Verb, verbs } from "../../packages/core/schema/src/access.ts";
 import { accessModelOf } from "../../packages/core/schema/src/manifest/access-model.ts";
@@ -82,7 +81,7 @@ export function rightsPage(): string {
 function usesByRoutes(): Use[] {
   const commands = definitions.map((definition) => ({
     ...routeOf(definition),
-    name: hidden.includes(declaredName(definition.name))
+    name: placeOf(definition.name).isHidden
       ? nameOf(routeOf(definition))
       : `pictl ${commandName(definition.name)}`,
   }));

@@ -1,17 +1,17 @@
 // Features: all
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Command, commands, nounOf, verbOf } from "@pi-controller/cli/commands";
+import { type Command, commandName, commands } from "@pi-controller/cli/commands";
 import { NODE_ID } from "@pi-controller/cli-kit";
 import { testTerminal } from "@pi-controller/cli-kit/testing";
 import { Reservations } from "@pi-controller/pins/cli";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { builtIn } from "../../packages/cli/src/built-in.ts";
 import { complete } from "../../packages/cli/src/completion/complete.ts";
 import { MeshSession } from "../../packages/cli/src/connection/mesh-session.ts";
 import { type Field, fieldsOf, type ValueType } from "../../packages/cli/src/input/fields.ts";
 import { type Names, readValue } from "../../packages/cli/src/input/read-value.ts";
 import { run } from "../../packages/cli/src/run.ts";
+import { commandNamed } from "../../packages/cli/src/tree/tree.ts";
 import { startMesh } from "../support/meshes.ts";
 import { Cleanup } from "../support/peer-process.ts";
 
@@ -38,7 +38,7 @@ async function succeed(line: string): Promise<string> {
 }
 
 const completions = (...words: readonly string[]) => complete(words, { env });
-const wordsOf = ({ name }: Command) => [nounOf(name), verbOf(name)];
+const wordsOf = ({ name }: Command) => commandName(name).split(" ");
 
 function allFields(command: Command): readonly Field[] {
   const { flags, positional } = fieldsOf(command);
@@ -129,7 +129,10 @@ describe("every command", () => {
 
   it("accepts the flags and values that it completes", async () => {
     const checked = new Set<string>();
-    for (const command of commands) {
+    // The others are replaced by a hand-written command, or complete as the command for Compose apps.
+    for (const command of commands.filter(
+      ({ name }) => commandNamed(commandName(name))?.procedure === name,
+    )) {
       // All on one line, because each run renders the command's whole help. The error names a flag that is refused.
       const flags = (await completions(...wordsOf(command), "--")).map((flag) => `${flag} x`);
       const { stderr } = await pictl([...wordsOf(command), "--help", ...flags].join(" "));
@@ -149,20 +152,20 @@ describe("every command", () => {
 
   it("exists if shell completion offers it", async () => {
     for (const first of await completions("")) {
-      const seconds = builtIn(first) === undefined ? await completions(first, "") : [""];
+      const seconds = commandNamed(first) === undefined ? await completions(first, "") : [""];
       for (const second of seconds) await succeed(`${first} ${second} --help`.replace("  ", " "));
     }
   });
 
   it("shows names instead of ids, and accepts the names that its list prints", async () => {
-    const lists = commands.filter(({ name }) => verbOf(name) === "list");
+    const lists = commands.filter(({ name }) => name.endsWith(".list") && name !== "job-files.list");
     for (const list of lists) {
       const line = wordsOf(list).join(" ");
       expect(await succeed(line), line).not.toMatch(new RegExp(`${NODE_ID}|user-[a-z0-9]{16}`));
       const printed = (await succeed(`${line} -o name`)).split("\n").filter((name) => name !== "");
-      const siblings = commands.filter(({ name }) => nounOf(name) === nounOf(list.name));
+      const siblings = commands.filter(({ name }) => name.split(".")[0] === list.name.split(".")[0]);
       for (const command of siblings.filter(({ name }) =>
-        /^(get|update|delete|revoke)$/.test(verbOf(name)),
+        / (get|update|delete|revoke)$/.test(commandName(name)),
       )) {
         const [subject] = fieldsOf(command).positional;
         if (subject === undefined || command.name === "upgrades.delete") continue;

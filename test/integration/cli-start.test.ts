@@ -10,8 +10,8 @@ import { compileFunction } from "node:vm";
 import { testTerminal } from "@pi-controller/cli-kit/testing";
 import { expect, it, onTestFinished } from "vitest";
 import { run } from "../../packages/cli/src/run.ts";
-import { declaredCommands } from "../../packages/cli/src/tree/tree.ts";
 import { bundleDirectory } from "../../scripts/processes.ts";
+import { commandLines } from "../support/exit-codes/command-lines.ts";
 
 /** The bundle has about 4,500. */
 const MAX_FOR_ANY_COMMAND = 380;
@@ -35,7 +35,7 @@ async function runBundle(line: string, env: NodeJS.ProcessEnv) {
   return result;
 }
 
-it.each([...declaredCommands().keys()])(
+it.each(commandLines.map(({ name }) => name))(
   "pictl %s checks its flags without evaluating other commands",
   async (name) => {
     const line = `${name} --no-such-flag`;

@@ -1,9 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { findCommand } from "@pi-controller/cli/commands";
-import { builtIn } from "../../packages/cli/src/built-in.ts";
-import { withDeclaredName } from "../../packages/cli/src/tree/translate.ts";
+import { findCommand } from "../../packages/cli/src/tree/find-command.ts";
 import { helpText } from "../../peer/src/config/help.ts";
 import { repositoryRoot } from "../../scripts/processes.ts";
 import type { Example } from "./examples.ts";
@@ -30,9 +28,7 @@ export function problemsOf({ language, text }: Example): readonly string[] {
     .split(/\n|&&|\|/);
   return commands.flatMap((command) => {
     const typed = /^\s*pictl ([a-z][\w-]*(?: [a-z][\w-]*)+)/.exec(command)?.[1];
-    const words = typed === undefined ? undefined : withDeclaredName(typed.split(" "));
-    if (words !== undefined && builtIn(words[0], words[1]) === undefined)
-      return problemOf(() => findCommand(words));
+    if (typed !== undefined) return findCommand(typed.split(" ")) ? [] : [`there is no pictl ${typed}`];
     const known = flagsTextOf(command);
     if (known === undefined) return [];
     if (known === null) return [`there is no ${command.trim()}`];
@@ -41,15 +37,6 @@ export function problemsOf({ language, text }: Example): readonly string[] {
       .filter((flag) => !known.includes(flag))
       .map((flag) => `${command.trim()}: no flag --${flag}`);
   });
-}
-
-function problemOf(look: () => unknown): readonly string[] {
-  try {
-    look();
-    return [];
-  } catch (error) {
-    return [String(error)];
-  }
 }
 
 /** Text that lists all flags of one of our commands; null if there is no such command, undefined for third-party commands. */

@@ -1,3 +1,4 @@
+import { cli } from "@pi-controller/catalog/pictl";
 import { type CustomCommand, readArguments } from "@pi-controller/cli-kit";
 import { appExecCommand, appRunCommand } from "./built-in/app-commands.ts";
 import { appShellCommand } from "./built-in/app-shell.ts";
@@ -11,10 +12,8 @@ import { restoreCommand } from "./built-in/restore.ts";
 import { toBlockCommand } from "./built-in/rule-to-block.ts";
 import { setupCommand } from "./built-in/setup.ts";
 import { updatesStatusCommand } from "./built-in/update-status.ts";
-import { customCommandOwners } from "./command-index.ts";
-import { findNoun } from "./commands.ts";
+import { indexedCustomCommands, type Place } from "./command-index.ts";
 import { completionScript, shells } from "./completion/scripts.ts";
-import { findFeatureCommand } from "./features.ts";
 import { pigpiodCommand } from "./pigpiod/command.ts";
 
 const completionCommand: CustomCommand = {
@@ -28,43 +27,37 @@ const completionCommand: CustomCommand = {
 
 /** Functions, so that the bundle evaluates only the command that runs. */
 const ownCommands: Readonly<Record<string, () => CustomCommand>> = {
+  "account get": () => whoamiCommand,
+  "account recover": () => recoverCommand,
   apply: () => applyCommand,
   "apps exec": () => appExecCommand,
   "apps run": () => appRunCommand,
   "apps shell": () => appShellCommand,
+  "backups restore": () => restoreCommand,
   completion: () => completionCommand,
   contexts: () => contextsCommand,
-  discover: () => discoverCommand,
   export: () => exportCommand,
-  "keys replace": () => replaceKeysCommand,
   login: () => loginCommand,
   logout: () => logoutCommand,
   mcp: () => mcpCommand,
-  pigpiod: () => pigpiodCommand,
-  recover: () => recoverCommand,
-  restore: () => restoreCommand,
+  "nodes discover": () => discoverCommand,
+  "pins pigpiod": () => pigpiodCommand,
   "rules to-block": () => toBlockCommand,
+  "security keys replace": () => replaceKeysCommand,
   setup: () => setupCommand,
   status: () => statusCommand,
   "updates status": () => updatesStatusCommand,
   version: () => versionCommand,
-  whoami: () => whoamiCommand,
 };
 
-/** A hand-written command with its declared name, which has one word, or two as in `pins read`. */
-export type NamedCommand = CustomCommand & { readonly name: string };
+export type NamedCommand = CustomCommand & Place;
 
-/** The declared names of all hand-written commands: pictl's own, and those of the features. */
-export function builtInNames(): readonly string[] {
-  return [...Object.keys(ownCommands), ...customCommandOwners.map(([name]) => name)].toSorted();
-}
-
-/** Finds a hand-written command by the first words of its declared name. */
-export function builtIn(first = "", second = ""): NamedCommand | undefined {
-  return named(first) ?? named(`${findNoun(first)} ${second}`);
-}
-
-function named(name: string): NamedCommand | undefined {
-  const command = Object.hasOwn(ownCommands, name) ? ownCommands[name]?.() : findFeatureCommand(name);
-  return command && { ...command, name };
-}
+/** All hand-written commands: pictl's own, and those of the features. */
+export const builtInCommands: readonly (Place & { load(): NamedCommand })[] = [
+  ...Object.entries(ownCommands).map(([name, load]) => ({ name, load: () => ({ ...load(), name }) })),
+  ...indexedCustomCommands.map(({ feature, place }) => ({
+    ...place,
+    // The index was made from these declarations.
+    load: () => ({ ...(cli[feature]().customCommands?.[place.name] as CustomCommand), ...place }),
+  })),
+];

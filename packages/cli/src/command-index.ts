@@ -6,11 +6,18 @@ import { definitionsOf } from "@pi-controller/client/definitions";
 
 export type FeatureName = keyof typeof cli;
 
+/** Where a command stands in the tree. */
+export interface Place {
+  /** Such as `users roles set`. */
+  readonly name: string;
+  readonly isHidden?: true;
+  readonly isForClusterApps?: true;
+}
+
 export interface IndexedProcedure {
   /** Such as `roles.put`. */
   readonly name: string;
-  /** Such as `set`. */
-  readonly verb: string;
+  readonly place: Place;
   readonly contract: keyof typeof contracts;
   readonly exportName: string;
   /** The features that declare options for its command. */
@@ -29,11 +36,13 @@ export const indexedProcedures: readonly IndexedProcedure[] = keysOf(contracts).
   Object.entries<unknown>(contracts[contract]()).flatMap(([exportName, value]) =>
     definitionsOf({ contract: { value } }).map(({ name }) => {
       const own = optionEntries.filter(({ procedures }) => procedures.includes(name));
-      const verb =
-        own.flatMap(({ options }) => options.verb ?? []).at(-1) ?? name.slice(name.indexOf(".") + 1);
+      const declared = features.find(({ feature }) => feature === contract)?.declared ?? {};
+      const command =
+        own.flatMap(({ options }) => options.name ?? []).at(-1) ??
+        name.replace(/^(.+?)\./, (_, noun: string) => `${declared.nouns?.[noun] ?? noun} `);
       return {
         name,
-        verb,
+        place: placeIn(declared, command),
         contract,
         exportName,
         optionsFrom: [...new Set(own.map(({ feature }) => feature))],
@@ -42,33 +51,29 @@ export const indexedProcedures: readonly IndexedProcedure[] = keysOf(contracts).
   ),
 );
 
-export const catalogOwners: Entries<FeatureName> = ownersOf("catalogs");
-export const customCommandOwners: Entries<FeatureName> = ownersOf("customCommands");
+export const indexedCustomCommands: readonly { readonly feature: FeatureName; readonly place: Place }[] =
+  features.flatMap(({ declared, feature }) =>
+    Object.keys(declared.customCommands ?? {}).map((name) => ({ feature, place: placeIn(declared, name) })),
+  );
+
+export const catalogOwners: Entries<FeatureName> = features.flatMap(({ declared, feature }) =>
+  Object.keys(declared.catalogs ?? {}).map((kind) => [kind, feature] as const),
+);
 export const referenceEntries: Entries<string | null> = features.flatMap(({ declared }) =>
   Object.entries(declared.references ?? {}),
 );
 
-/** The first words of all declared commands that have a verb, such as `clusters`. */
-export const nouns: readonly string[] = [
-  ...new Set([
-    ...indexedProcedures.flatMap(({ name }) => name.split(".", 1)),
-    ...customCommandOwners.flatMap(([name]) => name.split(" ").slice(0, -1)),
-  ]),
-].toSorted();
-
-/** All declared nouns and verbs. */
+/** All nouns and verbs of the features' commands. */
 export const commandWords: readonly string[] = [
-  ...new Set([
-    ...nouns,
-    ...indexedProcedures.map(({ verb }) => verb),
-    ...customCommandOwners.flatMap(([name]) => name.split(" ")),
-  ]),
+  ...new Set([...indexedProcedures, ...indexedCustomCommands].flatMap(({ place }) => place.name.split(" "))),
 ];
 
-function ownersOf(part: keyof FeatureCli): Entries<FeatureName> {
-  return features.flatMap(({ declared, feature }) =>
-    Object.keys(declared[part] ?? {}).map((name) => [name, feature] as const),
-  );
+function placeIn({ hidden = [], isForClusterApps }: FeatureCli, name: string): Place {
+  return {
+    name,
+    ...(hidden.includes(name) && { isHidden: true }),
+    ...(isForClusterApps && /^apps \S+$/.test(name) && { isForClusterApps }),
+  };
 }
 
 function keysOf<Table extends object>(table: Table): readonly (keyof Table)[] {

@@ -1,16 +1,14 @@
+import { removeUser as procedure } from "@pi-controller/access/contract";
 import type { Caller, CommandOptions, Terminal } from "@pi-controller/cli-kit";
 import { testTerminal } from "@pi-controller/cli-kit/testing";
 import { describe, expect, it, vi } from "vitest";
 import { parseCommandLine } from "./command-line.ts";
-import { findCommand } from "./commands.ts";
 import { Confirmation } from "./confirmation.ts";
-
-const { procedure } = findCommand(["users", "delete"]);
 
 function confirmationOf(options: CommandOptions, { answer = "n", isInteractive = true } = {}) {
   const ask = vi.fn<Terminal["ask"]>(async () => answer);
   const { notes, terminal } = testTerminal({ ask, isInteractive });
-  const line = parseCommandLine(["users", "delete", "mona"], []);
+  const line = parseCommandLine(["mona"], []);
   const confirmation = new Confirmation({ client: {} as Caller, terminal }, { line, options, procedure });
   return { ask, confirmation, notes };
 }

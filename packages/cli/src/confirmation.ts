@@ -72,7 +72,7 @@ export class Confirmation {
   async #describe(input: Input): Promise<string> {
     const { line, options, procedure } = this.#options;
     const ids = pathFields(procedure.http?.path ?? "").map((field) => String(input[field]));
-    const heading = `${procedure.summary}: ${plainText(line.words.slice(2).join(" ") || ids.join(" "))}\n`;
+    const heading = `${procedure.summary}: ${plainText(line.words.join(" ") || ids.join(" "))}\n`;
     if (options.affectedData === undefined) return heading;
     const dryRun = await this.#components.client.call(procedure, { ...input, dryRun: true });
     return heading + (await options.affectedData(dryRun));

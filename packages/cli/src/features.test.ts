@@ -1,7 +1,7 @@
 import type { Caller } from "@pi-controller/cli-kit";
 import { expect, it } from "vitest";
-import { catalogOwners, customCommandOwners, referenceEntries } from "./command-index.ts";
-import { commands, nounOf } from "./commands.ts";
+import { catalogOwners, referenceEntries } from "./command-index.ts";
+import { commands } from "./commands.ts";
 import { findCatalog, optionsOf } from "./features.ts";
 import { fieldsOf } from "./input/fields.ts";
 
@@ -10,7 +10,7 @@ it("every reference names an existing catalog and command flag", () => {
     const fields = fieldsOf(each);
     return [...fields.positional, ...fields.flags].flatMap(({ flag }) => [
       `${each.name} ${flag}`,
-      `${nounOf(each.name)} ${flag}`,
+      `${each.name.split(".")[0]} ${flag}`,
     ]);
   });
   for (const [key, kind] of referenceEntries) {
@@ -22,7 +22,6 @@ it("every reference names an existing catalog and command flag", () => {
 it.each([
   ["catalogs", catalogOwners],
   ["references", referenceEntries],
-  ["customCommands", customCommandOwners],
 ] as const)("no two features declare the same name in %s", (_part, entries) => {
   const names = entries.map(([name]) => name);
   expect(names).toEqual([...new Set(names)]);

@@ -1,7 +1,7 @@
 // Looks up the features' declarations for pictl. Each lookup evaluates only the features that have the answer.
 import { cli } from "@pi-controller/catalog/pictl";
-import type { CommandOptions, CustomCommand, NameCatalog } from "@pi-controller/cli-kit";
-import { catalogOwners, customCommandOwners, indexedProcedures, referenceEntries } from "./command-index.ts";
+import type { CommandOptions, NameCatalog } from "@pi-controller/cli-kit";
+import { catalogOwners, indexedProcedures, referenceEntries } from "./command-index.ts";
 
 const references: ReadonlyMap<string, string | null> = new Map(referenceEntries);
 const mergedOptions = new Map<string, CommandOptions>();
@@ -9,12 +9,6 @@ const mergedOptions = new Map<string, CommandOptions>();
 export function findCatalog(kind: string): NameCatalog | undefined {
   const feature = new Map(catalogOwners).get(kind);
   return feature && cli[feature]().catalogs?.[kind];
-}
-
-/** @param name its declared name, such as `pins read` */
-export function findFeatureCommand(name: string): CustomCommand | undefined {
-  const feature = new Map(customCommandOwners).get(name);
-  return feature && cli[feature]().customCommands?.[name];
 }
 
 /** @param procedure its name, such as `pins.reserve` */

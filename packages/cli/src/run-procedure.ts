@@ -14,7 +14,7 @@ import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import { callWhole } from "./call-whole.ts";
 import { type CommandLine, parseCommandLine } from "./command-line.ts";
-import { type Command, findCommand } from "./commands.ts";
+import type { Command } from "./commands.ts";
 import { Confirmation } from "./confirmation.ts";
 import { MeshSession } from "./connection/mesh-session.ts";
 import { optionsOf } from "./features.ts";
@@ -48,16 +48,17 @@ interface Invocation extends Environment {
 /**
  * Runs the command of a procedure: reads its input, asks for confirmation, calls it and reports the result.
  *
+ * @param args the command line without the command's name
  * @returns the exit code
  * @throws UsageError, MeshError
  */
 export async function runProcedure(
   procedure: Command,
-  argv: readonly string[],
+  args: readonly string[],
   { env, terminal }: Environment,
 ): Promise<number> {
   const fields = fieldsOf(procedure);
-  const line = parseCommandLine(argv, [...fields.positional, ...fields.flags]);
+  const line = parseCommandLine(args, [...fields.positional, ...fields.flags]);
   if (line.common.help === true) {
     terminal.print(commandHelp(procedure));
     return exitCodes.done;
@@ -135,7 +136,7 @@ async function confirmedInput({
   terminal,
 }: Invocation): Promise<Record<string, unknown> | undefined> {
   const flags = await withSelector(line, fields, mesh);
-  const typed = { words: findCommand(line.words).words, flags, file: line.common.file };
+  const typed = { words: line.words, flags, file: line.common.file };
   const prefersQueue =
     typed.words.at(-1) === "release" && flags.force?.at(-1) !== true && typed.file === undefined;
   const reservations = new Reservations({ mesh, terminal, prefersQueue });

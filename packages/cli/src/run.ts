@@ -13,26 +13,15 @@ import {
   watchFlag,
 } from "@pi-controller/cli-kit";
 import { MeshError } from "@pi-controller/schema";
-import { builtIn } from "./built-in.ts";
 import { parseCommandLine, wordsOf } from "./command-line.ts";
-import {
-  type Command,
-  declaredName,
-  findCommand,
-  findNoun,
-  hasVerb,
-  listsByDefault,
-  UnknownCommandError,
-} from "./commands.ts";
+import type { Command } from "./commands.ts";
 import { withMesh } from "./connection/mesh-session.ts";
 import { commandHelp, usageOf } from "./help/help.ts";
-import { fieldsOf } from "./input/fields.ts";
 import { runProcedure } from "./run-procedure.ts";
 import { processTerminal } from "./terminal.ts";
 import { dispatch } from "./tree/dispatch.ts";
-import { clusterVariants } from "./tree/names.ts";
-import { withDeclaredName } from "./tree/translate.ts";
-import { declaredCommands } from "./tree/tree.ts";
+import { type FoundCommand, findCommand } from "./tree/find-command.ts";
+import { clusterVariantOf } from "./tree/tree.ts";
 import { watchCommand } from "./watch.ts";
 
 /** Runs a command line, and prints any error. @returns the exit code */
@@ -46,11 +35,15 @@ export async function run(
     if (first === "__complete") return await printCompletions(argv.slice(1), environment);
     const list =
       first === undefined || first === "help" || asksForHelp(argv) ? await listFor(argv) : undefined;
-    if (list === undefined) return await runDeclared(withDeclaredName(argv), environment);
-    environment.terminal.print(list);
-    return exitCodes.done;
+    if (list !== undefined) {
+      environment.terminal.print(list);
+      return exitCodes.done;
+    }
+    const found = findCommand(argv);
+    return await (found === undefined
+      ? answerUnknown(argv, environment.terminal)
+      : runFound(found, environment));
   } catch (error) {
-    if (error instanceof UnknownCommandError) return answerUnknown(argv, environment.terminal);
     return printError(error, environment.terminal);
   }
 }
@@ -74,32 +67,27 @@ async function answerUnknown(argv: readonly string[], terminal: Terminal): Promi
     return exitCodes.done;
   }
   const { unknownCommandText } = await import("./tree/suggest.ts");
-  return printError(new UsageError(unknownCommandText(words)), terminal);
+  throw new UsageError(unknownCommandText(words));
 }
 
-/** @param typed a command line with a declared name */
-async function runDeclared(typed: readonly string[], environment: Environment): Promise<number> {
-  const own = builtIn(...wordsOf(typed));
-  const argv = own === undefined ? withImpliedWord(typed) : typed;
-  const command = own ?? commandOf(argv);
-  const declared = own?.name ?? declaredName(command.name);
-  const name = wordsOf(argv).slice(0, declared.split(" ").length);
-  const variant = clusterVariants[declared];
-  if (asksForHelp(argv) && (own !== undefined || variant !== undefined)) {
-    const both = [command, declaredCommands().get(variant ?? "")].filter((each) => each !== undefined);
-    environment.terminal.print(both.map(commandHelp).join("\nFor an app in a cluster:\n\n"));
-    return exitCodes.done;
+async function runFound(found: FoundCommand, environment: Environment): Promise<number> {
+  if (asksForHelp(found.args)) {
+    const own = found.command.load();
+    const variant = clusterVariantOf(found.command)?.load();
+    // A generated command prints its own help, after it has checked its flags.
+    if ("run" in own || variant !== undefined) {
+      const both = variant === undefined ? [own] : [own, variant];
+      environment.terminal.print(both.map(commandHelp).join("\nFor an app in a cluster:\n\n"));
+      return exitCodes.done;
+    }
   }
   return dispatch({
-    args: name.reduce<readonly string[]>((rest) => withoutFirstWord(rest), argv),
-    command,
-    declared,
+    ...found,
     env: environment.env,
-    runOwn: (args) =>
-      "run" in command
-        ? runBuiltIn(command, args, environment)
-        : runGenerated(command, [...name, ...args], environment),
-    runOther: (other) => runDeclared(other, environment),
+    run({ args, command }) {
+      const own = command.load();
+      return "run" in own ? runBuiltIn(own, args, environment) : runGenerated(own, args, environment);
+    },
   });
 }
 
@@ -140,46 +128,16 @@ async function printCompletions(words: readonly string[], environment: Environme
   return exitCodes.done;
 }
 
-/**
- * `ls` alone lists the nodes. A noun with flags and no verb means `get`, as in `pictl events --watch`.
- * So do `problems` and a noun that has only a list.
- */
-function withImpliedWord(argv: readonly string[]): readonly string[] {
-  const [first = "", second] = wordsOf(argv);
-  const at = argv.indexOf(first);
-  if (!(argv[at + 1] ?? "-").startsWith("-")) return argv;
-  if (first === "ls" && findNoun(second) === undefined) return argv.toSpliced(at, 0, "nodes");
-  const noun = findNoun(first);
-  return noun !== undefined && (argv.length > 1 || listsByDefault(noun)) && !hasVerb(noun, second)
-    ? argv.toSpliced(at + 1, 0, "get")
-    : argv;
-}
-
 async function runGenerated(
   procedure: Command,
-  argv: readonly string[],
+  args: readonly string[],
   environment: Environment,
 ): Promise<number> {
   try {
-    return await runProcedure(procedure, argv, environment);
+    return await runProcedure(procedure, args, environment);
   } catch (error) {
     if (!(error instanceof ArgumentsError)) throw error;
     throw new UsageError(`${error.message}\n${usageOf(procedure)}`, { cause: error });
-  }
-}
-
-/** `get` shows one object if a name follows, and lists otherwise. Telling a flag's value from a name needs the list's flags. */
-function commandOf(argv: readonly string[]): Command {
-  const words = wordsOf(argv);
-  const { procedure } = findCommand(words);
-  const { procedure: list } = findCommand(words.slice(0, 2));
-  if (list.name === procedure.name) return procedure;
-  const { flags, positional } = fieldsOf(list);
-  try {
-    return parseCommandLine(argv, [...positional, ...flags]).words.length === 2 ? list : procedure;
-  } catch (error) {
-    if (error instanceof ArgumentsError) return procedure;
-    throw error;
   }
 }
 

@@ -206,9 +206,9 @@ it("fails every long poll whose --wait runs out", async () => {
   }
 });
 
-it("fails the status if the alarms cannot be read", async () => {
+it("fails the status if the problems cannot be read", async () => {
   const outcome = await runWith({ name: "status", args: "" }, ({ name }) =>
-    name === "rules.list" ? "cut" : undefined,
+    name === "problems.list" ? "cut" : undefined,
   );
   expect(outcome).toEqual({ code: 3, stderr: expect.stringContaining("The status is incomplete") });
 });
@@ -221,7 +221,7 @@ it.each([
   ["Deleted", 0],
   ["Deleting", 1],
 ])("ends a deployment's deletion that settles as %s with %i", async (state, code) => {
-  const outcome = await runWith({ name: "deployments delete", args: "hello" }, ({ output }) => {
+  const outcome = await runWith({ name: "apps delete --kind cluster", args: "hello" }, ({ output }) => {
     const good = goodAnswer(output) as { readonly status: object };
     return { answer: { ...good, revision: null, status: { ...good.status, state } } };
   });

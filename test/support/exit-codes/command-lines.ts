@@ -1,15 +1,17 @@
 // A command line for every command of pictl, made from the example in its help, and a way to run it in this process.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Command, commandName, commands, declaredName } from "@pi-controller/cli/commands";
+import { type Command, commands, placeOf } from "@pi-controller/cli/commands";
 import { SAMPLE_ULID } from "@pi-controller/cli-kit";
 import { testTerminal } from "@pi-controller/cli-kit/testing";
-import { builtIn, builtInNames } from "../../../packages/cli/src/built-in.ts";
+import { builtInCommands } from "../../../packages/cli/src/built-in.ts";
+import type { Place as CommandPlace } from "../../../packages/cli/src/command-index.ts";
 import { exampleOf } from "../../../packages/cli/src/help/examples.ts";
 import { run } from "../../../packages/cli/src/run.ts";
+import { allCommands, commandNamed } from "../../../packages/cli/src/tree/tree.ts";
 
 export interface CommandLine {
-  /** The declared name, such as `pins set`, so that hidden commands are checked too. */
+  /** Such as `pins set`; with `--kind cluster` if a command for Compose apps has the same name. */
   readonly name: string;
   readonly args: string;
   /** Undefined for a hand-written command, unless it replaces a generated one. */
@@ -20,40 +22,40 @@ export interface CommandLine {
 const KEY = "A".repeat(43);
 /** For examples that need a shell, have a placeholder or an unusual name, or never end. `URL` stands for the node under test. */
 const ARGUMENTS: Readonly<Record<string, string>> = {
+  "account client-certificates create": "mona sensor --expires-in 365d --file certificate.yaml",
+  "account recover": "URL",
   "apps files": "wiki saved.d",
   "apps logs": "wiki",
   "apps plan": "compose.yaml --name wiki",
   "apps up": "compose.yaml --name wiki --node kitchen",
-  "client-certificates create": "mona sensor --expires-in 365d --file certificate.yaml",
-  "cluster-templates get": "mine",
-  "firewall try": "--nodes kitchen",
-  "job-files download": `kitchen ${SAMPLE_ULID} result`,
-  "job-files outputs": `kitchen ${SAMPLE_ULID}`,
-  "job-files upload": "input.tar",
+  "backups restore": "home.age --node URL",
+  "clusters templates get": "mine",
+  "clusters workloads logs": "home default web",
+  "devices sensors scan": "kitchen",
+  "jobs files download": `kitchen ${SAMPLE_ULID} result`,
+  "jobs files list": `kitchen ${SAMPLE_ULID}`,
+  "jobs files upload": "input.tar",
   "jobs logs": "nightly-backup",
   "jobs output": `nightly-backup ${SAMPLE_ULID}`,
-  "k3s-releases confirm": `v1.37.2+k3s1 ${"a".repeat(64)}`,
-  "keys replace": "--dry-run",
-  "keys start": `${SAMPLE_ULID} kitchen`,
-  lock: "deploy -- /bin/true",
   login: "URL --user admin",
   logs: "kitchen",
-  "pending-nodes approve": "stranger ABCDE-FGHJK-MNPQR-STVWX",
-  "pending-nodes approve-with-login": "stranger pi",
-  pigpiod: "kitchen --pins 17 --port 0",
-  recover: "URL",
-  restore: "home.age --node URL",
+  "mesh locks run": "deploy -- /bin/true",
+  "nodes pending approve": "stranger ABCDE-FGHJK-MNPQR-STVWX",
+  "nodes pending approve-with-login": "stranger pi",
+  "pins pigpiod": "kitchen --pins 17 --port 0",
+  "security firewall try": "--nodes kitchen",
+  "security keys replace": "--dry-run",
+  "security keys start": `${SAMPLE_ULID} kitchen`,
+  "security signatures renew": "--unverified",
   "session create-failover-pass": KEY,
-  "sensors scan": "kitchen",
   setup: "--node URL",
-  "signatures renew": "--unverified",
-  "tablets delete": "wall",
-  "tablets pair": "wall hall 7K2M-9QXD",
   "terminals close": `kitchen ${SAMPLE_ULID} ${KEY}`,
   "terminals open": "kitchen 80 24",
   "terminals read": `kitchen ${SAMPLE_ULID} ${KEY} 0`,
   "terminals send": `kitchen ${SAMPLE_ULID} ${KEY} 0 AAAA`,
-  "workloads logs": "home default web",
+  "updates k3s confirm": `v1.37.2+k3s1 ${"a".repeat(64)}`,
+  "views tablets delete": "wall",
+  "views tablets pair": "wall hall 7K2M-9QXD",
 };
 
 const FILES: Readonly<Record<string, string>> = {
@@ -64,11 +66,11 @@ const FILES: Readonly<Record<string, string>> = {
 };
 
 function lineOf(name: string): CommandLine {
-  const procedure = commands.find((each) => nameOf(each) === name);
-  const own = builtIn(...name.split(" "));
+  const procedure = commands.find((each) => nameOf(placeOf(each.name)) === name);
+  const own = builtInCommands.find((each) => nameOf(each) === name)?.load();
   const example =
     own?.example ??
-    (procedure ? exampleOf(procedure).slice(`pictl ${commandName(procedure.name)}`.length) : "");
+    (procedure ? exampleOf(procedure).slice(`pictl ${placeOf(procedure.name).name}`.length) : "");
   const args = ARGUMENTS[name] ?? example.replace(/>.*|--dry-run/, "").trim();
   const hasJson = own
     ? own.flags["output"] !== undefined && name !== "run"
@@ -76,11 +78,11 @@ function lineOf(name: string): CommandLine {
   return { name, args, procedure, hasJson };
 }
 
-function nameOf({ name }: Command): string {
-  return declaredName(name);
+function nameOf({ isForClusterApps, name }: CommandPlace): string {
+  return isForClusterApps && !commandNamed(name)?.isForClusterApps ? `${name} --kind cluster` : name;
 }
 
-export const commandLines: readonly CommandLine[] = [...new Set([...commands.map(nameOf), ...builtInNames()])]
+export const commandLines: readonly CommandLine[] = [...new Set(allCommands.map(nameOf))]
   .toSorted()
   .map(lineOf);
 

@@ -1,36 +1,42 @@
 // The exceptions from the checks of exit codes. Each is a pattern for `SITUATION: COMMAND [DETAIL]`, with its reason.
 const EXCEPTIONS: readonly (readonly [pattern: RegExp, reason: string])[] = [
-  [/: (completion|discover)$/, "They ask no mesh"],
+  [/: (completion|nodes discover)$/, "They ask no mesh"],
   [
     /^(?!no login).*: (contexts|logout|mcp)$/,
     "They edit a file whatever the mesh answers, or pass each error on to the agent",
   ],
-  [/^(no login|real node|good answers): (login|recover|restore|setup)$/, "They come before a login"],
+  [
+    /^(no login|real node|good answers): (login|account recover|backups restore|setup)$/,
+    "They come before a login",
+  ],
   [/^no login: version$/, "It shows that pictl is installed"],
   [
-    /^real node: (machines find|k3s-releases download|updates (check|enable|plan|start)|nodes (de)?provision|oidc-providers trust|apps setup)$/,
+    /^real node: (nodes find-machines|updates k3s download|updates pi-controller (check|enable|plan|install)|nodes (de)?provision|users oidc-providers trust|apps setup)$/,
     "They could make the node contact other machines, so only the stub answers them",
   ],
-  [/^good answers: (pigpiod|lock|shell|apps shell)$/, "They run until a program ends"],
+  [/^good answers: (pins pigpiod|mesh locks run|shell|apps shell)$/, "They run until a program ends"],
   [
     /^(PERMISSION_DENIED|NOT_FOUND|no right): version$/,
     "The node's version is optional, if the node answers",
   ],
-  [/^(UNAVAILABLE|DEADLINE_EXCEEDED): lock$/, "It exits with 3, to differ from its command's own 1"],
   [
-    /^(UNAVAILABLE|DEADLINE_EXCEEDED|CANCELLED): (\w+ watch|pins changes|events list --watch)$/,
+    /^(UNAVAILABLE|DEADLINE_EXCEEDED): mesh locks run$/,
+    "It exits with 3, to differ from its command's own 1",
+  ],
+  [
+    /^(UNAVAILABLE|DEADLINE_EXCEEDED|CANCELLED): ((mesh )?\w+ watch|pins changes|events list --watch)$/,
     "A stream that cannot start exits with 3",
   ],
   [
-    /^bad answer: (alerts \w+-channel|apps stop|backups create-target \.target|certificates renew|clusters update|deployments find-backups|devices (rename|report|update)|jobs (pause|resume|trigger)|locks reset-voters|nodes set-read-only|pending-nodes|replacements plan|updates enable)\b/,
+    /^bad answer: (alerts channels (create|delete|get|update)|apps stop|backups create-target \.target|security certificates renew|clusters update|apps find-backups|devices (rename|report|update)|jobs (pause|resume|trigger)|mesh locks reset-voters|nodes set-read-only|nodes pending|nodes replacements plan|updates pi-controller enable)\b/,
     "The answer shows an earlier problem, and a failure of the command itself is an error",
   ],
   [
-    /^bad answer: (apps \w+ \.(nodes|instances)|(run|jobs submit) \.latestRuns|mesh-address set \.nodes)\./,
+    /^bad answer: (apps \w+ \.(nodes|instances)|(run|jobs submit) \.latestRuns|mesh address set \.nodes)\./,
     "Another field sums these up",
   ],
   [
-    /^bad answer: (debian-updates check .*unfinished|(logins|users) \S+ \.remaining)$/,
+    /^bad answer: (updates debian check .*unfinished|(account logins|users) \S+ \.remaining)$/,
     "It lists what the command was not asked to change",
   ],
   [
@@ -40,11 +46,11 @@ const EXCEPTIONS: readonly (readonly [pattern: RegExp, reason: string])[] = [
   [/^bad answer: operations get /, "Scripts poll it, and read the state from its output"],
   [/^bad answer: rules \w+ \.status=failing$/, "The rule runs, and may only be waiting for a sensor"],
   [
-    /^bad answer: (operations cancel|deployments delete) /,
+    /^bad answer: (operations cancel|apps delete --kind cluster) /,
     "Success looks different, so they have tests of their own",
   ],
   [
-    /^no object: (lock|locks acquire|(flags|node-templates|pin-quotas|roles|views) set|\S+ upload\S*|apps (plan|up))$/,
+    /^no object: (mesh locks (run|acquire)|(mesh flags|nodes templates|pins quotas|users roles|views) set|.+ upload\S*|apps (plan|up))$/,
     "They create the object",
   ],
   [
@@ -52,21 +58,24 @@ const EXCEPTIONS: readonly (readonly [pattern: RegExp, reason: string])[] = [
     "The node first checks that it allows apps, or the kit's key",
   ],
   [
-    /^no object: (locks (release|renew)|job-files outputs)$/,
+    /^no object: (mesh locks (release|renew)|jobs files list)$/,
     "A node cannot tell an unknown lease or run from one that has ended",
   ],
   [/^no object: pins scan-i2c$/, "The bus exists"],
   [
-    /^node off: ((devices|nodes|pins|rules) get|events list|flags values|nodes (metrics|update)|pins header|power (protection|unprotect)|topology links)$/,
+    /^node off: ((devices|nodes|pins|rules) get|events list|mesh flags values|nodes (metrics|update)|pins header|power (protection|unprotect)|mesh topology links)$/,
     "They use what every node knows",
   ],
   [
     /^node off: (backups (delete|keep)-target|nodes keep-machine|pins (i2c|spi)|rules update)$/,
     "Their examples name something else that is missing",
   ],
-  [/^no right: (status|top|whoami|client-certificates revoke)$/, "They find only what the user may see"],
   [
-    /^node off: (nodes (delete|revoke)|pins changes|flags watch|journal follow)$/,
+    /^no right: (status|nodes top|account get|account client-certificates revoke)$/,
+    "They find only what the user may see",
+  ],
+  [
+    /^node off: (nodes (delete|revoke)|pins changes|mesh flags watch|journal follow)$/,
     "They remove the node, or wait for its return",
   ],
 ];

@@ -1,15 +1,13 @@
 import { type Environment, procedureFormats } from "@pi-controller/cli-kit";
 import { isPinOfNode, reservedPins } from "@pi-controller/pins/cli";
-import { builtIn } from "../built-in.ts";
 import { parseCommandLine, wordsOf } from "../command-line.ts";
-import { type Command, findCommand, findNoun, hasVerb } from "../commands.ts";
+import type { Command } from "../commands.ts";
 import { optionsOf } from "../features.ts";
 import { commonFlagsOf } from "../help/help.ts";
 import { fieldsOf, shownFlag, type ValueType } from "../input/fields.ts";
 import { appKinds } from "../tree/dispatch.ts";
-import { clusterVariants } from "../tree/names.ts";
-import { startsWithName, withDeclaredName } from "../tree/translate.ts";
-import { findGroup, shownCommands, wordsBelow } from "../tree/tree.ts";
+import { findCommand, withVerb } from "../tree/find-command.ts";
+import { clusterVariantOf, commandNamed, leadingNouns, wordsBelow } from "../tree/tree.ts";
 import { ValueSource } from "./values.ts";
 
 /**
@@ -27,27 +25,18 @@ export async function complete(
   const contextAt = before.indexOf("--context");
   const values = new ValueSource(env, contextAt < 0 ? undefined : before[contextAt + 1]);
   // A shell has no place to show an error, such as a mistyped command or an unreachable mesh.
-  const candidates = await candidatesAfter(withDeclaredName(before), isFlag, values).catch(() => []);
+  const candidates = await candidatesAfter(before, isFlag, values).catch(() => []);
   const names = isFlag || before.at(-1)?.startsWith("-") ? [] : namesAfter(wordsOf(before));
   return [...new Set([...names, ...candidates])].filter((candidate) => candidate.startsWith(typed));
 }
 
 /** The words that continue the name of a visible command. */
 function namesAfter(words: readonly string[]): readonly string[] {
-  const all = shownCommands();
-  const topLevel = wordsBelow("", all);
-  if (words.length === 0) return topLevel;
-  const group = findGroup(words, all);
-  if (group === undefined)
-    return words.length === 1 && builtIn(words[0]) === undefined
-      ? topLevel.filter((noun) => hasVerb(noun, words[0]))
-      : [];
-  if (startsWithName(words, group)) return wordsBelow(group, all);
-  // After an earlier name of a noun, only its earlier verbs work.
-  return wordsBelow(
-    findNoun(words[0]) ?? "",
-    all.map((each) => ({ ...each, name: each.declared })),
-  );
+  const nouns = leadingNouns(words);
+  if (nouns.length === words.length) return wordsBelow(nouns);
+  const [verb = "", another] = words;
+  if (another !== undefined || commandNamed(verb) !== undefined) return [];
+  return wordsBelow([]).filter((noun) => withVerb([noun], verb) !== undefined);
 }
 
 async function candidatesAfter(
@@ -55,20 +44,20 @@ async function candidatesAfter(
   isFlag: boolean,
   values: ValueSource,
 ): Promise<readonly string[]> {
-  const [first, second] = before;
   const last = before.at(-1);
   if (before.includes("--")) return [];
   if (last === "--context") return values.contexts();
   if (last === "--output" || last === "-o") return procedureFormats;
-  if (last === "--kind" && `${first} ${second}` in clusterVariants) return appKinds;
-  const own = builtIn(first, second);
-  if (own !== undefined) {
-    if (isFlag) return [...Object.keys(own.flags), "help"].map((flag) => `--${flag}`);
-    const flag = own.flags[last?.replace(/^--/, "") ?? ""];
-    if (flag?.value !== undefined) return flag.choices ?? [];
-    return own.complete?.(values, before.slice(own.name.split(" ").length)) ?? [];
-  }
-  return argumentsOf(findCommand([...before, "…"]).procedure, before, isFlag, values);
+  // With a word in the cursor's place, `get` is not taken for `list`.
+  const found = findCommand([...before, "…"]);
+  if (found === undefined) return [];
+  if (last === "--kind" && clusterVariantOf(found.command) !== undefined) return appKinds;
+  const [command, args] = [found.command.load(), found.args.slice(0, -1)];
+  if (!("run" in command)) return argumentsOf(command, args, isFlag, values);
+  if (isFlag) return [...Object.keys(command.flags), "help"].map((flag) => `--${flag}`);
+  const flag = command.flags[last?.replace(/^--/, "") ?? ""];
+  if (flag?.value !== undefined) return flag.choices ?? [];
+  return command.complete?.(values, args) ?? [];
 }
 
 async function argumentsOf(
@@ -87,7 +76,7 @@ async function argumentsOf(
     return values.of(pending.type);
   }
   const line = parseCommandLine(before, all);
-  const words = line.words.slice(2);
+  const words = [...line.words];
   const own = optionsOf(command.name).complete?.(values, words);
   if (own !== undefined) return own;
   for (const { type } of positional.filter(({ flag }) => line.flags[flag] === undefined)) {

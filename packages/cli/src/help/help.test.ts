@@ -4,13 +4,12 @@ import { protectNode } from "@pi-controller/machine/contract";
 import { releasePin, reservePin } from "@pi-controller/pins/contract";
 import { describe, expect, it } from "vitest";
 import { parseCommandLine } from "../command-line.ts";
-import { commands, declaredName, findCommand } from "../commands.ts";
+import { commandName, commands } from "../commands.ts";
 import { fieldsOf } from "../input/fields.ts";
 import { readInput } from "../input/read-input.ts";
 import type { Names } from "../input/read-value.ts";
 import { run } from "../run.ts";
-import { clusterVariants } from "../tree/names.ts";
-import { withDeclaredName } from "../tree/translate.ts";
+import { findCommand } from "../tree/find-command.ts";
 import { descriptionOf } from "./describe-field.ts";
 import { exampleOf } from "./examples.ts";
 import { commandHelp, usageOf } from "./help.ts";
@@ -74,18 +73,13 @@ describe("the help of every command", () => {
           .replace("request.yaml", "-")
           .match(/'[^']*'|"[^"]*"|\S+/g) ?? [];
       const fields = fieldsOf(command);
-      const { common, flags, words } = parseCommandLine(withDeclaredName(argv.slice(1)), [
+      const found = findCommand(argv.slice(1));
+      expect(found?.command.name, example).toBe(commandName(command.name));
+      const { common, flags, words } = parseCommandLine(found?.args ?? [], [
         ...fields.positional,
         ...fields.flags,
       ]);
-      const found = findCommand(words);
-      const declared = declaredName(found.procedure.name);
-      expect([declared, clusterVariants[declared]], example).toContain(declaredName(command.name));
-      const input = readInput(
-        fields,
-        { words: found.words, flags, file: common.file },
-        { terminal, names, env: {} },
-      );
+      const input = readInput(fields, { words, flags, file: common.file }, { terminal, names, env: {} });
       await expect(input, example).resolves.toBeDefined();
     }
   });

@@ -1,12 +1,11 @@
 import type { NamedCommand } from "../built-in.ts";
-import { type Command, commandName, declaredName } from "../commands.ts";
+import { type Command, commandName, placeOf } from "../commands.ts";
 import type { commonOptions } from "../common-options.ts";
 import { optionsOf } from "../features.ts";
 import { type Field, fieldsOf, isNeeded, shownFlag, type ValueType } from "../input/fields.ts";
 import { argumentName, referenceName } from "../input/read-input.ts";
 import { selectorField } from "../input/selector.ts";
-import { clusterVariants } from "../tree/names.ts";
-import { shownName } from "../tree/translate.ts";
+import { clusterVariantOf } from "../tree/tree.ts";
 import { describeField } from "./describe-field.ts";
 import { exampleOf } from "./examples.ts";
 import { columns, type Row, sections } from "./layout.ts";
@@ -69,11 +68,11 @@ export function commandHelp(command: Command | NamedCommand): string {
 }
 
 export function describeCommand(command: Command | NamedCommand): CommandHelp {
-  const [declared, help] =
+  const [place, help] =
     "run" in command
-      ? [command.name, describeBuiltIn(command)]
-      : [declaredName(command.name), describeProcedure(command)];
-  return declared in clusterVariants ? { ...help, flags: [...help.flags, KIND_FLAG] } : help;
+      ? [command, describeBuiltIn(command)]
+      : [placeOf(command.name), describeProcedure(command)];
+  return clusterVariantOf(place) === undefined ? help : { ...help, flags: [...help.flags, KIND_FLAG] };
 }
 
 function describeProcedure(definition: Command): CommandHelp {
@@ -118,20 +117,14 @@ function describeBuiltIn({
     const spelling = `${short === undefined ? "" : `-${short}, `}--${flag} ${value ?? ""}`;
     return [spelling.trimEnd(), help] as const;
   });
-  const words = [
-    "Usage: pictl",
-    shownName(name),
-    usage,
-    rows.length === 0 ? undefined : "[--FLAG VALUE ...]",
-    trailing,
-  ];
+  const words = ["Usage: pictl", name, usage, rows.length === 0 ? undefined : "[--FLAG VALUE ...]", trailing];
   return {
     summary,
     description,
     usage: words.filter((word) => word !== undefined).join(" "),
     flags: rows,
     commonFlags: [],
-    example: `pictl ${shownName(name)} ${example}`.trimEnd(),
+    example: `pictl ${name} ${example}`.trimEnd(),
   };
 }
 

@@ -1,9 +1,15 @@
 // The help screens that list commands.
 import { manualUrl } from "@pi-controller/schema";
-import { builtIn } from "../built-in.ts";
-import { clusterVariants } from "../tree/names.ts";
 import { outline } from "../tree/outline.ts";
-import { allCommands, findGroup, parentOf, type ShownCommand, shownCommands } from "../tree/tree.ts";
+import {
+  clusterVariantOf,
+  commandNamed,
+  commandsBelow,
+  leadingNouns,
+  parentOf,
+  shownCommands,
+  type TreeCommand,
+} from "../tree/tree.ts";
 import { commandHelp } from "./help.ts";
 import { columns, type Row, sections } from "./layout.ts";
 
@@ -29,10 +35,9 @@ export function generalHelp(): string {
 }
 
 export function allCommandsHelp(): string {
-  const all = shownCommands();
   const rowsOf = (word: string, summary: string): readonly Row[] => [
     [word, summary],
-    ...[...commandsByGroup(word, all)].flatMap(([group, members]) => {
+    ...[...byParent(commandsBelow([word], shownCommands))].flatMap(([group, members]) => {
       const label = group === word ? "" : `${group.slice(word.length + 1)}: `;
       const verbs = members.map(({ name }) => name.slice(group.length + 1)).join(", ");
       return (`${label}${verbs}`.match(/\S.{0,79}(?= |$)/g) ?? []).map((line): Row => ["", `  ${line}`]);
@@ -46,18 +51,19 @@ export function allCommandsHelp(): string {
 
 /** @returns undefined unless the words name a noun or sub-noun */
 export function groupHelp(words: readonly string[]): string | undefined {
-  const shown = shownCommands();
+  const nouns = leadingNouns(words);
+  if (nouns.length < words.length) return undefined;
+  const group = nouns.join(" ");
+  const shown = commandsBelow(nouns, shownCommands);
   // A noun whose commands are all hidden still has help for those who know it.
-  const all = findGroup(words, shown) === undefined ? allCommands() : shown;
-  const group = findGroup(words, all);
-  if (group === undefined) return undefined;
-  const own = builtIn(group);
-  const lists = [...commandsByGroup(group, all)].flatMap(([parent, members]) =>
+  const below = shown.length > 0 ? shown : commandsBelow(nouns);
+  const own = commandNamed(group)?.load();
+  const lists = [...byParent(below)].flatMap(([parent, members]) =>
     [...Map.groupBy(members, parent === "apps" ? appHeading : () => "")]
       .toSorted(([one], [other]) => one.localeCompare(other, "en"))
       .map(
         ([heading, listed]) =>
-          heading + columns(listed.map(({ name, summary }) => [name.slice(group.length + 1), summary])),
+          heading + columns(listed.map((each) => [each.name.slice(group.length + 1), each.load().summary])),
       ),
   );
   return sections([
@@ -68,21 +74,16 @@ export function groupHelp(words: readonly string[]): string | undefined {
   ]);
 }
 
-function appHeading({ declared, name }: ShownCommand): string {
-  if (name === "apps list" || name in clusterVariants) return "All apps:\n";
-  return parentOf(declared) === "apps" ? "Compose apps, on nodes:\n" : "Kubernetes apps, in clusters:\n";
+function appHeading(command: TreeCommand): string {
+  if (command.name === "apps list" || clusterVariantOf(command) !== undefined) return "All apps:\n";
+  return command.isForClusterApps ? "Kubernetes apps, in clusters:\n" : "Compose apps, on nodes:\n";
 }
 
-/** The commands below a group: its own first, and then those of each sub-noun. */
-function commandsByGroup(
-  group: string,
-  all: readonly ShownCommand[],
-): ReadonlyMap<string, readonly ShownCommand[]> {
-  const depthOf = ({ name }: ShownCommand): number => name.split(" ").length;
-  const below = all
-    .filter(({ name }) => name.startsWith(`${group} `))
-    .toSorted((one, other) => depthOf(one) - depthOf(other));
-  return Map.groupBy(below, ({ name }) => parentOf(name));
+/** A noun's own commands come first, and then those of each sub-noun. */
+function byParent(commands: readonly TreeCommand[]): ReadonlyMap<string, readonly TreeCommand[]> {
+  const depthOf = ({ name }: TreeCommand): number => name.split(" ").length;
+  const sorted = commands.toSorted((one, other) => depthOf(one) - depthOf(other));
+  return Map.groupBy(sorted, ({ name }) => parentOf(name));
 }
 
 function outlineSections(rowsOf: (word: string, summary: string) => readonly Row[]): readonly string[] {

@@ -30,7 +30,7 @@ export async function withSelector(
   const field = selectorField(fields);
   if (field === undefined) throw new ArgumentsError("-l is for commands that list or take several nodes");
   // Words after the other arguments would be a second list of nodes.
-  if (fields.positional.includes(field) && words.length - 2 >= fields.positional.length) {
+  if (fields.positional.includes(field) && words.length >= fields.positional.length) {
     throw new ArgumentsError("Give either the nodes' names or -l, not both");
   }
   const given = flags[field.flag] ?? [];

@@ -1,7 +1,8 @@
 import { testTerminal } from "@pi-controller/cli-kit/testing";
 import type { OperationView } from "@pi-controller/operations/contract";
 import { describe, expect, it } from "vitest";
-import { findCommand } from "../commands.ts";
+import type { Command } from "../commands.ts";
+import { commandNamed } from "../tree/tree.ts";
 import { type Reporting, report } from "./report.ts";
 
 const NODE = "12D3KooWBeijxU46Bb9Y4FzMVMUXBYWzeSE8xbMhy2G9Lr2qXzTo";
@@ -33,7 +34,7 @@ async function reported(line: string, output: unknown, later?: unknown, options:
   } as unknown as Reporting["client"];
   const names = { labels: async () => new Map([[NODE, "porch"]]), simulated: async () => [] };
   const reporting = { client, names, terminal, format: undefined, waits: true, skippedQuestion: false };
-  const code = await report(findCommand(line.split(" ")).procedure, output, { ...reporting, ...options });
+  const code = await report(commandNamed(line)?.load() as Command, output, { ...reporting, ...options });
   return { code, stdout: printed.join(""), stderr: notes.join("") };
 }
 
@@ -52,14 +53,14 @@ describe("exit code 1 for a response that reports a failure", () => {
       { changes: [{ name: "bob", state: "impossible", problem: "gone" }] },
       "bob: gone",
     ],
-    ["backups add-target", { hostKey: "SHA256:x", target: null }, "--host-key 'SHA256:x'"],
+    ["backups create-target", { hostKey: "SHA256:x", target: null }, "--host-key 'SHA256:x'"],
     ["nodes provision", { hostKey: "SHA256:x", operation: null }, "Nothing was done yet"],
     [
-      "mesh-address set",
+      "mesh address set",
       { address: "192.0.2.1", nodes: [{ name: "porch", state: "off" }] },
       "no node can serve it",
     ],
-    ["upgrades start", ended("failed"), "Failed"],
+    ["updates offline install", ended("failed"), "Failed"],
   ])("%s", async (line, output, message) => {
     expect(await reported(line, output)).toMatchObject({ code: 1, stderr: expect.stringContaining(message) });
   });
@@ -119,12 +120,14 @@ describe("background work", () => {
 
   it("of a node that shares its version is awaited", async () => {
     const later = { sharing: { state: "failed", reason: "The disk is full" } };
-    await expect(reported("upgrades share", null, later)).rejects.toThrow("The disk is full");
-    expect(await reported("upgrades share", null, { sharing: null })).toMatchObject({ code: 0 });
+    await expect(reported("updates offline share", null, later)).rejects.toThrow("The disk is full");
+    expect(await reported("updates offline share", null, { sharing: null })).toMatchObject({ code: 0 });
   });
 
   it("of an operation is awaited with -o json too, which prints its final state", async () => {
-    const { code, stdout } = await reported("upgrades start", operation, ended("failed"), { format: "json" });
+    const { code, stdout } = await reported("updates offline install", operation, ended("failed"), {
+      format: "json",
+    });
     expect(code).toBe(1);
     expect(JSON.parse(stdout)).toMatchObject({ state: "failed" });
   });

@@ -3,7 +3,7 @@ import type { Client } from "@pi-controller/client";
 import { cancelOperation, getOperation } from "@pi-controller/client/routes";
 import { followOperation } from "@pi-controller/operations/cli";
 import type { OperationView } from "@pi-controller/operations/contract";
-import { type Command, nounOf, verbOf } from "../commands.ts";
+import type { Command } from "../commands.ts";
 import { optionsOf } from "../features.ts";
 import type { MeshNames } from "../names/mesh-names.ts";
 import { withNames } from "../names/show-names.ts";
@@ -119,7 +119,8 @@ function emptyText({ effect, name }: Command, { waits }: Reporting): string {
   const options = optionsOf(name);
   if (options.emptyText !== undefined) return options.emptyText;
   if (effect !== "read") return !waits && options.waitFor !== undefined ? "Started" : "Done";
-  return verbOf(name) === "list" ? `There are no ${nounOf(name)}` : "No results";
+  const [noun, verb] = name.split(".");
+  return verb === "list" ? `There are no ${noun}` : "No results";
 }
 
 /** The operation in an answer. It may be only a plan, or have ended already. */

@@ -2,51 +2,44 @@
 import { type ParseArgsOptionsConfig, parseArgs } from "node:util";
 import { type Environment, exitCodeOfError, exitCodes, type Mesh, UsageError } from "@pi-controller/cli-kit";
 import { MeshError, readChoice } from "@pi-controller/schema";
-import { builtIn, type NamedCommand } from "../built-in.ts";
-import { type Command, findCommand } from "../commands.ts";
+import type { NamedCommand } from "../built-in.ts";
+import type { Command } from "../commands.ts";
 import { commonOptions } from "../common-options.ts";
 import { withMesh } from "../connection/mesh-session.ts";
 import { fieldsOf, shownFlag } from "../input/fields.ts";
-import { clusterVariants } from "./names.ts";
-import { shownName } from "./translate.ts";
+import { type FoundCommand, findCommand } from "./find-command.ts";
+import { clusterVariantOf, commandNamed, parentOf, type TreeCommand } from "./tree.ts";
 
 export const appKinds = ["compose", "cluster"] as const;
 type AppKind = (typeof appKinds)[number];
 
-export interface Invocation extends Pick<Environment, "env"> {
-  readonly command: Command | NamedCommand;
-  readonly declared: string;
-  /** The command line without the command's name. */
-  readonly args: readonly string[];
-  /** Runs this command with these arguments. @returns its exit code */
-  runOwn(this: void, args: readonly string[]): Promise<number>;
-  /** Runs another command line. @returns its exit code */
-  runOther(this: void, argv: readonly string[]): Promise<number>;
+export interface Invocation extends FoundCommand, Pick<Environment, "env"> {
+  /** @returns the exit code */
+  run(this: void, found: FoundCommand): Promise<number>;
 }
 
 /** Runs the command, or the one that fits the object that it names. @returns the exit code */
 export async function dispatch(invocation: Invocation): Promise<number> {
-  const { args, declared, runOwn } = invocation;
-  const variant = clusterVariants[declared];
+  const { command, run } = invocation;
+  const variant = clusterVariantOf(command);
   if (variant !== undefined) return runForKind(invocation, variant);
-  // Release 0.3.0 needed this flag to show every kind of device.
-  if (declared === "devices watch") return runOwn(splitFlag(args, "kinds").args);
   try {
-    return await runOwn(args);
+    return await run(invocation);
   } catch (error) {
     if (!(error instanceof MeshError) || error.code !== "NOT_FOUND") throw error;
-    if (declared === "logs") return runOtherLogs(invocation, error);
-    throw /^(apps|deployments) /.test(declared) ? await explainKind(invocation, error) : error;
+    if (command.name === "logs") return runOtherLogs(invocation, error);
+    throw parentOf(command.name) === "apps" ? await explainKind(invocation, error) : error;
   }
 }
 
 /** The kind is looked up first, because the two commands take different flags and ask different questions. */
-async function runForKind(invocation: Invocation, variant: string): Promise<number> {
+async function runForKind(invocation: Invocation, variant: TreeCommand): Promise<number> {
   const { args, kind } = splitKind(invocation.args);
   const kinds = kind === undefined ? await lookUp(invocation, kindsOf) : [kind];
-  // If both kinds have the name, the command keeps its released meaning.
-  if (!kinds?.includes("cluster") || kinds.includes("compose")) return invocation.runOwn(args);
-  return invocation.runOther([...variant.split(" "), ...args.flatMap(nameAsArgument)]);
+  // If both kinds have the name, the Compose app is meant.
+  if (!kinds?.includes("cluster") || kinds.includes("compose"))
+    return invocation.run({ command: invocation.command, args });
+  return dispatch({ ...invocation, command: variant, args: args.flatMap(nameAsArgument) });
 }
 
 /** The commands for clusters have no flag `--name`. */
@@ -61,14 +54,15 @@ async function runOtherLogs(invocation: Invocation, notFound: MeshError): Promis
     }
     return undefined;
   });
-  if (noun === undefined || noun === "nodes") throw notFound;
-  return invocation.runOther([noun, "logs", ...invocation.args]);
+  const found = noun && noun !== "nodes" ? findCommand([noun, "logs", ...invocation.args]) : undefined;
+  if (found === undefined) throw notFound;
+  return dispatch({ ...invocation, ...found });
 }
 
 /** Replaces "not found" if the app exists, but is of the kind that this command is not for. */
 async function explainKind(invocation: Invocation, notFound: MeshError): Promise<MeshError> {
-  const { declared } = invocation;
-  const needed: AppKind = declared.startsWith("apps ") ? "compose" : "cluster";
+  const { command } = invocation;
+  const needed: AppKind = command.isForClusterApps ? "cluster" : "compose";
   const message = await lookUp(invocation, async (mesh, name) => {
     const kinds = await kindsOf(mesh, name);
     if (kinds.length === 0 || kinds.includes(needed)) return undefined;
@@ -77,9 +71,9 @@ async function explainKind(invocation: Invocation, notFound: MeshError): Promise
         ? `${name} runs in a cluster, and this command is for Compose apps`
         : `${name} is a Compose app, and this command is for apps in clusters`;
     const advice =
-      shownName(declared) in clusterVariants
-        ? `Use: pictl ${shownName(declared)} ${name}`
-        : "For the commands of each kind: pictl apps --help";
+      commandNamed(command.name) === command
+        ? "For the commands of each kind: pictl apps --help"
+        : `Use: pictl ${command.name} ${name}`;
     return `${problem}. ${advice}`;
   });
   return message === undefined ? notFound : new MeshError("NOT_FOUND", message, { cause: notFound });
@@ -102,7 +96,7 @@ async function lookUp<T>(
   ask: (mesh: Mesh, name: string) => Promise<T>,
 ): Promise<T | undefined> {
   const { env } = invocation;
-  const { positionals, values } = await parse(invocation);
+  const { positionals, values } = parse(invocation);
   const { context, name = positionals[0] } = values;
   if (typeof name !== "string") return undefined;
   try {
@@ -115,17 +109,13 @@ async function lookUp<T>(
 }
 
 /** Tells arguments from the values of flags. A flag that the command lacks may belong to its variant for clusters. */
-async function parse({
-  args,
-  command,
-  declared,
-}: Invocation): Promise<{ positionals: string[]; values: Record<string, unknown> }> {
+function parse({ args, command }: Invocation): { positionals: string[]; values: Record<string, unknown> } {
   const read = (options: ParseArgsOptionsConfig) => parseArgs({ args: [...args], options, strict: false });
-  const own = flagsOf(command);
+  const own = flagsOf(command.load());
   const parsed = read(own);
-  const variant = clusterVariants[declared];
+  const variant = clusterVariantOf(command);
   if (variant === undefined || Object.keys(parsed.values).every((flag) => flag in own)) return parsed;
-  return read({ ...flagsOf(builtIn(variant) ?? findCommand(variant.split(" ")).procedure), ...own });
+  return read({ ...flagsOf(variant.load()), ...own });
 }
 
 function flagsOf(command: Command | NamedCommand): ParseArgsOptionsConfig {
@@ -147,20 +137,10 @@ function flagsOf(command: Command | NamedCommand): ParseArgsOptionsConfig {
 
 /** Takes `--kind` out of the arguments. @throws UsageError for an unknown kind */
 function splitKind(args: readonly string[]): { readonly args: readonly string[]; readonly kind?: AppKind } {
-  const { args: others, value } = splitFlag(args, "kind");
-  if (value === undefined) return { args };
-  const kind = readChoice(value, appKinds);
-  if (kind === undefined) throw new UsageError(`--kind must be ${appKinds.join(" or ")}`);
-  return { args: others, kind };
-}
-
-/** Takes a flag and its value out of the arguments. */
-function splitFlag(
-  args: readonly string[],
-  flag: string,
-): { readonly args: readonly string[]; readonly value?: string } {
-  const at = args.findIndex((word) => word.split("=")[0] === `--${flag}`);
+  const at = args.findIndex((word) => word.split("=")[0] === "--kind");
   if (at < 0) return { args };
   const inline = args[at]?.split("=")[1];
-  return { args: args.toSpliced(at, inline === undefined ? 2 : 1), value: inline ?? args[at + 1] ?? "" };
+  const kind = readChoice(inline ?? args[at + 1] ?? "", appKinds);
+  if (kind === undefined) throw new UsageError(`--kind must be ${appKinds.join(" or ")}`);
+  return { args: args.toSpliced(at, inline === undefined ? 2 : 1), kind };
 }

@@ -1,7 +1,7 @@
 import { didYouMean } from "@pi-controller/cli-kit";
 import { columns } from "../help/layout.ts";
-import { synonyms } from "./names.ts";
-import { findGroup, type ShownCommand, shownCommands, wordsBelow } from "./tree.ts";
+import { synonyms } from "./find-command.ts";
+import { allCommands, leadingNouns, shownCommands, type TreeCommand, wordsBelow } from "./tree.ts";
 
 const MAX_SUGGESTIONS = 5;
 
@@ -36,7 +36,7 @@ const OTHER_WORDS: Readonly<Record<string, readonly string[]>> = {
   zone: ["timezone"],
 };
 
-/** Guesses whose answer shares no word with them. */
+/** Guesses whose answer shares no word with them, or shares it with too many other commands. */
 const ANSWERS: ReadonlyMap<string, string> = new Map([
   ["alert mute", "alerts channels update"],
   ["alert silence", "alerts channels update"],
@@ -44,20 +44,21 @@ const ANSWERS: ReadonlyMap<string, string> = new Map([
   ["job add", "run"],
   ["job create", "run"],
   ["job schedule", "run"],
+  ["lock", "mesh locks run"],
+  ["restore", "backups restore"],
+  ["whoami", "account get"],
 ]);
 
 /** Explains that these words are no command, and names the visible commands that come closest. */
 export function unknownCommandText(words: readonly string[]): string {
-  const all = shownCommands();
-  const depth =
-    [2, 1].find((length) => length <= words.length && findGroup(words.slice(0, length), all)) ?? 0;
-  const group = findGroup(words.slice(0, depth), all) ?? "";
-  const choices = wordsBelow(group, all);
+  const nouns = leadingNouns(words, shownCommands);
+  const [group, depth] = [nouns.join(" "), nouns.length];
+  const choices = wordsBelow(nouns);
   const wrong = words[depth];
   if (wrong === undefined) return `pictl ${group} needs a verb. Choose one of: ${choices.join(", ")}`;
   const typed = words.slice(0, depth + 2);
-  const closest = closestCommands(typed, wrong, all).map(
-    ({ name, summary }) => [`pictl ${name}`, summary] as const,
+  const closest = closestCommands(typed, wrong).map(
+    (command) => [`pictl ${command.name}`, command.load().summary] as const,
   );
   // As in `get nods`, where the verb comes first.
   const isVerbFirst = group === "" && [...synonyms].flat().includes(wrong);
@@ -77,14 +78,10 @@ export function unknownCommandText(words: readonly string[]): string {
 }
 
 /** The commands that fit `wrong` and as many of the other words as possible. None if too many fit equally well. */
-function closestCommands(
-  words: readonly string[],
-  wrong: string,
-  all: readonly ShownCommand[],
-): readonly ShownCommand[] {
-  const answer = ANSWERS.get(words.slice(0, 2).map(singular).join(" "));
-  if (answer !== undefined) return all.filter(({ name }) => name === answer);
-  const scored = all
+function closestCommands(words: readonly string[], wrong: string): readonly TreeCommand[] {
+  const answer = ANSWERS.get(words.slice(0, 2).map(singular).join(" ")) ?? ANSWERS.get(words[0] ?? "");
+  if (answer !== undefined) return shownCommands.filter(({ name }) => name === answer);
+  const scored = shownCommands
     .filter((command) => fit(wrong, command) > 0)
     .map((command) => ({ command, score: words.reduce((sum, word) => sum + fit(word, command), 0) }));
   const highest = Math.max(...scored.map(({ score }) => score));
@@ -94,8 +91,8 @@ function closestCommands(
     : best.toSorted((one, other) => one.name.length - other.name.length);
 }
 
-/** A word counts more in a command's name than in its summary. */
-function fit(word: string, { declared, name, summary }: ShownCommand): number {
+/** A word counts more in the name of a command, or of its procedure, than in its summary. */
+function fit(word: string, command: TreeCommand): number {
   const isIn = (text: string): boolean => {
     // The end of `catch-up` is not the verb `up`.
     const present = text.toLowerCase().replaceAll(/-up\b/g, "").split(/\W+/).map(singular);
@@ -103,8 +100,9 @@ function fit(word: string, { declared, name, summary }: ShownCommand): number {
       meaningsOf(part).some((meaning) => present.includes(singular(meaning)));
     return has(word) || word.split("-").every(has);
   };
-  if (isIn(`${name} ${declared}`)) return 3;
-  return word.length > 2 && isIn(summary) ? 1 : 0;
+  const procedures = allCommands.flatMap(({ name, procedure }) => (name === command.name && procedure) || []);
+  if (isIn([command.name, ...procedures].join(" "))) return 3;
+  return word.length > 2 && isIn(command.load().summary) ? 1 : 0;
 }
 
 function meaningsOf(typed: string): readonly string[] {

@@ -1,17 +1,15 @@
+import { cli } from "@pi-controller/catalog/pictl";
 import { testTerminal } from "@pi-controller/cli-kit/testing";
 import { describe, expect, it } from "vitest";
-import { commands, findNoun, hasVerb, nounOf } from "../commands.ts";
+import { builtInCommands } from "../built-in.ts";
+import { indexedProcedures } from "../command-index.ts";
 import { complete } from "../completion/complete.ts";
 import { run } from "../run.ts";
-import { clusterVariants, hidden, renamed, subNouns, synonyms } from "./names.ts";
+import { findCommand } from "./find-command.ts";
 import { outline } from "./outline.ts";
-import { withDeclaredName } from "./translate.ts";
-import { declaredCommands, shownCommands, wordsBelow } from "./tree.ts";
+import { allCommands, shownCommands, wordsBelow } from "./tree.ts";
 
 const env = { PICTL_CONFIG: "/nowhere/config.json", PICTL_SOCKET: "/nowhere/socket" };
-const shown = shownCommands();
-const declared = [...declaredCommands().keys()];
-const translated = (line: string): string => withDeclaredName(line.split(" ")).join(" ");
 
 async function outputOf(line: string, exitCode = 0): Promise<string> {
   const { notes, printed, terminal } = testTerminal();
@@ -26,57 +24,78 @@ describe("the tree of commands", () => {
 
   it("has a place in the outline for every noun", () => {
     const placed = Object.values(outline).flatMap((words) => Object.keys(words));
-    expect(wordsBelow("", shown).toSorted()).toEqual(placed.toSorted());
+    expect(wordsBelow([]).toSorted()).toEqual(placed.toSorted());
   });
 
-  it("renames and hides only commands that exist", () => {
-    const named = [...Object.values(renamed), ...Object.entries(clusterVariants).flat(), ...hidden];
-    expect(named.filter((name) => !declared.includes(name))).toEqual([]);
-    expect(Object.values(subNouns).filter((noun) => findNoun(noun) !== noun)).toEqual([]);
+  it("has every noun and hidden command that a feature declares", () => {
+    const missing = Object.values(cli).flatMap((load) => {
+      const { hidden = [], nouns = {} } = load();
+      return [
+        ...hidden.filter((name) => !allCommands.some((each) => each.name === name && each.isHidden)),
+        ...Object.keys(nouns).filter(
+          (noun) => !indexedProcedures.some(({ name }) => name.startsWith(`${noun}.`)),
+        ),
+      ];
+    });
+    expect(missing).toEqual([]);
   });
 
-  it("leads from every shown name to its own command", () => {
-    expect(shown.filter((each) => translated(each.name) !== each.declared)).toEqual([]);
+  it.each([
+    ["generated", indexedProcedures.map(({ place }) => place)],
+    ["hand-written", builtInCommands],
+  ])("has no two %s commands in the same place", (_kind, places) => {
+    const keys = places.map(
+      ({ isForClusterApps, name }) => `${name}${isForClusterApps ? " in a cluster" : ""}`,
+    );
+    expect(keys).toEqual([...new Set(keys)]);
   });
 
-  it("gives no declared spelling a new meaning", () => {
-    const aliases = commands.flatMap(({ name }) => [
-      name.replace(".", " "),
-      ...[...synonyms.keys()]
-        .filter((verb) => hasVerb(nounOf(name), verb))
-        .map((verb) => `${nounOf(name)} ${verb}`),
-    ]);
-    expect([...declared, ...aliases].filter((name) => translated(name) !== name)).toEqual([]);
+  it("leads from every name to its own command", () => {
+    const names = allCommands.map(({ name }) => name);
+    expect(names.map((name) => findCommand([...name.split(" "), "lamp"])?.command.name)).toEqual(names);
   });
 
   it("shows no synonym of a standard verb", () => {
-    expect(shown.filter(({ name }) => / (add|clear|edit|put|remove|show|upgrade|write)$/.test(name))).toEqual(
-      [],
-    );
+    expect(
+      shownCommands.filter(({ name }) => / (add|clear|edit|put|remove|show|upgrade|write)$/.test(name)),
+    ).toEqual([]);
   });
 });
 
 it.each([
-  ["user role ls", "roles ls"],
-  ["alerts channel add phone", "alerts create-channel phone"],
-  ["--context users users -o json roles list", "roles --context users -o json list"],
-  ["mesh locks run deploy -- nodes top", "lock deploy -- nodes top"],
-  ["nodes --search pending", "nodes --search pending"],
-  ["logs -- forwarding", "logs -- forwarding"],
-])("reads pictl %s as %s", (typed, meant) => {
-  expect(translated(typed)).toBe(meant);
+  ["get apps", "apps list", ""],
+  ["app rm wiki", "apps delete", "wiki"],
+  ["get cluster home", "clusters get", "home"],
+  ["describe cluster home", "clusters get", "home"],
+  ["clusters remove home", "clusters delete", "home"],
+  ["nodes reboot kitchen", "nodes restart", "kitchen"],
+  ["ls -o name", "nodes list", "-o name"],
+  ["user role ls", "users roles list", ""],
+  ["users roles get", "users roles list", ""],
+  ["alerts channel add phone", "alerts channels create", "phone"],
+  ["security audit", "security audit list", ""],
+  ["events --watch", "events list", "--watch"],
+  ["--context users users -o json roles list", "users roles list", "--context users -o json"],
+  ["clusters --dry-run delete home", "clusters delete", "--dry-run home"],
+  ["mesh locks run deploy -- nodes top", "mesh locks run", "deploy -- nodes top"],
+  ["nodes --search pending", "nodes list", "--search pending"],
+  ["logs kitchen", "logs", "kitchen"],
+  ["logs -- forwarding", "logs", "-- forwarding"],
+])("reads pictl %s as %s", (typed, name, args) => {
+  const found = findCommand(typed.split(" "));
+  expect([found?.command.name, found?.args.join(" ")]).toEqual([name, args]);
 });
 
 it.each([
   ["security", "security VERB"],
   ["users roles", "users roles VERB"],
   ["help updates pi-controller", "updates pi-controller VERB"],
-  ["roles --help", "users roles VERB"],
-  ["upgrade", "updates VERB"],
-  ["deployments", "apps VERB"],
+  ["user role --help", "users roles VERB"],
+  ["logs forwarding", "logs forwarding VERB"],
   ["terminals", "terminals VERB"],
-  ["roles put --help", "users roles set"],
-  ["top --help", "nodes top"],
+  ["users roles set --help", "users roles set"],
+  ["alerts channels get --help", "alerts channels get"],
+  ["nodes top --help", "nodes top"],
   ["terminals read --help", "terminals read"],
 ])("answers pictl %s with the help of %s", async (typed, usage) => {
   expect(await outputOf(typed)).toContain(`Usage: pictl ${usage}`);
@@ -89,7 +108,6 @@ describe("completion", () => {
     ["users ro", ["roles"]],
     ["users roles ", ["delete", "get", "list", "set"]],
     ["--context home updates debian i", ["install"]],
-    ["debian-updates st", ["start"]],
     ["updates debian install --rest", ["--restart"]],
     ["logs forw", ["forwarding"]],
     ["apps get hello --kind cl", ["cluster"]],
@@ -97,7 +115,7 @@ describe("completion", () => {
     expect(await after(typed)).toEqual(offered);
   });
 
-  it.each(["deploym", "termin", "jobs subm", "clusters upg"])(
+  it.each(["deploym", "termin", "jobs subm", "security keys pl"])(
     "offers no hidden name for “%s”",
     async (typed) => {
       expect(await after(typed)).toEqual([]);
@@ -123,6 +141,12 @@ it.each([
   ["updates list", "pictl updates status"],
   ["updates install", "pictl updates debian install"],
   ["get object a", "pictl apps objects get"],
+  ["whoami", "pictl account get"],
+  ["restore home.age", "pictl backups restore"],
+  ["deployments get hello", "pictl apps get"],
+  ["roles list", "pictl users roles list"],
+  ["pins write kitchen GPIO17 high", "pictl pins set"],
+  ["deployments undo hello", "pictl apps undo"],
 ])("answers the guess %s with %s", async (typed, suggested) => {
   expect(await outputOf(typed, 2)).toContain(suggested);
 });

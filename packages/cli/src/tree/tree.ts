@@ -1,36 +1,36 @@
-// The commands that people see. Listing them evaluates all features, which only help, completion and suggestions need.
-import { builtIn, builtInNames, type NamedCommand } from "../built-in.ts";
-import { type Command, commands, declaredName, findNoun } from "../commands.ts";
-import { clusterVariants, hidden } from "./names.ts";
-import { shownName, startsWithName } from "./translate.ts";
+// All commands by their names. The names come from the index, so only `load` evaluates a feature.
+import { builtInCommands, type NamedCommand } from "../built-in.ts";
+import { indexedProcedures, type Place } from "../command-index.ts";
+import { type Command, commandOf } from "../commands.ts";
 
-export interface ShownCommand {
-  /** Such as `users roles list`. */
-  readonly name: string;
-  /** Such as `roles list`. */
-  readonly declared: string;
-  readonly summary: string;
+export interface TreeCommand extends Place {
+  /** The name of the procedure that it is generated from. */
+  readonly procedure?: string;
+  load(): Command | NamedCommand;
 }
 
-/** All commands by their declared names. A hand-written one replaces the generated one of the same name. */
-export function declaredCommands(): ReadonlyMap<string, Command | NamedCommand> {
-  const all = new Map<string, Command | NamedCommand>(
-    commands.map((each) => [declaredName(each.name), each]),
-  );
-  for (const own of builtInNames().flatMap((name) => builtIn(name) ?? [])) all.set(own.name, own);
-  return all;
+/** Hand-written commands come first, so that a search finds them and not the generated ones that they replace. */
+export const allCommands: readonly TreeCommand[] = [
+  ...builtInCommands,
+  ...indexedProcedures.map((each) => ({ ...each.place, procedure: each.name, load: () => commandOf(each) })),
+];
+
+/** The commands that help and completion list, sorted by name. */
+export const shownCommands: readonly TreeCommand[] = allCommands
+  .filter((command) => !command.isHidden && commandNamed(command.name) === command)
+  .toSorted((one, other) => (one.name < other.name ? -1 : 1));
+
+/** If both kinds of apps have the name, this is the command for Compose apps. */
+export function commandNamed(name: string): TreeCommand | undefined {
+  const named = allCommands.filter((command) => command.name === name);
+  return named.find(({ isForClusterApps }) => !isForClusterApps) ?? named[0];
 }
 
-export function shownCommands(): readonly ShownCommand[] {
-  const unlisted = [...hidden, ...Object.values(clusterVariants)];
-  return allCommands().filter(({ declared }) => !unlisted.includes(declared));
-}
-
-/** Sorted by name, and with the hidden ones. */
-export function allCommands(): readonly ShownCommand[] {
-  return [...declaredCommands()]
-    .map(([declared, { summary }]) => ({ name: shownName(declared), declared, summary }))
-    .toSorted((one, other) => (one.name < other.name ? -1 : 1));
+/** The command of the same name that runs instead if the app is in a cluster. */
+export function clusterVariantOf({ isForClusterApps, name }: Place): TreeCommand | undefined {
+  return isForClusterApps
+    ? undefined
+    : allCommands.find((each) => each.name === name && each.isForClusterApps);
 }
 
 /** The name without its last word; empty for a top-level word. */
@@ -38,25 +38,24 @@ export function parentOf(name: string): string {
   return name.split(" ").slice(0, -1).join(" ");
 }
 
-/** The shown noun or sub-noun that these words name, also by its declared name. */
-export function findGroup(words: readonly string[], all: readonly ShownCommand[]): string | undefined {
-  const groups = all
-    .flatMap(({ name }) => [parentOf(name), parentOf(parentOf(name))])
-    .filter((group) => group !== "");
-  const shown = groups.find(
-    (group) => group.split(" ").length === words.length && startsWithName(words, group),
-  );
-  if (shown !== undefined || words.length !== 1 || builtIn(words[0]) !== undefined) return shown;
-  const noun = findNoun(words[0]);
-  const moved = all.filter(({ declared }) => parentOf(declared) === noun);
-  const [parent, another] = new Set(moved.map(({ name }) => parentOf(name)));
-  // The verbs of `upgrades`, for example, are spread over several sub-nouns.
-  return another === undefined ? parent : parent?.split(" ")[0];
+/** The noun and sub-noun that the words begin with, as far as they do. People may type them in the singular. */
+export function leadingNouns(words: readonly string[], among = allCommands): readonly string[] {
+  const nouns: string[] = [];
+  for (const word of words) {
+    const noun = [word, `${word}s`].find((each) => commandsBelow([...nouns, each], among).length > 0);
+    if (noun === undefined) break;
+    nouns.push(noun);
+  }
+  return nouns;
 }
 
-/** The verbs and sub-nouns of a group, or the top-level words if it is empty. */
-export function wordsBelow(group: string, all: readonly ShownCommand[]): readonly string[] {
-  const prefix = group === "" ? "" : `${group} `;
-  const below = all.filter(({ name }) => name.startsWith(prefix));
-  return [...new Set(below.map(({ name }) => name.slice(prefix.length).replace(/ .*/, "")))];
+export function commandsBelow(nouns: readonly string[], among = allCommands): readonly TreeCommand[] {
+  const prefix = [...nouns, ""].join(" ");
+  return among.filter(({ name }) => name.startsWith(prefix));
+}
+
+/** The listed verbs and sub-nouns that follow these nouns; without any, the top-level words. */
+export function wordsBelow(nouns: readonly string[]): readonly string[] {
+  const words = commandsBelow(nouns, shownCommands).map(({ name }) => name.split(" ")[nouns.length] ?? "");
+  return [...new Set(words)];
 }

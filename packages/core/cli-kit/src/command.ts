@@ -16,8 +16,8 @@ export interface BackgroundWork<Output = unknown> {
 /** How `pictl` presents a procedure. Without `columns`, it derives them from the output's `items`, or prints YAML. */
 export interface CommandOptions<Input = unknown, Output = unknown, Row = unknown>
   extends Partial<Table<Output, Row>> {
-  /** The verb that help and completion show. The procedure's own verb stays valid as a hidden alias. */
-  readonly verb?: string;
+  /** The command's whole name, such as `users roles set`. By default it follows from the procedure's name; see `FeatureCli.nouns`. */
+  readonly name?: string;
   /** The arguments of a typical call. By default they are generated from sample values. */
   readonly example?: string;
   /** Optional fields that may be typed without their flag, after the required arguments. */

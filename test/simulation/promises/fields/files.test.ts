@@ -9,7 +9,7 @@ import { json } from "node:stream/consumers";
 import { commands } from "@pi-controller/cli/commands";
 import { sessionStatusSchema } from "@pi-controller/schema";
 import { expect, it, onTestFinished } from "vitest";
-import { builtIn, builtInNames } from "../../../../packages/cli/src/built-in.ts";
+import { builtInCommands } from "../../../../packages/cli/src/built-in.ts";
 import { connectionOf } from "../../../../packages/cli/src/connection/contexts.ts";
 import { uploadFile } from "../../../../packages/cli/src/file-transfer.ts";
 import { holdsFile } from "../../../../packages/cli/src/input/fields.ts";
@@ -54,16 +54,16 @@ const USES: readonly string[] = [
   ]),
   `apps restore a ${NODE} --yes --kit @kit.txt`,
   "apps set a A --dry-run <text.txt",
-  ...["cluster-templates apply @template.yaml +text.txt", "cluster-templates apply --file @template.yaml"],
-  ...["packages", "deployments"].flatMap((noun) => [
+  ...["clusters templates apply @template.yaml +text.txt", "clusters templates apply --file @template.yaml"],
+  ...["apps packages", "apps"].flatMap((noun) => [
     `${noun} apply @text.txt`,
     `${noun} apply --file @text.txt`,
   ]),
   "run -d --file @job.yaml --secret-file A=@text.txt --secret-file B=@code.txt",
   ...["run -d --script @text.txt", "run -d --file - <job.yaml"],
   "setup --node URL --code-file @code.txt",
-  "restore @backup.age --node URL --user admin --code-file @code.txt --kit @kit.txt",
-  "recover URL --code-file @code.txt --kit @kit.txt",
+  "backups restore @backup.age --node URL --user admin --code-file @code.txt --kit @kit.txt",
+  "account recover URL --code-file @code.txt --kit @kit.txt",
 ];
 
 const EXCEPTIONS: readonly (readonly [pattern: RegExp, reason: string])[] = [
@@ -94,7 +94,7 @@ async function expectSameInEveryEncoding(
 
 /** For the commands that need no login: runs one against a server that answers only the request for its status. */
 async function postedBy(argv: readonly string[]): Promise<unknown> {
-  const state = argv[0] === "recover" ? "member" : "unclaimed";
+  const state = argv[1] === "recover" ? "member" : "unclaimed";
   const status = validInput({ name: "status", input: sessionStatusSchema }, { state, principal: null });
   let posted: Promise<unknown> | undefined;
   const server = createServer((request, response) => {
@@ -110,8 +110,8 @@ async function postedBy(argv: readonly string[]): Promise<unknown> {
 }
 
 it("tries every file of every hand-written command", () => {
-  const untried = builtInNames().flatMap((name) => {
-    const { flags = {}, usage = "" } = builtIn(...name.split(" ")) ?? {};
+  const untried = builtInCommands.flatMap((command) => {
+    const { flags, name, usage = "" } = command.load();
     const withFile = Object.entries(flags).filter(([, { help, value }]) =>
       `${value} ${help}`.includes("FILE"),
     );

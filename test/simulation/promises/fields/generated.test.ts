@@ -2,10 +2,10 @@
 // Features: all
 
 import { isDeepStrictEqual } from "node:util";
-import { commands } from "@pi-controller/cli/commands";
+import { commandName, commands } from "@pi-controller/cli/commands";
 import { settingsOfKind, settingsOfSource } from "@pi-controller/devices/contract";
 import { expect, it } from "vitest";
-import { builtIn } from "../../../../packages/cli/src/built-in.ts";
+import { builtInCommands } from "../../../../packages/cli/src/built-in.ts";
 import { homeText } from "../../../../packages/cli/src/home/export.ts";
 import type { Item, Section } from "../../../../packages/cli/src/home/section.ts";
 import { devices, isSequence, rules, sections } from "../../../../packages/cli/src/home/sections.ts";
@@ -66,7 +66,9 @@ function storedValue({ schema }: Field, given: unknown): unknown {
 
 it("reads each field of a generated command alike as a flag and in a file", async () => {
   const { compare, differences } = comparison();
-  const generated = commands.filter(({ name }) => builtIn(...name.split(".")) === undefined);
+  const generated = commands.filter(
+    ({ name }) => !builtInCommands.some((own) => own.name === commandName(name)),
+  );
   const tried = new Map<object, Set<string>>();
   for (const command of sample(generated, 25)) {
     const fields = flagsOf(command);

@@ -1,8 +1,7 @@
 // Jobs and apps have flags, files and forms of their own, whose names differ from the API's.
 // Features: all
 import { relative } from "node:path";
-import { findCommand } from "@pi-controller/cli/commands";
-import { jobSpecSchema } from "@pi-controller/jobs/contract";
+import { jobSpecSchema, submitJob } from "@pi-controller/jobs/contract";
 import { describe, expect, it } from "vitest";
 import yaml from "yaml";
 import { apps, type HomeApp, requestOf } from "../../../../packages/cli/src/home/apps.ts";
@@ -11,7 +10,6 @@ import { jobFlags } from "../../../../packages/features/jobs/src/cli/flags.ts";
 import { AWKWARD_TEXTS, type Input, outcomeOf, valueAt } from "./cases.ts";
 import { fileWriter, firstRequestOf, NODE, pageFunction, readGenerated, readHomeItem } from "./readers.ts";
 
-const submit = findCommand(["jobs", "submit"]).procedure;
 const SELECTORS = ["room=garden", "a=b,c=d", "a = b, c"];
 const DURATIONS = ["5s", "1,5 min", "5m"];
 
@@ -81,7 +79,9 @@ describe("a job", () => {
 
     expect(await storedJob(await firstRequestOf(["run", "-d", "-f", "-"], jobFile))).toEqual(expected);
     expect(await storedJob(await readHomeItem(yaml.stringify({ jobs: [item] })))).toEqual(expected);
-    expect(await storedJob(await readGenerated(submit, ["-f", "-"], yaml.stringify(item)))).toEqual(expected);
+    expect(await storedJob(await readGenerated(submitJob, ["-f", "-"], yaml.stringify(item)))).toEqual(
+      expected,
+    );
     if (pageField === undefined) return;
     const empty = (await pageFunction("jobs/job-draft.ts", "emptyDraft"))("UTC");
     const draft = { ...empty, ...base, when: "schedule", cron: base.schedule, [pageField]: value };
@@ -97,7 +97,7 @@ describe("a job", () => {
     ).toMatchObject({ command });
     expect(
       await readGenerated(
-        submit,
+        submitJob,
         command.map((word) => `--command=${word}`),
       ),
     ).toEqual({ command });
@@ -111,7 +111,7 @@ describe("a job", () => {
       await expect(firstRequestOf(["run", "-d", "-f", "-"], Buffer.from(text))).rejects.toThrow(
         /command|script/,
       );
-      await expect(readGenerated(submit, ["-f", "-"], text)).rejects.toThrow(/command|script/);
+      await expect(readGenerated(submitJob, ["-f", "-"], text)).rejects.toThrow(/command|script/);
       await expect(readHomeItem(home)).rejects.toThrow(/command|script/);
     },
   );
@@ -126,8 +126,8 @@ describe("a job", () => {
 
       expect(await firstRequestOf(["run", "-d", "--script", path])).toMatchObject({ script });
       expect(await firstRequestOf(["run", "-d", "-f", file])).toMatchObject({ script });
-      expect(await readGenerated(submit, ["--script", path])).toEqual({ script });
-      expect(await readGenerated(submit, ["-f", file])).toEqual({ script });
+      expect(await readGenerated(submitJob, ["--script", path])).toEqual({ script });
+      expect(await readGenerated(submitJob, ["-f", file])).toEqual({ script });
       expect(await readHomeItem(`jobs:\n- name: a\n  script: ${name}`, file)).toMatchObject({ script });
     },
   );
@@ -169,7 +169,7 @@ describe("a job", () => {
     const argv = ["-f", "-", "--env=B=1", "--needs.labels=a=1", "--needs.labels=b=1", ...secrets];
     const both = { A: "1", B: "1" };
 
-    expect(await readGenerated(submit, argv, "env: { A: 1 }")).toEqual({
+    expect(await readGenerated(submitJob, argv, "env: { A: 1 }")).toEqual({
       env: both,
       secrets: both,
       needs: { labels: "a=1,b=1" },
@@ -189,7 +189,7 @@ describe("a job", () => {
       const text = `# Keys\nexport A=${typed}\nB=2\n`;
       const secrets = { A: value, B: "2" };
 
-      expect(await readGenerated(submit, ["--secrets", "-"], text)).toEqual({ secrets });
+      expect(await readGenerated(submitJob, ["--secrets", "-"], text)).toEqual({ secrets });
       expect((await pageFunction("jobs/job-draft.ts", "variablesOf"))("secrets", text)).toEqual(secrets);
     },
   );

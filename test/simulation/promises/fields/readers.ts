@@ -3,16 +3,16 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import type { Command } from "@pi-controller/cli/commands";
-import type { Mesh } from "@pi-controller/cli-kit";
+import type { CustomCommand, Mesh } from "@pi-controller/cli-kit";
 import { testTerminal } from "@pi-controller/cli-kit/testing";
 import { MeshError } from "@pi-controller/schema";
 import { onTestFinished } from "vitest";
-import { builtIn } from "../../../../packages/cli/src/built-in.ts";
 import { parseCommandLine } from "../../../../packages/cli/src/command-line.ts";
 import { Problems } from "../../../../packages/cli/src/home/problems.ts";
 import { readHome } from "../../../../packages/cli/src/home/read-home.ts";
 import { type Field, fieldsOf, type InputFields } from "../../../../packages/cli/src/input/fields.ts";
 import { readInput } from "../../../../packages/cli/src/input/read-input.ts";
+import { findCommand } from "../../../../packages/cli/src/tree/find-command.ts";
 import type { Input } from "./cases.ts";
 
 export const NODE = `12D3KooW${"a".repeat(44)}`;
@@ -68,11 +68,12 @@ export async function firstRequestOf(argv: readonly string[], stdin?: Uint8Array
       throw new MeshError("NOT_FOUND", "The mesh is empty");
     },
   } as unknown as Mesh;
-  const command = builtIn(argv[0], argv[1]);
+  const found = findCommand(argv);
+  const command = found?.command.load() as CustomCommand | undefined;
   const { terminal } = testTerminal(stdin && { isInteractive: false, readInput: async () => stdin });
   const env = { A: "1", B: "2", PICTL_PASSWORD: "correct horse battery", XDG_CONFIG_HOME: "/nonexistent" };
   await command
-    ?.run(argv.slice(command.name.split(" ").length), { env, terminal, withMesh: (_, use) => use(mesh) })
+    ?.run(found?.args ?? [], { env, terminal, withMesh: (_, use) => use(mesh) })
     .catch((error: unknown) => {
       if (request === undefined) throw error;
     });

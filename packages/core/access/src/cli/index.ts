@@ -35,6 +35,32 @@ const PASSWORD_CHANGED =
   "Password changed. If the old one may have been stolen, run pictl account logins revoke-all --revoke-tokens, and review what was signed in your name with pictl security signatures list.";
 
 export const cli: FeatureCli = {
+  nouns: {
+    "api-tokens": "account api-tokens",
+    audit: "security audit",
+    certificates: "security certificates",
+    "client-certificates": "account client-certificates",
+    "join-tokens": "nodes join-tokens",
+    logins: "account logins",
+    "oidc-providers": "users oidc-providers",
+    "pending-nodes": "nodes pending",
+    roles: "users roles",
+    "root-certificate": "security root-certificate",
+    "second-factor": "account second-factor",
+  },
+  hidden: [
+    "account api-tokens log-out",
+    "account second-factor begin",
+    "account second-factor confirm",
+    "inventory get",
+    "session create-failover-pass",
+    "session create-jwt",
+    "session create-stop-pass",
+    "sessions list",
+    "terminal-logins approve",
+    "terminal-logins get",
+    "users list-names",
+  ],
   catalogs,
   references: {
     "api-tokens id": "API token",
@@ -46,14 +72,14 @@ export const cli: FeatureCli = {
     "roles name": "role",
     "sessions id": "session",
   },
-  customCommands: { "second-factor enable": enableCommand },
+  customCommands: { "account second-factor enable": enableCommand },
   commands: [
     ...tables,
     ...loginCommands,
     ...invitationCommands,
     ...secondFactorCommands,
     ...rootCommands,
-    command(changePassword, { emptyText: PASSWORD_CHANGED }),
+    command(changePassword, { name: "account change-password", emptyText: PASSWORD_CHANGED }),
     command(createApiToken, { example: "deploy 90d" }),
     command(listAuditRecords, {
       example: "--node kitchen --actor mona",
@@ -66,7 +92,7 @@ export const cli: FeatureCli = {
       emptyText: "There are no matching audit records",
     }),
     command(issueClientCertificate, {
-      verb: "create",
+      name: "account client-certificates create",
       example: "mona sensor --expires-in 365d --file request.yaml",
     }),
     command(createJoinToken, {
@@ -83,13 +109,13 @@ export const cli: FeatureCli = {
     }),
     command(leaveMesh, { preview: async () => `${leaveMesh.summary}.\n${REPLACE_INSTEAD_OF_LEAVING}\n` }),
     command(approveNodeWithLogin, { example: "porch pi", note: () => APPROVED }),
-    command(putRole, { verb: "set", example: "gardener get,list,resources=gpio" }),
-    command(removeRole, { verb: "delete" }),
-    command(endSession, { verb: "revoke" }),
-    command(findTerminalLogin, { verb: "get", example: "ABCD-EFGH" }),
+    command(putRole, { name: "users roles set", example: "gardener get,list,resources=gpio" }),
+    command(removeRole, { name: "users roles delete" }),
+    command(endSession, { name: "account logins revoke" }),
+    command(findTerminalLogin, { name: "terminal-logins get", example: "ABCD-EFGH" }),
     command(approveTerminalLogin, { example: "ABCD-EFGH" }),
     command(createUser, { example: "mona monitor" }),
     command(updateUser, { example: "mona --roles admin" }),
-    command(removeUser, { verb: "delete" }),
+    command(removeUser, { name: "users delete" }),
   ],
 };

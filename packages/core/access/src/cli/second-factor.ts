@@ -126,7 +126,8 @@ export const secondFactorCommands: readonly CommandEntry[] = [
     emptyText: "You can make sensitive changes for ten minutes",
   }),
   command(renewRecoveryCodes, { example: "123456" }),
-  command(requireSecondFactor, { example: "admins" }),
+  command(getSecondFactorPolicy, { name: "security second-factor-policy get" }),
+  command(requireSecondFactor, { name: "security second-factor-policy set", example: "admins" }),
   command([getSecondFactorPolicy, requireSecondFactor], {
     text: async ({ olderNodes, requiredOf }) =>
       `A second factor is required of: ${requiredOf}\n${olderNodes.length === 0 ? "" : `${olderNodesWarning(olderNodes)}\n`}`,

@@ -52,6 +52,7 @@ export const cli: FeatureCli = {
       ],
     }),
     command(listChannels, {
+      name: "alerts channels list",
       rows: ({ items }) => items,
       columns,
       note: ({ items }) =>
@@ -59,16 +60,25 @@ export const cli: FeatureCli = {
           ? "No alert channels are set up, so nobody is notified of failures. See: pictl alerts channels create --help"
           : null,
     }),
-    command(getChannel, { rows: (channel) => [channel], columns, example: "phone" }),
+    command(getChannel, {
+      name: "alerts channels get",
+      rows: (channel) => [channel],
+      columns,
+      example: "phone",
+    }),
     command([createChannel, updateChannel], {
       rows: (channel) => [channel],
       columns,
       note: ({ name }) => `To test it, run: pictl alerts channels test ${name}`,
     }),
-    command(createChannel, { example: "phone ntfy --url https://ntfy.example.org/TOPIC" }),
-    command(updateChannel, { example: "phone --delay-seconds 300" }),
-    command(deleteChannel, { example: "phone" }),
+    command(createChannel, {
+      name: "alerts channels create",
+      example: "phone ntfy --url https://ntfy.example.org/TOPIC",
+    }),
+    command(updateChannel, { name: "alerts channels update", example: "phone --delay-seconds 300" }),
+    command(deleteChannel, { name: "alerts channels delete", example: "phone" }),
     command(testChannel, {
+      name: "alerts channels test",
       example: "phone",
       text: async ({ problem, sender }) => (problem === null ? `${sender} delivered a test message.\n` : ""),
       problems: ({ problem, sender }) =>

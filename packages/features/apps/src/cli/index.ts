@@ -139,7 +139,10 @@ export const cli: FeatureCli = {
       ],
     }),
     command([backUpApp, deleteApp, moveApp, undoApp, updateApp], { ...SLOW_CALL, showsRemarks: true }),
-    command(updateApp, { negatedFlags: { "save-data": upFlags["no-save-data"].help } }),
+    command(updateApp, {
+      name: "apps update-images",
+      negatedFlags: { "save-data": upFlags["no-save-data"].help },
+    }),
     command(startApp, {
       ...SLOW_CALL,
       problems: ({ name, state }) =>

@@ -54,6 +54,8 @@ const trialRestore: BackgroundWork<z.infer<typeof createBackup.output>> = {
 };
 
 export const cli: FeatureCli = {
+  nouns: { keys: "security keys", "old-cards": "nodes old-cards" },
+  hidden: ["security keys plan", "security keys start"],
   catalogs,
   references: {
     "backups id": "backup",
@@ -73,7 +75,7 @@ export const cli: FeatureCli = {
         confirmPrintedKit(client, { password, text }, environment),
     }),
     command(confirmKit, { timeoutMs: KIT_TIMEOUT_MS, text: async () => "The kit is confirmed\n" }),
-    command(scheduleBackups, { verb: "set-schedule", example: "24h 14" }),
+    command(scheduleBackups, { name: "backups set-schedule", example: "24h 14" }),
     command(downloadBackup, { example: `${SAMPLE_ULID} > home.age` }),
     command(downloadClusterBackup, { example: `${SAMPLE_ULID} > lab.age` }),
     command(uploadClusterBackup, { example: "lab lab.age", problems: trialProblems }),
@@ -102,7 +104,7 @@ export const cli: FeatureCli = {
       problems: impossibleChanges,
     }),
     command(addBackupTarget, {
-      verb: "create-target",
+      name: "backups create-target",
       example: "kitchen folder /media/usb",
       problems: ({ hostKey, target }, format) => (target === null ? unconfirmedHostKey(hostKey, format) : []),
     }),

@@ -8,7 +8,7 @@ export const removalCommands: readonly CommandEntry[] = [
     complete: (values, words) => (words.length === 1 ? values.names("backup target", words[0]) : undefined),
   }),
   command(removeBackupTarget, {
-    verb: "delete-target",
+    name: "backups delete-target",
     negatedFlags: { "allow-pending": "Fail if its node is down, instead of leaving the removal pending" },
     // Release 0.3.0 refuses the field, so it is sent only when needed, and that refusal is not shown.
     call: (client, input) =>

@@ -40,6 +40,7 @@ import { releaseCommands, SAMPLE_VERSION } from "./releases.ts";
 import { customTemplateCommands, templateCommands } from "./templates.ts";
 
 export const cli: FeatureCli = {
+  nouns: { "cluster-templates": "clusters templates", "k3s-releases": "updates k3s" },
   catalogs: {
     cluster: {
       sample: "home",
@@ -155,7 +156,7 @@ export const cli: FeatureCli = {
     command(removeUnknownNode, { example: "home old-laptop" }),
     command(recoverCluster, { example: "home --dry-run" }),
     command(updateCluster, { example: "home 'Home automation'" }),
-    command(upgradeCluster, { example: `home ${SAMPLE_VERSION}` }),
+    command(upgradeCluster, { name: "updates k3s install", example: `home ${SAMPLE_VERSION}` }),
     command(setClusterTemplate, { example: "home small-pi --dry-run", complete: completeTemplate }),
     command(clusterKubeconfig, {
       example: "home > ~/.kube/config",

@@ -4,7 +4,7 @@ import { deleteTemplate, getTemplate, listTemplates, type TemplateView } from ".
 import { applyFlags } from "./template-flags.ts";
 
 export const customTemplateCommands: NonNullable<FeatureCli["customCommands"]> = {
-  "cluster-templates apply": {
+  "clusters templates apply": {
     summary: "Create or change a cluster template",
     description:
       "Also sends the files that the template's manifests refer to. Clusters do not change until you run\n" +

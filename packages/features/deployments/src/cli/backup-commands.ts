@@ -33,6 +33,6 @@ export const backupCommands = [
     ],
     note: noteOf,
   }),
-  command(restoreData, { example: "kuma", positional: ["node"] }),
+  command(restoreData, { name: "apps restore", example: "kuma", positional: ["node"] }),
   command(setDataBackupPolicy, { example: "kuma --every 6h --keep 28" }),
 ];

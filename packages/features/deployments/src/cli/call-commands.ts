@@ -8,7 +8,7 @@ const complete: NonNullable<CustomCommand["complete"]> = async (values, words) =
 
 /** `pictl apps call` and `pictl apps objects`. */
 export const callCommands = {
-  call: {
+  "apps call": {
     summary: "Call a function, and print its response",
     description: `${CLASS} Data that is valid JSON is sent as application/json.\nExits with 1 unless the function's status is 2xx.`,
     usage: "CLASS FUNCTION [PATH]",
@@ -17,7 +17,7 @@ export const callCommands = {
     complete,
     run: async (args, environment) => (await import("./calls.ts")).callFunction(args, environment),
   },
-  "objects list": {
+  "apps objects list": {
     summary: "List the ids of a class's objects",
     description: CLASS,
     usage: "CLASS [PREFIX]",
@@ -26,7 +26,7 @@ export const callCommands = {
     complete,
     run: async (args, environment) => (await import("./calls.ts")).listObjects(args, environment),
   },
-  "objects get": {
+  "apps objects get": {
     summary: "Show an object, or print one of its entries",
     description: CLASS,
     usage: "CLASS ID [KEY]",
@@ -35,7 +35,7 @@ export const callCommands = {
     complete,
     run: async (args, environment) => (await import("./calls.ts")).getObject(args, environment),
   },
-  "objects put": {
+  "apps objects set": {
     summary: "Create an object, or replace all of its entries",
     description: `${CLASS} KEY=@FILE reads a value from a file, and KEY=@- from standard input.`,
     usage: "CLASS ID KEY=VALUE...",
@@ -44,7 +44,7 @@ export const callCommands = {
     complete,
     run: async (args, environment) => (await import("./calls.ts")).putObject(args, environment),
   },
-  "objects delete": {
+  "apps objects delete": {
     summary: "Delete an object",
     description: CLASS,
     usage: "CLASS ID",

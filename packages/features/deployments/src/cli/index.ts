@@ -3,6 +3,9 @@ import { callCommands } from "./call-commands.ts";
 import { registryCli } from "./registry-commands.ts";
 
 export const cli: FeatureCli = {
+  nouns: { deployments: "apps", packages: "apps packages" },
+  hidden: ["deployments list"],
+  isForClusterApps: true,
   ...registryCli,
   customCommands: { ...registryCli.customCommands, ...callCommands },
 };

@@ -40,7 +40,7 @@ const removal: BackgroundWork<DeploymentSummary> = {
 /** The commands for packages and for apps in clusters. */
 export const registryCli = {
   customCommands: {
-    "packages apply": {
+    "apps packages apply": {
       summary: "Add a version of a package from a file, or replace it",
       description: "It deploys nothing, and running apps do not change.",
       usage: "FILE",
@@ -48,7 +48,7 @@ export const registryCli = {
       example: "shop.yaml",
       run: async (args, environment) => (await import("./apply.ts")).applyPackageFile(args, environment),
     },
-    "deployments apply": {
+    "apps apply": {
       summary: "Deploy apps to clusters from a file, and wait until they are available",
       description:
         "Stores the file's package too, and prints the plan. Exits with 1 if a rollout fails or is rolled back,\n" +
@@ -58,7 +58,7 @@ export const registryCli = {
       example: "hello.yaml --dry-run",
       run: async (args, environment) => (await import("./apply.ts")).applyDeploymentFile(args, environment),
     },
-    "deployments undo": {
+    "apps undo": {
       summary: "Go back to an earlier revision of a cluster app",
       description: "The earlier revision is planned again, and rolled out as a new one.",
       usage: "DEPLOYMENT",
@@ -77,7 +77,11 @@ export const registryCli = {
     command(listPackages, { rows: ({ items }) => items, columns: packageColumns }),
     command(getPackage, { text: packageText }),
     command(deletePackage, { example: "shop --version 1.0" }),
-    command(listDeployments, { rows: ({ items }) => items, columns: deploymentColumns }),
+    command(listDeployments, {
+      name: "deployments list",
+      rows: ({ items }) => items,
+      columns: deploymentColumns,
+    }),
     command(getDeployment, { text: deploymentText }),
     command(listRevisions, { rows: historyRows, columns: revisionColumns }),
     command(exportDeployment, { text: async ({ source }) => source }),

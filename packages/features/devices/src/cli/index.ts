@@ -96,6 +96,7 @@ const columns: readonly Column<Device>[] = [
 ];
 
 export const cli: FeatureCli = {
+  hidden: ["devices save-batch"],
   commands: [
     command(listDevices, {
       rows: ({ items }) => items,

@@ -8,6 +8,7 @@ import {
 } from "../contract/index.ts";
 
 export const cli: FeatureCli = {
+  nouns: { firewall: "security firewall" },
   commands: [
     command(listFirewalls, {
       rows: ({ items }) => items,
@@ -29,6 +30,6 @@ export const cli: FeatureCli = {
         items.flatMap(({ name, problem }) => (problem === null ? [] : [`${name}: ${problem}`])),
     }),
     command(tryFirewall, { example: "-l room=garden --within 2m" }),
-    command(removeFirewall, { verb: "delete" }),
+    command(removeFirewall, { name: "security firewall delete" }),
   ],
 };

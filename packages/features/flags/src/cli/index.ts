@@ -19,6 +19,7 @@ import {
 } from "../contract/index.ts";
 
 export const cli: FeatureCli = {
+  nouns: { flags: "mesh flags" },
   commands: [
     command(listFlags, {
       rows: ({ items }) => items,

@@ -45,6 +45,7 @@ const distribution: BackgroundWork<ImageList> = {
 };
 
 export const cli: FeatureCli = {
+  nouns: { images: "apps images" },
   commands: [
     command([listImages, uploadImages], { rows: ({ items }) => items, columns }),
     command(listImages, { note: (list) => failures(list).join("\n") || null }),

@@ -8,7 +8,6 @@ import {
   type Job,
   listJobDirectories,
   listJobs,
-  listOutputFiles,
   listRuns,
   pauseJob,
   planJob,
@@ -56,6 +55,16 @@ const logsCommand: CustomCommand = {
 };
 
 export const cli: FeatureCli = {
+  nouns: { "job-directories": "jobs directories", "job-files": "jobs files" },
+  hidden: [
+    "jobs follow",
+    "jobs output",
+    "jobs submit",
+    "terminals close",
+    "terminals open",
+    "terminals read",
+    "terminals send",
+  ],
   customCommands: {
     run: runCommand,
     shell: shellCommand,
@@ -131,7 +140,6 @@ export const cli: FeatureCli = {
       problems: ({ unreachable }) =>
         unreachable.map(({ name, reason }) => `Not deleted on ${name}: ${reason}`),
     }),
-    command(listOutputFiles, { verb: "outputs" }),
   ],
 };
 

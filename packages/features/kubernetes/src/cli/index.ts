@@ -4,7 +4,7 @@ import { listClusterPins } from "../contract/public.ts";
 export const cli: FeatureCli = {
   commands: [
     command(listClusterPins, {
-      verb: "list-pins",
+      name: "clusters list-pins",
       rows: ({ items }) => items,
       columns: [
         { title: "Namespace", of: ({ namespace }) => namespace },

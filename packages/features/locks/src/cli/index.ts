@@ -23,7 +23,8 @@ const lockColumns = [
 ];
 
 export const cli: FeatureCli = {
-  customCommands: { lock: lockCommand },
+  nouns: { locks: "mesh locks" },
+  customCommands: { "mesh locks run": lockCommand },
   commands: [
     command(listLocks, { rows: ({ items }) => items, columns: lockColumns, emptyText: "No locks are held" }),
     command([getLock, revokeLock], { example: "deploy", rows: (lock) => [lock], columns: lockColumns }),

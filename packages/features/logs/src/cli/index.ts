@@ -16,6 +16,8 @@ import { logsCommand } from "./logs-command.ts";
 import type { LogRequest } from "./show-logs.ts";
 
 export const cli: FeatureCli = {
+  nouns: { "log-forwarding": "logs forwarding" },
+  hidden: ["journal follow", "journal read", "nodes logs"],
   customCommands: {
     logs: logsCommand,
   },
@@ -49,6 +51,7 @@ export const cli: FeatureCli = {
     }),
     command(followJournal, { positional: ["id"], example: "kitchen --unit kernel" }),
     command(listJournalUnits, {
+      name: "logs list-units",
       example: "kitchen",
       rows: ({ items }) => items,
       columns: [{ title: "Name", of: ({ name }) => name }],

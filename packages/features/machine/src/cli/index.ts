@@ -69,6 +69,7 @@ const peripheralTables = [
 ];
 
 export const cli: FeatureCli = {
+  hidden: ["nodes doctor"],
   customCommands: {
     doctor: doctorCommand,
   },
@@ -128,7 +129,7 @@ export const cli: FeatureCli = {
       ],
       note: interfacesNote,
     }),
-    command(showInterfaces, { verb: "list-interfaces" }),
+    command(showInterfaces, { name: "nodes list-interfaces" }),
     command([showBootLevels, setBootLevels], {
       rows: ({ items }) => items,
       columns: [
@@ -141,8 +142,8 @@ export const cli: FeatureCli = {
       problems: ({ problem }) => (problem === undefined ? [] : [problem]),
     }),
     command(setBootLevels, { example: "kitchen yes" }),
-    command(showProtection, { verb: "read-only" }),
-    command(protectNode, { verb: "set-read-only", example: "kitchen yes" }),
+    command(showProtection, { name: "nodes read-only" }),
+    command(protectNode, { name: "nodes set-read-only", example: "kitchen yes" }),
     command(restartNode, { emptyText: "The node is restarting" }),
   ],
 };

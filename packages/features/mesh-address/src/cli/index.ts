@@ -6,6 +6,7 @@ const NO_ADDRESS =
   "pictl mesh address set --address 192.168.1.50";
 
 export const cli: FeatureCli = {
+  nouns: { "mesh-address": "mesh address" },
   commands: [
     command([getMeshAddress, setMeshAddress], {
       rows: ({ address, nodes }) => nodes.map((node) => ({ ...node, address })),
@@ -24,6 +25,6 @@ export const cli: FeatureCli = {
           ? ["The address was saved, but no node can serve it"]
           : [],
     }),
-    command(removeMeshAddress, { verb: "delete" }),
+    command(removeMeshAddress, { name: "mesh address delete" }),
   ],
 };

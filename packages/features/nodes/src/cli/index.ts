@@ -37,6 +37,12 @@ import { replaceCommand, replacementCommands } from "./replace.ts";
 import { topCommand } from "./top.ts";
 
 export const cli: FeatureCli = {
+  nouns: {
+    clock: "mesh clock",
+    location: "mesh location",
+    replacements: "nodes replacements",
+    "time-zone": "mesh time-zone",
+  },
   catalogs: {
     node: {
       sample: "kitchen",
@@ -60,7 +66,7 @@ export const cli: FeatureCli = {
   },
   customCommands: {
     "nodes replace": replaceCommand,
-    top: topCommand,
+    "nodes top": topCommand,
   },
   commands: [
     command(listNodes, {
@@ -70,9 +76,9 @@ export const cli: FeatureCli = {
       note: copiedCardsNote,
     }),
     ...replacementCommands,
-    command(registerNode, { verb: "create", example: "192.168.1.30 --name printer" }),
+    command(registerNode, { name: "nodes create", example: "192.168.1.30 --name printer" }),
     command(updateNode, { example: "kitchen --labels room=kitchen" }),
-    command(removeNode, { verb: "delete" }),
+    command(removeNode, { name: "nodes delete" }),
     command(getNodeMetrics, { example: "kitchen --since 5m", boards: ({ node }) => [node] }),
     command(getNodeWear, { boards: ({ node }) => [node] }),
     command(getTimeZone, { text: async ({ timeZone }) => `${plainText(timeZone ?? "none")}\n` }),
@@ -91,7 +97,10 @@ export const cli: FeatureCli = {
     command(setClockPolicy, { example: "wait", text: clockReport }),
     command(getLocation, { text: locationReport }),
     command(setLocation, { example: "52.52,13.41", text: locationReport }),
-    command(clearLocation, { text: async () => "The mesh now has no location.\n" }),
+    command(clearLocation, {
+      name: "mesh location delete",
+      text: async () => "The mesh now has no location.\n",
+    }),
     command(listEvents, {
       example: "--node kitchen --since 10m",
       newestPageOnly: true,

@@ -13,7 +13,6 @@ import {
   setPinMode,
   setPinPolicy,
   setPinQuota,
-  showPins,
   stopAllPins,
   stopPins,
   transferI2c,
@@ -46,6 +45,7 @@ const queue: BackgroundWork<z.infer<typeof reservePin.output>> = {
 };
 
 export const cli: FeatureCli = {
+  nouns: { "pin-policy": "pins policy", "pin-quotas": "pins quotas" },
   catalogs: {
     quota: {
       sample: "garden",
@@ -62,13 +62,12 @@ export const cli: FeatureCli = {
   },
   commands: [
     ...tables,
-    command(showPins, { verb: "header" }),
     command(reservePin, { example: "kitchen GPIO17 output --ttl 30s", waitFor: queue }),
     command(setPinMode, { example: "kitchen GPIO17 input,pull=up" }),
     command(transferPin, { example: "kitchen GPIO17 mona" }),
-    command(writePin, { verb: "set" }),
+    command(writePin, { name: "pins set" }),
     command(writePins, {
-      verb: "set-batch",
+      name: "pins set-batch",
       example: "kitchen/GPIO17,value=high porch/GPIO17,value=low",
       problems: ({ results }) =>
         results.flatMap(({ error }, index) =>
@@ -82,10 +81,10 @@ export const cli: FeatureCli = {
     command(listStops, { emptyText: "No emergency stop is active" }),
     command(stopAllPins, { example: "--reason 'Water leak'", problems: stopProblems }),
     command([stopPins, clearStop], { problems: stopProblems }),
-    command(clearStopOfAll, { verb: "clear-stop-all", problems: stopProblems }),
+    command(clearStopOfAll, { name: "pins clear-stop-all", problems: stopProblems }),
     command(setPinPolicy, { example: "--on-over-temperature stop" }),
     command(setPinQuota, { example: "garden --pins 4" }),
-    command(removePinQuota, { verb: "delete" }),
+    command(removePinQuota, { name: "pins quotas delete" }),
   ],
 };
 

@@ -69,6 +69,7 @@ export const tables: readonly CommandEntry[] = [
         : `These devices have no safe transaction, so their outputs may still be on: ${unprotected.map(unprotectedDeviceText).join(", ")}`,
   }),
   command(showPins, {
+    name: "pins header",
     rows: ({ header }) => header,
     columns: [
       { title: "Place", of: ({ position }) => position },

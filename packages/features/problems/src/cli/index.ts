@@ -7,6 +7,7 @@ import { problemsText } from "./problems-text.ts";
 export { problemsText };
 
 export const cli: FeatureCli = {
+  nouns: { conflicts: "mesh conflicts" },
   commands: [
     command(listProblems, {
       call: readProblems,

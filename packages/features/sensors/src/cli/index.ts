@@ -3,6 +3,7 @@ import { hexByte } from "@pi-controller/hardware/schemas";
 import { listChips, type SensorScan, scanSensors } from "../contract/index.ts";
 
 export const cli: FeatureCli = {
+  nouns: { sensors: "devices sensors" },
   commands: [
     command(listChips, {
       rows: ({ items }) => items,

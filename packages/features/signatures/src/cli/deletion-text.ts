@@ -3,7 +3,7 @@ import { MeshError } from "@pi-controller/schema";
 import { listSignatures, removeSignedRecord } from "../contract/index.ts";
 
 /**
- * Names what `signatures delete` is about to delete, because an id says nothing about that.
+ * Names what `pictl security signatures delete` is about to delete, because an id says nothing about that.
  *
  * @throws UsageError for a malformed id; MeshError NOT_FOUND, or FAILED_PRECONDITION if the record cannot be deleted
  */

@@ -7,7 +7,9 @@ import { removalCommands } from "./removals.ts";
 import { renewCommand } from "./renew.ts";
 
 export const cli: FeatureCli = {
-  customCommands: { "signatures renew": renewCommand },
+  nouns: { signatures: "security signatures" },
+  hidden: ["security signatures plan-removal"],
+  customCommands: { "security signatures renew": renewCommand },
   commands: [
     command(listSignatures, {
       example: "--lapsed",

@@ -4,6 +4,7 @@ import * as contract from "../contract/index.ts";
 const namesOf = (entries: readonly contract.Entry[]): string => entries.map(({ name }) => name).join(", ");
 
 export const cli: FeatureCli = {
+  nouns: { "node-templates": "nodes templates" },
   commands: [
     command(contract.listTemplates, {
       rows: ({ items }) => items,

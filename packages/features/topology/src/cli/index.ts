@@ -4,6 +4,7 @@ import { getRing, lookUpKey, type RingLayout } from "../contract/index.ts";
 import { linkCommands } from "./links.ts";
 
 export const cli: FeatureCli = {
+  nouns: { ring: "mesh ring", topology: "mesh topology" },
   commands: [
     command(getRing, {
       example: "-l role=cache",

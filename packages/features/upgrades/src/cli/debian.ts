@@ -87,6 +87,7 @@ export const debianCommands: readonly CommandEntry[] = [
   }),
   command(planDebianUpdates, { positional: ["nodes"], example: "--restart" }),
   command(startDebianUpdates, {
+    name: "updates debian install",
     positional: ["nodes"],
     example: "--restart",
     async plan(client, wanted) {

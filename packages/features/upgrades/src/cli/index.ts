@@ -7,7 +7,10 @@ import {
   enableCatchUp,
   listSystems,
   listUpgrades,
+  planSystemUpgrade,
   sharePackage,
+  startSystemUpgrade,
+  startUpgrade,
   uploadPackage,
 } from "../contract/index.ts";
 import { debianCommands } from "./debian.ts";
@@ -26,6 +29,11 @@ const packing: BackgroundWork<null> = {
 };
 
 export const cli: FeatureCli = {
+  nouns: {
+    "debian-updates": "updates debian",
+    updates: "updates pi-controller",
+    upgrades: "updates offline",
+  },
   catalogs: {
     package: {
       sample: "0.1.0",
@@ -61,7 +69,11 @@ export const cli: FeatureCli = {
         ),
       ],
     }),
+    command(startUpgrade, { name: "updates offline install" }),
+    command(planSystemUpgrade, { name: "updates system plan" }),
+    command(startSystemUpgrade, { name: "updates system install" }),
     command(listSystems, {
+      name: "updates system list",
       rows: ({ items }) => items,
       columns: [
         { title: "Name", of: ({ name }) => name },
@@ -71,9 +83,13 @@ export const cli: FeatureCli = {
       ],
     }),
     command(enableCatchUp, {
+      name: "updates catch-up enable",
       text: async ({ version }) => `Older nodes now upgrade to ${version} by themselves.\n`,
     }),
-    command(disableCatchUp, { emptyText: "Older nodes now keep their version" }),
+    command(disableCatchUp, {
+      name: "updates catch-up disable",
+      emptyText: "Older nodes now keep their version",
+    }),
     ...updateCommands,
     command(sharePackage, { waitFor: packing }),
     command(uploadPackage, { example: "pi-controller_0.4.0_arm64.deb" }),

@@ -25,6 +25,7 @@ export const updateCommands: readonly CommandEntry[] = [
   }),
   command(disableUpdates, { emptyText: "Checks for new releases are off" }),
   command(startUpdate, {
+    name: "updates pi-controller install",
     timeoutMs: CHECK_TIMEOUT_MS,
     async plan(client, wanted) {
       const { remarks, title } = await client.call(planUpdate, wanted);

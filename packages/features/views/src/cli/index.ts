@@ -3,6 +3,7 @@ import * as contract from "../contract/index.ts";
 import { longForm } from "../items.ts";
 
 export const cli: FeatureCli = {
+  nouns: { tablets: "views tablets" },
   commands: [
     command(contract.listViews, {
       rows: ({ items }) => items,

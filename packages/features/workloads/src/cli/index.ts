@@ -37,7 +37,13 @@ const usage = table(usageRows, [
 ]);
 
 export const cli: FeatureCli = {
-  customCommands: { "workloads app-logs": appLogsCommand },
+  nouns: {
+    quotas: "clusters quotas",
+    "service-offers": "clusters service-offers",
+    workloads: "clusters workloads",
+  },
+  isForClusterApps: true,
+  customCommands: { "apps logs": appLogsCommand },
   references: {
     "workloads cluster": "cluster",
     "quotas cluster": "cluster",

@@ -282,11 +282,7 @@ export class Documents implements Service {
       { store, logger },
       {
         recover: this.#options.recover,
-        newState: () => ({
-          epoch: this.#newEpoch(),
-          ordinal: 1,
-          unchecked: isAlone ? undefined : { wasEmpty: true },
-        }),
+        newState: { unchecked: isAlone ? undefined : { wasEmpty: true } },
         suffix: () => `damaged-${new Date(clock.now()).toISOString().replaceAll(/[:.]/g, "-")}`,
       },
     );
@@ -335,13 +331,13 @@ export class Documents implements Service {
     return answerSync({ set: this.#set, buckets: this.#buckets, isHidden, onOwnGuid }, payload);
   }
 
-  async #finishExchange(peer: NodeId, { follows, forged, isForked, contested }: PullResult): Promise<void> {
+  async #finishExchange(peer: NodeId, { forged, isForked, contested }: PullResult): Promise<void> {
     if (isForked !== undefined) this.#noteFork(peer, isForked);
     for (const owner of contested) {
       const isReachable = owner !== peer && this.#components.reachablePeers().includes(owner);
       if (isReachable) this.#scheduler.request(owner, SOON_WITHIN_MS);
     }
-    await abortable(this.#own.finishExchange(peer, follows), this.#stopped.signal);
+    await abortable(this.#own.finishExchange(), this.#stopped.signal);
     if (forged !== undefined) await this.#own.replaceForged(forged);
     this.#announce();
     this.#isSynced = true;

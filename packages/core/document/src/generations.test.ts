@@ -3,7 +3,7 @@ import { describe, expect, test, vi } from "vitest";
 import { encodeWrites } from "./content/draft.ts";
 import { SharedDocument } from "./content/shared-document.ts";
 import { needsAnnouncement, supersedes } from "./generations.ts";
-import { announcedDocuments, epochOf, generationOf, nodeClient } from "./names.ts";
+import { epochOf, generationOf, nodeClient } from "./names.ts";
 import type { LogChange } from "./store/store.ts";
 import {
   authorsOf,
@@ -20,7 +20,6 @@ import { SimulatedStore } from "./testing/simulated-store.ts";
 const EPOCH = "0123456789abcdef";
 const guid = (generation: number, epoch = EPOCH) => `${epoch}-${generation}`;
 const HIGHEST = guid(999_999_999_999_999);
-const entries = (peer: Peer) => peer.documents.mesh.collection(announcedDocuments);
 
 async function twoPeers() {
   const fixture = new Fixture();
@@ -130,7 +129,7 @@ describe("new generations", () => {
     ]);
   });
 
-  test("add no author to the mesh document while all members follow them", async () => {
+  test("add no author to the mesh document", async () => {
     const { fixture, one, other, restart } = await twoPeers();
     const authors = authorsOf(other);
     for (let n = 2; n < 6; n++) {
@@ -141,36 +140,16 @@ describe("new generations", () => {
     }
     expect(authorsOf(other)).toBe(authors);
   });
-
-  test("are announced only while the mesh has a member on an older release", async () => {
-    const { fixture, one, other, restart } = await twoPeers();
-    const isAnnouncedAfterRun = async (n: number) => {
-      await restart();
-      await fixture.finish(putOwn(one, "mine", n));
-      await fixture.run(1000);
-      return entries(other).get(one.id)?.guid === guidOf(one);
-    };
-    expect(await isAnnouncedAfterRun(2)).toBe(false);
-    await fixture.finish(entries(other).put("node-older", { id: "node-older", guid: guid(1) }));
-    await fixture.run(1000);
-    expect(entries(other).get(one.id)?.guid).toBe(guidOf(one));
-    expect(await isAnnouncedAfterRun(3)).toBe(true);
-    await fixture.finish(other.documents.forgetNode("node-older"));
-    expect(await isAnnouncedAfterRun(4)).toBe(false);
-  });
 });
 
 describe("a peer", () => {
-  const older = { id: "node-a", guid: guid(3) };
-  const entry = { ...older, follows: true };
+  const entry = { id: "node-a", guid: guid(3) };
 
   test.each([
     ["accepts any generation if it has none", guid(2), undefined, entry, true],
     ["accepts a higher generation", guid(5), guid(4), entry, true],
     ["rejects a lower generation, even if it is announced", guid(3), guid(4), entry, false],
     ["keeps its generation if the numbers are equal", guid(4, "f".repeat(16)), guid(4), entry, false],
-    ["accepts the lower generation that an older release announces", guid(3), guid(4), older, true],
-    ["rejects a generation that an older release has not announced", guid(5), guid(3), older, false],
     ["rejects a generation that its owner could not replace", HIGHEST, guid(4), entry, false],
     ["replaces a generation at the limit with the announced one", guid(3), HIGHEST, entry, true],
   ])("%s", (_, offered, held, announced, expected) => {
@@ -178,11 +157,11 @@ describe("a peer", () => {
   });
 
   test("rewrites an entry that names a generation above its own", () => {
-    expect(needsAnnouncement(guid(4), { ...entry, guid: HIGHEST }, () => false)).toBe(true);
+    expect(needsAnnouncement(guid(4), { ...entry, guid: HIGHEST })).toBe(true);
   });
 });
 
-test("detects a newer copy after an older release has made unchecked writes", async () => {
+test("detects a newer copy if the store has several marks of unchecked writes", async () => {
   const { fixture, one, other } = await twoPeers();
   await fixture.end(one);
   const held = guidOf(one) ?? "";
@@ -194,7 +173,7 @@ test("detects a newer copy after an older release has made unchecked writes", as
   });
   const document = new SharedDocument();
   const log = `node/${one.id}/${held}`;
-  // The older release has reused the clock of a lost write.
+  // That writer has reused the clock of a lost write.
   const writes = ["a", "b"].map((id) => ({ collection: "things", id, record: JSON.stringify({ id, n: 1 }) }));
   await tamper(one, [
     append({ mesh: { client: 1, clock: 0 } }),

@@ -10,11 +10,9 @@ const MAX_FOLLOWED = 1e14;
 /** The version of a copy of a node's document. */
 export const versionSchema = z.object({
   guid: guidSchema,
-  /** The generation's Yjs client id. Only 0.1.0 reads it. */
-  client: z.int().nonnegative(),
   clock: z.int().nonnegative(),
-  /** The number of records, because deletions advance no clock. Release 0.1.0 did not store it. */
-  records: z.int().nonnegative().optional(),
+  /** The number of records, because deletions advance no clock. */
+  records: z.int().nonnegative().default(0),
 });
 export type Version = z.infer<typeof versionSchema>;
 
@@ -26,7 +24,7 @@ export function isFollowable(guid: string): boolean {
 /** Whether `version` has writes that `other`, of the same generation, lacks. */
 export function isAhead(version: Version, other: Version): boolean {
   if (version.clock !== other.clock) return version.clock > other.clock;
-  return (version.records ?? 0) < (other.records ?? 0);
+  return version.records < other.records;
 }
 
 /**
@@ -38,7 +36,7 @@ export function isAhead(version: Version, other: Version): boolean {
  */
 export function supersedes(guid: string, held: string | undefined, entry: AnnouncedDocument): boolean {
   if (guid === held) return false;
-  if (entry.follows !== true || !isFollowable(guid) || (held !== undefined && !isFollowable(held))) {
+  if (!isFollowable(guid) || (held !== undefined && !isFollowable(held))) {
     return guid === entry.guid;
   }
   return held === undefined || generationOf(guid) > generationOf(held);
@@ -49,14 +47,12 @@ export function supersedes(guid: string, held: string | undefined, entry: Announ
  * there adds a client id for good.
  *
  * @param guid the node's current generation
- * @param hasOlderMembers whether some member switches only to announced generations
  */
 export function needsAnnouncement(
   guid: string,
   entry: AnnouncedDocument | undefined,
-  hasOlderMembers: () => boolean,
 ): boolean {
-  if (entry?.follows !== true) return true;
+  if (entry === undefined) return true;
   if (entry.guid === guid) return false;
-  return generationOf(entry.guid) >= generationOf(guid) || !isFollowable(guid) || hasOlderMembers();
+  return generationOf(entry.guid) >= generationOf(guid) || !isFollowable(guid);
 }

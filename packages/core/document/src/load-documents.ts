@@ -3,16 +3,13 @@ import type { Logger } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import type { Replica } from "./commit/replica.ts";
-import { decidingMark } from "./compat/appended-marks.ts";
 import { type DocumentSet, meshReplica, type NodeReplica, nodeReplica } from "./document-set.ts";
 import { versionSchema } from "./generations.ts";
-import { epochSchema, generationOf, MESH_LOG, parseNodeLog, STORAGE_LOG } from "./names.ts";
+import { decidingMark } from "./migrations/appended-marks.ts";
+import { generationOf, MESH_LOG, parseNodeLog, STORAGE_LOG } from "./names.ts";
 import type { LogChange, Store } from "./store/store.ts";
 
 const storageSchema = z.object({
-  /** Only 0.1.0 writes under this epoch, and counts its epochs in `ordinal`. Releases up to 0.3.0 do not start without it. */
-  epoch: epochSchema,
-  ordinal: z.int().nonnegative().default(0),
   /** Set while this node's document has not been compared with another node's copy since it was last written. */
   unchecked: z
     .object({
@@ -47,10 +44,10 @@ export function storageChange(state: StorageState): LogChange {
  */
 export async function loadDocuments(
   { store, logger }: { store: Store; logger: Logger },
-  options: { recover: boolean; newState: () => StorageState; suffix: () => string },
+  options: { recover: boolean; newState: StorageState; suffix: () => string },
 ): Promise<LoadedDocuments> {
   const begin = async (origin: "new" | "recovered"): Promise<LoadedDocuments> => {
-    const state = options.newState();
+    const state = options.newState;
     await store.write([storageChange(state)]);
     return { ...state, origin, mesh: meshReplica(), nodes: [] };
   };
@@ -124,18 +121,17 @@ async function readAll(store: Store): Promise<LoadedDocuments | undefined> {
     }
   }
   if (isEmpty) return undefined;
-  if (state === undefined) throw new MeshError("DATA_LOSS", "The store's epoch is missing");
+  if (state === undefined) throw new MeshError("DATA_LOSS", "The store's metadata is missing");
   return { ...state, origin: "existing", mesh, nodes };
 }
 
 function readState(entries: readonly Uint8Array[]): StorageState {
   try {
     const read = entries.map((entry) => storageSchema.parse(JSON.parse(new TextDecoder().decode(entry))));
-    const { epoch, ordinal } = storageSchema.parse(read.at(-1));
     const marks = read.flatMap(({ unchecked }) => unchecked ?? []);
-    return { epoch, ordinal, unchecked: decidingMark(marks) };
+    return { unchecked: decidingMark(marks) };
   } catch (error) {
-    throw new MeshError("DATA_LOSS", "The store's epoch cannot be read", { cause: error });
+    throw new MeshError("DATA_LOSS", "The store's metadata cannot be read", { cause: error });
   }
 }
 

@@ -16,11 +16,6 @@ const announcedDocumentSchema = z.object({
   id: nodeIdSchema,
   /** Its generation when it wrote the entry. */
   guid: guidSchema,
-  /**
-   * Set if the node switches to higher generations by itself, and expects that of others. Nodes of 0.1.0 announce each
-   * generation, and drop this field when they do.
-   */
-  follows: z.boolean().optional(),
 });
 export type AnnouncedDocument = z.infer<typeof announcedDocumentSchema>;
 

@@ -101,5 +101,5 @@ export class NewerCopyDetector {
 
 export function versionOf({ guid, client, replica: { document } }: NodeReplica): Known {
   const records = [...document.records()].length;
-  return { guid, client, clock: document.clockOf(client), records, digest: document.digest() };
+  return { guid, clock: document.clockOf(client), records, digest: document.digest() };
 }

@@ -1,10 +1,8 @@
 import type { Logger } from "@pi-controller/runtime";
-import type { NodeId } from "@pi-controller/schema";
 import type { Author } from "./author.ts";
 import { toRecord } from "./collection.ts";
 import type { Batch } from "./commit/batch.ts";
 import type { Committer } from "./commit/committer.ts";
-import { OlderMembers } from "./compat/older-members.ts";
 import { Draft, encodeWrites, keyOf, type Write, writesOf } from "./content/draft.ts";
 import { SharedDocument } from "./content/shared-document.ts";
 import { type DocumentSet, generationChanges, type NodeReplica, nodeReplica } from "./document-set.ts";
@@ -74,8 +72,7 @@ export class OwnDocument {
   readonly #set: DocumentSet;
   readonly #author: Author;
   readonly #options: ReplacementOptions;
-  readonly #olderMembers: OlderMembers;
-  #storage: StorageState = { epoch: "", ordinal: 0 };
+  #isHidden = false;
   /** Set for the whole run if the store began empty. */
   #recordRecovery: RecordRecovery | undefined;
   /** Whether this run has compared the document with another node's copy. */
@@ -89,7 +86,6 @@ export class OwnDocument {
     this.#set = components.set;
     this.#author = components.author;
     this.#options = options;
-    this.#olderMembers = new OlderMembers(components.set);
   }
 
   get held(): NodeReplica | undefined {
@@ -98,7 +94,7 @@ export class OwnDocument {
 
   /** Whether the document is withheld from other nodes, which would replace a copy that may be newer. */
   get isHidden(): boolean {
-    return this.#storage.unchecked !== undefined;
+    return this.#isHidden;
   }
 
   /**
@@ -106,9 +102,9 @@ export class OwnDocument {
    *
    * @param isFirst whether no other node can have a copy, because the mesh has just been founded
    */
-  open({ epoch, ordinal, unchecked }: StorageState, isFirst: boolean): void {
+  open({ unchecked }: StorageState, isFirst: boolean): void {
     const { held } = this;
-    this.#storage = { epoch, ordinal, unchecked };
+    this.#isHidden = unchecked !== undefined;
     this.#isChecked = isFirst;
     if (unchecked?.wasEmpty === true) this.#recordRecovery = new RecordRecovery();
     else this.#components.copies.open(unchecked?.own ?? (held && versionOf(held)));
@@ -152,12 +148,10 @@ export class OwnDocument {
   /**
    * Handles a newer copy if the exchange has brought one, and lets other nodes have the document from now on.
    *
-   * @param follows whether that peer switches to higher generations by itself
    * @throws the error of a listener or of the store; the next exchange tries again
    */
-  async finishExchange(peer: NodeId, follows: boolean): Promise<void> {
+  async finishExchange(): Promise<void> {
     const { copies, logger } = this.#components;
-    this.#olderMembers.noteAnswer(peer, follows);
     const copy = copies.pending;
     if (copy === undefined && this.#isChecked) return;
     if (copy !== undefined && this.#recordRecovery === undefined) await copies.report(copy);
@@ -283,9 +277,9 @@ export class OwnDocument {
   #stageStorage(batch: Batch, isChecked: boolean): void {
     const own = this.#components.copies.base;
     const hidden = this.#recordRecovery === undefined ? { own } : { wasEmpty: true };
-    const storage = { ...this.#storage, unchecked: isChecked ? undefined : hidden };
+    const storage = { unchecked: isChecked ? undefined : hidden };
     batch.change(isChecked && !this.isHidden ? [] : [storageChange(storage)], () => {
-      this.#storage = storage;
+      this.#isHidden = !isChecked;
       this.#isChecked = isChecked;
     });
   }
@@ -294,14 +288,14 @@ export class OwnDocument {
   #stageEntry(batch: Batch, guid: string): boolean {
     const { self: id, meshClient } = this.#author;
     const draft = batch.draft(this.#set.mesh, meshClient);
-    draft?.write(announcedDocuments.name, id, toRecord(announcedDocuments, id, { id, guid, follows: true }));
+    draft?.write(announcedDocuments.name, id, toRecord(announcedDocuments, id, { id, guid }));
     return draft !== undefined;
   }
 
   #isEntryDue(guid: string, isChecked: boolean): boolean {
     const { self } = this.#author;
     if (!isChecked) return !this.#set.isAnnounced(self);
-    return needsAnnouncement(guid, this.#set.announced(self), () => this.#olderMembers.exist());
+    return needsAnnouncement(guid, this.#set.announced(self));
   }
 
   #noteUnchecked(writes: readonly Write[]): void {

@@ -48,7 +48,7 @@ class Run {
   }
 }
 
-/** Three peers write, restart, fetch, and get broadcasts in any order. The first never has hot keys, like release 0.3.0. */
+/** Three peers write, restart, fetch, and get broadcasts in any order. The first never has hot keys. */
 function play(seed: number, hasHotKeys: boolean): { runs: Run[]; updates: Uint8Array[]; seen: unknown[] } {
   const random = seededRandom(seed);
   const below = (limit: number) => randomInteger(random, limit);

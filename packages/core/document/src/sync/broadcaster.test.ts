@@ -1,12 +1,9 @@
 import { silentLogger } from "@pi-controller/runtime";
-import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError } from "@pi-controller/schema";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { broadcaster } from "./broadcaster.ts";
 
-/** Broadcasts an update that gossip brings only to node-b. @returns where it was sent */
-async function recipientsIfNodeCAnswers(code: "UNAVAILABLE" | "UNIMPLEMENTED"): Promise<string[]> {
-  const clock = new VirtualClock();
+test("broadcasts an update once, and sends it directly to a connected peer that gossip has missed", async () => {
   const recipients: string[] = [];
   const broadcast = broadcaster({
     gossip: {
@@ -19,22 +16,12 @@ async function recipientsIfNodeCAnswers(code: "UNAVAILABLE" | "UNIMPLEMENTED"): 
     network: {
       async request(peer) {
         recipients.push(peer);
-        throw new MeshError(code, "No");
+        throw new MeshError("UNAVAILABLE", "No");
       },
     },
-    clock,
     logger: silentLogger,
     reachablePeers: () => ["node-b", "node-c"],
   });
   broadcast({ kind: "mesh", epoch: "0123456789abcdef" }, new Uint8Array([1, 2, 3]));
-  await clock.advance(60_000);
-  return recipients;
-}
-
-test("broadcasts an update once, and sends it directly to a connected peer that gossip has missed", async () => {
-  expect(await recipientsIfNodeCAnswers("UNAVAILABLE")).toEqual(["all", "node-c"]);
-});
-
-test("broadcasts it once more if that peer runs an older release", async () => {
-  expect(await recipientsIfNodeCAnswers("UNIMPLEMENTED")).toEqual(["all", "node-c", "all"]);
+  await vi.waitFor(() => expect(recipients).toEqual(["all", "node-c"]));
 });

@@ -1,7 +1,6 @@
 import type { Gossip, GossipMessage, Network } from "@pi-controller/mesh";
-import { type Clock, errorCode, type Logger, sleep } from "@pi-controller/runtime";
+import type { Logger } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import { broadcastParts } from "../compat/broadcast-parts.ts";
 import { belongsToRun } from "../content/hot-keys.ts";
 import type { Intake, RemoteUpdate } from "../intake.ts";
 import { meshClient } from "../names.ts";
@@ -19,12 +18,10 @@ const MAX_BROADCAST_BYTES = 64 * 1024;
 /** Limit on the number of peers whose invalid messages are logged. */
 const MAX_REPORTED = 1000;
 const DELIVERY_TIMEOUT_MS = 5_000;
-const AGAIN_AFTER_MS = 1_000;
 
 interface BroadcastComponents {
   readonly gossip: Gossip;
   readonly network: Pick<Network, "request">;
-  readonly clock: Clock;
   readonly logger: Logger;
   /** The connected peers. */
   readonly reachablePeers: () => readonly NodeId[];
@@ -35,14 +32,13 @@ export type Broadcast = (header: UpdateHeader, update: Uint8Array) => void;
 
 /** Broadcasts this peer's updates. Exchanges repair any losses. */
 export function broadcaster({
-  clock,
   gossip,
   logger,
   network,
   reachablePeers,
 }: BroadcastComponents): Broadcast {
   return (header, update) => {
-    const frame = encodeFrame(header, update.length > MAX_BROADCAST_BYTES ? [] : broadcastParts(update));
+    const frame = encodeFrame(header, update.length > MAX_BROADCAST_BYTES ? [] : [update]);
     tell(frame).catch((error: unknown) => {
       logger.warn({ error }, "Could not broadcast an update; other peers will fetch it");
     });
@@ -56,16 +52,8 @@ export function broadcaster({
     const told = await gossip.publish(UPDATE_TOPIC, frame);
     const missed = reachablePeers().filter((peer) => !told.includes(peer));
     const options = { timeoutMs: DELIVERY_TIMEOUT_MS };
-    const deliveries = missed.map((peer) => network.request(peer, UPDATE_METHOD, frame, options));
-    if (!(await Promise.allSettled(deliveries)).some(isFromOlderPeer)) return;
-    await sleep(clock, AGAIN_AFTER_MS);
-    await gossip.publish(UPDATE_TOPIC, frame);
+    await Promise.allSettled(missed.map((peer) => network.request(peer, UPDATE_METHOD, frame, options)));
   }
-}
-
-/** Releases up to 0.3.0 take updates only by gossip. */
-function isFromOlderPeer(result: PromiseSettledResult<unknown>): boolean {
-  return result.status === "rejected" && errorCode(result.reason) === "UNIMPLEMENTED";
 }
 
 /**
@@ -82,7 +70,7 @@ export function broadcastReceiver(
   return async ({ from, payload }) => {
     try {
       const { header, parts } = decodeFrame(updateHeaderSchema, payload);
-      const update = parts.at(-1);
+      const [update] = parts;
       if (update === undefined) return onMissing(from, "large");
       const outcome = await intake(remoteUpdate(from, header, update));
       if (outcome.verdict === "gap") onMissing(from, "gap");

@@ -44,17 +44,13 @@ export const syncRequestSchema = z.discriminatedUnion("kind", [
   z.object({
     kind: z.literal("fetch"),
     documents: z.array(documentNameSchema).min(1).max(MAX_FETCH),
-    /** Whether the response may be compressed. */
-    gzip: z.boolean().optional(),
   }),
 ]);
 
 export const compareAnswerSchema = z.object({
   meshDiffers: z.boolean(),
-  /** The mesh document's checksum, if the digests match. Releases before ca314f6b do not send it. */
+  /** The mesh document's checksum, if the digests match. */
   meshChecksum: digestSchema.optional(),
-  /** Set by peers that switch to higher generations without an announcement. Nodes of 0.1.0 do not send it. */
-  follows: z.boolean().optional(),
   /** The holdings in the buckets that differ. */
   holdings: z.array(holdingSchema).max(100_000),
 });

@@ -41,8 +41,6 @@ export interface PullerComponents {
 
 /** What an exchange has shown about the other peer. */
 export interface PullResult {
-  /** Whether it switches to higher generations without an announcement. */
-  readonly follows: boolean;
   /** Whether its mesh document has the same history but other records; undefined if they could not be compared. */
   readonly isForked: boolean | undefined;
   /** The nodes for which it holds a different generation with the same number. Only those nodes can resolve that. */
@@ -88,7 +86,7 @@ class Pull {
       buckets: buckets.digests(),
       yourGuid,
     });
-    const { meshDiffers, meshChecksum, follows, holdings } = decodeFrame(compareAnswerSchema, answer).header;
+    const { meshDiffers, meshChecksum, holdings } = decodeFrame(compareAnswerSchema, answer).header;
     const isComparable = meshChecksum !== undefined && set.mesh.document.digest() === meshDigest;
     const isForked = isComparable ? set.mesh.document.checksum() !== meshChecksum : undefined;
     // This node's document comes first, because the other peer may soon replace its copy.
@@ -105,7 +103,7 @@ class Pull {
     while (wanted.length > 0) wanted = await this.#pull(wanted);
     const contested = others.filter((holding) => this.#isContested(holding)).map(({ node }) => node);
     this.#components.fetchTimeouts.delete(this.#peer);
-    return { follows: follows === true, isForked, contested, forged };
+    return { isForked, contested, forged };
   }
 
   /** A run knows all of its own writes, so more of them can only come from a hostile member. */
@@ -168,7 +166,7 @@ class Pull {
     const { fetchTimeouts, set } = this.#components;
     const timeoutMs = fetchTimeouts.get(this.#peer) ?? REQUEST_TIMEOUT_MS;
     const vectors = names.map((name) => stateVector ?? set.find(name)?.stateVector() ?? EVERYTHING);
-    const question = { kind: "fetch", documents: names, gzip: true };
+    const question = { kind: "fetch", documents: names };
     const fetched = await this.#ask(question, vectors, timeoutMs).catch((error: unknown) => {
       // Over a slow link, a large response would otherwise never arrive.
       if (error instanceof MeshError && error.code === "DEADLINE_EXCEEDED") {

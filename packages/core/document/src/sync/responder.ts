@@ -30,15 +30,12 @@ interface Components {
 export async function answerSync(components: Components, payload: Uint8Array): Promise<Uint8Array> {
   const { set, buckets, isHidden, onOwnGuid } = components;
   const { header, parts } = decodeFrame(syncRequestSchema, payload);
-  if (header.kind === "fetch") {
-    const answer = answerFetch(components, header.documents, parts);
-    return header.gzip === true ? compressFrame(answer) : answer;
-  }
+  if (header.kind === "fetch") return compressFrame(answerFetch(components, header.documents, parts));
   if (header.yourGuid !== undefined) onOwnGuid(header.yourGuid);
   const holdings = buckets.differing(header.buckets).filter(({ node }) => !isHidden(node));
   const meshDiffers = set.mesh.document.digest() !== header.mesh;
   const meshChecksum = meshDiffers ? undefined : set.mesh.document.checksum();
-  return encodeFrame({ meshDiffers, meshChecksum, follows: true, holdings }, []);
+  return encodeFrame({ meshDiffers, meshChecksum, holdings }, []);
 }
 
 function answerFetch(

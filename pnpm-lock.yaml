@@ -756,6 +756,9 @@ importers:
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../schema
+      '@scure/base':
+        specifier: 2.4.0
+        version: 2.4.0
       zod:
         specifier: 4.6.7
         version: 4.6.7

@@ -107,7 +107,7 @@ export function keepersChange(view: TrustView, changed: User): boolean {
   return describe(sealedTo) !== describe(keepersOf(view, [changed]));
 }
 
-/** Added to the version of an edit that withdraws access, because releases up to 0.3.0 see only the highest version. */
+/** Added to the version of an edit that withdraws access, because a concurrent edit without a lineage replaces all lower versions. */
 export const WITHDRAWAL_LEAD = 1_000;
 
 /** Applies a change to a user, except for their keys. The result has the version of the new statement. */
@@ -287,7 +287,7 @@ function noteOf(statement: StatementOf<"credential" | "second-factor">): Conflic
   return { id: `${keyOf(statement)}/${version}/${lineage?.writer ?? ""}`, lost: { user, kind } };
 }
 
-/** A reset of the password is meant to remove the second factor, but only one that its author knew of. Release 0.3.0 does not tell. */
+/** A reset of the password is meant to remove the second factor, but only one that its author knew of. A reset without a lineage does not tell. */
 function wasResetUnseen(
   { factor, sessionsSince, user }: StatementOf<"second-factor">,
   trust: Pick<Trust, "statement" | "view">,

@@ -227,7 +227,7 @@ function certifiedNames(statement: StatementOf<"certificate"> | undefined): Cert
   return names;
 }
 
-/** The names under which clients knew a node of a backup. Backups up to release 0.3.0 have no certificates. */
+/** The names under which clients knew a node of a backup. A backup may lack its certificate. */
 export function inheritedNames(
   saved: Pick<TrustView, "certificates">,
   { id, name }: { readonly id: NodeId; readonly name: string },

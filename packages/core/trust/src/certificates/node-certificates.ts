@@ -11,8 +11,9 @@ import {
   Subscriptions,
   type Unsubscribe,
 } from "@pi-controller/runtime";
-import { MESH_HOST_NAME, MeshError, type NodeId } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { JoinTokenSecret } from "../crypto/index.ts";
+import { isWrongAnswer } from "../migrations/wrong-certificates.ts";
 import { signStatement } from "../statements/signed-statement.ts";
 import type { Envelope, SigningKey, StatementOf } from "../statements/statements.ts";
 import type { Trust } from "../statements/trust.ts";
@@ -345,7 +346,7 @@ export class NodeCertificates implements Service {
     // A former member is never certified. Its requests are not in the view either, so each would look like the first.
     if (!trust.view.members.has(node)) return;
     const { value, sinceMs } = this.#currentNames();
-    // Release 0.1.0 would certify the other names too, and so spoil the certificate.
+    // Other names would never be certified, so a change in them needs no request.
     const certifiable = (all: CertificateNames) => withinRoot(trust.view.rootCertificate, all);
     const names = certifiable(value);
     const request = trust.view.certificateRequests.get(node);
@@ -362,18 +363,12 @@ export class NodeCertificates implements Service {
     this.#components.logger.info({ names, version }, "Requested a certificate for this node's names");
   }
 
-  /**
-   * Whether a node on 0.1.0 answered the last request with a bad certificate: one that is not yet valid because the
-   * issuer's clock was ahead, or one that lacks the mesh's shared host name.
-   */
   #isAnsweredWrongly({ node, trust }: CertificateMembership): boolean {
     const answered = trust.view.certificates.get(node)?.requestVersion;
     const request = trust.view.certificateRequests.get(node);
     const authority = this.#authority();
     if (request === undefined || authority === undefined || answered !== request.version) return false;
-    const lacks = (name: string) =>
-      request.dnsNames.includes(name) && !authority.names.dnsNames.includes(name);
-    return authority.notBeforeMs > this.#components.now() || lacks(MESH_HOST_NAME);
+    return isWrongAnswer(request, authority, this.#components.now());
   }
 
   #situation(): LeafSituation {

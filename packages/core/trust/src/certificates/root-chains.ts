@@ -76,7 +76,7 @@ const verdicts = new WeakMap<
   { readonly root: string; readonly isStale: boolean }
 >();
 
-/** Whether a node's CA must be certified again: the root has changed, or a release before 0.3.0 gave it the wrong constraints. */
+/** Whether a node's CA must be certified again: the root has changed, or its constraints are wrong. */
 export function isStale(
   { cancelledReplacement, rootCertificate: root }: Roots,
   statement: StatementOf<"certificate">,

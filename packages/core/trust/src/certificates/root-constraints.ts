@@ -19,7 +19,7 @@ const isPermittedAddress = addressFilter(rootConstraints.ipAddresses);
 /** The DER that begins a critical name constraints extension: OID 2.5.29.30, and BOOLEAN TRUE. */
 const NAME_CONSTRAINTS = Buffer.from("0603551d1e0101ff", "hex");
 
-/** Whether a root has name constraints, which those of 0.1.0 lack. Node's parser does not report them. */
+/** Whether a root has name constraints. Node's parser does not report them. */
 export function isConstrained(rootPem: string): boolean {
   return Buffer.from(rootPem.replaceAll(/-----[^-]+-----/g, ""), "base64").includes(NAME_CONSTRAINTS);
 }
@@ -35,7 +35,7 @@ export function unusedDomains(dnsNames: readonly string[]): string[] {
   return [MARKER, ...rootConstraints.dnsNames.filter((domain) => !isUsed(domain))];
 }
 
-/** Whether a node's or app's CA excludes what it does not use, which those of 0.2.0 and earlier do not. */
+/** Whether a node's or app's CA excludes what it does not use. */
 export function hasExclusions({ parsed }: CertificateFacts): boolean {
   return parsed.raw.includes(MARKER_SUBTREE);
 }

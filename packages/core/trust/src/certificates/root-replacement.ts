@@ -95,9 +95,7 @@ export async function finishRootReplacement(
 export async function cancelRootReplacement(components: Components, authority: AuthorityKey): Promise<void> {
   const { trust } = components;
   const replacement = runningReplacement(components);
-  // Releases before 0.3.0 ignore the cancellation. An overlap that never ends keeps them under the previous root.
-  const endsAt = new Date(readCertificate(replacement.previous).notAfterMs).toISOString();
-  await trust.publish([trust.sign({ ...replacement, endsAt, isCancelled: true }, [authority])]);
+  await trust.publish([trust.sign({ ...replacement, isCancelled: true }, [authority])]);
 }
 
 function runningReplacement({ trust }: Components): Omit<StatementOf<"root">, "version" | "issuedAt"> {

@@ -67,7 +67,7 @@ export async function createTokenAuthority(
  * thief with the node's card cannot impersonate others that joined with the same token.
  *
  * @param view the statements with which the node was admitted
- * @returns undefined if the token has no CA, like those from 0.1.0, or its CA has expired
+ * @returns undefined if the token has no CA, or its CA has expired
  * @throws MeshError DATA_LOSS if the token does not unseal the key
  */
 export async function provisionalLeaf(

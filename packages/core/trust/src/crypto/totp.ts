@@ -1,5 +1,6 @@
 // Time-based one-time passwords (RFC 6238) with SHA-1, six digits and 30 s, the only parameters that every app supports.
 import { createHmac, randomBytes } from "node:crypto";
+import { base32 } from "@scure/base";
 import { RECOVERY_CODES } from "../statements/statements.ts";
 import { grouped, normaliseCrockford, randomCrockford } from "./codes.ts";
 import { toBase64Url, utf8 } from "./encoding.ts";
@@ -10,21 +11,13 @@ export const STEP_MS = 30_000;
 const DIGITS = 6;
 /** The length that RFC 4226 section 4 recommends. */
 const SECRET_BYTES = 20;
-/** RFC 4648 section 6. */
-const BASE32 = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 /** 60 bits, which cannot be guessed at the rate of password checks. */
 const RECOVERY_DIGITS = 12;
 const RECOVERY_HASH_BYTES = 16;
 
 /** @returns a random secret in base32, as apps expect it */
 export function newTotpSecret(): string {
-  const bits = [...randomBytes(SECRET_BYTES)].map((byte) => byte.toString(2).padStart(8, "0")).join("");
-  return bits.replaceAll(/.{5}/g, (digit) => BASE32.charAt(Number.parseInt(digit, 2)));
-}
-
-function fromBase32(text: string): Uint8Array {
-  const bits = text.replaceAll(/./g, (digit) => BASE32.indexOf(digit).toString(2).padStart(5, "0"));
-  return Uint8Array.from(bits.match(/.{8}/g) ?? [], (byte) => Number.parseInt(byte, 2));
+  return base32.encode(randomBytes(SECRET_BYTES));
 }
 
 /** The number of the 30-second step that a Unix time in ms falls into. */
@@ -36,7 +29,7 @@ export function stepAt(timeMs: number): number {
 export function totpCode(secret: string, step: number): string {
   const counter = Buffer.alloc(8);
   counter.writeBigUInt64BE(BigInt(step));
-  const mac = createHmac("sha1", fromBase32(secret)).update(counter).digest();
+  const mac = createHmac("sha1", base32.decode(secret)).update(counter).digest();
   const value = mac.readUInt32BE(mac.readUInt8(mac.length - 1) & 0xf) & 0x7fff_ffff;
   return String(value % 10 ** DIGITS).padStart(DIGITS, "0");
 }

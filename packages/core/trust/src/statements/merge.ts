@@ -197,7 +197,7 @@ function openEdits<S extends Mergeable>(sources: readonly S[], name: string, par
   const open = all.filter(({ edit, source: holder }) =>
     sources.every((source) => isKeptBy(source, edit) || mayUndoWithdrawal(source, holder, part)),
   );
-  // Sources with different ancestors from an earlier release can each claim to have seen the other's edit.
+  // Sources with different ancestors that have no lineage can each claim to have seen the other's edit.
   const candidates = open.length > 0 ? open : all.filter(({ source }) => source === sources[0]);
   // The order must not depend on the sources' own versions, or a later edit of another part would change the winner.
   return candidates.sort(
@@ -216,7 +216,7 @@ function editsIn<S extends Mergeable>(source: S, name: string, part: Part<S>): P
   const value = valueIn(source, part);
   const recorded = source.lineage?.parts?.[name];
   if (recorded !== undefined) return recorded.map((edit) => ({ value, ...edit, part: name }) as PartEdit<S>);
-  // An earlier release may have changed any part, but new keys would have ended the user's sessions.
+  // An edit without a lineage may have changed any part, but new keys would have ended the user's sessions.
   const isOfKeys = source.kind === "user" && name === "keys" && !source.deleted;
   return [{ ...editOf(source), ...(isOfKeys && { version: source.sessionsSince ?? 1 }), part: name, value }];
 }

@@ -281,7 +281,7 @@ describe("OlderSecrets", () => {
     return { founder, behind, newcomer };
   }
 
-  it("fetches a lagging member's secret, skipping a peer that runs an earlier release", async () => {
+  it("fetches a lagging member's secret, skipping a peer that does not answer", async () => {
     const { behind, newcomer } = await meshWithTwoEpochs();
     await shareOlderSecrets(behind);
     await shareOlderSecrets(newcomer);

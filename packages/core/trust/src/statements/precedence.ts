@@ -6,7 +6,7 @@ import type { Envelope, Statement } from "./statements.ts";
 /** About 1 kB. The edits of earlier writers are covered by the floor. */
 const MAX_WRITERS = 32;
 
-/** Identifies one statement among those of its key. The writer is empty for releases up to 0.3.0. */
+/** Identifies one statement among those of its key. The writer is empty if it has no lineage. */
 export interface Edit {
   readonly writer: string;
   readonly version: number;
@@ -65,7 +65,7 @@ export function keptStatements(statements: readonly SignedStatement[]): SignedSt
  * - termination is permanent: a token revoked or a user deleted on one side of a partition does not come back because
  *   the other side has a higher version;
  * - a mesh secret of a later epoch wins, and then the authority's over a sponsor's;
- * - a revocation that covers more member versions wins;
+ * - a revocation that covers more member versions wins, and of equal versions a theft over a retirement;
  * - the earliest logout of a token wins, so that its holder cannot undo one;
  * - a later root wins, and then a finished replacement.
  */
@@ -89,7 +89,8 @@ function compareTexts(text: string, other: string): number {
 function rank({ statement, envelope }: SignedStatement): number[] {
   const { kind, version } = statement;
   if (kind === "mesh-secret") return [statement.epoch, Number(isByAuthority(envelope)), version];
-  if (kind === "revocation") return [statement.memberVersion, version];
+  if (kind === "revocation")
+    return [statement.memberVersion, version, Number(statement.retired === undefined)];
   if (kind === "token-logout") return [-Date.parse(statement.endedAt)];
   if (kind === "root") return [statement.generation, Number(statement.isFinished), version];
   return [Number(hasEnded(statement)), version, Number(isDeletedRole(statement))];

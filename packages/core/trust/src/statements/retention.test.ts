@@ -2,7 +2,7 @@ import { DAY_MS } from "@pi-controller/schema";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { TEST_START_MS, type TestMesh, testMesh } from "../testing/mesh.ts";
 import { TrustFixture } from "../testing/peers.ts";
-import { keptRecordId, SPARE_CREDENTIALS } from "./retention.ts";
+import { SPARE_CREDENTIALS } from "./retention.ts";
 import type { Envelope } from "./statements.ts";
 import { trustCollection } from "./trust-replicator.ts";
 
@@ -138,7 +138,7 @@ describe("a revoked credential", () => {
     expect(off.view.apiTokens.get(FIRST)?.revoked).toBe(true);
   });
 
-  it("spreads a year after its expiry, in a record that earlier releases do not delete", async () => {
+  it("spreads a year after its expiry", async () => {
     const fixture = await TrustFixture.create(2);
     onTestFinished(() => fixture.dispose());
     const { mesh } = fixture;
@@ -148,6 +148,6 @@ describe("a revoked credential", () => {
     await fixture.connectAll();
     await fixture.finish(mesh.trust.publish([token(mesh, 0, { ...old, revoked: true })]));
     await fixture.until(() => trust.view.apiTokens.get(FIRST)?.revoked === true);
-    expect(documents.mesh.collection(trustCollection).get(keptRecordId(`api-token/${FIRST}`))).toBeDefined();
+    expect(documents.mesh.collection(trustCollection).get(`api-token/${FIRST}`)).toBeDefined();
   });
 });

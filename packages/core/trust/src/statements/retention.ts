@@ -37,25 +37,18 @@ export function isInUse(statement: Statement, inUse: ReadonlySet<string>): boole
   return statement.kind === "client-certificate" && inUse.has(shortCredentialId(statement.fingerprint));
 }
 
-/** Releases up to 0.2.0 delete the record under a long-expired statement's key, so such a statement travels under this id. */
-export function keptRecordId(key: string): string {
-  return `kept/${key}`;
-}
-
 /**
- * The id under which a statement belongs in the mesh document; undefined if it is too old to propagate.
+ * Whether a statement belongs in the mesh document, or is too old to propagate.
  *
  * @param context.find looks up a token's date correction
  */
-export function recordIdOf(
-  { key, statement }: SignedStatement,
+export function isPropagated(
+  statement: Statement,
   context: { readonly nowMs: number; readonly find: Lookup; readonly inUse: ReadonlySet<string> },
-): string | undefined {
+): boolean {
   const soonMs = context.nowMs + MARGIN_DAYS * DAY_MS;
-  if (!isOld(withDates(statement, context.find), soonMs)) return key;
-  return isInUse(statement, context.inUse) || isNewlyRevoked(statement, soonMs)
-    ? keptRecordId(key)
-    : undefined;
+  if (!isOld(withDates(statement, context.find), soonMs)) return true;
+  return isInUse(statement, context.inUse) || isNewlyRevoked(statement, soonMs);
 }
 
 /**

@@ -7,7 +7,7 @@ import {
   toBase64Url,
   verifyEncodedSignature,
 } from "../crypto/index.ts";
-import { mergeExtraRules, separateExtraRules } from "./extra-rules.ts";
+import { mergeExtraRules } from "../migrations/extra-rules.ts";
 import {
   type Envelope,
   envelopeSchema,
@@ -103,7 +103,7 @@ export function readEnvelope(input: unknown): SignedStatement {
   } catch (error) {
     throw new MeshError("INVALID_ARGUMENT", "Invalid statement: it is not valid JSON", { cause: error });
   }
-  return new SignedStatement(envelope, mergeExtraRules(parseInput(statementSchema, json, "statement")));
+  return new SignedStatement(envelope, parseInput(statementSchema, mergeExtraRules(json), "statement"));
 }
 
 /** Whether two envelopes are identical, including their signatures. */
@@ -120,18 +120,8 @@ export function sameEnvelope(one: Envelope, other: Envelope): boolean {
  * @throws MeshError INVALID_ARGUMENT when the statement is invalid
  */
 export function signStatement(statement: Statement, keys: readonly SigningKey[]): Envelope {
-  const text = textOf(parseInput(statementSchema, separateExtraRules(statement), "statement"));
+  const text = JSON.stringify(parseInput(statementSchema, statement, "statement"));
   return signed({ statement: text, signatures: [] }, keys);
-}
-
-/**
- * A theft must win against a concurrent retirement, also on nodes of 0.3.0, which know no retirements. All releases give a tie to the
- * greater text, so a retirement begins with `by`, which sorts before the `kind` that begins any other revocation.
- */
-function textOf(statement: Statement): string {
-  if (statement.kind !== "revocation" || statement.retired === undefined) return JSON.stringify(statement);
-  const { by, ...rest } = statement;
-  return JSON.stringify({ by, ...rest });
 }
 
 /** Adds a signature to an envelope, as a sponsor does for a member that joins with a token. */

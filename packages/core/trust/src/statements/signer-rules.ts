@@ -189,7 +189,7 @@ function whyNotOfUser(signed: SignedStatement, user: string, foundation: Foundat
     : "it is not signed by the user";
 }
 
-/** The token signs in its user's name, because release 0.3.0 cannot read an envelope with a new kind of signer. */
+/** The token's own key signs, in its user's name. */
 function whyNotOfToken(signed: Signed<"token-logout">, foundation: Foundation): string | undefined {
   const { token: id, user } = signed.statement;
   const token = foundation.apiTokens.get(id);

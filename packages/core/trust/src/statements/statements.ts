@@ -45,7 +45,6 @@ const statement = <const Kind extends string, Shape extends z.ZodRawShape>(kind:
     ...shape,
   });
 
-/** Releases up to 0.3.0 ignore it, and leave it out when they sign the next version. */
 const lineage = lineageSchema.optional();
 
 export const genesisSchema = z.object({
@@ -53,9 +52,9 @@ export const genesisSchema = z.object({
   version: z.literal(1),
   issuedAt: timestampSchema,
   meshName: nodeNameSchema,
-  /** A free-form name. The first release ignores it. */
+  /** A free-form name. */
   displayName: displayNameSchema.optional(),
-  /** The mesh's time zone, until an admin sets another. Release 0.1.0 ignores it. */
+  /** The mesh's time zone, until an admin sets another. */
   timeZone: z.string().max(64).optional(),
   authority: bytes(32),
   /** In PEM format. */
@@ -65,7 +64,7 @@ export const genesisSchema = z.object({
 export const authoritySchema = statement("authority", {
   /** For each admin, the private keys sealed to their box key. */
   boxes: z.record(userIdSchema, boxSchema),
-  /** The key that each box is sealed to, which a concurrent password reset may have replaced. Release 0.1.0 omits it. */
+  /** The key that each box is sealed to, which a concurrent password reset may have replaced. */
   boxKeys: z.record(userIdSchema, bytes(32)).optional(),
 });
 
@@ -96,7 +95,7 @@ export const revocationSchema = statement("revocation", {
   by: z.union([userIdSchema, nodeIdSchema]),
   /**
    * Set if the card was not stolen, with the API tokens from that node that stay valid. Listing them keeps those that an earlier
-   * theft has ended from coming back. Releases up to 0.3.0 ignore the field, and so assume a theft.
+   * theft has ended from coming back.
    */
   retired: z.object({ keptTokens: z.array(tokenIdSchema).max(MAX_KEPT_TOKENS) }).optional(),
 });
@@ -120,7 +119,7 @@ export const certificateSchema = statement("certificate", {
   /** Version of the request that it answers. */
   requestVersion: z.int().min(1),
   certificate: pem,
-  /** While the root is being replaced, the same CA under the new root. Release 0.1.0 ignores it. */
+  /** While the root is being replaced, the same CA under the new root. */
   nextCertificate: pem.optional(),
 });
 
@@ -141,7 +140,7 @@ export const rootSchema = statement("root", {
   /** When the cross-certificate expires, which ends the overlap at the latest. */
   endsAt: timestampSchema,
   isFinished: z.boolean(),
-  /** The mesh has returned to `previous`. Releases before 0.3.0 ignore it. */
+  /** The mesh has returned to `previous`. */
   isCancelled: z.boolean().optional(),
 });
 
@@ -164,7 +163,7 @@ export const joinTokenSchema = statement("join-token", {
   id: tokenIdSchema,
   publicKey: bytes(32),
   label: z.string().max(100),
-  /** For the nodes that it admits. Releases up to 0.3.0 ignore them, and leave them out when they sign the next version. */
+  /** For the nodes that it admits. */
   labels: typedLabelsSchema.optional(),
   createdAt: timestampSchema,
   createdBy: userIdSchema,
@@ -172,9 +171,9 @@ export const joinTokenSchema = statement("join-token", {
   uses: z.int().min(1).max(10_000),
   revoked: z.boolean(),
   datedBy: datedBySchema.optional(),
-  /** The token itself, sealed to the node of the former mesh that it is for. Release 0.1.0 ignores it. */
+  /** The token itself, sealed to the node of the former mesh that it is for. */
   ticket: moveTicketSchema.optional(),
-  /** The CA that gives joining nodes their first certificate. Release 0.1.0 ignores it. */
+  /** The CA that gives joining nodes their first certificate. */
   authority: z
     .object({
       /** In PEM format. */
@@ -191,7 +190,7 @@ export const joinTokenSchema = statement("join-token", {
 export const userSchema = statement("user", {
   id: userIdSchema,
   name: userNameSchema,
-  /** A free-form name. The first release ignores it. */
+  /** A free-form name. */
   displayName: displayNameSchema.optional(),
   signingKey: bytes(32),
   boxKey: bytes(32),
@@ -206,7 +205,7 @@ export const userSchema = statement("user", {
    * Defaults to 1.
    */
   sessionsSince: z.int().min(1).optional(),
-  /** Set on a former admin until a majority of the members has the demotion. Release 0.1.0 ignores it. */
+  /** Set on a former admin until a majority of the members has the demotion. */
   unconfirmedDemotion: z.literal(true).optional(),
   lineage,
 });
@@ -234,9 +233,8 @@ export const credentialSchema = statement("credential", {
   verifier: bytes(32),
   /** The seed of the user's keys: nonce, ciphertext and tag of AES-256-GCM under the second half. */
   sealedSeed: blob,
-  /** Release 0.1.0 ignores it. */
   carriedSignatures: carriedSignaturesSchema.optional(),
-  /** Set while an invitation's token opens the seed. No password matches then, so releases before 0.3.0 refuse every login. */
+  /** Set while an invitation's token opens the seed. No password matches then. */
   invitedUntil: timestampSchema.optional(),
   lineage,
 });
@@ -245,7 +243,7 @@ export const RECOVERY_CODES = 10;
 /** Keyed hashes, which only the user's key can compute. */
 const recoveryCodeHashes = z.array(bytes(16)).max(RECOVERY_CODES);
 
-/** A user's TOTP factor. It is not part of the credential, which release 0.1.0 would sign again without it. */
+/** A user's TOTP factor. */
 export const secondFactorSchema = statement("second-factor", {
   user: userIdSchema,
   /** Null once it is turned off or reset. */
@@ -297,14 +295,13 @@ export const endedSessionsSchema = statement("ended-sessions", {
 
 export const loginPolicySchema = statement("login-policy", { secondFactor: secondFactorRequirementSchema });
 
-/** Present only in the signed text: see `separateExtraRules`. */
-const extraRules = z.array(ruleSchema).max(64).optional();
+/** Twice what a user may enter, because a statement with extra rules has up to two for each. See `mergeExtraRules`. */
+const rules = z.array(ruleSchema).max(128);
 
 export const roleSchema = statement("role", {
   name: roleNameSchema,
   description: z.string().max(200),
-  rules: z.array(ruleSchema).max(64),
-  extraRules,
+  rules,
   deleted: z.boolean(),
   lineage,
 });
@@ -315,8 +312,7 @@ export const apiTokenSchema = statement("api-token", {
   name: z.string().min(1).max(100),
   publicKey: bytes(32),
   /** Restricts the user's rights; null grants all of them. */
-  scope: z.array(ruleSchema).max(64).nullable(),
-  extraRules,
+  scope: rules.nullable(),
   createdAt: timestampSchema,
   expiresAt: timestampSchema,
   /** The node on which the token was created and shown. Revoking that node also revokes the token. */
@@ -332,7 +328,7 @@ export const endedGrantsSchema = statement("ended-grants", {
   grants: z.record(z.string().max(128), z.array(z.string().max(320))),
 });
 
-/** Extends an API token's scope to the new name of an object. Releases up to 0.3.0 neither honour nor end it. */
+/** Extends an API token's scope to the new name of an object. */
 export const renamedGrantSchema = statement("renamed-grant", {
   /** Random, so that a name whose grant has ended can be granted again. */
   id: tokenIdSchema,
@@ -370,7 +366,7 @@ export const clientCertificateSchema = statement("client-certificate", {
   name: z.string().min(1).max(100),
   createdAt: timestampSchema,
   expiresAt: timestampSchema,
-  /** Ed25519, derived from the certificate. It is missing for certificates that releases before ca314f6b issued. */
+  /** Ed25519, derived from the certificate. Without it, the certificate cannot sign or reach other nodes. */
   loginKey: bytes(32).optional(),
   revoked: z.boolean(),
 });

@@ -7,7 +7,7 @@ export const MAX_RULES_OF_SCOPE = 64;
 
 type RenamedGrant = StatementOf<"renamed-grant">;
 
-/** The entry of `ended-grants` that ends a renamed grant. It is listed under the token, where release 0.3.0 preserves it. */
+/** The entry of `ended-grants` that ends a renamed grant. It is listed under the token. */
 export function endingOf({ id }: RenamedGrant): string {
   return `renamed-grant/${id}`;
 }

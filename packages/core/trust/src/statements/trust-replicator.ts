@@ -13,7 +13,8 @@ import {
   sleep,
 } from "@pi-controller/runtime";
 import { HOUR_MS, MeshError } from "@pi-controller/schema";
-import { credentialsInUse, isInUse, isOver, keptRecordId, recordIdOf } from "./retention.ts";
+import { keptRecordId } from "../migrations/kept-records.ts";
+import { credentialsInUse, isInUse, isOver, isPropagated } from "./retention.ts";
 import { readEnvelope, type SignedStatement, sameEnvelope } from "./signed-statement.ts";
 import { type Envelope, envelopeSchema } from "./statements.ts";
 import type { Trust } from "./trust.ts";
@@ -63,7 +64,6 @@ export interface TrustReplicatorComponents {
 /** A key whose record has to be written, and the record that was there when that was found. */
 interface Missing {
   readonly key: string;
-  readonly recordId: string;
   readonly seen: Envelope | undefined;
 }
 
@@ -243,13 +243,10 @@ export class TrustReplicator implements Service {
     const records = this.#records();
     const find = (key: string) => trust.statement(key);
     const context = { find, inUse: credentialsInUse(trust.statements()), nowMs: trust.now() };
-    return [...statements].flatMap((signed) => {
-      const recordId = recordIdOf(signed, context);
-      if (recordId === undefined) return [];
-      const seen = records.get(recordId);
-      return seen !== undefined && sameEnvelope(seen, signed.envelope)
-        ? []
-        : [{ key: signed.key, recordId, seen }];
+    return [...statements].flatMap(({ envelope, key, statement }) => {
+      if (!isPropagated(statement, context)) return [];
+      const seen = records.get(key);
+      return seen !== undefined && sameEnvelope(seen, envelope) ? [] : [{ key, seen }];
     });
   }
 
@@ -273,11 +270,11 @@ export class TrustReplicator implements Service {
     const { document, trust } = this.#components;
     try {
       await document.transact((transaction) => {
-        for (const { key, recordId, seen } of missing) {
+        for (const { key, seen } of missing) {
           // Verify a concurrent write first, because it may be newer than our statement.
-          if (transaction.get(trustCollection, recordId) !== seen) continue;
+          if (transaction.get(trustCollection, key) !== seen) continue;
           const envelope = trust.statement(key)?.envelope;
-          if (envelope !== undefined) transaction.put(trustCollection, recordId, envelope);
+          if (envelope !== undefined) transaction.put(trustCollection, key, envelope);
         }
       });
     } catch (error) {

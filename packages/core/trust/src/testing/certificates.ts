@@ -91,7 +91,7 @@ export interface CertificateMesh {
   readonly renewals: string[];
 }
 
-/** A root as release 0.1.0 made it, without constraints. */
+/** A root without constraints. */
 function releasedRoot(nowMs: number): Awaited<ReturnType<typeof createRoot>> {
   const keys = newKeyPair();
   const { usage: _usage, ...template } = rootTemplate("home", keys.publicKey, nowMs);

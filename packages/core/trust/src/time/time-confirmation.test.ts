@@ -318,15 +318,6 @@ describe("nodes in a mesh", () => {
     expect(pi.state.errorMs).toBe(0);
   });
 
-  it("count the clocks of an earlier release", async () => {
-    const { house, pi, others } = await threePis(undefined);
-    for (const each of others) each.handler = undefined;
-    pi.clock.jumpTo(house.clock.now() + DAY_MS);
-    await pi.restart();
-    await house.run();
-    expect(pi.state.errorMs).toBe(0);
-  });
-
   it("send no requests while their clocks agree", async () => {
     const { house } = await threePis(undefined);
     await house.run(DAY_MS);

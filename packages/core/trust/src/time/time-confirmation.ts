@@ -232,7 +232,7 @@ export class TimeConfirmation implements Service, ClockStanding {
     const asked = [...nodes.slice(first), ...nodes.slice(0, first)].slice(0, MAX_ASKED);
     this.#askedCount += asked.length;
     const answers = await Promise.all(asked.map((node) => askForTime(this.#components, node)));
-    const reports = answers.filter((answer) => typeof answer !== "string");
+    const reports = answers.filter((answer) => answer !== undefined);
     this.#othersHadTimeServer ||= reports.some(({ hadTimeServer }) => hadTimeServer);
     // A single member must not be able to turn the time back, which would revive expired tokens.
     const possible = reports.filter(({ offsetMs }) =>

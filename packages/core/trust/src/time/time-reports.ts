@@ -36,11 +36,11 @@ export interface TimeReportComponents {
   readonly network: Pick<Network, "handle" | "request">;
 }
 
-/** @returns the node's report, or why there is none */
+/** @returns undefined if the node does not answer */
 export async function askForTime(
   { clock, network }: TimeReportComponents,
   node: NodeId,
-): Promise<TimeReport | "earlier-release" | "no-answer"> {
+): Promise<TimeReport | undefined> {
   try {
     const { nowMs, ...report } = await askPeer(network, node, timeMethod, undefined, {
       timeoutMs: TIMEOUT_MS,
@@ -48,7 +48,7 @@ export async function askForTime(
     return { ...report, offsetMs: nowMs - clock.monotonic() };
   } catch (error) {
     if (!(error instanceof MeshError)) throw error;
-    return error.code === "UNIMPLEMENTED" ? "earlier-release" : "no-answer";
+    return undefined;
   }
 }
 

@@ -80,8 +80,8 @@ export class VotingClocks {
     const judge = async ([node, offsetMs]: readonly [NodeId, number]): Promise<void> => {
       const report = await askForTime(this.#components, node);
       const untilMs = atMs + ASK_AGAIN_MS;
-      if (typeof report === "string") {
-        verdicts.set(node, { offsetMs, mayVote: report === "earlier-release", untilMs });
+      if (report === undefined) {
+        verdicts.set(node, { offsetMs, mayVote: false, untilMs });
         return;
       }
       verdicts.set(node, {

@@ -88,7 +88,7 @@ export async function publishOverdue(
 /**
  * Builds the repairs that the authority signs whenever it is unsealed. Usually there are none. After a partition, a
  * member may have an old mesh secret, both sides may have changed the secret, a new admin may lack the authority's
- * key, a user may need to be confirmed as the last admin, or a merged user or role may be unsigned.
+ * key, or a user may need to be confirmed as the last admin.
  *
  * @param newest the newest mesh secret that this node has
  * @param contested whether other nodes have a different secret of the same epoch; see `MeshSecrets`
@@ -100,16 +100,9 @@ export async function overdueStatements(
   newest: MeshSecret | undefined,
   contested = false,
 ): Promise<Envelope[]> {
-  const envelopes = unsignedStatements(view).flatMap((statement) => {
-    const { version: _, issuedAt: __, ...draft } = statement;
-    try {
-      return [signer.sign(draft, [authority])];
-    } catch (error) {
-      // A role may be too large together with its lost edits. It then stays merged from its sources.
-      if (error instanceof MeshError && error.code === "INVALID_ARGUMENT") return [];
-      throw error;
-    }
-  });
+  const envelopes = [...(view.lastKeepers ?? [])]
+    .flatMap((id) => view.users.get(id) ?? [])
+    .map(({ version: _, issuedAt: __, ...draft }) => signer.sign(draft, [authority]));
   if (lacksKeepers(view)) envelopes.push(await authorityStatement(signer, keepersOf(view), authority));
   const members = [...view.members.values()];
   if (contested) {
@@ -119,15 +112,4 @@ export async function overdueStatements(
     envelopes.push(...(await meshSecretStatements(signer, behind, newest, authority)));
   }
   return envelopes;
-}
-
-/** The users and roles that apply in a form that no single statement has. Releases up to 0.3.0 need such a statement. */
-function unsignedStatements(view: TrustView): StatementOf<"user" | "role">[] {
-  const { contested = [], lastKeepers = [], roles, users } = view;
-  const merged = contested.filter(({ sources }) => sources.length > 1).map(({ statement }) => statement);
-  const ids = new Set([...lastKeepers, ...merged.flatMap((each) => (each.kind === "user" ? each.id : []))]);
-  return [
-    ...[...ids].flatMap((id) => users.get(id) ?? []),
-    ...merged.flatMap((each) => (each.kind === "role" ? (roles.get(each.name) ?? each) : [])),
-  ];
 }

@@ -134,7 +134,7 @@ describe("a retirement", () => {
   });
 
   it.each([0, 1])(
-    "loses to an earlier theft by release 0.3.0, whichever arrives first: %i",
+    "loses to an earlier theft of the same version, whichever arrives first: %i",
     async (index) => {
       const { authority, clock, trust } = mesh;
       const { node } = second;

@@ -99,7 +99,7 @@ const write = (database: Database, length = 1) =>
   Number(database.run("INSERT INTO notes (text) VALUES (?)", "x".repeat(length)).lastInsertRowid);
 const count = (database: Database) => database.all("SELECT id FROM notes").length;
 
-/** Checks the file with plain SQLite, as an earlier release would open it, and counts its notes. */
+/** Checks the file with plain SQLite, and counts its notes. */
 function recover(path: string): number {
   using database = new DatabaseSync(path);
   database.exec("PRAGMA locking_mode = EXCLUSIVE; PRAGMA synchronous = OFF");

@@ -36,21 +36,17 @@ const tables: Tables = {
 const step = (name: string, sql: string): Migration => ({ name, apply: (database) => database.exec(sql) });
 const addColour = step("add colour", "ALTER TABLE notes ADD COLUMN colour TEXT NOT NULL DEFAULT 'white'");
 const indexColour = step("index colour", "CREATE INDEX notes_by_colour ON notes (colour)");
-const renameText = { ...step("rename text", "ALTER TABLE notes RENAME text TO body"), raisesVersionTo: 2 };
+const renameText = step("rename text", "ALTER TABLE notes RENAME text TO body");
 
-function open(migrations: readonly Migration[], changed: Partial<Tables> = {}): Database {
-  return openDatabase(file, { ...tables, migrations, ...changed }, (database) => database);
+function open(migrations: readonly Migration[]): Database {
+  return openDatabase(file, { ...tables, migrations }, (database) => database);
 }
 
-/** The behaviour of `openDatabase` in release ca314f6b, which has no migrations. */
-function openAsReleased(): DatabaseSync {
+/** Opens the database with plain SQLite, which applies no migrations. */
+function openPlainly(): DatabaseSync {
   const database = new DatabaseSync(file.path);
   database.exec("PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL");
   const [version] = column(database, "PRAGMA user_version");
-  if (Number(version) > 1) {
-    database.close();
-    throw new Error("written by a newer version");
-  }
   if (version === 0) {
     tables.create(database);
     database.exec("PRAGMA user_version = 1");
@@ -58,8 +54,8 @@ function openAsReleased(): DatabaseSync {
   return database;
 }
 
-function writeAsReleased(text: string): void {
-  using database = openAsReleased();
+function writePlainly(text: string): void {
+  using database = openPlainly();
   database.prepare("INSERT INTO notes (text) VALUES (?)").run(text);
 }
 
@@ -77,15 +73,30 @@ describe("migrations", () => {
     expect(column(database, "SELECT name FROM pragma_index_list('notes')")).toEqual(["notes_by_colour"]);
   });
 
-  it("continue after those that an earlier release applied", async () => {
+  it("continue after those that have been applied", async () => {
     await open([addColour]).close();
     await using database = open([addColour, indexColour]);
     expect(column(database, "SELECT name FROM migrations")).toEqual(["add colour", "index colour"]);
   });
 
+  it("leave a database with a higher schema version unchanged", () => {
+    {
+      using database = openPlainly();
+      database.exec("PRAGMA user_version = 2");
+    }
+    const before = readFileSync(file.path);
+    expect(() => open([addColour])).toThrow(
+      expect.objectContaining({
+        code: "FAILED_PRECONDITION",
+        message: `The notebook ${file.path} was written by a newer version (schema version 2, this peer supports 1)`,
+      }),
+    );
+    expect(readFileSync(file.path).equals(before)).toBe(true);
+  });
+
   it.each([
     ["that has had them all", () => open([addColour, renameText]), [addColour, renameText]],
-    ["of an earlier release if there are none", openAsReleased, []],
+    ["that has had none if there are none", openPlainly, []],
   ])("write nothing to a database %s", async (_case, prepare, migrations) => {
     await prepare().close();
     const before = readFileSync(file.path);
@@ -95,7 +106,7 @@ describe("migrations", () => {
   });
 
   it("leave a whole version wherever a power cut ends the write-ahead log", async () => {
-    writeAsReleased("one");
+    writePlainly("one");
     const migrations = [
       addColour,
       step("add two", "ALTER TABLE notes ADD a ANY; ALTER TABLE notes ADD b ANY"),
@@ -111,7 +122,7 @@ describe("migrations", () => {
       writeFileSync(file.path, before);
       writeFileSync(`${file.path}-wal`, log.subarray(0, length));
       {
-        using database = openAsReleased();
+        using database = openPlainly();
         versions.add(columnNames(database).join());
       }
       await using database = open(migrations);
@@ -121,55 +132,8 @@ describe("migrations", () => {
   });
 });
 
-describe("going back one release", () => {
-  it("keeps the rows that the earlier release writes before the next upgrade", async () => {
-    const addLength = step("add length", "ALTER TABLE notes ADD COLUMN length INTEGER AS (length(text))");
-    writeAsReleased("before");
-    await open([addColour, addLength]).close();
-    writeAsReleased("meanwhile");
-    await using database = open([addColour, addLength]);
-    expect(database.all("SELECT * FROM notes")).toEqual([
-      { text: "before", colour: "white", length: 6 },
-      { text: "meanwhile", colour: "white", length: 9 },
-    ]);
-  });
-
-  it("keeps the record of migrations that the earlier release does not know", async () => {
-    await open([addColour, indexColour]).close();
-    await open([addColour]).close();
-    await expect(open([addColour, indexColour]).close()).resolves.toBeUndefined();
-  });
-
-  it("is refused after a breaking migration, without changing the file", async () => {
-    await open([addColour, renameText, indexColour]).close();
-    const before = readFileSync(file.path);
-    expect(() => open([addColour])).toThrow(
-      expect.objectContaining({
-        code: "FAILED_PRECONDITION",
-        message: `The notebook ${file.path} was written by a newer version (schema version 2, this peer supports 1)`,
-      }),
-    );
-    expect(openAsReleased).toThrow("newer version");
-    expect(readFileSync(file.path).equals(before)).toBe(true);
-  });
-
-  it("works after a breaking migration if the earlier release supports the new version", async () => {
-    await open([renameText]).close();
-    await using database = open([], { alsoSupportsVersion: 2 });
-    expect(columnNames(database)).toEqual(["body"]);
-  });
-
-  it("stays possible from a release that only supports the next version", async () => {
-    await open([], { alsoSupportsVersion: 2 }).close();
-    expect(() => writeAsReleased("one")).not.toThrow();
-  });
-});
-
 describe("a failing migration", () => {
-  const failing = (sql: string): Migration => ({
-    ...step("faulty", `DELETE FROM notes; ${sql}`),
-    raisesVersionTo: 2,
-  });
+  const failing = (sql: string) => step("faulty", `DELETE FROM notes; ${sql}`);
   // SQLite reports this limit as it reports a full disk.
   const FILL_DISK = "PRAGMA max_page_count = 32";
   // Deleting a row that a full-text index lacks makes SQLite report SQLITE_CORRUPT_VTAB.
@@ -186,8 +150,8 @@ describe("a failing migration", () => {
       "database or disk is full",
     ],
     ["a false report of damage", FALSE_DAMAGE, "UNAVAILABLE", "database disk image is malformed"],
-  ])("leaves the database usable by the earlier release after %s", async (_case, sql, code, reason) => {
-    writeAsReleased("one");
+  ])("leaves the database usable after %s", async (_case, sql, code, reason) => {
+    writePlainly("one");
     const upgrade = () => open([addColour, failing(sql), indexColour]);
     await expect(openOrReplace(upgrade, () => removeFiles(file.path))).rejects.toThrow(
       expect.objectContaining({
@@ -195,7 +159,7 @@ describe("a failing migration", () => {
         message: `Migration "faulty" of the notebook ${file.path} failed and was rolled back: ${reason}`,
       }),
     );
-    using database = await vi.waitFor(openAsReleased, CLOSING);
+    using database = await vi.waitFor(openPlainly, CLOSING);
     expect(column(database, "SELECT text FROM notes")).toEqual(["one"]);
     expect(column(database, "SELECT name FROM migrations")).toEqual(["add colour"]);
   });
@@ -208,7 +172,7 @@ describe("a failing migration", () => {
   });
 
   it("lets the caller replace a database that really is damaged", async () => {
-    writeAsReleased("one");
+    writePlainly("one");
     // The second page holds the notes, which nothing reads before the index is built.
     writeFileSync(file.path, readFileSync(file.path).fill(0xff, PAGE_BYTES, 2 * PAGE_BYTES));
     const upgrade = () => open([addColour, indexColour]);

@@ -103,8 +103,15 @@ describe("a hostile owner", () => {
     for (const peer of [first, second]) expect(await statusWith(peer, bearerOf(evidence))).toBe(401);
     const request = { resource: "GPIO18", mode: { kind: "output" }, namespace: "default" };
     expect(await codeOf(call(evidence, "reserve", { request }))).toBe("UNAUTHENTICATED");
-    const query = encoded({ jwt: evidence, query: {} });
-    const audit = rogue.stranger.network.request(secondNode, "audit.query", query, {
+    const query = encoded({
+      procedure: "audit.list",
+      input: { node: secondNode },
+      evidence,
+      correlationId: "",
+      idempotencyKey: null,
+      timeoutMs: STRANGER_TIMEOUT_MS,
+    });
+    const audit = rogue.stranger.network.request(secondNode, CALL_METHOD, query, {
       timeoutMs: STRANGER_TIMEOUT_MS,
     });
     expect(await codeOf(audit)).toBe("UNAUTHENTICATED");

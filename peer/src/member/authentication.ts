@@ -66,7 +66,7 @@ const failoverSessions = defineCollection({
   backup: { omitted: "identity" },
   schema: z.object({
     id: z.string(),
-    /** Lets users find and end the session while its node is off. Releases before 0.3.0 omit it. */
+    /** Lets users find and end the session while its node is off. */
     view: sessionViewSchema.extend({ logoutVersion: z.int() }).optional(),
   }),
 });
@@ -309,7 +309,7 @@ async function loadMeshLogins(
 }
 
 async function loadSecondFactors(
-  { component, events, nameOf, network, nodeKey: { node }, trust }: AuthenticationComponents,
+  { component, events, network, nodeKey: { node }, trust }: AuthenticationComponents,
   logins: Pick<SecondFactorsComponents, "gate" | "isDown" | "keyring" | "sessions">,
 ): Promise<SecondFactors> {
   const module = await import("@pi-controller/access/second-factors");
@@ -318,7 +318,6 @@ async function loadSecondFactors(
     ...logins,
     trust,
     network,
-    nameOf,
     onCodesLocked: (data) => events.emit("security.second-factor.locked", { node, data }),
     onUserChanged: (data, { correlationId }) =>
       events.emit("security.user.changed", { node, data, correlationId }),

@@ -1,4 +1,3 @@
-import { earlierAuditMethod } from "@pi-controller/access";
 import { manifests } from "@pi-controller/catalog/manifests";
 import type { Feature } from "@pi-controller/feature";
 import type { KeptCopy, OldCardPart } from "@pi-controller/feature/old-card";
@@ -7,12 +6,11 @@ import { createOperations, type Operations } from "@pi-controller/operations";
 import {
   type CallAudit,
   Dispatcher,
-  type EarlierMethod,
   type MeshNodes,
   type Procedures,
   type UserEvidence,
 } from "@pi-controller/procedures";
-import { capabilityLookup, selfRegistration } from "@pi-controller/roster";
+import { selfRegistration } from "@pi-controller/roster";
 import type { Service } from "@pi-controller/runtime";
 import type { Board, Labels } from "@pi-controller/schema";
 import type { Trust } from "@pi-controller/trust";
@@ -131,8 +129,6 @@ export function createMemberCore<Security extends CoreSecurity, Ports extends Co
     parts: (): OldCardPart[] => features.flatMap(({ oldCardPart }) => oldCardPart ?? []),
   });
   const { isCardChanged } = guard;
-  // Features need the dispatcher, so their methods are added below.
-  const earlier: EarlierMethod[] = [earlierAuditMethod];
   const { evidence, callAudit: audit } = security;
   const procedures = new Dispatcher({
     ...component("api"),
@@ -140,7 +136,6 @@ export function createMemberCore<Security extends CoreSecurity, Ports extends Co
     nodes: meshNodes,
     evidence,
     audit,
-    earlier,
   });
   const operations = createMemberOperations({ ...components, network }, state, {
     caughtUp,
@@ -161,7 +156,6 @@ export function createMemberCore<Security extends CoreSecurity, Ports extends Co
     ),
   });
   const actions = new Map(features.flatMap(({ actions = [] }) => actions.map((each) => [each.name, each])));
-  earlier.push(...features.flatMap(({ earlierMethods = [] }) => earlierMethods));
   procedures.add(features.flatMap((feature) => feature.procedures ?? []));
   procedures.serve();
   return {
@@ -285,13 +279,9 @@ function createCardGuard(
   return new CardGuard({ ...component("peer"), ...rest, card, documents, announce, now: () => trust.now() });
 }
 
-function meshNodesOf(
-  { network, trust }: Dependencies,
-  { documents, membership, roster }: MeshState,
-): MeshNodes {
+function meshNodesOf({ network, trust }: Dependencies, { membership, roster }: MeshState): MeshNodes {
   return {
     all: () => [...trust.view.members.keys()],
-    capabilitiesOf: capabilityLookup(documents, network.self),
     nameOf: (id) => roster.nameOf(id) ?? id,
     observe: (listener) => membership.observe(({ id }) => listener(id)),
     stateOf: (id) => (id === network.self ? "alive" : (membership.member(id)?.state ?? "unknown")),
@@ -303,7 +293,7 @@ function createRegistration(
   { documents, events }: MeshState,
   { bootEpoch, cardLabels, keysInTpm = false, name, version }: MemberCoreOptions,
 ): Service {
-  // Its sponsor adds the token's too, unless that runs release 0.3.0.
+  // Its sponsor adds the token's too, but this node's own entry can replace the sponsor's.
   const firstLabels = async () => ({ ...(await cardLabels?.()), ...trust.view.tokenLabelsOf(network.self) });
   return selfRegistration(
     { ...component("roster"), network, documents, events: events.of(manifests.roster), board },

@@ -1,5 +1,4 @@
-import { earlierAuditMethod, type Principal, type SecurityUseCases } from "@pi-controller/access";
-import { listAuditRecords } from "@pi-controller/access/contract";
+import type { Principal, SecurityUseCases } from "@pi-controller/access";
 import type { CallAudit, JobRuns, Requester, UserEvidence } from "@pi-controller/procedures";
 import type { SecurityPorts } from "./feature-ports.ts";
 
@@ -39,13 +38,6 @@ export function deferredJobRuns(jobRuns: () => JobRuns): JobRuns {
 export function callAudit({ audit }: Pick<SecurityUseCases, "audit">): CallAudit {
   return {
     record({ code, correlationId, from, outcome, procedure, requester, target }) {
-      // Refused reads of the audit log keep the record format of release 0.1.0.
-      const refused = procedure === listAuditRecords.name && {
-        action: earlierAuditMethod.name,
-        target: "audit log",
-        detail:
-          requester?.refusal({ verb: "list", resource: "audit" }) ?? "the user's credentials are not valid",
-      };
       audit.record({
         actor: requester?.userName ?? from,
         userId: requester?.userId ?? null,
@@ -56,7 +48,6 @@ export function callAudit({ audit }: Pick<SecurityUseCases, "audit">): CallAudit
         outcome,
         detail: code ?? "requested over the mesh",
         correlationId,
-        ...refused,
       });
     },
   };

@@ -1,7 +1,6 @@
 import { Documents } from "@pi-controller/document";
 import { type DiskSnapshot, SimulatedStore } from "@pi-controller/document/simulated";
 import { AddressBook, discoveryTag } from "@pi-controller/mesh";
-import { OperationStore } from "@pi-controller/operations";
 import { EnforcedSettings } from "@pi-controller/pins/testing";
 import { selfRegistration } from "@pi-controller/roster";
 import { silentLogger } from "@pi-controller/runtime";
@@ -122,7 +121,6 @@ async function register(world: World, machine: SimulatedMachine, { secrets, trus
   for (const service of [documents, network, registration]) await service.start(signal);
   await done.promise;
   // What features write at their first start. Otherwise all peers would write it at once, and send it to all others.
-  await new OperationStore(documents).takePart(machine.id);
   await new EnforcedSettings({ own: documents.own, seal: sealOf(machine.node.privateKey) }).mark();
   await rollover.start(new AbortController().signal);
   // It records all missing entries, after a short delay.

@@ -5,7 +5,6 @@ export { needsLogin, principalView, sessionStatus } from "./authentication/princ
 export { authorize, effectiveRules } from "./authorize.ts";
 export type * from "./caller.ts";
 export { CertificateUseCases } from "./certificates/certificate-use-cases.ts";
-export { earlierAuditMethod } from "./compat/audit-method.ts";
 export type { AuditedRequest } from "./gateway/audit-trail.ts";
 export { ChangeGate, type GateFacts, gateFactsOf } from "./gateway/change-gate.ts";
 export type { CredentialChange } from "./gateway/credential-changes.ts";

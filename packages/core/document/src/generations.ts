@@ -48,10 +48,7 @@ export function supersedes(guid: string, held: string | undefined, entry: Announ
  *
  * @param guid the node's current generation
  */
-export function needsAnnouncement(
-  guid: string,
-  entry: AnnouncedDocument | undefined,
-): boolean {
+export function needsAnnouncement(guid: string, entry: AnnouncedDocument | undefined): boolean {
   if (entry === undefined) return true;
   if (entry.guid === guid) return false;
   return generationOf(entry.guid) >= generationOf(guid) || !isFollowable(guid);

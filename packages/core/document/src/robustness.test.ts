@@ -70,15 +70,16 @@ describe("restarts", () => {
   test("of a lone node add no author to the mesh document, and no bytes to its own", async () => {
     const fixture = new Fixture();
     const peer = await fixture.add("a");
-    let bytes = 0;
+    const sizes: number[] = [];
     for (let round = 0; round < 1000; round++) {
       await fixture.end(peer);
       await fixture.begin(peer);
       await putOwn(peer, "mine", round);
-      if (round === 500) bytes = peer.documents.status().nodeBytes;
+      sizes.push(peer.documents.status().nodeBytes);
     }
     expect(authorsOf(peer)).toBe(1);
-    expect(peer.documents.status().nodeBytes).toBe(bytes);
+    // A generation's client id may happen to take a byte less.
+    expect(Math.max(...sizes.slice(500))).toBe(Math.max(...sizes.slice(0, 500)));
     expect(thingsOf(peer, peer)).toEqual([{ id: "mine", n: 999 }]);
   });
 });

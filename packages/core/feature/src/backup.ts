@@ -176,7 +176,7 @@ export const savedNodeSchema = z.object({
   displayName: displayNameSchema.optional(),
   labels: typedLabelsSchema,
   model: z.string().max(200).nullable(),
-  /** Only a machine that was added by its address has these. Releases up to 0.3.0 did not save them. */
+  /** Only a machine that was added by its address has these. */
   ...nodeRecordSchema.pick({ address: true, macAddress: true }).shape,
 });
 export type SavedNode = z.infer<typeof savedNodeSchema>;

@@ -8,7 +8,6 @@ import type { Gossip, Network, SelfReportSigner } from "@pi-controller/mesh";
 import type { Operations, StepAction } from "@pi-controller/operations";
 import type {
   CallContext,
-  EarlierMethod,
   Implementation,
   MeshNodes,
   Procedures,
@@ -56,8 +55,6 @@ export type OpenTunnel = (request: TunnelRequest) => Promise<Socket>;
 /** The parts that any feature may add to a peer. What only one can provide is a port: see `peer/src/member/feature-ports.ts`. */
 export interface Feature {
   readonly procedures?: readonly Implementation[];
-  /** Translates its procedures to and from the request methods of earlier releases. */
-  readonly earlierMethods?: readonly EarlierMethod[];
   /** Procedures that return a file. */
   readonly downloads?: readonly DownloadImplementation[];
   /** Procedures that accept a file. */

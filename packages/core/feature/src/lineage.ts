@@ -22,7 +22,6 @@ export const lineageField = { lineage: lineageSchema.optional().catch(undefined)
 
 export interface Edit {
   readonly version: number;
-  /** Releases up to 0.3.0 neither write nor keep it. */
   readonly lineage?: Lineage | undefined;
 }
 

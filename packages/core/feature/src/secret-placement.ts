@@ -47,7 +47,7 @@ export function secretFetcher<Stored extends WithSecret, Secret>(
     const others = nodes.all().filter((node) => node !== nodes.self && nodes.isAlive(node));
     for (const node of shuffle(random, others)) {
       if (reconciler.isStopped) return;
-      // It may not have the secret yet, or run an older version.
+      // It may not have the secret yet.
       const secret = await fetch(node, digest).catch(() => undefined);
       if (await secrets.keep(record, secret)) return;
     }

@@ -61,8 +61,8 @@ async function startMesh(seed = 1) {
   };
   return {
     ...{ heal, lamp, mesh, set, settle, split },
-    /** The collection as release 0.3.0 uses it. */
-    released: mesh.node("c").documents.mesh.collection(collection),
+    /** The records without their notes. */
+    records: mesh.node("c").documents.mesh.collection(collection),
     notes: mesh.node("c").documents.mesh.collection(notes),
     colourAt: async (at: string) => (await lamp(at).get(KEY))?.colour,
     lostAt: async (at: string) => (await lamp(at).conflicts()).map(({ lost }) => lost.description),
@@ -70,25 +70,25 @@ async function startMesh(seed = 1) {
 }
 
 describe("a tracked setting", () => {
-  it("gives release 0.3.0 the winner, in a record of the released shape", async () => {
-    const { released, split } = await startMesh();
+  it("stores the winner as a plain record", async () => {
+    const { records, split } = await startMesh();
     await split("red", "green");
-    expect(released.get(KEY)).toEqual({ colour: "red", signature: expect.any(String) });
+    expect(records.get(KEY)).toEqual({ colour: "red", signature: expect.any(String) });
   });
 
-  it("follows an edit through release 0.3.0, and keeps the lost edit listed", async () => {
-    const { colourAt, lamp, lostAt, mesh, released, settle, split } = await startMesh();
+  it("follows an edit without a note, and keeps the lost edit listed", async () => {
+    const { colourAt, lamp, lostAt, mesh, records, settle, split } = await startMesh();
     await split("red", "green");
-    await released.put(KEY, await lamp("c").sign({ colour: "blue" }, mesh.caller()));
+    await records.put(KEY, await lamp("c").sign({ colour: "blue" }, mesh.caller()));
     await mesh.restart("a");
     await settle();
     expect([await colourAt("a"), await lostAt("a")]).toEqual(["blue", ["green"]]);
   });
 
-  it("follows a deletion through release 0.3.0 although an earlier deletion has lost", async () => {
-    const { colourAt, lostAt, mesh, released, settle, split } = await startMesh();
+  it("follows a deletion without a note although an earlier deletion has lost", async () => {
+    const { colourAt, lostAt, mesh, records, settle, split } = await startMesh();
     await split("red", null);
-    await released.delete(KEY);
+    await records.delete(KEY);
     await mesh.restart("a");
     await settle();
     expect([await colourAt("a"), await lostAt("a")]).toEqual([undefined, []]);

@@ -60,8 +60,8 @@ interface Note<Stored> {
 }
 
 /**
- * Signed settings whose released records have no version, and whose deletions have no signature. The records stay as
- * release 0.3.0 reads and writes them, and notes beside them make edits merge by the rules of RESOURCES.md.
+ * Signed settings whose records have no version, and whose deletions have no signature. Notes beside the records
+ * make edits merge by the rules of RESOURCES.md.
  */
 export class TrackedCollection<
   Stored extends { readonly signature: string },
@@ -159,7 +159,7 @@ export class TrackedCollection<
     return listed;
   }
 
-  /** Without a note, a renewal that overwrites a concurrent edit would look like an edit through release 0.3.0. */
+  /** Without a note, a renewal that overwrites a concurrent edit would stand, like any record that no note accounts for. */
   protected override storeRenewed(key: string, record: Stored): Promise<void> {
     return this.#mesh.transact((transaction) => {
       // Its note would hide that concurrent edits have yet to be merged, and the winner may be another record.
@@ -210,7 +210,7 @@ export class TrackedCollection<
     const { record } = winner;
     const concurrent = latestWrites(notes);
     const stored = transaction.get(collection, key) ?? null;
-    // A record that no note accounts for is an edit through release 0.3.0, which stands.
+    // A record that no note accounts for stands, because nothing says that it is older.
     if (this.#isWrittenByAny(stored, concurrent) && !this.#isWrittenByAny(stored, [winner])) {
       if (record === null) transaction.delete(collection, key);
       else transaction.put(collection, key, record);

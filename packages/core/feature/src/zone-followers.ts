@@ -1,5 +1,4 @@
-// A schedule is signed with a time zone even if its author has named none, in a form to which 0.3.0 allows no additions. So
-// whether it follows the mesh's zone is kept beside it.
+// A schedule is signed with a time zone even if its author has named none, so whether it follows the mesh's zone is kept beside it.
 import { type Collection, defineCollection } from "@pi-controller/document";
 import type { Logger } from "@pi-controller/runtime";
 import * as z from "zod";

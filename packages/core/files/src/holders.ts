@@ -97,7 +97,7 @@ export function fileHolders(components: HoldersComponents, bootEpoch: number): H
     try {
       hear(peer, await askPeer(network, peer, heldMethod, undefined, { timeoutMs: TIMEOUT_MS }));
     } catch (error) {
-      // The peer runs an older version, or has disconnected.
+      // The peer has disconnected, or is still starting.
       if (!(error instanceof MeshError)) throw error;
       logger.debug({ peer, error }, "Could not get a peer's list of files");
     }

@@ -95,7 +95,6 @@ export class RequestHandlers {
   async answer(call: Call): Promise<Answer> {
     const handler = this.#handlers.get(call.method);
     if (handler === undefined) {
-      // Releases up to 0.3.0 compare this text, so it must not change.
       return failed(new MeshError("UNIMPLEMENTED", `This peer does not answer ${call.method}`));
     }
     const request = new IncomingCall(this.#clock, call);

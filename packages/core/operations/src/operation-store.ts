@@ -7,7 +7,6 @@ import {
   type OperationRun,
   operationsCollection,
   outcomesCollection,
-  participantsCollection,
   partKey,
   planPartsCollection,
   runsCollection,
@@ -31,18 +30,6 @@ export class OperationStore {
 
   constructor(documents: OperationsComponents["documents"]) {
     this.#documents = documents;
-  }
-
-  /** Whether a node's peer can coordinate operations and run their steps. */
-  takesPart(node: NodeId): boolean {
-    const participant = this.#documents.node(node).collection(participantsCollection).get(node);
-    return participant !== undefined;
-  }
-
-  /** Announces that this node takes part in operations. */
-  async takePart(self: NodeId): Promise<void> {
-    const participants = this.#documents.own.collection(participantsCollection);
-    if (participants.get(self)?.seesAll !== true) await participants.put(self, { node: self, seesAll: true });
   }
 
   /** @returns undefined also while parts of the plan are still missing */

@@ -1,6 +1,6 @@
 import type { NodeId } from "@pi-controller/schema";
 import type { OperationState, OperationStepView, OperationView } from "./contract/index.ts";
-import { hasSucceeded } from "./coordinator/decisions.ts";
+import { correctedRun } from "./migrations/failed-runs.ts";
 import type { StoredOperation } from "./operation-store.ts";
 import type { Cancellation, OperationRun, StepOutcome } from "./records.ts";
 import type { OperationPlan, PlannedStep } from "./use-cases.ts";
@@ -20,7 +20,7 @@ export function operationView(
   { by, createdAt, id, plan }: Pick<StoredOperation, "by" | "createdAt" | "id" | "plan">,
   { cancellation, isAway, nameOf, outcomes, progressOf, run: written }: ViewFacts,
 ): OperationView {
-  const run = written === undefined ? undefined : standing(plan, outcomes, written);
+  const run = written === undefined ? undefined : correctedRun(plan, outcomes, written);
   const leftOut = new Set(run?.leftOut);
   const end = run?.end ?? null;
   const state = operationState(plan, { run, cancellation });
@@ -48,21 +48,6 @@ export function operationView(
     cancellable: end === null && !isGivenUp({ run, cancellation }),
     coordinator: end === null ? (run?.coordinator ?? null) : null,
   };
-}
-
-/**
- * Release e8588053 records the whole operation as failed when a step fails on a skipped node. That triggers no rollback,
- * and the next coordinator of this version corrects the record.
- */
-function standing(
-  { steps, tolerance }: Pick<StoredOperation["plan"], "steps" | "tolerance">,
-  outcomes: ViewFacts["outcomes"],
-  run: OperationRun,
-): OperationRun {
-  const { end, leftOut } = run;
-  if (tolerance !== undefined || end?.state !== "failed" || !hasSucceeded(steps, outcomes, new Set(leftOut)))
-    return run;
-  return { ...run, problem: null, end: { ...end, state: "done" } };
 }
 
 /** A pure function; see `operationStates`. */

@@ -385,18 +385,7 @@ describe("an operation", () => {
   });
 });
 
-describe("an operation among old or hostile peers", () => {
-  it("is coordinated only by peers that support operations", async () => {
-    const world = new OperationsWorld(4);
-    const [a, b, c, d] = world.machines.map(({ id }) => id) as [string, string, string, string];
-    for (const id of [b, c, d]) world.old.add(id);
-    await world.start();
-    for (let count = 0; count < 4; count++) {
-      const { id } = await world.finish(world.of(0).start(planOf([{ id: a }]), contextOf()));
-      await world.until("it is done", () => world.of(0).get(id).state === "done");
-    }
-  });
-
+describe("an operation among newer or hostile peers", () => {
   it("is coordinated even if it requires a right from a later version", async () => {
     const access = { verb: "create", resource: "things-of-tomorrow" } as unknown as OperationPlan["access"];
     const world = await new OperationsWorld(1).start();

@@ -51,7 +51,7 @@ const operationRecordSchema = z.object({
   requestKey: z.string().nullable(),
   /** The user's signature of `planDigest`. No node acts without either this or `schedule`. */
   signature: z.string(),
-  /** See `ScheduledOperation`. The signature is then empty, so nodes of 0.1.0 refuse the steps. */
+  /** See `ScheduledOperation`. The signature is then empty. */
   schedule: z.string().exactOptional(),
 });
 export type OperationRecord = z.infer<typeof operationRecordSchema>;
@@ -122,20 +122,6 @@ export const outcomesCollection = defineCollection({
   name: "operation-steps",
   backup: { omitted: "transient" },
   schema: outcomeSchema,
-});
-
-/**
- * Each node that takes part in operations says so in its own document. Peers of 5d809ce do not take part, and
- * electing one would leave the operation without a coordinator.
- */
-export const participantsCollection = defineCollection({
-  name: "operation-participants",
-  backup: { omitted: "derived" },
-  schema: z.object({
-    node: nodeIdSchema,
-    /** Always set. Without it, releases up to 0.3.0 would not elect the node for some operations. */
-    seesAll: z.boolean().exactOptional(),
-  }),
 });
 
 /** The record key of a step outcome or a plan part. */

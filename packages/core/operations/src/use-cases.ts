@@ -41,7 +41,7 @@ export interface OperationPlan {
   readonly onAway?: "leave-out";
   /**
    * With `onFailure: "keep"`: the operation goes on without nodes that fail, until there are more than `nodes` of them. Steps of
-   * the action `trial` run one at a time, and must not fail, until one has succeeded. Needs the capability `tolerated-failures`.
+   * the action `trial` run one at a time, and must not fail, until one has succeeded.
    */
   readonly tolerance?: { readonly nodes: number; readonly trial: string };
 }

@@ -6,11 +6,10 @@ import { type Access, type MembershipState, MeshError, type NodeId } from "@pi-c
 import { describe, expect, it } from "vitest";
 import * as z from "zod";
 import { type CallContext, implement, type Requester } from "./call-context.ts";
-import type { EarlierMethod } from "./compat/earlier-method.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import type { StreamMessage } from "./following.ts";
 import type { AuditedCall } from "./mesh/call-answerer.ts";
-import { CALL_METHOD, UNKNOWN_PROCEDURE } from "./mesh/call-message.ts";
+import { CALL_METHOD } from "./mesh/call-message.ts";
 import { type CallFacts, pollSchema, procedure } from "./procedure.ts";
 
 const HERE = "node-here-00001";
@@ -52,13 +51,7 @@ const contextOf = (userName: string, given: Partial<CallContext> = {}): CallCont
   ...given,
 });
 
-async function twoNodes({
-  earlier = [],
-  isServed = true,
-}: {
-  readonly earlier?: readonly EarlierMethod[];
-  readonly isServed?: boolean;
-} = {}) {
+async function twoNodes() {
   const clock = new VirtualClock();
   const random = seededRandom(1);
   const hub = new SimulatedNetwork({ clock, random });
@@ -74,7 +67,6 @@ async function twoNodes({
       nodes: {
         all: () => [HERE, THERE],
         nameOf: (node) => node,
-        capabilitiesOf: () => undefined,
         stateOf: () => believed,
         observe(listener) {
           listeners.add(listener);
@@ -92,7 +84,6 @@ async function twoNodes({
       clock,
       random,
       logger: silentLogger,
-      earlier,
     });
     dispatcher.add([
       implement(paint, async ({ colour, node }, context) => {
@@ -101,7 +92,7 @@ async function twoNodes({
         return { colour, node, by: context.requester.userName };
       }),
     ]);
-    if (isServed) dispatcher.serve();
+    dispatcher.serve();
     await network.start(new AbortController().signal);
     return { network, dispatcher };
   };
@@ -298,6 +289,17 @@ describe("a call", () => {
     await outcome;
   });
 
+  it("says to upgrade a node that does not know the procedure", async () => {
+    const { dispatcher, finish } = await twoNodes();
+    const wash = procedure({ ...paint, name: "walls.wash" });
+    const washing = dispatcher.call(wash, { node: THERE, colour: "red" }, contextOf("ada"));
+    await expect(finish(washing)).rejects.toMatchObject({
+      code: "UNIMPLEMENTED",
+      message: `${THERE} runs an older version, which cannot do this: upgrade it first`,
+      details: { manual: "reference/compatibility#upgrade-it-first", reason: "NODE_TOO_OLD" },
+    });
+  });
+
   it("is rejected when too many calls to one node are in flight", async () => {
     const { dispatcher, finish, onPaint } = await twoNodes();
     onPaint(() => new Promise(() => {}));
@@ -333,51 +335,6 @@ describe("a part of a call", () => {
     // The procedure itself must ensure that it runs only once.
     expect(keys).toEqual(["key-00001", "key-00001"]);
     expect(records).toEqual([]);
-  });
-});
-
-describe("a node that runs an earlier release", () => {
-  const earlier: EarlierMethod = {
-    name: "wall.colour",
-    callOf: ({ colour, ...call }, node) => ({ ...call, procedure: paint.name, input: { node, colour } }),
-    standsFor: (procedure) => procedure === paint.name,
-    payloadOf: ({ input, evidence }) => ({ evidence, colour: (input as { colour: string }).colour }),
-    outputOf: (answer, node) => ({ colour: String(answer), by: "hand", node }),
-  };
-
-  it("is called through its legacy method, which is remembered for later calls", async () => {
-    const { dispatcher, finish, there } = await twoNodes({ earlier: [earlier], isServed: false });
-    const asked: string[] = [];
-    const answering = (method: string, answer: () => unknown) =>
-      there.network.handle(method, async () => {
-        asked.push(method);
-        return encodeJson(answer());
-      });
-    answering(earlier.name, () => "red");
-    const paintIt = () => finish(dispatcher.call(paint, { node: THERE, colour: "red" }, contextOf("ada")));
-    expect(await paintIt()).toEqual({ colour: "red", by: "hand", node: THERE });
-    answering(CALL_METHOD, () => {
-      throw new MeshError("UNIMPLEMENTED", UNKNOWN_PROCEDURE);
-    });
-    expect(await paintIt()).toMatchObject({ by: "hand" });
-    expect(asked).toEqual([earlier.name, earlier.name]);
-    // A procedure that has no earlier method is still sent in the current format.
-    const other = procedure({ ...paint, name: "walls.wash" });
-    const washIt = dispatcher.call(other, { node: THERE, colour: "red" }, contextOf("ada"));
-    await expect(finish(washIt)).rejects.toMatchObject({ code: "UNIMPLEMENTED" });
-    expect(asked.at(-1)).toBe(CALL_METHOD);
-  });
-
-  it("has its legacy requests authenticated and authorized like any other", async () => {
-    const { finish, network, painted } = await twoNodes({ earlier: [earlier] });
-    const call = { colour: "red", correlationId: "", idempotencyKey: null, timeoutMs: 1_000 };
-    const ask = (evidence: string) =>
-      finish(network.request(THERE, earlier.name, encodeJson({ ...call, evidence }), { timeoutMs: 1_000 }));
-    await expect(ask(`ada to ${HERE}`)).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
-    await expect(ask(`bob to ${THERE}`)).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
-    expect(painted).toEqual([]);
-    await ask(`ada to ${THERE}`);
-    expect(painted).toMatchObject([{ node: THERE, context: { requester: { userName: "ada" } } }]);
   });
 });
 

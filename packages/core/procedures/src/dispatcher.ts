@@ -27,7 +27,7 @@ export interface Procedures {
    * Runs a procedure, here or on the node that its definition selects.
    *
    * @throws MeshError PERMISSION_DENIED; INVALID_ARGUMENT naming each wrong field; DEADLINE_EXCEEDED; UNAVAILABLE if that node
-   *   is unreachable, NOT_FOUND if it does not exist, `upgradeNeeded` if it is too old; whatever the handler throws
+   *   is unreachable, NOT_FOUND if it does not exist, UNIMPLEMENTED if its version lacks the procedure; whatever the handler throws
    */
   call<Input extends z.ZodObject, Output extends z.ZodType>(
     definition: ProcedureDefinition<Input, Output>,

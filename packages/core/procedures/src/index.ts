@@ -1,11 +1,9 @@
 export * from "./call-context.ts";
-export type { EarlierMethod } from "./compat/earlier-method.ts";
 export { Dispatcher, type DispatcherComponents, type Procedures } from "./dispatcher.ts";
 export { type Feed, pollFeed } from "./feed.ts";
 export { Follower, type StreamMessage, type StreamReader } from "./following.ts";
 export { Idempotency, KEY_LIFETIME_MS, keyReused, nestedKey, requestKeyOf } from "./idempotency.ts";
 export type { AuditedCall, CallAudit } from "./mesh/call-answerer.ts";
-export { hasCapability, lacksCapability, requireCapability } from "./mesh/capabilities.ts";
 export {
   expectMember,
   forwardedError,

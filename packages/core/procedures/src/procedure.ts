@@ -1,5 +1,4 @@
 import {
-  type Capability,
   type ErrorCode,
   errorCodeSchema,
   type MeshError,
@@ -34,15 +33,6 @@ export interface Right {
  * - `state`: everyday use, such as operating a device, reporting a reading or taking a lock.
  */
 export type ChangeKind = "credentials" | "configuration" | "state";
-
-/** A capability that a node must have to run a call. */
-export interface Need {
-  readonly capability: Capability;
-  /** Completes the error "pi-b runs an older version, which cannot", such as "enforce a block". */
-  readonly to?: string;
-  /** Limits the need to calls that set one of these input fields. A path such as `rule.actions.wait` also looks into lists. */
-  readonly fields?: readonly string[];
-}
 
 /** Facts about a call that a handler reports to the edge, besides the output. */
 export interface CallFacts {
@@ -148,8 +138,6 @@ export interface ProcedureDefinition<
   readonly allUsersRight?: Pick<Right, "verb" | "resource">;
   /** Selects the node that must run the call. Without one, the node that receives the call runs it. */
   at?(input: z.infer<Input>): NodeId | undefined;
-  /** The capabilities that the node must have. Without them, the call is not sent, and fails with `upgradeNeeded`. */
-  readonly needs?: readonly Need[];
   /**
    * A step that another procedure runs on some node. It receives the outer call's idempotency key, and its handler implements
    * idempotency. Only the outer call is audited.
@@ -338,7 +326,6 @@ export const channelAnswerSchema = z.discriminatedUnion("kind", [
   z.object({
     kind: z.literal("error"),
     code: errorCodeSchema.catch("INTERNAL"),
-    /** Nodes up to 0.3.0 send none. */
     reason: z.string().optional(),
     detail: z.string(),
     retryAfterMs: z.number().optional(),

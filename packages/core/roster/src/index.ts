@@ -1,4 +1,3 @@
-export { capabilityLookup } from "./capabilities.ts";
 export { announcementsCollection, boardsCollection, nodesCollection } from "./collections.ts";
 export { hostOf } from "./host-address.ts";
 export { createMeshWatch, type MeshWatch } from "./mesh-watch.ts";

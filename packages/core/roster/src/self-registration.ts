@@ -9,14 +9,7 @@ import {
   Subscriptions,
   unlessLate,
 } from "@pi-controller/runtime";
-import {
-  type Announcement,
-  type Board,
-  type Labels,
-  type NodeRecord,
-  ownCapabilities,
-  PROTOCOL,
-} from "@pi-controller/schema";
+import { type Announcement, type Board, type Labels, type NodeRecord, PROTOCOL } from "@pi-controller/schema";
 import { announcementsCollection, boardsCollection, nodesCollection } from "./collections.ts";
 import { addLabels, handOver, registeredAt, uniqueNodeName } from "./entries.ts";
 import { addressesForOthers, hostOf, isLoopbackHost, MAX_ADDRESSES } from "./host-address.ts";
@@ -239,7 +232,6 @@ class SelfRegistration implements Service {
       addresses,
       version: this.#options.version,
       protocol: PROTOCOL,
-      capabilities: [...ownCapabilities],
       apiUrls: this.#options.apiUrls().slice(0, MAX_ADDRESSES),
       ...(this.#options.keysInTpm === true ? { keysInTpm: true } : {}),
     };

@@ -320,7 +320,7 @@ export const meshViewSchema = z.object({
     synced: z.boolean(),
     /** Why writes currently fail, such as a full disk. Null if they succeed. */
     refusal: z.string().nullable(),
-    /** Whether writes are refused because the disk is full. Releases before ca314f6b leave it out. */
+    /** Whether writes are refused because the disk is full. */
     isFull: z.boolean().optional(),
   }),
   localHealth: z.int(),

@@ -72,9 +72,7 @@ export const rootStatusSchema = rootSummarySchema.extend({
           name: z.string(),
           verifiesWith: z
             .enum(["unknown", "none", "old", "both", "new"])
-            .describe(
-              "The roots that its certificate works with; unknown if it is off or runs an earlier release",
-            ),
+            .describe("The roots that its certificate works with; unknown if it has not reported that"),
           isReady: z.boolean().describe("Whether it works with the new root"),
         }),
       ),

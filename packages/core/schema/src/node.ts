@@ -80,8 +80,6 @@ export const announcementSchema = z.object({
   version: z.string().max(64),
   /** See `PROTOCOL`. The first protocol had no number. */
   protocol: z.int().optional(),
-  /** See `ownCapabilities`. Releases up to 0.3.0 announce none. */
-  capabilities: z.array(z.string().max(64)).max(1_024).optional(),
   apiUrls: z.array(z.url()).max(32),
   /** Whether the machine's TPM protects its private keys. Omitted without a TPM. */
   keysInTpm: z.boolean().optional(),

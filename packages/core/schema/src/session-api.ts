@@ -221,9 +221,7 @@ export type SessionView = z.infer<typeof sessionViewSchema>;
 export const unansweredNodeSchema = z.object({
   node: nodeIdSchema,
   name: z.string(),
-  reason: z
-    .enum(["unreachable", "outdated", "refused"])
-    .describe("`outdated`: it runs an earlier release. `refused`: it does not accept your login"),
+  reason: z.enum(["unreachable", "refused"]).describe("`refused`: it does not accept your login"),
 });
 export type UnansweredNode = z.infer<typeof unansweredNodeSchema>;
 

@@ -86,9 +86,7 @@ export const secondFactorStatusSchema = z.object({
 });
 export type SecondFactorStatus = z.infer<typeof secondFactorStatusSchema>;
 
-const olderNodes = z
-  .array(z.string())
-  .describe("Names of reachable nodes whose release accepts a password without a code");
+const olderNodes = z.array(z.string()).describe("Always empty");
 
 export const secondFactorSetupSchema = z.object({
   secret: z.string().describe("The key to type into an authenticator app, in base32"),

@@ -30,7 +30,7 @@ export const stampSchema = z.object({
 });
 export type Stamp = z.infer<typeof stampSchema>;
 
-/** Local events, and those of 0.3.0 and earlier, have no stamp. */
+/** An event without a stamp, such as a local one, is never passed on. */
 export interface SentEvent {
   readonly event: MeshEvent;
   readonly stamp?: Stamp | undefined;

@@ -5,7 +5,7 @@ import { DatabaseSync } from "node:sqlite";
 import { expect, it, onTestFinished } from "vitest";
 import { EventStore } from "./event-store.ts";
 
-it("migrates a log of 0.3.0 that has reached its size limit", async () => {
+it("migrates a log without stamps that has reached its size limit", async () => {
   const folder = mkdtempSync(join(tmpdir(), "pi-controller-events-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const path = join(folder, "events.sqlite");

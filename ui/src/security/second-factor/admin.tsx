@@ -12,7 +12,6 @@ import { useClient, useMayWithAuthority } from "../../context.ts";
 import { SelectField } from "../../forms/fields.tsx";
 import { CONFIRMED, ConfirmDialog, type DialogCallbacks, PasswordDialog } from "../../forms/form.tsx";
 import { useLoaded } from "../../session/session-context.ts";
-import { OlderNodesWarning } from "./setup.tsx";
 
 const texts: Readonly<Record<SecondFactorRequirement, string>> = {
   nobody: "A second factor is optional.",
@@ -37,7 +36,6 @@ export function RequirementSection() {
     >
       <Problem text={loaded.error?.message} />
       {policy !== null && <p>{texts[policy.requiredOf]}</p>}
-      <OlderNodesWarning nodes={policy?.olderNodes ?? []} />
       {changing && policy !== null && (
         <RequirementDialog
           current={policy.requiredOf}

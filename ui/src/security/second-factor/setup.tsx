@@ -25,7 +25,7 @@ export function SetupForm({ onDone }: { readonly onDone: (recoveryCodes: readonl
   );
   if (beginning.error !== null) return <SubmissionError of={beginning} what="Could not generate a key" />;
   if (setup === null) return <p role="status">Generating a key…</p>;
-  const { olderNodes, secret, uri } = setup;
+  const { secret, uri } = setup;
   const confirm = async () =>
     onDone((await client.call(confirmSecondFactor, { secret, code, password }, CONFIRMED)).recoveryCodes);
   return (
@@ -35,7 +35,6 @@ export function SetupForm({ onDone }: { readonly onDone: (recoveryCodes: readonl
       disabled={code === "" || password === ""}
       onSubmit={confirm}
     >
-      <OlderNodesWarning nodes={olderNodes} />
       <p>Scan this with an authenticator app, such as Aegis, Google Authenticator or 1Password.</p>
       <div class="totp-key">
         <QrCode label="The key, as a QR code" text={uri} />
@@ -49,15 +48,6 @@ export function SetupForm({ onDone }: { readonly onDone: (recoveryCodes: readonl
       <CodeField label="Code from the app" inputMode="numeric" value={code} onInput={setCode} />
       <p class="hint">This ends your other sessions. API tokens and client certificates keep working.</p>
     </Form>
-  );
-}
-
-export function OlderNodesWarning({ nodes }: { readonly nodes: readonly string[] }) {
-  if (nodes.length === 0) return null;
-  return (
-    <p class="notice" role="alert">
-      Upgrade {nodes.join(", ")}: earlier releases accept a password without a code.
-    </p>
   );
 }
 

@@ -1,14 +1,13 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { AddressBook, decodeJson, encodeJson } from "@pi-controller/mesh";
+import { AddressBook, encodeJson } from "@pi-controller/mesh";
 import { SimulatedNetwork } from "@pi-controller/mesh/simulated";
 import { type AuditedCall, type CallContext, Dispatcher, type Requester } from "@pi-controller/procedures";
 import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { type AuditQuery, MeshError, type NodeId } from "@pi-controller/schema";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { earlierAuditMethod } from "../compat/audit-method.ts";
 import { listAuditRecords } from "../contract/index.ts";
 import { type SecurityProceduresComponents, securityProcedures } from "../procedures.ts";
 import { AuditLog } from "./audit-log.ts";
@@ -42,7 +41,6 @@ async function startNodes() {
       nodes: {
         all: () => [DOOR, GATE, AWAY],
         nameOf: (id) => id,
-        capabilitiesOf: () => undefined,
         stateOf: () => "alive",
         observe: () => () => {},
       },
@@ -54,7 +52,6 @@ async function startNodes() {
         },
       },
       audit: { record: (call) => void refusals.push(call) },
-      earlier: [earlierAuditMethod],
     });
     const security = { audit: log } as Partial<SecurityProceduresComponents["security"]>;
     procedures.add(securityProcedures({ security, inventory: () => ({ items: [] }) } as never));
@@ -130,47 +127,20 @@ describe("querying another node's audit log", () => {
     await expect(ask({ node: GATE })).rejects.toMatchObject({ code: "UNAVAILABLE" });
   });
 
-  it("uses the legacy method for old releases, and validates their response", async () => {
+  it("validates the other node's response", async () => {
     const { ask, hub } = await startNodes();
     const { network } = hub.createPeer(AWAY, { addressBook: new AddressBook(), logger: silentLogger });
     await network.start(new AbortController().signal);
     onTestFinished(() => network.stop());
     const page = { items: [], nextCursor: null, chain: { intact: true, firstSequence: 1, detail: "" } };
-    const asked: unknown[] = [];
     let answer: unknown;
-    network.handle("audit.query", async ({ payload }) => {
-      asked.push(decodeJson(payload));
+    network.handle("procedures.call", async () => {
       return encodeJson(answer);
     });
     answer = { ...page, node: AWAY };
     expect(await ask({ node: AWAY, outcome: "denied" })).toEqual(answer);
-    expect(asked).toEqual([{ jwt: "jwt-of-ada", query: { limit: 10, outcome: "denied" } }]);
     for (answer of [{ ...page, node: DOOR }, null, ""]) {
       await expect(ask({ node: AWAY })).rejects.toMatchObject({ code: "UNAVAILABLE" });
     }
-  });
-
-  it("serves legacy requests from old releases, and rejects malformed ones", async () => {
-    const { door, clock } = await startNodes();
-    const send = async (given: unknown) => {
-      const answer = door.network.request(GATE, "audit.query", encodeJson(given), { timeoutMs: 5_000 });
-      const told = answer.then(decodeJson, ({ code }: MeshError) => code);
-      await clock.advance(100);
-      return told;
-    };
-    const jwt = "jwt-of-ada";
-    expect(await send({ jwt, query: { limit: 10 } })).toMatchObject({
-      node: GATE,
-      items: [{ actor: "ada" }],
-    });
-    for (const wrong of [
-      "",
-      [],
-      { jwt, query: { limit: 9_999 } },
-      { jwt, query: { cursor: "-1" } },
-      { jwt: 1 },
-    ])
-      expect(await send(wrong)).toBe("INVALID_ARGUMENT");
-    expect(await send({ jwt: "a lie", query: {} })).toBe("UNAUTHENTICATED");
   });
 });

@@ -1,5 +1,4 @@
 import { hash } from "node:crypto";
-import { forwardedError } from "@pi-controller/procedures";
 import { silentLogger } from "@pi-controller/runtime";
 import { DAY_MS } from "@pi-controller/schema";
 import { newSeed, newUser, readCertificate } from "@pi-controller/trust";
@@ -156,7 +155,7 @@ describe("a client certificate", () => {
     await expect(forge(here, source)).rejects.toThrow("not issued by a member");
   });
 
-  it("only works on the local node if an earlier release issued it", async () => {
+  it("only works on the local node if it has no login key", async () => {
     const { authorityKey, credentials, forge, forward, here, sign, source, trust } = await start();
     const statement = trust.view.clientCertificates.get(credentials.clientCertificate);
     if (statement === undefined) throw new Error("The certificate was issued");
@@ -169,17 +168,5 @@ describe("a client certificate", () => {
     await expect(forward(credentials)).rejects.toMatchObject(refusal);
     await expect(sign(credentials)).rejects.toMatchObject(refusal);
     await expect(forge(here, source)).rejects.toThrow(NOT_LOGGED_IN);
-  });
-
-  it("is rejected with upgrade advice by a node that is too old to support it", async () => {
-    const { credentials, here, sign, there } = await start();
-    const kid = here.nodeKey.node;
-    const claims = { ...decodeJwt(await sign(credentials)), via: "a-later-kind" };
-    const evidence = signCompact({ typ: EVIDENCE_TYPE, kid }, claims, here.nodeKey);
-    const error = await there.evidence.verify(evidence, kid).catch((refusal: unknown) => refusal);
-    expect(forwardedError(error, there.nodeKey.node, { hasFewLogins: true })).toMatchObject({
-      code: "PERMISSION_DENIED",
-      message: expect.stringContaining("too old for this kind of login"),
-    });
   });
 });

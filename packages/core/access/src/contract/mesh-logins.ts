@@ -127,7 +127,6 @@ export const logOutUser = procedure({
 export function unlistedText({ name, reason }: UnansweredNode): string {
   const cause = {
     unreachable: "did not answer",
-    outdated: "runs an earlier release",
     refused: "does not accept this login",
   };
   return `${name} ${cause[reason]}, so some of its sessions may be missing.`;
@@ -146,10 +145,8 @@ export function logoutTexts({ lapsedRecords, remaining, revoked, unanswered }: L
   const lapsed = lapsedRecords === 1 ? "job, rule or setting has" : "jobs, rules or settings have";
   return [
     `The sessions have ended on all nodes${unanswered.length > 0 ? " that confirmed the logout" : ""}.`,
-    ...unanswered.map(({ name, reason }) =>
-      reason === "outdated"
-        ? `${name} runs an earlier release, and keeps its sessions until it is upgraded or the password changes.`
-        : `${name} has not confirmed. It ends its sessions as soon as it hears from another node.`,
+    ...unanswered.map(
+      ({ name }) => `${name} has not confirmed. It ends its sessions as soon as it hears from another node.`,
     ),
     revoked.length > 0 && `Revoked: ${revoked.join(", ")}.`,
     remaining.length > 0 && `Tokens and certificates that still work: ${remaining.join(", ")}.`,

@@ -157,7 +157,7 @@ export const requireSecondFactor = procedure({
   output: secondFactorPolicySchema,
   right: { verb: "update", resource: "users" },
   errors: ["FAILED_PRECONDITION"],
-  meanings: { FAILED_PRECONDITION: "You have no second factor yourself, or a node runs an earlier release" },
+  meanings: { FAILED_PRECONDITION: "You have no second factor yourself" },
   http: { method: "PUT", path: secondFactorPolicy, revisedPart: ({ requiredOf }) => requiredOf },
 });
 

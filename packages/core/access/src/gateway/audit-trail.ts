@@ -28,7 +28,7 @@ export interface AuditedRequest {
   readonly origin: Pick<RequestOrigin, "address" | "correlationId">;
   /** Undefined on success. */
   readonly code: ErrorCode | undefined;
-  /** The HTTP status. It stands in for the edge's name, because released programs read it from the record's detail. */
+  /** The HTTP status. In the record's detail, it stands in for the edge's name. */
   readonly status?: number;
   /** Record a read even though it was allowed, as for a login that a link leads to. */
   readonly always?: boolean;

@@ -137,15 +137,12 @@ describe("ending a session from another node", () => {
     await expect(logins.sessions.end(phone.id, laptop)).rejects.toMatchObject({ code: "NOT_FOUND" });
   });
 
-  it.each([
-    ["UNIMPLEMENTED", "attic runs an earlier release"],
-    ["PERMISSION_DENIED", "attic does not accept this login"],
-  ] as const)("gives NOT_FOUND with the name of a node that answers %s", async (failure, text) => {
+  it("gives NOT_FOUND with the name of a node that refuses the login", async () => {
     const { home, laptop, logins, phone } = await start();
-    home.failure = failure;
+    home.failure = "PERMISSION_DENIED";
     await expect(logins.sessions.end(phone.id, laptop)).rejects.toMatchObject({
       code: "NOT_FOUND",
-      message: expect.stringContaining(text),
+      message: expect.stringContaining("attic does not accept this login"),
     });
   });
 
@@ -239,26 +236,10 @@ describe("logging out everywhere", () => {
 
   it.each([
     ["UNAVAILABLE", "unreachable"],
-    ["UNIMPLEMENTED", "outdated"],
+    ["PERMISSION_DENIED", "refused"],
   ] as const)("names a node that fails with %s as %s", async (failure, reason) => {
     const { home, laptop, logins } = await start();
     home.failure = failure;
     expect((await logins.logOut(laptop.userId, { password }, laptop)).unanswered).toMatchObject([{ reason }]);
-  });
-
-  it("judges the tokens of earlier releases by their time", async () => {
-    const { clock, forge, here, laptop, logins, phone } = await start();
-    const delegation = here.store.get(phone.id)?.delegation ?? "";
-    const source = {
-      via: "session",
-      userId: phone.userId ?? "",
-      sessionId: phone.id,
-      delegation,
-      nodeKey: here.nodeKey,
-    } as const;
-    await logins.logOut(laptop.userId, { password }, laptop);
-    await expect(forge(here, source)).rejects.toThrow("no longer active");
-    await clock.advance(2_000);
-    expect(await forge(here, source)).toMatchObject({ userName: "ada" });
   });
 });

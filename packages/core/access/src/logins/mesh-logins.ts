@@ -102,7 +102,7 @@ export class MeshLogins {
   ): Promise<LogoutResult> {
     const { deliver, onUserChanged, store, trust } = this.#components;
     // Both come first, because the logout may end the caller's own login, and makes signatures lapse.
-    const { items, unanswered = [] } = await this.sessions.list(caller, { all: false });
+    const { items } = await this.sessions.list(caller, { all: false });
     const signers = revokeTokens === true ? await this.#signers() : [];
     const kept = keepCurrent === true ? caller.principal.credentialId : undefined;
     const credentials = this.#credentials().filter((credential) => credential.user === user.id);
@@ -125,15 +125,12 @@ export class MeshLogins {
     await store.sync();
     const change = `logged out everywhere by ${caller.principal.userName}${revoked.length > 0 ? ", tokens revoked" : ""}`;
     onUserChanged({ userName: user.name, change }, caller);
-    const outdated = unanswered.filter(({ reason }) => reason === "outdated");
-    const delivery = await askOthers(this.#components, async (node) => {
-      if (!outdated.some((each) => each.node === node)) await deliver(node, [logout, ...revocations]);
-    });
+    const delivery = await askOthers(this.#components, (node) => deliver(node, [logout, ...revocations]));
     return {
       revoked: revoked.map(({ name }) => name),
       remaining: credentials.filter((each) => !revoked.includes(each)).map(({ name }) => name),
       lapsedRecords: signers.filter((id) => revoked.some((each) => idOf(each) === id)).length,
-      unanswered: [...outdated, ...delivery.unanswered],
+      unanswered: delivery.unanswered,
     };
   }
 

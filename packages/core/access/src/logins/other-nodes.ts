@@ -31,6 +31,5 @@ export async function askOthers<Answer>(
 }
 
 export function reasonOf({ code }: MeshError): UnansweredNode["reason"] {
-  if (code === "UNIMPLEMENTED") return "outdated";
   return code === "PERMISSION_DENIED" || code === "UNAUTHENTICATED" ? "refused" : "unreachable";
 }

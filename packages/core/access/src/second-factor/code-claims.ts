@@ -32,8 +32,7 @@ export type CodeId = z.infer<typeof codeSchema>;
 const MAX_USES = 16;
 const claimMethod = peerMethod({
   name: CLAIM_METHOD,
-  /** Without a claim, it only shows that the node knows second factors. */
-  input: z.object({ claim: z.object({ code: codeSchema, use: envelopeSchema }).optional() }),
+  input: z.object({ code: codeSchema, use: envelopeSchema }),
   output: z.object({ uses: z.array(envelopeSchema).max(MAX_USES), withdrawn: z.boolean() }),
   maxRequestBytes: 8_192,
   maxResponseBytes: 64 * 1024,
@@ -46,8 +45,6 @@ const REQUEST = { timeoutMs: 3_000 };
 const ROUND_MS = 5_000;
 const MEMBERS_AT_A_TIME = 16;
 const MAX_WITHDRAWN = 256;
-/** How long the list of 0.1.0 nodes is cached, so that no user can flood the mesh by asking for it. */
-const KEEP_OLDER_MS = 10_000;
 
 export interface CodeClaimsComponents {
   readonly trust: Pick<Trust, "view" | "merge" | "envelopes">;
@@ -68,7 +65,6 @@ export class CodeClaims {
   readonly #pending = new Set<string>();
   /** Codes that this node has recorded as used, but will never accept. */
   readonly #withdrawn = new RecentMap<string, true>(MAX_WITHDRAWN);
-  #older: { readonly nodes: Promise<readonly NodeId[]>; readonly untilMs: number } | undefined;
 
   constructor(components: CodeClaimsComponents) {
     this.#components = components;
@@ -92,7 +88,7 @@ export class CodeClaims {
           .map(keyOf),
       );
       if (use === undefined) throw new MeshError("UNAVAILABLE", "Could not record the use of the code");
-      const { answers } = await this.#askAll({ claim: { code, use } });
+      const answers = await this.#askAll({ code, use });
       await trust.merge([...answers.values()].flatMap(({ uses }) => uses));
       const isTaken = this.#usesOf(code).some(
         ({ node }) => node !== network.self && answers.get(node)?.withdrawn !== true,
@@ -107,8 +103,7 @@ export class CodeClaims {
   /** Handles another node's request. @throws MeshError INVALID_ARGUMENT if it is malformed */
   answer({ from, payload }: Pick<IncomingRequest, "from" | "payload">): Promise<Uint8Array> {
     const { network, trust } = this.#components;
-    return answerRequest(claimMethod, payload, async ({ claim }) => {
-      if (claim === undefined) return { uses: [], withdrawn: false };
+    return answerRequest(claimMethod, payload, async (claim) => {
       await trust.merge([claim.use]);
       const key = textOf(claim.code);
       const uses = this.#usesOf(claim.code);
@@ -120,15 +115,6 @@ export class CodeClaims {
     });
   }
 
-  /** The reachable members whose release ignores second factors. */
-  olderNodes(): Promise<readonly NodeId[]> {
-    const nowMs = this.#components.clock.monotonic();
-    if (this.#older === undefined || nowMs >= this.#older.untilMs) {
-      this.#older = { nodes: this.#askAll({}).then(({ older }) => older), untilMs: nowMs + KEEP_OLDER_MS };
-    }
-    return this.#older.nodes;
-  }
-
   /** The statements by which a code is used up. A time step uses up the earlier ones too. */
   #usesOf({ factor, user, value }: CodeId): readonly StatementOf<"code-use">[] {
     return (this.#components.trust.view.codeUses.get(user) ?? []).filter(
@@ -138,7 +124,7 @@ export class CodeClaims {
     );
   }
 
-  async #askAll(request: Request): Promise<{ answers: Map<NodeId, Answer>; older: NodeId[] }> {
+  async #askAll(request: Request): Promise<Map<NodeId, Answer>> {
     const { clock, isDown, network, trust } = this.#components;
     const others = [...trust.view.members.keys()].filter((node) => node !== network.self);
     const connected = new Set(network.status().connections.map(({ peer }) => peer));
@@ -147,7 +133,6 @@ export class CodeClaims {
       ...others.filter((node) => !connected.has(node) && !isDown(node)),
     ];
     const answers = new Map<NodeId, Answer>();
-    const older: NodeId[] = [];
     const endMs = clock.monotonic() + ROUND_MS;
     const work = async (): Promise<void> => {
       for (
@@ -159,12 +144,11 @@ export class CodeClaims {
           answers.set(node, await askPeer(network, node, claimMethod, request, REQUEST));
         } catch (error) {
           if (!(error instanceof MeshError)) throw error;
-          if (error.code === "UNIMPLEMENTED") older.push(node);
         }
       }
     };
     await Promise.all(Array.from({ length: MEMBERS_AT_A_TIME }, work));
-    return { answers, older };
+    return answers;
   }
 }
 

@@ -13,8 +13,7 @@ export const password = TEST_PASSWORD;
 export interface Member extends TestLogins {
   readonly peer: FixturePeer;
   readonly factors: SecondFactors;
-  /** Stops answering claims, like a node of 0.1.0. */
-  readonly downgrade: () => void;
+  readonly stopAnswering: () => void;
 }
 
 /** Three members on a simulated network, with the admin ada and the operator bob. */
@@ -49,7 +48,7 @@ export class SecondFactorMesh {
 
   /** Replaces everything that a member holds in memory about logins. */
   async restart(index: number): Promise<void> {
-    this.at(index).downgrade();
+    this.at(index).stopAnswering();
     this.#members[index] = await this.#startMember(this.at(index).peer);
   }
 
@@ -121,12 +120,11 @@ export class SecondFactorMesh {
       clock,
       network,
       isDown: () => false,
-      nameOf: (id) => `pi-${this.fixture.peers.findIndex((each) => each.node.node === id)}`,
       onCodesLocked: ({ userName }) => void this.events.push(`${userName}: locked`),
       onUserChanged: ({ change, userName }) => void this.events.push(`${userName}: ${change}`),
       onRequirementChanged: ({ requiredOf }) => void this.events.push(`required of ${requiredOf}`),
     });
-    const downgrade = network.handle(CLAIM_METHOD, (request) => factors.answerClaim(request));
-    return { ...logins, peer, factors, downgrade };
+    const stopAnswering = network.handle(CLAIM_METHOD, (request) => factors.answerClaim(request));
+    return { ...logins, peer, factors, stopAnswering };
   }
 }

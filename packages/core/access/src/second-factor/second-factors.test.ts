@@ -251,16 +251,4 @@ describe("requiring a second factor", () => {
       mesh.run(mesh.at(0).factors.require({ requiredOf: "admins", password }, by)),
     ).rejects.toThrow("your own");
   });
-
-  it("is refused while a node runs an earlier release, which the set-up warns of", async () => {
-    const mesh = await SecondFactorMesh.start();
-    mesh.at(2).downgrade();
-    const { by } = await mesh.enrol();
-    const { factors } = mesh.at(0);
-    await expect(mesh.run(factors.require({ requiredOf: "admins", password }, by))).rejects.toThrow(
-      "Upgrade pi-2 first",
-    );
-    const bob = acting((await mesh.logIn(0, undefined, "bob")).principal);
-    expect((await mesh.run(factors.begin(bob))).olderNodes).toEqual(["pi-2"]);
-  });
 });

@@ -3,7 +3,6 @@ import {
   type CodeConfirmation,
   type Confirmation,
   MeshError,
-  type NodeId,
   type RecoveryCodes,
   type SecondFactorConfirmation,
   type SecondFactorPolicy,
@@ -32,7 +31,6 @@ export interface SecondFactorsComponents
   readonly keyring: Keyring;
   readonly gate: Pick<ChangeGate, "noteCode">;
   readonly sessions: Pick<Sessions, "publishKeepingSession">;
-  readonly nameOf: (node: NodeId) => string;
   readonly onUserChanged: (
     changed: { readonly userName: string; readonly change: string },
     origin: Origin,
@@ -95,7 +93,7 @@ export class SecondFactors {
       issuer: `Pi-Controller ${meshDisplayName ?? meshName}`,
       account: user.name,
     });
-    return { secret, uri, olderNodes: await this.#olderNodes() };
+    return { secret, uri, olderNodes: [] };
   }
 
   /** Turns the factor on, which ends the user's other sessions. @throws MeshError ALREADY_EXISTS, and as `CodeCheck.use` */
@@ -178,34 +176,29 @@ export class SecondFactors {
   }
 
   async policy(): Promise<SecondFactorPolicy> {
-    const olderNodes = await this.#olderNodes();
-    return { requiredOf: this.#components.trust.view.secondFactorRequiredOf, olderNodes };
+    return { requiredOf: this.#components.trust.view.secondFactorRequiredOf, olderNodes: [] };
   }
 
-  /** @throws MeshError FAILED_PRECONDITION for a stricter rule while the caller has no factor, or a node would ignore it */
+  /** @throws MeshError FAILED_PRECONDITION for a stricter rule while the caller has no factor */
   async require(
     { password, requiredOf }: SecondFactorPolicyChange,
     acting: Acting,
   ): Promise<SecondFactorPolicy> {
     const { keyring, onRequirementChanged, trust } = this.#components;
-    const { olderNodes, requiredOf: before } = await this.policy();
+    const before = trust.view.secondFactorRequiredOf;
     await withOwnAuthority(keyring, acting, password, async (authority) => {
       if (requiredOf === before) return;
-      if (STRICTNESS.indexOf(requiredOf) > STRICTNESS.indexOf(before))
-        this.#requireEnforceable(acting, olderNodes);
+      if (STRICTNESS.indexOf(requiredOf) > STRICTNESS.indexOf(before)) this.#requireOwnFactor(acting);
       await trust.publish([trust.sign({ kind: "login-policy", secondFactor: requiredOf }, [authority])]);
       onRequirementChanged({ requiredOf }, acting);
     });
-    return { requiredOf, olderNodes };
+    return { requiredOf, olderNodes: [] };
   }
 
-  #requireEnforceable(acting: Acting, olderNodes: readonly string[]): void {
+  #requireOwnFactor(acting: Acting): void {
     // With recovery codes, one admin gets in even where a wrong clock keeps everybody from setting up a factor.
     if (factorOf(this.#caller(acting).id, this.#components.trust.view) === undefined)
       throw new MeshError("FAILED_PRECONDITION", "Set up your own second factor first", { manual: GUIDE });
-    if (olderNodes.length === 0) return;
-    const message = `Upgrade ${olderNodes.join(", ")} first: earlier releases let users in without a code`;
-    throw new MeshError("FAILED_PRECONDITION", message, { manual: "guides/updates" });
   }
 
   /** Checks the caller's password and code, and publishes a change of their factor. */
@@ -255,10 +248,6 @@ export class SecondFactors {
     throw new MeshError("ALREADY_EXISTS", "You already have a second factor: turn it off first", {
       manual: GUIDE,
     });
-  }
-
-  async #olderNodes(): Promise<string[]> {
-    return (await this.#claims.olderNodes()).map((node) => this.#components.nameOf(node)).toSorted();
   }
 
   #tell({ name: userName }: StatementOf<"user">, change: string, origin: Origin): void {

@@ -25,7 +25,7 @@ export function lacksRequiredFactor(user: StatementOf<"user">, view: TrustView):
  * Whether a password login is still valid as far as the second factor goes. Turning one on ends earlier logins, and so does
  * a reset, because a lost phone may be logged in.
  *
- * @param login.secondFactorVersion undefined if the user had no such statement, or a node of 0.1.0 handled the login
+ * @param login.secondFactorVersion undefined if the user had no such statement at the login
  */
 export function secondFactorHolds(
   login: { readonly userId: string; readonly secondFactorVersion?: number | undefined },

@@ -172,7 +172,7 @@ export class SessionStore implements Service {
 
   /**
    * Checks the page key that came with a session's secret. A program's session matches no key, so that a page never works in a
-   * session whose cookie somebody has planted. A session from before 0.3.0 is bound to the first key that it is used with.
+   * session whose cookie somebody has planted. A session that was stored without one is bound to the first key that it is used with.
    *
    * @returns true also if there is no such session
    */

@@ -23,7 +23,7 @@ export const sessionSchema = z.object({
   secretHash: z.string(),
   /**
    * SHA-256 of the key that has to accompany the cookie, base64url. Browsers send cookies to every port of a host, but only the
-   * page's own origin can read the key. Null for a program that logged in without one; missing if it was stored before 0.3.0.
+   * page's own origin can read the key. Null for a program that logged in without one; missing until its next use if none was stored.
    */
   pageKeyHash: z.string().nullish(),
   node: nodeIdSchema,

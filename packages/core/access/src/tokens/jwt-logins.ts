@@ -103,14 +103,8 @@ function untilLogout(
   { type }: SignedToken,
 ): VerifiedLogin {
   if (type === INTENT_TYPE) return login;
-  const { cred: id, iat, sub: userId } = claims;
-  const hasEnded = (view: TrustView): boolean => {
-    const logout = view.logouts.get(userId);
-    // Releases before 0.3.0 name no version. Refusing all their tokens would also shut out later logins on such a node.
-    const byTime = logout !== undefined && iat * 1_000 > Date.parse(logout.issuedAt) ? logout.version : 0;
-    return isLoggedOut({ id, userId, logoutVersion: claims.logoutVersion ?? byTime }, view);
-  };
-  return { ...login, holds: (view, nowMs) => !hasEnded(view) && login.holds(view, nowMs) };
+  const session = { id: claims.cred, userId: claims.sub, logoutVersion: claims.logoutVersion };
+  return { ...login, holds: (view, nowMs) => !isLoggedOut(session, view) && login.holds(view, nowMs) };
 }
 
 async function ofSession(

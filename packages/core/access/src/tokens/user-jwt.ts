@@ -162,6 +162,5 @@ function reasonOf(error: unknown): string {
   if (error instanceof errors.JWTClaimValidationFailed) return `its "${error.claim}" claim is invalid`;
   if (error instanceof errors.JWSSignatureVerificationFailed) return "its signature is invalid";
   if (error instanceof errors.JOSEAlgNotAllowed) return "its algorithm is not allowed";
-  // Releases up to 0.3.0 recognise this text, which is also how a peer refuses a kind of login that it does not know.
   return "it cannot be read";
 }

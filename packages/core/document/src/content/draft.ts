@@ -131,11 +131,6 @@ export function encodeWrites(
   return encodeUpdate(document, structs, deleted);
 }
 
-/** Whether an update has structs of more than one client id. */
-export function hasSeveralAuthors([authorCount = 0]: Uint8Array): boolean {
-  return authorCount > 1;
-}
-
 /**
  * Layout (Yjs update format 1): number of authors; for each the number of structs, author, first clock,
  * structs; then the deletions: number of authors; for each author, number of ranges, clock and length.

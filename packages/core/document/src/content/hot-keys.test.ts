@@ -2,7 +2,7 @@ import { randomInteger, seededRandom } from "@pi-controller/runtime";
 import { expect, test } from "vitest";
 import * as Y from "yjs";
 import { clientIdOf } from "../names.ts";
-import { encodeWrites, hasSeveralAuthors, type Write } from "./draft.ts";
+import { encodeWrites, type Write } from "./draft.ts";
 import { belongsToRun, HotKeys, MAX_HOT_KEYS } from "./hot-keys.ts";
 import { inspectUpdate } from "./inspect-update.ts";
 import { SharedDocument } from "./shared-document.ts";
@@ -81,7 +81,8 @@ function play(seed: number, hasHotKeys: boolean): { runs: Run[]; updates: Uint8A
 
 test.each(SEEDS)("peers see the same records and gaps with hot keys as without them (seed %i)", (seed) => {
   const { seen, updates } = play(seed, true);
-  expect(updates.some(hasSeveralAuthors)).toBe(true);
+  // An update begins with the number of its client ids.
+  expect(updates.some(([authorCount = 0]) => authorCount > 1)).toBe(true);
   expect(seen).toEqual(play(seed, false).seen);
 });
 

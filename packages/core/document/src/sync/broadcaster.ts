@@ -31,12 +31,7 @@ interface BroadcastComponents {
 export type Broadcast = (header: UpdateHeader, update: Uint8Array) => void;
 
 /** Broadcasts this peer's updates. Exchanges repair any losses. */
-export function broadcaster({
-  gossip,
-  logger,
-  network,
-  reachablePeers,
-}: BroadcastComponents): Broadcast {
+export function broadcaster({ gossip, logger, network, reachablePeers }: BroadcastComponents): Broadcast {
   return (header, update) => {
     const frame = encodeFrame(header, update.length > MAX_BROADCAST_BYTES ? [] : [update]);
     tell(frame).catch((error: unknown) => {

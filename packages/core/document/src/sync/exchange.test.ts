@@ -9,7 +9,6 @@ import { announcedDocuments, meshClient, nodeClient } from "../names.ts";
 import { SimulatedDisk } from "../testing/simulated-disk.ts";
 import { SimulatedStore } from "../testing/simulated-store.ts";
 import { Buckets } from "./buckets.ts";
-import { decodeFrame, encodeFrame, fetchAnswerSchema } from "./messages.ts";
 import { pullFrom } from "./puller.ts";
 import { answerSync } from "./responder.ts";
 
@@ -100,23 +99,10 @@ describe("an exchange", () => {
     }
   });
 
-  test("is not compressed for a peer that does not ask for it", async () => {
-    const nodes = NODES.slice(0, 50);
-    const set = setOf(nodes, "x".repeat(20_000));
-    const documents = nodes.map((node) => ({ kind: "node", node, guid: GUID }));
-    const request = encodeFrame(
-      { kind: "fetch", documents },
-      nodes.map(() => new Uint8Array()),
-    );
-    const answer = await answerSync(responderOf(set), request);
-    expect(decodeFrame(fetchAnswerSchema, answer).parts).toHaveLength(50);
-  });
-
-  test("does not fetch documents of unannounced nodes or of other generations", async () => {
+  test("does not fetch documents of unannounced nodes", async () => {
     const here = setOf([]);
     const there = setOf([]);
     there.setNode("node-stranger", nodeReplica("node-stranger", GUID));
-    there.setNode("node-number-1", nodeReplica("node-number-1", `${EPOCH}-2`));
     await pull(here, there);
     expect(here.nodes.size).toBe(0);
   });

@@ -5,7 +5,7 @@ import { type Damage, damageSuffix } from "./damaged-copies.ts";
 import type { FileCondition } from "./managed-content.ts";
 import { spareNameOf } from "./spare-copy.ts";
 
-/** Older damage is listed without an alert. Releases up to 0.3.0 never reported their copies, which may be years old. */
+/** Older damage is listed without an alert, because a damaged copy may be years old. */
 const RECENT_MS = 7 * DAY_MS;
 
 export interface NamedNode {

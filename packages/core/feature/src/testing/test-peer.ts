@@ -5,12 +5,7 @@ import { type SimulatedNetwork, simulatedSigner } from "@pi-controller/mesh/simu
 import { createOperations } from "@pi-controller/operations";
 import { manifest as operationsManifest } from "@pi-controller/operations/manifest";
 import { Dispatcher, type MeshNodes } from "@pi-controller/procedures";
-import {
-  announcementsCollection,
-  boardsCollection,
-  capabilityLookup,
-  nodesCollection,
-} from "@pi-controller/roster";
+import { announcementsCollection, boardsCollection, nodesCollection } from "@pi-controller/roster";
 import { manifest as rosterManifest } from "@pi-controller/roster/manifest";
 import {
   backgroundService,
@@ -187,7 +182,6 @@ export class TestPeer<Each extends Features> {
     const membership: MeshNodes = {
       all: () => [...trust.view.members.keys()],
       nameOf: (id) => (trust.view.revocations.has(id) ? id : (nodes.get(id)?.name ?? id)),
-      capabilitiesOf: capabilityLookup(documents, node.id),
       stateOf: (id) => liveness.stateOf(id, node.id),
       observe: (listener) => this.#stateChanges.on(listener),
     };

@@ -13,7 +13,6 @@ import {
   type Labels,
   type MetricsSample,
   type NodeId,
-  ownCapabilities,
   PROTOCOL,
   siteOf,
 } from "@pi-controller/schema";
@@ -43,8 +42,7 @@ export interface NodeDescription {
   readonly labels?: Labels;
   /** How it differs from a Pi 4 with 1 GiB. */
   readonly board?: Partial<Board>;
-  /** The release that it announces to the others, `current` by default. It runs the test's features all the same. */
-  readonly release?: "0.1.0" | "0.2.0" | "0.3.0" | "current" | "unannounced";
+  readonly release?: string;
 }
 
 /** Writes a node's roster entry, board and announcement into its documents. What is not given stays as it was. */
@@ -53,25 +51,13 @@ export async function describeNode(node: TestNode, description: NodeDescription)
   const entries = documents.mesh.collection(nodesCollection);
   const boards = documents.own.collection(boardsCollection);
   const updatedAt = new Date(clock.now()).toISOString();
-  const release = description.release ?? (entries.get(id) === undefined ? "current" : undefined);
   const before = entries.get(id) ?? { id, kind: "peer" as const, name, labels: {}, createdAt: updatedAt };
   await entries.put(id, { ...before, labels: description.labels ?? before.labels, updatedAt });
   const board = { ...BOARD, ...boards.get(id)?.board, ...description.board };
   await boards.put(id, { id, board, detectedAt: updatedAt });
-  if (release !== undefined) await announce(node, release);
-}
-
-async function announce(
-  { documents, id }: TestNode,
-  release: Required<NodeDescription>["release"],
-): Promise<void> {
   const announcements = documents.mesh.collection(announcementsCollection);
-  const announced =
-    release === "current"
-      ? { version: VERSION, protocol: PROTOCOL, capabilities: [...ownCapabilities] }
-      : { version: release };
-  if (release === "unannounced") await announcements.delete(id);
-  else await announcements.put(id, { id, addresses: [], apiUrls: [], ...announced });
+  if (announcements.get(id) === undefined)
+    await announcements.put(id, { id, addresses: [], apiUrls: [], version: VERSION, protocol: PROTOCOL });
 }
 
 interface RosterComponents

@@ -18,7 +18,7 @@ export interface PendingPeer extends DiscoveredPeer {
   readonly name: string;
   /** The id of the join token that it carries, if any. */
   readonly joinToken?: string;
-  /** The MAC addresses of its adapters, by which others may know the machine. Release 5d809ce omits them. */
+  /** The MAC addresses of its adapters, by which others may know the machine. */
   readonly macAddresses?: readonly string[];
   /** True if the Pi's own user and password can approve it. */
   readonly acceptsLogin?: boolean;

@@ -77,7 +77,7 @@ function groupsToAsk(
   ];
 }
 
-/** Yields the members that reach the target, as they answer. One that fails, or runs 0.3.0, is left out. */
+/** Yields the members that reach the target, as they answer. One that fails is left out. */
 async function* thoseWhoReach(
   { direct }: RelayComponents,
   peer: NodeId,

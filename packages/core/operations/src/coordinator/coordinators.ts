@@ -56,11 +56,6 @@ export class Coordinators implements Service {
 
   async start(): Promise<void> {
     const { caughtUp, clock, logger, nodes, store } = this.#components;
-    const { self } = this.#options;
-    // Not fatal: others then leave this peer out.
-    await store.takePart(self).catch((error: unknown) => {
-      logger.warn({ error }, "Failed to announce that this peer supports operations");
-    });
     const begin = () => {
       if (this.#isStopped) return;
       this.#isRunning = true;
@@ -139,12 +134,10 @@ export class Coordinators implements Service {
     return clock.monotonic() - sinceMs >= before.length * CLAIM_WITHIN_MS;
   }
 
-  /** The candidates are the live peers that take part in operations. The first is elected. */
+  /** The candidates are the live peers. The first is elected. */
   #candidatesBefore(operation: StoredOperation, alive: readonly NodeId[]): readonly NodeId[] {
-    const { store } = this.#components;
     const { self } = this.#options;
-    const candidates = alive.filter((id) => id === self || store.takesPart(id));
-    const order = candidatesInOrder(operation.id, candidates);
+    const order = candidatesInOrder(operation.id, alive);
     return order.includes(self) ? order.slice(0, order.indexOf(self)) : order;
   }
 

@@ -298,10 +298,9 @@ export class OperationRunner {
       let reason = "";
       if (answer instanceof MeshError) {
         // An outright refusal shows that the node is reachable.
-        if (answer.code === "INVALID_ARGUMENT" || answer.code === "UNIMPLEMENTED") heardMs = nowMs;
+        if (answer.code === "INVALID_ARGUMENT") heardMs = nowMs;
         else acceptedMs = nowMs;
-        const isOld = answer.code === "UNIMPLEMENTED";
-        reason = isOld ? "its version of Pi-Controller is too old: upgrade it" : answer.message;
+        reason = answer.message;
       } else if (answer.kind === "superseded" && this.#isBelievable(answer.term)) {
         this.#higherTerm = answer.term;
         return;

@@ -52,8 +52,6 @@ export class OperationsWorld {
   readonly random: Random;
   /** Things whose creation fails. */
   readonly broken = new Set<string>();
-  /** Machines on the first release, which has no operations. */
-  readonly old = new Set<NodeId>();
   /** The node that a step queries before it deletes its thing. */
   releasedBy: NodeId | undefined;
   makingMs = () => 5_000;
@@ -94,22 +92,14 @@ export class OperationsWorld {
     const members = this.machines.map(({ id }) => id);
     const alive = new Map(members.map((id) => [id, id === self] as const));
     const listeners = new Set<(node: NodeId) => void>();
-    const isOld = this.old.has(self);
-    const deaf: Pick<Network, "self" | "request" | "handle"> = {
-      self,
-      request: (...asked) => network.request(...asked),
-      handle: () => () => {},
-    };
     const made = createOperations(
       {
         ...common,
-        ...(isOld ? { network: deaf } : {}),
         documents,
         caughtUp: this.caughtUp,
         nodes: {
           all: () => members,
           nameOf: (node) => node.slice(0, 6),
-          capabilitiesOf: () => undefined,
           stateOf: (node) => (alive.get(node) === true ? "alive" : "dead"),
           observe(listener) {
             listeners.add(listener);
@@ -151,7 +141,7 @@ export class OperationsWorld {
       },
       stop: async () => {},
     };
-    const services = [documents, network, looking, ...(isOld ? [] : made.services)];
+    const services = [documents, network, looking, ...made.services];
     machine.process = { network, documents, operations: made.useCases, services };
     await startAll(services, new AbortController().signal);
   }

@@ -5,21 +5,13 @@ import {
   type IncomingRequest,
   type Network,
 } from "@pi-controller/mesh";
-import { type Clock, RateLimiter, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
+import { type Clock, RateLimiter, type Unsubscribe } from "@pi-controller/runtime";
 import { type ErrorCode, MeshError, type NodeId, parseInput, requireNoWait } from "@pi-controller/schema";
-import * as z from "zod";
 import type { CallContext, Requester, UserEvidence } from "../call-context.ts";
-import type { EarlierMethod } from "../compat/earlier-method.ts";
 import type { ProcedureDefinition } from "../procedure.ts";
 import { demandRight, targetOfCall } from "../right.ts";
-import {
-  CALL_METHOD,
-  type CallMessage,
-  callMessageSchema,
-  checkCallSize,
-  FOR_ANOTHER_NODE,
-  UNKNOWN_PROCEDURE,
-} from "./call-message.ts";
+import { CALL_METHOD, type CallMessage, callMessageSchema, checkCallSize } from "./call-message.ts";
+import type { MeshNodes } from "./mesh-nodes.ts";
 
 /** A call from another node, for this node's audit log. */
 export interface AuditedCall {
@@ -41,11 +33,10 @@ export interface CallAudit {
 
 export interface CallAnswererComponents {
   readonly network: Pick<Network, "self" | "handle">;
+  readonly nodes: Pick<MeshNodes, "nameOf">;
   readonly evidence: Pick<UserEvidence, "verify">;
   readonly audit: CallAudit;
   readonly clock: Pick<Clock, "monotonic">;
-  /** For peers of release 5d809ce. */
-  readonly earlier?: readonly EarlierMethod[];
   readonly find: (procedure: string) => ProcedureDefinition | undefined;
   readonly run: (definition: ProcedureDefinition, input: unknown, context: CallContext) => Promise<unknown>;
 }
@@ -58,28 +49,23 @@ const WAITING = { perSender: 64, inAll: 512 };
 /** Audited failures per peer, so that one peer cannot push everything else out of the log. */
 const REFUSALS = { perSecond: 1 / 60, burst: 20, maxSenders: 256 };
 
-const fieldsSchema = z.record(z.string(), z.unknown());
-
 const DENIED: readonly (ErrorCode | undefined)[] = ["UNAUTHENTICATED", "PERMISSION_DENIED"];
 
 /** Runs calls from other nodes. The caller's identity is verified here, whatever the sending node claims. */
 export function answerCalls(components: CallAnswererComponents): Unsubscribe {
-  const { network, evidence, audit, clock, earlier = [], find, run } = components;
+  const { network, nodes, evidence, audit, clock, find, run } = components;
   const rate = new RateLimiter(RATE);
   const refusals = new RateLimiter(REFUSALS);
   const inFlight = new ConcurrencyLimiter(IN_FLIGHT);
   const waiting = new ConcurrencyLimiter(WAITING);
 
-  async function answer(
-    request: IncomingRequest,
-    callOf: (payload: unknown) => unknown,
-  ): Promise<Uint8Array> {
+  async function answer(request: IncomingRequest): Promise<Uint8Array> {
     const { from, payload } = request;
     requireNoWait(rate.take(from, clock.monotonic()), "Too many requests from this node");
     checkCallSize(payload);
-    const message = parseInput(callMessageSchema, callOf(decodeJson(payload)), "call");
+    const message = parseInput(callMessageSchema, decodeJson(payload), "call");
     const definition = find(message.procedure);
-    if (definition === undefined) throw new MeshError("UNIMPLEMENTED", UNKNOWN_PROCEDURE);
+    if (definition === undefined) throw upgradeNeeded(nodes.nameOf(network.self));
     const work = () => audited(definition, message, request);
     // A hung disk can fill the in-flight limit, which must never block an emergency stop.
     if (definition.isUrgent === true) return work();
@@ -116,7 +102,7 @@ export function answerCalls(components: CallAnswererComponents): Unsubscribe {
     demandRight(definition, message.input, caller);
     const input = parseInput(definition.input, message.input, `request ${definition.name}`);
     if (definition.at?.(input) !== network.self) {
-      throw new MeshError("FAILED_PRECONDITION", FOR_ANOTHER_NODE);
+      throw new MeshError("FAILED_PRECONDITION", "The request is for another node");
     }
     return run(definition, input, {
       ...caller,
@@ -149,14 +135,14 @@ export function answerCalls(components: CallAnswererComponents): Unsubscribe {
     });
   }
 
-  const handlers = new Subscriptions();
-  handlers.add(network.handle(CALL_METHOD, (request) => answer(request, (payload) => payload)));
-  for (const method of earlier) {
-    const callOf = (payload: unknown) =>
-      method.callOf(parseInput(fieldsSchema, payload, "call"), network.self);
-    handlers.add(network.handle(method.name, (request) => answer(request, callOf)));
-  }
-  return () => handlers.end();
+  return network.handle(CALL_METHOD, answer);
+}
+
+/** Nodes with the same protocol may differ in version, and so in their procedures. */
+function upgradeNeeded(nodeName: string): MeshError {
+  const message = `${nodeName} runs an older version, which cannot do this: upgrade it first`;
+  const manual = "reference/compatibility#upgrade-it-first";
+  return new MeshError("UNIMPLEMENTED", message, { manual, reason: "NODE_TOO_OLD" });
 }
 
 async function notFromHere(): Promise<never> {

@@ -18,8 +18,8 @@ export const callMessageSchema = z.strictObject({
   /** Empty for calls that are not traced in logs. */
   correlationId: correlationIdSchema.or(z.literal("")),
   idempotencyKey: idempotencyKeySchema.nullable(),
-  /** The caller's remaining time. Release 5d809ce does not send it. */
-  timeoutMs: z.number().positive().max(MAX_TIMEOUT_MS).default(MAX_TIMEOUT_MS),
+  /** The caller's remaining time. */
+  timeoutMs: z.number().positive().max(MAX_TIMEOUT_MS),
 });
 export type CallMessage = z.infer<typeof callMessageSchema>;
 
@@ -28,7 +28,3 @@ export function checkCallSize({ byteLength }: Uint8Array): void {
   if (byteLength <= MAX_CALL_BYTES) return;
   throw new MeshError("INVALID_ARGUMENT", `The request is larger than ${MAX_CALL_BYTES} bytes`);
 }
-
-// Releases up to 0.3.0 compare these two texts, so they must not change.
-export const UNKNOWN_PROCEDURE = "This node does not support this request: it may run an older version";
-export const FOR_ANOTHER_NODE = "The request is for another node";

@@ -9,8 +9,7 @@ export interface MeshNodes {
   nameOf(node: NodeId): string;
   /** Always `alive` for this node. */
   stateOf(node: NodeId): MembershipState;
-  /** The node's latest announcement, even if it is down. Undefined until it has been heard from. See `hasCapability`. */
-  capabilitiesOf(node: NodeId): readonly string[] | undefined;
+  capabilitiesOf?(): undefined;
   /** Calls back with each node whose membership state changes. */
   observe(listener: (node: NodeId) => void): Unsubscribe;
 }
@@ -64,18 +63,14 @@ export async function whileAlive<T>(
  * the login here, and a cancelled request means that the connection broke.
  *
  * @param node its name, for the message
- * @param options.hasFewLogins for a node of 0.1.0, which may not know certificate and OpenID logins
  */
-export function forwardedError(error: unknown, node: string, { hasFewLogins = false } = {}): unknown {
+export function forwardedError(error: unknown, node: string): unknown {
   if (!(error instanceof MeshError)) return error;
   const { code, message } = error;
   if (code === "UNAUTHENTICATED") {
-    const advice = hasFewLogins
-      ? "It may be too old for this kind of login: upgrade it, log in with your password, or use an API token"
-      : `If this lasts, compare the clock of ${node} with this node's`;
-    const manual = hasFewLogins ? "reference/mixed-versions" : "concepts/clocks";
+    const advice = `If this lasts, compare the clock of ${node} with this node's`;
     const text = `${node} rejected the forwarded credential: ${message}. ${advice}`;
-    return new MeshError("PERMISSION_DENIED", text, { manual });
+    return new MeshError("PERMISSION_DENIED", text, { manual: "concepts/clocks" });
   }
   if (code === "CANCELLED") return new MeshError("UNAVAILABLE", `Lost the connection to ${node}: ${message}`);
   return error;

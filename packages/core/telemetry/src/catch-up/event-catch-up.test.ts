@@ -279,14 +279,6 @@ describe("a running node", () => {
     expect(b.run.log.after(0, {}, 10)).toHaveLength(1);
     expect(await b.counts()).toEqual([1]);
   });
-
-  it("does not keep asking neighbours of a release without the requests", async () => {
-    const { a, b, pass, withOff } = await make(2);
-    await a.run.catchUp.stop();
-    await withOff(b, () => {});
-    await pass(5 * MINUTE_MS);
-    expect(b.requests).toEqual(["events.compare"]);
-  });
 });
 
 describe("in a mesh of 100", () => {

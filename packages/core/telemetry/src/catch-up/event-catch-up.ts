@@ -168,18 +168,18 @@ export class EventCatchUp implements Service {
     this.#width = 0;
     this.#isRoutineDue = false;
     this.#likely.clear();
-    const outcomes = { agreed: 0, behind: 0, failed: 0, outdated: 0 };
+    const outcomes = { agreed: 0, behind: 0, failed: 0 };
     for (const partner of partners) {
       if (outcomes.agreed >= width || outcomes.failed >= SEARCH_WIDTH) break;
       outcomes[await this.#compare(partner, occasion)]++;
     }
-    if (outcomes.agreed + outcomes.behind > 0 || (outcomes.failed === 0 && partners.length > 0)) return true;
+    if (outcomes.agreed + outcomes.behind > 0) return true;
     this.#width = Math.max(this.#width, width);
     return width === 0;
   }
 
   /** @returns what the partner is, compared with this node */
-  async #compare(partner: NodeId, occasion: Occasion): Promise<"agreed" | "behind" | "failed" | "outdated"> {
+  async #compare(partner: NodeId, occasion: Occasion): Promise<"agreed" | "behind" | "failed"> {
     const { clock, logger } = this.#components;
     const { signal } = this.#running;
     for (let waitMs = 1; waitMs > 0; ) {
@@ -192,7 +192,7 @@ export class EventCatchUp implements Service {
     } catch (error) {
       if (!(error instanceof MeshError) || signal.aborted) throw error;
       logger.debug({ partner, error }, "Could not compare events with a peer");
-      return error.code === "UNIMPLEMENTED" ? "outdated" : "failed";
+      return "failed";
     }
   }
 

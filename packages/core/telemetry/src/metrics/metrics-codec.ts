@@ -66,14 +66,13 @@ const FLAGS = [
   "throttledOccurred",
 ] as const satisfies readonly (keyof NonNullable<MetricsSample["throttling"]>)[];
 
-/** Releases before ca314f6b ignore this bit, and show the unknown flags as not set. */
 const ONLY_VOLTAGE = 1 << FLAGS.length;
 
 const messageSchema = z.object({
   version: z.literal(1),
   samples: z.array(packedSampleSchema).min(1).max(MAX_SAMPLES),
-  /** 1 if the author wants each sample at once. Releases before ca314f6b omit it, and expect that. */
-  live: z.literal([0, 1]).default(1),
+  /** 1 if the author wants each sample at once. */
+  live: z.literal([0, 1]),
 });
 
 export interface MetricsMessage {

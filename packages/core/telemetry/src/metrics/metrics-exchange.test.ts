@@ -96,17 +96,6 @@ describe("MetricsExchange", () => {
     expect(one.gossip.published.length - sent).toBeLessThanOrEqual(6);
   });
 
-  it("does not batch samples if the mesh has a peer on an earlier release", async () => {
-    const { clock, one, three, measureAll } = await make();
-    await measureAll(20);
-    const sent = one.gossip.published.length;
-    await measureAll(10, async () => {
-      const message = { version: 1, samples: [packSample(sampleAt(clock.now()))] };
-      await three.gossip.publish("metrics", Buffer.from(JSON.stringify(message)));
-    });
-    expect(one.gossip.published.length - sent).toBeGreaterThanOrEqual(9);
-  });
-
   it("measures ages on the local monotonic clock, not the sender's", async () => {
     const { clock, two, measure } = await make();
     // The measuring machine's clock is set to 1999.

@@ -2,7 +2,6 @@
 
 import { manifests } from "@pi-controller/catalog/manifests";
 import { deleteDevice, getDevice, listDevices, setDevice } from "@pi-controller/devices/contract";
-import { createRule } from "@pi-controller/rules/contract";
 import { MINUTE_MS } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { SECOND_MS, spring } from "./calendar.ts";

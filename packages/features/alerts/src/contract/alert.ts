@@ -8,8 +8,7 @@ export const MAX_PAGE_CHARACTERS = 100;
 export const severitySchema = z.enum(["info", "warning", "critical"], "must be info, warning or critical");
 export type Severity = z.infer<typeof severitySchema>;
 
-/** The topics that release 0.2.0 knows. */
-export const BASIC_TOPICS = [
+export const TOPICS = [
   "nodes",
   "voltage",
   "temperature",
@@ -19,10 +18,8 @@ export const BASIC_TOPICS = [
   "stops",
   "sensors",
   "rules",
+  "security",
 ] as const;
-export type BasicTopic = (typeof BASIC_TOPICS)[number];
-
-export const TOPICS = [...BASIC_TOPICS, "security"] as const;
 export const topicSchema = z.enum(TOPICS, `must be one of ${TOPICS.join(", ")}`);
 export type Topic = z.infer<typeof topicSchema>;
 
@@ -77,13 +74,4 @@ export interface LastingAlarm extends Omit<CustomAlert, "id"> {
   /** Identifies it on this node, such as `rule garage-open`. */
   readonly key: string;
   readonly remindEverySeconds?: number | undefined;
-}
-
-/** Stands in the record of a channel whose only topic is `security`. */
-const PLACEHOLDER = "voltage";
-
-/** The topics as release 0.2.0 can read them, which is how a channel's signed record has them. */
-export function basicTopicsOf(topics: readonly string[]): BasicTopic[] {
-  const basic = BASIC_TOPICS.filter((topic) => topics.includes(topic));
-  return basic.length > 0 ? basic : [PLACEHOLDER];
 }

@@ -7,7 +7,7 @@ import {
   timestampSchema,
 } from "@pi-controller/schema";
 import * as z from "zod";
-import { BASIC_TOPICS, TOPICS, topicSchema } from "./alert.ts";
+import { TOPICS, topicSchema } from "./alert.ts";
 import { webhookFormatSchema } from "./webhook-format.ts";
 
 export const MAX_CHANNELS = 16;
@@ -99,11 +99,6 @@ export const channelOptionsSchema = z.object({
   paused: z.boolean().describe("Report nothing until this is turned off again"),
 });
 export type ChannelOptions = z.infer<typeof channelOptionsSchema>;
-
-/** The options as they are signed and saved: with only the topics that release 0.2.0 accepts. */
-export const basicOptionsSchema = channelOptionsSchema.extend({
-  topics: z.array(z.enum(BASIC_TOPICS)).min(1).max(BASIC_TOPICS.length),
-});
 
 /** A place that alerts are sent to, and how their delivery is going. */
 export const channelViewSchema = z.object({

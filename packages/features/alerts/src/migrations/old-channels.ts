@@ -3,7 +3,6 @@ import { defineCollection, type ReadonlyDocument } from "@pi-controller/document
 import { displayNameSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { channelOptionsSchema, TOPICS, type Topic } from "../contract/index.ts";
-import type { ChannelRecord } from "../records.ts";
 
 const topicsSchema = channelOptionsSchema.shape.topics;
 
@@ -29,8 +28,17 @@ export const topicsCollection = defineCollection({
   schema: z.object({ topics: topicsSchema }),
 });
 
+interface AnyRecord extends z.infer<z.ZodObject<typeof unsignedField>> {
+  readonly id: string;
+  readonly displayName?: string | null | undefined;
+  readonly topics: Topic[];
+}
+
 /** A record of any release, with its display name and all its topics. The result does not have the signed digest. */
-export function decodeChannel({ unsigned, ...record }: ChannelRecord, mesh: ReadonlyDocument): ChannelRecord {
+export function decodeChannel<Stored extends AnyRecord>(
+  { unsigned, ...record }: Stored,
+  mesh: ReadonlyDocument,
+): Omit<Stored, "unsigned"> {
   if (record.displayName !== undefined) return record;
   const named = unsigned ?? mesh.collection(displayNamesCollection).get(record.id);
   const chosen = unsigned ?? mesh.collection(topicsCollection).get(record.id);

@@ -29,8 +29,6 @@ import {
 import { mapTriggers, triggersOf } from "./triggers.ts";
 
 export const MAX_ACTIONS = 64;
-/** The limit of release 0.2.0 and earlier ones. */
-export const MAX_RELEASED_ACTIONS = 16;
 export const MAX_TRIGGERS = 8;
 export const MAX_RULES_PER_NODE = 500;
 

@@ -8,12 +8,11 @@ import {
 } from "@pi-controller/device-model";
 import type { Access } from "@pi-controller/schema";
 import { type ConditionPart, partsOf } from "./conditions.ts";
-import { formulasAmong, formulasOf, isNumberDevice } from "./formulas.ts";
+import { formulasAmong, formulasOf } from "./formulas.ts";
 import {
   type Action,
   type ActionOf,
   type BlockEntry,
-  MAX_RELEASED_ACTIONS,
   type PowerAction,
   type RuleSpec,
   type Value,
@@ -129,25 +128,6 @@ export function outputsOf(spec: RuleSpec): string[] {
 /** The names of all devices that a rule sets or reads, each once. */
 export function devicesOf(spec: RuleSpec): string[] {
   return [...new Set([...outputsOf(spec), ...inputsOf(spec)])];
-}
-
-/** The feature that keeps release 0.2.0 from reading a rule, in words that complete "cannot run". */
-export function newerFeatureOf(spec: RuleSpec): string | undefined {
-  if (spec.kind === "sequence") return "sequences";
-  if (powerActionsOf(spec).length > 0) return "restarts or shutdowns";
-  if ([spec.actions, spec.keep, spec.block].some((list = []) => list.length > MAX_RELEASED_ACTIONS))
-    return `more than ${MAX_RELEASED_ACTIONS} actions`;
-  if (settingsOf(spec).some(({ overSeconds, wait }) => (overSeconds ?? wait) !== undefined))
-    return "fades, or actions with wait";
-  if (formulasOf(spec).some((each) => each.role !== "text" && !isNumberDevice(each))) return "formulas";
-  const { orWhen, when } = spec;
-  if (orWhen !== undefined) return "several triggers";
-  if (when?.type === "change" && when.press !== undefined) return "triggers with press";
-  if (when?.type === "time" && (when.everySeconds ?? when.startDate ?? when.months) !== undefined)
-    return "intervals, start dates or months";
-  if (partsOf(conditionOf(spec)).some(({ condition }) => condition.months !== undefined))
-    return "windows with months";
-  return undefined;
 }
 
 /** The rights that a user would need to do the same by hand. */

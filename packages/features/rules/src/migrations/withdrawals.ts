@@ -6,7 +6,7 @@ import { type Access, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { ruleNameSchema } from "../contract/index.ts";
 import type { RuleSignaturesContext, RulesContext } from "../ports.ts";
-import type { Change } from "../published.ts";
+import type { OldChange } from "./older-nodes.ts";
 
 const withdrawalSchema = z.object({
   node: nodeIdSchema,
@@ -42,7 +42,7 @@ export function rightToWithdraw({ action, name }: Withdrawal): Access {
 /** Deletes the withdrawals that release 0.4.0 has written beside a change that is now cancelled. */
 export async function forgetWithdrawals(
   { documents }: Pick<RulesContext, "documents">,
-  cancelled: Change | undefined,
+  cancelled: OldChange | undefined,
 ): Promise<void> {
   const withdrawals = documents.mesh.collection(withdrawalsCollection);
   const keys = cancelled?.olderNodes?.map((node) => withdrawalKey({ name: cancelled.name, node })) ?? [];

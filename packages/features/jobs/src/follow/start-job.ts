@@ -1,5 +1,4 @@
 import type * as z from "zod";
-import { withoutDirect } from "../compat/direct-jobs.ts";
 import { type Job, submitJob } from "../contract/index.ts";
 import { answersTo, type CallOptions, type JobCaller, type JobUpdate, updatesOf } from "./watch-job.ts";
 
@@ -22,12 +21,6 @@ export async function startJob(
 ): Promise<StartedJob> {
   const { idempotencyKey: _key, ...following } = options;
   const response = answersTo(client, { definition: submitJob, input: request }, options);
-  try {
-    const job = (await response.next()).value as Job;
-    return { job, updates: updatesOf(client, { id: job.id, response }, following) };
-  } catch (error) {
-    const fallback = withoutDirect(request, error);
-    if (fallback === undefined) throw error;
-    return startJob(client, fallback, options);
-  }
+  const job = (await response.next()).value as Job;
+  return { job, updates: updatesOf(client, { id: job.id, response }, following) };
 }

@@ -1,21 +1,13 @@
 // Release 0.2.0 wrote fewer fields into root's files. An app keeps such a file until its next deployment.
+import type { Part } from "../root/app-data.ts";
 import type { MountLayout } from "../root/inputs.ts";
-import type { KeptData, KeptSummary } from "../root/kept.ts";
-import type { Hooks } from "../root/results.ts";
-
-/** The fields that an installation may lack. */
-export interface ComposeFacts {
-  readonly layout?: MountLayout;
-  readonly hooks?: Hooks;
-  /** The services whose restart policy says that they never finish. */
-  readonly permanentServices?: readonly string[];
-}
+import type { Installation } from "../root/results.ts";
 
 /** By the digest of the revision. Compose takes a second to work one out. */
 const derivedLayouts = new Map<string, MountLayout>();
 
 export async function installedLayout(
-  { digest, layout }: ComposeFacts & { readonly digest: string },
+  { digest, layout }: Pick<Installation, "digest" | "layout">,
   derive: () => Promise<MountLayout>,
 ): Promise<MountLayout> {
   if (layout !== undefined) return layout;
@@ -24,12 +16,10 @@ export async function installedLayout(
   return derived;
 }
 
-/** Kept data may have only its summary. */
-export type StoredKept = KeptSummary & Partial<KeptData>;
-
-export async function decodeKept(
-  stored: StoredKept,
-  findParts: () => Promise<KeptData["parts"]>,
-): Promise<KeptData> {
+/** Kept data may have only its summary. Its parts are then the folders beside that. */
+export async function decodeKept<Stored extends { readonly parts?: readonly Part[] }>(
+  stored: Stored,
+  findParts: () => Promise<readonly Part[]>,
+) {
   return { isLocal: false, untouched: [], lost: [], ...stored, parts: stored.parts ?? (await findParts()) };
 }

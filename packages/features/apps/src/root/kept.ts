@@ -6,7 +6,7 @@ import { listFolder, type RootAccess } from "@pi-controller/hosts";
 import { errorCode, ifThere } from "@pi-controller/runtime";
 import { MeshError, ulidSchema } from "@pi-controller/schema";
 import type { AppNode } from "../contract/index.ts";
-import { decodeKept, type StoredKept } from "../migrations/root-files.ts";
+import { decodeKept } from "../migrations/root-files.ts";
 import {
   type AppData,
   flush,
@@ -44,6 +44,8 @@ export interface KeptData extends KeptSummary {
   /** The names of the mounts whose data had vanished. */
   readonly lost: readonly string[];
 }
+
+type StoredKept = KeptSummary & Partial<KeptData>;
 
 /** The folder of a store in which an interrupted move keeps what it has received. Any other task deletes it. */
 export const LEFTOVERS = "leftovers";

@@ -2,9 +2,8 @@
 
 import type { ErrorCode } from "@pi-controller/schema";
 import type { AppLogLine, AppMount, AppNode, DataProblem, PublishedPort } from "../contract/index.ts";
-import type { ComposeFacts } from "../migrations/root-files.ts";
 import type { ComposeHook } from "../plan/compose-config.ts";
-import type { AppMode, InstallTask } from "./inputs.ts";
+import type { AppMode, InstallTask, MountLayout } from "./inputs.ts";
 
 export type TaskState<Result = unknown> =
   /** It was never started, or the node has booted since. Starting it again is safe. */
@@ -46,13 +45,16 @@ export type Hooks = readonly {
 }[];
 
 /** What the last `install` task has set up. */
-export interface Installation
-  extends Omit<InstallTask, "kind" | "avoidNetworks" | "createsContainers">,
-    ComposeFacts {
+export interface Installation extends Omit<InstallTask, "kind" | "avoidNetworks" | "createsContainers"> {
   /** The id of each service's image. */
   readonly imageIds: Readonly<Record<string, string>>;
   /** The Docker volumes that are the app's data. */
   readonly volumes: readonly string[];
+  /** A stored installation may lack this and the next two. */
+  readonly layout?: MountLayout;
+  readonly hooks?: Hooks;
+  /** The services whose restart policy says that they never finish. */
+  readonly permanentServices?: readonly string[];
   /** The subnets that were chosen, by the Docker network's name. */
   readonly subnets: Readonly<Record<string, string>>;
   /** The port on 127.0.0.1 at which the web service answers. With the host's network, that is the service's own port. */

@@ -20,8 +20,7 @@ export function podDevicesIn(peerDirectory = PEER_DIRECTORY): PodDevices {
   return {
     registration: `${directory}/registration.sock`,
     driver: `${directory}/driver.sock`,
-    // Shares are stored separately, because a node may be downgraded to a version that fails on a device name it does not
-    // know.
+    // Running pods have these folders mounted, so they must not move.
     ofDevice: (name) =>
       `${SHARE_SUFFIX.test(name) ? `${directory}-shares` : directory}/${deviceNameSchema.parse(name)}`,
   };

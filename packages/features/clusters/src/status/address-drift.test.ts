@@ -8,7 +8,7 @@ const RECOVER = "run pictl clusters recover home";
 
 function driftOf(record: Partial<KubeNodeRecord>, etcd: object): Promise<string | undefined> {
   const address = "198.51.100.9";
-  const addresses = [{ interface: "eth0", address, prefixLength: 24 }];
+  const addresses = [{ interface: "eth0", address, prefixLength: 24, isWireless: false }];
   return addressDrift(
     { address, cluster: { id: "home" }, ...record } as KubeNodeRecord,
     { ...pi(), addresses, defaultRoute: "eth0", k3s: { ...pi().k3s, role: "server", state: "stopped" } },

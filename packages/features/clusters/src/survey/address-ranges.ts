@@ -103,7 +103,7 @@ function subnetsOf({
 }: HostFacts): readonly { readonly interface: string; readonly cidr: string }[] {
   return addresses
     .filter(({ address }) => !address.includes(":"))
-    .map((it) => ({ interface: it.interface, cidr: `${it.address}/${it.prefixLength ?? 32}` }));
+    .map((it) => ({ interface: it.interface, cidr: `${it.address}/${it.prefixLength}` }));
 }
 
 function isFreeOf(range: string, taken: readonly string[]): boolean {

@@ -7,7 +7,7 @@ const NO_CONTAINERS = "cannot hold containers' files";
 const USE_LOCAL_DISK = "Mount a local or iSCSI disk with ext4 at /var/lib/rancher";
 
 /** Checks the file system that would hold K3s' data. */
-export function fileSystemFindings({ fileSystem = "" }: HostFacts["disk"]): NodeFinding[] {
+export function fileSystemFindings({ fileSystem }: HostFacts["disk"]): NodeFinding[] {
   if (WITHOUT_OVERLAYS.test(fileSystem)) {
     const advice = `${USE_LOCAL_DISK}, or use a template with snapshotter: native.`;
     return [{ kind: "problem", message: `Its ${fileSystem} file system ${NO_CONTAINERS}`, advice }];

@@ -45,7 +45,7 @@ describe("preflight checks of a machine", () => {
     ["no gateway", { defaultRoute: null }, "problem: It has no default route"],
     [
       "an IPv6-only network",
-      { addresses: [{ interface: "eth0", address: "fe80::1" }] },
+      { addresses: [{ interface: "eth0", address: "fe80::1", prefixLength: 64, isWireless: false }] },
       "problem: It has no IPv4 address on eth0",
     ],
     [

@@ -21,7 +21,7 @@ export function networksOf(facts: HostFacts, choice: AddressChoice): Network[] {
     .map((it) => ({
       interface: it.interface,
       address: it.address,
-      isWireless: it.isWireless === true,
+      isWireless: it.isWireless,
       isUsed: it === used,
     }));
 }
@@ -70,7 +70,7 @@ function wifiFindings(used: NodeAddress, others: readonly Network[]): NodeFindin
 
 /** Only a warning, because a router may connect the two networks. */
 function subnetFindings(
-  { address, prefixLength = 32 }: NodeAddress,
+  { address, prefixLength }: NodeAddress,
   others: readonly Network[],
   { serverAddress }: NetworkIntention,
 ): NodeFinding[] {

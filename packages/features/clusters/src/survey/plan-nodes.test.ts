@@ -19,7 +19,7 @@ function found(facts: HostFacts, changes: Partial<PlanNodesOptions> = {}): strin
 /** A Pi whose `eth0` has this address, as `10.42.0.5/24`. */
 function piAt(cidr: string): HostFacts {
   const [address = "", length] = cidr.split("/");
-  return pi({ addresses: [{ interface: "eth0", address, prefixLength: Number(length) }] });
+  return pi({ addresses: [{ interface: "eth0", address, prefixLength: Number(length), isWireless: false }] });
 }
 
 describe("a web server on a node", () => {

@@ -29,6 +29,7 @@ export function pi(changes: Changes = {}): HostFacts {
     k3s: { state: "removed", role: null, version: null, sha256: null, reason: null },
     ...changes,
     disk: {
+      fileSystem: "ext4",
       type: "sd-card",
       totalBytes: 64 * GIBIBYTE,
       freeBytes: 50 * GIBIBYTE,

@@ -1,6 +1,5 @@
 import * as z from "zod";
 import { type Resource, type Rule, ruleSchemaWith } from "../access.ts";
-import { releasedResources } from "../compat/released-rules.ts";
 import { parseInput } from "../issue-messages.ts";
 import { coreManifest } from "./core-manifest.ts";
 import type { Manifest, RoleGrants } from "./manifest.ts";
@@ -69,10 +68,42 @@ export function requireKnownResources(
   parseInput(schema, { [field]: rules }, subject);
 }
 
-/** Released resources keep their order in responses. New ones follow. */
+/** The API lists these resources first, in this order. A new resource needs no entry. */
+const LISTED_FIRST: readonly Resource[] = [
+  "nodes",
+  "metrics",
+  "events",
+  "mesh",
+  "health",
+  "users",
+  "roles",
+  "sessions",
+  "api-tokens",
+  "join-tokens",
+  "pending-nodes",
+  "certificates",
+  "client-certificates",
+  "audit",
+  "inventory",
+  "gpio-quotas",
+  "gpio-policy",
+  "gpio",
+  "gpio-stops",
+  "jobs",
+  "operations",
+  "clusters",
+  "kubeconfigs",
+  "k3s-releases",
+  "logs",
+  "upgrades",
+  "backups",
+  "firewall",
+  "machines",
+];
+
 function rankOf(resource: Resource): number {
-  const index = releasedResources.indexOf(resource);
-  return index === -1 ? releasedResources.length : index;
+  const index = LISTED_FIRST.indexOf(resource);
+  return index === -1 ? LISTED_FIRST.length : index;
 }
 
 /** One rule for each distinct list of verbs, with full access first. */

@@ -11,7 +11,7 @@ export type OmissionReason =
   | "identity"
   /** A record of what has happened, on which no behaviour depends. */
   | "log"
-  /** A released program, which is too large for a backup and can be downloaded or uploaded again. */
+  /** A published program, which is too large for a backup and can be downloaded or uploaded again. */
   | "program"
   /** It is in the separate backups of an app or a cluster. */
   | "separate-backup";

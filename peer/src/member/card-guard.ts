@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import type { Documents, ReadonlyDocument } from "@pi-controller/document";
 import {
   type KeptCopy,
@@ -139,7 +140,7 @@ export class CardGuard implements Service, KeptCopy {
     };
     const before = this.#note.copy;
     // While the disk refuses writes, every exchange brings the same copy again.
-    const isRepeated = this.#isFresh && JSON.stringify(before?.records) === JSON.stringify(copy.records);
+    const isRepeated = this.#isFresh && isDeepStrictEqual(before?.records, copy.records);
     if (!isRepeated) {
       this.#note.copy = copy;
       this.#isFresh = true;

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { manifests } from "@pi-controller/catalog/manifests";
 import type { Feature } from "@pi-controller/feature";
 import type { Locks, LocksOptions } from "@pi-controller/locks";
@@ -72,10 +73,7 @@ export class LockMembers {
   #learn(world: World, set: VoterSet): void {
     if (this.#set !== undefined && originOf(set) !== originOf(this.#set)) {
       world.violation("lock-voters", "two first sets of voters were formed");
-    } else if (
-      set.epoch === this.#set?.epoch &&
-      JSON.stringify(set.voters) !== JSON.stringify(this.#set.voters)
-    ) {
+    } else if (set.epoch === this.#set?.epoch && !isDeepStrictEqual(set.voters, this.#set.voters)) {
       world.violation("lock-voters", `two sets of voters have the epoch ${set.epoch}`);
     }
     if (set.epoch <= (this.#set?.epoch ?? 0)) return;

@@ -29,7 +29,7 @@ export interface BackupPart<Saved = unknown> {
   readonly signedKind?: string;
   /** Likewise for their pending changes, if `ofNode` gives the objects as those will leave them. */
   readonly signedChangeKind?: string;
-  /** Validates the data of a backup. It has to accept whatever earlier releases saved. */
+  /** Validates the data of a backup. It has to accept whatever a stored backup may hold. */
   readonly schema: z.ZodType<Saved>;
   /** Set if the data refers to secrets, which are saved through the escrow. */
   readonly secrets?: PartSecrets<Saved>;

@@ -1,4 +1,5 @@
 import { hash } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import type { FindTablet, JobRun, JobRuns } from "@pi-controller/procedures";
 import { type Clock, RecentMap } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
@@ -98,7 +99,7 @@ export class CredentialAuthenticator {
     const { nowMs } = this.#freshView();
     if (principal.via === "api-token" && this.#ofCurrentView.has(principal)) return !isOver(principal, nowMs);
     const now = this.#renewed(principal);
-    return now !== undefined && JSON.stringify(now.rules) === JSON.stringify(principal.rules);
+    return now !== undefined && isDeepStrictEqual(now.rules, principal.rules);
   }
 
   #ofSession(secret: string, pageKey: string | undefined): Principal {

@@ -8,7 +8,7 @@ import type { Task, TaskSource } from "./steps.ts";
  * If a part has `compare`, give it an `ofNode` instead.
  */
 export interface Handover<Saved = unknown> extends Omit<TaskSource, "tasks"> {
-  /** Validates the result of `save`. It has to accept whatever earlier releases saved. */
+  /** Validates the result of `save`. It has to accept whatever a stored record may hold. */
   readonly schema?: z.ZodType<Saved>;
   /** Reads the JSON data that a revocation would delete. It must not wait for another node, which would delay the revocation. */
   save?(node: NodeId): Saved | undefined | Promise<Saved | undefined>;

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { type Clock, type Random, SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import type { Packet } from "dns-packet";
 import type { LocalInterface } from "./interfaces.ts";
@@ -80,7 +81,7 @@ export class MdnsResponder {
 
   #announce(announcement: Announcement | undefined): void {
     const before = this.#announced;
-    if (JSON.stringify(announcement) === JSON.stringify(before)) return;
+    if (isDeepStrictEqual(announcement, before)) return;
     this.#announced = announcement;
     this.#announcing.end();
     this.#answering.cancel();

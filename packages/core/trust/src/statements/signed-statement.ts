@@ -1,4 +1,5 @@
 import { createHash, type KeyObject } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import { MeshError, parseInput, parseJson } from "@pi-controller/schema";
 import {
   fromBase64Url,
@@ -109,9 +110,7 @@ export function readEnvelope(input: unknown): SignedStatement {
 /** Whether two envelopes are identical, including their signatures. */
 export function sameEnvelope(one: Envelope, other: Envelope): boolean {
   if (one === other) return true;
-  return (
-    one.statement === other.statement && JSON.stringify(one.signatures) === JSON.stringify(other.signatures)
-  );
+  return one.statement === other.statement && isDeepStrictEqual(one.signatures, other.signatures);
 }
 
 /**

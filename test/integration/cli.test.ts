@@ -384,10 +384,8 @@ describe("pictl", () => {
       // Cookies, and callers without a login.
       "DELETE /api/v2/session",
       "GET /api/v2/certificates/root",
-      "GET /api/v2/enrolment/revocation",
-      "GET /api/v2/enrolment/sign-of-life",
-      "GET /api/v1/oidc/callback",
-      "GET /api/v2/oidc/login",
+      // pictl follows events over a WebSocket.
+      "GET /api/v2/events/stream",
       "GET /api/v2/openapi.json",
       "GET /api/v2/protos",
       "GET /api/v2/protos/{fileName}",
@@ -398,16 +396,9 @@ describe("pictl", () => {
       "GET /readyz",
       "GET /root.crt",
       "GET /root.pem",
-      "POST /api/v2/enrolment/knock",
-      "POST /api/v2/installation/package",
-      "POST /api/v2/installation/script",
-      "POST /api/v2/invitations/accept",
-      "POST /api/v2/invitations/find",
       "POST /api/v2/recovery",
       "POST /api/v2/session",
       "POST /api/v2/terminal-logins",
-      // The same as POST.
-      "PUT /api/v2/pins/batch",
     ]);
   });
 

@@ -80,7 +80,6 @@ it.each<[string, Situation]>([
 
 it.each<[Situation, string]>([
   [{ devices: [output("fan", "pi-b", { status: "unknown" })] }, "Outputs of pi-b may switch on"],
-  [{ devices: [output("fan", "pi-old", { status: "stopped" })] }, "Outputs of pi-old may switch on"],
   [{ devices: [lamp], names: ["lamp"] }, "devices that you are not allowed to see"],
   [{ devices: new MeshError("PERMISSION_DENIED", "No right") }, "Could not check which outputs will turn on"],
 ])("warns about outputs that it cannot check, without blocking a script (%#)", async (situation, text) => {

@@ -3,7 +3,6 @@ import { stat } from "node:fs/promises";
 import { basename } from "node:path";
 import { type Terminal, UsageError, unreadableFile } from "@pi-controller/cli-kit";
 import type { Client } from "@pi-controller/client";
-import { MeshError } from "@pi-controller/schema";
 import type { Command } from "./commands.ts";
 
 /** A node may first have to find another one that has the file. */
@@ -35,21 +34,14 @@ export async function downloadFile(
     mediaType,
     name,
   } as const;
-  const download = (fields: Download["input"]) =>
-    client.download(definition, fields, { timeoutMs: DOWNLOAD_TIMEOUT_MS });
   const addsLocale =
     "locale" in schema.shape &&
     input["locale"] === undefined &&
     locale !== undefined &&
     terminal.isPiped !== true;
-  const { bytes, content } = await download(addsLocale ? { ...input, locale } : input).catch(
-    (error: unknown) => {
-      // 0.1.0 refuses the field.
-      if (addsLocale && error instanceof MeshError && error.code === "INVALID_ARGUMENT")
-        return download(input);
-      throw error;
-    },
-  );
+  const { bytes, content } = await client.download(definition, addsLocale ? { ...input, locale } : input, {
+    timeoutMs: DOWNLOAD_TIMEOUT_MS,
+  });
   await terminal.printFile(terminal.isAnimated ? withProgress(content, bytes, terminal) : content);
 }
 

@@ -213,7 +213,6 @@ describe("a login", () => {
 
   it.each([
     [401, "UNAUTHENTICATED", /^Logged out of \S+\n$/],
-    [404, "NOT_FOUND", /earlier release\nIt stays valid/],
     [503, "UNAVAILABLE", /Could not end the API token: Not now\nIt stays valid/],
   ])("is forgotten by logout even if the node answers %i", async (status, code, note) => {
     const { url } = await node(status, {

@@ -15,10 +15,7 @@ const EXCEPTIONS: readonly (readonly [pattern: RegExp, reason: string])[] = [
     "They could make the node contact other machines, so only the stub answers them",
   ],
   [/^good answers: (pins pigpiod|mesh locks run|shell|apps shell)$/, "They run until a program ends"],
-  [
-    /^(PERMISSION_DENIED|NOT_FOUND|no right): version$/,
-    "The node's version is optional, if the node answers",
-  ],
+  [/^(PERMISSION_DENIED|no right): version$/, "The node's version is optional, if the node answers"],
   [
     /^(UNAVAILABLE|DEADLINE_EXCEEDED): mesh locks run$/,
     "It exits with 3, to differ from its command's own 1",

@@ -1,6 +1,6 @@
 import type { Caller } from "@pi-controller/cli-kit";
 import type { Job } from "@pi-controller/jobs/contract";
-import { ifAnswered } from "./if-answered.ts";
+import { ifAnswered } from "../if-answered.ts";
 
 /** Longer than a node waits for others, or for a cluster. */
 const TIMEOUT_MS = 6_000;

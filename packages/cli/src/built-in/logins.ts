@@ -73,7 +73,7 @@ export const logoutCommand: CustomCommand = {
   },
 };
 
-/** A mesh that is gone, or too old, must not keep the token on this computer. @returns a warning, or an empty text */
+/** A mesh that is gone must not keep the token on this computer. @returns a warning, or an empty text */
 async function endToken(withMesh: CommandEnvironment["withMesh"], context: string): Promise<string> {
   try {
     await withMesh(context, (mesh) => mesh.call(logOutToken, {}));
@@ -81,9 +81,8 @@ async function endToken(withMesh: CommandEnvironment["withMesh"], context: strin
   } catch (error) {
     if (!(error instanceof MeshError)) throw error;
     if (error.code === "UNAUTHENTICATED") return "";
-    const reason =
-      error.code === "NOT_FOUND" ? "The node runs an earlier release" : error.message.split("\n")[0];
-    return `Could not end the API token: ${plainText(reason ?? "")}\nIt stays valid until it expires, or you revoke it on the web page under Security.\n`;
+    const [reason = ""] = error.message.split("\n");
+    return `Could not end the API token: ${plainText(reason)}\nIt stays valid until it expires, or you revoke it on the web page under Security.\n`;
   }
 }
 

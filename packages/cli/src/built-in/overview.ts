@@ -11,8 +11,8 @@ import {
 import { getMesh } from "@pi-controller/nodes/contract";
 import { MeshError } from "@pi-controller/schema";
 import { withMesh } from "../connection/mesh-session.ts";
+import { isRefusal, recordFailures } from "../if-answered.ts";
 import { VERSION } from "../version.ts";
-import { isRefusal, recordFailures } from "./if-answered.ts";
 import { readStatus } from "./read-status.ts";
 import { listText, statusText } from "./status-text.ts";
 

@@ -5,33 +5,15 @@ import { listNodes } from "@pi-controller/nodes/contract";
 import { listOperations } from "@pi-controller/operations/contract";
 import { listStops } from "@pi-controller/pins/contract";
 import { listProblems } from "@pi-controller/problems/contract";
-import { MeshError } from "@pi-controller/schema";
-import { readAlarms } from "../compat/alarm-status.ts";
-import { countLapsedSignatures } from "../compat/lapsed-signatures.ts";
-import { readProtections } from "../compat/protection-status.ts";
-import { ifAnswered } from "./if-answered.ts";
+import { ifAllowed, ifAnswered } from "../if-answered.ts";
 import { readStandingJobs } from "./job-status.ts";
-import { readUpdateReminders } from "./update-status.ts";
 
 /** The output of `pictl status -o json`. */
 export type Status = Awaited<ReturnType<typeof readStatus>>;
 
 /** A part that the user has no right to see is null. @param optional for the parts that are also null if their request fails */
 export async function readStatus(client: Client, optional: Caller) {
-  const [
-    session,
-    nodes,
-    clusters,
-    stops,
-    operations,
-    jobs,
-    problems,
-    lapsedSignatures,
-    alarms,
-    protections,
-    debianUpdates,
-    nodesToCertify,
-  ] = await Promise.all([
+  const [session, nodes, clusters, stops, operations, jobs, problems] = await Promise.all([
     client.session.status(),
     ifAllowed(allPages((page) => client.call(listNodes, { ...page, kind: "peer" }))),
     ifAllowed(client.call(listClusters, {})),
@@ -39,11 +21,6 @@ export async function readStatus(client: Client, optional: Caller) {
     ifAllowed(client.call(listOperations, { state: "running" })),
     readStandingJobs(optional),
     ifAnswered(optional.call(listProblems, { all: true })),
-    countLapsedSignatures(client),
-    readAlarms(optional),
-    readProtections(optional),
-    readUpdateReminders(optional),
-    readNodesToCertify(optional),
   ]);
   return {
     mesh: session.meshName,
@@ -70,24 +47,5 @@ export async function readStatus(client: Client, optional: Caller) {
     jobs,
     problems: problems?.items.filter(({ dismissed }) => dismissed === null) ?? null,
     dismissedProblems: problems?.items.filter(({ dismissed }) => dismissed !== null).length ?? null,
-    // `problems` covers the rest, but scripts for 0.3.0 read these fields.
-    lapsedSignatures,
-    alarms,
-    trips: protections?.trips ?? null,
-    unknownBlocks: protections?.unknownBlocks ?? null,
-    debianUpdates,
-    nodesToCertify,
   };
-}
-
-async function readNodesToCertify(client: Caller): Promise<string[] | null> {
-  const { getRootStatus } = await import("@pi-controller/access/contract");
-  return (await ifAnswered(client.call(getRootStatus, {})))?.nodesToCertify ?? null;
-}
-
-function ifAllowed<T>(answer: Promise<T>): Promise<T | null> {
-  return answer.catch((error: unknown) => {
-    if (error instanceof MeshError && error.code === "PERMISSION_DENIED") return null;
-    throw error;
-  });
 }

@@ -14,14 +14,8 @@ const withoutList: Status = {
   jobs: [{ name: "web", kind: "service", state: "waiting", reason: "exited with code 3" }],
   problems: null,
   dismissedProblems: null,
-  lapsedSignatures: 0,
-  alarms: [{ rule: "frost", title: "Frost", severity: "critical", since: new Date(0).toISOString() }],
-  trips: [],
-  unknownBlocks: [],
-  debianUpdates: [],
-  nodesToCertify: [],
 };
-const troubles = ["pi-b", "Frost", "exited with code 3"];
+const troubles = ["pi-b", "exited with code 3"];
 
 function problem(title: string): ProblemView {
   const empty = { text: "", remedy: "", page: "", manual: null, since: null, nodes: [], effects: [] };
@@ -33,12 +27,12 @@ it.each(troubles)("mentions %s once if the list of problems has it", (trouble) =
   expect(text.split(trouble)).toHaveLength(2);
 });
 
-it.each(troubles)("mentions %s if the node has no list of problems", (trouble) => {
-  expect(statusText(withoutList)).toContain(trouble);
+it("mentions a node that is down if the list of problems is missing", () => {
+  expect(statusText(withoutList)).toContain("pi-b");
 });
 
 it("does not pass off a missing list of problems as an empty one", () => {
-  expect(statusText(withoutList)).toMatch(/^Problems: +the full list is not available from pi-a$/m);
+  expect(statusText(withoutList)).toMatch(/^Problems: +the list is not available from pi-a$/m);
 });
 
 it("counts the dismissed problems", () => {

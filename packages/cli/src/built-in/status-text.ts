@@ -1,7 +1,6 @@
 import { marked, plainText } from "@pi-controller/cli-kit";
 import { problemsText } from "@pi-controller/problems/cli";
 import { membershipStateLabels } from "@pi-controller/schema";
-import { linesWithoutList } from "../compat/status-lines.ts";
 import { standingJobsText } from "./job-status.ts";
 import type { Status } from "./read-status.ts";
 
@@ -19,7 +18,6 @@ export function statusText(status: Status): string {
     "Emergency stops": emergencyStops && listText(emergencyStops),
     Operations: operations && listText(operations),
     Jobs: jobs && standingJobsText(jobs),
-    ...(problems === null && linesWithoutList(status)),
     Problems: problemCountText(status),
   });
   return problems?.length ? `${summary}\n${problemsText(problems)}` : summary;
@@ -50,7 +48,7 @@ function nodesText({ nodes, problems }: Status): string | null {
 }
 
 function problemCountText({ answeredBy, dismissedProblems, problems }: Status): string {
-  if (problems === null) return `the full list is not available from ${answeredBy}`;
+  if (problems === null) return `the list is not available from ${answeredBy}`;
   const count = problems.length === 0 ? "none" : String(problems.length);
   return dismissedProblems ? `${count} (${dismissedProblems} dismissed; see pictl problems --all)` : count;
 }

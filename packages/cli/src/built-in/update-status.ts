@@ -11,9 +11,8 @@ import {
 import { listClusters, listReleases } from "@pi-controller/clusters/contract";
 import { MeshError } from "@pi-controller/schema";
 import { getUpdates, listDebianUpdates, listUpgrades } from "@pi-controller/upgrades/contract";
-import { updateReminders } from "@pi-controller/upgrades/contract/reminders";
 import type { UpdateRow, UpdateSources } from "@pi-controller/upgrades/overview";
-import { ifAnswered, recordFailures } from "./if-answered.ts";
+import { ifAnswered, recordFailures } from "../if-answered.ts";
 
 const flags = { output: outputFlag, context: contextFlag } as const;
 const STATES: Readonly<Record<UpdateRow["state"], string>> = {
@@ -48,7 +47,7 @@ export const updatesStatusCommand: CustomCommand = {
 
 async function readSources(client: Caller): Promise<UpdateSources> {
   const { listApps } = await import("@pi-controller/apps/contract");
-  // Every release has this list. If it is refused, there is nothing to show.
+  // If this list is refused, there is nothing to show.
   const versions = await client.call(listUpgrades, {});
   const [releases, debian, clusters, apps] = await Promise.all([
     ifAnswered(client.call(getUpdates, {})),
@@ -68,10 +67,4 @@ async function rowsText(rows: readonly UpdateRow[]): Promise<string> {
   ]);
   const steps = rows.flatMap(({ command }) => (command === undefined ? [] : [`  ${plainText(command)}\n`]));
   return steps.length === 0 ? table : `${table}\nNext:\n${steps.join("")}`;
-}
-
-/** Reminders about Debian's updates for `pictl status`. @returns null if the request fails, as it does on 0.1.0 */
-export async function readUpdateReminders(client: Caller): Promise<string[] | null> {
-  const list = await ifAnswered(client.call(listDebianUpdates, {}));
-  return list && updateReminders(list).map(({ text }) => text);
 }

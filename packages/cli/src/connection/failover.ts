@@ -68,7 +68,7 @@ export function identitiesOf(
   };
 }
 
-/** Whether to learn other nodes. A login over plain HTTP, saved by 0.2.0 or earlier, has no root certificate with which to verify them. */
+/** Whether to learn other nodes. Over plain HTTP and without a root certificate, nothing could verify them. */
 export function followsMesh({ isFromEnvironment, rootCertificate, urls }: Connection): boolean {
   return (
     isFromEnvironment !== true && (rootCertificate !== null || urls.some((url) => url.startsWith("https:")))

@@ -1,5 +1,7 @@
 // Chooses the node for a command, and keeps a saved login's nodes and root certificate current, so that the login outlives any of them.
+
 import { TLSSocket } from "node:tls";
+import { isDeepStrictEqual } from "node:util";
 import { createClient } from "@pi-controller/client";
 import {
   firstPassing,
@@ -73,7 +75,11 @@ export async function refreshConnection(
   const learned = changesAfter(answer, connection);
   const changes = { ...learned, lastCheck: checkOf(answer, { ...connection, ...learned }) };
   const updated = { ...connection, ...changes };
-  if (JSON.stringify(updated) !== JSON.stringify(connection)) await saveLogin(file, token, changes);
+  // Field by field, so that a missing one equals an undefined one.
+  const isSame = Object.entries(changes).every(([key, value]) =>
+    isDeepStrictEqual(value, Reflect.get(connection, key)),
+  );
+  if (!isSame) await saveLogin(file, token, changes);
   return { ...updated, urls: [...new Set([answer.baseUrl, ...changes.urls])] };
 }
 
@@ -141,13 +147,7 @@ async function askNode(
     if (state !== "member") return undefined;
     rootCertificate = saved && rootsAfter(saved, rootReplacement);
     if (principal === null) return { baseUrl, nodes: undefined, rootCertificate };
-    // 0.1.0 names its nodes only to users who may list them.
-    return {
-      baseUrl,
-      chain,
-      nodes: nodes ?? (await client.nodes.list({ state: "alive" })).items,
-      rootCertificate,
-    };
+    return { baseUrl, chain, nodes, rootCertificate };
   } catch (error) {
     if (!(error instanceof MeshError)) throw error;
     if (saved !== null && isUnknownIssuerError(error)) {

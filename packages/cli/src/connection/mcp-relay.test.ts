@@ -33,7 +33,6 @@ async function startRelay(answer: (response: ServerResponse, request: IncomingMe
 describe("the MCP relay", () => {
   it.each([
     [401, { code: "UNAUTHENTICATED", detail: "The token has expired" }, "Log in again"],
-    [405, {}, "does not serve MCP"],
     [400, { jsonrpc: "2.0", id: null, error: { code: -32_000, message: "Bad Request" } }, "Bad Request"],
   ])("turns status %i into an error for the request", async (status, body, text) => {
     const relay = await startRelay((response) => response.writeHead(status).end(JSON.stringify(body)));

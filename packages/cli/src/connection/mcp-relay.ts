@@ -185,8 +185,6 @@ class Relay {
     }
     const body = parseJson(await response.text());
     if (response.status === 202) return;
-    if (response.status === 405)
-      throw new MeshError("UNIMPLEMENTED", "This node does not serve MCP: upgrade it");
     if (!messageSchema.safeParse(body).success) throw errorOfAnswer(response.status, body, null);
     // An error of the transport has no id, without which the client would wait forever.
     if (id !== undefined) this.#terminal.print(`${JSON.stringify({ ...(body as object), id })}\n`);

@@ -2,6 +2,7 @@ import { allPages, type Mesh, type Terminal } from "@pi-controller/cli-kit";
 import type { Client } from "@pi-controller/client";
 import { getTimeZone, listNodes } from "@pi-controller/nodes/contract";
 import { MeshError, manualUrl, type NodeView, type Rule } from "@pi-controller/schema";
+import { ifAllowed } from "../if-answered.ts";
 import { MeshNames } from "../names/mesh-names.ts";
 import { once } from "../once.ts";
 import { addAdvice, isConnectionError } from "./advice.ts";
@@ -58,16 +59,10 @@ export class MeshSession implements Mesh {
     return items.map(({ id }) => id);
   }
 
-  readonly timeZone: Mesh["timeZone"] = once(async () => {
-    try {
-      return (await this.call(getTimeZone, {})).timeZone ?? undefined;
-    } catch (error) {
-      // 0.1.0 lacks the route, and a login may be limited to other ones.
-      if (error instanceof MeshError && ["NOT_FOUND", "PERMISSION_DENIED"].includes(error.code))
-        return undefined;
-      throw error;
-    }
-  });
+  /** A login may be limited to other routes. */
+  readonly timeZone: Mesh["timeZone"] = once(
+    async () => (await ifAllowed(this.call(getTimeZone, {})))?.timeZone ?? undefined,
+  );
 
   async userName(): Promise<string | undefined> {
     const { userName } = await this.#connection();

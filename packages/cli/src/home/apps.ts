@@ -1,4 +1,5 @@
 // The Compose apps of a home file. As in `pictl apps up`, a setting that is left out keeps its value.
+
 import { awaitOperation, parseWeb, SLOW_CALL, WEB_FORM, webText } from "@pi-controller/apps/cli";
 import {
   type AppRequest,
@@ -14,6 +15,7 @@ import { type Caller, exitCodes, PASSWORD_VARIABLE, type Terminal, workFailed } 
 import type { OperationView } from "@pi-controller/operations/contract";
 import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
+import { ifAllowed } from "../if-answered.ts";
 import type { Section } from "./section.ts";
 
 const { labels, name, node, profiles, waitSeconds } = appRequestSchema.shape;
@@ -54,11 +56,8 @@ export const apps: Section<HomeApp> = {
   noun: "app",
   schema: homeAppSchema,
   async load(mesh) {
-    const names = await appNames(mesh).catch((error: unknown) => {
-      // 0.1.0 lacks the route, and a login may be limited to the other sections.
-      if (error instanceof MeshError && ["NOT_FOUND", "PERMISSION_DENIED"].includes(error.code)) return [];
-      throw error;
-    });
+    // A login may be limited to the other sections.
+    const names = (await ifAllowed(appNames(mesh))) ?? [];
     return Promise.all(names.map(async (each) => settingsOf(await mesh.call(getApp, { name: each }))));
   },
   async save(mesh, app, _before, { env, terminal }) {

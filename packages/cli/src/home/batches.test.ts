@@ -84,7 +84,7 @@ it("asks for a pending change only for the save whose node is down", async () =>
   expect(Array.from(stored.devices.values(), ({ allowPending }) => allowPending)).toEqual([undefined, true]);
 });
 
-it.each(["NOT_FOUND", "INVALID_ARGUMENT", "PERMISSION_DENIED"] as const)(
+it.each(["INVALID_ARGUMENT", "PERMISSION_DENIED"] as const)(
   "saves one by one after a batch is refused with %s",
   async (code) => {
     const { apply, mesh, writes } = createMesh();

@@ -10,13 +10,8 @@ import { type ErrorCode, MeshError, type Rule, rulesAllow } from "@pi-controller
 
 /** Longer than the node's deadline, so that the node can still say which saves have missed that. */
 const TIMEOUT_MS = BATCH_TIMEOUT_MS + 30_000;
-/** Release 0.3.0 lacks the route, a proxy may find the request too large, and a token may allow only single saves. No save has run then. */
-const NOT_ACCEPTED: readonly ErrorCode[] = [
-  "NOT_FOUND",
-  "UNIMPLEMENTED",
-  "INVALID_ARGUMENT",
-  "PERMISSION_DENIED",
-];
+/** A proxy may find the request too large, and a token may allow only single saves. No save has run then. */
+const NOT_ACCEPTED: readonly ErrorCode[] = ["INVALID_ARGUMENT", "PERMISSION_DENIED"];
 
 /**
  * @returns each save's error, in order, with undefined for a success; or undefined if the saves must be sent one by one

@@ -105,7 +105,7 @@ it("warns in a dry run of a rule that outlasts its output's time limit", async (
 it.each([
   ["keeps", "cut-off", "", true],
   ["removes", "pause", ", for: 10s", false],
-])("%s the onStale: off that release 0.3.0 gave a %s", async (_verb, _rule, time, isKept) => {
+])("%s the saved onStale: off of a %s if the file leaves it out", async (_verb, _rule, time, isKept) => {
   const { apply } = createMesh();
   const rule = `name: dry, when: { device: float, to: open }, actions: [{ set: pump, value: off${time} }]`;
   await apply(home(`${rule}, onStale: off`));

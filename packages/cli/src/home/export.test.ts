@@ -15,7 +15,7 @@ function exportWith(templates: readonly object[]): Promise<string> {
   return exportHome({ ...mesh, call });
 }
 
-it("exports only the sections of release 0.3.0 from a mesh with labels and no templates", async () => {
+it("exports neither labels nor empty optional sections from a mesh without templates", async () => {
   expect(await exportWith([])).toBe("devices: []\nrules: []\njobs: []\n");
 });
 

@@ -30,14 +30,14 @@ export async function exportHome(mesh: Pick<Mesh, "call" | "names" | "timeZone">
     const items = stored
       .filter((item) => !managed.includes(item.name) && section.isExported?.(item) !== false)
       .map((item) => section.shortened?.(item) ?? item);
-    // Earlier releases would refuse these sections.
+    // Most homes have none of these, and an empty list would make `--prune` delete what the user may not list.
     if (["apps", "nodes", "templates", "views"].includes(section.key) && items.length === 0) continue;
     const sorted = items.toSorted((one, other) => one.name.localeCompare(other.name, "en"));
     const written = (item: Item) => withNodeNames(withoutDefaults(section, item), nodeNames);
     lists.set(section.key, sorted.filter((item) => !isSequence(item)).map(written));
     lists.get(devices.key)?.push(...sorted.filter(isSequence).map(written));
   }
-  // Earlier releases have labels too, but would refuse a file with them.
+  // Only templates need the labels.
   if (!lists.has(templates.key)) lists.delete(nodes.key);
   return homeText({ ...home, ...Object.fromEntries(lists) });
 }

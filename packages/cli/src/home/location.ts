@@ -1,7 +1,8 @@
 import type { Caller } from "@pi-controller/cli-kit";
 import { getLocation } from "@pi-controller/nodes/contract";
 import type { TypedNode } from "@pi-controller/runtime/yaml";
-import { locationText, MeshError, readLocation } from "@pi-controller/schema";
+import { locationText, readLocation } from "@pi-controller/schema";
+import { ifAllowed } from "../if-answered.ts";
 
 /** Reads `52.52, 13.41` in any form that `readLocation` takes. @returns it in its standard form, or undefined */
 export function locationInFile(value: TypedNode): string | undefined {
@@ -9,17 +10,8 @@ export function locationInFile(value: TypedNode): string | undefined {
   return location && locationText(location);
 }
 
-/** @returns undefined if the mesh has none, the user may not see it, or the node is too old to have one */
+/** @returns undefined if the mesh has none, or the user may not see it */
 export async function locationInMesh(mesh: Caller): Promise<string | undefined> {
-  try {
-    const { location } = await mesh.call(getLocation, {});
-    return location === null ? undefined : locationText(location);
-  } catch (error) {
-    if (
-      error instanceof MeshError &&
-      ["NOT_FOUND", "PERMISSION_DENIED", "UNIMPLEMENTED"].includes(error.code)
-    )
-      return undefined;
-    throw error;
-  }
+  const location = (await ifAllowed(mesh.call(getLocation, {})))?.location;
+  return location ? locationText(location) : undefined;
 }

@@ -95,7 +95,7 @@ function involvesOthers({ formula, interlock, sensor, source }: DeviceSettings):
   return (formula ?? interlock ?? sensor) !== undefined || source === "command";
 }
 
-/** 0.1.0 stored units as they were typed. Another spelling of the same unit is not a change. */
+/** A node keeps the spelling of a stored unit, such as `m3`. Another spelling of the same unit is not a change. */
 function withStandardUnits(settings: DeviceSettings): DeviceSettings {
   const standard = <Part extends Pick<DeviceSettings, "unit">>(part: Part): Part =>
     part.unit === undefined ? part : { ...part, unit: standardUnit(part.unit) };
@@ -110,7 +110,7 @@ export function isSequence(item: Item): boolean {
   return "kind" in item && item.kind === "sequence";
 }
 
-/** Release 0.3.0 filled in `onStale: off`. An unchanged file takes that away only from a pause, which it would make endless. */
+/** A saved `onStale: off` that the file leaves out is a protection, and stays. It goes only from a pause, which it would make endless. */
 function ruleSatisfies(stored: RuleSpec, wanted: RuleSpec): boolean {
   if (isDeepStrictEqual(withoutNeedlessOnStale(stored), wanted)) return true;
   const pauses = outputsOf(wanted).some((output) => onlyPauses(wanted, output));

@@ -2,7 +2,6 @@ import { isDeepStrictEqual } from "node:util";
 import type { Caller } from "@pi-controller/cli-kit";
 import { createDevice } from "@pi-controller/devices/contract";
 import { ruleRequestSchema } from "@pi-controller/rules/contract";
-import { MeshError } from "@pi-controller/schema";
 import {
   deleteTemplate,
   droppedEntries,
@@ -16,6 +15,7 @@ import {
   templateSpecSchema,
 } from "@pi-controller/templates/contract";
 import * as z from "zod";
+import { ifAllowed } from "../if-answered.ts";
 import type { Section } from "./section.ts";
 
 export const templateDeviceSchema = createDevice.input.omit({
@@ -81,18 +81,9 @@ function valueText(value: unknown): string {
   return `{${fields.join(", ")}}`;
 }
 
-/** @returns none if the node runs a release without templates, or the user may not list them */
+/** @returns none if the user may not list them */
 export async function templatesOf(mesh: Caller): Promise<readonly Template[]> {
-  try {
-    return (await mesh.call(listTemplates, {})).items;
-  } catch (error) {
-    if (
-      error instanceof MeshError &&
-      ["NOT_FOUND", "PERMISSION_DENIED", "UNIMPLEMENTED"].includes(error.code)
-    )
-      return [];
-    throw error;
-  }
+  return (await ifAllowed(mesh.call(listTemplates, {})))?.items ?? [];
 }
 
 /** The names of the devices or rules that templates have made. */

@@ -25,7 +25,7 @@ export class NameOrContent {
   /** @throws UsageError if it names a file that is missing or unreadable */
   async read(field: Field): Promise<unknown> {
     const isScript = field.flag === "script";
-    // Released home files run a program on the node this way, also when pictl runs on that node.
+    // An absolute path names a program on the node, also when pictl runs on that node.
     if (isScript && isAbsolute(this.#text)) return this.#text;
     const exists = (await stat(this.#path).catch(() => undefined))?.isFile() === true;
     if (exists) return valueInFile(this.#path, await readTextFile(this.#path), field);

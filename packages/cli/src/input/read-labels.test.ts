@@ -11,7 +11,7 @@ it("reads several labels from one text", async () => {
 });
 
 it.each(["Hall, stairs", "a=b", "lab row=2", "lab;row=2", "lab, row = 2", "lab,"])(
-  "keeps %j as one label's value, as release 0.3.0 did",
+  "keeps %j as one label's value",
   async (value) => {
     expect(await read(`room=${value}`)).toEqual({ room: value });
   },

@@ -39,12 +39,11 @@ export async function setUpSecondFactor(
   const { terminal } = environment;
   if (!terminal.isInteractive)
     throw new UsageError("You must set up a second factor in a terminal, or on a node's web page");
-  const { olderNodes, secret, uri } = await client.call(beginSecondFactor, {});
+  const { secret, uri } = await client.call(beginSecondFactor, {});
   const picture = await qrCodeText(uri, terminal);
   terminal.note(
     `Scan this with an authenticator app, or enter the key ${plainText(secret)}\n\n${picture}\n\n`,
   );
-  if (olderNodes.length > 0) terminal.note(`${olderNodesWarning(olderNodes)}\n`);
   const request = { secret, password: password ?? (await askPassword(environment)) };
   const confirmed = await withCode(terminal, "Code from the app: ", (code) =>
     client.call(confirmSecondFactor, { ...request, code }),
@@ -95,10 +94,6 @@ function recoveryCodesText({ recoveryCodes }: RecoveryCodes): string {
   return `Keep these recovery codes apart from your phone. Each works once, and they are not shown again.\n\n${codes}`;
 }
 
-function olderNodesWarning(nodes: readonly string[]): string {
-  return `Warning: ${plainText(nodes.join(", "))} will accept a password without a code until upgraded.`;
-}
-
 export const enableCommand: CustomCommand = {
   summary: "Set up a second factor with an authenticator app",
   description:
@@ -129,7 +124,6 @@ export const secondFactorCommands: readonly CommandEntry[] = [
   command(getSecondFactorPolicy, { name: "security second-factor-policy get" }),
   command(requireSecondFactor, { name: "security second-factor-policy set", example: "admins" }),
   command([getSecondFactorPolicy, requireSecondFactor], {
-    text: async ({ olderNodes, requiredOf }) =>
-      `A second factor is required of: ${requiredOf}\n${olderNodes.length === 0 ? "" : `${olderNodesWarning(olderNodes)}\n`}`,
+    text: async ({ requiredOf }) => `A second factor is required of: ${requiredOf}\n`,
   }),
 ];

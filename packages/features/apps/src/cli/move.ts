@@ -13,14 +13,7 @@ export const moveCommands: readonly CommandEntry[] = [
   }),
   command(moveApp, {
     async preview(client, input) {
-      const { refusals, remarks } = await client
-        .call(planAppMove, input, SLOW_CALL)
-        .catch((error: unknown) => {
-          // Version 0.2.0 can move an app, but has no such route.
-          if (!(error instanceof MeshError) || !["NOT_FOUND", "UNIMPLEMENTED"].includes(error.code))
-            throw error;
-          return { refusals: [], remarks: [`There is no plan to show: ${error.message}`] };
-        });
+      const { refusals, remarks } = await client.call(planAppMove, input, SLOW_CALL);
       if (refusals.length > 0) throw new MeshError("FAILED_PRECONDITION", refusals.join("\n"));
       return remarks.map((remark) => `${plainText(remark)}\n`).join("");
     },

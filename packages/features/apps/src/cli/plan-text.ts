@@ -13,14 +13,6 @@ const CHANGES: Readonly<Record<Service["change"], string>> = {
   remove: "removed",
 };
 
-/** For the plans of version 0.2.0, which do not list the data. */
-const MOUNT_NOTES: Readonly<Record<Service["volumes"][number]["kind"], readonly string[]>> = {
-  volume: [],
-  folder: [],
-  host: ["on the node, not backed up"],
-  external: ["external, not backed up"],
-};
-
 /** Formats a plan for a terminal. Refusals come last, where they are seen. @param names of nodes, by id */
 export function planText(plan: AppPlan, names: ReadonlyMap<string, string>): string {
   const nameOf: NodeName = (id) => names.get(id) ?? id;
@@ -36,7 +28,7 @@ export function planText(plan: AppPlan, names: ReadonlyMap<string, string>): str
       .filter(({ services }) => services.length > 0)
       .map(({ mounts, node, services }) => [
         `${plan.name} on ${nameOf(node)}:`,
-        ...services.flatMap((service) => serviceLines(service, mounts !== undefined)),
+        ...services.flatMap(serviceLines),
         ...mountLines(mounts ?? []),
       ]),
     plan.isAccepted ? [webLine(plan), backupLine(plan, nameOf)] : [],
@@ -51,31 +43,21 @@ export function planText(plan: AppPlan, names: ReadonlyMap<string, string>): str
     .join("\n");
 }
 
-function serviceLines(
-  { change, devices, image, name, ports, rootGrants, volumes }: Service,
-  isDataListed: boolean,
-): string[] {
+function serviceLines({ change, devices, image, name, ports, rootGrants, volumes }: Service): string[] {
   const rows = (title: string, texts: readonly string[]): string[] =>
     texts.map((text, index) => `    ${(index === 0 ? title : "").padEnd(13)}${text}`);
   return [
     `  ${name} (${CHANGES[change]})`,
     ...rows("Image", [image]),
     ...rows("Ports", ports.length === 0 ? [] : [ports.map(portText).join(", ")]),
-    ...rows(
-      "Volumes",
-      volumes.map((volume) => volumeText(volume, isDataListed)),
-    ),
+    ...rows("Volumes", volumes.map(volumeText)),
     ...rows("Devices", devices),
     ...rows("Grants root", rootGrants),
   ];
 }
 
-function volumeText(
-  { isReadOnly, kind, source, target }: Service["volumes"][number],
-  isDataListed: boolean,
-): string {
-  const notes = [...(isReadOnly ? ["read-only"] : []), ...(isDataListed ? [] : MOUNT_NOTES[kind])];
-  return `${source || "anonymous"} at ${target}${notes.length === 0 ? "" : ` (${notes.join(", ")})`}`;
+function volumeText({ isReadOnly, source, target }: Service["volumes"][number]): string {
+  return `${source || "anonymous"} at ${target}${isReadOnly ? " (read-only)" : ""}`;
 }
 
 function webLine({ urls, web }: AppPlan): string {

@@ -83,7 +83,7 @@ describe("pictl apps plan", () => {
     Image        nginx [2J
     Ports        8080->80/tcp
     Volumes      data at /data
-                 /srv at /srv (read-only, on the node, not backed up)
+                 /srv at /srv (read-only)
     Devices      /dev/ttyUSB0
     Grants root  privileged
 

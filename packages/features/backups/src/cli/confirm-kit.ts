@@ -7,21 +7,12 @@ export const KIT_TIMEOUT_MS = 120_000;
 
 const QUESTION = `Print the kit. Then type the last ${KIT_ENDING_LENGTH} characters of its key from the paper, or nothing to do it later: `;
 
-/** Creates a kit that has no effect until it is confirmed, if the node supports that. @returns the page to print */
-export async function createPendingKit(
+/** Creates a kit that has no effect until it is confirmed. @returns the page to print */
+export function createPendingKit(
   client: Caller,
   { needsConfirmation = true, password }: KitCreation,
 ): Promise<string> {
-  const options = { timeoutMs: KIT_TIMEOUT_MS };
-  try {
-    return await client.call(createKit, { needsConfirmation, password }, options);
-  } catch (error) {
-    const isOlderNode =
-      error instanceof MeshError &&
-      error.details.fields?.some(({ field }) => field === "needsConfirmation") === true;
-    if (!isOlderNode) throw error;
-    return client.call(createKit, { password }, options);
-  }
+  return client.call(createKit, { needsConfirmation, password }, { timeoutMs: KIT_TIMEOUT_MS });
 }
 
 /** Confirms a kit that was just written to standard output. A person types the end of its key; for a script, writing it is enough. */
@@ -40,10 +31,7 @@ export async function confirmPrintedKit(
       if (isPerson) terminal.note("The kit is confirmed\n");
       return;
     } catch (error) {
-      if (!(error instanceof MeshError)) throw error;
-      // On a node of version 0.2.0, the kit is already in effect.
-      if (error.code === "NOT_FOUND" || error.code === "UNIMPLEMENTED") return;
-      if (!isPerson || error.code !== "INVALID_ARGUMENT") throw error;
+      if (!isPerson || !(error instanceof MeshError) || error.code !== "INVALID_ARGUMENT") throw error;
       terminal.note(`${error.message}\n`);
     }
   }

@@ -1,5 +1,4 @@
 import { type CommandEntry, command } from "@pi-controller/cli-kit";
-import { MeshError } from "@pi-controller/schema";
 import { uncheckedPending } from "@pi-controller/schema/save-pending";
 import { keepBackupTarget, listBackups, removeBackupTarget, type TargetView } from "../contract/index.ts";
 
@@ -10,14 +9,8 @@ export const removalCommands: readonly CommandEntry[] = [
   command(removeBackupTarget, {
     name: "backups delete-target",
     negatedFlags: { "allow-pending": "Fail if its node is down, instead of leaving the removal pending" },
-    // Release 0.3.0 refuses the field, so it is sent only when needed, and that refusal is not shown.
     call: (client, input) =>
-      client.call(removeBackupTarget, input).catch((refusal: unknown) => {
-        if (!hasCode(refusal, "UNAVAILABLE") || input.allowPending !== undefined) throw refusal;
-        return client.call(removeBackupTarget, { ...input, allowPending: true }).catch((error: unknown) => {
-          throw hasCode(error, "INVALID_ARGUMENT") ? refusal : error;
-        });
-      }),
+      client.call(removeBackupTarget, { ...input, allowPending: input.allowPending ?? true }),
     pending: (client, { input }) =>
       client
         .call(listBackups, {})
@@ -32,8 +25,4 @@ export const removalCommands: readonly CommandEntry[] = [
 function pendingLines({ id, nodeName, pending }: TargetView): string[] {
   const undo = `pictl backups keep-target ${nodeName} ${id}`;
   return pending ? [`The removal is pending until ${nodeName} is back. To undo it: ${undo}`] : [];
-}
-
-function hasCode(error: unknown, code: MeshError["code"]): boolean {
-  return error instanceof MeshError && error.code === code;
 }

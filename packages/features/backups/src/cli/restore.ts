@@ -36,7 +36,7 @@ export const restoreCommands = [
       try {
         terminal.note(restoreText(await followRestore(poll, terminal)));
       } catch (error) {
-        // There are no steps after new keys, or at a node of 0.3.0. The node is replaced in any case.
+        // There are no steps after new keys. The node is replaced in any case.
         if (!(error instanceof MeshError)) throw error;
       }
     },

@@ -29,7 +29,7 @@ it.each([
   expect(await downloadKubeconfig(client, { id: "home", failover: true, ...input }, network)).toBe(expected);
 });
 
-it("sends an earlier release no field that it would refuse", async () => {
-  const older = { call: async (_: unknown, input: object) => Object.keys(input).join() } as unknown as Caller;
-  expect(await downloadKubeconfig(older, { id: "home", failover: true })).toBe("id");
+it("asks for no proxy if the direct kubeconfig has no warning", async () => {
+  const echo = { call: async (_: unknown, input: object) => Object.keys(input).join() } as unknown as Caller;
+  expect(await downloadKubeconfig(echo, { id: "home", failover: true })).toBe("id");
 });

@@ -18,7 +18,7 @@ export async function downloadKubeconfig(
   network: KubectlNetwork = { mayResolve, opensTunnel },
 ): Promise<string> {
   const direct = await client.call(clusterKubeconfig, input);
-  // There is no warning for a single server, or from a release before 0.3.0, which would refuse `failover`.
+  // A single server has no warning, and needs no proxy.
   if (!failover || kubeconfigWarning(direct) === undefined) return direct;
   const withProxy = async (via: string | undefined): Promise<string | undefined> => {
     const text = await client.call(clusterKubeconfig, { ...input, via, failover });

@@ -83,7 +83,7 @@ describe("the logs of several nodes", () => {
 });
 
 describe("the journals of several nodes", () => {
-  it("are searched across pages, and a node that is too old is reported", async () => {
+  it("are searched across pages, and a node that fails is reported", async () => {
     const item = {
       time: entry(1, "").time,
       priority: "err",
@@ -93,7 +93,7 @@ describe("the journals of several nodes", () => {
       message: "a\nb",
     };
     const call = async (_procedure: unknown, { before, id }: { id: string; before?: string }) => {
-      if (id === "b") throw new MeshError("UNIMPLEMENTED", "Unknown procedure");
+      if (id === "b") throw new MeshError("UNAVAILABLE", "It does not answer");
       return {
         cursor: "9",
         skipped: 0,
@@ -103,6 +103,6 @@ describe("the journals of several nodes", () => {
     const { notes, printed, terminal } = testTerminal();
     expect(await showJournal({ call } as unknown as Caller, { ...shown, query: {} }, terminal)).toBe(1);
     expect(printed.join("")).toBe("2026-12-24T10:00:01.000Z  kitchen  ERR      app[7]  a\n    b\n");
-    expect(notes).toEqual(["porch: Its version of Pi-Controller cannot show the journal\n"]);
+    expect(notes).toEqual(["porch: It does not answer\n"]);
   });
 });

@@ -1,5 +1,4 @@
 import { command, type FeatureCli } from "@pi-controller/cli-kit";
-import { readProblems } from "../compat/read-problems.ts";
 import { dismissProblem, listProblems, restoreProblem } from "../contract/index.ts";
 import { conflictCommands } from "./conflicts.ts";
 import { problemsText } from "./problems-text.ts";
@@ -10,7 +9,6 @@ export const cli: FeatureCli = {
   nouns: { conflicts: "mesh conflicts" },
   commands: [
     command(listProblems, {
-      call: readProblems,
       text: async ({ items }) => problemsText(items),
       emptyText: "Nothing needs attention",
       rows: ({ items }) => items,

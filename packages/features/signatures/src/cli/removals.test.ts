@@ -77,12 +77,12 @@ it("revokes a stolen node whatever its plan has become", async () => {
   expect((await run("nodes.revoke", { id: "shed" })).sent).toEqual([{ id: "shed" }]);
 });
 
-const failure = new MeshError("NOT_FOUND", "No such route");
+const failure = new MeshError("DEADLINE_EXCEEDED", "It took too long");
 
-it("still revokes if the node has no plan", async () => {
+it("still revokes if the plan fails", async () => {
   expect((await run("api-tokens.revoke", { id: "ci" }, failure)).sent).toEqual([{ id: "ci" }]);
 });
 
-it("takes nothing over if the node has no plan", async () => {
+it("takes nothing over if the plan fails", async () => {
   await expect(run("api-tokens.revoke", { id: "ci", takeOver: true }, failure)).rejects.toBe(failure);
 });

@@ -35,7 +35,7 @@ export function removalCommands(): CommandEntry[] {
     try {
       shown = await client.call(planRemoval, removal);
     } catch (error) {
-      // Release 0.3.0 has no plans. That must not keep an admin from withdrawing access, but nothing is signed unseen.
+      // A failed plan must not keep an admin from withdrawing access, but nothing is signed unseen.
       if (!(error instanceof MeshError) || takesOver) throw error;
       return `${plainText(`Could not list what depends on it: ${error.message}`)}\n`;
     }

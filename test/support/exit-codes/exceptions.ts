@@ -29,11 +29,11 @@ const EXCEPTIONS: readonly (readonly [pattern: RegExp, reason: string])[] = [
     "The answer shows an earlier problem, and a failure of the command itself is an error",
   ],
   [
-    /^bad answer: (apps \w+ \.(nodes|instances)|(run|jobs submit) \.latestRuns|mesh address set \.nodes)\./,
+    /^bad answer: (apps (?!apply|call|export|history)(\w+|update-images) \.(nodes|instances)|(run|jobs submit) \.latestRuns|mesh address set \.nodes)\./,
     "Another field sums these up",
   ],
   [
-    /^bad answer: (updates debian check .*unfinished|(account logins|users) \S+ \.remaining)$/,
+    /^bad answer: (updates debian check .*unfinished|(account logins revoke-all|users \S+) \.remaining)$/,
     "It lists what the command was not asked to change",
   ],
   [

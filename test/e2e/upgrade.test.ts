@@ -199,5 +199,12 @@ describe.skipIf([capabilities.machines, capabilities.repositories].some(skipWith
         await command("PUT", `pins/${id}`, { token, value: { level: "low" } });
       }
     });
+
+    it("warns of a setting that the older version refuses, when a node goes back by hand", async () => {
+      await second.run(["tee", "--append", "/etc/pi-controller/config.yaml"], "newer-limit: 5\n");
+      await second.copy(packages.first, "/root/old.deb");
+      const { stderr } = await second.attempt(["dpkg", "--force-confold", "--install", "/root/old.deb"]);
+      expect(stderr).toMatch(/will not start.*\s+newer-limit /);
+    });
   },
 );

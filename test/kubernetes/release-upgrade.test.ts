@@ -1,8 +1,11 @@
 // Features: upgrades, provisioning, devices, rules, history, mqtt, jobs, apps, clusters
 // The tests build on each other. test/e2e/upgrade.test.ts has the upgrades between versions with the same protocol.
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Device } from "@pi-controller/devices/contract";
 import type { OperationView } from "@pi-controller/operations";
+import { type InstallationPage, installCommand } from "@pi-controller/provisioning/contract";
 import type { UpgradeList } from "@pi-controller/upgrades";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
@@ -13,6 +16,7 @@ import { capabilities, skipWithout } from "../capabilities.ts";
 import { latestRelease } from "../compatibility/releases.ts";
 import { expectFits, goToPage, launchBrowser, openLoggedIn } from "../support/browser.ts";
 import { askItself, type Command, commandOver, PORT, upload } from "../support/machines/installed-peer.ts";
+import { packLater } from "../support/machines/later-package.ts";
 import type { CommandResult } from "../support/machines/machine.ts";
 import { releasePackage } from "../support/machines/release-package.ts";
 import { upgradeFirst } from "../support/machines/upgrade-command.ts";
@@ -50,7 +54,6 @@ let boiler: ReturnType<typeof keepTryingBoiler>;
 const commandOn = (name: string): Command => commandOver(askItself(home.machine(name)), home.access);
 const installedOn = (name: string) =>
   home.machine(name).run(["dpkg-query", "--show", "--showformat=${Version}", "pi-controller"]);
-const runUpgradeCommand = (name: string) => home.machine(name).run(["sh", "-c", upgradeCommand]);
 
 /** Waits until a node reaches exactly these nodes, and they have this version. */
 async function expectMesh(asked: string, names: readonly string[], version: string): Promise<void> {
@@ -140,7 +143,7 @@ function describeUpgrade(): void {
   });
 
   it("upgrades the second machine with the command", async () => {
-    expect(await runUpgradeCommand("pi-b")).toContain("upgraded too: pi-c.");
+    expect(await home.machine("pi-b").run(["sh", "-c", upgradeCommand])).toContain("upgraded too: pi-c.");
     await expectMesh("pi-a", ["pi-a", "pi-b"], newVersion);
     await expectBoilerBlocked();
   });
@@ -182,7 +185,10 @@ function describeUpgrade(): void {
   });
 
   it("serves nothing for the command once no node is left", async () => {
-    const { stderr } = await home.machine("pi-b").attempt(["sh", "-c", upgradeCommand]);
+    // The merged edits have renewed the certificate that the printed command pins.
+    const current = await home.command<InstallationPage & { upgradeToken: string }>("GET", "installation");
+    const command = installCommand(current, current.upgradeToken);
+    const { stderr } = await home.machine("pi-b").attempt(["sh", "-c", command]);
     expect(stderr).toContain("401");
   });
 
@@ -218,8 +224,29 @@ function describeGoingBack(): void {
     await expectBoilerBlocked();
   });
 
-  it("is upgraded again with the same command", async () => {
-    await runUpgradeCommand("pi-c");
+  it.each([
+    ["cannot run at all", "usr/lib/pi-controller/pi-controller", "\n", "\nexit 1\n"],
+    [
+      "fails after its migration",
+      "usr/lib/systemd/system/pi-controller.service",
+      "Restart=always",
+      "ExecStartPost=/usr/bin/false\nRestart=always",
+    ],
+  ])("rolls back by itself from a version that %s", async (_case, file, from, to) => {
+    const broken = join(cleanup.temporaryDirectory(), "broken.deb");
+    const change = (root: string) =>
+      writeFileSync(join(root, file), readFileSync(join(root, file), "utf8").replace(from, to));
+    packLater(newPackage, broken, { change });
+    await expect(upgradeFirst(home.machine("pi-c"), broken)).rejects.toThrow(`${oldVersion} is back`);
+    await expectMesh("pi-c", ["pi-c"], oldVersion);
+    expect(existsSync(home.machine("pi-c").path(KEPT_FILES))).toBe(false);
+    await expectBoilerBlocked();
+  });
+
+  it("is upgraded again with apt", async () => {
+    await home.machine("pi-c").copy(newPackage, "/root/new.deb");
+    const apt = ["apt-get", "install", "--yes", "--option=Dpkg::Options::=--force-confold", "/root/new.deb"];
+    expect(await home.machine("pi-c").run(apt)).toContain("cannot talk to this version");
     for (const name of NAMES) await expectMesh(name, NAMES, newVersion);
     await expectBoilerBlocked();
   });

@@ -8,7 +8,7 @@ import { Section } from "../components/panel.tsx";
 import { useMay } from "../context.ts";
 import { shownName } from "../format/names.ts";
 import { LatestOperation } from "../operations/operation-panel.tsx";
-import { useLatestOperation } from "../operations/use-operation.ts";
+import { useChangeKey, useLatestOperation } from "../operations/use-operation.ts";
 import { useLoaded, useNodes, useSession } from "../session/session-context.ts";
 import { InstallDialog } from "./install-dialog.tsx";
 
@@ -33,7 +33,9 @@ export function NodesLeftPanel({ ids }: { readonly ids: readonly string[] }) {
 }
 
 function Command() {
-  const loaded = useLoaded((client, call) => client.call(getInstallation, {}, call), []);
+  // The command pins a certificate, which may be renewed as soon as another node is back.
+  const changeKey = useChangeKey();
+  const loaded = useLoaded((client, call) => client.call(getInstallation, {}, call), [changeKey]);
   return (
     <LoadedContent loaded={loaded}>
       {(page) => (

@@ -133,7 +133,7 @@ describe("a target on a server", () => {
     expect(cardsWith("first-key")).toHaveLength(3);
     await copy(1);
     expect(bucket.writes).toEqual([1]);
-    expect(at("e").all()[0]?.standbyNames?.toSorted()).toEqual(cardsWith("first-key").slice(1));
+    expect(at("e").all()[0]?.standbyNames.toSorted()).toEqual(cardsWith("first-key").slice(1));
   });
 
   it("stays in sync with the mesh's backups through an outage of its node", async () => {

@@ -1,5 +1,5 @@
 import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import {
   type JournalEntry,
@@ -52,8 +52,7 @@ export function peerLogSource(client: LogClient, filter: PeerLogFilter): LogSour
 export function journalSource(client: LogClient, filter: JournalFilter): LogSource<JournalEntry> {
   const { since: _, ...lasting } = filter;
   const wanted = filter.limit ?? DEFAULT_ENTRIES;
-  const read = (query: z.input<typeof readJournal.input>) =>
-    client.call(readJournal, query).catch(explainOldPeer);
+  const read = (query: z.input<typeof readJournal.input>) => client.call(readJournal, query);
   return async (id, after) => {
     if (after !== undefined) {
       return { ...(await read({ ...lasting, id, after, limit: MAX_ENTRIES })), isIncomplete: false };
@@ -72,11 +71,6 @@ export function journalSource(client: LogClient, filter: JournalFilter): LogSour
       isIncomplete: older !== null && items.length < wanted,
     };
   };
-}
-
-function explainOldPeer(error: unknown): never {
-  if (!(error instanceof MeshError) || error.code !== "UNIMPLEMENTED") throw error;
-  throw new MeshError("UNIMPLEMENTED", "Its version of Pi-Controller cannot show the journal");
 }
 
 /** Says what a page lacks. @returns undefined if it lacks nothing */

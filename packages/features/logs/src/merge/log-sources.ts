@@ -1,5 +1,5 @@
 import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
-import { type NodeId } from "@pi-controller/schema";
+import type { NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import {
   type JournalEntry,

@@ -49,7 +49,8 @@ describe("a statement with extra rules", () => {
   });
 
   it("is signed again with all of them in one list, even if both lists were full", () => {
-    const [scope, extraRules] = [Array(64).fill(onNodes), Array(64).fill(onFans)];
+    const scope = Array.from({ length: 64 }, () => onNodes);
+    const extraRules = scope.map(() => onFans);
     const { statement } = signStatement(read({ ...token, scope, extraRules }), [key]);
     expect(JSON.parse(statement)).toStrictEqual({ ...token, scope: [...scope, ...extraRules] });
   });

@@ -102,7 +102,10 @@ export async function overdueStatements(
 ): Promise<Envelope[]> {
   const envelopes = [...(view.lastKeepers ?? [])]
     .flatMap((id) => view.users.get(id) ?? [])
-    .map(({ version: _, issuedAt: __, ...draft }) => signer.sign(draft, [authority]));
+    .map((user) => {
+      const { version: _, issuedAt: __, ...draft } = user;
+      return signer.sign(draft, [authority]);
+    });
   if (lacksKeepers(view)) envelopes.push(await authorityStatement(signer, keepersOf(view), authority));
   const members = [...view.members.values()];
   if (contested) {

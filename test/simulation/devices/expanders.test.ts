@@ -1,3 +1,4 @@
+import type { BackupPart } from "@pi-controller/feature/backup";
 import { type DeviceSettings, deleteDevice, getDevice, updateDevice } from "@pi-controller/devices/contract";
 import { expanderLine } from "@pi-controller/hardware/schemas";
 import { nodeIdOf } from "@pi-controller/pins/testing";

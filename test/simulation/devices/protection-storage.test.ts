@@ -9,7 +9,6 @@ import {
 } from "@pi-controller/devices/contract";
 import { successorsAmong } from "@pi-controller/feature/backup";
 import { contextOf, nodeIdOf } from "@pi-controller/pins/testing";
-import { deleteRule } from "@pi-controller/rules/contract";
 import { describe, expect, it } from "vitest";
 import { Home } from "./home.ts";
 import { pulse, WATER } from "./moves.ts";

@@ -84,11 +84,7 @@ function DeviceCharts({ device, period, reloadOn }: Properties) {
     const request = { name, ...period.bounds, ...period.alignment };
     const history = await client.call(getDeviceHistory, request, call);
     if (!history.channels.some(({ type }) => type === "total")) return { history, bars: undefined };
-    // A node of 0.1.0 has no monthly steps.
-    return {
-      history,
-      bars: (await ifPossible(client.call(getDeviceHistory, { ...request, step }, call))) ?? history,
-    };
+    return { history, bars: await client.call(getDeviceHistory, { ...request, step }, call) };
   });
   const { value: changes } = useForPeriod(
     period,
@@ -158,7 +154,7 @@ async function allChanges(
   return undefined;
 }
 
-/** Values are kept for longer than changes, and 0.1.0 kept only values. */
+/** Values are kept for longer than changes. */
 function coversValues(changes: readonly Change[], history: History): boolean {
   const values = history.channels.filter(({ type }) => type === "binary").map(mainValues);
   const firstMs =

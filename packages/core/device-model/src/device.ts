@@ -221,7 +221,7 @@ export const actorSchema = z.object({
   type: z.enum(["user", "rule", "mqtt", "timer", "restart", "stop"]),
   /** The name of the user or rule. A timer is named `schedule` if it is a thermostat's. */
   name: z.string().max(128).optional(),
-  /** Set if `name` is a thermostat device. Its type is `rule`, because releases before 0.2.0 refuse unknown types. */
+  /** Set if `name` is a thermostat device. Its type is then `rule`. */
   isThermostat: z.literal(true).optional(),
   /** Likewise, set if `name` is a sequence. */
   isSequence: z.literal(true).optional(),
@@ -284,7 +284,7 @@ export const deviceStateSchema = z.object({
   inputsAt: timestampSchema.optional(),
   /**
    * What a counter has counted, without its start count. Where the count jumps, because it is set or restored, this
-   * starts again at zero. For a sensor with `meter`, the sum of its total's plausible rises. Nodes of releases before 0.2.0 give none.
+   * starts again at zero. For a sensor with `meter`, the sum of its total's plausible rises.
    */
   consumed: z.number().optional(),
   /** How much of `consumed` came from wrong readings. Since `consumed` must not fall, it stands still until that much has been used. */
@@ -293,7 +293,7 @@ export const deviceStateSchema = z.object({
   takenBack: z.object({ amount: z.number(), countedAt: timestampSchema }).optional(),
   /** How much the device's first total has risen since midnight in the mesh's time zone. Absent while the clock is not set. */
   today: z.number().optional(),
-  /** The same for its other totals, by channel. Nodes of 0.3.0 give none, and give `today` only for a device with `meter`. */
+  /** The same for its other totals, by channel. */
   channelsToday: z.record(channelNameSchema, z.number()).optional(),
   /** Why the status is not `ok`. */
   problem: z.string().max(500).optional(),
@@ -309,7 +309,7 @@ export const deviceStateSchema = z.object({
   changedAt: timestampSchema.optional(),
   /** When a timed command, the maximum on-time or a thermostat's override ends. */
   until: timestampSchema.optional(),
-  /** Only for an output that has values. Nodes of releases before 0.2.0 give none. */
+  /** Only for an output that has values. */
   reason: reasonSchema.optional(),
   /** Set while an output is paused, or switched off against its thermostat or standing rule, even if it is blocked too. */
   isKeptOff: z.literal(true).optional(),

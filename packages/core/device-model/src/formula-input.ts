@@ -102,7 +102,7 @@ export class Formulas {
   }
 
   /**
-   * Puts values in place of `{…}`. Braces that name no device stay, because releases before 0.3.0 allowed any text. So do those that
+   * Puts values in place of `{…}`. Braces that name no device stay, because they may be plain text. So do those that
    * name a device which the text's author may not see.
    */
   fill(text: string, maySee: (device: string) => boolean): string {

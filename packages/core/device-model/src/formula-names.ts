@@ -35,7 +35,7 @@ const TOKEN =
 /** Double quotes rule out JSON, and doubled braces stand for themselves. */
 const PLACEHOLDER = /\{\{([^{}]*)\}\}|\{\s*([^{}"\s][^{}"]*)\}/g;
 
-/** Such a formula always names a device, even if it looks like a number, as it did in the rules of releases before 0.3.0. */
+/** Such a formula always names a device, even if it looks like a number. */
 export function isDeviceName(formula: string): boolean {
   return DEVICE_NAME.test(formula);
 }

@@ -9,7 +9,7 @@ import { type ConnectionRecord, digestOfSecret, type Secret, secretSchema } from
 const NAME = "connection";
 const NO_PASSWORD = ", without the broker's password, which this backup does not contain. Enter it again";
 
-/** Backups up to 0.3.0 have no digest. */
+/** Without a digest, the backup has no password. */
 const savedSchema = mqttConnectionSchema.extend({ secretDigest: sha256Schema.optional() });
 type SavedConnection = z.infer<typeof savedSchema>;
 

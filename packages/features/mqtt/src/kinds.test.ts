@@ -215,7 +215,7 @@ describe("a meter", () => {
     expect(Object.keys(components())).toHaveLength(4);
   });
 
-  it("keeps the entities that earlier releases gave an energy counter", async () => {
+  it("keeps the ids of an energy counter's entities", async () => {
     const channels = [{ ...energy, name: "count" }, gauge("rate", "kWh/min"), gauge("power", "W")];
     const { components } = await publish(device("it", { kind: "counter", meter: "energy", channels }));
     expect(Object.keys(components())).toEqual([

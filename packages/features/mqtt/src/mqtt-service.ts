@@ -182,9 +182,7 @@ export class MqttService implements Service {
       return await calls.call(getBridgeStatus, { node }, { ...call, timeoutMs: STATUS_TIMEOUT_MS });
     } catch (error) {
       if (!(error instanceof MeshError)) throw error;
-      return error.code === "UNIMPLEMENTED"
-        ? idleStatus("off", "Its version does not support MQTT: upgrade it")
-        : idleStatus("unknown", error.message.slice(0, 1_000));
+      return idleStatus("unknown", error.message.slice(0, 1_000));
     }
   }
 

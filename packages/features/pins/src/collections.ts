@@ -9,7 +9,6 @@ import {
   reservationRecordSchema,
 } from "@pi-controller/hardware/schemas";
 import type { NodeId } from "@pi-controller/schema";
-import { gpioPolicySchema, gpioQuotaSchema } from "./contract/schemas/safety.ts";
 import { isIdOf } from "./reservation-id.ts";
 
 /** A node's granted and queued reservations. They are in its own document, which only it writes. */
@@ -26,8 +25,8 @@ export function reservationsIn(document: ReadonlyDocument, node: NodeId): readon
 }
 
 /**
- * Emergency stops: in the mesh document for all nodes, or in one node's document. Each has its own record, so that clearing one
- * never clears another that the user has not seen.
+ * A node's own emergency stops, in its document. Each has its own record, so that clearing one never clears another that the
+ * user has not seen.
  */
 export const stopsCollection = defineCollection({
   name: "gpio-stops",
@@ -43,20 +42,6 @@ export function stopsIn(document: ReadonlyDocument): readonly EmergencyStop[] {
   const stops = document.collection(stopsCollection);
   return stops.all().filter((stop) => stops.get(stop.id) === stop);
 }
-
-/** Quotas by namespace, in the mesh document. */
-export const quotasCollection = defineCollection({
-  name: "gpio-quotas",
-  backup: { part: "settings" },
-  schema: gpioQuotaSchema,
-});
-
-/** One record, `mesh`, in the mesh document. */
-export const policyCollection = defineCollection({
-  name: "gpio-policy",
-  backup: { part: "settings" },
-  schema: gpioPolicySchema,
-});
 
 /** Deferred writes by reservation, in the mesh document. */
 export const desiredCollection = defineCollection({

@@ -71,7 +71,7 @@ export const manifest = defineManifest({
       bad(`has no working output guard: ${problem}`),
     ),
     "gpio.stop.set": meshEvent(
-      // `stop` is its id, which all nodes share for a stop of the mesh. Releases before ca314f6b leave it out.
+      // `stop` is its id, which all nodes share for a stop of the mesh. Stored events may lack it.
       {
         scope: stopScope,
         cause: z.string(),

@@ -26,6 +26,7 @@ import { errorOfWrite } from "./mesh/pin-writes.ts";
 import type { OwnPins } from "./owner/own-pins.ts";
 import type { OwnedReservation, PinOwner } from "./owner/pin-owner.ts";
 import type { ChangeFeed } from "./owner/reporting/change-ring.ts";
+import { settingsCollection } from "./settings/setting.ts";
 
 type Grant = Pick<ReservationRecord, "id" | "token">;
 type Documents = Pick<MeshContext["documents"], "mesh" | "node" | "own">;
@@ -158,13 +159,13 @@ export function remotePins({
   };
 }
 
-/** Calls back when a node's reservations change, or an emergency stop that applies to it. */
+/** Calls back when a node's reservations change, its emergency stops, or the mesh-wide settings, which include stops. */
 function observePins({ mesh }: Documents, node: ReadonlyDocument, listener: () => void): Subscriptions {
   const subscriptions = new Subscriptions();
   subscriptions.add(
     node.collection(reservationsCollection).observe(listener),
     node.collection(stopsCollection).observe(listener),
-    mesh.collection(stopsCollection).observe(listener),
+    mesh.collection(settingsCollection).observe(listener),
   );
   return subscriptions;
 }

@@ -13,8 +13,8 @@ export const inspectNode = procedure({
   output: z.object({
     /** Null if this peer cannot take its machine down. */
     bootId: z.string().max(64).nullable(),
-    /** The program that blocks restarts and shutdowns. Older peers leave it out. */
-    blocker: z.string().max(MAX_BLOCKER_LENGTH).nullish(),
+    /** The program that blocks restarts and shutdowns. */
+    blocker: z.string().max(MAX_BLOCKER_LENGTH).nullable(),
     pins: z.int().nonnegative(),
     pods: z.int().nonnegative().nullable(),
   }),

@@ -6,7 +6,7 @@ import type { NodeSelection } from "./contract/index.ts";
 import { type SurveyComponents, surveyNodes } from "./survey.ts";
 
 /** Each node is named after its condition. */
-const names = ["fine", "protected", "no-peer", "offline", "busy", "old", "silent", "rootless", "installing"];
+const names = ["fine", "protected", "no-peer", "offline", "busy", "silent", "rootless", "installing"];
 const upgrade = {
   title: "Upgrade",
   subject: { type: "mesh", id: "upgrades" },
@@ -34,7 +34,6 @@ const components: SurveyComponents = {
   },
   calls: {
     call: vi.fn().mockImplementation(async (_procedure, { node }: { node: string }) => {
-      if (node === "old") throw new MeshError("UNIMPLEMENTED", "Unknown procedure");
       if (node === "silent") throw new MeshError("DEADLINE_EXCEEDED", "Timed out");
       if (node === "installing") return { bootId: "boot", blocker: "APT (Installing)", pins: 1, pods: 2 };
       return { bootId: node === "rootless" ? null : "boot", pins: 1, pods: 2 };
@@ -53,7 +52,6 @@ describe("a survey", () => {
       "no-peer: does not run Pi-Controller",
       "offline: down",
       "busy: busy with “Upgrade”",
-      "old: runs an older version of Pi-Controller",
       "silent: did not respond (Timed out)",
       "rootless: has no root helper",
       "installing: blocked by APT (Installing)",

@@ -112,7 +112,6 @@ async function inspect(
     return bootId === null ? { ...node, reason: "has no root helper" } : { ...node, ...load, bootId };
   } catch (error) {
     if (!(error instanceof MeshError)) throw error;
-    if (error.code === "UNIMPLEMENTED") return { ...node, reason: "runs an older version of Pi-Controller" };
     const isRefused = error.code === "UNAUTHENTICATED" || error.code === "PERMISSION_DENIED";
     return { ...node, reason: `${isRefused ? "refused" : "did not respond"} (${error.message})` };
   }

@@ -72,7 +72,7 @@ function unsigned(selector: Labels, labels: NodeLabels): Pick<TemplateNode, "pro
   const remedy =
     key === undefined
       ? "Check them, and save the template again"
-      : `A user had signed ${labelText(key, labels.signed(key))}. Set that again, and then make any change through an upgraded node`;
+      : `A user had signed ${labelText(key, labels.signed(key))}. Set that again, and then make your change`;
   return { state: "unsigned", problem: `No user has signed the last change of its labels. ${remedy}` };
 }
 

@@ -47,7 +47,7 @@ export function verdictOn(node: NodeLabels, key: string, typed: string | undefin
  */
 export function follows(selector: Labels, node: NodeLabels, followed: Labels | undefined): boolean {
   if (followed === undefined) return isListed(selector, node) && isVouchedFor(selector, node);
-  // Release 0.3.0 drops a token's labels when it revokes the token, so what the node has once checked still counts.
+  // The record of a revoked token may have lost its labels, so what the node has once checked still counts.
   return isVouchedFor(selector, { ...node, first: { ...node.first, ...followed } });
 }
 

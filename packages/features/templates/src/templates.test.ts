@@ -38,7 +38,7 @@ async function startWith(entries: Partial<TemplateSpec> = { devices: [{ name: "l
     await mesh.clock.advance(SETTLE_MS);
     return (await mesh.call(getTemplate, { name })).nodes.map((node) => `${node.name} ${node.state}`);
   };
-  /** As a user does through an upgraded node. */
+  /** As a user does. */
   const label = async (node: string, before: typeof labels | {}, after: typeof before) => {
     await mesh.describe(node, { labels: after });
     await mesh.run(

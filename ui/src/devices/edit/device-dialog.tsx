@@ -1,12 +1,6 @@
 import { channelOf } from "@pi-controller/device-model";
 import { createDevice, type DeviceSettings, deviceSettingsSchema } from "@pi-controller/devices/contract";
-import {
-  fieldError,
-  isUpgradeNeeded,
-  type ManualPlace,
-  type NodeId,
-  parseInput,
-} from "@pi-controller/schema";
+import { fieldError, type ManualPlace, type NodeId, parseInput } from "@pi-controller/schema";
 import { savePending } from "@pi-controller/schema/save-pending";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
@@ -71,15 +65,7 @@ export function DeviceDialog({ device, node: firstNode, onClose, revision = null
     if (draft.name.trim() === "" && !values.displayName?.trim())
       throw fieldError("Invalid device", "displayName", "must not be empty");
     const request = parseInput(createDevice.input, input(), "device");
-    const create = (wanted: typeof request) =>
-      savePending((field) => client.call(createDevice, { ...wanted, ...field }));
-    const added = await create(request).catch((error: unknown) => {
-      // An icon that only the preset has chosen must not keep a device off a node of 0.3.0.
-      const { icon, ...withoutIcon } = request;
-      if (isUpgradeNeeded(error) && icon !== undefined && icon === preset?.values.icon)
-        return create(withoutIcon);
-      throw error;
-    });
+    const added = await savePending((field) => client.call(createDevice, { ...request, ...field }));
     store.include(added);
     if (added.warnings !== undefined) return warn(added.warnings);
     // The device's page is where the user can test the wiring.

@@ -67,7 +67,7 @@ function OutputFields({ draft: { change, others, values } }: { readonly draft: D
   );
 }
 
-/** A single output is saved as `output`, which is the only form that 0.2.0 reads. */
+/** A single output is saved as `output`, as in the manual. */
 function outputValues({ cool, heat }: { readonly cool: string; readonly heat: string }): Values {
   if (heat && cool) return { heat, cool, output: undefined, mode: undefined };
   return { heat: undefined, cool: undefined, output: heat || cool, mode: cool ? "cool" : undefined };

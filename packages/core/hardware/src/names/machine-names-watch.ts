@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { hostname } from "node:os";
+import { isDeepStrictEqual } from "node:util";
 import {
   backgroundService,
   type Clock,
@@ -39,7 +40,7 @@ export function machineNamesWatch({ clock, logger, read = readMachineNames }: Co
 
   async function look(): Promise<void> {
     const found = await read();
-    if (JSON.stringify(found) === JSON.stringify(current)) return;
+    if (isDeepStrictEqual(found, current)) return;
     current = found;
     changes.emit();
   }

@@ -25,7 +25,7 @@ export interface PwmSetting {
   readonly inverted: boolean;
 }
 
-/** A signal that a release before ca314f6b accepted by rounding it silently. It must keep working. */
+/** The signal of a stored reservation. It must keep working, even if the hardware can only make it by rounding. */
 export type GrantedSignal = Pick<PwmSetting, "frequencyHz" | "dutyCycle">;
 
 /** Port: PWM. Calls take effect in the order in which they were made. */

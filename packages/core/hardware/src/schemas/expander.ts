@@ -35,7 +35,7 @@ export interface ExpanderPin extends Expander {
 }
 
 const ADDRESSES = 8;
-/** Keeps a pin's name within the 16 characters that releases before 0.2.0 accept. */
+/** Keeps a pin's name within 16 characters. */
 const MAX_BUS = 9;
 const PIN_TEXT = new RegExp(
   `^(${expanderChipSchema.options.join("|")})@(\\d)-([0-7][0-9a-f]):(\\d\\d?)$`,

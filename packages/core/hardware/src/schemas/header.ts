@@ -24,7 +24,6 @@ export const headerPinSchema = z.object({
   reservedFor: z.string().nullable(),
   /**
    * The pull at power-up, which also applies after a lease ends with `input`. Null if the board's documentation does not say.
-   * Older nodes leave it out.
    */
   powerUpPull: z.enum(["up", "down"]).nullable().optional(),
   /** What the board itself connects to the pin, such as `a resistor of 1.8 kΩ to 3.3 V`. */
@@ -74,7 +73,7 @@ export const nodeGpioSchema = z.object({
   }),
   /**
    * The declared power of the granted reservations that have one, in milliwatts by resource. It counts against
-   * `limits.boardMilliwatts`. Older nodes leave it out.
+   * `limits.boardMilliwatts`. Absent for a node that is down and has never answered.
    */
   reservedMilliwatts: z.record(z.string(), z.number()).optional(),
   stops: z.array(emergencyStopSchema),

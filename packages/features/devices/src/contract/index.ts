@@ -18,7 +18,6 @@ import { deviceSettingsSchema, durationSecondsSchema, MAX_LIFT_SECONDS, REPORT_R
 
 export { commandsOf } from "@pi-controller/device-model";
 export * from "./batch.ts";
-export * from "./compatibility.ts";
 export * from "./cover.ts";
 export * from "./kind-advice.ts";
 export * from "./pending.ts";

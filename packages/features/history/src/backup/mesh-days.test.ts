@@ -4,8 +4,8 @@ import { startMesh } from "./mesh.fixture.ts";
 /** The gateway's deadline for a user's request. */
 const REQUEST_MS = 8_000;
 
-it("skips nodes that hang, are down or run an older version, within the request's deadline", async () => {
-  const { backupsAt, mesh, seedMeter } = await startMesh(["here", "hung", "down", "sound"], ["older"]);
+it("skips nodes that hang or are down, within the request's deadline", async () => {
+  const { backupsAt, mesh, seedMeter } = await startMesh(["here", "hung", "down", "sound"]);
   for (const name of ["hung", "down", "sound"]) await seedMeter(name);
   await mesh.clock.advance(100);
   mesh.network.pause(mesh.node("hung").id);

@@ -94,8 +94,7 @@ export async function compareDays(
       count === 0 ? [] : `${count} ${noun}${count === 1 ? "" : "s"}`,
     );
     if (amounts.length === 0) return [];
-    // Release 0.2.0 would refuse the changes, but never counts as lacking any.
-    const request = { node, device, channels, ...(missing.change > 0 && { changes }) };
+    const request = { node, device, channels, changes };
     const apply = () => calls.call(restoreDays, request, context);
     return [{ name, change: `Restore ${amounts.join(" and ")} on ${nodes.nameOf(node)}`, apply }];
   });
@@ -133,7 +132,7 @@ async function daysOfNodes(
       try {
         return [[node, await daysOf(components, node)] as const];
       } catch (error) {
-        // Users know of a node that is down or runs an older version, but not of one that is too slow.
+        // Users know of a node that is down, but not of one that is too slow.
         const isLate = error instanceof MeshError && error.code === "DEADLINE_EXCEEDED";
         logger[isLate ? "warn" : "info"](
           { node: nodes.nameOf(node), error },

@@ -18,18 +18,14 @@ const noDevices: Devices = {
   watchLocal: () => () => {},
 };
 
-/** Starts nodes with the history feature. @param older nodes that lack it */
-export async function startMesh(names: readonly string[], older: readonly string[] = []) {
+/** Starts nodes with the history feature. */
+export async function startMesh(names: readonly string[]) {
   const mesh = new TestMesh({
     manifests: [manifest],
     startMs: START_MS,
-    features: (context, { node }) => ({
-      history: older.includes(node.name)
-        ? {}
-        : historyFeature(context, { devices: noDevices, wording: WORDING }),
-    }),
+    features: (context) => ({ history: historyFeature(context, { devices: noDevices, wording: WORDING }) }),
   });
-  await mesh.add(...names, ...older);
+  await mesh.add(...names);
   const pathsOf = (name: string) => mesh.peer(name).contextOf(manifest).paths;
   return {
     mesh,

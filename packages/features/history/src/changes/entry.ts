@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import type { Actor, DeviceInfo, DeviceState } from "@pi-controller/device-model";
 
 /** The part of a device's state that its list of changes stores. */
@@ -68,8 +69,7 @@ export function snapshotOf(
   const status = state.status === "unknown" ? "failed" : state.status;
   const tracked = trackedPart(device, state);
   const earlier = before && trackedPart(device, before);
-  if (state.status === before?.status && JSON.stringify(tracked) === JSON.stringify(earlier))
-    return undefined;
+  if (state.status === before?.status && isDeepStrictEqual(tracked, earlier)) return undefined;
   if (status !== "ok") return { status, ...tracked, note: state.problem?.slice(0, MAX_NOTE_LENGTH) };
   const units = unitsOf(device, tracked.values);
   if (state.thermostat !== undefined)

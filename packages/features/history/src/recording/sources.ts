@@ -1,4 +1,5 @@
 // The recorded sources: this node's devices, and its metrics.
+import { isDeepStrictEqual } from "node:util";
 import {
   type DeviceDirectory,
   type DeviceInfo,
@@ -70,8 +71,7 @@ export function recordDevices(
       totals.delete(name);
     }
     for (const { name, channels } of current) {
-      if (channels === before.get(name)?.channels) continue;
-      if (JSON.stringify(channels) === JSON.stringify(before.get(name)?.channels)) continue;
+      if (isDeepStrictEqual(channels, before.get(name)?.channels)) continue;
       recorder.define(name, shownChannels({ channels }));
       add(name, devices.stateOf(name));
     }

@@ -8,7 +8,7 @@ import {
 } from "@pi-controller/schema";
 import * as z from "zod";
 
-/** Nodes of 0.2.0 do not know `automation`. A connection only reads and operates, so both roles allow it the same. */
+/** A connection only reads and operates, so this role allows it no more than `automation` would. */
 export const DEFAULT_ROLE = "operator";
 export const DEFAULT_DISCOVERY_PREFIX = "homeassistant";
 

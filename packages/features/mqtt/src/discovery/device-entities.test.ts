@@ -18,7 +18,7 @@ function announcedUnit(unit: string, meter?: Meter): string | undefined {
   return /"unit_of_measurement":"(.*?)"/.exec(JSON.stringify(config))?.[1];
 }
 
-describe("the unit of a counter from an earlier release", () => {
+describe("the unit of a counter that is stored as it was typed", () => {
   it.each(["l", "kwh"])("stays %s, because a change would end its statistics", (unit) => {
     expect(announcedUnit(unit)).toBe(unit);
   });

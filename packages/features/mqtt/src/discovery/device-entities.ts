@@ -104,7 +104,7 @@ function channelEntities(info: DeviceInfo, channel: Channel, topics: DeviceTopic
     ...sensorOf(info, channel),
     name: channel.displayName ?? defaultName(info, channel),
     state_topic: topics.state(channel.name),
-    // The power says the same in W. This option leaves an entity from a release before 0.2.0 as it is.
+    // The power says the same in W. This option leaves an entity that Home Assistant already has as it is.
     ...(isEnergyRate && { enabled_by_default: false }),
   };
   return [[isCount ? "reading" : channel.name, component]];

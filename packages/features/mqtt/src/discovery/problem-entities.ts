@@ -9,10 +9,7 @@ import {
 import { NO_VALUE, OFFLINE, ONLINE, type Subject, type Topics } from "../topics.ts";
 import { type Announcement, type Component, keyedComponents, ORIGIN } from "./announcement.ts";
 
-/**
- * An alarm is published like a device, under a name that no device can have. After a downgrade, release 0.2.0 therefore
- * removes it, instead of leaving it at "OK" for ever.
- */
+/** An alarm is published like a device, under a name that no device can have. */
 const ALARM_PREFIX = "_alarm_";
 
 /** The state and the reason share a message, so an automation that the state triggers reads the matching reason. */

@@ -44,7 +44,7 @@ function binaryOptions(device: DeviceInfo): object {
 }
 
 /**
- * Releases before 0.2.0 stored and announced a unit as it was typed. Home Assistant stops an entity's statistics if `l` becomes `L`,
+ * A stored unit may be spelled as it was typed, and was announced so. Home Assistant stops an entity's statistics if `l` becomes `L`,
  * so the spelling is corrected only if it takes both as the same, or the user has asked for a meter.
  */
 function announcedUnit({ kind, meter }: DeviceInfo, { unit }: Channel): string {

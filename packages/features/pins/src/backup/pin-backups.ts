@@ -1,4 +1,4 @@
-import type { Documents, ReadonlyDocument } from "@pi-controller/document";
+import type { Documents } from "@pi-controller/document";
 import {
   type BackupPart,
   type Difference,
@@ -33,7 +33,7 @@ const POLICY = "(policy)";
 
 export interface PinBackupsComponents extends Pick<PinOwnerComponents, "knowsUser"> {
   readonly useCases: Pick<GpioUseCases, "reserve" | "stop" | "stops">;
-  readonly settings: Pick<AgreedSettings, "verified">;
+  readonly settings: Pick<AgreedSettings, "stops" | "verified">;
   readonly documents: Pick<Documents, "mesh" | "node">;
   readonly nodes: { all(): readonly NodeId[]; nameOf(node: NodeId): string };
   readonly network: { readonly self: NodeId };
@@ -124,9 +124,9 @@ function reservationsPart({ documents, nodes }: PinBackupsComponents): BackupPar
 }
 
 /** A stop for under-voltage or heat is left out: it concerns one machine, which sets it again if the cause remains. */
-function stopsPart({ documents, nodes }: PinBackupsComponents): BackupPart<SavedStops> {
-  const savedIn = (document: ReadonlyDocument, node: SavedStops[number]["node"]): SavedStops => {
-    const stop = stopsIn(document).find(({ cause }) => cause === "user");
+function stopsPart({ documents, nodes, settings }: PinBackupsComponents): BackupPart<SavedStops> {
+  const savedIn = (stops: readonly EmergencyStop[], node: SavedStops[number]["node"]): SavedStops => {
+    const stop = stops.find(({ cause }) => cause === "user");
     return stop === undefined ? [] : [{ node, reason: stop.reason }];
   };
   return {
@@ -137,12 +137,12 @@ function stopsPart({ documents, nodes }: PinBackupsComponents): BackupPart<Saved
     save() {
       const ofNodes = nodes
         .all()
-        .flatMap((id) => savedIn(documents.node(id), { id, name: nodes.nameOf(id) }));
-      const saved = [...savedIn(documents.mesh, null), ...ofNodes];
+        .flatMap((id) => savedIn(stopsIn(documents.node(id)), { id, name: nodes.nameOf(id) }));
+      const saved = [...savedIn(settings.stops(), null), ...ofNodes];
       return saved.length === 0 ? undefined : saved;
     },
     ofNode: ({ id, name }, earlier = []) =>
-      nodes.all().includes(id) ? savedIn(documents.node(id), { id, name }) : earlier,
+      nodes.all().includes(id) ? savedIn(stopsIn(documents.node(id)), { id, name }) : earlier,
     compare: async (saved, request) => (await import("./saved-stops.ts")).compareStops(saved, request),
   };
 }

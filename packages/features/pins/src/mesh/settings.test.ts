@@ -1,6 +1,7 @@
 import { reservationRequestSchema } from "@pi-controller/hardware/schemas";
 import { afterEach, describe, expect, it } from "vitest";
-import { quotasCollection, reservationsCollection } from "../collections.ts";
+import { reservationsCollection } from "../collections.ts";
+import { quotasCollection } from "../migrations/first-release-settings.ts";
 import { recordOf, refusalOf } from "../testing/exchange.fixture.ts";
 import { type GpioMesh, nodeIdOf, startGpioMesh } from "../testing/gpio-mesh.ts";
 import { contextOf } from "../testing/test-users.ts";

@@ -129,6 +129,6 @@ const stopProblemsSchema = z.object({
 });
 export type StopProblems = z.infer<typeof stopProblemsSchema>;
 
-/** Releases before 0.3.0 expect a list of stops as the answer to a stop, so its problems are attached to those. */
+/** A stop in the answer to a request to stop, with what went wrong in applying it. */
 export const reportedStopSchema = emergencyStopSchema.extend({ problems: stopProblemsSchema.optional() });
 export type ReportedStop = z.infer<typeof reportedStopSchema>;

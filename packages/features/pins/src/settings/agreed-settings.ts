@@ -18,12 +18,12 @@ import {
   type Unsubscribe,
 } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import { type GpioPolicy, type GpioQuota, gpioPolicySchema } from "../contract/schemas/safety.ts";
 import {
+  dropUnsigned,
   firstReleaseSettings,
   observeFirstRelease,
-  putForFirstRelease,
-} from "../compat/first-release-settings.ts";
-import { type GpioPolicy, type GpioQuota, gpioPolicySchema } from "../contract/schemas/safety.ts";
+} from "../migrations/first-release-settings.ts";
 import type { Seal } from "../owner/records/sealing.ts";
 import { EnforcedSettings } from "./enforced-settings.ts";
 import { lowerLimit, stricterPolicy, stricterQuota } from "./restrictions.ts";
@@ -377,7 +377,7 @@ export class AgreedSettings implements Service {
     await this.#components.mesh.transact((transaction) => {
       for (const setting of settings) {
         transaction.put(settingsCollection, setting.id, setting);
-        putForFirstRelease(transaction, setting);
+        dropUnsigned(transaction, setting);
       }
     });
     for (const setting of settings) {

@@ -149,7 +149,6 @@ export async function exchangeFixture() {
   const nodes: MeshNodes = {
     all: () => [ASKER, OWNER],
     nameOf: (node) => node,
-    capabilitiesOf: () => undefined,
     stateOf: () => believed,
     observe(listener) {
       listeners.add(listener);

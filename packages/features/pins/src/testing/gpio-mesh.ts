@@ -277,7 +277,6 @@ export class GpioMesh {
     const nodes: MeshNodes = {
       all: () => [...this.#machines.keys()],
       nameOf: (node) => node.replace("node-", ""),
-      capabilitiesOf: () => undefined,
       stateOf: (node) => (node === id || connected().includes(node) ? "alive" : "dead"),
       observe: (listener) => network.observe((event) => "peer" in event && listener(event.peer)),
     };

@@ -70,7 +70,7 @@ export const stopListSchema = z.object({
   nodes: z.array(z.object({ node: nodeIdSchema, nodeName: z.string(), stops: z.array(emergencyStopSchema) })),
   /** Nodes that have not confirmed a mesh-wide stop. They apply it as soon as they are reachable. */
   unconfirmed: z.array(nodeIdSchema),
-  /** The devices of stopped nodes whose outputs may still be on. Releases before 0.2.0 leave it out. */
+  /** The devices of stopped nodes whose outputs may still be on. */
   unprotected: z.array(unprotectedDeviceSchema).optional(),
 });
 export type StopList = z.infer<typeof stopListSchema>;

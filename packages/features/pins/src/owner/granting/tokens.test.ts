@@ -41,7 +41,7 @@ describe("Tokens", () => {
     expect(compareTokens(await grant(start()), lost)).toBeGreaterThan(0);
   });
 
-  it("saves the epoch before the first token, so that an older version continues above it", async () => {
+  it("saves the epoch before the first token, so that the next run continues above it", async () => {
     const { bootEpoch } = parseToken(await grant(start()));
     expect(card.epoch).toBe(bootEpoch);
   });

@@ -45,7 +45,7 @@ export class PinChanges {
     this.#components.ring.add({ ...about, cause, level, dutyCycle, kernelTimestampNs: null });
   }
 
-  /** Reports that a pin has failed by itself. Releases before 0.2.0 know no other causes, so it counts as `safe`. */
+  /** Reports that a pin has failed by itself. The API has no cause for that, so it is `safe` with a `fault`. */
   failed(reservation: Reservation, fault: string): void {
     const about = this.#about(reservation, reservation.line ?? -1, this.#timestamp());
     this.#components.ring.add({

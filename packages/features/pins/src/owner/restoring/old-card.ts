@@ -23,7 +23,6 @@ export class OldCardRecovery {
   /** For a changed card that no other node can vouch for. The person who changed it is present to clear the stop. */
   stopOutputs(): void {
     const since = new Date(this.#parts.trustedNow()).toISOString();
-    // Releases up to 0.3.0 cannot read a new cause.
     this.#adopt({
       id: "changed-card",
       cause: "user",

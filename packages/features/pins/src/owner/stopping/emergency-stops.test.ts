@@ -1,6 +1,5 @@
 import { DEVICE_HOLDER, type EmergencyStop } from "@pi-controller/hardware/schemas";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { stopsCollection } from "../../collections.ts";
 import type { GpioPolicy } from "../../contract/schemas/safety.ts";
 import { author, codeOf, OwnerFixture, originOf, user } from "../../testing/owner.fixture.ts";
 
@@ -187,7 +186,7 @@ describe("emergency stops", () => {
     const told = (by: string) => machine.finish(machine.owner.stop({ reason: "" }, originOf(by), record));
     expect(await codeOf(told("ada"))).toBe("INVALID_ARGUMENT");
     expect(await told("eve")).toEqual([]);
-    expect(machine.documents.mesh.collection(stopsCollection).all()).toEqual([record]);
+    expect(machine.settings.stops()).toEqual([record]);
     expect(await codeOf(machine.reserve({ resource: "GPIO18" }))).toBe("FAILED_PRECONDITION");
   });
 

@@ -181,7 +181,7 @@ describe("a device with a safe transaction", () => {
     expect(received).toEqual([ON]);
   });
 
-  it("has a record that older versions can still verify and read", async () => {
+  it("has a record that a reader without this field can still verify", async () => {
     const { record } = await switchedOn();
     const schema = reservationRecordSchema.omit({ safeTransaction: true });
     const earlier = new SealedCollection(testSeal, { name: reservationsCollection.name, schema });

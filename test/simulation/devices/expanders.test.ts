@@ -1,5 +1,5 @@
-import type { BackupPart } from "@pi-controller/feature/backup";
 import { type DeviceSettings, deleteDevice, getDevice, updateDevice } from "@pi-controller/devices/contract";
+import type { BackupPart } from "@pi-controller/feature/backup";
 import { expanderLine } from "@pi-controller/hardware/schemas";
 import { nodeIdOf } from "@pi-controller/pins/testing";
 import { describe, expect, it } from "vitest";

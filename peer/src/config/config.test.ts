@@ -76,10 +76,18 @@ describe("loadConfig", () => {
     }
   });
 
-  it("reads a file in Windows-1252", async () => {
+  it("names the line of a value in Windows-1252", async () => {
     const path = file("");
-    writeFileSync(path, "oidc-label: B\xFCro\n", "latin1");
-    expect((await loadConfig({ argv: ["--config", path], env: {} })).oidcLabel).toBe("Büro");
+    writeFileSync(path, "port: 80\noidc-label: B\xFCro\n", "latin1");
+    await expect(loadConfig({ argv: ["--config", path], env: {} })).rejects.toThrow(
+      "line 2: is not in UTF-8",
+    );
+  });
+
+  it("ignores the encoding of a comment", async () => {
+    const path = file("");
+    writeFileSync(path, "port: 80 # B\xFCro\n", "latin1");
+    expect((await loadConfig({ argv: ["--config", path], env: {} })).port).toBe(80);
   });
 
   it.each([

@@ -12,7 +12,7 @@ import { UsageError } from "./usage-error.ts";
 
 type Input = Pick<Terminal, "readInput">;
 
-/** Reads a file that a person wrote, in any encoding that common editors use. @throws UsageError, also if it is empty, binary or too large */
+/** Reads a file that a person wrote. @throws UsageError, also if it is empty, binary or too large */
 export async function readTextFile(path: string, maxBytes = MAX_TYPED_FILE_BYTES): Promise<string> {
   try {
     return decodeTextFile(await readLimitedFile(path, maxBytes));

@@ -1,29 +1,24 @@
 import { describe, expect, it } from "vitest";
-import { decodeTyped, typedValue, withoutQuotes } from "./typed-text.ts";
+import { decodeStrictly, typedValue, withoutQuotes } from "./typed-text.ts";
 
 const TEXT = "name: küche # “warm”\r\n";
 const utf16 = (text: string) => Buffer.from(text, "utf16le");
 
-describe("decodeTyped", () => {
+describe("decodeStrictly", () => {
   it.each([
     ["UTF-8", Buffer.from(TEXT)],
     ["UTF-8 with a byte-order mark", Buffer.from(`\uFEFF${TEXT}`)],
     ["UTF-16, as Notepad and PowerShell write it", utf16(`\uFEFF${TEXT}`)],
-    ["UTF-16 without a mark", utf16(TEXT)],
     ["big-endian UTF-16", utf16(`\uFEFF${TEXT}`).swap16()],
-    ["big-endian UTF-16 without a mark", utf16(TEXT).swap16()],
-    ["Windows-1252", Buffer.from("name: k\xFCche # \x93warm\x94\r\n", "latin1")],
   ])("reads %s", (_encoding, bytes) => {
-    expect(decodeTyped(bytes)).toBe(TEXT);
+    expect(decodeStrictly(bytes)).toBe(TEXT);
   });
 
-  it("reads empty and one-byte input", () => {
-    expect([[], [0x61], [0xff], [0]].map((bytes) => decodeTyped(Uint8Array.from(bytes)))).toEqual([
-      "",
-      "a",
-      "ÿ",
-      "\0",
-    ]);
+  it.each([
+    ["UTF-16 without a byte-order mark", utf16("name: shed")],
+    ["Windows-1252", Buffer.from("name: k\xFCche", "latin1")],
+  ])("refuses %s, and says to save it as UTF-8", (_encoding, bytes) => {
+    expect(() => decodeStrictly(bytes)).toThrow("Save the file as UTF-8");
   });
 });
 

@@ -1,39 +1,35 @@
+import { getBOMEncoding } from "@exodus/bytes/encoding-lite.js";
+
+export const NOT_UTF8 = "is not in UTF-8. Save the file as UTF-8";
+
 /**
- * Decodes a hand-edited text file: UTF-8, UTF-16 (Notepad, PowerShell) with or without a
- * byte-order mark, or else Windows-1252, which accepts any bytes.
+ * Decodes UTF-8, or the UTF-16 that PowerShell writes with a byte order mark. Other bytes become U+FFFD, which is harmless in a
+ * comment, and makes a code or key invalid.
  */
-export function decodeTyped(bytes: Uint8Array): string {
-  const encoding = utf16Of(bytes);
-  if (encoding !== undefined) return new TextDecoder(encoding).decode(bytes);
+export function decodeTyped(bytes: Uint8Array, options?: { readonly fatal: boolean }): string {
+  return new TextDecoder(getBOMEncoding(bytes) ?? "utf-8", options).decode(bytes);
+}
+
+/** Like `decodeTyped`, for text in which every character counts. @throws RangeError for a binary file or another encoding */
+export function decodeStrictly(bytes: Uint8Array): string {
   try {
-    return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
-  } catch (error) {
-    if (error instanceof TypeError) return new TextDecoder("windows-1252").decode(bytes);
-    throw error;
+    const text = decodeTyped(bytes, { fatal: true });
+    if (!text.includes("\0")) return text;
+  } catch {
+    // The decoder's own message gives no remedy.
   }
+  throw new RangeError(`it is not a text file, or ${NOT_UTF8}`);
 }
 
 /**
- * Decodes a file that a user gives to a command or a form, like `decodeTyped`, and replaces Windows line ends.
+ * Decodes a file that a user gives to a command or a form, and replaces Windows line ends.
  *
- * @throws RangeError for an empty file, such as a failed download leaves, and for a binary one, which decoding would damage
+ * @throws RangeError as `decodeStrictly`, and for an empty file, such as a failed download leaves
  */
 export function decodeTextFile(bytes: Uint8Array): string {
-  const text = decodeTyped(bytes);
+  const text = decodeStrictly(bytes);
   if (text.trim() === "") throw new RangeError("it is empty");
-  const isGuessed = utf16Of(bytes) === undefined && new TextDecoder().decode(bytes) !== text;
-  if (text.includes("\0") || (isGuessed && /(?![\t\n\r])\p{Cc}/u.test(text)))
-    throw new RangeError("it is not a text file, or it mixes encodings");
   return text.replaceAll("\r\n", "\n");
-}
-
-/** Detects UTF-16 by its byte-order mark, or by a zero byte in the first character, since these files begin with ASCII. */
-function utf16Of([first, second]: Uint8Array): "utf-16le" | "utf-16be" | undefined {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return "utf-16le";
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== undefined && second !== 0)) {
-    return "utf-16be";
-  }
-  return undefined;
 }
 
 /**

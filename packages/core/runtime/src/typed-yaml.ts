@@ -3,6 +3,7 @@
 
 // A default import: the bundles cannot import anything else from a CommonJS module.
 import yaml, { type Node, type Pair, type Scalar, type YAMLMap } from "yaml";
+import { NOT_UTF8 } from "./typed-text.ts";
 import { parseDocuments, type YamlProblem } from "./yaml-documents.ts";
 
 export interface TypedScalar {
@@ -150,6 +151,7 @@ class Converter {
 
   #content(node: Exclude<Node, yaml.Alias>, start: number): TypedNode {
     const line = this.#source.lineAt(start);
+    if (yaml.isScalar(node) && node.source?.includes("\uFFFD")) this.messages.set(line, NOT_UTF8);
     if (yaml.isScalar(node)) return { ...scalarOf(node, this.#source.text, this.#aliased), line };
     if (yaml.isSeq(node))
       return { kind: "list", line, items: node.items.map((item) => this.convert(item, start)) };

@@ -23,9 +23,7 @@ const ENCODINGS: Readonly<Record<string, (text: string) => Buffer>> = {
   "byte order mark": (text) => Buffer.from(`\uFEFF${text}`),
   CRLF: (text) => Buffer.from(crlf(text)),
   "UTF-16 from PowerShell": (text) => Buffer.from(`\uFEFF${crlf(text)}`, "utf16le"),
-  "UTF-16 without a mark": (text) => Buffer.from(text, "utf16le"),
   "big-endian UTF-16": (text) => Buffer.from(`\uFEFF${text}`, "utf16le").swap16(),
-  "Windows-1252": (text) => Buffer.from(text, "latin1"),
 };
 
 const PEM = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n";
@@ -90,6 +88,7 @@ async function expectSameInEveryEncoding(
     expect(comparable(await read(encode(text))), encoding).toBe(expected);
     if (!isExcepted(`empty ${name}`)) await expect(read(encode("")), encoding).rejects.toThrow("empty");
   }
+  await expect(read(Buffer.from(`${text}# Küche\n`, "latin1"))).rejects.toThrow("Save the file as UTF-8");
 }
 
 /** For the commands that need no login: runs one against a server that answers only the request for its status. */

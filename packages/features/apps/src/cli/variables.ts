@@ -1,11 +1,10 @@
 import {
   type CommandEnvironment,
   readArguments,
-  readBytes,
+  readText,
   type Terminal,
   UsageError,
 } from "@pi-controller/cli-kit";
-import { decodeTyped } from "@pi-controller/runtime";
 import { MAX_APP_FILE_BYTES, type VariableChange, variableChangeSchema } from "../contract/index.ts";
 import { variableFlags } from "./flags.ts";
 import { run } from "./up.ts";
@@ -41,9 +40,7 @@ export async function changeVariables(
 async function readValue(name: string, terminal: Terminal): Promise<string> {
   const value = terminal.isInteractive
     ? await terminal.askSecret(`Value of ${name}: `)
-    : decodeTyped(await readBytes("-", terminal, MAX_APP_FILE_BYTES))
-        .replaceAll("\r\n", "\n")
-        .replace(/\n$/, "");
+    : (await readText("-", terminal, MAX_APP_FILE_BYTES)).replace(/\n$/, "");
   if (value === "") throw new UsageError(`No value was given. For an empty one, write ${name}=`);
   return value;
 }

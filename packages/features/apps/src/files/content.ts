@@ -1,16 +1,22 @@
 // This folder also runs in browsers, so it does not use Buffer.
-import { decodeTyped } from "@pi-controller/runtime/typed-text";
+import { decodeStrictly, decodeTyped } from "@pi-controller/runtime/typed-text";
+import { MeshError } from "@pi-controller/schema";
 import { base64 } from "@scure/base";
 import type { AppFile } from "../contract/index.ts";
 
-/** Decodes a file as UTF-8, without its byte order mark. */
 export function textOf(file: Pick<AppFile, "content">): string {
-  return new TextDecoder().decode(bytesOf(file));
+  return decodeTyped(bytesOf(file));
 }
 
-/** Converts a text file from any encoding that common editors use to UTF-8 without a byte order mark. */
+/** Converts a text file to UTF-8 without a byte order mark. @throws MeshError INVALID_ARGUMENT if that would damage it */
 export function inUtf8(file: AppFile): AppFile {
-  return appFile(file.path, decodeTyped(bytesOf(file)), file.isExecutable);
+  try {
+    return appFile(file.path, decodeStrictly(bytesOf(file)), file.isExecutable);
+  } catch (cause) {
+    throw new MeshError("INVALID_ARGUMENT", `Cannot read ${file.path}: ${(cause as Error).message}`, {
+      cause,
+    });
+  }
 }
 
 function bytesOf({ content }: Pick<AppFile, "content">): Uint8Array {

@@ -95,9 +95,7 @@ function withPathsFrom(file: string, { script, ...options }: JobOptions, isScrip
   return {
     ...options,
     ...(script !== undefined &&
-      (isScriptBlock || script.includes("\n")
-        ? { scriptText: script.replaceAll("\r\n", "\n") }
-        : { script: pathFrom(file, script) })),
+      (isScriptBlock || script.includes("\n") ? { scriptText: script } : { script: pathFrom(file, script) })),
     "input-file": options["input-file"]?.map(locatedEntry) ?? [],
     "secret-file": options["secret-file"]?.map(locatedEntry) ?? [],
   };

@@ -38,8 +38,7 @@ export function sizeOf({ content }: AppFile): number {
 
 /** Whether a text field can hold the file without damaging it. */
 export function isText(file: AppFile): boolean {
-  const text = textOf(file);
-  return !text.includes("\0") && !text.includes("\uFFFD");
+  return !atob(file.content).includes("\0") && !textOf(file).includes("\uFFFD");
 }
 
 /** The secret files that are taken over from the current revision. */
@@ -58,7 +57,7 @@ export function withFile(draft: DraftFiles, file: AppFile): DraftFiles {
 
 /** Goes through all files, because one may be chosen before the Compose file that refers to it. */
 function withParsedFilesInUtf8(composeFiles: readonly string[], files: readonly AppFile[]): AppFile[] {
-  const references = findReferences(composeFiles, files.map(inUtf8));
+  const references = findReferences(composeFiles, files);
   return files.map((file) => (isParsedByCompose(file.path, references) ? inUtf8(file) : file));
 }
 

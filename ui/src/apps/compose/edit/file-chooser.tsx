@@ -1,5 +1,6 @@
 import type { AppFile } from "@pi-controller/apps/contract";
 import { appFile } from "@pi-controller/apps/files";
+import { MeshError } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { FieldFrame } from "../../../forms/fields.tsx";
 import { sizeProblem } from "./draft-files.ts";
@@ -23,7 +24,11 @@ export function FileChooser({ multiple = false, onChoose, ...frame }: Properties
     const [tooLarge] = files.flatMap(({ name, size }) => sizeProblem(name, size) ?? []);
     setProblem(tooLarge);
     if (tooLarge === undefined && files.length > 0)
-      Promise.all(files.map(read)).then(onChoose, () => setProblem("The file cannot be read."));
+      Promise.all(files.map(read))
+        .then(onChoose)
+        .catch((error: unknown) =>
+          setProblem(error instanceof MeshError ? `${error.message}.` : "The file cannot be read."),
+        );
   };
   return (
     <FieldFrame {...frame} problem={problem}>

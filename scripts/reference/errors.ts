@@ -2,8 +2,7 @@
 import { errorReasons } from "../../packages/core/schema/src/error-reasons.ts";
 import { code, page, table } from "./markdown.ts";
 
-const INTRODUCTION = `Every [error](api.md#errors) has a \`reason\`: one of these, or else its \`code\`. For a reason that you do not know, go by the \`code\`.
-Errors that come from a node of 0.3.0 have only their code.`;
+const INTRODUCTION = `Every [error](api.md#errors) has a \`reason\`: one of these, or else its \`code\`. For a reason that you do not know, go by the \`code\`.`;
 
 export function errorsPage(): string {
   const rows = Object.entries(errorReasons).map(([reason, meaning]) => [code(reason), meaning]);

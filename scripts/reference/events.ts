@@ -14,7 +14,6 @@ const INTRODUCTION = `Every type of event that \`pictl events list\` and the web
 - The **scope** \`mesh\` means that the event is sent to all nodes. Each node records a \`local\` event for itself, so their logs can differ.
 - A node that was off or cut off **fetches the events that it missed** from its neighbours: the newest ${CATCH_UP_LIMITS.total} in equal shares for all nodes, and at most
   ${CATCH_UP_LIMITS.perSource} of one. They fire no rule or alert, and are not streamed. What is still missing is shown as a gap (\`gaps\` in the API).
-  Nodes of 0.3.0 neither fetch events nor number theirs.
 - An event about a Kubernetes cluster has its id in \`cluster\`, or several ids in \`clusters\`. \`pictl events list --cluster home\` shows those events.
   \`cluster.node.*\` is about the mesh, and \`kubernetes.node.*\` about joining and leaving a cluster.
 

@@ -92,7 +92,7 @@ functions:
     provision_config: { container_image: "hello:1.0", port: 8080 }
 `;
 
-/** These need a node with Docker, or one of release 0.3.0. Their features' own tests cover a signature that is not valid. */
+/** These need a node with Docker, or are only read from old data. Their features' own tests cover a signature that is not valid. */
 export const kindsTestedElsewhere: readonly string[] = [
   "app",
   "app-invitation",

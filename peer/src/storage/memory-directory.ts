@@ -11,10 +11,7 @@ const MEMORY = "/dev/shm";
 /** The index of `starttime` among the fields after the command in proc_pid_stat(5). */
 const START_TIME_FIELD = 19;
 
-/**
- * Its name is `pi-controller-DATADIR-IDENTITY-PROCESS-RANDOM`. Releases before 0.3.0 delete such directories, so nothing outdated
- * is written back after a rollback.
- */
+/** Its name is `pi-controller-DATADIR-IDENTITY-PROCESS-RANDOM`. */
 export class MemoryDirectory {
   readonly dataDir: string;
   readonly #prefix: string;

@@ -15,7 +15,6 @@ import {
   describeUnreachable,
   type Names,
 } from "@pi-controller/rules/describe";
-import { savePending } from "@pi-controller/schema/save-pending";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Ago } from "../components/time.tsx";
@@ -68,7 +67,7 @@ export function RuleItem({ names, onChange, onEdit, rule }: Properties) {
     if (isRunning && rule.block !== undefined) setAsking("Disable");
     else if (isRunning) void submission.run(() => client.call(disableRule, { name }));
     else if (takesNodesDown) setAsking("Enable");
-    else void submission.run(() => savePending((field) => client.call(enableRule, { name, ...field })));
+    else void submission.run(() => client.call(enableRule, { name, allowPending: true }));
   };
   const isAuthor = usePrincipal().userName === rule.author;
   const mayEndBlocks =
@@ -79,8 +78,7 @@ export function RuleItem({ names, onChange, onEdit, rule }: Properties) {
     rule.warnings && mayUpdate ? asBlock(specOf(rule), (device) => names.device?.(device)) : undefined;
   const toBlock =
     blocking &&
-    (() =>
-      void submission.run(() => savePending((field) => client.call(updateRule, { ...blocking, ...field }))));
+    (() => void submission.run(() => client.call(updateRule, { ...blocking, allowPending: true })));
   // The problem of a failed change would repeat its notice.
   const hasFailed = rule.pending?.nodes.some(({ state }) => state === "failed") === true;
   const link = useLinkTarget(name);
@@ -166,9 +164,7 @@ function EnableDialog({ names, rule, ...callbacks }: Omit<DialogProperties, "act
       action="Enable"
       busyText="Enabling…"
       autoFocus
-      onSubmit={(password) =>
-        savePending((field) => client.call(enableRule, { name, password, ...field }, CONFIRMED))
-      }
+      onSubmit={(password) => client.call(enableRule, { name, password, allowPending: true }, CONFIRMED)}
     >
       <p>{describeRule(rule, names)}</p>
     </PasswordDialog>
@@ -180,9 +176,7 @@ function EndDialog({ action, names, rule, ...callbacks }: DialogProperties) {
   const { displayName, enabled, name } = rule;
   const isDeleting = action === "Delete";
   const end = (): Promise<unknown> =>
-    isDeleting
-      ? savePending((field) => client.call(deleteRule, { name, ...field }))
-      : client.call(disableRule, { name });
+    isDeleting ? client.call(deleteRule, { name, allowPending: true }) : client.call(disableRule, { name });
   return (
     <FormDialog
       {...callbacks}

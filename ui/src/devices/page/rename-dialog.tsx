@@ -1,5 +1,4 @@
 import { renameDevice } from "@pi-controller/devices/contract";
-import { savePending } from "@pi-controller/schema/save-pending";
 import { useState } from "preact/hooks";
 import { useClient } from "../../context.ts";
 import { ConfirmPassword } from "../../forms/fields.tsx";
@@ -35,9 +34,7 @@ export function RenameDialog({ device: { displayName, name, node }, onClose }: P
   };
   const rename = async (): Promise<void> => {
     const request = { name, newName: newName.trim(), node, ...(password !== "" && { password }) };
-    const renamed = await savePending((field) =>
-      client.call(renameDevice, { ...request, ...field }, CONFIRMED),
-    );
+    const renamed = await client.call(renameDevice, { ...request, allowPending: true }, CONFIRMED);
     store.include(renamed);
     if (renamed.warnings === undefined) finish();
     else setWarnings(renamed.warnings);

@@ -1,5 +1,4 @@
 import { createReportUrl, getReportUrl, revokeReportUrl } from "@pi-controller/devices/contract";
-import { savePending } from "@pi-controller/schema/save-pending";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
 import { CopyField } from "../../components/copy-field.tsx";
@@ -31,7 +30,7 @@ export function ReportUrl({ name }: { readonly name: string }) {
   const submit = async (): Promise<void> => {
     setUrl(
       exists
-        ? await savePending((field) => client.call(revokeReportUrl, { name, ...field }))
+        ? await client.call(revokeReportUrl, { name, allowPending: true })
         : (await client.call(createReportUrl, { name })).url,
     );
     setAsking(false);

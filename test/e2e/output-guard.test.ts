@@ -7,12 +7,10 @@ import { capabilities, skipWithout } from "../capabilities.ts";
 import { packLater } from "../support/machines/later-package.ts";
 import { type MachineMesh, startMachineMesh } from "../support/machines/machine-mesh.ts";
 import { startMachinePigpiod, type WatchedPins } from "../support/machines/machine-pigpiod.ts";
-import { releasePackage } from "../support/machines/release-package.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
 
 const PREPARED_WITHIN_MS = 900_000;
-const RELEASE_WITHOUT_GUARD = { commit: "746ced91" };
 const GPIO = { heater: 17, light: 27 } as const;
 type Output = keyof typeof GPIO;
 const [PEER, GUARD] = ["pi-controller.service", "pi-controller-guard.service"];
@@ -193,40 +191,6 @@ function describePackageChanges(): void {
     expect(pins.isHigh(GPIO.light)).toBe(true);
     await Promise.all([goesOff("heater"), goesOff("light")]);
   });
-
-  it.skipIf(skipWithout(capabilities.history))(
-    "gives way to a release without a guard, and returns with the next upgrade",
-    async () => {
-      await install(await releasePackage(RELEASE_WITHOUT_GUARD));
-      await Promise.all([goesOff("heater"), goesOff("light")]);
-      await sh("! pgrep --full 'output-guar[d]' && ! test -e /run/pi-controller-guard.sock");
-      await set("heater", "on");
-
-      await install(mesh.packageFile);
-      await set("heater", "on");
-      expect(await alerts()).not.toContain("guard is not working");
-      await sh(`touch ${HOLD}`);
-      await kill(PEER);
-      await goesOff("heater");
-    },
-    PREPARED_WITHIN_MS,
-  );
-
-  it.skipIf(skipWithout(capabilities.history))(
-    "names a protected output and leaves it off when dpkg installs a release without trips",
-    async () => {
-      await mesh.command("PATCH", "devices/heater", { maxOnSeconds: 3_600, afterRestart: "last" });
-      await set("heater", "on");
-      const before = edges().heater;
-      expect(await install(await releasePackage(RELEASE_WITHOUT_GUARD))).toContain(
-        "will not run these devices: heater\n",
-      );
-      await set("light", "on");
-      expect(edges().heater).toBe(before + 1);
-      expect(await install(mesh.packageFile)).not.toContain("will not run");
-    },
-    PREPARED_WITHIN_MS,
-  );
 
   it("switches everything off and ends when the package is purged without a peer", async () => {
     await sh(`touch ${HOLD}`);

@@ -1,6 +1,5 @@
 import * as contract from "@pi-controller/access/contract";
 import {
-  type ApiTokenRequest,
   type BackupPreviewRequest,
   backupPreviewSchema,
   newTerminalLoginSchema,
@@ -70,11 +69,6 @@ export function sessionClient(http: HttpConnection, { callVoid, call }: Procedur
         const path = `${TERMINAL_LOGINS}/${segment(id)}`;
         return http.read({ method: "GET", path }, terminalLoginStateSchema, options);
       },
-    },
-    apiTokens: {
-      /** The token is returned only this once. */
-      create: async (request: ApiTokenRequest, options?: CallOptions) =>
-        await call(contract.createApiToken, request, options),
     },
     /**
      * Gets the set-up code of a node that is not set up yet, for the user and password that Raspberry Pi Imager gave it.

@@ -17,7 +17,6 @@ import type { EventStreamOptions } from "./event-stream.ts";
 import type { MeshEvent, MeshEventPage } from "./event-types.ts";
 import { gpioClient } from "./gpio-client.ts";
 import { nodesClient } from "./nodes-client.ts";
-import { operationsClient } from "./operations-client.ts";
 import { type PinChannel, type PinChannelOptions, pinChannel } from "./pin-channel.ts";
 
 /** The query of `GET /api/v2/audit`. */
@@ -76,7 +75,6 @@ export function createClient(options: ClientOptions) {
     withCodePrompt: <Result>(attempt: () => Promise<Result>) => http.withCodePrompt(attempt),
     /** Subscribes to a streaming procedure, such as `watchFlags`. Connects immediately, and reconnects until it is closed. */
     follow,
-    ...operationsClient(procedures),
     ...gpioClient(procedures, (query, handlers) => follow(watchPins, query, handlers), connectPins),
     ...nodesClient(procedures),
     ...callsClient(relay),

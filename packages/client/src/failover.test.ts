@@ -1,3 +1,4 @@
+import { listOperations } from "@pi-controller/operations/contract";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { Failover, failoverFetch, hostClock, NodeDirectory } from "./failover/index.ts";
 import { createFailoverClient } from "./failover.ts";
@@ -86,7 +87,7 @@ function callsTo({ fetch }: FakeMesh, fallbackUrls: readonly string[] = []) {
   const client = createFailoverClient({ baseUrl: A, credentials, fallbackUrls, fetch });
   return {
     client,
-    read: (timeoutMs = 10_000) => outcomeOf(client.operations.list({}, { timeoutMs })),
+    read: (timeoutMs = 10_000) => outcomeOf(client.call(listOperations, {}, { timeoutMs })),
     change: () => outcomeOf(client.relay({ method: "POST", path: "/toggle", headers: {} })),
   };
 }
@@ -137,7 +138,7 @@ it("loses no change to a node that lost power while the client was idle", async 
 
 it("ends a waiting change when a read finds that its node is down", async () => {
   const { change, client } = await afterFault("hangs");
-  void client.operations.list();
+  void client.call(listOperations, {});
   expect(await change()).toContain("may or may not");
 });
 
@@ -225,7 +226,7 @@ it("moves an open stream when a request finds that its node is down", async () =
   client.events.stream({ onEvent: () => {} });
   await vi.advanceTimersByTimeAsync(1);
   mesh.faults.set(A, "hangs");
-  void client.operations.list();
+  void client.call(listOperations, {});
   await vi.advanceTimersByTimeAsync(6_000);
   expect(hosts).toEqual(["10.0.0.1", "10.0.0.2"]);
 });

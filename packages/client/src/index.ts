@@ -21,7 +21,6 @@ export { type HoldOptions, holdReservation, keepReservation } from "./hold-reser
 export type { Download } from "./http.ts";
 export type { HeldReservation } from "./lease.ts";
 export type { NodeListQuery, WriteOptions } from "./nodes-client.ts";
-export type { OperationsClient } from "./operations-client.ts";
 export type { PinChannel, PinChannelOptions, PinGrant } from "./pin-channel.ts";
 export { errorOfAnswer } from "./problem.ts";
 export type { ProcedureClient, Revised } from "./procedure-client.ts";

@@ -41,7 +41,7 @@ const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
   "It follows the app's record, which lists the lost edit": ["app-invitation"],
   "It is part of a rule-change": ["rule", "rule-job"],
   "It only confirms the roster, whose winner is listed as unsigned if the two differ": ["node-label"],
-  "It is only for nodes of release 0.3.0": ["device-deletion", "rule-withdrawal"],
+  "It is only read from old data": ["device-deletion", "rule-withdrawal"],
   "Its history keeps the loser": ["deployment", "deployment-deletion", "flag"],
   "It is an uploaded file, which nobody edits": ["image", "k3s-release", "package", "upgrade-package"],
   "The next upgrade of all nodes replaces it": ["mesh-version"],

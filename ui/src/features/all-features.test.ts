@@ -22,7 +22,6 @@ describe("the routes of all features", () => {
   it.each([
     ["/", "Overview", "", ""],
     ["/updates", "Updates", "updates", ""],
-    ["/upgrades", "Updates", "upgrades", ""],
     ["/nodes/", "Nodes", "nodes", ""],
     ["/events", "Events", "events", ""],
     ["/logs/forwarding", "Logs", "logs/forwarding", ""],

@@ -10,10 +10,6 @@ export const feature: UiFeature = {
     group: "nodes",
     order: 57,
     needs: { verb: "list", resource: "upgrades" },
-    routes: [
-      { path: "updates", render: () => <UpdatesPage /> },
-      // For bookmarks from 0.2.0 and earlier.
-      { path: "upgrades", render: () => <UpdatesPage /> },
-    ],
+    routes: [{ path: "updates", render: () => <UpdatesPage /> }],
   },
 };

@@ -4,6 +4,7 @@ import { isAboutCode, setUpSecondFactor, withCode } from "@pi-controller/access/
 import { PASSWORD_VARIABLE, type Terminal, UsageError } from "@pi-controller/cli-kit";
 import { type Client, type ClientFetch, createClient } from "@pi-controller/client";
 import { isLoopbackUrl } from "@pi-controller/client/failover-parts";
+import { createApiToken } from "@pi-controller/client/routes";
 import {
   type ApiTokenRequest,
   isSelfSignedError,
@@ -135,7 +136,7 @@ async function logInByPassword(
       terminal.note("This mesh requires a second factor.\n");
       await setUpSecondFactor(client, { env, terminal }, password);
     }
-    const { expiresAt, token } = await client.apiTokens.create({ ...request, password });
+    const { expiresAt, token } = await client.call(createApiToken, { ...request, password });
     return { userName, token, expiresAt };
   } finally {
     // The token does not depend on the session.

@@ -4,7 +4,6 @@ import { MeshError } from "@pi-controller/schema";
 interface AlertChannel {
   readonly paused: boolean;
   readonly topics: readonly string[];
-  readonly allTopics?: readonly string[] | undefined;
 }
 
 export type ListAlertChannels = () => Promise<{ readonly items: readonly AlertChannel[] }>;
@@ -20,8 +19,7 @@ export async function unsentAlertsText(
   if (list === undefined || names.length === 0) return "";
   try {
     const { items } = await list();
-    if (items.some(({ allTopics, paused, topics }) => !paused && (allTopics ?? topics).includes("rules")))
-      return "";
+    if (items.some(({ paused, topics }) => !paused && topics.includes("rules"))) return "";
     return `No channel sends the alerts of ${names.join(", ")} yet. See: pictl alerts channels create --help\n`;
   } catch (error) {
     // Saving a rule does not need the right to list channels.

@@ -30,7 +30,6 @@ async function reported(line: string, output: unknown, later?: unknown, options:
   const { notes, printed, terminal } = testTerminal();
   const client = {
     call: async () => later,
-    operations: { get: async () => later },
   } as unknown as Reporting["client"];
   const names = { labels: async () => new Map([[NODE, "porch"]]), simulated: async () => [] };
   const reporting = { client, names, terminal, format: undefined, waits: true, skippedQuestion: false };

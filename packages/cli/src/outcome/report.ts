@@ -14,7 +14,7 @@ import { asOperation } from "./as-operation.ts";
 import { awaitWork } from "./background-work.ts";
 
 export interface Reporting {
-  readonly client: Pick<Client, "call" | "operations">;
+  readonly client: Pick<Client, "call">;
   readonly format: Format | undefined;
   /** Given with `-o csv`. */
   readonly csv?: CsvOptions | undefined;
@@ -50,7 +50,7 @@ export async function report(command: Command, output: unknown, reporting: Repor
   const wasPreviewed = "preview" in optionsOf(command.name) && terminal.isInteractive && !skippedQuestion;
   if (showsRemarks === true && !wasPreviewed)
     for (const remark of operation.remarks) terminal.note(`Note: ${plainText(remark)}\n`);
-  return followOperation((id) => client.operations.get(id), operation, {
+  return followOperation((id) => client.call(getOperation, { id }), operation, {
     terminal,
     goal,
     async onEnd(ended) {

@@ -23,21 +23,18 @@ const MAX_UNCONFIRMED = 256;
  * Places secrets on all nodes: this one fetches those that it lacks from any other. Every member can therefore read them.
  *
  * @param fetch asks one node, and may reject or return a wrong secret
- * @param isWanted limits which secrets it fetches
  */
 export function secretFetcher<Stored extends WithSecret, Secret>(
   components: Pick<MeshContext, "clock" | "logger" | "nodes" | "random">,
   secrets: SecretSettings<Stored, Secret>,
   fetch: (node: NodeId, digest: string) => Promise<Secret>,
-  isWanted: (record: Stored) => boolean = () => true,
 ): Service {
   const { nodes, random } = components;
   const name = `secrets of ${secrets.records.name}`;
   const reconciler: Reconciler = new Reconciler(components, {
     async pass() {
       for (const { record, secret } of secrets.all())
-        if (secret === undefined && record.secretDigest !== null && isWanted(record))
-          await fetchFor(record, record.secretDigest);
+        if (secret === undefined && record.secretDigest !== null) await fetchFor(record, record.secretDigest);
     },
     failureMessage: `Could not store the ${name}`,
     retry: FETCH_RETRY,

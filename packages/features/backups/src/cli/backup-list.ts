@@ -36,7 +36,7 @@ export const backupList: CommandEntry = command(listBackups, {
         {
           title: "Standby",
           isOptional: true,
-          of: ({ standbyNames }) => standbyNames?.join(", ") || undefined,
+          of: ({ standbyNames }) => standbyNames.join(", ") || undefined,
         },
         {
           title: "Copies",
@@ -63,7 +63,7 @@ export const backupList: CommandEntry = command(listBackups, {
 });
 
 function kitNote({ kitStatus }: BackupList): string | null {
-  const task = kitStatus?.task ?? null;
+  const task = kitStatus.task;
   if (task === null) return null;
   return `${kitAdvice[task]} Run: pictl backups ${task === "create" || task === "replace" ? "create-kit" : "confirm-kit"}`;
 }

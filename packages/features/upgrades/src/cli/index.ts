@@ -36,7 +36,7 @@ export const cli: FeatureCli = {
   },
   catalogs: {
     package: {
-      sample: "0.1.0",
+      sample: "0.5.0",
       list: async (client) =>
         (await client.call(listUpgrades, {})).packages.map(({ version }) => ({ id: version })),
     },

@@ -86,8 +86,8 @@ function checksum(key: string, bytes: Buffer): number {
   return crc32(bytes.subarray(CHECKSUM_BYTES), crc32(key));
 }
 
-/** Format 2 added the whole-store digest. */
-export const FORMAT = 2;
+/** Format 2 added the whole-store digest. Format 3 has the same layout, and stops an earlier peer that is started on migrated data. */
+export const FORMAT = 3;
 const MARKER = "format.json";
 const markerSchema = z.object({ format: z.int().positive() });
 

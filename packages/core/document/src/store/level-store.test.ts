@@ -183,7 +183,7 @@ describe("LevelStore", () => {
 
   test("rejects data that a newer version wrote", async () => {
     const directory = await filledDirectory();
-    await writeFile(join(directory, "format.json"), JSON.stringify({ format: 3 }));
+    await writeFile(join(directory, "format.json"), JSON.stringify({ format: 4 }));
     await expect(openAndRead(directory)).rejects.toMatchObject({
       code: "FAILED_PRECONDITION",
       message: expect.stringContaining("newer version"),

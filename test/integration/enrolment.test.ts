@@ -106,12 +106,7 @@ describe("an unclaimed peer", () => {
       await answer.text();
       if (![403, 404, 405].includes(answer.status)) answered.push(route);
     }
-    expect(answered.sort()).toEqual([
-      "GET /api/v2/session",
-      "GET /api/v2/session",
-      "GET /healthz",
-      "GET /readyz",
-    ]);
+    expect(answered.sort()).toEqual(["GET /api/v2/session", "GET /healthz", "GET /readyz"]);
     const socket = new WebSocket(`${unclaimed.url.replace("http", "ws")}/api/v2/events`);
     const status = await new Promise((resolve) => {
       socket.on("unexpected-response", (_request, response) => resolve(response.statusCode));

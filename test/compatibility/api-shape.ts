@@ -24,8 +24,8 @@ export interface Schema {
 }
 /** One route of the OpenAPI document, without its descriptive text. */
 export interface RouteShape {
-  /** Generated clients name their functions after it. The first release's recording lacks it. */
-  readonly operationId?: string;
+  /** Generated clients name their functions after it. */
+  readonly operationId: string;
   /** Path parameters, query, headers and the body (as `body`), and which of them are required. */
   readonly request: Schema;
   /** By status: the JSON schema, or else the media type; null if there is no body. */
@@ -92,12 +92,7 @@ function answersOf({ responses }: Operation): RouteShape["answers"] {
 }
 
 /** Strips descriptive text, but keeps properties that happen to have the same names. */
-export function bare({ prefixItems, ...schema }: Json): Schema {
-  if (Array.isArray(prefixItems)) {
-    // A tuple, which today's document describes as a list of so many items.
-    const count = { minItems: prefixItems.length, maxItems: prefixItems.length };
-    return bare({ ...schema, items: { anyOf: prefixItems }, ...count });
-  }
+export function bare(schema: Json): Schema {
   const kept = Object.entries(schema).filter(([key]) => !["description", "title", "examples"].includes(key));
   return Object.fromEntries(
     kept.map(([key, value]) => {

@@ -1,60 +1,14 @@
-// A program written for the released client. It calls each of its functions, and names only types that were exported then.
+// A program that follows the latest release's guide to the SDK.
 // Do not change what it uses: every such program would have to make the same change.
-import {
-  type AuditListQuery,
-  type CallOptions,
-  type ChangeOptions,
-  type Client,
-  type ClientClock,
-  type ClientCredentials,
-  type ClientOptions,
-  type ClientRandom,
-  createClient,
-  type EnrolmentClient,
-  type EventFilter,
-  type EventListQuery,
-  type EventStream,
-  type EventStreamOptions,
-  type GpioClient,
-  type GpioListQuery,
-  type GpioStream,
-  type GpioStreamHandlers,
-  type GpioStreamStatus,
-  type HeldReservation,
-  type HoldOptions,
-  holdReservation,
-  keepReservation,
-  type NodeListQuery,
-  type OwnOrAll,
-  type PeopleClient,
-  type ReservationTerms,
-  type Revised,
-  type SessionClient,
-  type StreamGap,
-  type StreamPosition,
-  type StreamStatus,
-  type WriteOptions,
-} from "@pi-controller/client";
-import type { GpioChange } from "@pi-controller/pins/contract";
-import { MeshError, type MeshEvent, type NodeView } from "@pi-controller/schema";
+import { type Client, createClient, type Device, holdReservation, MeshError } from "@pi-controller/client";
+import { createFailoverClient } from "@pi-controller/client/failover";
+import { meshMethods, watchFlags } from "@pi-controller/client/procedures";
 
-/** A peer that belongs to no mesh. */
-export interface Pi {
-  readonly url: string;
-  readonly code: string;
-  /** Where other peers reach it. */
-  readonly address: string;
+export interface Login {
+  readonly userName: string;
+  readonly password: string;
+  readonly apiToken: string;
 }
-
-const password = "correct-horse-battery";
-const clock: ClientClock = {
-  monotonic: () => performance.now(),
-  setTimer(callback, delayMs) {
-    const timer = setTimeout(callback, delayMs);
-    return { cancel: () => clearTimeout(timer) };
-  },
-};
-const random: ClientRandom = { next: () => Math.random() };
 
 /** Keeps the session as a browser does. */
 function browserFetch(): typeof fetch {
@@ -88,125 +42,112 @@ async function codeOf(refused: Promise<unknown>): Promise<string> {
   return `${error.code} ${(error.details.fields ?? []).map(({ field }) => field).join()}`.trim();
 }
 
-/**
- * Creates a mesh of two peers, works in it, and leaves it.
- *
- * @param request a certificate request, PEM
- * @returns the responses, part by part
- */
-export async function work(
-  first: Pi,
-  second: Pi,
-  request: string,
-): Promise<Readonly<Record<string, unknown>>> {
-  const options: ClientOptions = {
-    baseUrl: first.url,
-    fetch: browserFetch(),
-    timeoutMs: 20_000,
-    clock,
-    random,
-  };
-  const page: Client = createClient(options);
-  const { node } = await page.setup({ code: first.code, meshName: "garden", userName: "ada", password });
-  await until(
-    async () =>
-      ((await page.health()).ready && (await page.session.status()).state === "member") || undefined,
-  );
-  const login = await page.session.login({ userName: "ada", password });
-  const { token } = await page.apiTokens.create({ name: "program", expiresInDays: 1, password });
-  const credentials: ClientCredentials = { bearer: () => Promise.resolve(token) };
-  const client = createClient({ baseUrl: new URL(first.url), credentials, retryMaximumMs: 1_000 });
+/** Works in a mesh of one peer, `pi-a`. @returns the responses, part by part */
+export async function work(baseUrl: string, login: Login): Promise<Readonly<Record<string, unknown>>> {
+  const options = { baseUrl, credentials: { bearer: login.apiToken } };
+  const client = createClient(options);
+  const { node } = await client.session.status();
   return {
-    login: [login.principal?.userName, login.principal?.via, (await page.session.jwt()).token.length > 100],
+    browser: await browser(createClient({ baseUrl, fetch: browserFetch() }), login),
+    failover: (await createFailoverClient(options).nodes.list()).total,
     nodes: await nodes(client, node),
-    people: await people(client, page),
+    resources: await resources(client),
+    streams: await streams(client),
     pins: await pins(client, node),
+    channel: await channel(client),
     limits: await limits(client, node),
-    enrolment: await enrolment(client, second, { request, userId: login.principal?.userId ?? "" }),
-    end: await end(client, page, createClient({ ...options, fetch: browserFetch() })),
   };
 }
 
+async function browser(page: Client, { password, userName }: Login) {
+  const { principal } = await page.session.login({ userName, password });
+  const { total } = await page.nodes.list();
+  await page.session.logout();
+  return [principal?.userName, principal?.via, total, await codeOf(page.nodes.list())];
+}
+
+async function resources(client: Client) {
+  const { devices } = meshMethods(client);
+  const made: Device = await devices.create({ name: "fan", node: "pi-a", kind: "switch", gpio: 5 });
+  const { value, revision } = await devices.load({ name: "fan" });
+  await devices.save({ ...value, room: "Shed" }, { ifMatch: revision });
+  const late = await codeOf(devices.save({ ...value, room: "Attic" }, { ifMatch: revision }));
+  await devices.patch({ name: "fan", displayName: "Fan" });
+  await devices.patch({ name: "fan", room: "Cellar" }, { dryRun: true });
+  return [made.settings, late, (await devices.get({ name: "fan" })).settings];
+}
+
+async function streams(client: Client) {
+  const mesh = meshMethods(client);
+  await mesh.flags.set({ name: "holiday", value: true });
+  const changes: unknown[] = [];
+  const follower = client.follow(watchFlags, {}, { onChanges: (list) => changes.push(...list) });
+  await until(async () => changes[0]);
+  follower.close();
+  for await (const { devices } of mesh.devices.watch({})) return devices?.map(({ name }) => name);
+  return [];
+}
+
+async function channel(client: Client) {
+  const led = await client.gpio.reserve({ node: "pi-a", resource: "GPIO20", mode: { kind: "output" } });
+  const connected = client.gpio.connect("pi-a");
+  await connected.write(led, { level: "high" });
+  const high = await connected.read(led);
+  await connected.setMode(led, { kind: "pwm", frequencyHz: 100 });
+  await connected.write(led, { dutyCycle: 0.3 });
+  const dimmed = await connected.read(led);
+  connected.close();
+  return [high, dimmed];
+}
+
 async function nodes(client: Client, self: string) {
-  const query: NodeListQuery = { state: "alive", sort: "-name", limit: 10 };
-  const call: CallOptions = { timeoutMs: 5_000, signal: new AbortController().signal };
-  const { items, total } = await client.nodes.list(query, call);
+  const call = { timeoutMs: 5_000, signal: new AbortController().signal };
+  const { items, total } = await client.nodes.list({ state: "alive", sort: "-name", limit: 10 }, call);
   const made = await client.nodes.create({ address: "127.7.0.1", name: "printer" });
   const again = await client.nodes.create({ address: "127.7.0.1" });
-  const read: Revised<NodeView> = await client.nodes.get(made.value.id);
-  const writing: WriteOptions = { ifMatch: read.revision };
+  const read = await client.nodes.get(made.value.id);
+  const writing = { ifMatch: read.revision };
   const changed = await client.nodes.update(made.value.id, { labels: { shelf: "1" } }, writing);
   const late = await codeOf(client.nodes.update(made.value.id, { labels: {} }, writing));
   await client.nodes.remove(made.value.id, { ifMatch: changed.revision });
   const metrics = await client.nodes.metrics(self, { limit: 1 });
-  const mesh = await client.mesh.get();
   return [
     [items.map((item) => item.self), total, made.created, again.created, changed.value.labels, late],
-    [metrics.last.status, mesh.node === self, await codeOf(client.nodes.get("nobody-at-all"))],
-  ];
-}
-
-async function people(client: PeopleClient & SessionClient, page: SessionClient) {
-  const rules = [{ verbs: ["get" as const], resources: ["nodes" as const] }];
-  const role = await client.roles.put("guest", { rules, password });
-  const user = await client.users.create({ name: "bob", roles: ["guest"], newPassword: password, password });
-  const changed = await client.users.update(user.id, { disabled: true, password });
-  const found = await client.users.get(user.id);
-  await client.users.remove(user.id, { password });
-  await client.roles.remove("guest", { password });
-  const query: AuditListQuery = { limit: 1 };
-  const audit = await client.audit.list(query);
-  const all: OwnOrAll = { all: true };
-  const tokens = await client.apiTokens.create({ name: "short", expiresInDays: 1, password });
-  await client.apiTokens.revoke(tokens.id, { password });
-  await page.session.changePassword({ password, newPassword: `${password}-2` });
-  await page.session.changePassword({ password: `${password}-2`, newPassword: password });
-  return [
-    [role.rules, role.builtIn, changed.disabled, found.name, audit.chain.intact, audit.items.length],
-    [(await client.users.list()).length, (await client.roles.list()).map(({ name }) => name)],
-    [(await client.apiTokens.list(all)).map(({ state }) => state), (await page.sessions.list()).length],
-    (await client.inventory.get()).items.some(({ name }) => name === "GET /api/v1/nodes"),
-    await codeOf(client.users.create({ name: "eve", roles: [], newPassword: "short", password })),
+    [metrics.last.status, await codeOf(client.nodes.get("nobody-at-all"))],
   ];
 }
 
 async function pins(client: Client, node: string) {
-  const changes: GpioChange[] = [];
-  const states: GpioStreamStatus["state"][] = [];
-  const handlers: GpioStreamHandlers = {
-    onChanges: (list) => changes.push(...list),
-    onInterruption: () => undefined,
-    onStatus: ({ state }) => states.push(state),
-  };
-  const follower: GpioStream = client.gpio.follow({ node }, handlers);
-  const events: MeshEvent[] = [];
-  const filter: EventFilter = { type: "gpio.reservation.*" };
-  const following: EventStreamOptions = {
-    filter,
-    onEvent: (event: MeshEvent, _position: StreamPosition) => events.push(event),
-    onStatus: (_status: StreamStatus) => undefined,
-    onGap: (_gap: StreamGap) => undefined,
-  };
-  const stream: EventStream = client.events.stream(following);
+  const levels: unknown[] = [];
+  const states: string[] = [];
+  const follower = client.gpio.follow(
+    { node },
+    {
+      onChanges: (changes) => levels.push(...changes.map(({ level }) => level)),
+      onStatus: ({ state }) => states.push(state),
+    },
+  );
+  const events: string[] = [];
+  const stream = client.events.stream({
+    filter: { type: "gpio.reservation.*" },
+    onEvent: ({ type }) => events.push(type),
+  });
   await until(async () => (states.includes("live") && stream.status.state === "live") || undefined);
 
-  const terms: ReservationTerms = {
+  const terms = {
     node,
-    resource: "GPIO17",
+    resource: "GPIO22",
     mode: { kind: "output" },
-    ttlMs: 5_000,
+    ttlMs: 60_000,
     onExpire: "low",
-  };
-  const holding: HoldOptions = { onLost: (reason) => console.error(reason.message), clock, random };
-  const pump: HeldReservation = await holdReservation(client, terms, holding);
+  } as const;
+  const pump = await holdReservation(client, terms, { onLost: (reason) => console.error(reason.message) });
   const written = await pump.write({ level: "high" });
-  pump.letGo();
-  const kept = await keepReservation(client, pump.view);
   const taken = await codeOf(client.gpio.reserve(terms));
-  await until(async () => (changes.some(({ level }) => level === "high") && events.length > 0) || undefined);
-  await kept.release();
+  await until(async () => (levels.includes("high") && events.length > 0) || undefined);
+  await pump.release();
 
-  const once: ChangeOptions = { idempotencyKey: "reserve-servo" };
+  const once = { idempotencyKey: "reserve-servo" };
   const servo = await client.gpio.reserve(
     { node, resource: "GPIO18", mode: { kind: "pwm", frequencyHz: 50 } },
     once,
@@ -218,9 +159,8 @@ async function pins(client: Client, node: string) {
   const token = servo.token ?? "";
   const batch = await client.gpio.batch({ writes: [{ id: servo.id, token, value: { dutyCycle: 0.1 } }] });
   const renewed = await client.gpio.renew(servo.id, { token, ttlMs: 9_000 });
-  const handed = await client.gpio.transfer(servo.id, { token, to: "ada" });
-  const query: GpioListQuery = { node, limit: 5 };
-  const listed = await client.gpio.list(query);
+  const handed = await client.gpio.transfer(servo.id, { token, to: "admin" });
+  const listed = await client.gpio.list({ node, limit: 5 });
   await client.gpio.release(servo.id, { force: true });
   const bus = await client.gpio.reserve({ node, resource: "i2c-1:0x48", mode: { kind: "i2c" } });
   const read = await client.gpio.i2c(bus.id, {
@@ -232,7 +172,7 @@ async function pins(client: Client, node: string) {
   follower.close();
   stream.close();
   return [
-    [written.observed.value?.level, taken, kept.isHeld, stream.position !== undefined, events[0]?.type],
+    [written.observed.value?.level, taken, pump.isHeld, stream.position !== undefined, events[0]],
     [
       same.id === servo.id,
       batch.results.map(({ ok }) => ok),
@@ -244,7 +184,7 @@ async function pins(client: Client, node: string) {
   ];
 }
 
-async function limits({ gpio }: GpioClient, node: string) {
+async function limits({ gpio }: Client, node: string) {
   const quota = await gpio.setQuota({ namespace: "garden", pins: 1 });
   const quotas = await gpio.quotas();
   await gpio.removeQuota("garden");
@@ -257,48 +197,4 @@ async function limits({ gpio }: GpioClient, node: string) {
     [quota.used.pins, quotas.length, policy, (await gpio.policy()).clear],
     [stopped.mesh.map(({ reason }) => reason), cleared.mesh, one.nodes.length, (await gpio.stops()).nodes],
   ];
-}
-
-async function enrolment(
-  client: EnrolmentClient & Pick<Client, "nodes">,
-  second: Pi,
-  { request, userId }: { readonly request: string; readonly userId: string },
-) {
-  const { joinTokens, pendingNodes, certificates, clientCertificates } = client;
-  const { id } = await joinTokens.create({ uses: 1, expiresInHours: 1, password });
-  await joinTokens.revoke(id, { password });
-  const found = await pendingNodes.lookUp({ address: second.address });
-  const waiting = (await pendingNodes.list()).length;
-  const wrong = await codeOf(pendingNodes.approve(found.id, { code: "00000-00000-00000-00000", password }));
-  await pendingNodes.approve(found.id, { code: second.code, password });
-  await until(async () => ((await client.nodes.list({ state: "alive" })).total === 2 ? true : undefined));
-  await client.revokeNode(found.id, { reason: "stolen", password });
-  const issued = await clientCertificates.issue({ userId, name: "ci", request, expiresInDays: 1, password });
-  await clientCertificates.revoke(issued.fingerprint, { password });
-  await certificates.renew();
-  return [
-    [(await joinTokens.list()).map(({ state }) => state), waiting, wrong],
-    [
-      (await clientCertificates.list({ all: true })).map(({ state }) => state),
-      (await certificates.list()).items.length,
-    ],
-    [certificates.rootPemUrl, certificates.rootDerUrl].map((url) => new URL(url).pathname),
-  ];
-}
-
-async function end(client: Client, page: Client, other: SessionClient) {
-  const query: EventListQuery = { type: "security.node.revoked", limit: 5 };
-  const events = await client.events.list(query);
-  await other.session.login({ userName: "ada", password });
-  const ended = (await page.sessions.list()).find(({ current }) => !current);
-  await page.sessions.end(ended?.id ?? "");
-  const left = (await page.sessions.list()).length;
-  await page.session.logout();
-  const out = await codeOf(page.nodes.list());
-  await client.leaveMesh({ password });
-  const { state } = await until(async () => {
-    const status = await page.session.status();
-    return status.state === "unclaimed" ? status : undefined;
-  });
-  return [events.items.length, left, new URL(page.session.oidcLoginUrl).pathname, out, state];
 }

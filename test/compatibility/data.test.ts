@@ -9,14 +9,14 @@ import { opensslVerify } from "@pi-controller/trust/certificates-testing";
 import { afterEach, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { Cleanup } from "../support/peer-process.ts";
-import { recordings } from "./releases.ts";
+import { latestRelease, recording, releases } from "./releases.ts";
 import type { Player } from "./session.ts";
 import { startFor } from "./stored-data.ts";
 
 const CLAIMS = [
-  ["the data directory opens two years later, with everything still valid", "found"],
+  ["the data opens two years later without a login, with everything still valid", "found"],
   ["the data directory still has its history, runs and alerts an hour later", "recent"],
-  ["the backup restores in one step two years later", "restored"],
+  ["the backup restores two years later", "restored"],
 ] as const;
 /** As in the recordings. */
 const ADMIN_PASSWORD = "correct-horse-battery";
@@ -37,19 +37,23 @@ async function untilTimeIsKnown(player: Player) {
 /** The steps that a restore of the recorded backups may leave, each with the reason that it must give. */
 const LEFT: Readonly<Record<string, RegExp>> = {
   "jobs/report": /secrets were not saved.*API_KEY/,
+  // The tests' peers listen only on loopback.
+  "firewall/roof": /reached through a proxy/,
   // Its cluster is restored by later requests.
   "deployments/hello": /No node of lab/,
 };
 
-async function expectRestoreToEnd(player: Player) {
+async function expectRestoreToEnd(player: Player, commit: string) {
   const status = () => clientOf(player).call(getRestore, {});
   await expect.poll(status).not.toMatchObject({ state: "running" });
   const { remaining, remarks } = await status();
-  expect(remarks).toContainEqual(expect.stringContaining("from version 0.3.0 or earlier"));
+  const isCalledOld = remarks.some((remark) => remark.includes("from version 0.3.0 or earlier"));
+  expect(isCalledOld).toBe(commit !== latestRelease.commit);
   expect(remaining.filter(({ id, problem }) => !LEFT[id]?.test(problem ?? ""))).toEqual([]);
 }
 
-describe.skipIf(isSkipped).each(recordings("data.json"))("data stored by $commit", ({ commit, recorded }) => {
+describe.skipIf(isSkipped).each(releases)("data stored by $commit", ({ commit }) => {
+  const recorded = recording("data.json", { commit });
   const cleanup = new Cleanup();
   afterEach(() => cleanup.run());
 
@@ -57,8 +61,9 @@ describe.skipIf(isSkipped).each(recordings("data.json"))("data stored by $commit
     const player = await startFor(cleanup, { ...recorded, commit }, occasion);
     if (occasion === "recent") await untilTimeIsKnown(player);
     expect(await player.differences(recorded[occasion] ?? [])).toEqual([]);
-    expect(globSync("**/*.damaged-*", { cwd: player.peer().dataDirectory })).toEqual([]);
-    if (occasion === "restored") await expectRestoreToEnd(player);
+    for (const { dataDirectory } of player.peers)
+      expect(globSync("**/*.damaged-*", { cwd: dataDirectory })).toEqual([]);
+    if (occasion === "restored") await expectRestoreToEnd(player, commit);
   });
 
   if (!WITH_UNCONSTRAINED_ROOT.includes(commit)) return;

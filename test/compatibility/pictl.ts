@@ -7,8 +7,8 @@ import type { SentRequest, WatchedPeer } from "./watched-peer.ts";
 
 /** A command line, and what a release's `pictl` did with it. */
 export interface RecordedCommand {
-  /** The arguments, separated by spaces. `{file}` is a small file. */
-  readonly run: string;
+  /** `{file}` is a small file. */
+  readonly args: readonly string[];
   readonly stdin?: string;
   readonly exitCode: number;
   /** The last request. Earlier ones only look up names. */
@@ -35,7 +35,7 @@ export function loggedInPictl(
   pictl: typeof run,
   peer: WatchedPeer,
   directory: string,
-): (command: Pick<RecordedCommand, "run" | "stdin">) => Promise<CommandResult> {
+): (command: Pick<RecordedCommand, "args" | "stdin">) => Promise<CommandResult> {
   const { apiToken: token, password, userName } = peer.access;
   const env = { PICTL_CONFIG: join(directory, "config.json"), PICTL_SOCKET: join(directory, "no-socket") };
   const tokenExpiresAt = new Date(Date.now() + 86_400_000).toISOString();
@@ -44,13 +44,12 @@ export function loggedInPictl(
   const file = join(directory, "file.txt");
   writeFileSync(file, "content of the file");
   const names = new Map([...peer.names, ["file", file], ["password", password]]);
-  return async ({ run: line, stdin = "" }) => {
+  return async ({ args, stdin = "" }) => {
     const { terminal, printed, notes } = testTerminal({
       askSecret: async () => "a-typed-secret",
       readInput: async () => Buffer.from(fill(stdin, names)),
     });
-    const argv = fill(line.split(" "), names);
-    const exitCode = await pictl(argv, { terminal, env: { ...env, PICTL_PASSWORD: password } });
+    const exitCode = await pictl(fill(args, names), { terminal, env: { ...env, PICTL_PASSWORD: password } });
     const output = { requests: peer.takeRequests(), stdout: printed.join(""), stderr: notes.join("") };
     return { exitCode, ...named(output, names) };
   };

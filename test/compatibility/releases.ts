@@ -1,11 +1,12 @@
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ApiShape } from "./api-shape.ts";
 import { recordedFolder } from "./archive.ts";
+import type { ProtoShape } from "./grpc.ts";
 import type { McpTools } from "./mcp.ts";
 import type { RecordedCommand } from "./pictl.ts";
 import type { RecordedSdk } from "./sdk.ts";
-import type { Part, Request } from "./session.ts";
+import type { Part, Request, Switching } from "./session.ts";
 import type { Written } from "./settings.ts";
 
 export interface Release {
@@ -26,19 +27,21 @@ export const releases: readonly Release[] = [
   latestRelease,
 ];
 
+export type DataStep = Request | Switching;
+
 export interface RecordedData {
-  /** When the peer that wrote the directory was stopped. */
+  /** When the last peer was stopped. */
   readonly at: string;
   /** Ids, tokens and other values that the steps refer to. */
   readonly names: Readonly<Record<string, string>>;
-  /** The requests that filled the directory. */
-  readonly made: readonly Request[];
+  /** The steps that filled the directories. They are in the terms of that release's API. */
+  readonly made: readonly DataStep[];
   /** The release's answers after a start on the directory, two years later. */
-  readonly found: readonly Request[];
+  readonly found: readonly DataStep[];
   /** Its answers an hour later, about records that expire, such as history and the runs of jobs. */
-  readonly recent?: readonly Request[];
+  readonly recent?: readonly DataStep[];
   /** Restoring the backup in `drive/` on a new node, and the release's answers afterwards. */
-  readonly restored?: readonly Request[];
+  readonly restored?: readonly DataStep[];
 }
 export interface RecordedSettings {
   readonly settings: readonly (Written & { readonly prints: unknown })[];
@@ -51,6 +54,7 @@ export interface Recordings {
   readonly "api.json": ApiShape;
   readonly "client.json": unknown;
   readonly "data.json": RecordedData;
+  readonly "grpc.json": ProtoShape;
   readonly "manual.json": readonly string[];
   readonly "mcp.json": McpTools;
   readonly "pictl.json": readonly RecordedCommand[];
@@ -64,14 +68,10 @@ export function recordedPath(commit: string, file = ""): string {
   return join(recordedFolder(commit), file);
 }
 
-/** Reads one kind of recording from every release that has it, oldest first. */
-export function recordings<File extends keyof Recordings>(
+/** Reads one of a release's recordings. Older releases have only `data.json`. */
+export function recording<File extends keyof Recordings>(
   file: File,
-): { readonly commit: string; readonly recorded: Recordings[File] }[] {
-  return releases
-    .filter(({ commit }) => existsSync(recordedPath(commit, file)))
-    .map(({ commit }) => ({
-      commit,
-      recorded: JSON.parse(readFileSync(recordedPath(commit, file), "utf8")) as Recordings[File],
-    }));
+  { commit }: Release = latestRelease,
+): Recordings[File] {
+  return JSON.parse(readFileSync(recordedPath(commit, file), "utf8")) as Recordings[File];
 }

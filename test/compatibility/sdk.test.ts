@@ -3,15 +3,15 @@ import * as main from "@pi-controller/client";
 import * as procedures from "@pi-controller/client/procedures";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { Cleanup } from "../support/peer-process.ts";
-import { recordings } from "./releases.ts";
+import { recording } from "./releases.ts";
 import { callSdk, sdkFunctions } from "./sdk.ts";
 import { startWatchedPeer, type WatchedPeer } from "./watched-peer.ts";
 
-describe.each(recordings("sdk.json"))("a program written for the SDK of $commit", ({ recorded }) => {
+describe("a program written for the SDK of the latest release", () => {
+  const recorded = recording("sdk.json");
   const cleanup = new Cleanup();
   let peer: WatchedPeer;
   let functions: ReturnType<typeof sdkFunctions>;
-  // On an idle machine, the calls of all releases together can exceed one peer's rate limit.
   beforeAll(async () => {
     peer = await startWatchedPeer(cleanup);
     functions = sdkFunctions({ main, procedures }, peer);

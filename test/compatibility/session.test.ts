@@ -2,11 +2,11 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { Cleanup } from "../support/peer-process.ts";
 import { uncorrected } from "./corrected.ts";
-import { recordings } from "./releases.ts";
+import { recording } from "./releases.ts";
 import { Player } from "./session.ts";
 import { serveK3s, startPeers } from "./start-peers.ts";
 
-describe.each(recordings("session.json").slice(-1))("a program written for the API of $commit", ({ recorded }) => {
+describe("a program written for the API of the latest release", () => {
   const cleanup = new Cleanup();
   let player: Player;
   beforeAll(async () => {
@@ -16,7 +16,7 @@ describe.each(recordings("session.json").slice(-1))("a program written for the A
   afterAll(() => cleanup.run());
 
   // Each part continues the previous one.
-  it.each(recorded)("gets the recorded responses: $about", async ({ about, steps }) => {
+  it.each(recording("session.json"))("gets the recorded responses: $about", async ({ about, steps }) => {
     const found = await player.differences(steps);
     expect(uncorrected(found.map((line) => `${about}: ${line}`))).toEqual([]);
   });

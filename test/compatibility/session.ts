@@ -1,19 +1,21 @@
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { WebSocket } from "ws";
-import type { Cleanup, PeerProcess } from "../support/peer-process.ts";
+import { type Cleanup, PeerProcess, type PeerProcessOptions } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
-import { withoutAddedItem } from "./corrected.ts";
+import { withoutRestoreToken } from "./corrected.ts";
+import { callGrpc } from "./grpc.ts";
 import { differences, fill, type Names } from "./match.ts";
+import type { StartedPeers } from "./start-peers.ts";
 
 /** Names for values of the answer or the messages, with the path of each. The path `text` is the whole body. */
 type Kept = Readonly<Record<string, string>>;
 
 /** A request that a program made of a peer of the released version, and its answer. */
 export interface Request {
-  /** Method and path. */
+  /** Method and path, or `RPC` and a gRPC method. Of a whole URL, only the path and query count. */
   readonly ask: string;
-  /** Which peer: `pi-a` unless it says `pi-b`. */
+  /** Which peer; `pi-a` by default. */
   readonly at?: string;
   /** Name of a token or cookie; `program` unless it says another one, or `nobody`. */
   readonly as?: string;
@@ -38,7 +40,12 @@ export interface Hearing {
   readonly keep?: Kept;
   readonly messages: readonly unknown[];
 }
-export type Step = Request | Listening | Hearing;
+/** Stops a peer, or starts it on its data directory. */
+export interface Switching {
+  readonly turn: "off" | "on";
+  readonly at: string;
+}
+export type Step = Request | Listening | Hearing | Switching;
 export interface Part {
   readonly about: string;
   readonly steps: readonly Step[];
@@ -60,15 +67,14 @@ export class Player {
   /** What the session has named so far. */
   readonly names: Names;
   readonly #cleanup: Cleanup;
-  readonly #peers: ReadonlyMap<string, PeerProcess>;
+  readonly #nodes: readonly PeerProcessOptions[];
+  readonly #peers: Map<string, PeerProcess>;
   readonly #streams = new Map<string, unknown[]>();
   /** The latest answer's body, unparsed. */
   #text = "";
 
-  constructor(
-    cleanup: Cleanup,
-    { peers, names }: { readonly peers: readonly PeerProcess[]; readonly names: Names },
-  ) {
+  constructor(cleanup: Cleanup, { names, nodes, peers }: StartedPeers) {
+    this.#nodes = nodes;
     this.#cleanup = cleanup;
     this.#peers = new Map(peers.map((peer) => [peer.name, peer]));
     this.names = names;
@@ -77,6 +83,8 @@ export class Player {
   /** @returns the step's result, in the recorded format */
   async play(step: Step): Promise<unknown> {
     if ("open" in step) return this.#listen(step);
+    if ("turn" in step)
+      return step.turn === "on" ? this.#turnOn(step.at) : this.peer(step.at).kill("SIGTERM");
     const answer = "hear" in step ? await this.#hear(step) : await this.#askUntil(step);
     for (const [name, path] of Object.entries(step.keep ?? {})) {
       const value = path === "text" ? this.#text : path.split(".").reduce<unknown>(fieldOf, answer);
@@ -93,24 +101,21 @@ export class Player {
     const found: string[] = [];
     for (const step of steps) {
       const now = await this.play(step);
-      if ("open" in step) continue;
+      if ("open" in step || "turn" in step) continue;
       const [name, then] =
         "ask" in step ? [step.ask, step.answer] : [`stream of ${step.hear}`, step.messages];
       found.push(...differences(fill(then, this.names), now).map((line) => `${name}: ${line}`));
-      if ("ask" in step && step.at !== undefined && step.ask.includes("pin-stops"))
-        await this.#agreeOnStops();
     }
     return found;
   }
 
-  /** Other nodes learn of a change a moment after the one that was asked. */
-  async #agreeOnStops(): Promise<void> {
-    const stopsAt = async (at: string) => {
-      const { body } = await this.#ask({ ask: "GET /api/v2/pin-stops", at });
-      return JSON.stringify((body as { readonly mesh: unknown }).mesh);
-    };
-    const isSame = async () => new Set(await Promise.all([...this.#peers.keys()].map(stopsAt))).size === 1;
-    await waitFor("all nodes know the same stops", isSame, { withinMs: WITHIN_MS });
+  /** A peer gets a new port at each start, so it is told where the others are. */
+  async #turnOn(name: string): Promise<void> {
+    const node = this.#nodes.find((each) => each.name === name);
+    if (node === undefined) throw new Error(`There is no ${name}`);
+    const running = [...this.#peers.values()].filter((peer) => peer.running);
+    const flags = [...(node.flags ?? []), ...running.flatMap(({ meshAddress }) => ["--join", meshAddress])];
+    this.#peers.set(name, this.#cleanup.peer(await PeerProcess.start({ ...node, flags })));
   }
 
   async #hear({ hear, messages }: Hearing): Promise<readonly unknown[]> {
@@ -133,8 +138,14 @@ export class Player {
 
   async #ask(step: Omit<Request, "answer">): Promise<Answer> {
     const [method = "", path = ""] = fill(step.ask, this.names).split(" ");
+    const { url } = this.peer(step.at);
+    if (method === "RPC") {
+      const token = this.names.get(step.as ?? "program");
+      return callGrpc(url, { method: path, request: fill(step.body, this.names), token });
+    }
     const content = contentOf(fill(step, this.names));
-    const answer = await fetch(this.peer(step.at).url + path, {
+    const { pathname, search } = new URL(path, url);
+    const answer = await fetch(url + pathname + search, {
       method,
       redirect: "manual",
       headers: {
@@ -156,7 +167,7 @@ export class Player {
       headers: Object.fromEntries(headers) as Record<string, string>,
       ...(text === ""
         ? {}
-        : { body: withoutAddedItem(step.ask, readBody(text, answer.headers.get("content-type") ?? "")) }),
+        : { body: withoutRestoreToken(step.ask, readBody(text, answer.headers.get("content-type") ?? "")) }),
     };
   }
 
@@ -168,6 +179,10 @@ export class Player {
     this.#streams.set(stream, heard);
     socket.on("message", (data: Buffer) => heard.push(...singly(JSON.parse(data.toString()))));
     await once(socket, "open");
+  }
+
+  get peers(): readonly PeerProcess[] {
+    return [...this.#peers.values()];
   }
 
   peer(name = "pi-a"): PeerProcess {

@@ -1,19 +1,14 @@
 // Features: all
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, describe, expect, it } from "vitest";
 import { bundleDirectory, repositoryRoot } from "../../scripts/processes.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { differences } from "./match.ts";
-import { recordings } from "./releases.ts";
+import { recording } from "./releases.ts";
 import { scriptsOf, understood } from "./settings.ts";
 
-let currentScripts: ReturnType<typeof scriptsOf>;
-beforeAll(() => {
-  currentScripts = scriptsOf(repositoryRoot);
-});
-
-describe.each(recordings("settings.json"))("settings and scripts written for $commit", ({ recorded }) => {
-  const { settings, scripts } = recorded;
+describe("settings and scripts written for the latest release", () => {
+  const { settings, scripts } = recording("settings.json");
   const cleanup = new Cleanup();
   afterAll(() => cleanup.run());
 
@@ -24,6 +19,7 @@ describe.each(recordings("settings.json"))("settings and scripts written for $co
   });
 
   it("still has every npm script, with its flags", () => {
+    const currentScripts = scriptsOf(repositoryRoot);
     for (const [name, offers] of Object.entries(scripts)) {
       expect(currentScripts[name], name).toEqual(expect.arrayContaining([...offers]));
     }

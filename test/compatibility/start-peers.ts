@@ -13,6 +13,8 @@ export type PeerChoices = Pick<PeerProcessOptions, "env" | "flags" | "program" |
 
 export interface StartedPeers {
   readonly peers: readonly PeerProcess[];
+  /** How to start each of them again, and the nodes that are still off. */
+  readonly nodes: readonly PeerProcessOptions[];
   readonly names: Names;
 }
 
@@ -30,18 +32,20 @@ export async function startPeers(
   // It is the same in both runs of a recording, but differs on every other machine.
   const names: Names = new Map([["boot-id", machineTime().bootId]]);
   const peers: PeerProcess[] = [];
+  const nodes: PeerProcessOptions[] = [];
   for (const [index, chosen] of choices.entries()) {
     const name = peerNames[index] ?? "";
     const dataDirectory = join(directory, name);
     prepareForStandIn(dataDirectory, chosen.env);
-    const flags = ["--no-mdns", ...(chosen.flags ?? [])];
-    const peer = cleanup.peer(await PeerProcess.start({ ...chosen, name, dataDirectory, flags }));
+    const node = { ...chosen, name, dataDirectory, flags: ["--no-mdns", ...(chosen.flags ?? [])] };
+    const peer = cleanup.peer(await PeerProcess.start(node));
     names.set(`${name}-code`, await setupCodeIn(dataDirectory));
     names.set(`${name}-address`, peer.meshAddress);
     names.set(`${name}-url`, peer.url);
     peers.push(peer);
+    nodes.push(node);
   }
-  return { peers, names };
+  return { peers, nodes, names };
 }
 
 /**

@@ -1,10 +1,10 @@
-// Starts peers on what a release has stored: its data directory, and the backup on its USB drive.
+// Starts peers on what a release has stored: its data directories, and the backup on its USB drive.
 import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { SettableClock } from "../support/fake-time.ts";
 import { type Cleanup, PeerProcess } from "../support/peer-process.ts";
-import { type RecordedData, recordedPath } from "./releases.ts";
+import { type DataStep, type RecordedData, recordedPath } from "./releases.ts";
 import { Player } from "./session.ts";
 import { type PeerChoices, serveK3s, startPeers } from "./start-peers.ts";
 
@@ -39,41 +39,64 @@ export function startFor(cleanup: Cleanup, stored: StoredData, occasion: Occasio
     : openDataDirectory(cleanup, stored, occasion);
 }
 
+/** The archive of a node's data directory. */
+export function directoryArchive(commit: string, name: string): string {
+  return recordedPath(commit, name === "pi-a" ? "data.tar.gz" : `data-${name}.tar.gz`);
+}
+
 /**
- * Starts a peer on a copy of the data directory, with a copy of the drive. If steps go to `pi-b`, it also starts a new node for them to
- * enrol: unlike the node that stored a signed record, that one has to verify it.
+ * Starts `pi-a` on a copy of its data directory, with a copy of the drive. Another recorded node stays off until a step turns it on.
+ * Any other node that steps go to is new, for them to enrol: unlike the node that stored a signed record, it has to verify it.
  */
 async function openDataDirectory(cleanup: Cleanup, stored: StoredData, occasion: Occasion): Promise<Player> {
-  const dataDirectory = cleanup.temporaryDirectory();
-  const archive = recordedPath(stored.commit, "data.tar.gz");
-  execFileSync("tar", ["--extract", "--no-same-owner", "--file", archive, "--directory", dataDirectory]);
+  const choices = later(cleanup, stored, occasion);
+  const unpack = (name: string) => {
+    const dataDirectory = cleanup.temporaryDirectory();
+    const archive = directoryArchive(stored.commit, name);
+    execFileSync("tar", ["--extract", "--no-same-owner", "--file", archive, "--directory", dataDirectory]);
+    return { ...choices, name, dataDirectory, flags: ["--no-mdns", ...KEEP_RECORDS] };
+  };
   const drive = cleanup.temporaryDirectory();
   const recordedDrive = recordedPath(stored.commit, "drive");
   if (existsSync(recordedDrive)) cpSync(recordedDrive, drive, { recursive: true });
-  const node = {
-    name: "pi-a",
-    dataDirectory,
-    flags: ["--no-mdns", ...KEEP_RECORDS],
-    wrapper: withDrive(drive),
-  };
-  const choices = later(cleanup, stored, occasion);
-  const peer = cleanup.peer(await PeerProcess.start({ ...choices, ...node }));
-  const hasNewcomer = stored[occasion]?.some(({ at }) => at === "pi-b");
-  const { peers, names } = await startPeers(cleanup, hasNewcomer ? [choices] : [], ["pi-b"]);
+  const first = cleanup.peer(await PeerProcess.start({ ...unpack("pi-a"), wrapper: withDrive(drive) }));
+
+  const others = otherNodesOf(stored[occasion]);
+  const recorded = others.filter((name) => existsSync(directoryArchive(stored.commit, name)));
+  const newcomers = others.filter((name) => !recorded.includes(name));
+  const { peers, names } = await startPeers(
+    cleanup,
+    newcomers.map(() => choices),
+    newcomers,
+  );
   return new Player(cleanup, {
-    peers: [peer, ...peers],
+    peers: [first, ...peers],
+    nodes: recorded.map(unpack),
     names: new Map([...Object.entries(stored.names), ...names]),
   });
 }
 
-/** Starts a new node. Its session has two more names: `backups` (the folder on the drive) and `backup` (the mesh's file). */
+/**
+ * Starts a new node, and one for each other node that steps go to. The session has two more names: `backups` (the folder on the
+ * drive) and `backup` (the mesh's file).
+ */
 async function startForRestore(cleanup: Cleanup, stored: StoredData): Promise<Player> {
-  const flags = await serveK3s(cleanup);
-  const { peers, names } = await startPeers(cleanup, [{ ...later(cleanup, stored, "restored"), flags }]);
+  const choices = { ...later(cleanup, stored, "restored"), flags: await serveK3s(cleanup) };
+  const nodes = ["pi-a", ...otherNodesOf(stored.restored)];
+  const { names, ...started } = await startPeers(
+    cleanup,
+    nodes.map(() => choices),
+    nodes,
+  );
   const backups = recordedPath(stored.commit, "drive/backups");
   const backup = readFileSync(join(backups, `pi-controller-${stored.names["backup-id"]}.age`), "utf8");
   const all = new Map([...Object.entries(stored.names), ...names, ["backups", backups], ["backup", backup]]);
-  return new Player(cleanup, { peers, names: all });
+  return new Player(cleanup, { ...started, names: all });
+}
+
+/** The nodes besides `pi-a` that the steps go to. */
+function otherNodesOf(steps: readonly DataStep[] = []): string[] {
+  return [...new Set(steps.flatMap(({ at }) => at ?? []))];
 }
 
 /** The peer's clock shows the same time after the recording, whatever today's date is. */

@@ -4,7 +4,6 @@ import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { GpioView } from "@pi-controller/pins/contract";
-import { V1, V2, VERSION_HEADER, v1Method, v1Path } from "@pi-controller/procedures/v1";
 import { RateLimiter } from "@pi-controller/runtime";
 import type { MeshAccess } from "../../scripts/mesh-setup.ts";
 import { type Cleanup, PeerProcess } from "../support/peer-process.ts";
@@ -12,7 +11,7 @@ import { type Names, named } from "./match.ts";
 
 /** A request as a client sent it. Ids are replaced with their names. */
 export interface SentRequest {
-  /** Method, path and sorted query, in the terms of /api/v1. */
+  /** Method, path and sorted query. */
   readonly ask: string;
   readonly body?: unknown;
 }
@@ -34,7 +33,7 @@ export interface WatchedPeer {
 }
 
 /** Reads that get 404 too. The first builds a whole package of the peer, and the outcome of the others depends on timing or the machine. */
-const REFUSED_READS = /^\/api\/v\d\/(installation|locks|lock-voters|topology\/probe|nodes\/\w+\/doctor)\b/;
+const REFUSED_READS = /^\/api\/v2\/(installation|locks|lock-voters|topology\/probe|nodes\/\w+\/doctor)\b/;
 
 /** Below the peer's limit for one address, which a fast machine exceeds. The rest is for requests that bypass the proxy. */
 const PROXY_RATE = { burst: 300, perSecond: 90, maxSenders: 1 };
@@ -69,7 +68,7 @@ async function awaitTurn(limiter: RateLimiter): Promise<void> {
 async function reserveLamp(peer: PeerProcess): Promise<Names> {
   const { node, principal } = await peer.session();
   const terms = { node, resource: "GPIO17", mode: { kind: "output" }, ttlMs: null };
-  const lamp = (await peer.send("POST", "/api/v1/gpio", terms)).body as GpioView;
+  const lamp = (await peer.send("POST", "/api/v2/pins", terms)).body as GpioView;
   return new Map([
     ["node", node],
     ["admin-id", principal?.userId ?? ""],
@@ -81,10 +80,7 @@ async function reserveLamp(peer: PeerProcess): Promise<Names> {
 async function noted(request: IncomingMessage): Promise<SentRequest> {
   const url = new URL(request.url ?? "/", "http://localhost");
   url.searchParams.sort();
-  // Only a shallow PATCH means what the PUT of /api/v1 did.
-  const isShallow = url.searchParams.get("shallow") === "true";
-  url.searchParams.delete("shallow");
-  const ask = `${isShallow ? v1Method(request.method ?? "") : request.method} ${v1Path(url.pathname)}${url.search}`;
+  const ask = `${request.method} ${url.pathname}${url.search}`;
   const body = await text(request);
   if (body === "") return { ask };
   return { ask, body: request.headers["content-type"]?.includes("json") ? JSON.parse(body) : body };
@@ -92,14 +88,14 @@ async function noted(request: IncomingMessage): Promise<SentRequest> {
 
 async function answer(peer: PeerProcess, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const { method, url = "/", headers } = request;
-  const path =
-    method === "GET" && !REFUSED_READS.test(url) ? url : `${url.startsWith(V2) ? V2 : V1}no-such-route`;
+  const path = method === "GET" && !REFUSED_READS.test(url) ? url : "/api/v2/no-such-route";
   const { accept = "*/*", authorization } = headers;
   const answered = await fetch(peer.url + path, {
     headers: { accept, ...(authorization && { authorization }) },
   });
+  // The SDK of 0.4.0 asks /api/v1 again if an error lacks `api-version`.
   const passed = [...answered.headers].filter(([name]) =>
-    ["content-type", "etag", VERSION_HEADER].includes(name),
+    ["content-type", "etag", "api-version"].includes(name),
   );
   response.writeHead(answered.status, Object.fromEntries(passed)).end(await answered.bytes());
 }

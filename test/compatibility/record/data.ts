@@ -5,11 +5,12 @@ import { DAY_MS } from "@pi-controller/schema";
 import { dockerFiles, tarOf } from "../../../packages/features/images/src/testing/archives.ts";
 import type { startK3sMirror } from "../../k3s/mirror.ts";
 import { withCleanup } from "../../support/peer-process.ts";
-import { type RecordedData, recordedPath } from "../releases.ts";
-import { Player, type Request } from "../session.ts";
+import { type DataStep, type RecordedData, recordedPath, recording } from "../releases.ts";
+import { type Answer, Player } from "../session.ts";
 import { serveK3s, startPeers } from "../start-peers.ts";
-import { clockAt, type Occasion, startFor, withDrive } from "../stored-data.ts";
-import { type RecorderContext, scriptOf } from "./recorder.ts";
+import { clockAt, directoryArchive, type Occasion, startFor, withDrive } from "../stored-data.ts";
+import { serveBucket } from "./bucket.ts";
+import type { RecorderContext } from "./recorder.ts";
 import { recordSteps } from "./steps.ts";
 
 /** K3s is large, and tied to the directory's path. A simulated machine recreates `run` and `usr`. */
@@ -25,14 +26,14 @@ const LEFT_OUT = [
 /** Only the K3s program is larger. */
 const MAX_FILE_BYTES = 100_000;
 /** The peer's clock starts this long before midnight UTC, because a backup holds only the history of days that are over. */
-const BEFORE_MIDNIGHT_MS = 180_000;
+const BEFORE_MIDNIGHT_MS = 90_000;
 
-/** Also writes `data.tar.gz` and `drive/`. */
+/** Also writes the archives of both data directories, and `drive/`. */
 export async function recordData(context: RecorderContext): Promise<RecordedData> {
   const { commit, program } = context;
-  const script = scriptOf(commit, "data.json");
+  const script = recording("data.json");
   const stored = { ...script, ...(await fillDataDirectory(context, script.made)) };
-  const recorded: Partial<Record<Occasion, Request[]>> = {};
+  const recorded: Partial<Record<Occasion, DataStep[]>> = {};
   for (const occasion of ["found", "recent", "restored"] as const) {
     const steps = stored[occasion];
     if (steps === undefined) continue;
@@ -46,30 +47,33 @@ export async function recordData(context: RecorderContext): Promise<RecordedData
 
 async function fillDataDirectory(
   { cleanup, commit, program, tree }: RecorderContext,
-  steps: readonly Request[],
+  steps: readonly DataStep[],
 ): Promise<Pick<RecordedData, "at" | "names">> {
   const drive = recordedPath(commit, "drive");
   rmSync(drive, { recursive: true, force: true });
   mkdirSync(drive);
   const own = (await import(join(tree, "test/k3s/mirror.ts"))) as { startK3sMirror: typeof startK3sMirror };
   const flags = await serveK3s(cleanup, own.startK3sMirror);
-  const behindMs = (Date.now() % DAY_MS) + BEFORE_MIDNIGHT_MS;
-  const env = clockAt(cleanup, Date.now() - behindMs);
-  const started = await startPeers(cleanup, [{ program, flags, env, wrapper: withDrive(drive) }]);
+  await serveBucket(cleanup);
+  // The coming midnight, because a bundle distrusts a clock that shows a time before it was built.
+  const aheadMs = DAY_MS - ((Date.now() + BEFORE_MIDNIGHT_MS) % DAY_MS);
+  const peer = { program, flags, env: clockAt(cleanup, Date.now() + aheadMs) };
+  const started = await startPeers(cleanup, [{ ...peer, wrapper: withDrive(drive) }, peer]);
   started.names.set("package", buildEmptyPackage(cleanup.temporaryDirectory()));
   started.names.set("image", await buildImage(cleanup.temporaryDirectory()));
   const given = new Set(started.names.keys());
   const player = new Player(cleanup, started);
   for (const step of steps) {
-    const answer = (await player.play(step)) as Request["answer"];
-    if (answer.status !== step.answer.status) throw new Error(`${step.ask}: ${JSON.stringify(answer)}`);
+    const answer = (await player.play(step)) as Answer;
+    if ("ask" in step && answer.status !== step.answer.status)
+      throw new Error(`${step.ask}: ${JSON.stringify(answer)}`);
   }
-  for (const peer of started.peers) {
-    await peer.kill("SIGTERM");
-    archive(peer.dataDirectory, recordedPath(commit, "data.tar.gz"));
+  for (const each of player.peers) {
+    await each.kill("SIGTERM");
+    archive(each.dataDirectory, directoryArchive(commit, each.name));
   }
   return {
-    at: new Date(Date.now() - behindMs).toISOString(),
+    at: new Date(Date.now() + aheadMs).toISOString(),
     names: Object.fromEntries([...player.names].filter(([name]) => !given.has(name))),
   };
 }

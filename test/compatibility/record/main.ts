@@ -1,10 +1,11 @@
-// Records what programs saw of a release: see ../README.md.
-import { existsSync, writeFileSync } from "node:fs";
+// Records what programs saw of the latest release: see ../README.md.
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Cleanup } from "../../support/peer-process.ts";
 import { openDraft, packDraft } from "../archive.ts";
 import { buildRelease } from "../build-release.ts";
-import { recordedPath, releases } from "../releases.ts";
+import { protoShape } from "../grpc.ts";
+import { latestRelease } from "../releases.ts";
 import { recordData } from "./data.ts";
 import {
   recordApi,
@@ -17,12 +18,13 @@ import {
 } from "./interfaces.ts";
 import { isolate } from "./isolate.ts";
 import { recordManual } from "./manual.ts";
-import type { Recorder } from "./recorder.ts";
+import type { RecorderContext } from "./recorder.ts";
 
-const recorders: Readonly<Record<string, Recorder<unknown>>> = {
+const recorders: Readonly<Record<string, (context: RecorderContext) => Promise<unknown>>> = {
   "api.json": recordApi,
   "client.json": recordClient,
   "data.json": recordData,
+  "grpc.json": ({ tree }) => protoShape(tree),
   "manual.json": recordManual,
   "mcp.json": recordMcp,
   "pictl.json": recordPictl,
@@ -31,19 +33,16 @@ const recorders: Readonly<Record<string, Recorder<unknown>>> = {
   "settings.json": recordSettings,
 };
 
-const [commit = "", ...chosen] = process.argv.slice(2);
-const release = releases.find((each) => each.commit === commit);
-if (release === undefined || chosen.some((file) => !(file in recorders))) {
-  console.error("usage: node test/compatibility/record/main.ts COMMIT [FILE ...]");
-  console.error(`Commits: ${releases.map((each) => each.commit).join(", ")}`);
+const chosen = process.argv.slice(2);
+if (chosen.some((file) => !(file in recorders))) {
+  console.error("usage: node test/compatibility/record/main.ts [FILE ...]");
   console.error(`Files: ${Object.keys(recorders).join(", ")}`);
   process.exit(2);
 }
 
-const isNew = !existsSync(recordedPath(commit));
-const isWanted = (file: string) =>
-  chosen.length > 0 ? chosen.includes(file) : isNew || existsSync(recordedPath(commit, file));
-const built = await buildRelease(release);
+const { commit } = latestRelease;
+const isWanted = (file: string) => chosen.length === 0 || chosen.includes(file);
+const built = await buildRelease(latestRelease);
 isolate();
 const folder = openDraft(commit);
 for (const [file, record] of Object.entries(recorders).filter(([name]) => isWanted(name))) {

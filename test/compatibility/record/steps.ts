@@ -9,6 +9,7 @@ const VARIES: Readonly<Record<string, string>> = {
   description: "{text}",
   detail: "{text}",
   diskUsedBytes: "{number}",
+  etag: "{text}",
   kernel: "{text}",
   load: "{list}",
   localHealth: "{number}",

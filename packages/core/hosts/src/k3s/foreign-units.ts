@@ -1,8 +1,7 @@
-import { parseEnv } from "node:util";
 import { listFolder } from "../actions/folders.ts";
 import { UNIT_FOLDER, UNIT_MARK } from "../actions/systemd.ts";
 import type { RootAccess } from "../root-access.ts";
-import { splitWords, unitCommand, unitSetting } from "./unit-file.ts";
+import { parseEnvironmentFile, splitWords, unitCommand, unitSetting } from "./unit-file.ts";
 
 /** In systemd's order of precedence. */
 const UNIT_FOLDERS = [
@@ -21,7 +20,7 @@ export interface ForeignUnit {
   readonly command: "server" | "agent";
   /** The arguments after the command. Like the variables, they may contain secrets. */
   readonly args: readonly string[];
-  readonly variables: Readonly<NodeJS.Dict<string>>;
+  readonly variables: Readonly<Record<string, string>>;
 }
 
 /** Finds the units that run a K3s server or agent, except our own. There are several after a change of role. */
@@ -62,10 +61,10 @@ async function readWithDropIns(access: RootAccess, name: string, path: string): 
 }
 
 /** Files override `Environment`, wherever they are listed. */
-async function readVariables(access: RootAccess, unit: string): Promise<NodeJS.Dict<string>> {
+async function readVariables(access: RootAccess, unit: string): Promise<Readonly<Record<string, string>>> {
   const texts = unitSetting(unit, "Environment").flatMap(splitWords);
   for (const file of unitSetting(unit, "EnvironmentFile")) {
     texts.push((await access.read(file.replace(/^-/, ""))) ?? "");
   }
-  return parseEnv(texts.join("\n"));
+  return parseEnvironmentFile(texts.join("\n"));
 }

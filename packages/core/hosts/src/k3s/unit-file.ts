@@ -1,6 +1,6 @@
 // Reads as much of systemd's unit files as K3s' installers use: see systemd.syntax(7), and "Command lines" in systemd.service(5).
 
-type Variables = Readonly<NodeJS.Dict<string>>;
+type Variables = Readonly<Record<string, string>>;
 
 /**
  * The values of one setting, in the order of their assignments. An empty assignment discards the earlier ones.
@@ -38,4 +38,12 @@ export function unitCommand(unit: string, variables: Variables = {}): readonly s
     if (name !== undefined) return splitWords(variables[name] ?? "");
     return word.replaceAll(/\$\{(\w+)\}/g, (_, inner: string) => variables[inner] ?? "");
   });
+}
+
+/** Parses the text of an `EnvironmentFile`. Unlike `util.parseEnv`, and like systemd, it does not cut a value at `#`. */
+export function parseEnvironmentFile(text: string): Variables {
+  const lines = text.matchAll(/^[ \t]*(\w+)=[ \t]*(.*?)\s*?$/gm);
+  return Object.fromEntries(
+    Array.from(lines, ([, name = "", value = ""]) => [name, value.replace(/^(["'])(.*)\1$/, "$2")]),
+  );
 }

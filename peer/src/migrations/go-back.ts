@@ -17,8 +17,8 @@ export async function goBack(dataDir: string): Promise<string> {
   await rollBack(dataDir);
   const kept = await readKeptIndex(dataDir);
   if (kept !== undefined) {
-    await restoreKeptCopy(dataDir);
     await memory.remove();
+    await restoreKeptCopy(dataDir);
     const upgradedAt = new Date(kept.upgradedAtMs).toISOString();
     return `This node's data is back as it was at ${upgradedAt}, before its upgrade. Start the earlier version now.`;
   }

@@ -33,18 +33,16 @@ const indexSchema = z.object({
 export type KeptIndex = z.infer<typeof indexSchema>;
 
 /**
- * The paths of a file that go back, and so are all that a migration may change. Keys, counters and logouts must never go
- * backwards. Logs, history and the files of running programs are not worth losing.
+ * The names of a file that go back, and so are all that a migration may change. Keys, counters and logouts must never go backwards,
+ * and neither must the folders of jobs and apps, which record what has run. Logs and history are not worth losing.
  */
-async function keptNamesOf(dataDir: string, file: StateFile): Promise<string[]> {
+function keptNamesOf(file: StateFile): string[] {
   const { backup, name } = file;
+  if (name.includes("/") || KEY_FILES.includes(name)) return [];
   if (isManaged(file)) return [name, spareNameOf(file) ?? []].flat();
   const stays = "omitted" in backup && (backup.omitted === "identity" || backup.omitted === "log");
-  if (stays || file.isLarge || file.kind === "input" || file.kind === "scratch") return [];
-  if (KEY_FILES.includes(name)) return [];
-  if (file.kind !== "directory" || name === DOCUMENTS) return [name];
-  const entries = (await ifThere(readdir(join(dataDir, name)))) ?? [];
-  return entries.filter((entry) => entry.endsWith(".db")).map((entry) => join(name, entry));
+  const isState = name === DOCUMENTS || !["directory", "input", "scratch"].includes(file.kind);
+  return isState && !stays && !file.isLarge ? [name] : [];
 }
 
 /**
@@ -60,8 +58,10 @@ export async function withKeptCopy(
 ): Promise<void> {
   await checkpointDatabases(dataDir);
   await discardKeptCopy(dataDir);
-  const owned = await Promise.all(OWNED_FILES.map((file) => keptNamesOf(dataDir, file)));
-  const index: KeptIndex = { ...about, names: [...owned.flat(), ...formerNames, FORMAT_FILE] };
+  const index: KeptIndex = {
+    ...about,
+    names: [...OWNED_FILES.flatMap(keptNamesOf), ...formerNames, FORMAT_FILE],
+  };
   const copy = join(dataDir, UNFINISHED);
   try {
     await mkdir(copy, { mode: 0o700 });
@@ -126,9 +126,10 @@ async function clear(path: string, returns: boolean): Promise<void> {
 async function copyIfThere(source: string, target: string): Promise<void> {
   const stats = await ifThere(stat(source));
   if (stats === undefined) return;
-  await mkdir(stats.isDirectory() ? target : dirname(target), { recursive: true, mode: 0o700 });
-  if (!stats.isDirectory()) await copyFile(source, target);
-  else for (const entry of await readdir(source)) await copyIfThere(join(source, entry), join(target, entry));
+  if (stats.isDirectory()) {
+    await mkdir(target, { recursive: true, mode: 0o700 });
+    for (const entry of await readdir(source)) await copyIfThere(join(source, entry), join(target, entry));
+  } else await copyFile(source, target);
   await Promise.all([syncPath(target), syncPath(dirname(target))]);
 }
 

@@ -34,7 +34,7 @@ const OLD_FILES = {
   "boot-epoch": "7\n",
   "documents/level/000003.log": "old",
   "jobs/jobs.db": "old",
-  "jobs/runs/1/output.0": "old",
+  "apps/passwords": "old",
   "trust.db": "old",
   views: "{}",
 };
@@ -144,13 +144,19 @@ describe("going back", () => {
   it("returns the configuration to the moment of the upgrade", async () => {
     const before = contents();
     await upgrade();
-    write({ views: "new", "rules.json": "new", "documents/level/000004.log": "new", "jobs/jobs.db": "new" });
+    write({ views: "new", "rules.json": "new", "documents/level/000004.log": "new" });
     await goBack(directory);
     expect(contents()).toEqual(before);
   });
 
-  it("leaves counters, logs and the output of jobs as they are", async () => {
-    const lasting = { "boot-epoch": "9\n", "audit.db": "new", history: "new", "jobs/runs/1/output.0": "new" };
+  it("leaves counters, logs and the records of jobs and apps as they are", async () => {
+    const lasting = {
+      "boot-epoch": "9\n",
+      "audit.db": "new",
+      history: "new",
+      "jobs/jobs.db": "new",
+      "apps/passwords": "new",
+    };
     await upgrade();
     write(lasting);
     await goBack(directory);

@@ -119,7 +119,7 @@ describe("LevelStore", () => {
     expect(Object.keys(await contentOf(store))).toEqual(["a", "b"]);
     await store.write([{ kind: "append", log: "a", entry: new Uint8Array(20) }]);
     await store.close();
-    expect(JSON.parse(await readFile(marker, "utf8"))).toEqual({ format: 2 });
+    expect(JSON.parse(await readFile(marker, "utf8"))).toEqual({ format: 3 });
     expect(await openAndRead(directory)).toMatchObject({ a: { length: 4 }, b: { length: 1 } });
     await withDatabase(directory, (database) => database.del("b!000000000"));
     await expect(openAndRead(directory)).rejects.toMatchObject({ code: "DATA_LOSS" });

@@ -66,8 +66,7 @@ it("no source decides by the text of another node's error", () => {
   const found = globSync(SOURCES, { cwd: repositoryRoot })
     .filter((file) => !TEST_CODE.test(file))
     .filter((file) => COMPARISON.test(readFileSync(join(repositoryRoot, file), "utf8")));
-  const advice =
-    "Use the error's code, `isUpgradeNeeded` or `lacksCapability`, or list the file with its reason";
+  const advice = "Use the error's code or reason, or list the file with its reason";
   expect(found.sort(), advice).toEqual(Object.values(ALLOWED).flat().sort());
 });
 

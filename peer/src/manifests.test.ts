@@ -6,9 +6,9 @@ import {
   coreManifest,
   eventSchema,
   type Manifest,
+  type Rule,
   resourceSchema,
   rulesAllow,
-  splitRules,
 } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { settingDefinitions } from "./config/settings.ts";
@@ -22,6 +22,13 @@ const eventTypes = all.flatMap(({ events = {} }) => Object.keys(events));
 function resourcesRequiredBy(exported: unknown): string[] {
   const { right, withForce, allUsersRight } = exported as Partial<ProcedureDefinition>;
   return [right, withForce, allUsersRight].flatMap((each) => (typeof each === "object" ? each.resource : []));
+}
+
+/** The rules, narrowed to some resources. */
+function rulesAbout(wanted: readonly string[], rules: readonly Rule[]): Rule[] {
+  return rules
+    .map((rule) => ({ ...rule, resources: rule.resources.filter((each) => wanted.includes(each)) }))
+    .filter(({ resources }) => resources.length > 0);
 }
 
 describe("the manifests of all features", () => {
@@ -65,14 +72,27 @@ describe("the manifests of all features", () => {
     });
   });
 
-  it("give the built-in roles the rules that they had in the first release", () => {
+  it("give the built-in roles no rights to users or credentials", () => {
     const verbs = ["get", "list", "watch"];
     const readable = ["nodes", "metrics", "events", "mesh", "health", "gpio-quotas", "gpio-policy"];
-    expect(splitRules(builtInRoles.operator.rules).rules).toEqual([
+    const closed = [
+      "users",
+      "roles",
+      "sessions",
+      "api-tokens",
+      "join-tokens",
+      "pending-nodes",
+      "certificates",
+      "client-certificates",
+      "audit",
+      "inventory",
+    ];
+    const first = ["*", ...readable, ...closed, "gpio", "gpio-stops", "jobs"];
+    expect(rulesAbout(first, builtInRoles.operator.rules)).toEqual([
       { verbs: ["*"], resources: ["gpio", "gpio-stops", "jobs"] },
       { verbs, resources: readable },
     ]);
-    expect(splitRules(builtInRoles.monitor.rules).rules).toEqual([
+    expect(rulesAbout(first, builtInRoles.monitor.rules)).toEqual([
       { verbs, resources: [...readable, "gpio", "gpio-stops"] },
     ]);
   });
@@ -103,7 +123,8 @@ describe("the manifests of all features", () => {
       expect(rulesAllow(rules, { verb: "get", resource: "clusters", name: "home" })).toBe(true);
       expect(rulesAllow(rules, { verb: "create", resource: "clusters" })).toBe(false);
       expect(rulesAllow(rules, { verb: "get", resource: "kubeconfigs", name: "home" })).toBe(false);
-      expect(splitRules(rules).laterRules).toEqual([
+      const closed = ["kubeconfigs", "k3s-releases", "logs", "backups", "firewall", "machines"];
+      expect(rulesAbout(["operations", "clusters", "upgrades", ...closed], rules)).toEqual([
         { verbs: ["get", "list", "watch"], resources: ["operations", "clusters", "upgrades"] },
       ]);
     },

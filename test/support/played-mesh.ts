@@ -19,7 +19,7 @@ import {
   systemClock,
   systemRandom,
 } from "@pi-controller/runtime";
-import { type Board, MeshError, type MeshEvent, type NodeId, ownCapabilities } from "@pi-controller/schema";
+import { type Board, MeshError, type MeshEvent, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import { buildK3sStandIn } from "../k3s/build.ts";
 import { prepareForStandIn } from "../k3s/simulated-machine.ts";
@@ -202,7 +202,6 @@ export class PlayedMesh {
             .filter((id) => !this.#trust.view.revocations.has(id)),
         isAlive: (id: NodeId) => !this.away.has(id),
       },
-      membership: { capabilitiesOf: () => ownCapabilities },
       roster: { all: () => [] },
       boardOf: () => board,
       siteOf: () => "",

@@ -3,9 +3,7 @@ export * from "./api.ts";
 export * from "./api-urls.ts";
 export * from "./audit-api.ts";
 export * from "./board.ts";
-export * from "./capabilities.ts";
 export * from "./certificate-api.ts";
-export * from "./compat/released-rules.ts";
 export {
   newPasswordSchema,
   type PiLogin,

@@ -294,11 +294,10 @@ it("runs each share during a partition, and deletes the far one when it heals", 
 
 const withdrawalsOf = (home: TestHome) => home.node(HOUSE).documents.mesh.collection(withdrawalsCollection);
 
-describe.each(["this release", "0.3.0"])("a node of %s that was down", (release) => {
+describe("a node that was down", () => {
   async function whileShedIsDown(change: (home: TestHome) => Promise<unknown>) {
     const home = await homeWith();
     await home.stop(SHED);
-    if (release === "0.3.0") await home.describe(SHED, { release });
     home.mergeDocuments();
     await change(home);
     const meanwhile = await list(home);

@@ -42,7 +42,6 @@ export interface NodeDescription {
   readonly labels?: Labels;
   /** How it differs from a Pi 4 with 1 GiB. */
   readonly board?: Partial<Board>;
-  readonly release?: string;
 }
 
 /** Writes a node's roster entry, board and announcement into its documents. What is not given stays as it was. */

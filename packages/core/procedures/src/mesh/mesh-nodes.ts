@@ -9,7 +9,6 @@ export interface MeshNodes {
   nameOf(node: NodeId): string;
   /** Always `alive` for this node. */
   stateOf(node: NodeId): MembershipState;
-  capabilitiesOf?(): undefined;
   /** Calls back with each node whose membership state changes. */
   observe(listener: (node: NodeId) => void): Unsubscribe;
 }

@@ -135,7 +135,6 @@ export function localDispatcher(): Dispatcher {
     nodes: {
       all: () => [nodeId(0)],
       nameOf: (node) => node,
-      capabilitiesOf: () => undefined,
       stateOf: () => "alive",
       observe: () => () => {},
     },

@@ -102,6 +102,8 @@ describe("at startup, the owner", () => {
   });
 
   it("keeps a stop that was set on a full disk during an interrupted wait for the mesh", async () => {
+    // The lease file has to reach the card first, because a full disk cannot create it again.
+    await machine.run(60_000);
     await cutPower();
     machine.catchUp = async () => {
       machine.disk.isFull = true;

@@ -2,7 +2,7 @@ import { type KubeApi, KubeError } from "@pi-controller/kube";
 import { encodeJson } from "@pi-controller/mesh";
 import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
-import { MeshError } from "@pi-controller/schema";
+import { MeshError, PROTOCOL } from "@pi-controller/schema";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { combineFigures, noCalls } from "../gateway/call-figures.ts";
 import type { ClassRuntime } from "../runtime/class-runtime.ts";
@@ -30,6 +30,9 @@ class Cluster {
   decision: ScalingDecision | undefined;
   autoscaler: FunctionStatus["autoscaler"] = "none";
   isReachable = true;
+  isAlive = true;
+  /** What the node that does not lead has last announced. */
+  protocol = PROTOCOL;
   readonly #requirements: Requirements;
   #calls = noCalls("app", "web");
 
@@ -50,7 +53,8 @@ class Cluster {
       random: seededRandom(1),
       settings: { prometheusUrl },
       queryCalls,
-      nodes: { isAlive: () => true },
+      nodes: { isAlive: (node) => node === "leader" || this.isAlive },
+      documents: { mesh: { collection: () => ({ get: () => ({ protocol: this.protocol }) }) } } as never,
       findCluster: (id) => ({
         id,
         uid: id,
@@ -185,6 +189,19 @@ describe("the scaler", () => {
     cluster.isReachable = true;
     await cluster.run(10, IDLE);
     expect(cluster.decision?.replicas).toBe(1);
+  });
+
+  it.each([
+    ["removes replicas while a node is down", { isAlive: false }, 1],
+    ["keeps replicas while a node of another protocol is out of reach", { isAlive: false, protocol: 1 }, 2],
+    ["removes replicas once an upgraded node is back, before it has announced that", { protocol: 1 }, 1],
+  ])("%s", async (_, other, replicas) => {
+    const cluster = new Cluster(QUICK);
+    await cluster.startScaler();
+    await cluster.run(8, SLOW);
+    Object.assign(cluster, other);
+    await cluster.run(60, IDLE);
+    expect(cluster.decision?.replicas).toBe(replicas);
   });
 });
 

@@ -15,11 +15,11 @@ const configMap = (name: string) => `apiVersion: v1\nkind: ConfigMap\nmetadata: 
 const LOGIN = "registries: { configs: { nas.local: { auth: { username: ada, password: 'hunter 2' } } } }\n";
 
 it("reads a template and a manifest that begin with a byte order mark", async () => {
-  const source = "\uFEFFname: mine\nmanifests: [notes.yaml]\n";
+  const source = "\uFEFFname:mine\nmanifests: [notes.yaml]\n";
   const files = { "notes.yaml": `\uFEFF${configMap("notes")}` };
   expect(await readTemplateFile({ source, files }, () => undefined)).toMatchObject({
     name: "mine",
-    template: { manifests: [{ name: "notes" }] },
+    template: { manifests: [{ name: "notes", text: configMap("notes") }] },
   });
 });
 

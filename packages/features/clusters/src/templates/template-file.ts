@@ -79,7 +79,7 @@ export function templateFileText({ description, name, template }: NamedTemplate)
 }
 
 function topFields(reader: FileReader, source: string) {
-  const { problems, root, topKeys } = parseTypedYaml(source, ALL_KEYS);
+  const { problems, root, topKeys } = parseTypedYaml(withoutByteOrderMark(source), ALL_KEYS);
   const otherKind = wrongFileKind(topKeys, "template");
   if (otherKind !== undefined) throw new MeshError("INVALID_ARGUMENT", `This ${otherKind}`);
   for (const { line, message } of problems) reader.report({ line, path: "" }, message);
@@ -191,7 +191,12 @@ function findManifest(
   const key = [path, fileNameOf(path)].find((each) => Object.hasOwn(files, each));
   const text = key === undefined ? undefined : files[key];
   if (text === undefined) return refuse(`refer to the file ${path}, which was not sent with the template`);
-  return { name, text };
+  return { name, text: withoutByteOrderMark(text) };
+}
+
+/** A program may send a file's text as it has read it. */
+function withoutByteOrderMark(text: string): string {
+  return text.replace(/^\uFEFF/, "");
 }
 
 function nameOfFile(path: string): string {

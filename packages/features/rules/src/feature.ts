@@ -94,7 +94,8 @@ export function rulesFeature(context: Context, ports: RulesPorts): RulesFeature 
       .catch((error: unknown) => context.logger.error({ error }, "Could not start the rules"));
   };
   const stored = backgroundService("stored rules", async (subscriptions) => {
-    if (context.state.exists("rules")) await loadStored();
+    // Nothing is left of a file that was damaged throughout.
+    if (context.state.exists("rules") || context.state.damageKeys("rules").length > 0) await loadStored();
     if (file !== undefined) subscriptions.add(file.onReadable(loadStored));
     // Devices go on without rules that cannot be read. Those that such a rule could block then trip.
     if (local.loaded === undefined) {

@@ -28,6 +28,35 @@ it("restores a rule from the mesh's copy for good after damage to its file", asy
   expect(await home.rule()).toMatchObject({ status: "active", author: "ada" });
 });
 
+describe("damage that was set aside before the start", () => {
+  async function startWithoutFile(home: TestHome): Promise<void> {
+    home.disks.delete(HOUSE);
+    home.earlierDamage.add(HOUSE);
+    await home.start(HOUSE);
+    await home.clock.advance(1_000);
+  }
+
+  it("is repaired from the mesh's copy", async () => {
+    const home = await TestHome.start();
+    await home.create(when(is("door", "closed"), set("lamp", "on")));
+    await home.stop(HOUSE);
+    await startWithoutFile(home);
+    expect(await home.rule()).toMatchObject({ status: "active", author: "ada" });
+  });
+
+  it("brings back no deleted rule whose copy was put back", async () => {
+    const home = await TestHome.start();
+    await home.create(when(is("door", "closed"), set("lamp", "on")));
+    const copies = () => home.node(HOUSE).documents.own.collection(rulesCollection);
+    const before = copies().all();
+    await home.call(deleteRule, { name: "rule" });
+    await home.stop(HOUSE);
+    for (const copy of before) await copies().put(copy.spec.name, copy);
+    await startWithoutFile(home);
+    expect(home.disks.has(HOUSE)).toBe(false);
+  });
+});
+
 describe("a repaired rule", () => {
   async function damage(home: TestHome): Promise<void> {
     await home.clock.advance(1_000);

@@ -13,7 +13,7 @@ import type { VerifierComponents } from "../verified-spec.ts";
 import type { RuleFile, StoredRule } from "./rule-file.ts";
 
 type Components = Pick<RulesComponents, "documents" | "logger"> &
-  VerifierComponents & { readonly state: Pick<State<"appliedChanges">, "open"> };
+  VerifierComponents & { readonly state: Pick<State<"appliedChanges" | "rules">, "damageKeys" | "open"> };
 
 const STILL_SUSPENDED =
   "It was suspended before its node's file of rules was damaged. Check it, and enable it to resume";
@@ -27,7 +27,8 @@ const STILL_SUSPENDED =
 export async function repairRules(components: Components, file: RuleFile): Promise<void> {
   const { documents, logger, state } = components;
   await file.load().catch(() => undefined);
-  if (!file.wasDamaged) return;
+  // A migration sets damage aside before this run opens the file.
+  if (!file.wasDamaged && state.damageKeys("rules").length === 0) return;
   try {
     const applied = state.open("appliedChanges", appliedFormat);
     await applied.load();
@@ -37,9 +38,9 @@ export async function repairRules(components: Components, file: RuleFile): Promi
       if ([...file.all(), ...lost].some(({ spec }) => spec.name === name)) continue;
       const rule = await verified(components, copy);
       if (rule === undefined || stagesOf(rule.spec.actions ?? []).length > 1) continue;
-      // A rule without a signed change has no such entry.
+      // A rule without a signed change has no such entry. It may have been deleted since an earlier damage.
       const last = applied.get(name);
-      if (last === undefined || last.result === fingerprintOf(rule.spec)) lost.push(rule);
+      if (last === undefined ? file.wasDamaged : last.result === fingerprintOf(rule.spec)) lost.push(rule);
     }
     if (lost.length > 0) await file.update((intact) => [...intact, ...lost]);
   } catch (error) {

@@ -75,6 +75,8 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
   readonly disks = new Map<string, string>();
   /** The nodes that cannot write their rules. */
   readonly fullDisks = new Set<string>();
+  /** The nodes whose file of rules was found damaged before their start. */
+  readonly earlierDamage = new Set<string>();
   jobError: MeshError | undefined;
   readonly #otherFiles = new Map<string, MemoryDisk>();
   readonly #raised = new Set<string>();
@@ -152,10 +154,7 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
       startMs: Date.parse(at),
       links: { latencyMs: 0 },
       features: (context, peer) => ({
-        rules: rulesFeature(
-          { ...context, state: memoryState(manifest, this.#diskOf(peer.node.id), context) },
-          this.#portsOf(peer),
-        ),
+        rules: rulesFeature({ ...context, state: this.#stateOf(peer.node.id, context) }, this.#portsOf(peer)),
       }),
     });
     for (const { kind, name } of this.infos) if (kind !== "sensor") this.report(name, 0);
@@ -283,6 +282,11 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
       texts.clear();
       for (const [file, text] of copy) texts.set(file, text);
     };
+  }
+
+  #stateOf(node: string, components: Parameters<typeof memoryState>[2]) {
+    const state = memoryState(manifest, this.#diskOf(node), components);
+    return this.earlierDamage.has(node) ? { ...state, damageKeys: () => ["damaged rules.json"] } : state;
   }
 
   #diskOf(node: string): StateDisk {

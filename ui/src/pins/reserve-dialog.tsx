@@ -72,7 +72,7 @@ export function ReserveDialog({ resource, pin, isTaken, onClose }: Properties) {
       {kind === null && <SafeTransactionFields field={field} isSpi={kindOf(resource) === "spi"} />}
       <NameField label="Name (optional)" {...field("name")} placeholder="garden-pump" />
       <Field label="Purpose (optional)" {...field("purpose")} placeholder="Waters the tomatoes" />
-      <LeaseFields field={field} draft={draft} isDriven={isDriven} powerUpPull={pin?.powerUpPull} />
+      <LeaseFields field={field} draft={draft} isDriven={isDriven} powerUpPull={pin?.powerUpPull ?? null} />
       {isTaken && (
         <Field label="Maximum wait, in seconds" {...field("waitSeconds", "waitMs")} inputMode="decimal" />
       )}

@@ -114,7 +114,7 @@ function PinFacts({ pin, node }: { readonly pin: HeaderPin; readonly node: NodeG
           ),
         ],
         pwm.length > 0 && ["PWM", <List key="pwm" look="plain" items={pwm} />],
-        (pin.powerUpPull ?? null) !== null && ["At power-up", `input, pulled ${pin.powerUpPull}`],
+        pin.powerUpPull !== null && ["At power-up", `input, pulled ${pin.powerUpPull}`],
         pin.bus !== null && ["Used by bus", pin.bus],
         pin.reservedFor !== null && ["Used for", pin.reservedFor],
       ]}

@@ -8,6 +8,7 @@ export function headerPinOf(changes: Partial<HeaderPin>): HeaderPin {
     gpio: 18,
     functions: [],
     reservedFor: null,
+    powerUpPull: null,
     bus: null,
     reservation: null,
     ...changes,

@@ -25,7 +25,7 @@ export const headerPinSchema = z.object({
   /**
    * The pull at power-up, which also applies after a lease ends with `input`. Null if the board's documentation does not say.
    */
-  powerUpPull: z.enum(["up", "down"]).nullable().optional(),
+  powerUpPull: z.enum(["up", "down"]).nullable(),
   /** What the board itself connects to the pin, such as `a resistor of 1.8 kΩ to 3.3 V`. */
   wiredTo: z.string().optional(),
   /** The bus that currently uses the pin, such as `i2c-1` or `uart-0`. */

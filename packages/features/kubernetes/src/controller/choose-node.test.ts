@@ -8,6 +8,7 @@ const pin = (gpio: number, more: Partial<HeaderPin> = {}): HeaderPin => ({
   gpio,
   functions: [],
   reservedFor: null,
+  powerUpPull: null,
   bus: null,
   reservation: null,
   ...more,

@@ -8,6 +8,7 @@ const place = (gpio: number, bus: string | null = null, reservedFor: string | nu
   gpio,
   functions: [],
   reservedFor,
+  powerUpPull: null,
   bus,
   reservation: null,
 });

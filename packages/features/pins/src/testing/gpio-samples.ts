@@ -83,6 +83,7 @@ export function nodeGpio(node: string): NodeGpio {
         gpio: 18,
         functions: [{ name: "PWM0", alternative: "alt5" }],
         reservedFor: null,
+        powerUpPull: "down",
         bus: null,
         reservation: reservationId(0),
       },

@@ -289,7 +289,7 @@ it("sends the name of an uploaded file only if the route needs it", async () => 
 
 it("fails when a node has not confirmed an emergency stop", async () => {
   const stoppedExcept = async (...unconfirmed: readonly string[]) => {
-    const { url } = await node(200, { mesh: [], nodes: [], unconfirmed });
+    const { url } = await node(200, { mesh: [], nodes: [], unconfirmed, unprotected: [] });
     const { notes, terminal } = testTerminal();
     const code = await run(["pins", "stop-all"], { terminal, env: { PICTL_CONFIG: loggedIn(url) } });
     return { code, text: notes.join("") };

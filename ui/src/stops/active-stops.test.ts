@@ -17,6 +17,7 @@ const list: StopList = {
     { node: "12D3KooWtest0001", nodeName: "pi-a", stops: [stopAt("a", 1, { reason: "smoke" })] },
   ],
   unconfirmed: [],
+  unprotected: [],
 };
 
 describe("activeStops", () => {

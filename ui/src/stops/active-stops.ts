@@ -64,7 +64,7 @@ export function useStops(): Loaded<StopList> {
 
 /** Stops are polled at this interval, and also reloaded on every stop event. */
 const POLL_EVERY_REFRESHES = 2;
-const NO_STOPS: StopList = { mesh: [], nodes: [], unconfirmed: [] };
+const NO_STOPS: StopList = { mesh: [], nodes: [], unconfirmed: [], unprotected: [] };
 
 /**
  * Loads the stops on mount, on stop events, and periodically. Only the response to setting a stop lists the nodes that

@@ -82,6 +82,7 @@ function remainingStops(list: StopList | null, { node }: ActiveStop): StopList {
     mesh: node === null ? [] : mesh,
     nodes: nodes.filter((each) => each.node !== node),
     unconfirmed: [],
+    unprotected: [],
   };
 }
 

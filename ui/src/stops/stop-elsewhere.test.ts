@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { stopAnywhere } from "./stop-elsewhere.ts";
 
 const OTHER = { id: "node-b", name: "pi-b", url: "https://pi-b.local:8080/nodes" };
-const STOPS = { mesh: [], nodes: [], unconfirmed: [] };
+const STOPS = { mesh: [], nodes: [], unconfirmed: [], unprotected: [] };
 
 describe("an emergency stop from a page", () => {
   const requested: string[] = [];

@@ -1,7 +1,7 @@
 import { type StopList, unprotectedDeviceText } from "@pi-controller/pins/contract";
 
 /** Names the I2C and SPI devices that a stop could not switch off. */
-export function UnprotectedDevices({ list: { unprotected = [] } }: { readonly list: StopList }) {
+export function UnprotectedDevices({ list: { unprotected } }: { readonly list: StopList }) {
   if (unprotected.length === 0) return null;
   return (
     <p>

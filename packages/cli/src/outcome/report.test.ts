@@ -44,8 +44,16 @@ describe("exit code 1 for a response that reports a failure", () => {
       { ...plan, canStart: false, operation: { ...operation, state: "planned" } },
       "Cannot start",
     ],
-    ["pins stop-all", { mesh: [], nodes: [], unconfirmed: [NODE] }, "porch has not confirmed"],
-    ["pins stop", { mesh: [], nodes: [], unconfirmed: [], unsafe: [NODE] }, "porch keeps trying"],
+    [
+      "pins stop-all",
+      { mesh: [], nodes: [], unconfirmed: [NODE], unprotected: [] },
+      "porch has not confirmed",
+    ],
+    [
+      "pins stop",
+      { mesh: [], nodes: [], unconfirmed: [], unprotected: [], unsafe: [NODE] },
+      "porch keeps trying",
+    ],
     ["backups replace-node", { reservations: 0, problems: ["GPIO17 is taken"] }, "GPIO17 is taken"],
     [
       "backups restore-part",
@@ -67,7 +75,7 @@ describe("exit code 1 for a response that reports a failure", () => {
 
 it("says first what an emergency stop has done to the outputs", async () => {
   const summary = "The outputs of porch are in their safe state.";
-  const answer = { summary, unsaved: [NODE], mesh: [], nodes: [], unconfirmed: [] };
+  const answer = { summary, unsaved: [NODE], mesh: [], nodes: [], unconfirmed: [], unprotected: [] };
   expect(await reported("pins stop", answer)).toMatchObject({
     code: 0,
     stderr: expect.stringMatching(`^${summary}`),

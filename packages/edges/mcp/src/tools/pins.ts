@@ -71,7 +71,7 @@ export const stopOutputs = tool({
         const stops = await (node === undefined
           ? mesh.call(stopAllPins, { reason })
           : mesh.call(stopPins, { id: node.id, reason }));
-        const devices = stops.unprotected?.map(unprotectedDeviceText) ?? [];
+        const devices = stops.unprotected.map(unprotectedDeviceText);
         return {
           summary: stops.summary,
           emergencyStops: stopsSummary(stops),

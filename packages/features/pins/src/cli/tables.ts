@@ -63,7 +63,7 @@ export const tables: readonly CommandEntry[] = [
       { title: "Age", of: ({ since }) => ageText(since) },
       { title: "Reason", of: ({ reason }) => reason },
     ],
-    note: ({ unprotected = [] }) =>
+    note: ({ unprotected }) =>
       unprotected.length === 0
         ? null
         : `These devices have no safe transaction, so their outputs may still be on: ${unprotected.map(unprotectedDeviceText).join(", ")}`,

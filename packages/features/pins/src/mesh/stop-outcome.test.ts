@@ -3,7 +3,7 @@ import { withOutcome } from "./stop-outcome.ts";
 
 it("names the outputs that may still be on before anything else", () => {
   const problems = { unsafe: ["GPIO17"], isPublished: true, isSaved: true };
-  const answer = withOutcome({ mesh: [], nodes: [], unconfirmed: [] }, [
+  const answer = withOutcome({ mesh: [], nodes: [], unconfirmed: [], unprotected: [] }, [
     { node: "a", nodeName: "cellar", isConfirmed: true, problems },
     { node: "b", nodeName: "garden", isConfirmed: false },
   ]);

@@ -15,8 +15,7 @@ export function withOutcome(list: StopList, responses: readonly StopResponse[]):
   const unconfirmed = responses.filter(({ isConfirmed }) => !isConfirmed);
   const unsafe = responses.filter(({ problems }) => problems !== undefined && problems.unsafe.length > 0);
   const unsaved = responses.filter(({ problems }) => problems?.isSaved === false);
-  const unprotected =
-    list.unprotected?.filter(({ node }) => responses.some((each) => each.node === node)) ?? [];
+  const unprotected = list.unprotected.filter(({ node }) => responses.some((each) => each.node === node));
   const exceptions = [
     ...unsafe.map(
       ({ nodeName, problems }) => `${problems?.unsafe.join(", ")} on ${nodeName} did not respond`,

@@ -27,7 +27,7 @@ export class MemoryGpio implements GpioUseCases {
   readonly #reservations = new Map<string, GpioView>();
   readonly #quotas = new Map<string, GpioQuotaView>([["default", quotaView("default")]]);
   #policy: GpioPolicy = policy;
-  #stops: StopList = { mesh: [], nodes: [], unconfirmed: [] };
+  #stops: StopList = { mesh: [], nodes: [], unconfirmed: [], unprotected: [] };
   /** The mutating calls so far, with their contexts. */
   readonly changes: { readonly name: string; readonly context: CallContext; readonly input: unknown }[] = [];
   readonly followers: MemoryFollower[] = [];

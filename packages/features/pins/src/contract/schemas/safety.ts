@@ -71,7 +71,7 @@ export const stopListSchema = z.object({
   /** Nodes that have not confirmed a mesh-wide stop. They apply it as soon as they are reachable. */
   unconfirmed: z.array(nodeIdSchema),
   /** The devices of stopped nodes whose outputs may still be on. */
-  unprotected: z.array(unprotectedDeviceSchema).optional(),
+  unprotected: z.array(unprotectedDeviceSchema),
 });
 export type StopList = z.infer<typeof stopListSchema>;
 

@@ -7,7 +7,7 @@ const changelog = `# Changelog
 
 - Not yet.
 
-## 0.3.0 (March)
+## 1.3.0 (March)
 
 ### Pins
 
@@ -15,7 +15,7 @@ const changelog = `# Changelog
   and wait.
   - Nested.
 
-## 0.2.0
+## 1.2.0
 
 - One.
 - ${"Two. ".repeat(50)}
@@ -23,15 +23,15 @@ const changelog = `# Changelog
 
 it("gives each version's section without markup", () => {
   expect(changesOf(changelog, () => true)).toEqual([
-    { version: "0.3.0", text: "Pins\n\n- Replace the `root`, and wait.\n  - Nested." },
-    { version: "0.2.0", text: expect.stringMatching(/^- One\.\n- Two\./) },
+    { version: "1.3.0", text: "Pins\n\n- Replace the `root`, and wait.\n  - Nested." },
+    { version: "1.2.0", text: expect.stringMatching(/^- One\.\n- Two\./) },
   ]);
 });
 
 it("cuts the oldest text that does not fit, and says so", () => {
   const changes = changesOf(changelog, (some) => JSON.stringify(some).length < 250);
   expect(changes.at(-1)).toEqual({
-    version: "0.2.0",
+    version: "1.2.0",
     text: "- One.\n\nThe changelog in the manual has the rest.",
   });
 });

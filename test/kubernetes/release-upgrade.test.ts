@@ -22,6 +22,7 @@ import { releasePackage } from "../support/machines/release-package.ts";
 import { upgradeFirst } from "../support/machines/upgrade-command.ts";
 import { endOf } from "../support/operation-end.ts";
 import { Cleanup } from "../support/peer-process.ts";
+import { waitFor } from "../support/wait.ts";
 import {
   GPIO,
   type Home,
@@ -249,6 +250,14 @@ function describeGoingBack(): void {
     expect(await home.machine("pi-c").run(apt)).toContain("cannot talk to this version");
     for (const name of NAMES) await expectMesh(name, NAMES, newVersion);
     await expectBoilerBlocked();
+  });
+
+  it("takes changes again from where it was at its upgrade", async () => {
+    await waitFor("the fan is back, and can be deleted", () =>
+      home.command("DELETE", "devices/fan").then(() => true),
+    );
+    // A node that goes back also forgets the app backups that it has taken in since its upgrade.
+    before = { ...before, backup: (await takeSnapshot(home)).backup };
   });
 
   it("enforces both heaters' blocks until their conditions end", async () => {

@@ -7,7 +7,7 @@ const nodeOf = (name: string, given: Partial<NodeVersionView> = {}): NodeVersion
   id: `node-${name}`,
   name,
   isAlive: true,
-  version: "0.1.0",
+  version: "1.1.0",
   architecture: "arm64",
   obstacle: null,
   simulated: false,
@@ -25,7 +25,7 @@ describe("an upgrade plan", () => {
     upgradePlan({
       self: "node-a",
       nodes,
-      packages: [packageOf("0.2.0"), packageOf("0.2.0", "amd64"), packageOf("0.1.0")],
+      packages: [packageOf("1.2.0"), packageOf("1.2.0", "amd64"), packageOf("1.1.0")],
       version: undefined,
       healthyWithinMs: 300_000,
       ...given,
@@ -71,9 +71,9 @@ describe("an upgrade plan", () => {
       ["install.3", "node-a", ["install.2"]],
     ]);
     expect(steps.map(({ input }) => input)).toMatchObject([
-      { sha256: "amd64 0.2.0" },
-      { sha256: "amd64 0.2.0" },
-      ...["node-c", "node-c", "node-a", "node-a"].map(() => ({ sha256: "arm64 0.2.0" })),
+      { sha256: "amd64 1.2.0" },
+      { sha256: "amd64 1.2.0" },
+      ...["node-c", "node-c", "node-a", "node-a"].map(() => ({ sha256: "arm64 1.2.0" })),
     ]);
   });
 
@@ -81,8 +81,8 @@ describe("an upgrade plan", () => {
     const { remarks, steps } = plan([
       nodeOf("a"),
       nodeOf("b", { isAlive: false }),
-      nodeOf("c", { version: "0.2.0" }),
-      nodeOf("d", { version: "0.10.0" }),
+      nodeOf("c", { version: "1.2.0" }),
+      nodeOf("d", { version: "1.10.0" }),
       nodeOf("e", { version: null, obstacle: "It runs from a checkout" }),
     ]);
     expect(new Set(steps.map(({ node }) => node))).toEqual(new Set(["node-a"]));
@@ -101,14 +101,14 @@ describe("an upgrade plan", () => {
 
   it("marks simulated nodes", () => {
     const simulated = nodeOf("b", { simulated: true });
-    expect(plan([nodeOf("a")]).title).toBe("Upgrade Pi-Controller to 0.2.0");
-    expect(plan([simulated]).title).toBe("Upgrade Pi-Controller to 0.2.0 (simulated)");
+    expect(plan([nodeOf("a")]).title).toBe("Upgrade Pi-Controller to 1.2.0");
+    expect(plan([simulated]).title).toBe("Upgrade Pi-Controller to 1.2.0 (simulated)");
     const { remarks, steps, title } = plan([nodeOf("a"), simulated]);
-    expect(title).toBe("Upgrade Pi-Controller to 0.2.0 (partly simulated)");
+    expect(title).toBe("Upgrade Pi-Controller to 1.2.0 (partly simulated)");
     expect(remarks[0]).toBe("Nothing is installed on simulated nodes: b.");
     expect(steps.filter(({ action }) => action === "upgrades.install").map((step) => step.title)).toEqual([
-      "Upgrade b from 0.1.0 to 0.2.0 (simulated)",
-      "Upgrade a from 0.1.0 to 0.2.0",
+      "Upgrade b from 1.1.0 to 1.2.0 (simulated)",
+      "Upgrade a from 1.1.0 to 1.2.0",
     ]);
   });
 
@@ -119,12 +119,12 @@ describe("an upgrade plan", () => {
   });
 
   it("is rejected if a package is missing, or no node needs the upgrade", () => {
-    const missing = { packages: [packageOf("0.2.0")] };
+    const missing = { packages: [packageOf("1.2.0")] };
     expect(() => plan([nodeOf("a"), nodeOf("b", { architecture: "amd64" })], missing)).toThrow(
-      "no verified package of 0.2.0 for amd64 (needed by b)",
+      "no verified package of 1.2.0 for amd64 (needed by b)",
     );
     expect(() => plan([nodeOf("a")], { packages: [] })).toThrow("upload one first");
-    expect(() => plan([nodeOf("a", { version: "0.2.0" })])).toThrow("No node can be upgraded to 0.2.0");
+    expect(() => plan([nodeOf("a", { version: "1.2.0" })])).toThrow("No node can be upgraded to 1.2.0");
     expect(() => plan([nodeOf("a", { isAlive: false })])).toThrow("are down");
   });
 });

@@ -51,10 +51,12 @@ describe("the OpenAPI document, compared with that of the latest release", () =>
   });
 
   it("sends only stream messages that an older program understands", () => {
-    const strange = ["EventStreamMessage", "GpioStreamMessage"].flatMap((name) => {
-      const schema = { $ref: `#/components/schemas/${name}` };
-      return misfits({ schema, schemas: now.schemas }, { schema, schemas: then.schemas });
-    });
+    const strange = Object.keys(then.schemas)
+      .filter((name) => name.endsWith("Message"))
+      .flatMap((name) => {
+        const schema = { $ref: `#/components/schemas/${name}` };
+        return misfits({ schema, schemas: now.schemas }, { schema, schemas: then.schemas });
+      });
     expect(uncorrected(strange)).toEqual([]);
   });
 

@@ -1,8 +1,20 @@
+import type { RecordedCommand } from "./pictl.ts";
+import type { RecordedCall } from "./sdk.ts";
+import type { SentRequest } from "./watched-peer.ts";
+
 /** Intentional differences from the latest release, each with what was wrong or why nobody notices. */
 const corrected: readonly { readonly at: RegExp; readonly why: string }[] = [
   {
     at: /^gRPC: RPC ProcedureService\S+: \S+\.route: was "GET \/api\/v1(\S+)", is "GET \/api\/v2\1"$/,
     why: "It named each procedure's route under /api/v1, where the manual has /api/v2.",
+  },
+  {
+    at: /POST \/api\/v1\/gpio: headers\.location: was "\/api\/v1\/gpio\/(\S+)", is "\/api\/v2\/pins\/\1"$/,
+    why: "A route gives the same answer at both of its paths. The new location is the same reservation.",
+  },
+  {
+    at: /^reference\/mixed-versions(#|$)/,
+    why: "The page described meshes with nodes of older releases, which no longer exist.",
   },
 ];
 
@@ -16,4 +28,26 @@ export function withoutRestoreToken(ask: string, body: unknown): unknown {
   const { items } = (body ?? {}) as { readonly items?: readonly { readonly name: string }[] };
   if (ask !== "GET /api/v2/api-tokens" || items === undefined) return body;
   return { ...(body as object), items: items.filter(({ name }) => name !== "Restore from a backup") };
+}
+
+/** The SDK answered a filter by an unknown device with an empty list. It now passes on the API's error, which the manual describes. */
+const UNKNOWN_FILTER = /^GET \/api\/v2\/rules\?device=/;
+
+export function correctedCall(call: RecordedCall): RecordedCall {
+  return UNKNOWN_FILTER.test(call.sends?.ask ?? "") ? { ...call, outcome: "NOT_FOUND" } : call;
+}
+
+export function correctedCommand(command: RecordedCommand): RecordedCommand {
+  // It listed the devices only for fields that the manual does not show.
+  if (command.args[0] === "status" && command.sends !== undefined)
+    return { ...command, sends: { ask: "GET /api/v2/problems" } };
+  return UNKNOWN_FILTER.test(command.sends?.ask ?? "") ? { ...command, exitCode: 5 } : command;
+}
+
+/** `pictl` added `allowPending` only in a second attempt, if the node was down. It now sends it at once. */
+export function withoutAllowPending({ ask, body }: SentRequest): SentRequest {
+  const plain = ask.replace(/\?allowPending=true$/, "");
+  if (typeof body !== "object" || body === null || !("allowPending" in body)) return { ask: plain, body };
+  const { allowPending: _, ...rest } = body;
+  return { ask: plain, body: rest };
 }

@@ -39,6 +39,8 @@ const LEFT: Readonly<Record<string, RegExp>> = {
   "jobs/report": /secrets were not saved.*API_KEY/,
   // The tests' peers listen only on loopback.
   "firewall/roof": /reached through a proxy/,
+  // It is in the recorder's network.
+  "mesh-address/198.51.100.50": /must be in one of this node's networks/,
   // Its cluster is restored by later requests.
   "deployments/hello": /No node of lab/,
 };

@@ -3,6 +3,7 @@ import * as main from "@pi-controller/client";
 import * as procedures from "@pi-controller/client/procedures";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { Cleanup } from "../support/peer-process.ts";
+import { correctedCall } from "./corrected.ts";
 import { recording } from "./releases.ts";
 import { callSdk, sdkFunctions } from "./sdk.ts";
 import { startWatchedPeer, type WatchedPeer } from "./watched-peer.ts";
@@ -23,6 +24,6 @@ describe("a program written for the SDK of the latest release", () => {
   });
 
   it.each(recorded.calls)("sends the same request with $call", async (call) => {
-    expect(await callSdk(functions, peer, call)).toEqual(call);
+    expect(await callSdk(functions, peer, call)).toEqual(correctedCall(call));
   });
 });

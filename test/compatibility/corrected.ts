@@ -40,7 +40,12 @@ export function correctedCall(call: RecordedCall): RecordedCall {
 export function correctedCommand(command: RecordedCommand): RecordedCommand {
   // It listed the devices only for fields that the manual does not show.
   if (command.args[0] === "status" && command.sends !== undefined)
-    return { ...command, sends: { ask: "GET /api/v2/problems" } };
+    return { ...command, sends: { ask: "GET /api/v2/problems?all=true" } };
+  // It took the test's refusal of a batch for an older node's, and went on to save each device alone.
+  if (command.args[0] === "apply" && command.sends?.ask === "POST /api/v2/devices") {
+    const { sends: _, ...withoutRequest } = command;
+    return withoutRequest;
+  }
   return UNKNOWN_FILTER.test(command.sends?.ask ?? "") ? { ...command, exitCode: 5 } : command;
 }
 

@@ -262,7 +262,7 @@ describe("the peer protocols of a member", () => {
     expect(Object.values(reached)).not.toContain("UNAVAILABLE");
     expect(Object.values(reached)).not.toContain("UNIMPLEMENTED");
     // Membership is not enough for pins: each request must prove on whose behalf it is made.
-    expect(reached).toMatchObject({ "gpio.call": "INVALID_ARGUMENT", "gpio.changes": "INVALID_ARGUMENT" });
+    expect(reached).toMatchObject({ "procedures.call": "INVALID_ARGUMENT" });
   });
 
   it("gossip only with members", async () => {

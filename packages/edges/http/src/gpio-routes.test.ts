@@ -61,7 +61,7 @@ describe("the GPIO routes", () => {
     const document = memberDocument();
     const statusesOf = (method: string, path: string) =>
       Object.keys(document.paths[path]?.[method]?.responses ?? {}).map(Number);
-    // Source: the table of refusals of `gpio.call` in docs/internals/protocol/pins.md.
+    // Source: the table of refusals in docs/internals/protocol/pins.md.
     const ofAll = [400, 401, 403, 404, 429, 503, 504];
     const changes = [...ofAll, 409, 412, 501];
     const one = "/api/v2/pins/{id}";

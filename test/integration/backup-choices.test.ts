@@ -24,7 +24,7 @@ function declaredChoices(): { readonly file: string; readonly part: string }[] {
 
 it("has exactly one backup part for each name that stored data refers to", async () => {
   const [peer] = await startMesh(cleanup, 1);
-  const { parts = [] } = (await peer.request("/api/v2/backups")).body as BackupList;
+  const { parts } = (await peer.request("/api/v2/backups")).body as BackupList;
   const names = [...ONLY_WHOLE, ...parts.map(({ name }) => name)];
   const choices = declaredChoices();
   expect(choices).toContainEqual({

@@ -115,7 +115,7 @@ async function buildAndBackUp(peers: readonly [PeerProcess, ...PeerProcess[]]): 
 async function expectEveryPart(peer: PeerProcess, { backup, kit }: Remains): Promise<void> {
   const { content } = await openBackup(backup, await readAgeKey(kit));
   const saved: Record<string, unknown> = { ...partsOf(content), backups: content.backups };
-  const { parts = [] } = (await asAdmin(peer)("GET", "backups")) as BackupList;
+  const { parts } = (await asAdmin(peer)("GET", "backups")) as BackupList;
   const isEmpty = (name: string) => ["", "[]", "{}"].includes(JSON.stringify(saved[name]) ?? "");
   const empty = [...ONLY_WHOLE, ...parts.map(({ name }) => name)].filter(isEmpty);
   expect.soft(empty.sort()).toEqual(Object.keys(EMPTY_PARTS).sort());

@@ -61,11 +61,8 @@ export function describeDataBackups(clusters: () => Omit<TwoClusters, "edge">): 
       await home.kubectl("uncordon", "pi-a");
       await waitFor(`${NAME} is available`, async () => (await unit())?.state === "Available", PATIENTLY);
       // kube-proxy may route to a new Service only some time after its pod is ready.
-      await waitFor(
-        "its store responds",
-        () => pictl("apps", "objects", "list", NAME).then(() => true),
-        PATIENTLY,
-      );
+      const listObjects = () => pictl("apps", "objects", "list", NAME).then(() => true);
+      await waitFor("its store responds", listObjects, PATIENTLY);
       await pictl("apps", "objects", "set", NAME, "order", "item=tea");
       first = await volumeNode();
     });
@@ -76,9 +73,7 @@ export function describeDataBackups(clusters: () => Omit<TwoClusters, "edge">): 
       const list = () => clusters().command<DataBackups>("GET", `${path}/backups`);
       const tested = { testedAt: expect.any(String) };
       await expect.poll(list, { timeout: 30_000 }).toMatchObject({ items: [tested, tested] });
-      expect(await clusters().pictl("apps", "backups", "--kind", "cluster", NAME)).toContain(
-        "volumes of web",
-      );
+      expect(await clusters().pictl("apps", "backups", NAME)).toContain("volumes of web");
       expect(await clusters().pictl("apps", "call", NAME, "web", "/")).toBe("x");
     });
 

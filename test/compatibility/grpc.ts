@@ -2,7 +2,6 @@ import { globSync } from "node:fs";
 import { join } from "node:path";
 import { TestClient } from "../../packages/edges/grpc/src/testing/index.ts";
 import { repositoryRoot } from "../../scripts/processes.ts";
-import type { Answer } from "./session.ts";
 
 type Method = Parameters<TestClient["call"]>[0];
 type ProtoFile = Method["parent"]["file"];
@@ -46,7 +45,10 @@ export async function protoShape(tree: string): Promise<ProtoShape> {
 }
 
 /** @returns the gRPC status, and the response or a stream's first message */
-export async function callGrpc(peerUrl: string, { method, request, token }: GrpcCall): Promise<Answer> {
+export async function callGrpc(
+  peerUrl: string,
+  { method, request, token }: GrpcCall,
+): Promise<{ readonly status: number; readonly body?: unknown }> {
   const called = (await protoFiles(repositoryRoot))
     .flatMap(({ services }) => services.flatMap(({ methods }) => methods))
     .find(({ name, parent }) => `${parent.name}/${name}` === method);

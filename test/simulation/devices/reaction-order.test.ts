@@ -55,7 +55,7 @@ describe("A rule that a time fires", () => {
     const write = vi.spyOn(home.machine().rulesFile, "write");
     await home.run(3_601_000);
     expect(write.mock.calls.map(([text]): unknown => JSON.parse(text ?? ""))).toMatchObject([
-      { rules: [{ lastFiredAtMs: expect.any(Number), pendingOff: ["lamp"] }] },
+      { rules: [{ lastFiredAtMs: expect.any(Number), snapshot: { data: { pendingOff: ["lamp"] } } }] },
     ]);
   });
 });

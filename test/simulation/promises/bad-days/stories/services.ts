@@ -141,6 +141,7 @@ export const serviceStories: readonly Story[] = [
       });
       return {
         ...setting(home, "mqtt", request, (step) => ({ connection: { userName: `user-${step}` } })),
+        change: (step) => home.send("PATCH mqtt", request(step)),
         async works(step) {
           heard = "";
           await home.until(() => expect(heard).toMatch(new RegExp(`user-${step}..secret-${step}`, "s")));

@@ -15,6 +15,7 @@ import {
   describeUnreachable,
   type Names,
 } from "@pi-controller/rules/describe";
+import { savePending } from "@pi-controller/schema/save-pending";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Ago } from "../components/time.tsx";
@@ -67,7 +68,7 @@ export function RuleItem({ names, onChange, onEdit, rule }: Properties) {
     if (isRunning && rule.block !== undefined) setAsking("Disable");
     else if (isRunning) void submission.run(() => client.call(disableRule, { name }));
     else if (takesNodesDown) setAsking("Enable");
-    else void submission.run(() => client.call(enableRule, { name, allowPending: true }));
+    else void submission.run(() => savePending((field) => client.call(enableRule, { name, ...field })));
   };
   const isAuthor = usePrincipal().userName === rule.author;
   const mayEndBlocks =
@@ -78,7 +79,8 @@ export function RuleItem({ names, onChange, onEdit, rule }: Properties) {
     rule.warnings && mayUpdate ? asBlock(specOf(rule), (device) => names.device?.(device)) : undefined;
   const toBlock =
     blocking &&
-    (() => void submission.run(() => client.call(updateRule, { ...blocking, allowPending: true })));
+    (() =>
+      void submission.run(() => savePending((field) => client.call(updateRule, { ...blocking, ...field }))));
   // The problem of a failed change would repeat its notice.
   const hasFailed = rule.pending?.nodes.some(({ state }) => state === "failed") === true;
   const link = useLinkTarget(name);
@@ -164,7 +166,9 @@ function EnableDialog({ names, rule, ...callbacks }: Omit<DialogProperties, "act
       action="Enable"
       busyText="Enabling…"
       autoFocus
-      onSubmit={(password) => client.call(enableRule, { name, password, allowPending: true }, CONFIRMED)}
+      onSubmit={(password) =>
+        savePending((field) => client.call(enableRule, { name, password, ...field }, CONFIRMED))
+      }
     >
       <p>{describeRule(rule, names)}</p>
     </PasswordDialog>
@@ -176,7 +180,9 @@ function EndDialog({ action, names, rule, ...callbacks }: DialogProperties) {
   const { displayName, enabled, name } = rule;
   const isDeleting = action === "Delete";
   const end = (): Promise<unknown> =>
-    isDeleting ? client.call(deleteRule, { name, allowPending: true }) : client.call(disableRule, { name });
+    isDeleting
+      ? savePending((field) => client.call(deleteRule, { name, ...field }))
+      : client.call(disableRule, { name });
   return (
     <FormDialog
       {...callbacks}

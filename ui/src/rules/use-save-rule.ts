@@ -1,4 +1,5 @@
 import { createRule, type Rule, type RuleInput, updateRule } from "@pi-controller/rules/contract";
+import { savePending } from "@pi-controller/schema/save-pending";
 import { useClient } from "../context.ts";
 import { CONFIRMED } from "../forms/form.tsx";
 import { useRevisedSave } from "../forms/revision.tsx";
@@ -12,10 +13,12 @@ export function useSaveRule(
   const revised = useRevisedSave(revision);
   return (rule) =>
     revised((options) =>
-      client.call(
-        isNew ? createRule : updateRule,
-        { ...rule, allowPending: true },
-        rule.password === undefined ? options : { ...options, ...CONFIRMED },
+      savePending((field) =>
+        client.call(
+          isNew ? createRule : updateRule,
+          { ...rule, ...field },
+          rule.password === undefined ? options : { ...options, ...CONFIRMED },
+        ),
       ),
     );
 }

@@ -43,6 +43,7 @@ import {
   withoutNeedlessOnStale,
 } from "@pi-controller/rules/contract";
 import { MeshError, standardUnit } from "@pi-controller/schema";
+import { savePending } from "@pi-controller/schema/save-pending";
 import * as z from "zod";
 import { apps } from "./apps.ts";
 import { nodes } from "./nodes.ts";
@@ -63,9 +64,11 @@ export const devices: Section<NewDevice> = {
       .map(({ name, node, settings }) => ({ name, node, ...withStandardUnits(settings) }));
   },
   save: (mesh, spec, before) =>
-    before === undefined
-      ? mesh.call(createDevice, { ...spec, allowPending: true })
-      : mesh.call(updateDevice, { ...spec, allowPending: true, replace: true }),
+    savePending((field) =>
+      before === undefined
+        ? mesh.call(createDevice, { ...spec, ...field })
+        : mesh.call(updateDevice, { ...spec, ...field, replace: true }),
+    ),
   batchable(spec, before) {
     const isMoved = before !== undefined && before.node !== spec.node;
     if (isMoved || involvesOthers(spec) || (before !== undefined && involvesOthers(before))) return undefined;
@@ -133,7 +136,9 @@ export const rules: Section<RuleSpec> = {
       .map(({ name }) => name),
   async save(mesh, spec, before, environment) {
     const request = needsPassword(spec) ? { ...spec, password: await askPassword(environment) } : spec;
-    return mesh.call(before === undefined ? createRule : updateRule, { ...request, allowPending: true });
+    return savePending((field) =>
+      mesh.call(before === undefined ? createRule : updateRule, { ...request, ...field }),
+    );
   },
   batchable(spec, before) {
     if (needsPassword(spec)) return undefined;
@@ -144,7 +149,7 @@ export const rules: Section<RuleSpec> = {
       save: { procedure: before === undefined ? "rules.create" : "rules.update", input: spec },
     };
   },
-  remove: (mesh, name) => mesh.call(deleteRule, { name, allowPending: true }),
+  remove: (mesh, name) => savePending((field) => mesh.call(deleteRule, { name, ...field })),
 };
 
 const homeJobSchema = jobRequestSchema.extend({

@@ -21,6 +21,21 @@ export function needsPending(error: unknown): boolean {
   );
 }
 
+/**
+ * Saves or deletes something even if one of its nodes is down. The first attempt goes without the field, so that a node which
+ * is up and refuses, as on a full disk, gives its error instead of a pending change.
+ */
+export async function savePending<Result>(
+  save: (field: { readonly allowPending?: true }) => Promise<Result>,
+): Promise<Result> {
+  try {
+    return await save({});
+  } catch (error) {
+    if (!needsPending(error)) throw error;
+    return save({ [FIELD]: true });
+  }
+}
+
 /** For a failed look at whether a change is pending. Making a change needs no right to read. @returns the lines to show */
 export function uncheckedPending(error: unknown): readonly string[] {
   if (!(error instanceof MeshError)) throw error;

@@ -1,3 +1,4 @@
+import { savePending } from "@pi-controller/schema/save-pending";
 import { describe, expect, it } from "vitest";
 import { createRule, deleteRule, disableRule, enableRule, listRules, updateRule } from "./contract/index.ts";
 import { is, keep } from "./testing/sample-rules.ts";
@@ -14,13 +15,30 @@ const changes: [string, Change][] = [
   ["deleting", (home, field) => home.call(deleteRule, { name, ...field })],
 ];
 
-const PENDING = { allowPending: true };
-
-it.each(changes)("%s a rule with allowPending succeeds while its node is off", async (_what, change) => {
+/** @returns the field of each request, and whether the last one succeeded */
+async function attempts(change: Change, trouble: (home: TestHome) => unknown) {
   const home = await TestHome.start();
   await home.create(rule);
-  await home.stop(SHED);
-  await expect(change(home, PENDING)).resolves.not.toThrow();
+  await trouble(home);
+  const sent: object[] = [];
+  const [{ status }] = await Promise.allSettled([
+    savePending((field) => {
+      sent.push(field);
+      return change(home, field);
+    }),
+  ]);
+  return [sent, status];
+}
+
+it.each(changes)("%s a rule sends no new field while its node is up", async (_what, change) => {
+  expect(await attempts(change, () => {})).toEqual([[{}], "fulfilled"]);
+});
+
+it.each(changes)("%s a rule is repeated as a pending change while its node is off", async (_what, change) => {
+  expect(await attempts(change, (home) => home.stop(SHED))).toEqual([
+    [{}, { allowPending: true }],
+    "fulfilled",
+  ]);
 });
 
 it.each(changes)("%s a rule without allowPending gives the reason NODE_DOWN", async (_what, change) => {
@@ -32,11 +50,8 @@ it.each(changes)("%s a rule without allowPending gives the reason NODE_DOWN", as
   });
 });
 
-it.each(changes)("%s a rule with allowPending fails if its node refuses", async (_what, change) => {
-  const home = await TestHome.start();
-  await home.create(rule);
-  home.fullDisks.add(SHED);
-  await expect(change(home, PENDING)).rejects.toThrow();
+it.each(changes)("%s a rule is not repeated if its node refuses", async (_what, change) => {
+  expect(await attempts(change, (home) => home.fullDisks.add(SHED))).toEqual([[{}], "rejected"]);
 });
 
 describe.each(["crash", "powerOff"] as const)("after a %s that nobody has noticed yet", (how) => {
@@ -52,7 +67,7 @@ describe.each(["crash", "powerOff"] as const)("after a %s that nobody has notice
     await home.create(rule);
     home.setSeenAs(SHED, "alive");
     home[how](SHED);
-    await change(home, PENDING);
+    await savePending((field) => change(home, field));
     const { deleting = [], items } = await home.call(listRules, {});
     expect([...items, ...deleting].flatMap(({ pending }) => pending?.nodes ?? [])).toMatchObject([
       { node: SHED, state: "pending" },

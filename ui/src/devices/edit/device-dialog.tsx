@@ -1,6 +1,7 @@
 import { channelOf } from "@pi-controller/device-model";
 import { createDevice, type DeviceSettings, deviceSettingsSchema } from "@pi-controller/devices/contract";
 import { fieldError, type ManualPlace, type NodeId, parseInput } from "@pi-controller/schema";
+import { savePending } from "@pi-controller/schema/save-pending";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
 import { useClient } from "../../context.ts";
@@ -64,7 +65,7 @@ export function DeviceDialog({ device, node: firstNode, onClose, revision = null
     if (draft.name.trim() === "" && !values.displayName?.trim())
       throw fieldError("Invalid device", "displayName", "must not be empty");
     const request = parseInput(createDevice.input, input(), "device");
-    const added = await client.call(createDevice, { ...request, allowPending: true });
+    const added = await savePending((field) => client.call(createDevice, { ...request, ...field }));
     store.include(added);
     if (added.warnings !== undefined) return warn(added.warnings);
     // The device's page is where the user can test the wiring.

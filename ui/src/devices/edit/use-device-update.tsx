@@ -3,6 +3,7 @@ import { updateDevice } from "@pi-controller/devices/contract";
 import { ruleProblemsAfterEdit, usedByText } from "@pi-controller/rules/after-edit";
 import { listRules, type Rule } from "@pi-controller/rules/contract";
 import { parseInput } from "@pi-controller/schema";
+import { savePending } from "@pi-controller/schema/save-pending";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
@@ -65,7 +66,7 @@ export function useDeviceUpdate(
     async update(input, what) {
       const request = parseInput(updateDevice.input, input, what);
       const saved = await revised((options) =>
-        client.call(updateDevice, { ...request, allowPending: true }, options),
+        savePending((field) => client.call(updateDevice, { ...request, ...field }, options)),
       );
       const ofRules =
         saved.pending === undefined ? await ruleProblemsAfterEdit({ listRules: list, sleep }, [saved]) : [];

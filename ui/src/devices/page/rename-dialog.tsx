@@ -1,4 +1,5 @@
 import { renameDevice } from "@pi-controller/devices/contract";
+import { savePending } from "@pi-controller/schema/save-pending";
 import { useState } from "preact/hooks";
 import { useClient } from "../../context.ts";
 import { ConfirmPassword } from "../../forms/fields.tsx";
@@ -34,7 +35,9 @@ export function RenameDialog({ device: { displayName, name, node }, onClose }: P
   };
   const rename = async (): Promise<void> => {
     const request = { name, newName: newName.trim(), node, ...(password !== "" && { password }) };
-    const renamed = await client.call(renameDevice, { ...request, allowPending: true }, CONFIRMED);
+    const renamed = await savePending((field) =>
+      client.call(renameDevice, { ...request, ...field }, CONFIRMED),
+    );
     store.include(renamed);
     if (renamed.warnings === undefined) finish();
     else setWarnings(renamed.warnings);

@@ -1,4 +1,5 @@
 import { createReportUrl, getReportUrl, revokeReportUrl } from "@pi-controller/devices/contract";
+import { savePending } from "@pi-controller/schema/save-pending";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
 import { CopyField } from "../../components/copy-field.tsx";
@@ -30,7 +31,7 @@ export function ReportUrl({ name }: { readonly name: string }) {
   const submit = async (): Promise<void> => {
     setUrl(
       exists
-        ? await client.call(revokeReportUrl, { name, allowPending: true })
+        ? await savePending((field) => client.call(revokeReportUrl, { name, ...field }))
         : (await client.call(createReportUrl, { name })).url,
     );
     setAsking(false);

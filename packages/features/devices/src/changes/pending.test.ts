@@ -2,6 +2,7 @@ import { reportsCollection } from "@pi-controller/feature/node-status";
 import { isProblem } from "@pi-controller/feature/problems";
 import { describeResourceContract, type Variant } from "@pi-controller/feature/testing/resource-contract";
 import type { Board } from "@pi-controller/schema";
+import { savePending } from "@pi-controller/schema/save-pending";
 import { describe, expect, it } from "vitest";
 import {
   cancelDeviceChange,
@@ -96,7 +97,7 @@ describe("an edit of a device whose node is off", () => {
   it("is shown as pending on every node, and applied when its node is back", async () => {
     const home = await homeWithNodeOff();
     const since = new Date(home.mesh.clock.now()).toISOString();
-    await home.mesh.call(updateDevice, { name: "limit", max: 20, allowPending: true });
+    await savePending((field) => home.mesh.call(updateDevice, { name: "limit", max: 20, ...field }));
     await home.run(1_000);
     expect(await shown(home, "b")).toMatchObject({
       settings: { max: 20 },

@@ -1,7 +1,7 @@
 import { ageText, type Column, clockText, command, type FeatureCli, plainText } from "@pi-controller/cli-kit";
 import { awaitsBlocks, type DeviceState } from "@pi-controller/device-model";
 import { zonedTimeText } from "@pi-controller/runtime";
-import { uncheckedPending } from "@pi-controller/schema/save-pending";
+import { savePending, uncheckedPending } from "@pi-controller/schema/save-pending";
 import {
   cancelDeviceChange,
   createDevice,
@@ -114,16 +114,16 @@ export const cli: FeatureCli = {
     }),
     command(createDevice, {
       negatedFlags: NOT_PENDING,
-      call: (client, input) => client.call(createDevice, { allowPending: true, ...input }),
+      call: (client, input) => savePending((field) => client.call(createDevice, { ...field, ...input })),
     }),
     command(updateDevice, {
       negatedFlags: NOT_PENDING,
-      call: (client, input) => client.call(updateDevice, { allowPending: true, ...input }),
+      call: (client, input) => savePending((field) => client.call(updateDevice, { ...field, ...input })),
     }),
     command(renameDevice, {
       example: "pump garden-pump",
       negatedFlags: NOT_PENDING,
-      call: (client, input) => client.call(renameDevice, { allowPending: true, ...input }),
+      call: (client, input) => savePending((field) => client.call(renameDevice, { ...field, ...input })),
     }),
     command(saveBatch, {
       example: "devices.update,input=name=pump",
@@ -187,7 +187,7 @@ export const cli: FeatureCli = {
     command(revokeReportUrl, {
       example: "pond",
       negatedFlags: NOT_PENDING,
-      call: (client, input) => client.call(revokeReportUrl, { allowPending: true, ...input }),
+      call: (client, input) => savePending((field) => client.call(revokeReportUrl, { ...field, ...input })),
       pending: (client, { input }) =>
         client
           .call(getReportUrl, { name: (input as { readonly name: string }).name })

@@ -8,7 +8,7 @@ import {
   plainText,
 } from "@pi-controller/cli-kit";
 import { MeshError } from "@pi-controller/schema";
-import { uncheckedPending } from "@pi-controller/schema/save-pending";
+import { savePending, uncheckedPending } from "@pi-controller/schema/save-pending";
 import * as z from "zod";
 import { ruleProblemsAfterEdit, usedByText } from "../after-edit.ts";
 import {
@@ -103,19 +103,19 @@ export const cli: FeatureCli = {
     }),
     command(createRule, {
       negatedFlags: NOT_PENDING,
-      call: (client, input) => client.call(createRule, { allowPending: true, ...input }),
+      call: (client, input) => savePending((field) => client.call(createRule, { ...field, ...input })),
     }),
     command(updateRule, {
       negatedFlags: NOT_PENDING,
-      call: (client, input) => client.call(updateRule, { allowPending: true, ...input }),
+      call: (client, input) => savePending((field) => client.call(updateRule, { ...field, ...input })),
     }),
     command(enableRule, {
       negatedFlags: NOT_PENDING,
-      call: (client, input) => client.call(enableRule, { allowPending: true, ...input }),
+      call: (client, input) => savePending((field) => client.call(enableRule, { ...field, ...input })),
     }),
     command(deleteRule, {
       negatedFlags: NOT_PENDING,
-      call: (client, input) => client.call(deleteRule, { allowPending: true, ...input }),
+      call: (client, input) => savePending((field) => client.call(deleteRule, { ...field, ...input })),
     }),
     command(cancelRuleChange, { example: "greenhouse" }),
     command([deleteRule, cancelRuleChange], {

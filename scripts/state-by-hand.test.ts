@@ -24,6 +24,7 @@ const EXCEPTIONS = {
   "jobs/src/secrets/deposit-store.ts": "immutable files, named by digest",
   "kubernetes/src/driver/device-sockets.ts": "the marker beside a pod's socket",
   "locks/src/storage/journal-storage.ts": "a journal",
+  "provisioning/src/upgrade-command.ts": "a notice in /run, which the installer prints",
   "upgrades/src/updates/apt-keys.ts": "APT's keyring",
 };
 

@@ -1,6 +1,5 @@
 import type { RecordedCommand } from "./pictl.ts";
 import type { RecordedCall } from "./sdk.ts";
-import type { SentRequest } from "./watched-peer.ts";
 
 /** Intentional differences from the latest release, each with what was wrong or why nobody notices. */
 const corrected: readonly { readonly at: RegExp; readonly why: string }[] = [
@@ -47,12 +46,4 @@ export function correctedCommand(command: RecordedCommand): RecordedCommand {
     return withoutRequest;
   }
   return UNKNOWN_FILTER.test(command.sends?.ask ?? "") ? { ...command, exitCode: 5 } : command;
-}
-
-/** `pictl` added `allowPending` only in a second attempt, if the node was down. It now sends it at once. */
-export function withoutAllowPending({ ask, body }: SentRequest): SentRequest {
-  const plain = ask.replace(/\?allowPending=true$/, "");
-  if (typeof body !== "object" || body === null || !("allowPending" in body)) return { ask: plain, body };
-  const { allowPending: _, ...rest } = body;
-  return { ask: plain, body: rest };
 }

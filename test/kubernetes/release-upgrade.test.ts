@@ -256,8 +256,6 @@ function describeGoingBack(): void {
     await waitFor("the fan is back, and can be deleted", () =>
       home.command("DELETE", "devices/fan").then(() => true),
     );
-    // A node that goes back also forgets the app backups that it has taken in since its upgrade.
-    before = { ...before, backup: (await takeSnapshot(home)).backup };
   });
 
   it("enforces both heaters' blocks until their conditions end", async () => {

@@ -14,7 +14,7 @@ export const EMPTY_PARTS: Readonly<Record<string, EmptyPart>> = {
   apps: {
     reason: "It needs Docker",
     file: "packages/features/apps/src/registry/recovery.test.ts",
-    title: "brings an app back with its data, as saved by %s",
+    title: "brings an app back with its data, from a backup %s the ids of its nodes",
   },
   clusters: {
     reason: "A cluster has backups of its own, and its restore is a further step",

@@ -1,5 +1,4 @@
 import type { CommandEnvironment } from "@pi-controller/cli-kit";
-import { MeshError } from "@pi-controller/schema";
 import { expect, it, vi } from "vitest";
 import { run } from "./run.ts";
 
@@ -14,20 +13,13 @@ it("refuses a lease for a direct job, which would not have one", async () => {
   await expect(run(args, {} as CommandEnvironment)).rejects.toThrow("Choose either --direct or --lease");
 });
 
-it("detaches from a direct job, also on a node that does not know such jobs", async () => {
-  const fields = [{ field: "direct", message: "unknown field" }];
-  const call = vi
-    .fn()
-    .mockRejectedValueOnce(new MeshError("INVALID_ARGUMENT", "Invalid request", { fields }))
-    .mockResolvedValue({ id: "job-1" });
+it("detaches from a direct job", async () => {
+  const call = vi.fn().mockResolvedValue({ id: "job-1" });
   const environment = {
     env: {},
     terminal: { print: vi.fn() },
     withMesh: (_context: unknown, work: (mesh: object) => unknown) => work({ call }),
   } as unknown as CommandEnvironment;
   expect(await run(["--direct", "--detach", "-o", "json", "--", "true"], environment)).toBe(0);
-  expect(call.mock.calls.map(([, input]): unknown => input)).toMatchObject([
-    { direct: true },
-    { reschedule: false },
-  ]);
+  expect(call.mock.calls.map(([, input]): unknown => input)).toMatchObject([{ direct: true }]);
 });

@@ -42,7 +42,7 @@ export async function startStranger(cleanup: Cleanup, options: StrangerOptions =
       clock: systemClock(),
       gater: openGater,
       logger: silentLogger,
-      ...(introduction === undefined ? {} : { introduction }),
+      ...(introduction === undefined ? {} : { introduction: withEmptySignOfLife(introduction) }),
       ...(meshSecret === undefined
         ? {}
         : { networkKeys: { accepted: () => [meshSecret], dialling: () => meshSecret } }),
@@ -53,6 +53,17 @@ export async function startStranger(cleanup: Cleanup, options: StrangerOptions =
   await network.start(new AbortController().signal);
   cleanup.add(() => network.stop());
   return { network, gossip, addressBook, protocols: ports.inventory().protocols };
+}
+
+/** A member closes a connection whose peer refuses to give a sign of life, but only ignores an invalid one. */
+function withEmptySignOfLife(introduction: Introduction): Introduction {
+  return {
+    introduce: (peer, ask) => introduction.introduce(peer, ask),
+    answer: async (peer, payload) =>
+      Buffer.from(payload).includes('"kind":"sign-of-life"')
+        ? Buffer.from("{}")
+        : introduction.answer(peer, payload),
+  };
 }
 
 /** A plain libp2p node with none of our protocols. */

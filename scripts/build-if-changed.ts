@@ -6,8 +6,8 @@ import { reserve } from "./reservation.ts";
 const STAMP = ".sources";
 
 export interface CachedBuild {
-  /** Its name in messages, such as "the manual". */
-  readonly what: string;
+  /** Its name in messages, such as "the manual". A step of another build has none, and is not reported. */
+  readonly what?: string;
   readonly directory: string;
   /** The entries of the directory that belong to another build. All others are removed before this one runs. */
   readonly keep?: readonly string[];
@@ -41,7 +41,7 @@ export async function buildIfChanged({
   await build();
   // If a file was edited meanwhile, the result may match neither version of the sources.
   if (sources() === fingerprint) writeFileSync(join(directory, STAMP), fingerprint);
-  console.log(`Built ${what} (${secondsSince(startedMs)}).`);
+  if (what !== undefined) console.log(`Built ${what} (${secondsSince(startedMs)}).`);
 }
 
 /** The fingerprint of the sources that a directory was built from; undefined if it is not built. */

@@ -19,7 +19,6 @@ export const OPENAPI_SOURCES: readonly string[] = [
 /** @throws Error when the build fails */
 export function buildOpenApi(): Promise<void> {
   return buildIfChanged({
-    what: "the OpenAPI document",
     directory: openApiDirectory,
     sources: () => fingerprintOf(OPENAPI_SOURCES),
     async build() {

@@ -94,8 +94,7 @@ export function rulesFeature(context: Context, ports: RulesPorts): RulesFeature 
       .catch((error: unknown) => context.logger.error({ error }, "Could not start the rules"));
   };
   const stored = backgroundService("stored rules", async (subscriptions) => {
-    // Nothing is left of a file that was damaged throughout.
-    if (context.state.exists("rules") || context.state.damageKeys("rules").length > 0) await loadStored();
+    if (hasStoredRules(context)) await loadStored();
     if (file !== undefined) subscriptions.add(file.onReadable(loadStored));
     // Devices go on without rules that cannot be read. Those that such a rule could block then trip.
     if (local.loaded === undefined) {
@@ -157,6 +156,11 @@ export function rulesFeature(context: Context, ports: RulesPorts): RulesFeature 
       },
     },
   };
+}
+
+/** Nothing is left of a file that was damaged throughout, but its rules can be repaired. */
+function hasStoredRules({ state }: Context): boolean {
+  return state.exists("rules") || state.damageKeys("rules").length > 0;
 }
 
 function partsOfChanges(

@@ -10,6 +10,8 @@ export const certificateViewSchema = z.object({
   names: z.array(z.string()),
   /** SHA-256 of the certificate, in pairs of hexadecimal digits. */
   fingerprint: z.string(),
+  /** The fingerprint of a leaf's copy without addresses, which clients get when they ask for the node by name. */
+  fingerprintByName: z.string().optional(),
   notBefore: timestampSchema,
   notAfter: timestampSchema,
   /** When the certificate will be renewed automatically. Null if it will not be. */

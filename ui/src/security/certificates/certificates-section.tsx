@@ -77,10 +77,7 @@ function Certificates({ loaded }: { readonly loaded: Loaded<CertificateList> }) 
                 },
                 { label: "Expires", cell: (certificate) => <ExpiryBar {...certificate} /> },
                 { label: "Names", cell: namesOf },
-                {
-                  label: "SHA-256",
-                  cell: ({ fingerprint }) => <code title={fingerprint}>{fingerprint.slice(0, 23)}…</code>,
-                },
+                { label: "SHA-256", cell: fingerprintsOf },
               ]}
             />
             <p class="muted">
@@ -102,6 +99,17 @@ const kinds: Readonly<Record<CertificateView["kind"], string>> = {
   "self-signed": "Self-signed (temporary)",
 };
 const order: readonly CertificateView["kind"][] = ["root", "node-authority", "leaf", "self-signed"];
+
+function fingerprintsOf({ fingerprint, fingerprintByName }: CertificateView) {
+  const short = (text: string) => <code title={text}>{text.slice(0, 23)}…</code>;
+  if (fingerprintByName === undefined) return short(fingerprint);
+  return (
+    <>
+      <div>{short(fingerprintByName)} by name</div>
+      <div>{short(fingerprint)} by address</div>
+    </>
+  );
+}
 
 function sorted(items: readonly CertificateView[], nameOf: (id: string) => string): CertificateView[] {
   const key = ({ node, kind }: CertificateView) =>

@@ -1,3 +1,4 @@
+import { X509Certificate } from "node:crypto";
 import { silentLogger } from "@pi-controller/runtime";
 import { certificateListSchema, DAY_MS } from "@pi-controller/schema";
 import { readCertificate } from "@pi-controller/trust";
@@ -78,6 +79,12 @@ describe("the certificate list", () => {
     expect(leaf?.fingerprint).toMatch(/^([0-9A-F]{2}:){31}[0-9A-F]{2}$/);
     expect(Date.parse(leaf?.renewsAt ?? "")).toBeLessThan(START_MS + 20 * DAY_MS);
     expect(useCases.rootCertificate()).toBe(mesh.rootPem);
+  });
+
+  it("shows the fingerprint of the leaf that is served by name", async () => {
+    const { certificates, useCases } = await start(await certificateMesh());
+    const served = new X509Certificate(certificates.secureContext().byName?.cert ?? "");
+    expect(useCases.list().items.at(-1)?.fingerprintByName).toBe(served.fingerprint256);
   });
 
   it("includes other nodes' certificates even if one node's request is oversized", async () => {

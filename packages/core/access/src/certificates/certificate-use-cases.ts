@@ -73,7 +73,7 @@ export class CertificateUseCases {
   list(): CertificateList {
     const { certificates, node, places, trust } = this.#components;
     const { view } = trust;
-    const { leaf, authority: issuer, renewsAtMs } = certificates.served();
+    const { leaf, namesOnly, authority: issuer, renewsAtMs } = certificates.served();
     const isReplacing = isOverlapping(view, trust.now());
     const authorities = [...view.certificates.values()].map((statement) => {
       const pem = (isReplacing ? undefined : statement.nextCertificate) ?? statement.certificate;
@@ -83,11 +83,14 @@ export class CertificateUseCases {
       return viewOf(certificate, "node-authority", statement.node);
     });
     const renewsAt = renewsAtMs === undefined ? null : new Date(renewsAtMs).toISOString();
+    const byName = namesOnly && {
+      fingerprintByName: formatFingerprint(readCertificate(namesOnly).fingerprint),
+    };
     return {
       items: [
         viewOf(readCertificate(view.rootCertificate), "root", null),
         ...authorities,
-        { ...viewOf(leaf, issuer === undefined ? "self-signed" : "leaf", node), renewsAt },
+        { ...viewOf(leaf, issuer === undefined ? "self-signed" : "leaf", node), ...byName, renewsAt },
       ],
       waiting: waitingRequests(view).map((request) => request.node),
       conflicts: addressConflicts(view, places),

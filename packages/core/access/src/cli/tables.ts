@@ -83,6 +83,7 @@ export const tables: readonly CommandEntry[] = [
       { title: "Node", of: ({ node }) => node },
       { title: "Expires", of: ({ notAfter }) => notAfter },
       { title: "Fingerprint", of: ({ fingerprint }) => fingerprint },
+      { title: "Fingerprint by name", of: ({ fingerprintByName }) => fingerprintByName ?? null },
     ],
     note: ({ waiting }) =>
       waiting.length === 0 ? null : `Waiting for an admin's password: ${waiting.join(", ")}`,

@@ -82,6 +82,8 @@ export interface NodeCertificatesOptions extends CertificateFiles {
 
 export interface ServedCertificates {
   readonly leaf: CertificateFacts;
+  /** See `ServedLeaf`. */
+  readonly namesOnly?: string | undefined;
   /** The CA that issued the leaf: this node's or its join token's. Undefined if the leaf is self-signed. */
   readonly authority: CertificateFacts | undefined;
   /** Undefined for a provisional leaf, which cannot be renewed. */
@@ -199,8 +201,9 @@ export class NodeCertificates implements Service {
   served(): ServedCertificates {
     const served = this.#served;
     if (served === undefined) throw notStarted();
-    const { authority, leaf } = served;
-    return { leaf, authority, renewsAtMs: isProvisional(served) ? undefined : renewalTimeMs(leaf) };
+    const { authority, leaf, namesOnly } = served;
+    const renewsAtMs = isProvisional(served) ? undefined : renewalTimeMs(leaf);
+    return { leaf, namesOnly, authority, renewsAtMs };
   }
 
   /** Issues a new leaf now, unless it has to keep a provisional one. @throws MeshError FAILED_PRECONDITION if it cannot be written */

@@ -187,9 +187,19 @@ describe.skipIf([capabilities.kubernetesMachines, capabilities.coreDns].some(ski
       await expect.poll(() => answersOf("http://web"), POLL).toEqual(["pi-a", "pi-b"]);
     });
 
+    it("is on a pod network whose port admits only its own cluster", async () => {
+      // The stand-in for K3s has no Flannel. systemd turns `$$` into `$`.
+      const echo = `$$s = IO::Socket::INET->new(Proto => "udp", LocalPort => 8472); $$s->send("open") while $$s->recv($$_, 9)`;
+      await mesh.machine("pi-b").run(["systemd-run", "perl", "-MIO::Socket::INET", "-e", echo]);
+      const ask = `bash -c 'exec 3<>/dev/udp/${addressOf("pi-b")}/8472; echo >&3; timeout 3 head -c 4 <&3 || echo blocked'`;
+      const from = (machine: string) => mesh.machine(machine).run(["sh", "-c", ask]);
+      await expect.poll(() => from("pi-a"), POLL).toBe("open");
+      expect((await from("pi-c")).trim()).toBe("blocked");
+    });
+
     it("is filtered again by the unit that runs at boot", async () => {
-      const unit = "pi-controller-offers.service";
-      const script = `systemctl is-enabled ${unit}; nft delete table inet pi_controller_offers; systemctl restart ${unit}`;
+      const unit = "pi-controller-cluster-filter.service";
+      const script = `systemctl is-enabled ${unit}; nft delete table inet pi_controller_cluster; systemctl restart ${unit}`;
       await mesh.machine("pi-b").run(["sh", "-ec", script]);
       expect(await fromLaptop()).toBe("blocked");
     });
@@ -265,8 +275,8 @@ describe.skipIf([capabilities.kubernetesMachines, capabilities.coreDns].some(ski
         expect.arrayContaining(["service/web", "service/dns"]),
       );
       await expect
-        .poll(() => mesh.machine("pi-a").run(["nft", "list", "tables"]), POLL)
-        .not.toContain("offers");
+        .poll(() => mesh.machine("pi-a").run(["nft", "list", "table", "inet", "pi_controller_cluster"]), POLL)
+        .not.toContain("tcp dport");
     });
   },
 );

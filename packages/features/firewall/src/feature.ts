@@ -3,6 +3,7 @@ import type { BackupPart } from "@pi-controller/feature/backup";
 import { nodeSettingPart } from "@pi-controller/feature/node-settings";
 import { type CallContext, implement, within } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import { ClusterFilterUpdater, type OffersPort } from "./cluster-filter-updater.ts";
 import {
   confirmFirewall,
   type FirewallResult,
@@ -15,9 +16,8 @@ import {
 import { firewallSettingsSchema } from "./contract/rules.ts";
 import { firewallsCollection, LocalFirewall } from "./local-firewall.ts";
 import { requireNewConnection, TrialStillOpen } from "./new-connection.ts";
-import { OfferFilterUpdater, type OffersPort } from "./offer-filter-updater.ts";
 import { keepHere, removeHere, tryHere } from "./parts.ts";
-import { dockerProblems, firewallFinding, offerFilterFinding } from "./problems.ts";
+import { clusterFilterFinding, dockerProblems, firewallFinding } from "./problems.ts";
 import { firewallActions } from "./root/index.ts";
 import type { AppPorts, ClusterPlace, UsedNetwork } from "./rules.ts";
 
@@ -69,7 +69,7 @@ export function firewallFeature(components: FeatureContext, ports: FirewallPorts
   const { offers } = ports;
   const filter =
     offers &&
-    new OfferFilterUpdater({ ...components, offers, root, cluster: () => clusterPlace(components, ports) });
+    new ClusterFilterUpdater({ ...components, offers, root, cluster: () => clusterPlace(components, ports) });
 
   const describe = (id: NodeId) => ({
     id,
@@ -131,7 +131,7 @@ export function firewallFeature(components: FeatureContext, ports: FirewallPorts
       current: () => [
         firewallFinding(nodes, own.failure),
         ...dockerProblems(components),
-        ...(filter ? [offerFilterFinding(nodes, filter.failure)] : []),
+        ...(filter ? [clusterFilterFinding(nodes, filter.failure)] : []),
       ],
     },
     services: filter ? [own, filter] : [own],

@@ -23,20 +23,20 @@ export function firewallFinding(nodes: KnownNodes, failure: string | null | unde
   };
 }
 
-/** @param failure see `OfferFilterUpdater.failure` */
-export function offerFilterFinding(nodes: KnownNodes, failure: string | null | undefined): Finding {
-  const key = "firewall offers";
+/** @param failure see `ClusterFilterUpdater.failure` */
+export function clusterFilterFinding(nodes: KnownNodes, failure: string | null | undefined): Finding {
+  const key = "firewall cluster";
   const name = nodes.nameOf(nodes.self);
   if (failure === undefined) return { undecided: key };
-  if (failure === null) return { key, recovery: `Offered Services are no longer open on ${name}` };
+  if (failure === null) return { key, recovery: `${name} filters its cluster's ports again` };
   return {
     key,
     severity: "critical",
-    title: `${name} cannot filter the ports of offered Services`,
-    text: `${asSentence(failure)} Every machine on its network may be able to call them.`,
-    remedy: "The node keeps trying. Check that nftables is installed there, or withdraw the offers.",
+    title: `${name} cannot filter its cluster's ports`,
+    text: `${asSentence(failure)} Other machines may be able to reach pods and offered Services, and new nodes may not.`,
+    remedy: "The node keeps trying. Check that nftables is installed there, and that its root helper runs.",
     page: `nodes/${nodes.self}`,
-    manual: "guides/workloads#call-a-service-of-another-cluster",
+    manual: "guides/firewall#what-is-open",
     right: { verb: "list", resource: "firewall" },
     alert: { topic: "nodes" },
   };

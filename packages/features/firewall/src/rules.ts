@@ -1,11 +1,11 @@
 import type { Listener } from "@pi-controller/hosts";
 import {
+  type ClusterFilter,
   EARLIER_NODE_PORTS,
   type FirewallRules,
   type FirewallSettings,
   MAX_FILTERED_PORTS,
   type OfferedPort,
-  type OfferFilter,
   type Opening,
   portsOf,
 } from "./contract/rules.ts";
@@ -49,6 +49,7 @@ export interface ClusterPlace {
 
 const SSH = 22;
 const KUBELET = 10_250;
+const VXLAN = 8_472;
 /** Ends the labels of an adopted cluster's openings. The stored rules have no other mark of them. */
 const ADOPTED = " (adopted cluster)";
 const NODE_PORTS = "Kubernetes NodePorts";
@@ -110,16 +111,16 @@ export function keptWithNewSettings(
 }
 
 /**
- * Derives the filter for a cluster's offers. A port that an admin has added to the firewall stays open to all, for callers behind NAT.
+ * Derives the filter for a cluster's pod network and offers. A port that an admin has added to the firewall stays open to all, for callers behind NAT.
  *
  * @param lingering ports that were offered, and may still be open
  * @returns null if there is nothing to filter
  */
-export function offerFilterFor(
-  { offered = [], others, podCidr }: ClusterPlace,
+export function clusterFilterFor(
+  { flannelBackend, isAdopted = false, offered = [], others, podCidr }: ClusterPlace,
   settings: FirewallSettings | undefined,
   lingering: readonly OfferedPort[],
-): OfferFilter | null {
+): ClusterFilter | null {
   const isSame = (one: OfferedPort, other: OfferedPort): boolean =>
     one.port === other.port && one.protocol === other.protocol;
   const isAdded = ({ port, protocol }: OfferedPort): boolean =>
@@ -127,12 +128,17 @@ export function offerFilterFor(
       const [first, last] = portsOf(added);
       return added.endsWith(protocol) && first <= port && port <= last;
     }) === true;
-  const ports = [...offered, ...lingering.filter((old) => !offered.some((each) => isSame(each, old)))]
+  // Whoever reaches VXLAN can send packets to any pod. An adopted cluster may gain nodes that the mesh does not know.
+  const closesVxlan = flannelBackend === "vxlan" && !isAdopted;
+  const current: readonly OfferedPort[] = closesVxlan
+    ? [{ protocol: "udp", port: VXLAN, from: [] }, ...offered]
+    : offered;
+  const ports = [...current, ...lingering.filter((old) => !current.some((each) => isSame(each, old)))]
     .filter((each) => !isAdded(each))
     .slice(0, MAX_FILTERED_PORTS)
     .map((each) => ({ ...each, from: sorted(each.from) }));
   const cluster = sorted([podCidr, ...others.flatMap(({ addresses }) => addresses)]);
-  return ports.length === 0 ? null : { ports, cluster };
+  return ports.length === 0 ? null : { ports, cluster, isAdopted };
 }
 
 type ClusterRules = Pick<FirewallRules, "openings" | "pods">;
@@ -197,7 +203,7 @@ function k3sOpenings(
       : []),
     ...among(addresses, (from) => [
       open("Kubelet", "tcp", KUBELET, from),
-      ...(flannelBackend === "vxlan" ? [open("Pod network (VXLAN)", "udp", 8_472, from)] : []),
+      ...(flannelBackend === "vxlan" ? [open("Pod network (VXLAN)", "udp", VXLAN, from)] : []),
       ...(flannelBackend === "wireguard-native"
         ? [open("Pod network (WireGuard)", "udp", [51_820, 51_821], from)]
         : []),

@@ -83,7 +83,7 @@ export const tables: readonly CommandEntry[] = [
       { title: "Node", of: ({ node }) => node },
       { title: "Expires", of: ({ notAfter }) => notAfter },
       { title: "Fingerprint", of: ({ fingerprint }) => fingerprint },
-      { title: "Fingerprint by name", of: ({ fingerprintByName }) => fingerprintByName ?? null },
+      { title: "Fingerprint by name", isOptional: true, of: ({ fingerprintByName }) => fingerprintByName },
     ],
     note: ({ waiting }) =>
       waiting.length === 0 ? null : `Waiting for an admin's password: ${waiting.join(", ")}`,

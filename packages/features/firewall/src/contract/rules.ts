@@ -55,13 +55,14 @@ export type OfferedPort = z.infer<typeof offeredPortSchema>;
 
 export const MAX_FILTERED_PORTS = 200;
 
-/** Who reaches the node ports of offered Services. It applies whether the firewall is on or off. */
-export const offerFilterSchema = z.strictObject({
+/** Who reaches the cluster's ports that ask for no credentials. It applies whether the firewall is on or off. */
+export const clusterFilterSchema = z.strictObject({
   ports: z.array(offeredPortSchema).min(1).max(MAX_FILTERED_PORTS),
   /** The nodes and pods of this node's own cluster, which reach all of the ports. */
   cluster: z.array(networkSchema).max(1_024),
+  isAdopted: z.boolean(),
 });
-export type OfferFilter = z.infer<typeof offerFilterSchema>;
+export type ClusterFilter = z.infer<typeof clusterFilterSchema>;
 
 export const firewallTrialSchema = z.strictObject({
   id: trialIdSchema,

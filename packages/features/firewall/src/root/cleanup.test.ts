@@ -15,18 +15,18 @@ describe("a node that has left its mesh", () => {
       0,
     ],
   ])("%s", async (_title, state, removals) => {
-    const host = { firewall: async () => state, offerFilter: async () => null, removeFirewall: vi.fn() };
+    const host = { firewall: async () => state, clusterFilter: async () => null, removeFirewall: vi.fn() };
     await firewallActions.cleanUp((() => host) as unknown as RootClientFactory, silentLogger);
     expect(host.removeFirewall).toHaveBeenCalledTimes(removals);
   });
 
-  it("removes the filter for offered Services", async () => {
+  it("removes the cluster filter", async () => {
     const host = {
       firewall: async () => ({ kept: null, trying: null }),
-      offerFilter: async () => ({ ports: [], cluster: [] }),
-      removeOfferFilter: vi.fn(),
+      clusterFilter: async () => ({ ports: [], cluster: [] }),
+      removeClusterFilter: vi.fn(),
     };
     await firewallActions.cleanUp((() => host) as unknown as RootClientFactory, silentLogger);
-    expect(host.removeOfferFilter).toHaveBeenCalledOnce();
+    expect(host.removeClusterFilter).toHaveBeenCalledOnce();
   });
 });

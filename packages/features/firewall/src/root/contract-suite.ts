@@ -11,7 +11,10 @@ const FIREWALL_TRACES = [
   "/var/lib/pi-controller-firewall",
   "/run/pi-controller-firewall",
 ];
-const OFFER_TRACES = ["/etc/systemd/system/pi-controller-offers.service", "/var/lib/pi-controller-offers"];
+const FILTER_TRACES = [
+  "/etc/systemd/system/pi-controller-cluster-filter.service",
+  "/var/lib/pi-controller-cluster-filter",
+];
 
 const rulesWith = (port: string): FirewallRules => ({
   settings: { ports: [port], nodePorts: false },
@@ -26,16 +29,20 @@ const rulesWith = (port: string): FirewallRules => ({
 export const contractSuite: ContractSuite = (machine) => {
   const host = machine.rootClient(firewallActions);
 
-  it("stores the filter for offered Services for the next boot, and leaves the firewall off", async () => {
+  it("stores the cluster filter for the next boot, and leaves the firewall off", async () => {
     const filter = {
       ports: [{ protocol: "tcp" as const, port: 30_080, from: [] }],
       cluster: ["10.42.0.0/16"],
+      isAdopted: false,
     };
-    await host.filterOffers(filter);
-    expect([await host.offerFilter(), await host.firewall()]).toEqual([filter, { kept: null, trying: null }]);
-    expect(await machine.existing(OFFER_TRACES)).toEqual(OFFER_TRACES);
-    await host.removeOfferFilter();
-    expect([await host.offerFilter(), await machine.existing(OFFER_TRACES)]).toEqual([null, []]);
+    await host.filterCluster(filter);
+    expect([await host.clusterFilter(), await host.firewall()]).toEqual([
+      filter,
+      { kept: null, trying: null },
+    ]);
+    expect(await machine.existing(FILTER_TRACES)).toEqual(FILTER_TRACES);
+    await host.removeClusterFilter();
+    expect([await host.clusterFilter(), await machine.existing(FILTER_TRACES)]).toEqual([null, []]);
   });
 
   it("keeps trial firewall rules only if they are confirmed in time", async () => {

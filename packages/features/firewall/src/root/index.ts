@@ -5,9 +5,9 @@ import {
   trialIdSchema,
   unprivilegedAction,
 } from "@pi-controller/hosts";
-import { firewallRulesSchema, firewallTrialSchema, offerFilterSchema } from "../contract/rules.ts";
+import { clusterFilterSchema, firewallRulesSchema, firewallTrialSchema } from "../contract/rules.ts";
+import { filterCluster, removeClusterFilter, storedClusterFilter } from "./cluster-filter.ts";
 import { changeFirewall, firewallState, keepFirewall, removeFirewall, tryFirewall } from "./firewall.ts";
-import { filterOffers, removeOfferFilter, storedOfferFilter } from "./offer-filter.ts";
 import { simulation } from "./simulation.ts";
 
 export const firewallActions = defineRootActions(
@@ -49,23 +49,23 @@ export const firewallActions = defineRootActions(
     }),
     /** Removes our rules. Those of other programs stay. */
     removeFirewall: rootAction({ effect: "write", run: removeFirewall }),
-    /** The filter for offered Services; null if there is none. */
-    offerFilter: unprivilegedAction(storedOfferFilter),
+    /** The cluster filter; null if there is none. */
+    clusterFilter: unprivilegedAction(storedClusterFilter),
     /** Applies that filter, now and at every boot. @throws MeshError FAILED_PRECONDITION without nftables */
-    filterOffers: rootAction({
+    filterCluster: rootAction({
       effect: "write",
-      input: offerFilterSchema,
-      inputName: "filter for offered Services",
-      run: filterOffers,
+      input: clusterFilterSchema,
+      inputName: "cluster filter",
+      run: filterCluster,
     }),
-    removeOfferFilter: rootAction({ effect: "write", run: removeOfferFilter }),
+    removeClusterFilter: rootAction({ effect: "write", run: removeClusterFilter }),
   },
   {
     simulation,
     // Without a mesh nobody could manage the firewall, and its rules would block the machine's next use.
     async cleanUp(root, logger) {
       const { kept, trying } = await root.firewall();
-      if ((await root.offerFilter()) !== null) await root.removeOfferFilter();
+      if ((await root.clusterFilter()) !== null) await root.removeClusterFilter();
       if (kept === null && trying === null) return;
       await root.removeFirewall();
       logger.warn({}, "Removed the firewall because this machine no longer belongs to a mesh");

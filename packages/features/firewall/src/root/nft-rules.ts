@@ -1,11 +1,16 @@
-import { EARLIER_NODE_PORTS, type FirewallRules, type OfferFilter, type Opening } from "../contract/rules.ts";
+import {
+  type ClusterFilter,
+  EARLIER_NODE_PORTS,
+  type FirewallRules,
+  type Opening,
+} from "../contract/rules.ts";
 
 /** Our own table. K3s, Docker and admins use others. */
 export const TABLE = "inet pi_controller";
 /** Deletes the table within the same transaction, whether or not it exists. */
 export const WITHOUT_TABLE = `table ${TABLE}\ndelete table ${TABLE}\n`;
 /** A table of its own, so that trials and turning the firewall off leave it alone. */
-const OFFERS_TABLE = "inet pi_controller_offers";
+const CLUSTER_TABLE = "inet pi_controller_cluster";
 /** Kubernetes' default range. */
 const NODE_PORTS = "30000-32767";
 /** Docker's default bridge, and those of other networks: `br-` and a hexadecimal id. That spares the owner's `br-lan`. */
@@ -72,25 +77,25 @@ ${lines(allowedBy(rules, "original"))}    drop
 }
 
 /**
- * Renders the filter for offered Services as one transaction. It judges every packet of a caller, and not only the first, so that
+ * Renders the cluster filter as one transaction. It judges every packet of a caller, and not only the first, so that
  * a connection does not outlast its caller's admission.
  *
  * @param filter null removes it
  */
-export function offerFilterText(filter: OfferFilter | null): string {
-  const removal = `table ${OFFERS_TABLE}\ndelete table ${OFFERS_TABLE}\n`;
+export function clusterFilterText(filter: ClusterFilter | null): string {
+  const removal = `table ${CLUSTER_TABLE}\ndelete table ${CLUSTER_TABLE}\n`;
   if (filter === null) return removal;
   const rules = filter.ports.flatMap(({ from, port, protocol }) => [
     ...rulesOf({ what: "The other cluster", protocol, ports: [port, port], from: [...from] }, "dport"),
     `${protocol} dport ${port} jump own_cluster`,
   ]);
   return `${removal}
-table ${OFFERS_TABLE} {
+table ${CLUSTER_TABLE} {
   chain own_cluster {
 ${lines(sourcesOf(filter.cluster).map((source) => `${source} accept`))}    drop
   }
 
-  chain offered_ports {
+  chain filtered_ports {
     type filter hook prerouting priority mangle; policy accept;
     iifname "lo" accept
     ct direction reply accept

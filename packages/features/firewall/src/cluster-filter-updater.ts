@@ -7,9 +7,9 @@ import {
   SingleTimer,
   type Unsubscribe,
 } from "@pi-controller/runtime";
-import type { OfferedPort, OfferFilter } from "./contract/rules.ts";
+import type { ClusterFilter, OfferedPort } from "./contract/rules.ts";
 import type { FirewallClient } from "./root/index.ts";
-import { type ClusterPlace, offerFilterFor } from "./rules.ts";
+import { type ClusterPlace, clusterFilterFor } from "./rules.ts";
 
 /** The Services that this node's cluster offers to others. */
 export interface OffersPort {
@@ -19,8 +19,8 @@ export interface OffersPort {
   observeOffers(listener: () => void): Unsubscribe;
 }
 
-export interface OfferFilterComponents extends ReconcilerComponents {
-  readonly root: Pick<FirewallClient, "filterOffers" | "firewall" | "offerFilter" | "removeOfferFilter">;
+export interface ClusterFilterComponents extends ReconcilerComponents {
+  readonly root: Pick<FirewallClient, "filterCluster" | "firewall" | "clusterFilter" | "removeClusterFilter">;
   readonly offers: Omit<OffersPort, "offeredPorts">;
   readonly cluster: () => ClusterPlace | null;
 }
@@ -31,21 +31,21 @@ const FOLLOW_MS = 5_000;
 const REAPPLY_MS = 600_000;
 const RETRY = { initialMs: 1_000, maximumMs: 60_000, jitterFraction: 0.2 } as const;
 
-/** Keeps other machines away from the node ports of offered Services. A port stays filtered until it is known to be closed. */
-export class OfferFilterUpdater implements Service {
-  readonly name = "filter for offered Services";
-  readonly #components: OfferFilterComponents;
+/** Keeps other machines away from the pod network and from offered Services. A port stays filtered until it is known to be closed. */
+export class ClusterFilterUpdater implements Service {
+  readonly name = "cluster filter";
+  readonly #components: ClusterFilterComponents;
   readonly #checks: Reconciler;
   readonly #nextCheck: SingleTimer;
   #unsubscribe: Unsubscribe | undefined;
   #appliedMs = Number.NEGATIVE_INFINITY;
   #failure: string | null | undefined;
 
-  constructor(components: OfferFilterComponents) {
+  constructor(components: ClusterFilterComponents) {
     this.#components = components;
     this.#checks = new Reconciler(components, {
       pass: () => this.#check(),
-      failureMessage: "Failed to filter the ports of offered Services",
+      failureMessage: "Failed to filter the cluster's ports",
       retry: RETRY,
     });
     this.#nextCheck = new SingleTimer(components.clock, () => this.#checks.trigger());
@@ -69,28 +69,29 @@ export class OfferFilterUpdater implements Service {
 
   async #check(): Promise<void> {
     const { cluster, offers, root } = this.#components;
-    const stored = await root.offerFilter();
+    const stored = await root.clusterFilter();
     const { kept } = await root.firewall();
     const place = cluster();
-    // A detached cluster keeps running, and nobody can tell any more which ports it has.
     if (place === null) {
+      // A detached cluster keeps running, and nobody can tell any more which ports it has.
+      if (stored?.isAdopted === false) await root.removeClusterFilter();
       this.#failure = null;
       return;
     }
     const lingering = stored === null || offers.knowsOfferedPorts() ? [] : stored.ports;
-    const wanted = offerFilterFor(place, kept?.settings, lingering);
+    const wanted = clusterFilterFor(place, kept?.settings, lingering);
     await this.#apply(wanted, stored);
     if ((wanted !== null || place.offered?.length) && !this.#checks.isStopped)
       this.#nextCheck.ensure(FOLLOW_MS);
   }
 
-  async #apply(wanted: OfferFilter | null, stored: OfferFilter | null): Promise<void> {
+  async #apply(wanted: ClusterFilter | null, stored: ClusterFilter | null): Promise<void> {
     const { clock, root } = this.#components;
     const isDue = !isDeepStrictEqual(wanted, stored) || clock.monotonic() - this.#appliedMs >= REAPPLY_MS;
-    if (wanted === null && stored !== null) await root.removeOfferFilter();
+    if (wanted === null && stored !== null) await root.removeClusterFilter();
     if (wanted !== null && isDue) {
       this.#appliedMs = Number.NEGATIVE_INFINITY;
-      await root.filterOffers(wanted).catch((error: unknown) => {
+      await root.filterCluster(wanted).catch((error: unknown) => {
         this.#failure = errorMessage(error);
         throw error;
       });

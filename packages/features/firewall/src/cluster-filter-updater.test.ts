@@ -1,24 +1,26 @@
 import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, it } from "vitest";
-import type { FirewallRules, FirewallSettings, OfferedPort, OfferFilter } from "./contract/rules.ts";
-import { OfferFilterUpdater } from "./offer-filter-updater.ts";
+import { ClusterFilterUpdater } from "./cluster-filter-updater.ts";
+import type { ClusterFilter, FirewallRules, FirewallSettings, OfferedPort } from "./contract/rules.ts";
 
 const DB: OfferedPort = { protocol: "tcp", port: 30_432, from: ["192.168.1.11"] };
-const FILTER = { ports: [DB], cluster: ["10.42.0.0/16", "192.168.1.2"] };
+const FILTER = { ports: [DB], cluster: ["10.42.0.0/16", "192.168.1.2"], isAdopted: true };
+const VXLAN = { ...FILTER, ports: [{ protocol: "udp", port: 8_472, from: [] }], isAdopted: false };
 
-async function start(stored: OfferFilter | null = null) {
+async function start(stored: ClusterFilter | null = null) {
   const clock = new VirtualClock();
   const node = {
     filter: stored,
     offered: [] as OfferedPort[],
     isKnown: stored === null,
     isInCluster: true,
+    isAdopted: true,
     hasNft: true,
     settings: undefined as FirewallSettings | undefined,
   };
   let notify = () => {};
-  const updater = new OfferFilterUpdater({
+  const updater = new ClusterFilterUpdater({
     clock,
     logger: silentLogger,
     random: seededRandom(1),
@@ -27,12 +29,12 @@ async function start(stored: OfferFilter | null = null) {
         kept: node.settings ? ({ settings: node.settings } as FirewallRules) : null,
         trying: null,
       }),
-      offerFilter: async () => node.filter,
-      async filterOffers(filter) {
+      clusterFilter: async () => node.filter,
+      async filterCluster(filter) {
         if (!node.hasNft) throw new Error("nft is missing");
         node.filter = filter;
       },
-      async removeOfferFilter() {
+      async removeClusterFilter() {
         node.filter = null;
       },
     },
@@ -47,6 +49,7 @@ async function start(stored: OfferFilter | null = null) {
       node.isInCluster
         ? {
             isServer: false,
+            isAdopted: node.isAdopted,
             podCidr: "10.42.0.0/16",
             flannelBackend: "vxlan",
             others: [{ isServer: true, addresses: ["192.168.1.2"] }],
@@ -81,6 +84,20 @@ it.each([
   const { change, node } = await start();
   await change({ offered: [DB], settings });
   expect(node.filter).toEqual(expected);
+});
+
+it("admits only a created cluster's nodes to its pod network, although the firewall is off", async () => {
+  const { change, node } = await start();
+  await change({ isAdopted: false });
+  expect(node.filter).toEqual(VXLAN);
+});
+
+it("leaves neither a filter nor a timer once the node has left a created cluster", async () => {
+  const { change, clock, node } = await start();
+  await change({ isAdopted: false, offered: [DB] });
+  await change({ isInCluster: false });
+  await clock.advance(60_000);
+  expect([node.filter, clock.pendingTimers]).toEqual([null, 0]);
 });
 
 it("keeps a stored filter until its ports are known to be closed, and then has no timer", async () => {

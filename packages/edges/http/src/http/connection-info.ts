@@ -15,6 +15,8 @@ export interface ConnectionInfo {
   /** Normalized; empty if the client has already disconnected. */
   readonly remoteAddress: string;
   readonly localAddress: string;
+  /** The client that an untrusted proxy on this machine names. It may be forged, so it only serves to refuse a request. */
+  readonly claimedAddress?: string;
   /** Both ends are loopback addresses, so the request never left this machine. */
   readonly loopback: boolean;
   /** The path under which a proxy serves this peer, such as `/pi`. */
@@ -131,10 +133,10 @@ export function applyProxyHeaders(request: RequestHead, isProxy: (address: strin
   const { clientCertificate: _certificate, clientCertificateDer: _der, unixUser: _user, ...shown } = direct;
   // Traefik reports `wss` for a WebSocket.
   const secure = direct.secure || protocol === "https" || protocol === "wss";
-  const client = isTrusted && {
-    remoteAddress: clientOf(direct.remoteAddress, headers["x-forwarded-for"], isProxy),
-    pathPrefix: prefixOf(headers["x-forwarded-prefix"]),
-  };
+  const address = clientOf(direct.remoteAddress, headers["x-forwarded-for"], isProxy);
+  const client = isTrusted
+    ? { remoteAddress: address, pathPrefix: prefixOf(headers["x-forwarded-prefix"]) }
+    : { claimedAddress: address };
   replaced.set(request, { ...shown, secure, ...client });
 }
 

@@ -69,9 +69,9 @@ export function createRequestFilter({ clock, ownCertificates }: Components, opti
 
   /** @throws MeshError RESOURCE_EXHAUSTED if the address exceeds its rate, PERMISSION_DENIED for a foreign host name */
   function admitTarget(request: RequestHead, traffic: Traffic = "api", defer: Defer = refuseNow): void {
-    const { remoteAddress, localAddress } = connectionInfo(request);
+    const { remoteAddress, claimedAddress, localAddress } = connectionInfo(request);
     // The address of a client behind a proxy is known only now.
-    if (!isAllowed(remoteAddress)) {
+    if (!isAllowed(claimedAddress ?? remoteAddress)) {
       throw new MeshError("PERMISSION_DENIED", "Access from your address is not allowed");
     }
     const waitMs = rates[traffic].take(senderOf(remoteAddress), clock.monotonic());

@@ -45,8 +45,11 @@ describe.each(protocols)("%s over TLS", (_name, send) => {
     expect((await send(`${url}/healthz`)).status).toBe(429);
   });
 
-  it("applies the allowed networks to the client of a trusted proxy", async () => {
-    const networks = { allowedNetworks: ["192.0.2.0/24"], trustedProxies: ["127.0.0.1"] };
+  it.each([
+    ["a trusted proxy", ["127.0.0.1"]],
+    ["any proxy on the same machine", []],
+  ])("applies the allowed networks to the client of %s", async (_proxy, trustedProxies) => {
+    const networks = { allowedNetworks: ["192.0.2.0/24"], trustedProxies };
     const { url } = await startApi({ ...overTls, ...networks });
     const statusFrom = async (address: string) =>
       (await send(`${url}/healthz`, { headers: { "x-forwarded-for": address } })).status;

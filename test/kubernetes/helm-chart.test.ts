@@ -204,7 +204,7 @@ describe.skipIf(lacksHelm || lacksMachines)("Pi-Controller in an existing cluste
     const status = await waitFor("a pod shows its status", () => cluster.shell(showStatus), PATIENTLY);
     expect(status).toContain("a node of the mesh garden");
     // The pin of the object that went before the last uninstallation was released.
-    await expect.poll(async () => (await ask<GpioPage>("gpio", PORT)).items, POLL).toEqual([]);
+    await expect.poll(async () => (await ask<GpioPage>("pins", PORT)).items, POLL).toEqual([]);
 
     await cluster.kubectl("delete", NAMESPACE, TIMEOUT, "--filename=kubernetes.yaml");
     expect(await cluster.kubectl("get", "crds", "--output=name")).not.toContain("pi-controller");

@@ -5,7 +5,7 @@ import { MeshError } from "@pi-controller/schema";
 
 export interface AppFolder {
   /** The input of `apps.plan` and `apps.up`. */
-  readonly request: Pick<AppRequest, "composeFiles" | "files" | "name">;
+  readonly request: Pick<AppRequest, "composeFiles" | "files" | "folder" | "name">;
   /** What was left out, such as a mounted folder that is too large. */
   readonly remarks: readonly string[];
 }
@@ -21,8 +21,8 @@ export interface AppFolder {
  * const operation = await meshMethods(client).apps.up(request, { timeoutMs: 300_000 });
  */
 export async function readAppFolder(path: string | readonly string[], name?: string): Promise<AppFolder> {
-  const { composeFiles, files, remarks, ...project } = await readDiskProject(...[path].flat());
+  const { composeFiles, files, folder, remarks, ...project } = await readDiskProject(...[path].flat());
   const chosen = name ?? project.name;
   if (chosen === undefined) throw new MeshError("INVALID_ARGUMENT", "The app needs a name.");
-  return { request: { name: chosen, composeFiles, files }, remarks };
+  return { request: { name: chosen, composeFiles, files, folder }, remarks };
 }

@@ -48,7 +48,7 @@ const homeAppSchema = z.strictObject({
 
 export type HomeApp = z.infer<typeof homeAppSchema> & {
   /** The files that `compose` refers to, once the plan has read them. */
-  readonly project?: Pick<AppRequest, "composeFiles" | "files">;
+  readonly project?: Pick<AppRequest, "composeFiles" | "files" | "folder">;
 };
 
 export const apps: Section<HomeApp> = {

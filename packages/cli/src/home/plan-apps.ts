@@ -60,7 +60,7 @@ async function planOne(
   const paths = compose?.map((path) => pathFrom(problems.file, path));
   const read = paths && (await readDiskProject(...paths));
   const spec = read
-    ? { ...item.spec, project: { composeFiles: read.composeFiles, files: read.files } }
+    ? { ...item.spec, project: { composeFiles: read.composeFiles, files: read.files, folder: read.folder } }
     : item.spec;
   const request = requestOf(spec);
   const before = current && settingsOf(current);

@@ -6,6 +6,8 @@ import {
   type AppFile,
   appFilesSchema,
   appPathSchema,
+  MAX_APP_FILES,
+  markSchema,
   pemSchema,
   projectSchema,
   variableChangeSchema,
@@ -35,6 +37,18 @@ const overrideSchema = z.object({
 });
 export type Override = z.infer<typeof overrideSchema>;
 
+export const MAX_ORIGIN_MARKS = 12;
+
+/** Where a file's content has come from. See `deploy/origins.ts`. */
+const originSchema = z.object({
+  path: appPathSchema,
+  /** The folders that have sent this content. Empty after an edit on the page. */
+  folders: z.array(markSchema).max(MAX_ORIGIN_MARKS),
+  /** The file's earlier versions, and the folders that have sent those. */
+  outdated: z.array(markSchema).max(MAX_ORIGIN_MARKS),
+});
+export type Origin = z.infer<typeof originSchema>;
+
 /** The secret part of a revision. It is stored only on the app's nodes and in its backups. */
 export const bundleSchema = projectSchema.extend({
   /** Random, so that the digest cannot be used to guess a password in the files. */
@@ -46,6 +60,8 @@ export const bundleSchema = projectSchema.extend({
   domain: keyPairSchema.nullable(),
   /** Absent if there are none. A default would change the digests of stored bundles. */
   overrides: z.array(overrideSchema).max(MAX_OVERRIDES).optional(),
+  /** Absent in the same way. Any folder may replace a file that has none. */
+  origins: z.array(originSchema).max(MAX_APP_FILES).optional(),
 });
 export type Bundle = z.infer<typeof bundleSchema>;
 

@@ -1,6 +1,8 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
+import { readDiskProject } from "../files/disk-project.ts";
+import { versionOf } from "../files/folder.ts";
 import { appFile } from "../files/index.ts";
 import { fakeCli, folderWith } from "../testing/cli.ts";
 
@@ -20,6 +22,14 @@ it("saves the files, and says how to deploy them", async () => {
   expect(readFileSync(join(folder, "compose.yaml"), "utf8")).toBe("services:");
   expect(statSync(join(folder, "bin/start")).mode & 0o100).toBe(0o100);
   expect(stderr()).toContain("compose.yaml --name wiki\n");
+});
+
+it("notes the saved versions for the next deployment", async () => {
+  const folder = folderWith("wiki", {});
+  await fakeCli(answers).run("files", "wiki", folder);
+  expect((await readDiskProject(folder)).folder?.downloaded).toEqual(
+    answers["apps.files"]().files.map(versionOf),
+  );
 });
 
 it("replaces a file only with --overwrite", async () => {

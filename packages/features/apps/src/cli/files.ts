@@ -11,6 +11,8 @@ import {
 } from "@pi-controller/cli-kit";
 import { errorMessage } from "@pi-controller/runtime";
 import { type AppFile, appNameSchema, getAppFiles } from "../contract/index.ts";
+import { appFile } from "../files/content.ts";
+import { DOWNLOADED_FILE, versionOf } from "../files/folder.ts";
 import { checked } from "./arguments.ts";
 import { filesFlags } from "./flags.ts";
 
@@ -33,6 +35,8 @@ export async function files(
     await save(join(folder, file.path), file);
     terminal.print(`${plainText(join(folder, file.path))}\n`);
   }
+  const versions = project.files.map((file) => `${versionOf(file)}\n`).join("");
+  await save(join(folder, DOWNLOADED_FILE), appFile(DOWNLOADED_FILE, versions));
   const { composeFiles, secretFiles } = project;
   if (secretFiles.length > 0)
     terminal.note(`Not saved, because they contain secrets: ${plainText(secretFiles.join(", "))}\n`);

@@ -18,6 +18,7 @@ export const planFlags = {
     multiple: true,
     help: "Keep the app's version of a file, even if you have changed yours",
   },
+  overwrite: { help: "Replace files even if they were changed on the Apps page or from another folder" },
   node: { value: "NODE", help: "Run on this node (default: where it fits)" },
   labels: { value: "KEY=VALUE", short: "l", multiple: true, help: "Run on each node that has these labels" },
   web: {

@@ -74,7 +74,9 @@ async function readFiles(
   paths: readonly string[],
   values: PlanValues,
   terminal: Terminal,
-): Promise<Pick<AppRequest, "composeFiles" | "files" | "keepFiles" | "name"> & Skipped> {
+): Promise<
+  Pick<AppRequest, "composeFiles" | "files" | "folder" | "keepFiles" | "name" | "overwrite"> & Skipped
+> {
   const given = checked("--name", fields.name.optional(), values.name?.trim());
   const typed = values["keep-file"]?.map((path) => path.replace(/^\.\//, ""));
   const keepFiles = checked("--keep-file", fields.keepFiles, typed);
@@ -90,7 +92,9 @@ async function readFiles(
     name,
     composeFiles: project.composeFiles,
     files,
+    folder: project.folder,
     keepFiles,
+    overwrite: values.overwrite,
     skippedFolders: project.skippedFolders,
   };
 }

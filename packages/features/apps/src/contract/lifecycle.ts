@@ -72,7 +72,7 @@ export const planApp = procedure({
   right: { verb: "create", resource: "apps" },
   effect: "read",
   isUntimed: true,
-  errors: ["NOT_FOUND"],
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
   http: { method: "POST", path: `${appPath}/plan`, maxBodyBytes: LARGE_BODY_BYTES },
 });
 

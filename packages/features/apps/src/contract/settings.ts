@@ -115,6 +115,9 @@ export const variableChangeSchema = z.strictObject({
 });
 export type VariableChange = z.infer<typeof variableChangeSchema>;
 
+/** A short digest of a folder's place, or of a file's version. */
+export const markSchema = z.string().regex(/^[0-9a-f]{8}$/);
+
 /** An omitted field keeps its value, or gets its default in a new app. */
 export const appRequestSchema = z.strictObject({
   name: appNameSchema,
@@ -128,6 +131,14 @@ export const appRequestSchema = z.strictObject({
     .boolean()
     .optional()
     .describe("Also take over the secret files that are needed and not sent, such as .env. True by default"),
+  folder: z
+    .strictObject({
+      id: markSchema.describe("The same for each request from this folder"),
+      downloaded: z.array(markSchema).max(MAX_APP_FILES).describe("The versions that it was downloaded with"),
+    })
+    .optional()
+    .describe("Where the files are from. A folder is refused if it would revert a change from elsewhere"),
+  overwrite: z.boolean().optional().describe("Take the folder's files even if they revert such a change"),
   ...projectSchema.partial().shape,
   node: nodeIdSchema.optional().describe("Run on this node. By default, a new app runs where it fits"),
   labels: z

@@ -55,7 +55,9 @@ export class AppPlanner {
     const record = known && registry.withGuests(known);
     const candidates = this.#candidatesFor(request, record);
     const running = record && (await findRevision(this.#components, record, call));
-    const bundle = bundleFor(await withAdoptedFiles(this.#components, request, call), running?.bundle);
+    const overwrite = request.overwrite === true || record?.state === "deleted";
+    const complete = await withAdoptedFiles(this.#components, request, call);
+    const bundle = bundleFor({ ...complete, overwrite }, running?.bundle);
     const keptWeb = record?.isNameless === true ? null : (running?.revision.web ?? undefined);
     const isSaved =
       request.saveData !== false && running !== undefined && !hasSameFiles(bundle, running.bundle);

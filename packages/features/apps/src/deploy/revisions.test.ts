@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { Bundle } from "../bundle.ts";
 import type { AppRequest } from "../contract/index.ts";
+import { versionOf } from "../files/folder.ts";
 import { appFile, textOf, variablesOf } from "../files/index.ts";
 import { bundleFor } from "./revisions.ts";
 
@@ -26,6 +27,62 @@ const variablesIn = ({ files }: Bundle) =>
     files.filter(({ path }) => path !== "compose.yaml").flatMap((file) => [...variablesOf(textOf(file))]),
   );
 const pathsIn = ({ files }: Bundle) => files.map(({ path }) => path);
+
+describe("a folder", () => {
+  const [LAPTOP, DESKTOP] = ["0000000a", "0000000b"];
+  const version = (text: string) => `${COMPOSE} # ${text}`;
+  const onPage = (text: string, more = {}) => send({ "compose.yaml": version(text), vars: "A=1", ...more });
+  const from = (id: string, text: string, more = {}): Change => ({
+    ...onPage(text, more),
+    folder: { id, downloaded: [] },
+  });
+  const downloadOf = (saved: string, text: string): Change => ({
+    ...onPage(text),
+    folder: { id: DESKTOP, downloaded: [versionOf(appFile("compose.yaml", version(saved)))] },
+  });
+
+  it.each([
+    ["is as it was before an edit on the page", [onPage("2"), from(LAPTOP, "1")]],
+    ["has been edited without the page's edit", [onPage("2"), from(LAPTOP, "3")]],
+    ["is new, and lacks the page's edit", [onPage("2"), from(DESKTOP, "3")]],
+    ["lacks another folder's edit", [from(DESKTOP, "2"), from(LAPTOP, "3")]],
+    ["lacks a file that another has added", [from(DESKTOP, "1", { notes: "" }), from(LAPTOP, "1")]],
+    ["is new, and has a replaced version", [from(LAPTOP, "2"), from(DESKTOP, "1")]],
+    ["was downloaded before the last edit", [from(LAPTOP, "2"), downloadOf("1", "3")]],
+    ["has a secret file that the page has replaced", [onPage("1", { vars: "A=2" }), from(LAPTOP, "1")]],
+    [
+      "has only kept the page's edit so far",
+      [
+        onPage("2"),
+        { ...from(LAPTOP, ""), files: [appFile("vars", "A=1")], keepFiles: ["compose.yaml"] },
+        from(LAPTOP, "1"),
+      ],
+    ],
+  ])("is refused if it %s", (_title, changes) => {
+    expect(() => after(from(LAPTOP, "1"), ...changes.slice(0, -1))).not.toThrow();
+    expect(() => after(from(LAPTOP, "1"), ...changes)).toThrow("Your folder would revert changes to wiki");
+  });
+
+  it.each([
+    ["goes back to its own earlier version", [from(LAPTOP, "2"), from(LAPTOP, "1")]],
+    ["is a fresh checkout with a new version", [from(DESKTOP, "2")]],
+    ["has caught up with the page", [onPage("2"), from(LAPTOP, "2"), from(LAPTOP, "3")]],
+    ["was downloaded after the last edit", [onPage("2"), downloadOf("2", "3")]],
+    ["is told to overwrite", [onPage("2"), { ...from(LAPTOP, "3"), overwrite: true }, from(LAPTOP, "4")]],
+    ["changes a file in which a variable was set", [set("B", "2"), from(LAPTOP, "1", { vars: "A=2" })]],
+  ])("is accepted if it %s", (_title, changes) => {
+    expect(() => after(from(LAPTOP, "1"), ...changes)).not.toThrow();
+  });
+
+  it("may replace the files of an adopted project", () => {
+    expect(() => after({ ...onPage("1"), adopt: "wiki" }, from(LAPTOP, "2"))).not.toThrow();
+  });
+
+  it("changes nothing if it is sent twice", () => {
+    const current = after(from(LAPTOP, "1"), from(LAPTOP, "2"));
+    expect(bundleFor({ name: "wiki", ...from(LAPTOP, "2") }, current)).toEqual(current);
+  });
+});
 
 describe("sending the files again", () => {
   it.each([

@@ -12,6 +12,7 @@ import { withLastingSettings } from "../lasting-settings.ts";
 import { choicesFileFor } from "../mounts/choices.ts";
 import { readPreviousBundle, readRevision } from "../node-procedures.ts";
 import { type AppRecord, instanceReportsCollection } from "../records.ts";
+import { originsAfter } from "./origins.ts";
 import { overridesAfter, withOverrides } from "./overrides.ts";
 import { withVariables } from "./variables.ts";
 
@@ -95,7 +96,7 @@ export async function revisionToReturnTo(
 /**
  * The bundle that a request asks for. It is the current one if nothing differs.
  *
- * @throws MeshError INVALID_ARGUMENT
+ * @throws MeshError INVALID_ARGUMENT; FAILED_PRECONDITION for a stale folder
  */
 export function bundleFor(request: AppRequest, current: Bundle | undefined): Bundle {
   const merged = withOverrides(request.files ?? [], current);
@@ -119,6 +120,7 @@ export function bundleFor(request: AppRequest, current: Bundle | undefined): Bun
   const overrides = overridesAfter({ ...merged, files: all }, names, inPathOrder(edited));
   if (overrides.length > MAX_OVERRIDES)
     throw invalid("variables", `at most ${MAX_OVERRIDES} can be set one by one. Send them in their file`);
+  const origins = originsAfter(request, inPathOrder(all), current);
   const { domain } = request;
   const bundle: Bundle = {
     salt: current?.salt ?? "",
@@ -131,6 +133,7 @@ export function bundleFor(request: AppRequest, current: Bundle | undefined): Bun
         ? (current?.domain ?? null)
         : domain && { certificate: domain.certificate, key: domain.key },
     ...(overrides.length > 0 && { overrides }),
+    ...(origins.length > 0 && { origins }),
   };
   return isDeepStrictEqual(bundle, current) ? bundle : { ...bundle, salt: randomBytes(16).toString("hex") };
 }

@@ -1,7 +1,9 @@
 // Not in this folder's index, which browsers load.
 import { basename, dirname, isAbsolute, relative, resolve, sep } from "node:path";
 import { MeshError } from "@pi-controller/schema";
+import type { AppRequest } from "../contract/index.ts";
 import { diskSource } from "./disk-source.ts";
+import { describeFolder } from "./folder.ts";
 import { type Project, readProject } from "./project.ts";
 
 /**
@@ -10,7 +12,9 @@ import { type Project, readProject } from "./project.ts";
  * @param paths one folder, or Compose files in the order in which they are merged. The first one's folder is the app's
  * @throws MeshError INVALID_ARGUMENT
  */
-export async function readDiskProject(...paths: readonly string[]): Promise<Project> {
+export async function readDiskProject(
+  ...paths: readonly string[]
+): Promise<Project & Pick<AppRequest, "folder">> {
   const [first = "."] = paths;
   const entry = await diskSource("").inspect(first);
   if (entry === undefined) throw new MeshError("INVALID_ARGUMENT", `${first} does not exist.`);
@@ -19,7 +23,8 @@ export async function readDiskProject(...paths: readonly string[]): Promise<Proj
     throw new MeshError("INVALID_ARGUMENT", "Specify either a folder or Compose files, not both.");
   const folder = isFolder ? resolve(first) : dirname(resolve(first));
   const composeFiles = isFolder ? undefined : paths.map((path) => pathInside(folder, path));
-  return readProject(diskSource(folder), { folderName: basename(folder), composeFiles });
+  const project = await readProject(diskSource(folder), { folderName: basename(folder), composeFiles });
+  return { ...project, folder: await describeFolder(folder) };
 }
 
 function pathInside(folder: string, path: string): string {

@@ -101,6 +101,12 @@ export function createApps(
           const host = { kubeconfig: () => member.host.k3s.nodeKubeconfig() };
           return (await withKube(host, (kube) => kube.get<PersistentVolumeClaim>(path))).metadata;
         },
+        async listDiskClaims() {
+          if (clusters.ownNode.get()?.role !== "server") return [];
+          const { withKube } = await import("@pi-controller/kube");
+          const { listDiskClaims } = await import("@pi-controller/kube/disk-claims");
+          return withKube({ kubeconfig: () => member.host.k3s.kubeconfig() }, listDiskClaims);
+        },
         backupGrantFor: deployments.backupGrantFor,
       },
     },

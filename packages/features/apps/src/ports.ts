@@ -117,6 +117,14 @@ export interface BackupsPort {
   openFolder(path: string): Promise<Storage>;
 }
 
+export type ClaimMetadata = Partial<
+  Record<"annotations" | "labels", Readonly<Record<string, string>> | undefined>
+>;
+
+/** A claim that is bound to a folder on a node. `createdAt` is that of its volume. */
+export type DiskClaim = ClaimMetadata &
+  Readonly<Record<"createdAt" | "name" | "namespace" | "path" | "volume", string>>;
+
 export interface ClustersPort {
   /** The apps in clusters that the caller may see. */
   listApps(call: CallContext): Promise<readonly AppSummary[]>;
@@ -129,10 +137,9 @@ export interface ClustersPort {
   /** Calls back when this node may have joined or left a cluster. */
   observeOwn(listener: () => void): Unsubscribe;
   /** Reads a claim that a pod on this node uses, with the kubelet's rights. @throws if Kubernetes refuses, or is down */
-  readClaim(
-    namespace: string,
-    name: string,
-  ): Promise<Partial<Record<"annotations" | "labels", Readonly<Record<string, string>> | undefined>>>;
+  readClaim(namespace: string, name: string): Promise<ClaimMetadata>;
+  /** Those of this node's whole cluster; none unless it is a server. @throws if Kubernetes is down */
+  listDiskClaims(): Promise<readonly DiskClaim[]>;
   /** Where a node may store backups of a cluster's data on this node; undefined if it may not. */
   backupGrantFor(
     dataSet: string,

@@ -7,6 +7,7 @@ import { DEFAULT_SCHEDULE } from "../backup/due.ts";
 import type { AppsComponents } from "../components.ts";
 import type { LocalVolume } from "../root/local-volumes.ts";
 import type { DataBackups, DataSet } from "./port.ts";
+import { exclusionOf, unsavedClaims } from "./unsaved-claims.ts";
 import {
   MAX_PROBLEM_LENGTH,
   type ScannedVolume,
@@ -16,9 +17,6 @@ import {
 import { volumeFindings } from "./volume-problems.ts";
 
 const SCAN_EVERY_MS = 10 * MINUTE_MS;
-const OPT_OUT_ANNOTATION = "pi-controller.io/backup";
-/** On the claims of cluster apps, whose own backups cover them. */
-const APP_LABEL = "apps.pi-controller.io/runtime";
 
 export interface OwnVolumesComponents
   extends Pick<AppsComponents, "clock" | "documents" | "logger" | "nodes" | "now" | "ports" | "root"> {
@@ -36,6 +34,7 @@ export class OwnVolumes implements Service {
   #timer: Timer | undefined;
   #schedule: { stop(): Promise<void> } | undefined;
   #scanProblem: string | undefined;
+  #unsaved: readonly Finding[] = [{ undecided: "app backup volume claim *" }];
   #isStopped = false;
 
   constructor(components: OwnVolumesComponents) {
@@ -59,7 +58,7 @@ export class OwnVolumes implements Service {
     if (this.#isStopped || (isInCluster && this.#timer !== undefined)) return;
     const onError = (error: unknown): void => logger.warn({ error }, "Could not look for volumes");
     const scan = async (): Promise<void> => {
-      await this.scan();
+      await Promise.all([this.scan(), this.#findUnsaved()]);
     };
     this.#timer?.cancel();
     this.#timer = isInCluster ? repeat(clock, SCAN_EVERY_MS, scan, onError) : undefined;
@@ -71,7 +70,7 @@ export class OwnVolumes implements Service {
   }
 
   findings(): Finding[] {
-    return volumeFindings(this.#components, this.#included(), this.#scanProblem);
+    return [...volumeFindings(this.#components, this.#included(), this.#scanProblem), ...this.#unsaved];
   }
 
   /** Brings the records up to date. @throws MeshError if the root helper fails */
@@ -134,6 +133,15 @@ export class OwnVolumes implements Service {
     return found;
   }
 
+  async #findUnsaved(): Promise<void> {
+    const { nodes, ports } = this.#components;
+    const cluster = ports.clusters.clusterOf(nodes.self);
+    this.#unsaved =
+      cluster === undefined
+        ? []
+        : unsavedClaims(this.#components, cluster, await ports.clusters.listDiskClaims());
+  }
+
   /** @param last stands while the claim cannot be read */
   async #exclusionOf(
     { claim, isInUse, namespace }: LocalVolume,
@@ -142,9 +150,7 @@ export class OwnVolumes implements Service {
     const { clusters } = this.#components.ports;
     // A volume that no pod uses may be an earlier one of a claim with the same name.
     const found = isInUse ? await clusters.readClaim(namespace, claim).catch(() => undefined) : undefined;
-    if (found === undefined) return last;
-    if (found.labels?.[APP_LABEL] !== undefined) return "app";
-    return found.annotations?.[OPT_OUT_ANNOTATION] === "false" ? "annotation" : null;
+    return found === undefined ? last : exclusionOf(found);
   }
 
   #report(name: string, problem: string | null): Promise<void> {

@@ -46,6 +46,36 @@ const problemsOf = (mesh: AppMesh) =>
     "title" in each ? each.title : [],
   );
 
+describe("a claim on a node's disk", () => {
+  const UNSAVED = ["The volume default/notes in cluster home is not backed up"];
+  async function problemsWith(claim: object, minutes = 11) {
+    const mesh = await start();
+    const createdAt = new Date(mesh.clock.now()).toISOString();
+    mesh.ports.diskClaims = [
+      { name: "notes", namespace: "default", path: "/srv", volume: "static", createdAt, ...claim },
+    ];
+    await mesh.clock.advance(minutes * MINUTE_MS);
+    return problemsOf(mesh);
+  }
+
+  it("is a problem if its volume is static", async () => {
+    expect(await problemsWith({})).toEqual(UNSAVED);
+  });
+
+  it("is no problem once it has the annotation", async () => {
+    expect(await problemsWith({ annotations: { "pi-controller.io/backup": "false" } })).toEqual([]);
+  });
+
+  it("is no problem if a node backs it up", async () => {
+    expect(await problemsWith({ volume: name }, 41)).toEqual([]);
+  });
+
+  it("is a problem if no node has found its local-path volume in half an hour", async () => {
+    expect(await problemsWith({ volume: SUCCESSOR })).toEqual([]);
+    expect(await problemsWith({ volume: SUCCESSOR }, 41)).toEqual(UNSAVED);
+  });
+});
+
 describe("a volume of a user's own objects", () => {
   it("is backed up to another node without being asked, and then to the mesh's new target", async () => {
     const mesh = await start();

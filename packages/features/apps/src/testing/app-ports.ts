@@ -3,7 +3,7 @@ import { generateKeyPairSync } from "node:crypto";
 import { TEST_PASSWORD } from "@pi-controller/feature/testing";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { buildCertificate } from "@pi-controller/trust/x509";
-import type { AppsPorts, BackupsPort, Storage } from "../ports.ts";
+import type { AppsPorts, BackupsPort, DiskClaim, Storage } from "../ports.ts";
 
 export const KIT_KEY = "AGE-SECRET-KEY-TEST";
 
@@ -18,6 +18,7 @@ export class TestPorts {
   readonly clusters = new Map<string, string>();
   /** The metadata of claims, by `NAMESPACE/NAME`. */
   readonly claims = new Map<string, Awaited<ReturnType<AppsPorts["clusters"]["readClaim"]>>>();
+  diskClaims: readonly DiskClaim[] = [];
   /** The node that has each backup target's credentials. */
   readonly targets = new Map<string, NodeId>();
   /** Those that their node lists, but that no user has added. */
@@ -91,6 +92,7 @@ export class TestPorts {
         clusterOf: (member) => this.clusters.get(member),
         observeOwn: () => () => {},
         readClaim: async (namespace, name) => this.claims.get(`${namespace}/${name}`) ?? {},
+        listDiskClaims: async () => this.diskClaims,
         backupGrantFor: async () => undefined,
         reserved: () => ({ tcpPorts: [], networks: [] }),
       },

@@ -119,7 +119,6 @@ async function start() {
       trust: { clock: { isKnown: () => true } },
       timeZone: () => undefined,
       backupsOf: listed,
-      usedKeepers: memoryCollection(),
       runTask: tasks.runTask,
     },
     nodes: { self: NODE, all: () => [NODE, KEEPER, OLD], nameOf: (node) => node, isAlive: () => true },

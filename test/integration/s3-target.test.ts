@@ -44,6 +44,11 @@ describe.skipIf(skipWithout(capabilities.s3Servers))("an S3 target", () => {
   let peer: PeerProcess;
   beforeAll(async () => {
     [peer] = await startMesh(cleanup, 1);
+    await fetch(`${peer.url}/api/v2/backup-kit`, {
+      method: "POST",
+      headers: { ...bearer(peer.access), "content-type": "application/json" },
+      body: JSON.stringify({ password: peer.access.password }),
+    }).then((answer) => answer.text());
     [servers.rclone, servers.MinIO] = await Promise.all([startRclone(cleanup), startMinio(cleanup)]);
   });
 

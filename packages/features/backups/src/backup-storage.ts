@@ -52,8 +52,8 @@ export function backupStorage(
     },
     decrypt: async (file, key) => decrypt(file, await readAgeKey(key)),
     targets: () => approvals.listings(),
-    nodeOfTarget: (target) => targets.all().find(({ id }) => id === target)?.node,
-    standbyFor: (target, keeper) => targets.standbyFor(target, keeper),
+    nodeOfTarget: (target) => targets.nodeOf(target, approvals.nodesOf(target)),
+    standbyFor: (target, keeper) => targets.standbyFor(target, keeper, approvals.nodesOf(target)),
     openTarget: (target) => targets.open(target),
     openFolder: (place) => openTarget({ kind: "folder", place }),
   };

@@ -2,6 +2,7 @@ import { readFile } from "node:fs/promises";
 import type { FeatureContext } from "@pi-controller/feature";
 import { restorableParts } from "@pi-controller/feature/backup";
 import { type CallContext, type Implementation, implement, isAway } from "@pi-controller/procedures";
+import { MeshError } from "@pi-controller/schema";
 import * as contract from "./contract/index.ts";
 import type { KitChangeComponents } from "./kit/changes.ts";
 import { takeOverLostNode } from "./lost-nodes.ts";
@@ -99,25 +100,32 @@ function restoreProcedures({
 
 export function additionProcedures(
   components: Pick<BackupProceduresComponents, "approvals" | "calls" | "targets"> & {
+    readonly kit: Pick<BackupModules["kit"], "recipients">;
     readonly maintenance: Pick<BackupModules["maintenance"], "checkSoon">;
   },
 ): readonly Implementation[] {
-  const { approvals, calls, maintenance, targets } = components;
+  const { approvals, calls, kit, maintenance, targets } = components;
   return [
     implement(contract.addBackupTarget, async (addition, call) => {
-      const { node, place } = addition;
-      const unapproved = approvals
-        .listings()
-        .flatMap((each) => (each.node === node && !each.isApproved ? [each.id] : []));
-      const result = await calls.call(storeTarget, { ...addition, unapproved }, call);
-      if (result.target !== null) await approvals.add({ id: result.target.id, node, place }, call);
+      const { kind, node, place } = addition;
+      const isNewServer = kind !== "folder" && targets.all().every((each) => each.place !== place);
+      if (isNewServer && kit.recipients().length === 0)
+        throw new MeshError(
+          "FAILED_PRECONDITION",
+          "Create an emergency kit first, on the Backups page or with pictl backups create-kit. Without one, whoever can read the server could guess the admins' passwords from the backups",
+        );
+      const unapproved = approvals.unsignedOn(node);
+      const { standbys, ...result } = await calls.call(storeTarget, { ...addition, unapproved }, call);
+      if (result.target !== null)
+        await approvals.add({ id: result.target.id, node, place, ...(standbys && { standbys }) }, call);
       return result;
     }),
     implement(storeTarget, async ({ node: _node, unapproved, ...settings }, { beginChange }) => {
       const added = await targets.add(settings, beginChange, unapproved);
       if ("hostKey" in added) return { hostKey: added.hostKey, target: null };
       maintenance.checkSoon();
-      return { hostKey: null, target: targets.all().find(({ id }) => id === added.id) ?? null };
+      const target = targets.all().find(({ id }) => id === added.id) ?? null;
+      return { hostKey: null, target, standbys: targets.standbysOf(added.id) };
     }),
   ];
 }

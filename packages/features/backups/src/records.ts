@@ -245,9 +245,13 @@ export const removalsCollection = defineCollection({
   schema: removalSchema,
 });
 
+export const MAX_STANDBYS = 2;
+
 /** A user's word that they have added a target on a node, by the target's id, in the mesh document. */
 const approvalSchema = z.object({
   ...targetViewSchema.pick({ id: true, node: true, place: true }).shape,
+  /** The other nodes that got its credentials when it was added. */
+  standbys: z.array(nodeIdSchema).max(MAX_STANDBYS).optional(),
   signature: z.string().max(8_192),
 });
 export type Approval = z.infer<typeof approvalSchema>;
@@ -274,7 +278,7 @@ export const storeTarget = procedure({
     /** The targets that may be added again unchanged. */
     unapproved: z.array(ulidSchema),
   }),
-  output: addBackupTarget.output,
+  output: addBackupTarget.output.extend({ standbys: approvalSchema.shape.standbys }),
   right: addBackupTarget.right,
   effect: "write",
   isUntimed: true,

@@ -1,4 +1,3 @@
-import { memoryCollection } from "@pi-controller/document/simulated";
 import { rendezvousOrder } from "@pi-controller/runtime";
 import { sampleNodeId, VirtualClock } from "@pi-controller/runtime/testing";
 import { DAY_MS, HOUR_MS, MeshError, MINUTE_MS, type NodeId } from "@pi-controller/schema";
@@ -40,7 +39,7 @@ function startNode(policy: DataSet["policy"] = dataSet.policy) {
     listed.sort((one, other) => other.at.localeCompare(one.at));
   };
   const components = {
-    ...{ clock, now, timeZone: () => "UTC", usedKeepers: memoryCollection(), backupsOf: () => listed },
+    ...{ clock, now, timeZone: () => "UTC", backupsOf: () => listed },
     nodes: {
       self: SELF,
       all: () => [SELF, FIRST, SECOND],
@@ -115,7 +114,7 @@ describe("scheduled backups of data in a cluster", () => {
     ]);
   });
 
-  it("switch to another keeper when the usual one is down, and do not switch back", async () => {
+  it("go to another keeper only while the usual one is down", async () => {
     const { clock, down, made } = startNode();
     await clock.advance(HOUR_MS);
     down.add(FIRST);
@@ -125,7 +124,7 @@ describe("scheduled backups of data in a cluster", () => {
     expect(made).toEqual([
       ["01T12:11", FIRST],
       ["02T03:00", SECOND],
-      ["03T03:00", SECOND],
+      ["03T03:00", FIRST],
     ]);
   });
 

@@ -1,9 +1,7 @@
-import { type Collection, defineCollection } from "@pi-controller/document";
 import type { MeshContext } from "@pi-controller/feature";
 import type { PeerOutput } from "@pi-controller/mesh";
 import { errorMessage, rendezvousOrder } from "@pi-controller/runtime";
-import { MeshError, type NodeId, nodeIdSchema } from "@pi-controller/schema";
-import * as z from "zod";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import { listOf } from "../backup/app-backups.ts";
 import { isTrialDue } from "../backup/due.ts";
 import type { Keeper } from "../backup/keeper.ts";
@@ -27,13 +25,6 @@ import type {
 
 type BackupOptions = Parameters<DataBackups["backUp"]>[2];
 
-/** The keeper of this node's last backup of a data set, by its name. Any node could claim to be that keeper, to be sent the data. */
-export const usedKeepersCollection = defineCollection({
-  name: "app-used-keepers",
-  backup: { omitted: "derived" },
-  schema: z.object({ keeper: nodeIdSchema }),
-});
-
 export interface ClusterBackupsComponents extends Pick<MeshContext, "clock" | "nodes" | "now" | "timeZone"> {
   readonly trust: { readonly clock: Pick<MeshContext["trust"]["clock"], "isKnown"> };
   readonly transfers: Transfers;
@@ -46,8 +37,6 @@ export interface ClusterBackupsComponents extends Pick<MeshContext, "clock" | "n
       volume: DataSet["volume"],
     ): Promise<PeerOutput<typeof openSharedMethod>>;
   };
-  /** `usedKeepersCollection` in this node's document. */
-  readonly usedKeepers: Collection<{ keeper: NodeId }>;
   readonly backupsOf: (name: string) => readonly StoredBackup[];
   /** See `meshTargetFor`. */
   readonly meshTarget?: () => Pick<MeshTarget, "id" | "node"> | undefined;
@@ -139,7 +128,7 @@ export class ClusterBackups implements DataBackups {
     source: TaskOf<"cluster-backup">["source"],
     { releaseLastGood, signal, test }: BackupOptions,
   ): Promise<void> {
-    const { backupsOf, nodes, now, runTask, usedKeepers } = this.#components;
+    const { backupsOf, nodes, now, runTask } = this.#components;
     const { name: app, policy, revision } = dataSet;
     const { isNew, ...opened } = await this.#open(dataSet);
     const earlier = backupsOf(app).filter(
@@ -167,7 +156,6 @@ export class ClusterBackups implements DataBackups {
       if (failure !== undefined) throw new MeshError("UNAVAILABLE", failure);
     });
     this.#madeMs.set(placeOf(dataSet), now());
-    if (usedKeepers.get(app)?.keeper !== opened.keeper) await usedKeepers.put(app, { keeper: opened.keeper });
     if (problems.length > 0)
       throw new MeshError("UNAVAILABLE", `The backup was made, but ${problems.join(", and ")}`);
   }
@@ -191,18 +179,18 @@ export class ClusterBackups implements DataBackups {
     throw failure ?? new MeshError("UNAVAILABLE", "No other node is up to store the backup");
   }
 
-  /** By default other nodes, starting with the last keeper. Only a node that is alone keeps its own. */
-  #candidates(dataSet: DataSet): readonly NodeId[] {
-    const { nodes, usedKeepers } = this.#components;
-    const chosen = this.#chosenKeepers(dataSet.policy);
+  /**
+   * By default the other nodes. Only a node that is alone keeps its own. A keeper can read the data, so the order depends on
+   * nothing that a member could write to a document.
+   */
+  #candidates({ name, policy }: DataSet): readonly NodeId[] {
+    const { nodes } = this.#components;
+    const chosen = this.#chosenKeepers(policy);
     if (chosen.length > 0) return chosen;
     if (nodes.all().length === 1) return [nodes.self];
-    const used = usedKeepers.get(dataSet.name);
-    const all = new Set([
-      ...(used ? [used.keeper] : []),
-      ...rendezvousOrder(`${dataSet.name}/`, nodes.all()),
-    ]);
-    return [...all].filter((node) => node !== nodes.self && nodes.isAlive(node));
+    return rendezvousOrder(`${name}/`, nodes.all()).filter(
+      (node) => node !== nodes.self && nodes.isAlive(node),
+    );
   }
 
   /** The policy's keeper, if it names one. While a target's keeper is down, its standby comes first. */
@@ -213,9 +201,10 @@ export class ClusterBackups implements DataBackups {
   }
 
   /** The time of this node's newest backup as its keeper lists it, leaving out those from a clock that was ahead. */
-  #listedMs({ name, policy }: DataSet): number | undefined {
-    const { backupsOf, nodes, now, usedKeepers } = this.#components;
-    const used = policy.keeper === null ? [usedKeepers.get(name)?.keeper] : this.#chosenKeepers(policy);
+  #listedMs(dataSet: DataSet): number | undefined {
+    const { backupsOf, nodes, now } = this.#components;
+    const { name, policy } = dataSet;
+    const used = this.#candidates(dataSet).slice(0, policy.keeper === null ? 1 : undefined);
     return backupsOf(name)
       .filter(
         ({ keeper, target, writer }) =>

@@ -14,7 +14,7 @@ import type { AppsComponents } from "../components.ts";
 import { volumeNameSchema } from "../contract/index.ts";
 import type { KeeperService } from "../node/keeper-service.ts";
 import { Tasks } from "../node/tasks.ts";
-import { ClusterBackups, usedKeepersCollection } from "./cluster-backups.ts";
+import { ClusterBackups } from "./cluster-backups.ts";
 import type { DataBackups } from "./port.ts";
 import { storedBackups } from "./stored-backups.ts";
 
@@ -28,7 +28,7 @@ export interface ClusterDataService extends Service {
 
 /** This node's part in the backups of apps in clusters, as their source and as their keeper. */
 export function clusterDataService(components: AppsComponents, keeper: KeeperService): ClusterDataService {
-  const { documents, network, newId, nodes, ports } = components;
+  const { network, newId, nodes, ports } = components;
   const tasks = new Tasks(components);
   const grantFor = async ({ app, volume }: OpenRequest, from: NodeId) => {
     if (volume === undefined) return ports.clusters.backupGrantFor(app, from);
@@ -61,7 +61,6 @@ export function clusterDataService(components: AppsComponents, keeper: KeeperSer
           : askPeer(network, node, openSharedMethod, request, KEEPER_REQUEST);
       },
     },
-    usedKeepers: documents.own.collection(usedKeepersCollection),
     backupsOf: (name) => storedBackups(components, name),
     runTask: (task, signal) => tasks.run(task, { signal }),
   });

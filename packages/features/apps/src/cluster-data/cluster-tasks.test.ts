@@ -50,7 +50,6 @@ async function start({ members = ["a", "b"], earlier = [] as object[], result = 
     runTask,
     transfers,
     now: () => Date.parse(day(10)),
-    usedKeepers: memoryCollection(),
     backupsOf: () => earlier,
   };
   return {
@@ -89,8 +88,7 @@ it.each([
 ])("sends backups to %s", async (_what, keeper, expected) => {
   const { components, openShared } = await start({ members: ["a", "b", "c"] });
   const meshTarget = () => ({ id: "usb", node: "c" });
-  const withTarget = { ...components, meshTarget, usedKeepers: memoryCollection() };
-  await withTarget.usedKeepers.put("kuma", { keeper: "b" });
+  const withTarget = { ...components, meshTarget };
   await new ClusterBackups(withTarget as unknown as ClusterBackupsComponents).backUp(
     { ...dataSet, policy: { ...dataSet.policy, keeper } },
     source,

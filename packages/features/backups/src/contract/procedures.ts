@@ -149,7 +149,8 @@ export const addBackupTarget = procedure({
   right: { verb: "update", resource: "backups" },
   changes: "configuration",
   effect: "write",
-  errors: ["NOT_FOUND", "UNAVAILABLE"],
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION", "UNAVAILABLE"],
+  meanings: { FAILED_PRECONDITION: "A new server needs an emergency kit" },
   isUntimed: true,
   http: { method: "POST", path: "/api/v2/nodes/{node}/backup-targets" },
 });

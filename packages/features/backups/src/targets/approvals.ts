@@ -42,8 +42,11 @@ export class Approvals implements Service {
       kind: "backup-target",
       collection: approvalsCollection,
       whenLapsed: "persists",
-      digestOf: ({ id, node, place }) =>
-        hash("sha256", canonicalJson({ kind: "backup target", id, node, place })),
+      digestOf: ({ id, node, place, standbys }) =>
+        hash(
+          "sha256",
+          canonicalJson({ kind: "backup target", id, node, place, ...(standbys && { standbys }) }),
+        ),
       parse: (record) => record,
       keyOf: ({ id }) => id,
       rightsOf: () => [{ verb: "update", resource: "backups" }],
@@ -71,6 +74,24 @@ export class Approvals implements Service {
 
   has({ id, node }: Pick<Approval, "id" | "node">): boolean {
     return this.#inEffect.some((each) => each.id === id && each.node === node);
+  }
+
+  /** The nodes that a user has signed for a target: its own, and then its standbys. */
+  nodesOf(id: string): NodeId[] {
+    return this.#inEffect.flatMap((each) => (each.id === id ? [each.node, ...(each.standbys ?? [])] : []));
+  }
+
+  /** The targets of a node that adding them again would sign, or sign more standbys for. */
+  unsignedOn(node: NodeId): string[] {
+    return this.#components.documents
+      .node(node)
+      .collection(targetsCollection)
+      .all()
+      .filter(
+        ({ id, standbys = [] }) =>
+          !this.has({ id, node }) || standbys.some((each) => !this.nodesOf(id).includes(each)),
+      )
+      .map(({ id }) => id);
   }
 
   /** Every member's records, so that none can hide a target by listing its id too. */

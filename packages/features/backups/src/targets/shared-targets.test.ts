@@ -80,6 +80,7 @@ async function startMesh(...names: string[]) {
   const alerts: string[] = [];
   const inherited: string[] = [];
   const bucket = fakeBucket();
+  const kit = { recipients: () => ["a kit"] };
   const contexts = new Map<string, FeatureContext<typeof manifest>>();
   const mesh = new TestMesh({
     manifests: [manifest],
@@ -98,7 +99,7 @@ async function startMesh(...names: string[]) {
       });
       const removals = removalsLoader({ ...context, targets });
       const approvals = new Approvals(context);
-      const parts = { ...context, approvals, maintenance: { checkSoon() {} }, removals, targets };
+      const parts = { ...context, approvals, kit, maintenance: { checkSoon() {} }, removals, targets };
       const procedures = [...additionProcedures(parts), ...removalProcedures(parts)];
       return {
         backups: { approvals, procedures, removals, services: [targets, approvals, removals], targets },
@@ -109,7 +110,7 @@ async function startMesh(...names: string[]) {
   const at = (name: string) => mesh.peer(name).features.backups.targets;
   const contextOf = (name: string) => contexts.get(name) ?? expect.unreachable();
   return {
-    ...{ alerts, at, bucket, contextOf, inherited, mesh },
+    ...{ alerts, at, bucket, contextOf, inherited, kit, mesh },
     add: (name: string, settings: TargetSettings = BUCKET) => mesh.run(at(name).add(settings)),
     /** Gives every running node two passes, in which the mesh has these backups. */
     copy: async (...numbers: number[]) => {
@@ -279,12 +280,23 @@ describe("a target on a server", () => {
     await add("a");
     await copy();
     const keeper = mesh.node("a").id;
-    expect(at("b").standbyFor(ID, keeper)).toBeUndefined();
+    const signed = [mesh.node("c").id];
+    expect(at("b").standbyFor(ID, keeper, signed)).toBeUndefined();
     mesh.crash("a");
     await copy();
-    expect(at("b").standbyFor(ID, keeper)).toBe(mesh.node("c").id);
+    expect(at("b").standbyFor(ID, keeper, signed)).toBe(mesh.node("c").id);
     await mesh.remove("a");
-    expect(at("b").standbyFor(ID, keeper)).toBe(mesh.node("b").id);
+    expect(at("b").standbyFor(ID, keeper, signed)).toBe(mesh.node("b").id);
+  });
+
+  it("gives its credentials to no node for having come to its site later", async () => {
+    const { add, cardsWith, copy, mesh } = await startMesh("a", "b", "c");
+    await mesh.add(...["d", "e", "f", "g"].map((name) => ({ name, labels: { site: "cabin" } })));
+    await add("d");
+    await mesh.add(...["h", "i", "j", "k", "l", "m"].map((name) => ({ name, labels: { site: "cabin" } })));
+    await mesh.remove(cardsWith("first-key").at(-1) ?? "");
+    await copy();
+    expect(cardsWith("first-key").filter((name) => name > "g")).toEqual([]);
   });
 
   it("prefers standbys at its own site", async () => {
@@ -471,6 +483,44 @@ describe("a target counts for apps", () => {
     expect(await approvedNodes()).toEqual([]);
   });
 
+  async function withLateMember() {
+    const started = await start();
+    const { addAsUser, copy, mesh } = started;
+    await addAsUser();
+    await copy();
+    await mesh.add("d", "e");
+    const { approvals, targets } = mesh.peer("e").features.backups;
+    const own = started.contextOf("b").documents.own.collection(targetsCollection);
+    const listed = own.get(ID) ?? expect.unreachable();
+    return { ...started, listed, own, signed: () => approvals.nodesOf(ID), targets };
+  }
+
+  it("only at the standbys that it had when a user added it", async () => {
+    const { listed, mesh, node, own, signed, targets } = await withLateMember();
+    await own.put(ID, { ...listed, standbys: [mesh.node("d").id, mesh.node("c").id] });
+    await mesh.clock.advance(1_000);
+    mesh.crash("b");
+    await mesh.clock.advance(60_000);
+    expect(targets.standbyFor(ID, node, signed())).toBe(mesh.node("c").id);
+  });
+
+  it("at no member that merely lists it while its node is down", async () => {
+    const { contextOf, listed, mesh, node, signed, targets } = await withLateMember();
+    await contextOf("d").documents.own.collection(targetsCollection).put(ID, listed);
+    mesh.crash("b");
+    await mesh.clock.advance(60_000);
+    expect(targets.nodeOf(ID, signed())).toBe(node);
+  });
+
+  it("at a new standby once a user adds it again", async () => {
+    const { addAsUser, copy, mesh } = await withLateMember();
+    await mesh.remove("a");
+    await mesh.remove("e");
+    await copy();
+    await addAsUser();
+    expect(mesh.peer("b").features.backups.approvals.nodesOf(ID)).toContain(mesh.node("d").id);
+  });
+
   it("once a user adds an unsigned one again", async () => {
     const { add, addAsUser, approvedNodes, node } = await start();
     await add("b");
@@ -478,5 +528,31 @@ describe("a target counts for apps", () => {
     await addAsUser();
     expect(await approvedNodes()).toEqual([node]);
     await expect(addAsUser()).rejects.toMatchObject({ code: "ALREADY_EXISTS" });
+  });
+});
+
+describe("a mesh without a kit", () => {
+  async function start() {
+    const started = await startMesh("a");
+    started.kit.recipients = () => [];
+    const { mesh } = started;
+    const addAsUser = (settings: TargetSettings) =>
+      mesh.call(addBackupTarget, { ...settings, node: mesh.node("a").id });
+    return { ...started, addAsUser };
+  }
+
+  it("refuses a new server", async () => {
+    await expect((await start()).addAsUser(BUCKET)).rejects.toThrow("Create an emergency kit first");
+  });
+
+  it("accepts a folder", async () => {
+    const { addAsUser } = await start();
+    expect(await addAsUser({ kind: "folder", place: "/mnt/usb" })).toMatchObject({ target: { id: ID } });
+  });
+
+  it("accepts a server again that it already has", async () => {
+    const { add, addAsUser } = await start();
+    await add("a");
+    expect(await addAsUser(BUCKET)).toMatchObject({ target: { id: ID } });
   });
 });

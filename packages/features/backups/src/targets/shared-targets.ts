@@ -39,6 +39,8 @@ const recordSchema = z.object({
   /** The node that the target was added on, and its site at that time. */
   home: nodeIdSchema,
   site: z.string().max(256),
+  /** The members at that site then. Any member can change sites later, to be handed the credentials. */
+  neighbours: z.array(nodeIdSchema).optional(),
   secretDigest: sha256Schema,
   /** The members that it came through. Each receiver adds the sender, so its author cannot hide behind a false `home`. */
   senders: z.array(nodeIdSchema).max(MAX_SENDERS).optional(),
@@ -83,7 +85,8 @@ export class SharedTargets implements Service {
       schema: entrySchema,
       saltOf: ({ salt }) => salt,
       // A NAS may be out of reach from other sites.
-      priorityOf: (node, { home, site }) => (node === home ? 2 : Number(components.siteOf(node) === site)),
+      priorityOf: (node, { home, neighbours = [] }) =>
+        node === home ? 2 : Number(neighbours.includes(node)),
       secrets: {
         records: { isAcceptable: async (record) => !this.#isRetired(record) },
         all: () => this.#entries().filter(({ record }) => !this.#isRetired(record)),
@@ -131,9 +134,8 @@ export class SharedTargets implements Service {
 
   /** Makes this node the home of a saved target. @param replaces the saved credentials' retirement token, for their holders */
   restore(id: string, settings: TargetSettings, replaces: string | null): Promise<void> {
-    const { nodes, siteOf } = this.#components;
     return this.#writes.run(async () => {
-      const record = { id, home: nodes.self, site: siteOf(nodes.self) };
+      const record = this.#newRecord(id);
       let entry = this.#entryOf(record, settings, replaces);
       // The target may have been restored and removed before.
       while (this.#isRetired(entry.record)) entry = this.#entryOf(record, settings, tokenOf(entry));
@@ -198,10 +200,15 @@ export class SharedTargets implements Service {
   }
 
   async #create(id: string, settings: TargetSettings): Promise<void> {
-    const { nodes, siteOf } = this.#components;
     const before = this.#file.get(id);
-    const record = before?.record ?? { id, home: nodes.self, site: siteOf(nodes.self) };
+    const record = before?.record ?? this.#newRecord(id);
     await this.#put(id, this.#entryOf(record, settings, before === undefined ? null : tokenOf(before)));
+  }
+
+  #newRecord(id: string): Omit<SharedRecord, "secretDigest"> {
+    const { nodes, siteOf } = this.#components;
+    const site = siteOf(nodes.self);
+    return { id, home: nodes.self, site, neighbours: nodes.all().filter((node) => siteOf(node) === site) };
   }
 
   #entryOf(

@@ -22,6 +22,7 @@ import {
   approvalsCollection,
   HAND_OVER_TARGET,
   isRetired,
+  MAX_STANDBYS,
   type restoreTarget,
   type TargetRecord,
   targetsCollection,
@@ -193,8 +194,14 @@ export class Targets implements Service {
     });
   }
 
-  /** See `BackupStorage.standbyFor`. Any member can claim to copy to a target, so only the keeper's own list counts. */
-  standbyFor(id: string, keeper: NodeId): NodeId | undefined {
+  /** The other nodes that have proved that they hold the credentials of one of this node's targets. */
+  standbysOf(id: string): NodeId[] {
+    const holders = this.#shared.loaded?.holdersOf(id) ?? [];
+    return holders.filter((node) => node !== this.#components.nodes.self).slice(0, MAX_STANDBYS);
+  }
+
+  /** See `BackupStorage.standbyFor`. @param signed see `Approvals.nodesOf`. Any member can add itself to the keeper's list */
+  standbyFor(id: string, keeper: NodeId, signed: readonly NodeId[]): NodeId | undefined {
     const { documentOf, nodes } = this.#components;
     const members = nodes.all();
     const isUp = (node: NodeId): boolean => members.includes(node) && nodes.isAlive(node);
@@ -203,8 +210,18 @@ export class Targets implements Service {
       ? documentOf(keeper).collection(targetsCollection).get(id)
       : undefined;
     // Another node is preferred, since a restore after the loss of this one then needs no emergency kit.
-    const other = record?.standbys?.find((node) => node !== nodes.self && isUp(node));
+    const other = record?.standbys?.find(
+      (node) => node !== nodes.self && isUp(node) && signed.includes(node),
+    );
     return other ?? (this.#settingsOf(id) === undefined ? undefined : nodes.self);
+  }
+
+  /** See `BackupStorage.nodeOfTarget`. @param signed as for `standbyFor`. Any member can list a target's id */
+  nodeOf(id: string, signed: readonly NodeId[]): NodeId | undefined {
+    const { nodes } = this.#components;
+    const listed = this.#records().find((record) => record.id === id)?.node;
+    const members = signed.filter((node) => nodes.all().includes(node));
+    return listed === undefined || members.includes(listed) ? listed : (members[0] ?? listed);
   }
 
   /** Notes that a user is viewing the targets, so that the next pass refreshes their numbers of copies. */

@@ -33,7 +33,7 @@ export function childManifest({ metadata: owner }: ClassRuntime, child: Child): 
     name,
     namespace: owner.namespace,
     labels: { ...labels, [RUNTIME_LABEL]: owner.name, "app.kubernetes.io/managed-by": "pi-controller" },
-    annotations: { [GENERATION_ANNOTATION]: String(owner.generation) },
+    annotations: { ...child.annotations, [GENERATION_ANNOTATION]: String(owner.generation) },
     ...(!isRetained && { ownerReferences: [{ ...reference, controller: true, blockOwnerDeletion: true }] }),
   };
   const manifest = {

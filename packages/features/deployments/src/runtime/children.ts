@@ -28,6 +28,7 @@ export interface Child {
   readonly kind: ChildKind;
   readonly name: string;
   readonly labels?: Readonly<Record<string, string>>;
+  readonly annotations?: Readonly<Record<string, string>>;
   /** Everything but `apiVersion`, `kind` and `metadata`; usually `{ spec }`. */
   readonly body: object;
   /** Created if it is missing, and never updated. For a generated password. While it exists, `body` may be empty. */

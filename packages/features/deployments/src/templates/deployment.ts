@@ -120,6 +120,10 @@ function ingress(
   const { host, port, tlsSecret } = spec;
   if (host === undefined) return undefined;
   const paths = [{ path: "/", pathType: "Prefix", backend: { service: { name, port: { number: port } } } }];
-  const tls = tlsSecret !== undefined && { tls: [{ hosts: [host], secretName: tlsSecret }] };
-  return { kind: "Ingress", name, labels, body: { spec: { rules: [{ host, http: { paths } }], ...tls } } };
+  const rules = [{ host, http: { paths } }];
+  if (tlsSecret === undefined) return { kind: "Ingress", name, labels, body: { spec: { rules } } };
+  // Traefik would otherwise also serve the host in plain text.
+  const annotations = { "traefik.ingress.kubernetes.io/router.tls": "true" };
+  const tls = [{ hosts: [host], secretName: tlsSecret }];
+  return { kind: "Ingress", name, labels, annotations, body: { spec: { rules, tls } } };
 }

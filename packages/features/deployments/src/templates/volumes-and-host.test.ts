@@ -75,3 +75,11 @@ it("routes a host to the function's Service, with its certificate", () => {
     },
   });
 });
+
+it.each([
+  ["a host with a certificate only over HTTPS", { tlsSecret: "shop-tls" }, "true"],
+  ["any other host over HTTP too", {}, undefined],
+])("has Traefik serve %s", (_what, tls, expected) => {
+  const { metadata } = childManifest(runtime, render({ host: "shop.example", ...tls }, "Ingress"));
+  expect(metadata.annotations["traefik.ingress.kubernetes.io/router.tls"]).toBe(expected);
+});

@@ -25,6 +25,7 @@ const CONTRACTS: readonly (readonly [kind: string, title: string, file: string])
   ["mesh-address", "the virtual address", "mesh-address/src/records.test.ts"],
   ["mqtt-connection", "the MQTT connection's password", "mqtt/src/connection/conflicts.test.ts"],
   ["node-template", "a node template", "templates/src/templates.test.ts"],
+  ["package", "a version of a package", "deployments/src/registry/package-conflicts.test.ts"],
   ["pin-setting", "a pin quota", "pins/src/settings/conflicts.test.ts"],
   ["pin-setting", "the pin policy", "pins/src/settings/conflicts.test.ts"],
   ["power-protection", "a protection", "power/src/protections.test.ts"],
@@ -43,7 +44,7 @@ const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
   "It only confirms the roster, whose winner is listed as unsigned if the two differ": ["node-label"],
   "It is only read from old data": ["device-deletion", "rule-withdrawal"],
   "Its history keeps the loser": ["deployment", "deployment-deletion", "flag"],
-  "It is an uploaded file, which nobody edits": ["image", "k3s-release", "package", "upgrade-package"],
+  "It is an uploaded file, which nobody edits": ["image", "k3s-release", "upgrade-package"],
   "The next upgrade of all nodes replaces it": ["mesh-version"],
   "It records an act, and is no setting": [
     "backup-deletion",

@@ -119,7 +119,10 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
     relays: gateway.relays,
     metrics: gateway.metrics,
     signedRecords,
-    conflicts: () => signed.backupPolicies.conflicts(),
+    conflicts: async () => [
+      ...(await signed.packages.conflicts()),
+      ...(await signed.backupPolicies.conflicts()),
+    ],
     services: [...signedRecords, store, gateway.service, backups, ...backupEntries.services, cluster, watch],
   };
 }

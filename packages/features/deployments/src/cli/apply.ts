@@ -1,4 +1,7 @@
 // The commands that take a file or wait for a rollout.
+import { hash } from "node:crypto";
+import { hostname } from "node:os";
+import { resolve } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import {
   type Caller,
@@ -58,7 +61,9 @@ export async function applyDeploymentFile(
   const paths = [...words, values.file];
   const source = sourceOfFlags(values, paths) ?? (await readSource(paths, terminal));
   const clusters = values.cluster?.flatMap((names) => names.split(",").map((name) => name.trim()));
-  const input = { source, clusters, force: values.force === true };
+  const path = paths.find((each) => each !== undefined && each !== "-");
+  const origin = path && hash("sha256", `${hostname()}:${resolve(path)}`).slice(0, 8);
+  const input = { source, clusters, origin, force: values.force === true };
   const dryRun = values["dry-run"] === true;
   const apply = async (client: Caller): Promise<number> => {
     const applied = await applyOrExplain(

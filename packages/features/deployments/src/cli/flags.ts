@@ -29,7 +29,9 @@ export const applyFlags = {
   file: fileFlag,
   cluster: { value: "NAME", multiple: true, help: "Deploy to this cluster, whatever the file says" },
   ...requestFlags,
-  force: { help: "Make a revision even if nothing changed, or if the name belongs to another class" },
+  force: {
+    help: "Make a revision even if nothing changed, the file is stale, or the name belongs to another class",
+  },
   ...waitFlags,
   ...commonFlags,
 } as const;

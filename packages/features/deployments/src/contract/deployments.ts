@@ -151,7 +151,16 @@ export const applyDeployments = procedure({
     force: z
       .boolean()
       .default(false)
-      .describe("Make a revision even if nothing changed, or if the name belongs to another class"),
+      .describe(
+        "Make a revision even if nothing changed, the file is stale, or the name belongs to another class",
+      ),
+    origin: z
+      .string()
+      .regex(/^[0-9a-f]{8}$/)
+      .optional()
+      .describe(
+        "The same for each request from one file, which is refused if it would revert a change from elsewhere",
+      ),
     dryRun: dryRunField,
   }),
   output: appliedFileSchema,
@@ -161,7 +170,10 @@ export const applyDeployments = procedure({
   idempotency: "none",
   isUntimed: true,
   errors: ["NOT_FOUND", "ALREADY_EXISTS", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
-  meanings: { FAILED_PRECONDITION: "A plan has obstacles; a dry run returns them with the calculations" },
+  meanings: {
+    FAILED_PRECONDITION:
+      "The file is stale, or a plan has obstacles; a dry run returns them with the calculations",
+  },
   http: { method: "POST", path, maxBodyBytes: LARGE_BODY_BYTES },
 });
 

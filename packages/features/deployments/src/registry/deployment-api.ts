@@ -37,6 +37,7 @@ import { findPackage } from "./package-rules.ts";
 import { requireRoom } from "./quota.ts";
 import { packagesCollection } from "./records.ts";
 import type { Revision, StoredDeployment } from "./revisions.ts";
+import { baseLine, NO_FILE, requireFresh } from "./stale-files.ts";
 import { deploymentSummary, deploymentView, hasFailed, historyView, overruledView } from "./views.ts";
 
 export interface DeploymentApiComponents extends PackageApiComponents, Pick<DeploymentsPorts, "endGrants"> {
@@ -52,6 +53,7 @@ export interface DeploymentApiComponents extends PackageApiComponents, Pick<Depl
 interface Proposal {
   readonly request: DeploymentRequest;
   readonly restores: number | undefined;
+  readonly origin: string | undefined;
   readonly outcome: AppliedDeployment;
 }
 
@@ -59,6 +61,7 @@ interface ProposalOptions {
   /** Proposes a revision even if the latest one is the same. */
   readonly force?: boolean;
   readonly restores?: Revision;
+  readonly origin?: string | undefined;
   /** The deployments of the same file. */
   readonly together?: readonly DeploymentRequest[];
 }
@@ -99,12 +102,14 @@ export class DeploymentApi {
     const stored = (await this.#components.packageStore.all()).find(
       ({ name, version }) => name === request.package.name && version === request.package.version,
     );
-    return { source: exportFile(request, stored) };
+    return {
+      source: baseLine(request.name, latestNumber(this.#find(input.id))) + exportFile(request, stored),
+    };
   }
 
   apply(input: z.output<typeof applyDeployments.input>, call: CallContext): Promise<AppliedFile> {
     const { clusters = [], dryRun, force, source } = input;
-    const { changes, packageStore } = this.#components;
+    const { changes, deployments, packageStore } = this.#components;
     return changes.run(async () => {
       call.beginChange?.();
       const packages = await packageStore.all();
@@ -117,12 +122,16 @@ export class DeploymentApi {
       if (refusal !== undefined) throw new MeshError("PERMISSION_DENIED", refusal);
 
       const proposals: Proposal[] = [];
-      for (const request of file.deployments) {
-        if (!force) this.#requireReplaceable(request);
-        const targetClusters = clusters.length > 0 ? [...new Set(clusters)] : request.targetClusters;
-        proposals.push(
-          await this.#propose({ ...request, targetClusters }, call, { force, together: file.deployments }),
-        );
+      for (const written of file.deployments) {
+        const targetClusters = clusters.length > 0 ? [...new Set(clusters)] : written.targetClusters;
+        const request = { ...written, targetClusters };
+        const { revisions = [] } = deployments.get(request.name) ?? {};
+        if (!force) {
+          this.#requireReplaceable(request);
+          requireFresh(request, input, revisions);
+        }
+        const origin = input.origin ?? (revisions.length > 0 ? NO_FILE : undefined);
+        proposals.push(await this.#propose(request, call, { force, origin, together: file.deployments }));
       }
       this.#requireRoom(proposals, added ? [[`The package ${added.name}`, added]] : []);
       if (!dryRun) {
@@ -201,7 +210,7 @@ export class DeploymentApi {
   async #propose(
     request: DeploymentRequest,
     call: CallContext,
-    { force, restores, together = [] }: ProposalOptions,
+    { force, restores, origin = restores?.origin, together = [] }: ProposalOptions,
   ): Promise<Proposal> {
     const { statusReader, deployments, planner } = this.#components;
     const id = request.name;
@@ -221,7 +230,7 @@ export class DeploymentApi {
     const outcome: AppliedDeployment = isUnchanged
       ? { id, change: "unchanged", revision: previous.number, plan }
       : { id, change: previous ? "updated" : "created", revision: deployments.nextNumber(id), plan };
-    return { request, restores: restores?.number, outcome };
+    return { request, restores: restores?.number, origin, outcome };
   }
 
   async #carryOut(proposal: Proposal, call: CallContext, dryRun: boolean): Promise<void> {
@@ -239,7 +248,7 @@ export class DeploymentApi {
     requireRoom(this.#components, new Map([...packages, ...revisions]));
   }
 
-  async #commit({ outcome, request, restores }: Proposal, call: CallContext): Promise<void> {
+  async #commit({ origin, outcome, request, restores }: Proposal, call: CallContext): Promise<void> {
     const { statusReader, deployments, events, nodes, now } = this.#components;
     const { change, id, plan } = outcome;
     if (change === "unchanged") return;
@@ -248,7 +257,7 @@ export class DeploymentApi {
     const previous = deployments.get(id)?.revisions.at(-1);
     const fallback = nextFallback(previous, reports, now());
     const followsFailure = (previous && hasFailed(previous, reports)) || undefined;
-    const revision: NewRevision = { request, plan, restores, fallback, followsFailure, inUse };
+    const revision: NewRevision = { request, plan, restores, fallback, followsFailure, origin, inUse };
     const { number } = await deployments.addRevision(revision, call);
     const data = {
       deployment: id,

@@ -16,7 +16,7 @@ import { deploymentRequestSchema } from "./model.ts";
 import { authorShape, contentReader, type Signer, textOf } from "./record-content.ts";
 import type { Ancestors, SignedRecord } from "./records.ts";
 import type { Deletion, Deployments, Revision, StoredDeployment } from "./revisions.ts";
-import { type EntryHeader, type Header, revisionKey, type SignedRegistry } from "./signed-registry.ts";
+import { type EntryHeader, revisionKey, type SignedRegistry } from "./signed-registry.ts";
 
 /** Keeps a forged record from using up the revision numbers. */
 const MAX_UNVERIFIED_NUMBER = 1_000_000;
@@ -30,6 +30,7 @@ const revisionSchema: z.ZodType<Revision> = z.strictObject({
   restores: z.int().optional(),
   fallback: z.int().optional(),
   followsFailure: z.literal(true).optional(),
+  origin: z.string().optional(),
 });
 const deletionSchema: z.ZodType<Deletion> = z.strictObject({
   ...entryShape,
@@ -50,7 +51,7 @@ export interface DeploymentStoreComponents
 }
 
 export interface NewRevision
-  extends Pick<Revision, "fallback" | "followsFailure" | "plan" | "request" | "restores"> {
+  extends Pick<Revision, "fallback" | "followsFailure" | "origin" | "plan" | "request" | "restores"> {
   /** The numbers of earlier revisions that must stay in the history, because a cluster runs them. */
   readonly inUse: readonly number[];
 }
@@ -59,8 +60,8 @@ export interface NewRevision
 export class DeploymentStore implements Deployments, Service {
   readonly name = "deployments";
   readonly #components: DeploymentStoreComponents;
-  readonly #revisionOf: (header: Header) => Revision | undefined;
-  readonly #deletionOf: (header: Header) => Deletion | undefined;
+  readonly #revisionOf: (record: SignedRecord) => Revision | undefined;
+  readonly #deletionOf: (record: SignedRecord) => Deletion | undefined;
   readonly #changes: Emitter<readonly string[]>;
   readonly #passes: Reconciler;
   readonly #subscriptions = new Subscriptions();
@@ -161,7 +162,7 @@ export class DeploymentStore implements Deployments, Service {
     const { deletions } = this.#components.signed;
     await deletions.put({ text: textOf(deletionSchema, deletion), ...hints }, call);
     await this.#prune(deletion, []);
-    const all = (await deletions.read()).inEffect.flatMap((header) => this.#deletionOf(header) ?? []);
+    const all = (await deletions.read()).inEffect.flatMap(({ record }) => this.#deletionOf(record) ?? []);
     await Promise.all(obsoleteDeletions(all).map((each) => deletions.delete(each.name)));
     await this.#refresh();
   }
@@ -227,7 +228,7 @@ export class DeploymentStore implements Deployments, Service {
       const { ignored, inEffect } = await records.read();
       unverified.push(...ignored);
       for (const header of inEffect) {
-        const entry = contentOf(header);
+        const entry = contentOf(header.record);
         if (entry === undefined) unverified.push(header);
         else {
           entries.push(entry);

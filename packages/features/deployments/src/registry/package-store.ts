@@ -5,7 +5,8 @@ import type { DeploymentsContext } from "../ports.ts";
 import { type Package, packageSchema } from "./model.ts";
 import { dependencyText, requireDependencies } from "./package-rules.ts";
 import { authorShape, contentReader, type Signer, textOf } from "./record-content.ts";
-import type { Header, SignedRegistry } from "./signed-registry.ts";
+import type { SignedRecord } from "./records.ts";
+import type { SignedRegistry } from "./signed-registry.ts";
 
 const storedPackageSchema = packageSchema.extend(authorShape);
 export type StoredPackage = z.infer<typeof storedPackageSchema>;
@@ -17,7 +18,7 @@ export interface PackageStoreComponents extends Pick<DeploymentsContext, "logger
 /** Reads and writes the signed packages in the mesh document. Deployments have their own copies, so nothing here changes what runs. */
 export class PackageStore {
   readonly #components: PackageStoreComponents;
-  readonly #contentOf: (header: Header) => StoredPackage | undefined;
+  readonly #contentOf: (record: SignedRecord) => StoredPackage | undefined;
 
   constructor(components: PackageStoreComponents) {
     this.#components = components;
@@ -27,7 +28,7 @@ export class PackageStore {
   /** Every version of every package. */
   async all(): Promise<StoredPackage[]> {
     const { inEffect } = await this.#components.signed.packages.read();
-    return inEffect.flatMap((header) => this.#contentOf(header) ?? []);
+    return inEffect.flatMap((record) => this.#contentOf(record) ?? []);
   }
 
   /** @returns what `put` would change @throws MeshError as `requireDependencies` */
@@ -42,10 +43,10 @@ export class PackageStore {
   }
 
   /** @throws MeshError as `SignedCollection.put` */
-  put(added: Package, call: Signer): Promise<void> {
-    const author = { createdBy: call.requester.userName, createdAtMs: Math.round(this.#components.now()) };
+  put(added: Package, { requester, signIntent }: Signer): Promise<void> {
+    const author = { createdBy: requester.userName, createdAtMs: Math.round(this.#components.now()) };
     const text = textOf(storedPackageSchema, { ...added, ...author });
-    return this.#components.signed.packages.put({ text }, call);
+    return this.#components.signed.packages.put({ text }, { signIntent });
   }
 
   async delete(versions: readonly StoredPackage[]): Promise<void> {

@@ -3,7 +3,7 @@ import type { CallContext } from "@pi-controller/procedures";
 import type { Logger } from "@pi-controller/runtime";
 import { parseInput, parseJson } from "@pi-controller/schema";
 import * as z from "zod";
-import type { Header } from "./signed-registry.ts";
+import type { SignedRecord } from "./records.ts";
 
 /** Who signed a value, and when. */
 export const authorShape = { createdBy: z.string(), createdAtMs: z.int().min(0).max(Date.UTC(9999, 0)) };
@@ -16,18 +16,21 @@ export function textOf<T>(schema: z.ZodType<T>, value: T): string {
 }
 
 /** Creates a function that parses each record once. It returns undefined for one that this release cannot read. */
-export function contentReader<T>(schema: z.ZodType<T>, logger: Logger): (header: Header) => T | undefined {
-  const contents = new WeakMap<Header, T | undefined>();
-  return (header) => {
-    if (!contents.has(header)) {
-      const { data, error } = schema.safeParse(parseJson(header.record.text));
+export function contentReader<T>(
+  schema: z.ZodType<T>,
+  logger: Logger,
+): (record: SignedRecord) => T | undefined {
+  const contents = new WeakMap<SignedRecord, T | undefined>();
+  return (record) => {
+    if (!contents.has(record)) {
+      const { data, error } = schema.safeParse(parseJson(record.text));
       if (error !== undefined)
         logger.warn(
           { reason: z.prettifyError(error) },
           "Ignoring a package or deployment in an unknown format",
         );
-      contents.set(header, data);
+      contents.set(record, data);
     }
-    return contents.get(header);
+    return contents.get(record);
   };
 }

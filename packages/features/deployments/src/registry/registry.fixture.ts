@@ -1,6 +1,6 @@
 // A node's packages and deployments, on a mesh document in memory.
 
-import type { Collection } from "@pi-controller/document";
+import type { Collection, Transaction } from "@pi-controller/document";
 import { memoryCollection } from "@pi-controller/document/simulated";
 import { TestSignatures } from "@pi-controller/feature/testing";
 import type { CallContext } from "@pi-controller/procedures";
@@ -47,6 +47,14 @@ export async function startNode(collections = new Map<string, Collection<object>
     if (!collections.has(name)) collections.set(name, memoryCollection());
     return collections.get(name) as Collection<T>;
   };
+  type Named = { name: string };
+  const transaction = {
+    all: (of: Named) => collection(of).all(),
+    get: (of: Named, key: string) => collection(of).get(key),
+    put: (of: Named, key: string, value: object) => void collection(of).put(key, value),
+    delete: (of: Named, key: string) => void collection(of).delete(key),
+  } as Transaction;
+  const transact = async <T>(change: (within: Transaction) => T) => change(transaction);
   let ids = lastId;
   const reports: ClusterReport[] = [];
   const endedGrants: string[] = [];
@@ -56,7 +64,7 @@ export async function startNode(collections = new Map<string, Collection<object>
     random: seededRandom(1),
     now: () => 0,
     newId: () => String(++ids).padStart(4, "0"),
-    documents: { mesh: { collection, transact: mock() } },
+    documents: { mesh: { collection, transact } },
     onOverruled: mock(),
     trust: users,
     signatures: users.forNode(),

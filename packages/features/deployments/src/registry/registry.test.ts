@@ -56,6 +56,49 @@ describe("packages", () => {
   });
 });
 
+describe("a file", () => {
+  const [LAPTOP, DESKTOP] = [{ origin: "0000000a" }, { origin: "0000000b" }];
+  type Step = readonly [version: number, options?: object];
+  async function after(...steps: readonly Step[]) {
+    const node = await startNode();
+    for (const [version, options] of [[1, LAPTOP] as const, ...steps])
+      await node.apply(app(version), options);
+    return node;
+  }
+
+  it.each<[string, Step[], Step]>([
+    ["lacks an edit on the page", [[2]], [3, LAPTOP]],
+    ["lacks another file's edit", [[2, DESKTOP]], [3, LAPTOP]],
+    ["is new, and has a replaced revision", [[2, LAPTOP]], [1, DESKTOP]],
+  ])("is refused if it %s", async (_title, earlier, [version, options]) => {
+    const { apply } = await after(...earlier);
+    await expect(apply(app(version), options)).rejects.toThrow("would revert revision 2 of hello");
+  });
+
+  it.each<[string, Step[], Step]>([
+    ["goes back to its own earlier revision", [[2, LAPTOP]], [1, LAPTOP]],
+    ["is a fresh checkout with a new version", [], [2, DESKTOP]],
+    ["is forced", [[2]], [3, { ...LAPTOP, force: true }]],
+  ])("is accepted if it %s", async (_title, earlier, [version, options]) => {
+    const { apply } = await after(...earlier);
+    expect((await apply(app(version), options)).deployments).toMatchObject([{ change: "updated" }]);
+  });
+
+  it("is refused if it was exported before the latest revision", async () => {
+    const { apply, deployments } = await after();
+    const { source } = await deployments.export({ id: "hello" });
+    await apply(source.replace("hello:1", "hello:2"));
+    await expect(apply(source.replace("hello:1", "hello:3"))).rejects.toThrow("would revert revision 2");
+  });
+
+  it("is accepted again and again if it was exported after an edit on the page", async () => {
+    const { apply, deployments } = await after([2]);
+    const { source } = await deployments.export({ id: "hello" });
+    for (const image of ["hello:3", "hello:4"]) await apply(source.replace("hello:2", image), LAPTOP);
+    expect(deployments.get("hello").revision?.number).toBe(4);
+  });
+});
+
 describe("deployments", () => {
   it("get a new revision only on a change or when forced", async () => {
     const { apply, emit } = await startNode();

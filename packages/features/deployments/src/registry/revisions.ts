@@ -25,6 +25,8 @@ export interface Revision extends Entry {
   readonly fallback?: number | undefined;
   /** Set if the previous revision had failed, which clusters report only until they move on. */
   readonly followsFailure?: true | undefined;
+  /** Identifies the file that it was applied from. See `stale-files.ts`. */
+  readonly origin?: string | undefined;
 }
 
 export interface Deletion extends Entry {

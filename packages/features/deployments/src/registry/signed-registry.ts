@@ -15,6 +15,7 @@ import { DATA_RIGHT, dataBackupPolicySchema, setDataBackupPolicy } from "../cont
 import { deleteDeployment } from "../contract/deployments.ts";
 import { deletePackage } from "../contract/packages.ts";
 import type { DeploymentsContext } from "../ports.ts";
+import { restorePackage } from "./backup-format.ts";
 import {
   backupPoliciesCollection,
   deletionsCollection,
@@ -27,7 +28,7 @@ import {
 /** Clusters are assumed to have carried out a deletion of this age. */
 const DELETION_APPLIED_WITHIN_MS = 30 * 24 * 3_600_000;
 
-const packageHeaderSchema = z.object({ name: z.string().max(256), version: z.string().max(256) });
+const packageHeaderSchema = z.looseObject({ name: z.string().max(256), version: z.string().max(256) });
 const entryHeaderSchema = z.object({
   name: z.string().max(256),
   number: z.int(),
@@ -46,7 +47,7 @@ export type Header<Fields = unknown> = Fields & { readonly record: SignedRecord 
 export type EntryHeader = Header<z.infer<typeof entryHeaderSchema>>;
 
 export interface SignedRegistry {
-  readonly packages: SignedCollection<SignedRecord, Header<z.infer<typeof packageHeaderSchema>>>;
+  readonly packages: TrackedCollection<SignedRecord>;
   readonly revisions: SignedCollection<SignedRecord, EntryHeader>;
   readonly deletions: SignedCollection<SignedRecord, EntryHeader>;
   readonly backupPolicies: TrackedCollection<SignedRecord>;
@@ -54,16 +55,6 @@ export interface SignedRegistry {
 
 export function createSignedRegistry(components: Components): SignedRegistry {
   const { calls, now } = components;
-  const packages: SignedRegistry["packages"] = new SignedCollection(components, {
-    ...storageOf(packagesCollection, packageHeaderSchema),
-    kind: "package",
-    keyOf: ({ name, version }) => `${name}@${version}`,
-    describe: ({ name, version }) => `Package ${name}@${version}`,
-    removerOf: (header, { inEffect }) =>
-      inEffect.includes(header)
-        ? (call) => calls.call(deletePackage, { id: header.name, version: header.version }, call)
-        : undefined,
-  });
   const revisions: SignedRegistry["revisions"] = new SignedCollection(components, {
     ...storageOf(revisionsCollection, entryHeaderSchema),
     kind: "deployment",
@@ -92,7 +83,40 @@ export function createSignedRegistry(components: Components): SignedRegistry {
       return now() - createdAtMs > DELETION_APPLIED_WITHIN_MS;
     },
   });
-  return { packages, revisions, deletions, backupPolicies: createBackupPolicies(components, revisions) };
+  const backupPolicies = createBackupPolicies(components, revisions);
+  return { packages: createPackages(components), revisions, deletions, backupPolicies };
+}
+
+function createPackages(components: Components): SignedRegistry["packages"] {
+  const { calls } = components;
+  const { collection, digestOf, whenLapsed } = storageOf(packagesCollection, packageHeaderSchema);
+  const contentOf = ({ text }: SignedRecord) => {
+    const stored = packageHeaderSchema.safeParse(parseJson(text)).data ?? { name: "", version: "" };
+    const { createdAtMs: _at, createdBy: _by, ...content } = stored;
+    return content;
+  };
+  const keyOf = (record: SignedRecord): string => {
+    const { name, version } = contentOf(record);
+    return `${name}@${version}`;
+  };
+  return new TrackedCollection(components, {
+    kind: "package",
+    collection,
+    digestOf,
+    whenLapsed,
+    right: { verb: "create", resource: "packages" },
+    page: "apps",
+    keyOf,
+    describe: (record) => `Package ${keyOf(record)}`,
+    subjectOf: (key) => `the package ${key}`,
+    contentOf,
+    removerOf(record, { inEffect }) {
+      if (!inEffect.includes(record)) return undefined;
+      const { name: id, version } = contentOf(record);
+      return (call) => calls.call(deletePackage, { id, version }, call);
+    },
+    restore: (lost, call) => calls.call(restorePackage, { definition: contentOf(lost) }, call),
+  });
 }
 
 function createBackupPolicies(

@@ -1,137 +1,25 @@
 import { hash } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, renameSync, rmdirSync, rmSync } from "node:fs";
+import { mkdirSync, renameSync, rmdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { canonicalJson, defineCollection } from "@pi-controller/document";
-import type { FeatureContext } from "@pi-controller/feature";
-import { TestMesh } from "@pi-controller/feature/testing";
 import { describe, expect, it } from "vitest";
 import * as z from "zod";
-import { addBackupTarget, keepBackupTarget, removeBackupTarget } from "../contract/index.ts";
-import type { Listed } from "../directory.ts";
-import { manifest } from "../manifest.ts";
-import { removalsLoader } from "../modules.ts";
-import { additionProcedures, removalProcedures } from "../procedures.ts";
+import { keepBackupTarget, removeBackupTarget } from "../contract/index.ts";
 import {
-  approvalsCollection,
   HAND_OVER_TARGET,
   removalsCollection,
   retirementsCollection,
   targetsCollection,
 } from "../records.ts";
-import { Approvals } from "./approvals.ts";
-import type { CopyTarget, TargetSettings } from "./copy-target.ts";
-import { Targets, targetsFormat } from "./targets.ts";
-// Preloaded, because the virtual clock does not wait for imports.
-import "./removals.ts";
-import "./shared-targets.ts";
-import "./ssh-target.ts";
-import "./takeover.ts";
-import "./target-identity.ts";
-import "./target-sync.ts";
-import "./target-watch.ts";
-import "./verify.ts";
+import type { TargetSettings } from "./copy-target.ts";
+import { BUCKET, FILES, ID, startMesh } from "./targets.fixture.ts";
+import { targetsFormat } from "./targets.ts";
 
-const BUCKET = {
-  kind: "s3",
-  place: "https://s3.invalid/pis",
-  userName: "id",
-  targetPassword: "first-key",
-} as const;
-const ID = "01JAAAAAAAAAAAAAAAAAAAA900";
-const FILES = ["backup-targets", "shared-backup-targets"];
 const holdings = defineCollection({
   name: "held-backup-targets",
   backup: { omitted: "transient" },
   schema: z.object({ secretDigest: z.string(), proof: z.string() }),
 });
-
-/** The integration tests use real servers, which cannot run on a virtual clock. Backups are identified by their id's last digit. */
-function fakeBucket() {
-  const files = new Set<number>();
-  const writes: number[] = [];
-  const numberOf = (name: string) => Number(name.at(-5));
-  const isTest = (name: string) => name.includes("-test-");
-  let testFile: Uint8Array = new Uint8Array();
-  const target: CopyTarget = {
-    async write(_, content) {
-      testFile = content;
-    },
-    async writeFile(name, { path }) {
-      if (isTest(name)) testFile = readFileSync(path);
-      else {
-        files.add(numberOf(name));
-        writes.push(numberOf(name));
-      }
-    },
-    read: async () => testFile,
-    list: async () => [],
-    hashOf: async (name) => (isTest(name) ? hash("sha256", testFile) : ""),
-    async sizeOf(name) {
-      if (isTest(name)) return testFile.length;
-      return files.has(numberOf(name)) ? 1 : undefined;
-    },
-    remove: async (name) => void files.delete(numberOf(name)),
-    close: () => {},
-  };
-  return { files, target, writes };
-}
-
-async function startMesh(...names: string[]) {
-  const alerts: string[] = [];
-  const inherited: string[] = [];
-  const bucket = fakeBucket();
-  const kit = { recipients: () => ["a kit"] };
-  const contexts = new Map<string, FeatureContext<typeof manifest>>();
-  const mesh = new TestMesh({
-    manifests: [manifest],
-    features(context, { node }) {
-      contexts.set(node.name, context);
-      const targets = new Targets({
-        ...context,
-        own: context.documents.own,
-        documentOf: (id) => context.documents.node(id),
-        files: { fetch: async () => "" },
-        openTarget: async () => bucket.target,
-        onInherited: (message) => void inherited.push(message),
-        newId: () => ID,
-        sign: (bytes) => Buffer.concat([Buffer.from(node.id), bytes]),
-        onCopyFailed: (_, problem) => void alerts.push(problem),
-      });
-      const removals = removalsLoader({ ...context, targets });
-      const approvals = new Approvals(context);
-      const parts = { ...context, approvals, kit, maintenance: { checkSoon() {} }, removals, targets };
-      const procedures = [...additionProcedures(parts), ...removalProcedures(parts)];
-      return {
-        backups: { approvals, procedures, removals, services: [targets, approvals, removals], targets },
-      };
-    },
-  });
-  await mesh.add(...names);
-  const at = (name: string) => mesh.peer(name).features.backups.targets;
-  const contextOf = (name: string) => contexts.get(name) ?? expect.unreachable();
-  return {
-    ...{ alerts, at, bucket, contextOf, inherited, kit, mesh },
-    add: (name: string, settings: TargetSettings = BUCKET) => mesh.run(at(name).add(settings)),
-    /** Gives every running node two passes, in which the mesh has these backups. */
-    copy: async (...numbers: number[]) => {
-      const backups = numbers.map(
-        (number) => ({ id: `01J${number}AAAAAAAAAAAAAAAAAAA00${number}`, bytes: 1, sha256: "" }) as Listed,
-      );
-      const wanted = { backups, clusters: [], keep: 2, isDeleted: () => false };
-      await mesh.clock.advance(60_000);
-      for (const { node } of [...mesh.peers, ...mesh.peers])
-        await mesh.run(at(node.name).copy(wanted, new AbortController().signal));
-    },
-    /** The nodes whose card has this text, once it is decrypted. */
-    cardsWith: (text: string) =>
-      [...contexts.keys()].filter((name) => {
-        const { vault } = contextOf(name);
-        return FILES.map((file) => join(mesh.node(name).directory, file)).some(
-          (path) => existsSync(path) && vault.open(readFileSync(path, "utf8")).includes(text),
-        );
-      }),
-  };
-}
 
 describe("a target on a server", () => {
   it("has its credentials on three nodes, of which one copies", async () => {
@@ -450,109 +338,5 @@ describe("removing a target whose node is off", () => {
     await mesh.run(mesh.node("a").documents.mesh.collection(removalsCollection).put(ID, unsigned));
     await mesh.start("b");
     expect(await listed()).toEqual(["kept"]);
-  });
-});
-
-describe("a target counts for apps", () => {
-  async function start() {
-    const started = await startMesh("a", "b", "c");
-    const { mesh } = started;
-    const node = mesh.node("b").id;
-    const approvedNodes = async () => {
-      await mesh.clock.advance(1_000);
-      const listings = mesh.peer("c").features.backups.approvals.listings();
-      return listings.flatMap((each) => (each.isApproved ? [each.node] : []));
-    };
-    return {
-      ...started,
-      approvedNodes,
-      node,
-      addAsUser: () => mesh.call(addBackupTarget, { ...BUCKET, node }),
-    };
-  }
-
-  it("only on the node on which a user has added it", async () => {
-    const { addAsUser, approvedNodes, contextOf, mesh, node } = await start();
-    await addAsUser();
-    const listed = contextOf("b").documents.own.collection(targetsCollection).get(ID) ?? expect.unreachable();
-    const { mesh: shared, own } = contextOf("a").documents;
-    await own.collection(targetsCollection).put(ID, listed);
-    expect(await approvedNodes()).toEqual([node]);
-    const signed = shared.collection(approvalsCollection).get(ID) ?? expect.unreachable();
-    await shared.collection(approvalsCollection).put(ID, { ...signed, node: mesh.node("a").id });
-    expect(await approvedNodes()).toEqual([]);
-  });
-
-  async function withLateMember() {
-    const started = await start();
-    const { addAsUser, copy, mesh } = started;
-    await addAsUser();
-    await copy();
-    await mesh.add("d", "e");
-    const { approvals, targets } = mesh.peer("e").features.backups;
-    const own = started.contextOf("b").documents.own.collection(targetsCollection);
-    const listed = own.get(ID) ?? expect.unreachable();
-    return { ...started, listed, own, signed: () => approvals.nodesOf(ID), targets };
-  }
-
-  it("only at the standbys that it had when a user added it", async () => {
-    const { listed, mesh, node, own, signed, targets } = await withLateMember();
-    await own.put(ID, { ...listed, standbys: [mesh.node("d").id, mesh.node("c").id] });
-    await mesh.clock.advance(1_000);
-    mesh.crash("b");
-    await mesh.clock.advance(60_000);
-    expect(targets.standbyFor(ID, node, signed())).toBe(mesh.node("c").id);
-  });
-
-  it("at no member that merely lists it while its node is down", async () => {
-    const { contextOf, listed, mesh, node, signed, targets } = await withLateMember();
-    await contextOf("d").documents.own.collection(targetsCollection).put(ID, listed);
-    mesh.crash("b");
-    await mesh.clock.advance(60_000);
-    expect(targets.nodeOf(ID, signed())).toBe(node);
-  });
-
-  it("at a new standby once a user adds it again", async () => {
-    const { addAsUser, copy, mesh } = await withLateMember();
-    await mesh.remove("a");
-    await mesh.remove("e");
-    await copy();
-    await addAsUser();
-    expect(mesh.peer("b").features.backups.approvals.nodesOf(ID)).toContain(mesh.node("d").id);
-  });
-
-  it("once a user adds an unsigned one again", async () => {
-    const { add, addAsUser, approvedNodes, node } = await start();
-    await add("b");
-    expect(await approvedNodes()).toEqual([]);
-    await addAsUser();
-    expect(await approvedNodes()).toEqual([node]);
-    await expect(addAsUser()).rejects.toMatchObject({ code: "ALREADY_EXISTS" });
-  });
-});
-
-describe("a mesh without a kit", () => {
-  async function start() {
-    const started = await startMesh("a");
-    started.kit.recipients = () => [];
-    const { mesh } = started;
-    const addAsUser = (settings: TargetSettings) =>
-      mesh.call(addBackupTarget, { ...settings, node: mesh.node("a").id });
-    return { ...started, addAsUser };
-  }
-
-  it("refuses a new server", async () => {
-    await expect((await start()).addAsUser(BUCKET)).rejects.toThrow("Create an emergency kit first");
-  });
-
-  it("accepts a folder", async () => {
-    const { addAsUser } = await start();
-    expect(await addAsUser({ kind: "folder", place: "/mnt/usb" })).toMatchObject({ target: { id: ID } });
-  });
-
-  it("accepts a server again that it already has", async () => {
-    const { add, addAsUser } = await start();
-    await add("a");
-    expect(await addAsUser(BUCKET)).toMatchObject({ target: { id: ID } });
   });
 });

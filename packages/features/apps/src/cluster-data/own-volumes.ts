@@ -136,10 +136,13 @@ export class OwnVolumes implements Service {
   async #findUnsaved(): Promise<void> {
     const { nodes, ports } = this.#components;
     const cluster = ports.clusters.clusterOf(nodes.self);
-    this.#unsaved =
-      cluster === undefined
-        ? []
-        : unsavedClaims(this.#components, cluster, await ports.clusters.listDiskClaims());
+    if (cluster === undefined) {
+      this.#unsaved = [];
+      return;
+    }
+    // A cluster that is down is a problem of its own, and the last verdict stands meanwhile.
+    const claims = await ports.clusters.listDiskClaims().catch(() => undefined);
+    if (claims !== undefined) this.#unsaved = unsavedClaims(this.#components, cluster, claims);
   }
 
   /** @param last stands while the claim cannot be read */

@@ -107,6 +107,8 @@ describe("outputs in a mesh whose nodes, cards, clocks and sensors fail", () => 
     ["a skipped time rule that is edited after the clock has gone back", 515],
     ["a failing sensor whose interval is edited", 270_121],
     ["a rule that starts within its hysteresis from an old card", 270_140],
+    ["a sequence that goes on after a power cut although another rule ends its share of an output", 280_014],
+    ["a shutter whose waiting order agrees with the block that begins", 280_018],
   ])("follow %s", async (_what, seed) => {
     const plan = scenarioPlan("outputs", seed, { peers: 3, minutes: 2 });
     expect(found(await run(plan, { parts: scenarios.outputs.parts }))).toEqual({ seed, violations: [] });

@@ -112,12 +112,12 @@ export function operate(
     return;
   }
   if (rule === undefined) Object.assign(output, { isHeld: false, cardSettings: undefined });
-  overtakeRuns(state, device, rule);
   const values = valuesFor(state.rules.get(rule ?? "")?.spec, device);
-  if (rule !== undefined && value === "off" && values[0] !== "off" && leaveToOthers(state, output, rule))
-    return;
+  const endsShare = rule !== undefined && value === "off" && values[0] !== "off";
   const isShared =
     rule !== undefined && value === "on" && (forSeconds !== undefined || values.at(-1) === "off");
+  overtakeRuns(state, action, isShared || endsShare);
+  if (endsShare && leaveToOthers(state, output, rule)) return;
   const command = issue(state, output, { isOn, isShared, rule, forMs: forSeconds && forSeconds * 1_000 });
   output.command = { ...command, earlier: isOn && rule !== undefined ? othersOf(state, output, rule) : [] };
   output.fallbacks = [];
@@ -129,11 +129,15 @@ export function operate(
   if (state.isStopped) interrupt(output);
 }
 
-/** Someone else's command keeps an interrupted run from going on. */
-function overtakeRuns({ rules }: NodeState, device: string, by: string | undefined): void {
+/** Someone else's command keeps an interrupted run from going on, unless it comes from a run that only shares the output. */
+function overtakeRuns(
+  { rules }: NodeState,
+  { device, rule: by }: SetAction & { readonly rule?: string },
+  isShared: boolean,
+): void {
   for (const { run, spec } of rules.values()) {
     if (run === undefined || spec.name === by || valuesFor(spec, device).length === 0) continue;
-    run.interrupted = undefined;
+    if (!isShared) run.interrupted = undefined;
     run.effects &&= run.effects.map((each) =>
       each.device === device && each.repeatsAtMs !== undefined ? { ...each, isCertain: false } : each,
     );

@@ -122,7 +122,7 @@ export function followLockout(state: NodeState, cover: Cover): void {
   }
   if (waiting === undefined || state.phase !== "ready") return;
   cover.waiting = undefined;
-  if (hold === undefined) order(state, cover, waiting, false);
+  if ((hold ?? waiting) === waiting) order(state, cover, waiting, false);
 }
 
 /** After a block, a shutter goes where a standing rule wants it. */

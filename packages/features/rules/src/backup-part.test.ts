@@ -121,3 +121,20 @@ it("keeps for a lost node the rules that run on it, watch it, or have vanished w
   expect(kept?.rules.map((rule) => rule.name).toSorted()).toEqual(["runs", "vanished", "watches"]);
   expect(kept?.unverified).toEqual(["vanished"]);
 });
+
+it.each([
+  ["drops", "0.3.0", {}, undefined],
+  ["keeps", "0.4.0", { following: [] }, "off"],
+])("%s onStale: off in a backup of %s", async (_verb, _release, fields, expected) => {
+  const part = rulesBackupPart((await TestHome.start()).componentsOf(SHED));
+  const rule = { name, when: { type: "change", device: "door" }, actions, onStale: "off" };
+  expect(part.schema.parse({ rules: [rule], nodeNames: {}, ...fields }).rules[0]?.onStale).toBe(expected);
+});
+
+it("does not take a published copy's word that a rule with a signed change lacks its onStale: off", async () => {
+  const { deleteAndRestore } = await backUp(
+    (rule) => ({ ...rule, spec: { ...rule.spec, onStale: undefined } }),
+    { when: { type: "change", device: "door" }, actions, node: HOUSE, onStale: "off" },
+  );
+  expect((await deleteAndRestore()).defaultOnStale).toBeUndefined();
+});

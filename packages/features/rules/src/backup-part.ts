@@ -25,9 +25,11 @@ import {
   triggersOf,
   updateRule,
 } from "./contract/index.ts";
+import { asMigrated, fromOldBackup } from "./migrations/old-copies.ts";
 import type { RulesContext } from "./ports.ts";
 import {
   type Copies,
+  changesCollection,
   currentSpec,
   groupCopies,
   isComplete,
@@ -80,7 +82,7 @@ export function rulesBackupPart(
     stepTitle: "Restore rule",
     signedKind: "rule",
     signedChangeKind: "rule-change",
-    schema: savedSchema,
+    schema: savedSchema.overwrite(fromOldBackup),
 
     async save() {
       const saved = await savedOf(context, current());
@@ -103,6 +105,7 @@ export function rulesBackupPart(
     fromNewerCopy: (copy) => ({
       rules: copy.all(rulesCollection).map((rule) => specToSave(context, rule)),
       nodeNames: {},
+      following: [],
     }),
 
     compare({ following = [], nodeNames, rules, unverified = [] }, request) {
@@ -198,7 +201,11 @@ async function savedOf(context: Components, all: readonly Copies[]): Promise<Sav
     const { verifiedSpec } = await import("./verified-spec.ts");
     const spec = latest.spec.enabled ? await verifiedSpec(context, latest) : latest.spec;
     if (spec === undefined || (spec.enabled && latest.isSuspended)) unverified.push(latest.spec.name);
-    rules.push(specToSave(context, { ...latest, spec: spec ?? latest.spec }));
+    const hasChange =
+      context.documents.mesh.collection(changesCollection).get(latest.spec.name) !== undefined;
+    rules.push(
+      specToSave(context, { ...latest, spec: asMigrated(spec ?? latest.spec, latest.spec, hasChange) }),
+    );
   }
   const ids = rules.flatMap((rule) => [rule.node, ...namedNodesOf(rule)]);
   const nodeNames = Object.fromEntries(

@@ -14,6 +14,7 @@ import {
   updateRule,
 } from "./contract/index.ts";
 import { copiesOf, Editor, type EditorComponents, verifiedTextOf } from "./editor.ts";
+import { asMigrated } from "./migrations/old-copies.ts";
 import type { RuleSignaturesContext } from "./ports.ts";
 import {
   currentSpec,
@@ -125,7 +126,8 @@ async function saveAgain(
   const signed = verifiedTextOf(state) ?? (await signedTextOf(components, latest));
   if (signed === undefined)
     throw new MeshError("FAILED_PRECONDITION", "Nobody has signed it. Check it, and save it again");
-  const spec = withoutPlacement(currentSpec({ ...latest, spec: signed }, timeZone()));
+  const running = asMigrated(signed, latest.spec, state.change !== undefined);
+  const spec = withoutPlacement(currentSpec({ ...latest, spec: running }, timeZone()));
   const renamed = renaming === undefined ? spec : renameInRule(spec, renaming);
   const request = latest.followsZone === true ? ruleInTimeZone(renamed, undefined) : renamed;
   const isStranded = state.intended.every(({ node }) => !nodes.all().includes(node));

@@ -1,6 +1,7 @@
 import { MemoryDisk, memoryState } from "@pi-controller/feature/testing";
 import { silentLogger } from "@pi-controller/runtime";
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
+import { appliedFormat } from "../changes/verdict.ts";
 import { manifest } from "../manifest.ts";
 import { storedRule } from "../testing/state-samples.ts";
 import { migrate } from "./index.ts";
@@ -12,8 +13,11 @@ async function migrateOn(disk: MemoryDisk): Promise<void> {
   await migrate({ logger: silentLogger, paths: {}, state: memoryState(manifest, disk) });
 }
 
-async function migrated(...rules: object[]): Promise<unknown> {
-  const disk = new MemoryDisk();
+function migrated(...rules: object[]): Promise<unknown> {
+  return migratedOn(new MemoryDisk(), rules);
+}
+
+async function migratedOn(disk: MemoryDisk, rules: object[]): Promise<unknown> {
   disk.texts.set("rules.json", JSON.stringify({ rules }));
   await migrateOn(disk);
   return (JSON.parse(disk.texts.get("rules.json") ?? "") as { rules: unknown }).rules;
@@ -69,4 +73,41 @@ it.each([
 ])("%s block whose name was reused under 0.2.0", async (_claim, enabled) => {
   const block = storedRule("warm", { ...tooHot, enabled });
   expect(await migrated(block, thermostat)).toEqual([enabled ? block : thermostat]);
+});
+
+describe("a stored onStale: off", () => {
+  const disarm = { while: { device: "card", is: "on" }, keep: [{ device: "armed", value: "off" as const }] };
+  const plain = storedRule("disarm", disarm);
+  const withOff = storedRule("disarm", { ...disarm, onStale: "off" });
+
+  async function diskAfterSave(): Promise<MemoryDisk> {
+    const disk = new MemoryDisk();
+    const applied = memoryState(manifest, disk).open("appliedChanges", appliedFormat);
+    await applied.load();
+    await applied.replace(new Map([["disarm", { version: 1, digest: "first", result: "any" }]]));
+    return disk;
+  }
+
+  it("is dropped from a rule that was last saved while it was the default", async () => {
+    expect(await migrated(withOff)).toEqual([{ ...withOff, spec: plain.spec }]);
+  });
+
+  it("stays in a rule that 0.4.0 has saved", async () => {
+    expect(await migratedOn(await diskAfterSave(), [withOff])).toEqual([withOff]);
+  });
+
+  it("is dropped if a node of 0.3.0 has added it to a later text", async () => {
+    expect(await migratedOn(await diskAfterSave(), [{ ...plain, spec: withOff.spec }])).toEqual([plain]);
+  });
+
+  it("stays in a rule that a template has made", async () => {
+    const instance = { ...withOff, template: "doors" };
+    expect(await migrated(instance)).toEqual([instance]);
+  });
+
+  it("stays if the file that tells who has saved it is damaged", async () => {
+    const disk = new MemoryDisk();
+    disk.texts.set(manifest.stateFiles.appliedChanges.name, "{ damaged");
+    expect(await migratedOn(disk, [withOff])).toEqual([withOff]);
+  });
 });

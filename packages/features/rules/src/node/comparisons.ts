@@ -27,9 +27,9 @@ export function isSameRule(one: StoredRule["spec"], other: StoredRule["spec"]): 
 
 /** Suspends the enabled rules of an old card that the newer copy lacks, or has in another version. */
 export function markOutdated(records: readonly StoredRule[], copy: NewerCopy): void {
-  const confirmed = new Set(copy.all(rulesCollection).map(({ spec }) => canonicalJson(spec)));
+  const confirmed = new Set(copy.all(rulesCollection).map(({ spec }) => canonicalJson(withOnStale(spec))));
   for (const record of records) {
-    if (!record.spec.enabled || confirmed.has(canonicalJson(record.spec))) continue;
+    if (!record.spec.enabled || confirmed.has(canonicalJson(withOnStale(record.spec)))) continue;
     record.suspension = OUTDATED;
     record.isOutdated = true;
   }

@@ -5,6 +5,7 @@ import { fingerprintOf } from "../changes/change.ts";
 import { appliedFormat } from "../changes/verdict.ts";
 import { rightsToRun } from "../contract/index.ts";
 import { stagesOf } from "../engine/sequence-stages.ts";
+import { asMigrated } from "../migrations/old-copies.ts";
 import type { RulesComponents } from "../ports.ts";
 import { type PublishedRule, placedSpecSchema, rulesCollection } from "../published.ts";
 import { leadOf } from "../shares.ts";
@@ -40,7 +41,8 @@ export async function repairRules(components: Components, file: RuleFile): Promi
       if (rule === undefined || stagesOf(rule.spec.actions ?? []).length > 1) continue;
       // Without a record of an applied change, a rule is restored only if the damage is new: the user may have deleted it since.
       const last = applied.get(name);
-      if (last === undefined ? file.wasDamaged : last.result === fingerprintOf(rule.spec)) lost.push(rule);
+      if (last === undefined ? file.wasDamaged : last.result === fingerprintOf(rule.spec))
+        lost.push({ ...rule, spec: asMigrated(rule.spec, copy.spec, last !== undefined) });
     }
     if (lost.length > 0) await file.update((intact) => [...intact, ...lost]);
   } catch (error) {

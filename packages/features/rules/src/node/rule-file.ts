@@ -4,7 +4,7 @@ import { type StateList, stateList } from "@pi-controller/feature/state";
 import * as z from "zod";
 import { outcomeSchema } from "../contract/index.ts";
 import { pausedSchema } from "../engine/pauses.ts";
-import { hasLostReminders } from "../migrations/old-copies.ts";
+import { isUnmigrated } from "../migrations/old-copies.ts";
 import { type PublishedRule, ruleRecordSchema } from "../published.ts";
 
 const timeMsSchema = z.int().min(0).max(Date.UTC(9999, 0));
@@ -77,7 +77,7 @@ export async function publishRule(records: Collection<PublishedRule>, record: St
   const publication = publicationOf(record);
   const { isSuspended, revision, signed, spec } = publication;
   const published = records.get(spec.name);
-  const isSame = published?.revision === revision && !hasLostReminders(published.spec, spec);
+  const isSame = published?.revision === revision && !isUnmigrated(published.spec, spec);
   if (isSame && published.signed?.signature === signed?.signature && published.isSuspended === isSuspended)
     return;
   await records.put(spec.name, publication);

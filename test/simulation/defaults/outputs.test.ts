@@ -17,6 +17,7 @@ const WITHOUT_TIMER: readonly Connection[] = ["zigbee2mqtt", "esphome", "topic"]
 /** Longer than any grace that the defaults give an output. */
 const OUTAGE_MS = 3 * MINUTE_MS;
 const RECOVERY_MS = 20_000;
+const COMPRESSOR_REST_MS = 5 * MINUTE_MS;
 
 function mustFailSafe({ settings }: Load): boolean {
   return ["cover", "servo"].includes(settings.kind) || DANGEROUS_CLASSES.includes(settings.class ?? "");
@@ -84,7 +85,9 @@ describe.each(setups)("with default settings, each class of %s (%s)", (kind, con
       outage === "a reboot" && kind === "cover" && !DOOR_CLASSES.includes(settings.class ?? "");
     expect.soft(running(dangerous.filter((load) => !mayResume(load))), "on again by themselves").toEqual([]);
 
-    const leftOff = harmless.filter((load) => !load.isOn());
+    const late = harmless.filter((load) => !load.isOn());
+    await home.run(COMPRESSOR_REST_MS);
+    const leftOff = late.filter((load) => load.settings.class !== "cooler" || !load.isOn());
     // The guard silences a siren whose node hangs.
     const mayStayOff = outage === "a hang" ? [undefined, "siren"] : [undefined];
     const withClass = leftOff.filter(({ settings }) => !mayStayOff.includes(settings.class));

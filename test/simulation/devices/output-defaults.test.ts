@@ -6,6 +6,7 @@ import { describe, expect, it } from "vitest";
 import { Home } from "./home.ts";
 
 const OUTAGES = ["power cut", "shutdown"] as const;
+const COMPRESSOR_REST_MS = 5 * MINUTE_MS;
 const name = "load";
 const isOn = (home: Home) => home.pins().level(17) === "high";
 const titles = async (home: Home) => (await home.problems()).map(({ title }) => title);
@@ -112,6 +113,7 @@ describe("a plug that its node finds off", () => {
     await home.set(name, "on");
     await home.run(1_000);
     await reboot(home, how, () => plug.switch(false));
+    if (each === "cooler") await home.run(COMPRESSOR_REST_MS);
     expect([plug.isOn, await titles(home)]).toEqual([expected, problems]);
   });
 });
@@ -141,7 +143,7 @@ describe("an output on MQTT", () => {
     plug.switch(false);
     await home.run(MINUTE_MS);
     plug.setOnline(true);
-    await home.run(10_000);
+    await home.run(COMPRESSOR_REST_MS + 10_000);
     expect([plug.powerOnState, plug.isOn]).toEqual([0, true]);
   });
 

@@ -38,3 +38,6 @@ export function classesOf(kind: string): readonly DeviceClass[] {
 export function isHazardousClass(deviceClass: string | undefined): boolean {
   return deviceClass === "heater" || deviceClass === "pump" || deviceClass === "valve";
 }
+
+/** Time for a compressor's pressures to equalize. */
+export const COMPRESSOR_MIN_OFF_SECONDS = 300;

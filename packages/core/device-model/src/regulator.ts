@@ -1,4 +1,5 @@
 import type { Clock, Unsubscribe } from "@pi-controller/runtime";
+import { COMPRESSOR_MIN_OFF_SECONDS } from "./classes.ts";
 import type { ThermostatDemand } from "./demand.ts";
 import type { DeviceState } from "./device.ts";
 import type { DeviceDirectory } from "./directory.ts";
@@ -38,8 +39,6 @@ export interface RegulatorOptions extends RegulatorSettings {
 }
 
 const USUAL_MIN_OFF_SECONDS = 60;
-/** Time for a compressor's pressures to equalize. */
-const COMPRESSOR_MIN_OFF_SECONDS = 300;
 
 /** The demand of a thermostat that is enabled but cannot run: its output is off, unless someone sets it. */
 export const SUSPENDED: ThermostatDemand = {

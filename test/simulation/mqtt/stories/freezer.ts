@@ -4,6 +4,8 @@ import type { Firmware, MqttHome } from "../home.ts";
 import { type Story, Streak } from "./story.ts";
 
 const RESTORED_WITHIN_SECONDS = 30;
+/** A cooler's compressor rests first. */
+const REST_SECONDS = 300;
 
 interface Restart {
   readonly afterRestart?: "on" | "last";
@@ -54,7 +56,8 @@ export class Freezer implements Story {
     if (this.#isRunning && home.node.isListening && !isReachable) home.count("freezerOutOfReach");
     this.#isFollowed &&= home.isClear(home.bridge);
     const isDue = this.#askedAtMs === undefined && this.#isFollowed && isReachable;
-    if (this.#thawing.count(isDue && !relay.isOn) > RESTORED_WITHIN_SECONDS)
+    const restSeconds = this.#restart.class === "cooler" ? REST_SECONDS : 0;
+    if (this.#thawing.count(isDue && !relay.isOn) > restSeconds + RESTORED_WITHIN_SECONDS)
       home.breach("freezers", name, "was left off after its power came back");
   }
 

@@ -41,6 +41,8 @@ export interface HeldPin {
 export type RemoteChange =
   | { readonly type: "status" }
   | { readonly type: "interrupted"; readonly fault?: string }
+  /** It has gone off by accident, and stays off until the next write. Its commands still apply. */
+  | { readonly type: "dropped-out" }
   | { readonly type: "operated"; readonly value: number };
 
 export interface PinListener {

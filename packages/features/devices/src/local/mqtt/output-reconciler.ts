@@ -214,6 +214,11 @@ export class OutputReconciler {
       { settings: owner.settings(), traits: reported.traits, use: owner.use() },
     );
     if (response === "follow") return this.#follow(value);
+    // The controller knows how long a compressor has to rest.
+    if (response === "restore" && !isOn && owner.settings().class === "cooler") {
+      wanted.accept(0, "found");
+      return { type: "dropped-out" };
+    }
     if (response === "restore") {
       wanted.command(wanted.value ?? 0);
       return undefined;

@@ -5,7 +5,7 @@ import type { DeviceRecord } from "../../records.ts";
 import type { DeviceProtection } from "../protection/device-protection.ts";
 import { refusalOf } from "../protection/lockout.ts";
 import { isOn, restingValue, signalOf } from "../signals.ts";
-import { type Command, type Facts, waitEndOf } from "./decision.ts";
+import { type Command, decide, type Facts, waitEndOf } from "./decision.ts";
 import type { Intent } from "./intent.ts";
 import { isEmergencyStop, type OutputPin } from "./output-pin.ts";
 import type { Passes } from "./passes.ts";
@@ -113,6 +113,7 @@ export class Admission {
     const { current, pause } = this.#components.intent.commands;
     if ((pause ?? current) !== command || this.#components.protection.lockout !== undefined) return false;
     const facts = this.#components.facts();
+    if (decide(facts).source === "shortest-time") return false;
     return (facts.interlock?.deadUntilMs ?? 0) - facts.nowMs <= MAX_ANSWER_DELAY_MS;
   }
 }

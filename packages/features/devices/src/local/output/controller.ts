@@ -36,7 +36,7 @@ import type { Interlocks } from "./interlocks.ts";
 import { isEmergencyStop, OUTAGE_REASONS, OutputPin } from "./output-pin.ts";
 import { Passes } from "./passes.ts";
 import { fullValue, isPause, maxOnMsOf, onValueOf, type Position, targetOf } from "./position.ts";
-import { PositionRestorer, PositionSaver } from "./restart.ts";
+import { PositionRestorer, PositionSaver, restBeforeStartMs } from "./restart.ts";
 import { ResumedCommands } from "./resumed-commands.ts";
 import type { OutputSnapshot } from "./snapshot.ts";
 import { fingerprintOf, interlockWarningOf, type Outcome, outcomeOf, stateOf } from "./state.ts";
@@ -302,6 +302,8 @@ export class OutputController implements Controller {
     if (held.remote !== undefined) this.#resumed.recallOwnLimit(held.remote);
     if (this.#guard.isAdopted) return this.#takeOver(held);
     await abortable(this.#components.snapshots.inheritance.refresh(), this.#components.shutdown);
+    const offForMs = this.#intent.thermostat ? 0 : restBeforeStartMs(this.#components, this.#record);
+    if (offForMs > 0) this.#pin.switchedMs = this.#components.clock.monotonic() - offForMs;
     const settings = this.#adoption.settingsForRestoring;
     const position = this.#restorer.begin({ ...this.#record, settings });
     const cause = isOn(position) ? ({ changedBy: { type: "restart" } } as const) : {};
@@ -457,6 +459,7 @@ export class OutputController implements Controller {
       nowMs,
       position,
       switchedMs,
+      restMs: this.#pin.restMs(thermostat?.minOffSeconds),
       maxOnMs: Math.min(maxOnMsOf(this.#record.settings), this.#pin.ownLimitMs) - this.#usedMs,
       maxValue: fullValue(this.#record),
       // The hold comes first, because it outlasts a stop: nothing resumes when that is cleared.

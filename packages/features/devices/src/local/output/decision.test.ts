@@ -49,6 +49,7 @@ function factsOf(parts: readonly Partial<Facts>[]): Facts {
       nowMs: 10_000,
       position: { value: 0, onSinceMs: 0 },
       switchedMs: 1_000,
+      restMs: 0,
       maxOnMs: Infinity,
       maxValue: 1,
       rest,

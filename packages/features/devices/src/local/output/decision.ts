@@ -80,6 +80,8 @@ export interface Facts {
   readonly position: Position;
   /** When it last went on or off. */
   readonly switchedMs: number;
+  /** How long its compressor has to stay off after that. 0 if it has none. */
+  readonly restMs: number;
   /** The length of a pulse, or the maximum on-time. May be infinite. */
   readonly maxOnMs: number;
   /** A servo's range may have been reduced since its command. */
@@ -175,15 +177,26 @@ export function hasWish({ command, pause, standing, thermostat }: Facts): boolea
 }
 
 function byWishes(facts: Facts): Decision {
-  return (
+  const wish =
     byPause(facts) ??
     byResumedOverride(facts) ??
     byEndedPause(facts) ??
     byCommand(facts) ??
     byStanding(facts) ??
     byThermostat(facts) ??
-    facts.rest
-  );
+    facts.rest;
+  return byCompressor(facts, wish) ?? wish;
+}
+
+/** Only a person's new command starts a compressor early. One that comes back after an outage or a pause has to wait. */
+function byCompressor({ nowMs, position, restMs, switchedMs }: Facts, wish: Decision): Decision | undefined {
+  const untilMs = switchedMs + restMs;
+  if (restMs === 0 || untilMs <= nowMs || isOn(position) || !isOn(wish)) return undefined;
+  const { by, command } = wish;
+  const isNew = command !== undefined && !hasBegun(command) && command.restores === undefined;
+  if (isNew && (command.by.type === "user" || command.by.type === "mqtt")) return undefined;
+  const text = "its minimum off time";
+  return { value: position.value, by, source: "shortest-time", text, untilMs, overruled: asOverruled(wish) };
 }
 
 function byPause({ nowMs, pause }: Facts): Decision | undefined {

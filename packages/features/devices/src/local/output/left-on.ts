@@ -53,9 +53,8 @@ export class LeftOnNote {
     const note = this.#note;
     if (!this.#isInherited || note === undefined || note.data === STOPPED) return undefined;
     const outage: Outage = { ...snapshots.open(note).outage(), lengthMs: 0 };
-    // A UPS shuts its node down in good order, and a freezer is seldom switched off by hand.
-    this.#isInherited =
-      outage.cause === "power-cut" || (outage.cause === "reboot" && settings.class === "cooler");
+    // A freezer is seldom switched off by hand. It may have been resting, or a UPS may have shut its node down in good order.
+    this.#isInherited = outage.cause === "power-cut" || settings.class === "cooler";
     const mayReturn = this.#isInherited && comesBack(settings) && resume(outage, "wanted") === "continue";
     return mayReturn && typeof note.data === "number" ? note.data : undefined;
   }

@@ -1,3 +1,4 @@
+import { COMPRESSOR_MIN_OFF_SECONDS } from "@pi-controller/device-model";
 import { MeshError } from "@pi-controller/schema";
 import type { DevicesContext } from "../../ports.ts";
 import type { DeviceRecord } from "../../records.ts";
@@ -60,6 +61,15 @@ export class OutputPin {
     return this.held?.remote?.ownLimitMs ?? Infinity;
   }
 
+  /** See `Facts.restMs`. A plug or script that may still be running is not interrupted for a rest. */
+  restMs(minOffSeconds = COMPRESSOR_MIN_OFF_SECONDS): number {
+    const { settings } = this.#components.record();
+    if (settings.class !== "cooler" || settings.virtual === true) return 0;
+    const remote = this.held?.remote;
+    const mayRun = remote !== undefined && (remote.reported ?? Number(this.isEnergized)) > 0;
+    return mayRun ? 0 : minOffSeconds * 1_000;
+  }
+
   /** Never rejects: a failure sets `outage`, and a success clears it. `busy` means that the hardware's queue is full, and nothing has changed. */
   async write(held: HeldPin, decision: Decision): Promise<"written" | "refused" | "busy"> {
     const resets = this.#resets;
@@ -86,6 +96,7 @@ export class OutputPin {
   /** A device on MQTT that has switched by itself may be on, until a write has shown otherwise. */
   follow(change: RemoteChange): void {
     if (change.type === "status") return;
+    if (change.type === "dropped-out") return this.reset({ type: "restart" });
     this.isInSync = false;
     this.isEnergized = true;
     if (change.type === "interrupted") this.interrupt(change.fault);

@@ -98,6 +98,18 @@ function dependsOnTime({ settings }: DeviceRecord, saved: SavedOutput): boolean 
   );
 }
 
+/** How long a cooler is known to have been off before this peer started. A boot resets the header's pins, but no expander or plug. */
+export function restBeforeStartMs(
+  { machineTime, saved }: Pick<DriverComponents, "machineTime" | "saved">,
+  { id, settings }: DeviceRecord,
+): number {
+  const isOnHeader = settings.gpio !== undefined && settings.expander === undefined;
+  const { bootId = machineTime.bootId } = saved.get(id).output?.at ?? {};
+  return settings.class === "cooler" && isOnHeader && bootId !== machineTime.bootId
+    ? machineTime.uptimeMs()
+    : 0;
+}
+
 /** Persists the position to restore after a restart. */
 export class PositionSaver {
   /** Resolves once the latest position is saved. Never rejects. */

@@ -148,6 +148,8 @@ export const deviceInfoSchema = z.object({
   virtual: z.boolean().optional(),
   /** Whether it is reached through the MQTT broker. */
   mqtt: z.boolean().optional(),
+  /** Whether it is an output on MQTT without a timer. It gets no thermostat or block until its owner has accepted that. */
+  lacksTimer: z.boolean().optional(),
   /** What a thermostat reads and switches. */
   thermostat: z
     .object({

@@ -67,3 +67,12 @@ export interface RuleBlocks {
   /** Resolves once the devices have stored which rules can block them. Never rejects: a failed write is retried. */
   saved(): Promise<void>;
 }
+
+/** For an output with `lacksTimer`. */
+export const TIMER_REMEDY =
+  "Set a limit in the device itself, and confirm that with mqtt.timer: false or unattended: forever. With Zigbee, you can set mqtt.timer: true instead, and test that it goes off";
+
+/** Why an output with `lacksTimer` is refused for a use in which it has to fail safe. */
+export function timerRefusalOf(output: string): string {
+  return `${output} has no timer, so it would stay on if its node or the broker failed. ${TIMER_REMEDY}`;
+}

@@ -54,6 +54,8 @@ export interface CallContext extends CallOrigin {
   readonly asSent?: object | undefined;
   /** The call only checks, and always ends with an error: `DryRunPassed` if nothing objects. See `withDryRun`. */
   readonly isDryRun?: true | undefined;
+  /** The call saves again what was stored before, as a restore does. Checks that only new settings have to pass do not apply. */
+  readonly isCarriedOver?: true | undefined;
   /** The refusal that the call was spared because it turns something off. A batch gives it to its other parts. */
   readonly overLimit?: MeshError | undefined;
   /** Reports facts that are not part of the output to the edge. */

@@ -1,6 +1,7 @@
 import { type Channel, type DeviceInfo, wordsOfClass } from "@pi-controller/device-model";
 import type { NodeId } from "@pi-controller/schema";
 import { coverAbilities, settingDefaults, sidesOf } from "./contract/index.ts";
+import { lacksTimer } from "./mqtt/address.ts";
 import type { DeviceRecord } from "./records.ts";
 
 export function infoOf(record: Omit<DeviceRecord, "id" | "revision">, node: NodeId): DeviceInfo {
@@ -28,6 +29,7 @@ export function infoOf(record: Omit<DeviceRecord, "id" | "revision">, node: Node
     ...(settings.source !== undefined && { source: settings.source }),
     ...(settings.formula !== undefined && { formula: settings.formula }),
     ...(settings.mqtt !== undefined && { mqtt: true, ...(kind === "sensor" && { source: "api" as const }) }),
+    ...(lacksTimer(settings) && { lacksTimer: true }),
     ...(settings.staleAfterSeconds === null && { neverStale: true }),
     ...(kind === "sensor" &&
       typeof settings.staleAfterSeconds === "number" && { freshForSeconds: settings.staleAfterSeconds }),

@@ -109,7 +109,8 @@ export function rulesBackupPart(
     }),
 
     compare({ following = [], nodeNames, rules, unverified = [] }, request) {
-      const { calls, context: call, password, successorOf, suspects = [] } = request;
+      const { calls, password, successorOf, suspects = [] } = request;
+      const call = { ...request.context, isCarriedOver: true } as const;
       const staying = intended().filter(({ node }) => !isBeingReplaced(node, { successorOf }));
       const existing = new Map(groupCopies(staying).map((copies) => [copies[0].spec.name, copies]));
       const differences = inRestoringOrder(rules).flatMap((saved): Difference[] => {

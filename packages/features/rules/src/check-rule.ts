@@ -1,6 +1,12 @@
 // The checks of a rule that its schema cannot make.
 
-import { commandsOf, type DeviceInfo, isDeviceName, regulatedBy } from "@pi-controller/device-model";
+import {
+  commandsOf,
+  type DeviceInfo,
+  isDeviceName,
+  regulatedBy,
+  timerRefusalOf,
+} from "@pi-controller/device-model";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import { blockDeviceProblems, blockFormProblems } from "./check-block.ts";
 import {
@@ -18,6 +24,7 @@ import { sequenceProblems, timingProblems } from "./check-sequence.ts";
 import { triggerDeviceProblems, triggerFormProblems } from "./check-triggers.ts";
 import {
   type ActionOf,
+  blocksOf,
   conditionOf,
   devicesOf,
   inputsOf,
@@ -79,6 +86,19 @@ export function checkRule(components: Components, spec: RuleSpec, others: readon
     throw new MeshError("FAILED_PRECONDITION", `The thermostat ${rival.name} already controls ${output}`, {
       manual: "reference/rules#thermostat-rules",
     });
+}
+
+/** A thermostat or a block makes its output fail safe, which takes a timer on MQTT. The outputs that it had `before` are exempt. */
+export function* timerProblems(devices: Devices, spec: RuleSpec, before: RuleSpec | undefined): Problems {
+  const guardedBy = (rule: RuleSpec) => [
+    ...(rule.thermostat ? [{ field: "thermostat.output", device: rule.thermostat.output }] : []),
+    ...blocksOf(rule).map(({ device }, index) => ({ field: `block[${index}]`, device })),
+  ];
+  const known = before === undefined ? [] : guardedBy(before).map(({ device }) => device);
+  for (const { device, field } of guardedBy(spec)) {
+    if (devices.get(device)?.lacksTimer === true && !known.includes(device))
+      yield { field, message: timerRefusalOf(device) };
+  }
 }
 
 /** @throws MeshError INVALID_ARGUMENT for a rule that cannot run on each node by itself */

@@ -8,7 +8,7 @@ import { type Answers, Delivery, type Request } from "./changes/delivery.ts";
 import { publishedAt, type RuleState } from "./changes/progress.ts";
 import type { RuleChanges } from "./changes/rule-changes.ts";
 import { placeProblems } from "./check-condition.ts";
-import { checkFormulas, checkRule } from "./check-rule.ts";
+import { checkFormulas, checkRule, timerProblems } from "./check-rule.ts";
 import {
   devicesOf,
   needsPassword,
@@ -70,6 +70,7 @@ export class Editor {
     checkRule(this.#components, spec, others);
     const fields = [
       ...placeProblems(spec, { location: location() !== undefined, timeZone: timeZone() !== undefined }),
+      ...(call.isCarriedOver ? [] : timerProblems(devices, spec, before)),
     ];
     if (fields.length === 0) return spec;
     throw new MeshError("INVALID_ARGUMENT", `Invalid rule: ${problemText(fields)}`, { fields });

@@ -76,7 +76,7 @@ export async function followDevices(
       const followed =
         renaming !== undefined && state.intended.some(({ template }) => template !== undefined)
           ? untilTemplateFollows(components, state.name, { ...renaming, deadlineMs })
-          : saveAgain(components, state, renaming, call);
+          : saveAgain(components, state, renaming, { ...call, isCarriedOver: true });
       await followed.catch((error: unknown) =>
         warnings.push(`The rule ${state.name} did not follow: ${errorMessage(error)}`),
       );

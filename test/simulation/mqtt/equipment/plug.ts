@@ -36,6 +36,7 @@ export class Relay {
   isOn = false;
   hasPower = false;
   afterPowerCut: RelayOptions["afterPowerCut"];
+  limitSeconds: number | undefined;
   /** When `limit` runs out, on the world's monotonic clock. */
   limitEndsMs = 0;
   readonly #surroundings: Surroundings;
@@ -44,6 +45,7 @@ export class Relay {
   constructor(surroundings: Surroundings, options: RelayOptions) {
     this.options = options;
     this.afterPowerCut = options.afterPowerCut;
+    this.limitSeconds = options.limitSeconds;
     this.#surroundings = surroundings;
     this.#startsOn = options.isOn;
     this.timer = new SingleTimer(surroundings.clock, () => this.set(false, "timer"));
@@ -72,7 +74,8 @@ export class Relay {
   }
 
   set(isOn: boolean, cause: Cause): void {
-    const { limitSeconds, name } = this.options;
+    const { limitSeconds } = this;
+    const { name } = this.options;
     this.limit.cancel();
     if (isOn && limitSeconds !== undefined) {
       this.limit.set(limitSeconds * 1_000);

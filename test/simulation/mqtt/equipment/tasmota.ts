@@ -75,7 +75,7 @@ export class TasmotaRelay extends Tasmota implements Plug {
     this.commands
       .set("POWER", (payload) => this.#power(payload))
       .set("STATE", () => this.#answer(this.#state()))
-      .set("PULSETIME", () => this.#showPulseTime())
+      .set("PULSETIME", (payload) => this.#pulseTime(payload))
       .set("POWERONSTATE", (payload) => {
         if (payload === "0") this.relay.afterPowerCut = "off";
         this.#answer({ PowerOnState: POWER_ON_STATES[this.relay.afterPowerCut] });
@@ -131,11 +131,16 @@ export class TasmotaRelay extends Tasmota implements Plug {
     this.#answer({ TimedPower: "Done" });
   }
 
-  #showPulseTime(): void {
-    const { limit, limitEndsMs, options } = this.relay;
+  /** It is set only to 0, or to whole seconds plus 100. */
+  #pulseTime(payload: string): void {
+    if (payload !== "") {
+      this.relay.limitSeconds = payload === "0" ? undefined : Number(payload) - 100;
+      this.relay.set(this.relay.isOn, "command");
+    }
+    const { limit, limitEndsMs, limitSeconds = 0 } = this.relay;
     const leftSeconds = limit.isSet ? (limitEndsMs - this.#network.clock.monotonic()) / 1_000 : 0;
     this.#answer({
-      PulseTime1: { Set: toPulseTime(options.limitSeconds ?? 0), Remaining: toPulseTime(leftSeconds) },
+      PulseTime1: { Set: toPulseTime(limitSeconds), Remaining: toPulseTime(leftSeconds) },
     });
   }
 

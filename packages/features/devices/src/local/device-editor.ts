@@ -93,7 +93,7 @@ export class DeviceEditor {
   async check(record: DeviceRecord, movedFrom: NodeId | undefined): Promise<void> {
     await this.#checkWiring(record, movedFrom);
     await this.#checkOffPull(record, { movedFrom });
-    if (movedFrom === undefined) checkDeadline(record, this.#definitions.records);
+    if (movedFrom === undefined) checkDeadline(this.#components, record, this.#definitions.records);
     await this.#components.reservations.checkFree(record.name, record);
   }
 
@@ -273,7 +273,11 @@ export class DeviceEditor {
     if (isDeepStrictEqual(settings, before.settings) && !setsCount(update) && !isRetry) return undefined;
     const plan = await this.#plan(before.name, settings, formerUnits);
     await this.#checkOffPull({ name: before.name, settings }, {});
-    checkDeadline({ name: before.name, settings }, recordsWith(this.#definitions.records, earlier));
+    checkDeadline(
+      this.#components,
+      { name: before.name, settings },
+      recordsWith(this.#definitions.records, earlier),
+    );
     const { formerName, formerPlaces, id, name, revision, topicName, tripsByDefault } = before;
     const keepsAuthor =
       settings.formula === before.settings.formula && settings.text === before.settings.text && !isTakeover;
@@ -340,7 +344,7 @@ export class DeviceEditor {
       ...(await this.#plan(name, settings)),
     };
     // A device that is moved or restored has been running as it is.
-    if ((original ?? movedFrom) === undefined) checkDeadline(record, others);
+    if ((original ?? movedFrom) === undefined) checkDeadline(this.#components, record, others);
     this.#components.protections.checkNameIsUnblocked(record);
     await this.#checkWiring(record, movedFrom, earlier);
     if (arrival?.isRestored !== true) await this.#checkOffPull(record, request);

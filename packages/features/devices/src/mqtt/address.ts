@@ -90,6 +90,12 @@ export function usesTimer({ shelly, tasmota, timer }: MqttAddress): boolean {
   return timer ?? (tasmota ?? shelly) !== undefined;
 }
 
+/** Whether it is an output that nothing switches off without its node, and whose owner has not accepted that. */
+export function lacksTimer({ kind, mqtt, unattendedSeconds }: DeviceSettings): boolean {
+  if (mqtt === undefined || !isOutput(kind) || usesTimer(mqtt)) return false;
+  return mqtt.timer !== false && unattendedSeconds !== "forever";
+}
+
 /** Begins the problem of an output that is in reach, but has not confirmed an "off". */
 export const NOT_SWITCHED_OFF = "It did not switch off";
 /** Begins the problem of an output without a timer that went out of reach while it was on. */

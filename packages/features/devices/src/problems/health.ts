@@ -163,7 +163,7 @@ function otherWarning(subject: Subject): Finding[] {
       severity: [NO_TIMER, UNATTENDED_FOREVER].includes(state.warning) ? "info" : "warning",
       text: asSentence(state.warning),
       remedy: info.kind === "sequence" ? "Start it again, or dismiss this." : remedyFor(info),
-      causes: causesOf(info),
+      causes: state.warning === NO_TIMER ? [`no timer ${info.name}`] : causesOf(info),
     },
   ];
 }

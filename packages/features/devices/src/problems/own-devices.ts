@@ -1,10 +1,17 @@
-import { type DeviceDirectory, reliabilityWindowMs } from "@pi-controller/device-model";
+import {
+  type DeviceDirectory,
+  type DeviceInfo,
+  reliabilityWindowMs,
+  TIMER_REMEDY,
+} from "@pi-controller/device-model";
 import type { Finding, Problem } from "@pi-controller/feature/problems";
 import { MINUTE_MS } from "@pi-controller/schema";
 import type { BlockTable } from "../demands.ts";
 import { infoOf } from "../device-info.ts";
 import { bootWarningOf, type HeaderPulls, needsOffPull, pinsPulledOn } from "../kinds/boot.ts";
 import { pullsOf } from "../kinds/boot-check.ts";
+import { failsSafe } from "../kinds/unattended.ts";
+import { NO_TIMER } from "../mqtt/address.ts";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
 import type { DeviceRecord } from "../records.ts";
 import { MISSING } from "../states.ts";
@@ -48,18 +55,20 @@ export class OwnDeviceProblems {
     const { boardOf, devices, membership, network } = this.#components;
     const nodeName = membership.nameOf(network.self);
     const neighbours = records.map((record) => infoOf(record, network.self));
-    const subjects = neighbours.map((info) => ({
+    const subjectOf = (info: DeviceInfo) => ({
       info,
       neighbours,
       nodeName,
       state: devices.stateOf(info.name),
-    }));
+    });
+    const subjects = neighbours.map(subjectOf);
     const header = pullsOf(boardOf(network.self));
     return [
       ...subjects.flatMap((subject) => this.#judge(subject)),
-      ...records.flatMap((record) =>
-        pulledOn({ info: infoOf(record, network.self), neighbours, nodeName }, record, header),
-      ),
+      ...records.flatMap((record) => {
+        const subject = subjectOf(infoOf(record, network.self));
+        return [...pulledOn(subject, record, header), ...withoutTimer(subject, record)];
+      }),
       ...stoppedOutputs(subjects),
     ];
   }
@@ -79,11 +88,7 @@ export class OwnDeviceProblems {
 }
 
 /** Such a device cannot be added any more, but may be older than that rule, or have got its thermostat later. */
-function pulledOn(
-  subject: Omit<Subject, "state">,
-  { name, settings }: DeviceRecord,
-  header: HeaderPulls,
-): Problem[] {
+function pulledOn(subject: Subject, { name, settings }: DeviceRecord, header: HeaderPulls): Problem[] {
   if (pinsPulledOn(settings, header).length === 0) return [];
   const hasLimit = (settings.interlock ?? settings.pulseMs) !== undefined;
   if (!needsOffPull(settings) && !hasLimit && withThermostats(subject).length === 1) return [];
@@ -94,6 +99,22 @@ function pulledOn(
       text: bootWarningOf(settings, header) ?? "",
       remedy: "Rewire it, and change its pin. Until then, cut its power before you shut the Pi down.",
       manual: "guides/boot#choose-a-pin-that-starts-off",
+    },
+  ];
+}
+
+/** That is refused for new devices and rules, but not for stored or restored ones. */
+function withoutTimer(subject: Subject, { name, settings }: DeviceRecord): Problem[] {
+  if (subject.info.lacksTimer !== true) return [];
+  const canBeBlocked = subject.state.protection !== undefined;
+  if (!failsSafe(settings, { isRegulated: canBeBlocked || withThermostats(subject).length > 1 })) return [];
+  return [
+    {
+      ...about(subject, "has no timer", "needs checking"),
+      key: `no timer ${name}`,
+      text: `${NO_TIMER}.`,
+      remedy: `${TIMER_REMEDY}.`,
+      manual: "guides/mqtt-devices#when-its-node-or-the-broker-fails",
     },
   ];
 }

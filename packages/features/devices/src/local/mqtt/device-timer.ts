@@ -2,6 +2,7 @@ import type { OutputTerms } from "@pi-controller/hardware";
 import { SingleTimer } from "@pi-controller/runtime";
 import type { ConnectionComponents } from "./connection.ts";
 import type { Endpoint } from "./endpoint.ts";
+import type { ReportedState } from "./reported-state.ts";
 
 /** Outlasts a restart of the broker, or a gap in the Wi-Fi. */
 const SHORTEST_MS = 60_000;
@@ -20,6 +21,7 @@ export interface TimerTerms extends Pick<OutputTerms, "unattendedMs" | "untilMs"
 /** Keeps a device's own timer wound while it is on. It stands in for the output guard, which cannot reach the device. */
 export class DeviceTimer {
   readonly #components: ConnectionComponents;
+  readonly #device: Pick<ReportedState, "traits">;
   readonly #endpoint: Endpoint;
   readonly #longestMs: number;
   readonly #renewal: SingleTimer;
@@ -27,10 +29,11 @@ export class DeviceTimer {
   #endsMs = Infinity;
 
   /** @param onDue should call `wind` if the device is known to be on */
-  constructor(components: ConnectionComponents, endpoint: Endpoint, onDue: () => void) {
+  constructor(components: ConnectionComponents, device: ReportedState, onDue: () => void) {
     this.#components = components;
-    this.#endpoint = endpoint;
-    this.#longestMs = endpoint.dialect.bridge === undefined ? Infinity : LONGEST_ZIGBEE_MS;
+    this.#device = device;
+    this.#endpoint = device.endpoint;
+    this.#longestMs = device.endpoint.dialect.bridge === undefined ? Infinity : LONGEST_ZIGBEE_MS;
     this.#renewal = new SingleTimer(components.clock, onDue);
   }
 
@@ -79,6 +82,6 @@ export class DeviceTimer {
   }
 
   #send(seconds: number): void {
-    this.#endpoint.send(this.#endpoint.dialect.setTimer?.(seconds) ?? []);
+    this.#endpoint.send(this.#endpoint.dialect.setTimer?.(seconds, this.#device.traits) ?? []);
   }
 }

@@ -47,6 +47,8 @@ export class OutputReconciler {
   #mayHaveInheritedTimer = true;
   /** A device that ignores the setting is told only once, since it may write to its flash each time. */
   #wasToldToStartOff = false;
+  /** What it was last told about its backstop. Each poll forgets that, in case the message was lost. */
+  #toldBackstop: boolean | undefined;
   #wasReachable = true;
   #previousValue: number | undefined;
 
@@ -75,7 +77,7 @@ export class OutputReconciler {
       onSent: (value) => (value > 0 ? this.wind() : this.#timer.letRunOut()),
       onOverdue: () => owner.onChange({ type: "status" }),
     });
-    this.#timer = new DeviceTimer(components, this.reported.endpoint, () => this.#verify());
+    this.#timer = new DeviceTimer(components, this.reported, () => this.#verify());
     this.#verification = new SingleTimer(clock, () => this.#verify());
     this.#poll = new SingleTimer(clock, () => this.#onPoll());
     this.#poll.set(POLL_EVERY_MS);
@@ -88,9 +90,7 @@ export class OutputReconciler {
   }
 
   get hasTimer(): boolean {
-    // Tasmota does not always name the command that it refuses, so the questions about its settings have to be ruled out.
-    const { lacksTimer, maxOnMs } = this.reported.traits;
-    const isRefused = lacksTimer === true && maxOnMs !== undefined;
+    const isRefused = this.#isTimerRefused && this.reported.traits.hasBackstop !== true;
     return usesTimer(this.#owner.settings().mqtt ?? {}) && !isRefused;
   }
 
@@ -118,8 +118,22 @@ export class OutputReconciler {
     if (isRunning && !isDeepStrictEqual(this.#owner.terms(), this.#terms)) this.verifySoon();
   }
 
-  /** Call it when the device's traits or its use may have changed. */
-  ensureStartsOff(): void {
+  /** Stores in the device what it needs to fail safe. Call it when its traits or its use may have changed. */
+  ensureFailsSafe(): void {
+    this.#ensureStartsOff();
+    // Until the controller has set a value, it may not know of a thermostat or a block.
+    if (this.wanted.value !== undefined) this.setBackstop(this.#needsBackstop);
+  }
+
+  setBackstop(isSet: boolean): void {
+    const { endpoint, traits } = this.reported;
+    if (traits.hasBackstop !== !isSet || this.#toldBackstop === isSet || endpoint.outage !== undefined)
+      return;
+    this.#toldBackstop = isSet;
+    endpoint.send(endpoint.dialect.setBackstop?.(isSet) ?? []);
+  }
+
+  #ensureStartsOff(): void {
     const { endpoint, traits } = this.reported;
     if (traits.startsOff === true || endpoint.outage !== undefined) this.#wasToldToStartOff = false;
     if (traits.startsOff !== false || this.#wasToldToStartOff || endpoint.outage !== undefined) return;
@@ -137,7 +151,8 @@ export class OutputReconciler {
     this.#terms = terms;
     // Nobody knows how much of its own limit such a run has used.
     const wouldExtend = wanted.source === "found" && ownLimitMs !== Infinity;
-    if (this.hasTimer && wanted.isOn && !wouldExtend) this.#timer.wind({ ...terms, ownLimitMs });
+    const isTimed = this.hasTimer || this.#needsBackstop;
+    if (isTimed && wanted.isOn && !wouldExtend) this.#timer.wind({ ...terms, ownLimitMs });
   }
 
   close(): void {
@@ -151,6 +166,23 @@ export class OutputReconciler {
   get #isLimitUnknown(): boolean {
     const { endpoint, traits } = this.reported;
     return traits.maxOnMs === undefined && endpoint.dialect.traitQueries !== undefined;
+  }
+
+  /** Tasmota does not always name the command that it refuses, so the questions about its settings have to be ruled out. */
+  get #isTimerRefused(): boolean {
+    const { lacksTimer, maxOnMs } = this.reported.traits;
+    return lacksTimer === true && maxOnMs !== undefined;
+  }
+
+  /** Whether it has no other deadline, because its firmware lacks the timer, or another relay keeps it from starting off. */
+  get #needsBackstop(): boolean {
+    const [settings, { unattendedMs }] = [this.#owner.settings(), this.#owner.terms()];
+    const { feedsOtherLoad, hasBackstop, isLimitInverted, maxOnMs, startsOff } = this.reported.traits;
+    if (unattendedMs > 0 || !usesTimer(settings.mqtt ?? {})) return false;
+    if (maxOnMs !== Infinity || isLimitInverted === true) return false;
+    const mayStartOn =
+      startsOff === false && feedsOtherLoad === true && mustStartOff(settings, this.#owner.use());
+    return hasBackstop === true || mayStartOn || this.#isTimerRefused;
   }
 
   get #failsSafe(): boolean {
@@ -263,6 +295,7 @@ export class OutputReconciler {
 
   #onPoll(): void {
     this.#poll.set(POLL_EVERY_MS);
+    this.#toldBackstop = undefined;
     if (this.reported.isMute && this.wanted.value === 0 && this.#failsSafe) this.wanted.send();
     this.reported.ask({ withTraits: true });
   }

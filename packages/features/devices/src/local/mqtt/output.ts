@@ -151,6 +151,8 @@ export class MqttOutput implements MqttConnection, RemoteSwitch {
     const { wanted } = this.#device;
     if (wanted.isOn) this.#leaveTo(shutdown.aborted && snapshots.isRestarting ? "next-peer" : successor);
     else if (!wanted.isConfirmed) wanted.send();
+    // Its next load may be a freezer.
+    if (successor === undefined && !shutdown.aborted) this.#device.setBackstop(false);
     this.#unobserve();
     this.#device.close();
   }
@@ -275,11 +277,11 @@ export class MqttOutput implements MqttConnection, RemoteSwitch {
   #setTerms({ untilMs }: OutputTerms): void {
     this.#untilMs = untilMs;
     this.#device.followTerms();
-    this.#device.ensureStartsOff();
+    this.#device.ensureFailsSafe();
   }
 
   #announce(change: RemoteChange): void {
-    this.#device.ensureStartsOff();
+    this.#device.ensureFailsSafe();
     for (const check of this.#waiters) check();
     if (change.type !== "operated" || !this.#mayObeyLate) return this.#notify?.(change);
     this.#device.command(0);
@@ -308,6 +310,7 @@ export class MqttOutput implements MqttConnection, RemoteSwitch {
   #hazard(): string | undefined {
     const { hasTimer, ownLimitMs, reported } = this.#device;
     if (!reported.value || this.#unattendedMs > 0 || ownLimitMs !== Infinity) return undefined;
+    if (reported.traits.hasBackstop === true) return undefined;
     const advice = this.endpoint.dialect.powerOnAdvice;
     if (reported.traits.startsOff === false && mustStartOff(this.#settings, this.use))
       return `After a power cut it can come back on, and stay on while its node or the broker is down. ${advice}`;

@@ -39,7 +39,7 @@ export interface Report {
   readonly traits?: Traits | undefined;
 }
 
-/** An output's own settings and abilities, as far as it has told them. Only `startsOff` is ever changed. */
+/** An output's own settings and abilities, as far as it has told them. Only `startsOff` and `hasBackstop` are ever changed. */
 export interface Traits {
   /** After this time on it switches itself off. Infinity if it has no such limit. */
   readonly maxOnMs?: number;
@@ -53,6 +53,8 @@ export interface Traits {
   readonly feedsOtherLoad?: boolean;
   /** The firmware has refused the command for its timer. */
   readonly lacksTimer?: boolean;
+  /** See `Dialect.setBackstop`. It does not count as a `maxOnMs`. */
+  readonly hasBackstop?: boolean;
   /** The command for a dimmer's level, if the firmware has several. */
   readonly levelCommand?: string;
 }
@@ -93,7 +95,9 @@ export interface Dialect {
   /** Has the output stay off after a power cut. The device stores that. Empty while that could keep another load off. */
   startOff?(traits: Traits): readonly Message[];
   /** Has a device that is on go off after this time. Infinity cancels that. */
-  setTimer?(seconds: number): readonly Message[];
+  setTimer?(seconds: number, traits: Traits): readonly Message[];
+  /** Stores or removes a limit of about two minutes for this relay alone. It also applies after a power cut, and `setTimer` restarts it. */
+  setBackstop?(isSet: boolean): readonly Message[];
   /** Empty if it cannot go to that position. @param order 0 is closed, and 100 open */
   move(order: number | "stop"): readonly Message[];
 }

@@ -25,6 +25,8 @@ const MOTIONS: ReadonlyMap<unknown, string> = new Map([
 const OWN_ANSWERS = ["STATE", "PULSETIME", "POWERONSTATE", "DIMMER", "CHANNEL"];
 /** With this PowerOnState, PulseTime switches the relay on instead of off. */
 const INVERTED_PULSE_TIME = 5;
+/** 123 seconds, which outlasts a planned restart. The odd number tells it from a limit that the owner has set. */
+const BACKSTOP_PULSE_TIME = 223;
 
 export function tasmota({ kind }: DeviceSettings, address: MqttAddress): Dialect {
   const { field, part = 1, tasmota: name = "" } = address;
@@ -96,8 +98,14 @@ export function tasmota({ kind }: DeviceSettings, address: MqttAddress): Dialect
         : []),
       command(power, onOff(value)),
     ],
-    // Unlike PulseTime, it is not stored, so it neither wears the flash nor outlasts the device's use here.
-    setTimer: (seconds) => [command(`TimedPower${part}`, seconds === Infinity ? "" : seconds * 1_000)],
+    // Unlike PulseTime, TimedPower is not stored, so it neither wears the flash nor outlasts the device's use here.
+    setTimer(seconds, { hasBackstop, lacksTimer }) {
+      if (seconds === Infinity) return [command(`TimedPower${part}`)];
+      return [
+        lacksTimer && hasBackstop ? command(power, "ON") : command(`TimedPower${part}`, seconds * 1_000),
+      ];
+    },
+    setBackstop: (isSet) => [command(`PulseTime${part}`, isSet ? BACKSTOP_PULSE_TIME : 0)],
     move(order) {
       const word = coverWord(order);
       return [
@@ -119,7 +127,10 @@ function traitsOf(fields: PayloadFields, relay: number, address: MqttAddress): T
     /^POWER\d+$/.test(name) && name !== `POWER${relay}` && readState(String(fields[name]), address) !== false;
   return {
     ...(hasAllRelays && { feedsOtherLoad: Object.keys(fields).some(isOtherOn) }),
-    ...(typeof pulseTime === "number" && { maxOnMs: pulseTimeMs(pulseTime) }),
+    ...(typeof pulseTime === "number" && {
+      maxOnMs: pulseTimeMs(pulseTime),
+      hasBackstop: pulseTime === BACKSTOP_PULSE_TIME,
+    }),
     ...(typeof powerOnState === "number" && {
       startsOff: powerOnState === 0,
       isLimitInverted: powerOnState === INVERTED_PULSE_TIME,
@@ -131,6 +142,6 @@ function traitsOf(fields: PayloadFields, relay: number, address: MqttAddress): T
 
 /** As `SetPulseTimer` in support_tasmota.ino: tenths of a second up to 111, and seconds plus 100 above that. */
 function pulseTimeMs(setting: number): number {
-  if (setting <= 0) return Infinity;
+  if (setting <= 0 || setting === BACKSTOP_PULSE_TIME) return Infinity;
   return setting > 111 ? (setting - 100) * 1_000 : setting * 100;
 }

@@ -1,0 +1,113 @@
+// A plug that must fail safe has a deadline that holds without its node, or is refused.
+import {
+  type DeviceSettings,
+  deleteDevice,
+  renameDevice,
+  updateDevice,
+} from "@pi-controller/devices/contract";
+import { type RuleInput, updateRule } from "@pi-controller/rules/contract";
+import { MINUTE_MS } from "@pi-controller/schema";
+import { describe, expect, it } from "vitest";
+import type { TasmotaPlug } from "../../support/tasmota-plug.ts";
+import { backUp, recover } from "./backups.ts";
+import { Home } from "./home.ts";
+
+const name = "load";
+const ESPHOME = { esphome: "shed/switch/load" };
+
+describe.each<[string, Omit<RuleInput, "name">, string]>([
+  ["thermostat rule", { thermostat: { sensor: "air", output: name, target: 20 } }, "thermostat.output"],
+  ["block", { while: { device: "air", above: 40 }, block: [name] }, "block[0]"],
+])("a %s on a plug without a timer", (_what, rule, field) => {
+  async function homeWith(settings: Partial<DeviceSettings>): Promise<Home> {
+    const home = await Home.start();
+    await home.add("air", { kind: "sensor", chip: "bme280" });
+    await home.add(name, { kind: "switch", mqtt: ESPHOME, ...settings });
+    return home;
+  }
+
+  /** Only a backup can still bring such a rule. */
+  async function restored(): Promise<Home> {
+    const original = await homeWith({ mqtt: { ...ESPHOME, timer: false } });
+    await original.addRule("rule", rule);
+    const backup = new Map(await backUp(original));
+    backup.set("devices", JSON.parse(JSON.stringify(backup.get("devices")).replace(',"timer":false', "")));
+    const home = await Home.start();
+    await recover(home, backup);
+    return home;
+  }
+
+  it("is refused with the remedy", async () => {
+    await expect((await homeWith({})).addRule("rule", rule)).rejects.toMatchObject({
+      details: { fields: [{ field, message: expect.stringContaining("mqtt.timer: false") }] },
+    });
+  });
+
+  it("is accepted if the plug may stay on unattended", async () => {
+    const home = await homeWith({ unattendedSeconds: "forever" });
+    expect(await home.addRule("rule", rule)).toMatchObject({ enabled: true });
+  });
+
+  it("cannot come about by an edit of the plug", async () => {
+    const home = await homeWith({ mqtt: { tasmota: "plug" } });
+    await home.addRule("rule", rule);
+    await home.run(1_000);
+    await expect(home.call(updateDevice, { name, mqtt: ESPHOME })).rejects.toThrow("has no timer");
+  });
+
+  it("is restored, and is then a problem", async () => {
+    const problems = await (await restored()).problems();
+    expect(problems).toContainEqual(expect.objectContaining({ key: "no timer load", severity: "warning" }));
+  });
+
+  it("stays editable once it is stored", async () => {
+    const home = await restored();
+    const edited = await home.call(updateRule, { name: "rule", displayName: "Mine", ...rule });
+    expect(edited.displayName).toBe("Mine");
+  });
+
+  it("follows a rename of the plug once it is stored", async () => {
+    const renamed = await (await restored()).call(renameDevice, { name, newName: "other" });
+    expect(renamed.warnings ?? []).toEqual([]);
+  });
+});
+
+describe.each<[string, Partial<TasmotaPlug>]>([
+  ["shares its PowerOnState with a relay that is on", { powerOnState: 3, isOtherRelayOn: true }],
+  ["lacks TimedPower", { hasTimedPower: false }],
+])("a Tasmota heater that %s", (_what, traits) => {
+  async function heating() {
+    const home = await Home.start();
+    const plug = Object.assign(home.broker.addPlug("plug", home.clock), traits);
+    await home.add(name, { kind: "switch", class: "heater", mqtt: { tasmota: "plug" } });
+    await home.set(name, "on");
+    await home.run(10 * MINUTE_MS);
+    return { home, plug };
+  }
+
+  it("stays on without a warning while its node runs", async () => {
+    const { home, plug } = await heating();
+    expect([plug.switchings.length, (await home.state(name)).warning]).toEqual([1, undefined]);
+  });
+
+  it("goes off by itself after a power cut that its node has not survived", async () => {
+    const { home, plug } = await heating();
+    home.kill();
+    plug.losePower({ comesBackOn: true });
+    await home.run(3 * MINUTE_MS);
+    expect([plug.isOn, plug.powerOnState]).toEqual([false, traits.powerOnState ?? 0]);
+  });
+
+  it("loses that limit when it becomes a cooler", async () => {
+    const { home, plug } = await heating();
+    await home.call(updateDevice, { name, class: "cooler" });
+    await home.run(1_000);
+    expect(plug.pulseSeconds).toBe(0);
+  });
+
+  it("loses that limit when it is deleted", async () => {
+    const { home, plug } = await heating();
+    await home.call(deleteDevice, { name });
+    expect(plug.pulseSeconds).toBe(0);
+  });
+});

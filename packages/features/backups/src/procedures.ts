@@ -59,6 +59,7 @@ export function backupProcedures(components: BackupProceduresComponents): readon
     implement(restoreTarget, async (saved) => {
       await targets.restore(saved);
       maintenance.checkSoon();
+      return { standbys: targets.standbysOf(saved.id) };
     }),
     ...removalProcedures(components),
   ];

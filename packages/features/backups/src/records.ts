@@ -296,7 +296,7 @@ export const restoreTarget = procedure({
     mountPoint: z.string().max(4_096).optional(),
     retirementToken: sha256Schema.optional(),
   }),
-  output: z.null(),
+  output: approvalSchema.pick({ standbys: true }),
   right: { verb: "update", resource: "backups" },
   changes: "configuration",
   at: ({ node }) => node,

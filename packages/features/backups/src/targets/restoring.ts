@@ -57,8 +57,9 @@ function differenceOf(
   return {
     ...about,
     async apply() {
-      await calls.call(restoreTarget, { node, id, mountPoint, ...login }, context);
-      if (saved.isApproved === true) await components.approvals.add({ id, node, place }, context);
+      const restored = await calls.call(restoreTarget, { node, id, mountPoint, ...login }, context);
+      if (saved.isApproved === true)
+        await components.approvals.add({ id, node, place, ...restored }, context);
     },
   };
 }

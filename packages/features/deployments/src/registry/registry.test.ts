@@ -91,6 +91,15 @@ describe("a file", () => {
     await expect(apply(source.replace("hello:1", "hello:3"))).rejects.toThrow("would revert revision 2");
   });
 
+  it("is accepted after an undo to the revision that it was exported from", async () => {
+    const { apply, deployments } = await after();
+    const { source } = await deployments.export({ id: "hello" });
+    await apply(source.replace("hello:1", "hello:2"), DESKTOP);
+    await deployments.undo({ id: "hello", dryRun: false }, admin);
+    await apply(source.replace("hello:1", "hello:3"), DESKTOP);
+    expect(deployments.get("hello").revision?.number).toBe(4);
+  });
+
   it("is accepted again and again if it was exported after an edit on the page", async () => {
     const { apply, deployments } = await after([2]);
     const { source } = await deployments.export({ id: "hello" });

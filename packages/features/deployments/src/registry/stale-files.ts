@@ -24,9 +24,12 @@ export function requireFresh(
   // A fresh checkout, as in CI, may continue another file's work, but not bring back a replaced revision.
   const isBehind =
     latest.origin === NO_FILE || revisions.some((each) => each.origin === origin || isSame(each));
+  // An undo may have brought back the revision that the file is based on.
+  const based = revisions.find(({ number }) => number === Number(base));
   const isStale =
     name === request.name
-      ? Number(base) < latest.number
+      ? Number(base) < latest.number &&
+        canonicalJson(based?.request ?? null) !== canonicalJson(latest.request)
       : origin !== undefined && latest.origin !== undefined && isBehind;
   if (!isStale) return;
   throw new MeshError(

@@ -62,10 +62,12 @@ export function createApps(
     },
     { spoolDirectory: member.config.dataDir },
   );
+  const names = async () => (await import("../member/app-names.ts")).appNamesPort(member);
   const deployments: DeploymentsFeature = deploymentsFeature(context(manifests.deployments), {
     findCluster: clusters.find,
     images: images.images,
     appHosts: () => member.security.names.reservedHostNames(),
+    isNodeHost: async (host) => (await names()).refusalOf(host) !== undefined,
     describePins: (node, call) => pins.remote.describe(node, call),
     endGrants: (name) => endGrants(member, manifests.deployments, name),
     eventLog: member.eventLog,
@@ -86,7 +88,7 @@ export function createApps(
     appsContext,
     {
       ...ports,
-      names: async () => (await import("../member/app-names.ts")).appNamesPort(member),
+      names,
       images: images.archives,
       endGrants: (...deleted) => endGrants(member, manifests.apps, ...deleted),
       clusters: {

@@ -49,6 +49,8 @@ export interface DeploymentsPorts {
   readonly repositories: RepositoriesPort;
   /** The host names of Compose apps. */
   readonly appHosts: () => readonly string[];
+  /** Whether a node answers to a host name. Cookies ignore ports, so an app with that name would get the logins to the node. */
+  readonly isNodeHost: (host: string) => Promise<boolean>;
   /** Takes a name out of all roles and token scopes. */
   readonly endGrants: (name: string) => Promise<void>;
   /** Asks a node for its pins and buses. @throws MeshError */

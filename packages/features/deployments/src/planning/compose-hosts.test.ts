@@ -4,16 +4,19 @@ import { expect, it } from "vitest";
 import { sampleFacts } from "./facts.fixture.ts";
 import { Planner, type PlannerComponents } from "./planner.ts";
 
-it("refuses a host that a Compose app has", async () => {
+it.each([
+  ["a Compose app", "kuma.example"],
+  ["a node", "home.example"],
+])("refuses a host that %s has", async (owner, host) => {
   const planner = new Planner({
     appHosts: () => ["kuma.example"],
     clock: new VirtualClock(),
     clusters: { names: () => ["home"] },
     findCluster: () => undefined,
     images: { find: async () => undefined },
-    membership: { all: () => [] },
+    isNodeHost: async (each: string) => each === "home.example",
   } as unknown as PlannerComponents);
-  const { request } = sampleFacts([], { web: { host: "kuma.example" } });
+  const { request } = sampleFacts([], { web: { host } });
   const plan = await planner.plan({ request, history: [], inUse: [], others: [] }, {} as CallContext);
-  expect(plan.obstacles.join()).toContain("belongs to a Compose app");
+  expect(plan.obstacles.join()).toContain(`belongs to ${owner}`);
 });

@@ -21,7 +21,7 @@ export interface PlannerComponents
   extends UptimeSurveyComponents,
     Pick<
       DeploymentsComponents,
-      "appHosts" | "boardOf" | "clusters" | "describePins" | "findCluster" | "images" | "membership"
+      "appHosts" | "boardOf" | "clusters" | "describePins" | "findCluster" | "images" | "isNodeHost"
     > {}
 
 export interface PlanRequest {
@@ -65,7 +65,7 @@ export class Planner {
       return { ...described, inspection };
     });
     const [planClusters, images] = await Promise.all([Promise.all(described), this.#images(input)]);
-    const takenHosts = this.#takenHosts(input);
+    const takenHosts = await this.#takenHosts(input);
     return makePlan({
       request,
       previous,
@@ -76,20 +76,16 @@ export class Planner {
     });
   }
 
-  /** Includes the nodes' names: cookies ignore ports, so an app with such a name would get the logins to that node. */
-  #takenHosts({ others }: PlanRequest): Map<string, string> {
-    const { appHosts, boardOf, membership } = this.#components;
-    const ofNodes = membership.all().flatMap((node) => {
-      const name = membership.nameOf(node);
-      return [name, boardOf(node)?.hostname ?? name]
-        .flatMap((host) => [host, `${host}.local`])
-        .map((host) => [host.toLowerCase(), `the node ${name}`] as const);
-    });
+  async #takenHosts({ others, request }: PlanRequest): Promise<Map<string, string>> {
+    const { appHosts, isNodeHost } = this.#components;
     const ofDeployments = others.flatMap(({ functions, name }) =>
       functions.flatMap(({ host }) => (host === undefined ? [] : [[host, `the app ${name}`] as const])),
     );
     const ofApps = appHosts().map((host) => [host, "a Compose app"] as const);
-    return new Map([...ofNodes, ...ofApps, ...ofDeployments]);
+    const taken = new Map<string, string>([...ofApps, ...ofDeployments]);
+    for (const { host } of request.functions)
+      if (host !== undefined && (await isNodeHost(host))) taken.set(host, "a node");
+    return taken;
   }
 
   async #describe({ id, nodes }: MeshCluster, input: PlanRequest, call: CallContext): Promise<PlanCluster> {

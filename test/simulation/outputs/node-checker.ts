@@ -79,11 +79,11 @@ function coursesOf(atMs: number, happenings: readonly (NodeEvent | Effect)[]): C
   const hasChangedTwice = new Set(pins.map(({ name }) => name)).size < pins.length;
   const effects = happenings.filter(isEffect);
   const catchUp = unchecked((state, either) => advance(state, state.nowMs, either));
-  const courseWith = (early: PinChange | undefined): Course => [
+  const courseWith = (early: readonly Effect[]): Course => [
     unchecked((state, either) => advance(state, atMs + EPSILON_MS, either, hasChangedTwice)),
     ...happenings.flatMap((event): Step[] => {
       if (isEffect(event))
-        return event === early
+        return early.includes(event)
           ? [(state, either) => followEffect(state, event, hasChangedTwice, either)]
           : [];
       const happen = unchecked((state, either) => apply(state, event, either));
@@ -94,14 +94,20 @@ function coursesOf(atMs: number, happenings: readonly (NodeEvent | Effect)[]): C
       if (ofGuard !== undefined) return ofOutputs(ofGuard);
       endGuarding(state);
       for (const change of effects) {
-        const breach = change === early ? undefined : followEffect(state, change, hasChangedTwice, either);
+        const breach = early.includes(change)
+          ? undefined
+          : followEffect(state, change, hasChangedTwice, either);
         if (breach !== undefined) return breach;
       }
       return undefined;
     },
   ];
-  // So are two events, or a timer and an event, if a pin has changed in between.
-  return hasChangedTwice ? [courseWith(undefined), courseWith(pins[0])] : [courseWith(undefined)];
+  // So are two events, or a timer and an event, if a pin or the alarm has changed in between.
+  const passing = [
+    ...(hasChangedTwice ? pins.slice(0, 1) : []),
+    ...effects.filter(({ type }) => type === "alarm").slice(0, -1),
+  ];
+  return passing.length > 0 ? [courseWith([]), courseWith(passing)] : [courseWith([])];
 }
 
 /** A step that no pin can contradict. */

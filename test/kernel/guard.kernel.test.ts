@@ -135,6 +135,16 @@ describe("a guarded PWM signal", () => {
     expect(readPwmChannel(0)).toMatchObject({ dutyCycleNs, enabled: true });
   });
 
+  it.each([
+    ["low", { ...off, activeLow: true }],
+    ["input", { ...idleInput, pull: "up" }],
+  ] as const)("from hardware goes off if it is inverted, and its safe state is %s", async (_, safe) => {
+    const inverted = { ...signal, inverted: true };
+    await peer.pwm.set(18, "hardware", inverted);
+    await tripNow(pin(18, safe, { ...inverted, method: "hardware" }));
+    expect(readPwmChannel(0)).toMatchObject({ dutyCycleNs: 0, polarity: "inversed", enabled: true });
+  });
+
   it("from hardware is not touched by a restart", async () => {
     await peer.pwm.set(18, "hardware", signal);
     watch(pin(18, off, { ...signal, method: "hardware" }));

@@ -8,7 +8,6 @@ import type { PwmPin } from "../header/header.ts";
 import { interfaceSwitch } from "../interface-switch.ts";
 import { pinsOfNode } from "../linux/device-tree.ts";
 import { FileTree } from "../linux/file-tree.ts";
-import type { Level } from "../schemas/pin.ts";
 import type { PwmDriver, PwmOutput, PwmSetting } from "./pwm-driver.ts";
 import { allEnded, hardwareOutputs, PwmClaims } from "./pwm-rules.ts";
 import { openChannel, type SysfsChannel, settingOf, stateOf } from "./sysfs-channel.ts";
@@ -29,8 +28,8 @@ export interface SysfsPwmOptions {
 const RANGE = { minFrequencyHz: 0.1, maxFrequencyHz: 5_000_000 };
 
 export interface SysfsPwm extends PwmDriver {
-  /** How the guard holds a pin with this signal at a physical level; undefined if the pin has no channel. */
-  safeAction(line: number, signal: PwmSetting, level: Level): SafeAction | undefined;
+  /** How the guard gives a running signal the duty cycle of `safe`; undefined if the pin has no channel. */
+  safeAction(line: number, safe: PwmSetting): SafeAction | undefined;
 }
 
 /** Hardware PWM through the kernel's sysfs interface. */
@@ -73,10 +72,10 @@ export function sysfsPwm(components: { readonly clock: Clock }, options: SysfsPw
 
     outputs: () => outputs,
 
-    safeAction(line, signal, level) {
+    safeAction(line, safe) {
       const output = outputs.find((each) => each.line === line);
       if (output === undefined) return undefined;
-      const { dutyNs } = stateOf({ ...signal, dutyCycle: Number((level === "high") !== signal.inverted) });
+      const { dutyNs } = stateOf(safe);
       return {
         kind: "pin",
         text: writeToFile(`${folder}/pwm${channelNumber(output)}/duty_cycle`, String(dutyNs)),

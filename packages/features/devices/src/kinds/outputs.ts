@@ -48,7 +48,6 @@ export const dimmerKind: Kind = {
     };
   },
   terms(plan) {
-    // The duty cycle is inverted here and not by the driver, because some PWM channels drop their polarity in the safe state.
     const { activeLow = false, frequencyHz = settingDefaults.frequencyHz } = plan.settings;
     return pinTerms(plan, { ...PWM, frequencyHz, dutyCycle: Number(activeLow) }, activeLow ? "high" : "low");
   },

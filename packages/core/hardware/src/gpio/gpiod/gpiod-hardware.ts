@@ -31,9 +31,9 @@ export function gpiodHardware(
   function headerAction({ line, safe, signal }: PinTarget): SafeAction | undefined {
     if (signal === undefined) return { kind: "pin", text: gpio.guardCalls(line, safe) };
     if (signal.method === "hardware") {
-      // A PWM channel cannot become an input, so it holds the level of the pull.
-      const pulled = safe.pull === "up" ? "high" : "low";
-      return hardwarePwm.safeAction(line, signal, safe.direction === "output" ? safe.level : pulled);
+      // A PWM channel cannot become an input, so it goes off instead.
+      const dutyCycle = Number(safe.direction === "output" && safe.level === "high");
+      return hardwarePwm.safeAction(line, { ...signal, dutyCycle });
     }
     // Software PWM relies on a line that is not inverted.
     const physical =

@@ -2,6 +2,7 @@ import type { LineLevel } from "@pi-controller/hardware";
 import {
   firstLineOf,
   type GpioMode,
+  offLevelOf,
   type PwmMode,
   type SafeTransaction,
 } from "@pi-controller/hardware/schemas";
@@ -122,10 +123,10 @@ export class SafeStateController {
     if (line === null) return undefined;
     const channel = this.#channelOf(line, record.mode);
     const wanted = safeStateOf(record, situation);
-    // Such a pin cannot become an input, so it is held at the level of the pull.
+    // Such a pin cannot become an input, so it is held at its off level.
     const state: SafeState =
       channel !== undefined && wanted.kind === "input"
-        ? { kind: "drive", level: wanted.pull === "up" ? "high" : "low" }
+        ? { kind: "drive", level: offLevelOf(record) }
         : wanted;
     // Nothing to do: inputs keep working during an emergency stop.
     if (state.kind === "leave" && situation === "stopped") return undefined;
@@ -202,7 +203,7 @@ export class SafeStateController {
   }
 
   /**
-   * Holds a PWM channel at a constant level, and releases it if that level is low or the lease has ended. Setting the
+   * Holds a PWM channel at a constant level, and releases it if that is its idle level or the lease has ended. Setting the
    * channel also takes over a signal left by an earlier process. All driver calls are issued before this returns.
    */
   async #steady({ reservation: { pin }, line, state, situation }: Plan, mode: PwmMode): Promise<void> {
@@ -210,11 +211,12 @@ export class SafeStateController {
     const done: Promise<unknown>[] = [];
     if (state.kind === "drive") {
       const { frequencyHz } = pin.asked ?? mode;
-      const still = { frequencyHz, dutyCycle: state.level === "high" ? 1 : 0, inverted: false };
+      const still = { frequencyHz, dutyCycle: state.level === "high" ? 1 : 0, inverted: mode.inverted };
       done.push(hardware.pwm.set(line, "hardware", still));
       pin.use = "pwm";
     }
-    if (state.kind === "drive" && state.level === "low") done.push(hardware.pwm.end(line));
+    // A disabled channel may fall to low whatever its polarity, which would switch an inverted load on.
+    if (state.kind === "drive" && state.level === "low" && !mode.inverted) done.push(hardware.pwm.end(line));
     else if (situation === "ended") done.push(hardware.pwm.end(line, "as-is"));
     if (done.length > 1 || situation === "ended") pin.use = "none";
     await calls.answered(Promise.all(done));

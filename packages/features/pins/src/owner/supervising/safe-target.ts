@@ -16,9 +16,3 @@ export function safeTargetOf({ isDriven, line, pin, record }: Reservation): Safe
   const method = mode.method === "hardware" ? "hardware" : "software";
   return { kind: "pin", line, safe, signal: { ...pwmSetting(mode, pin.asked ?? mode, null), method } };
 }
-
-/** A PWM channel drops its polarity in the safe state, after which the guard's former duty cycle would mean the opposite. */
-export function inSafeState(target: SafeTarget): SafeTarget {
-  if (target.kind !== "pin" || target.signal === undefined) return target;
-  return { ...target, signal: { ...target.signal, inverted: false } };
-}

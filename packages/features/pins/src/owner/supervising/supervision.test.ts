@@ -188,7 +188,7 @@ describe("a program's pin", () => {
       {
         kind: "pin",
         safe: { activeLow: true },
-        signal: { method: "hardware", frequencyHz: 50, inverted: false },
+        signal: { method: "hardware", frequencyHz: 50, inverted: true },
       },
     ],
     [

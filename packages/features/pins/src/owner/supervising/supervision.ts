@@ -13,7 +13,7 @@ import type { Reservation } from "../reservation.ts";
 import type { Situation } from "../stopping/safe-state.ts";
 import { type Departure, deadlineOfDevice, deadlineOfLease, noteOf, termsIn } from "./deadlines.ts";
 import { isNote, Notes } from "./notes.ts";
-import { inSafeState, safeTargetOf } from "./safe-target.ts";
+import { safeTargetOf } from "./safe-target.ts";
 
 const RENEW_EVERY_MS = 1_000;
 /** Less than a mesh-wide stop waits for each node. */
@@ -207,7 +207,6 @@ export class Supervision implements SupervisedOutputs {
     this.#guard?.acknowledge(reservation.id);
     watched.isTripped = false;
     watched.terms &&= RESTING;
-    watched.target = inSafeState(watched.target);
     this.#send(reservation, watched);
   }
 

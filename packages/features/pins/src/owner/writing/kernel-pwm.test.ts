@@ -73,6 +73,25 @@ describe("pins that are dedicated to kernel PWM", () => {
     }
   });
 
+  describe.each([
+    ["low", 0],
+    ["input", 0],
+    ["high", 1],
+  ] as const)("with an inverted signal and onExpire %s", (onExpire, dutyCycle) => {
+    const reserveInverted = () => reserve(onExpire, { mode: { ...mode, inverted: true } });
+
+    it(`keep their polarity at a duty cycle of ${dutyCycle} when the lease ends`, async () => {
+      await machine.release(await reserveInverted());
+      expect(pwm.control.signalAt(18)).toMatchObject({ dutyCycle, inverted: true });
+    });
+
+    it(`keep their polarity at a duty cycle of ${dutyCycle} during an emergency stop`, async () => {
+      await reserveInverted();
+      await machine.finish(machine.owner.stop({ reason: "" }, originOf()));
+      expect(pwm.control.signalAt(18)).toMatchObject({ dutyCycle, inverted: true });
+    });
+  });
+
   it("are made safe at shutdown, and if a lease expired while the peer was killed", async () => {
     const held = await reserve("low", { ttlMs: 10_000, keep: true });
     await machine.end();

@@ -24,6 +24,8 @@ interface Situation {
   readonly stops?: object;
   readonly names?: readonly string[];
   readonly node?: string;
+  readonly named?: readonly string[];
+  readonly answer?: string;
   readonly yes?: boolean;
   readonly isInteractive?: boolean;
 }
@@ -33,6 +35,8 @@ function clear(situation: Situation) {
 }
 
 async function confirm({
+  answer = "n",
+  named,
   devices = [heater, lamp],
   isInteractive = true,
   names,
@@ -51,13 +55,16 @@ async function confirm({
     },
     session: {
       status: async () => ({
-        principal: { rules: [...familyRules(names), { verbs: ["get"], resources: ["gpio"] }] },
+        principal: {
+          userName: "ada",
+          rules: [...familyRules(names), { verbs: ["get"], resources: ["gpio"] }],
+        },
       }),
     },
   } as unknown as Client;
-  const ask = vi.fn<Terminal["ask"]>(async () => "n");
+  const ask = vi.fn<Terminal["ask"]>(async () => answer);
   const { notes, terminal } = testTerminal({ ask, isInteractive });
-  const ids = await confirmClearing({ client, terminal }, { node, yes });
+  const ids = await confirmClearing({ client, terminal }, { named, node, yes });
   return { ids, text: notes.join("") };
 }
 
@@ -103,13 +110,27 @@ const mesh = [
   { id: "two", cause: "user", by: "bob", reason: "" },
 ];
 
-it("shows every stop that it ends, and names exactly those", async () => {
-  expect(await confirm({ devices: [], stops: { mesh }, yes: true })).toEqual({
+it("names exactly the stops that the user has seen and confirmed", async () => {
+  expect(await confirm({ answer: "y", devices: [], stops: { mesh } })).toMatchObject({
     ids: ["one", "two"],
-    text: "This ends the stop by ada: smoke\nThis ends the stop by bob\n",
+    text: expect.stringContaining("This ends the stop by ada: smoke\nThis ends the stop by bob\n"),
   });
 });
 
-it("asks before it ends several stops", async () => {
-  expect(await clear({ devices: [], stops: { mesh } })).toMatchObject({ isCleared: false });
+it.each([
+  ["several stops", mesh],
+  ["another user's stop", mesh.slice(1)],
+])("asks before it ends %s", async (_, stops) => {
+  expect(await clear({ devices: [], stops: { mesh: stops } })).toMatchObject({ isCleared: false });
+});
+
+it.each([{ isInteractive: false }, { yes: true }])("names no stop with %j", async (situation) => {
+  expect(await confirm({ ...situation, stops: { mesh } })).toEqual({
+    ids: [],
+    text: "This ends the stop by ada: smoke\n",
+  });
+});
+
+it("ends another user's stop without a question if its id is given", async () => {
+  expect(await confirm({ devices: [], named: ["two"], stops: { mesh } })).toMatchObject({ ids: ["two"] });
 });

@@ -4,8 +4,8 @@ import { afterStop, unknownNodesText } from "@pi-controller/devices/after-stop";
 import { listDevices } from "@pi-controller/devices/contract";
 import { listNodes } from "@pi-controller/nodes/contract";
 import { PROGRAMS_HEADING, programsAfterStop } from "@pi-controller/pins/after-stop";
-import { type EmergencyStop, listStops, type StopList, showPins } from "@pi-controller/pins/contract";
-import { MeshError, rulesAllow } from "@pi-controller/schema";
+import { listStops, originOfStop, ownStops, type StopList, showPins } from "@pi-controller/pins/contract";
+import { MeshError, type Rule, rulesAllow } from "@pi-controller/schema";
 
 type Stops = Pick<StopList, "mesh" | "nodes">;
 
@@ -24,9 +24,9 @@ interface Options {
 
 /**
  * Lists the stops that a clear will end, and the outputs that will go on. It asks only on a terminal, and only if any may go
- * on, or there are several stops.
+ * on, or a stop is not the user's own.
  *
- * @returns the ids of the stops to end, so that a later one stays; empty if none is known; undefined if the user has declined
+ * @returns the ids that the user has given or confirmed; empty to end only their own stops; undefined if they have declined
  */
 export async function confirmClearing(
   { client, terminal }: Components,
@@ -39,40 +39,41 @@ export async function confirmClearing(
   });
   const active =
     node === undefined ? list.mesh : (list.nodes.find((each) => each.node === node)?.stops ?? []);
-  const ending = active.filter(({ id }) => named?.includes(id) ?? true);
-  const warnings = ending.length < active.length ? Promise.resolve([]) : warningLines(client, node, list);
+  const { principal } = await client.session.status();
+  const own = ownStops(active, principal?.userName);
+  const mayAsk = !yes && terminal.isInteractive;
+  const unnamed = mayAsk ? active : own;
+  const ending = named === undefined ? unnamed : active.filter(({ id }) => named.includes(id));
+  const warnings =
+    ending.length < active.length
+      ? Promise.resolve([])
+      : warningLines(client, { node, rules: principal?.rules ?? [] }, list);
   const lines = await warnings.catch((error: unknown) => {
     // Clearing a stop needs no right to devices.
     if (!(error instanceof MeshError)) throw error;
     return [`Could not check which outputs will turn on: ${error.message}`];
   });
-  for (const line of [...ending.map(stopLine), ...lines]) terminal.note(`${plainText(line)}\n`);
-  const mustAsk = (lines.length > 0 || ending.length > 1) && !yes && terminal.isInteractive;
+  for (const line of [...ending.map((stop) => `This ends the stop ${originOfStop(stop)}`), ...lines])
+    terminal.note(`${plainText(line)}\n`);
+  const endsOthers = named === undefined && ending.length > own.length;
+  if (!mayAsk || (lines.length === 0 && !endsOthers)) return named ?? [];
   const question = ending.length > 1 ? `Clear these ${ending.length} stops?` : "Clear the stop?";
-  if (mustAsk && !(await askYesOrNo(terminal, question))) return undefined;
-  return named ?? ending.map(({ id }) => id);
-}
-
-function stopLine({ by, cause, reason }: EmergencyStop): string {
-  return `This ends the stop by ${cause === "user" ? by : cause}${reason === "" ? "" : `: ${reason}`}`;
+  return (await askYesOrNo(terminal, question)) ? (named ?? ending.map(({ id }) => id)) : undefined;
 }
 
 async function warningLines(
   client: Components["client"],
-  node: string | undefined,
+  { node, rules }: Pick<Options, "node"> & { readonly rules: readonly Rule[] },
   stops: Stops,
 ): Promise<string[]> {
-  const [{ items }, { principal }] = await Promise.all([
-    client.call(listDevices, node === undefined ? {} : { node }),
-    client.session.status(),
-  ]);
+  const { items } = await client.call(listDevices, node === undefined ? {} : { node });
   if (node !== undefined && stops.mesh.length > 0) return [];
   const stillStopped = stops.nodes.filter((each) => each.node !== node && each.stops.length > 0);
   const { resuming, unknownNodes } = afterStop(
     items.filter((device) => !stillStopped.some((each) => each.node === device.node)),
   );
-  const seesAll = rulesAllow(principal?.rules ?? [], { verb: "list", resource: "devices" });
-  const seesPins = rulesAllow(principal?.rules ?? [], {
+  const seesAll = rulesAllow(rules, { verb: "list", resource: "devices" });
+  const seesPins = rulesAllow(rules, {
     verb: "get",
     resource: "gpio",
     namespace: { any: true },

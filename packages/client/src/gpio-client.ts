@@ -88,7 +88,7 @@ export function gpioClient(
         id === null
           ? call(contract.stopAllPins, { reason }, options)
           : call(contract.stopPins, { id, reason }, options),
-      /** @param options.stops ids of the stops to end; by default, those that are active now */
+      /** @param options.stops ids of the stops to end; by default, the caller's own */
       clear(
         id: NodeId | null,
         { stops, ...options }: ChangeOptions & { readonly stops?: readonly string[] } = {},

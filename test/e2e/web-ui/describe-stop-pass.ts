@@ -16,9 +16,9 @@ async function openWithPass(cleanup: Cleanup, browser: Browser, peer: PeerProces
 }
 
 async function clearStops(peer: PeerProcess): Promise<void> {
-  expect(await peer.request("/api/v2/pin-stops", { method: "DELETE" })).toMatchObject({
-    body: { mesh: [] },
-  });
+  const { gpio } = clientOf(peer);
+  const stops = (await gpio.stops()).mesh.map(({ id }) => id);
+  if (stops.length > 0) expect(await gpio.clear(null, { stops })).toMatchObject({ mesh: [] });
 }
 
 export function describeStopPass(ui: () => TwoNodeUi): void {

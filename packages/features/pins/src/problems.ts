@@ -3,6 +3,7 @@ import type { Problem } from "@pi-controller/feature/problems";
 import { asSentence } from "@pi-controller/feature/sentence";
 import type { EmergencyStop } from "@pi-controller/hardware/schemas";
 import type { NodeId } from "@pi-controller/schema";
+import { originOfStop } from "./contract/unnamed-stops.ts";
 import { KnownStops, type KnownStopsComponents } from "./mesh/known-stops.ts";
 import type { GpioUseCaseComponents } from "./mesh/ports.ts";
 import type { OwnPins } from "./owner/own-pins.ts";
@@ -61,10 +62,8 @@ function stopProblem(
     {
       ...scope,
       severity: "critical",
-      text: stops.map(describeStop).join("\n"),
-      remedy: isByUser
-        ? `Once it is safe, clear the stop in the web UI, or with: pictl pins ${command}`
-        : "The stop ends when its cause does.",
+      text: stops.map((stop) => asSentence(`Outputs were stopped ${originOfStop(stop)}`)).join("\n"),
+      remedy: `Once it is safe, clear the stop in the web UI, or with: pictl pins ${command}`,
       page: "pins",
       manual: "guides/pins#emergency-stop",
       right: { verb: "list", resource: "gpio-stops" },
@@ -72,11 +71,6 @@ function stopProblem(
       causes: isByUser ? [] : stops.flatMap(({ cause }) => CAUSES[cause]),
     },
   ];
-}
-
-function describeStop({ by, cause, reason }: EmergencyStop): string {
-  const origin = `Outputs were stopped by ${cause === "user" ? by : cause}`;
-  return asSentence(reason === "" ? origin : `${origin}: ${reason}`);
 }
 
 function unusablePins(node: NamedNode, reason: string): Problem {

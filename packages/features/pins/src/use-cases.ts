@@ -60,7 +60,7 @@ export interface GpioUseCases {
   stops(context: CallContext): StopList;
   /** @param node null: all nodes */
   stop(node: NodeId | null, request: StopRequest, context: CallContext): Promise<StopList>;
-  /** @param ids the stops to end; by default, all that this node knows of */
+  /** @param ids the stops to end; by default, the caller's own */
   clear(node: NodeId | null, context: CallContext, ids?: readonly string[]): Promise<StopList>;
   quotas(context: CallContext): readonly GpioQuotaView[];
   quota(namespace: string, context: CallContext): GpioQuotaView;

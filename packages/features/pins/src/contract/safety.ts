@@ -18,7 +18,8 @@ const stopOfNode = "/api/v2/nodes/{id}/pin-stop";
 const quotas = "/api/v2/pin-quotas";
 const policy = "/api/v2/pin-policy";
 const clearing =
-  "Name the stops that you have seen in `stops`, so that one that is set meanwhile stays. Outputs stay safe until the next write.";
+  "Ends the stops that you name in `stops`, or else your own. Outputs stay safe until the next write.";
+const UNNAMED = "the active stops are not yours or have different reasons, so you must name them";
 const meanings = {
   UNAVAILABLE: "the node cannot be reached",
   DEADLINE_EXCEEDED: "the node did not answer in time; the change may have been made",
@@ -66,8 +67,8 @@ export const clearStopOfAll = procedure({
   changes: "state",
   effect: "write",
   idempotency: "handler",
-  errors: ["DEADLINE_EXCEEDED"],
-  meanings,
+  errors: ["FAILED_PRECONDITION", "DEADLINE_EXCEEDED"],
+  meanings: { ...meanings, FAILED_PRECONDITION: UNNAMED },
   http: { method: "DELETE", path: stops },
 });
 
@@ -98,8 +99,8 @@ export const clearStop = procedure({
   changes: "state",
   effect: "write",
   idempotency: "handler",
-  errors: ["NOT_FOUND", "DEADLINE_EXCEEDED"],
-  meanings,
+  errors: ["NOT_FOUND", "FAILED_PRECONDITION", "DEADLINE_EXCEEDED"],
+  meanings: { ...meanings, FAILED_PRECONDITION: UNNAMED },
   http: { method: "DELETE", path: stopOfNode },
 });
 

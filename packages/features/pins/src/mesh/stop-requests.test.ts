@@ -305,3 +305,42 @@ describe.each([
     expect(await write(1)).toBe("done");
   });
 });
+
+describe.each([
+  ["the mesh", null],
+  ["a node", nodeIdOf(1)],
+])("a clear that names no stops of %s", (_, node) => {
+  const contextFor = (userName: string) => {
+    const { requester, ...context } = contextOf();
+    return { ...context, requester: { ...requester, userName } };
+  };
+  const stop = (reason: string, context = contextOf()) =>
+    mesh.finish(mesh.peer(1).gpio.stop(node, { reason }, context));
+  const clear = async () => {
+    const { mesh: ofMesh, nodes } = await mesh.finish(mesh.peer(0).gpio.clear(node, contextOf()));
+    return [...ofMesh, ...nodes.flatMap(({ stops }) => stops)];
+  };
+
+  it("ends only the caller's own", async () => {
+    await stop("smoke");
+    await stop("my hand is in the machine", contextFor("bob"));
+    expect(await clear()).toMatchObject([{ by: "bob" }]);
+  });
+
+  it("ends a stop that the caller has repeated", async () => {
+    await stop("smoke");
+    await stop("smoke");
+    expect(await clear()).toEqual([]);
+  });
+
+  it("is refused if the only stop is another user's, and lists it", async () => {
+    await stop("my hand is in the machine", contextFor("bob"));
+    await expect(clear()).rejects.toThrow(/by bob: my hand is in the machine/);
+  });
+
+  it("is refused if the caller's account has stops for different reasons", async () => {
+    await stop("smoke");
+    await stop("my hand is in the machine");
+    await expect(clear()).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
+  });
+});

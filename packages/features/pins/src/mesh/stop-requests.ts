@@ -5,6 +5,7 @@ import { errorCode, unlessLate } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { reservationsIn } from "../collections.ts";
 import type { StopList, StopRequest, UnprotectedDevice } from "../contract/schemas/safety.ts";
+import { requireOwnStops } from "../contract/unnamed-stops.ts";
 import { standInFor } from "../ledger/stop-limit.ts";
 import type { GpioUseCases } from "../use-cases.ts";
 import { withTimeout } from "./call-context.ts";
@@ -102,7 +103,7 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
     async clear(node, context, named) {
       if (node === null) {
         demand(context.requester, { verb: "delete", resource: "gpio-stops" });
-        const ids = named ?? known.ofMesh().map(({ id }) => id);
+        const ids = named ?? requireOwnStops(known.ofMesh(), context.requester.userName);
         const unpublished = known.unpublished("mesh").filter(({ id }) => ids.includes(id));
         const cleared = await clearMeshStops(components, { ids, unpublished }, context);
         // Emitted once, here: the other nodes see the change in the document, but not who made it.
@@ -110,10 +111,7 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
         if (cleared > 0) events.emit("gpio.stop.cleared", { scope: "mesh", by }, context.correlationId);
         return list(context);
       }
-      const seen = known.ofNode(node);
-      // The node's document may not yet show a stop that the same user has just set.
-      const ids = named ?? (seen.length === 0 ? null : seen.map(({ id }) => id));
-      const stops = await procedures.call(pinOwner.clear, { node, ids }, context);
+      const stops = await procedures.call(pinOwner.clear, { node, ids: named ?? null }, context);
       known.prune(node, stops);
       return list(context, { node, stops });
     },

@@ -118,7 +118,7 @@ export interface PinOwner {
    *   all nodes, and `by` must be the caller
    */
   stop(request: StopRequest, context: CallOrigin, ofMesh?: EmergencyStop): Promise<StopAnswer>;
-  /** Clears this node's own stops. Outputs stay safe until the next write. */
+  /** Clears the named stops of this node, or else the caller's own. Outputs stay safe until the next write. */
   clear(ids: readonly string[] | undefined, context: CallOrigin): Promise<readonly EmergencyStop[]>;
 }
 

@@ -47,14 +47,14 @@ export const stopRequestSchema = z.strictObject({
 });
 export type StopRequest = z.infer<typeof stopRequestSchema>;
 
-/** One text rather than a list, because an empty list would vanish from the query, and so clear every stop. */
+/** One text rather than a list, because an empty list would vanish from the query, and so clear the caller's own stops. */
 export const clearRequestSchema = z.strictObject({
   stops: z
     .string()
     .max(8_192)
     .regex(/^[^,]{1,64}(,[^,]{1,64})*$/, "must be the ids of stops, separated by commas")
     .optional()
-    .describe("Ids of the stops to end, separated by commas; by default, those that are active now"),
+    .describe("Ids of the stops to end, separated by commas; by default, your own"),
 });
 
 /** A reserved I2C or SPI device without a safe transaction. A stop refuses writes to it, but cannot switch its outputs off. */

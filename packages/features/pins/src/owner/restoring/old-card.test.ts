@@ -86,7 +86,7 @@ it("keeps the pins of devices, and those that were granted, handed over or saved
 it("takes over a stop that the card lacks, but not again once it is cleared", async () => {
   await settle(copyWith([], [stop]));
   expect(await machine.write(held, "high")).toBe("FAILED_PRECONDITION");
-  await machine.finish(machine.owner.clear(undefined, originOf()));
+  await machine.finish(machine.owner.clear([stop.id], originOf()));
   await settle(copyWith([], [stop]));
   expect(await machine.write(held, "high")).toBe("ok");
 });

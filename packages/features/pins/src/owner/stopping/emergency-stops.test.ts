@@ -243,7 +243,7 @@ describe("emergency stops", () => {
     machine.service.onAlarm("under-voltage", false);
     await machine.settle();
     expect(await machine.write(held, "high")).toBe("FAILED_PRECONDITION");
-    await clear();
+    await clear(["policy-under-voltage"]);
     await setPolicy({ onOverTemperature: "stop", clear: "with-the-alarm" });
     machine.service.onAlarm("over-temperature", true);
     machine.service.onAlarm("over-temperature", true);

@@ -4,6 +4,7 @@ import { type Subscriptions, unlessLate } from "@pi-controller/runtime";
 import { fieldError } from "@pi-controller/schema";
 import { stopsCollection } from "../../collections.ts";
 import type { StopRequest } from "../../contract/schemas/safety.ts";
+import { requireOwnStops } from "../../contract/unnamed-stops.ts";
 import { standInFor } from "../../ledger/stop-limit.ts";
 import type { AlarmKind } from "../components.ts";
 import type { LeaseFile } from "../leases/lease-file.ts";
@@ -112,11 +113,12 @@ export class EmergencyStops {
     );
   }
 
-  /** @param ids the stops that the user has seen; undefined for all */
+  /** @param ids the stops that the user has seen; undefined for their own */
   async clear(ids: readonly string[] | undefined, { requester, correlationId }: CallOrigin): Promise<void> {
     demand(requester, { verb: "delete", resource: "gpio-stops", name: this.#parts.node });
-    const clearable = this.#parts.stops.clearable();
-    const seen = clearable.map(({ id }) => id).filter((id) => ids === undefined || ids.includes(id));
+    const { stops } = this.#parts;
+    const named = ids ?? requireOwnStops(stops.of("node"), requester.userName);
+    const seen = stops.clearable().flatMap(({ id }) => (named.includes(id) ? [id] : []));
     await this.#clear(seen, requester.userName, correlationId);
   }
 

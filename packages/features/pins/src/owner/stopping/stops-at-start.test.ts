@@ -252,7 +252,12 @@ describe("at startup, the owner", () => {
       await machine.begin();
       expect(await stopped()).toEqual(["low", "FAILED_PRECONDITION"]);
       // The motor also stays off once the stop is cleared.
-      await machine.finish(machine.owner.clear(undefined, originOf()));
+      await machine.finish(
+        machine.owner.clear(
+          (await machine.finish(machine.owner.describe())).stops.map(({ id }) => id),
+          originOf(),
+        ),
+      );
       await machine.finish(machine.settings.clearStops(author()));
       await machine.restart();
       expect(await stopped()).toEqual(["low", "ok"]);
@@ -306,7 +311,7 @@ describe("at startup, the owner", () => {
     await machine.restart();
     expect(await stopped()).toEqual(["low", "FAILED_PRECONDITION"]);
     machine.alarms = async () => [];
-    await machine.finish(machine.owner.clear(undefined, originOf()));
+    await machine.finish(machine.owner.clear(["policy-under-voltage"], originOf()));
     expect(await machine.write(motor, "high")).toBe("ok");
     machine.whileStarting = () => putSigned("stop/stop-of-all", stopOfAll());
     await machine.restart();

@@ -1,11 +1,11 @@
 import { type Clock, sleep } from "./clock.ts";
 import { RecentMap } from "./recent-map.ts";
 
-/** Callers wait no longer than this for an answer, so a longer queue would only fill memory. */
-const MAX_WAIT_MS = 5_000;
+/** Short, so that a flood of one request cannot hold up another, and few requests wait at a time. */
+const MAX_WAIT_MS = 250;
 const MAX_SENDERS = 1_024;
 
-/** Limits each sender's rate by making requests wait their turn, for those that a `RateLimiter` must not refuse. */
+/** Slows each sender down by making requests wait their turn, for those that a `RateLimiter` must not refuse. */
 export class Pacer {
   readonly #clock: Clock;
   readonly #intervalMs: number;
@@ -16,11 +16,9 @@ export class Pacer {
     this.#intervalMs = 1_000 / perSecond;
   }
 
-  /** @throws `refusal` if the sender has queued several seconds' worth of requests without waiting for their answers */
-  async turn(sender: string, refusal: Error): Promise<void> {
+  async turn(sender: string): Promise<void> {
     const nowMs = this.#clock.monotonic();
-    const waitMs = Math.max(0, (this.#nextTurnsMs.get(sender) ?? nowMs) - nowMs);
-    if (waitMs > MAX_WAIT_MS) throw refusal;
+    const waitMs = Math.min(Math.max(0, (this.#nextTurnsMs.get(sender) ?? nowMs) - nowMs), MAX_WAIT_MS);
     this.#nextTurnsMs.set(sender, nowMs + waitMs + this.#intervalMs);
     if (waitMs > 0) await sleep(this.#clock, waitMs);
   }

@@ -138,7 +138,7 @@ describe("the shared port", () => {
   });
 
   it("counts connections against the port's limit, until their clients close them", async () => {
-    const edge = await startEdge([], { limits: { maxConnections: 1 } });
+    const edge = await startEdge([], { limits: { maxConnections: 1, maxSpareConnections: 0 } });
     const first = await handshake(edge, ["h2"]);
     await expect(handshake(edge, ["h2"])).rejects.toThrow();
     first.resume().end();

@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { createServer } from "node:net";
+import { reservationId } from "@pi-controller/pins/testing";
 import { seededRandom, silentLogger, systemClock } from "@pi-controller/runtime";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { createApi } from "./create-api.ts";
@@ -67,12 +68,35 @@ describe("the server", () => {
   });
 
   it("limits the number of connections", async () => {
-    const { url } = await startApi({ limits: { maxConnections: 3 } });
+    const { url } = await startApi({ limits: { maxConnections: 3, maxSpareConnections: 0 } });
     const held = [rawSocket(url), rawSocket(url), rawSocket(url)];
     await Promise.all(held.map((socket) => once(socket, "connect")));
     await vi.waitUntil(async () => (await sendRaw(url, get("/api/v2/mesh"))) === "");
     for (const socket of held) socket.destroy();
     await vi.waitUntil(async () => (await sendRaw(url, get("/api/v2/mesh"))).startsWith("HTTP/1.1 200"));
+  });
+
+  it("takes an emergency stop while idle connections fill every slot", async () => {
+    const { url, fetch } = await startApi({ limits: { maxConnections: 2, maxSpareConnections: 1 } });
+    const held = [rawSocket(url), rawSocket(url), rawSocket(url)];
+    onTestFinished(() => held.forEach((socket) => socket.destroy()));
+    await Promise.all(held.map((socket) => once(socket, "connect")));
+    const { headers, status } = await fetch(`${url}/api/v2/pin-stops`, { method: "POST" });
+    expect([status, headers.get("connection")]).toEqual([200, "close"]);
+  });
+
+  it("takes an emergency stop while abandoned requests fill every slot", async () => {
+    const limits = { maxRequestsInFlight: 0, maxConnections: 0, maxSpareConnections: 1 };
+    const { url, gpio, fetch } = await startApi({ limits });
+    const release = vi.spyOn(gpio, "release").mockReturnValue(new Promise(() => {}));
+    const hung = `DELETE /api/v2/pins/${reservationId(1)}?force=true HTTP/1.1\r\nHost: localhost\r\n${AS_ADMIN}\r\n`;
+    for (const count of [1, 2]) {
+      rawSocket(url)
+        .on("error", () => undefined)
+        .write(hung);
+      await vi.waitUntil(() => release.mock.calls.length === count);
+    }
+    expect((await fetch(`${url}/api/v2/pin-stops`, { method: "POST" })).status).toBe(200);
   });
 
   it("limits the request rate per address, and sends Retry-After", async () => {

@@ -14,6 +14,8 @@ export const defaultLimits = {
   maxConnections: 512,
   /** Per remote address, or per /64 for IPv6. This machine is exempt. */
   maxConnectionsPerAddress: 128,
+  /** Brief connections beyond these limits, so that a request to switch something off still gets in. */
+  maxSpareConnections: 32,
   /** Sustained rate of new connections per remote address, each of which may cost a TLS handshake. */
   connectionsPerSecond: 30,
   /** Burst of new connections per remote address. */
@@ -58,6 +60,7 @@ export const setupLimits: Partial<ApiLimits> = {
   keepAliveTimeoutMs: 10_000,
   maxConnections: 64,
   maxConnectionsPerAddress: 32,
+  maxSpareConnections: 0,
   maxRequestsInFlight: 16,
   requestsPerSecond: 20,
   requestBurst: 200,

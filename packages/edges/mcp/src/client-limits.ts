@@ -31,7 +31,7 @@ export class ClientLimits {
     const refusal = this.#refusal(client) ?? call?.overLimit;
     if (refusal !== undefined) {
       if (call?.turnsOff !== true) throw refusal;
-      await this.#offPacer.turn(client, refusal);
+      await this.#offPacer.turn(client);
     }
     this.#count(client, 1);
     try {

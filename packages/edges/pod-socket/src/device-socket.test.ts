@@ -1,5 +1,7 @@
+import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { request } from "node:http";
+import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
@@ -171,6 +173,14 @@ describe("a container's device socket", () => {
     expect((await ask("PUT", "/", "high")).status).toBe(429);
     expect((await ask("PUT", "/", "low")).status).toBe(200);
     expect(written).toEqual([{ level: "low" }]);
+  });
+
+  it("accepts off while the pod has used up its connections", async () => {
+    const held = Array.from({ length: deviceLimits.maxConnections }, () =>
+      connect(join(directory, "socket")),
+    );
+    await Promise.all(held.map((socket) => once(socket, "connect")));
+    expect((await ask("PUT", "/", "low")).status).toBe(200);
   });
 
   it("limits the request rate", async () => {

@@ -11,6 +11,7 @@ import {
   parseJson,
   parseTarget,
   readBytes,
+  SpareSlots,
 } from "@pi-controller/http/messages";
 import type { HeldDevice } from "@pi-controller/kubernetes";
 import {
@@ -49,8 +50,8 @@ interface DeviceSocketComponents {
 
 /** Limits on the resources that a pod can use through one device. */
 export const deviceLimits = {
-  /** Well above `maxStreams`, so that a connection is left for switching off. */
   maxConnections: 64,
+  maxSpareConnections: 16,
   maxStreams: 16,
   requestsPerSecond: 200,
   requestBurst: 400,
@@ -92,7 +93,7 @@ export async function openDeviceSocket(
       const admit = async (value: GpioValue) => {
         if (overLimit === undefined) return;
         if (!device.turnsOff(value)) throw overLimit;
-        await offPacer.turn("", overLimit);
+        await offPacer.turn("");
       };
       if (path === "/changes") {
         if (method !== "GET") throw methodNotAllowed(method, path, ["GET"]);
@@ -122,7 +123,13 @@ export async function openDeviceSocket(
 
   const bounds = { requestTimeout: requestTimeoutMs, maxHeaderSize: 8_192 };
   const server = createServer(bounds, (request, response) => void answer(request, response));
-  server.maxConnections = maxConnections;
+  const spares = new SpareSlots(clock, deviceLimits.maxSpareConnections);
+  let connections = 0;
+  server.on("connection", (socket) => {
+    if (connections >= maxConnections) return void spares.take(socket);
+    connections++;
+    socket.once("close", () => connections--);
+  });
   await new Promise<void>((resolve, reject) => server.once("error", reject).listen(path, resolve));
   // Containers may run as any user.
   await chmod(path, 0o666);

@@ -257,7 +257,7 @@ export class Gateway implements Service {
     if (principal === undefined || !isSpared) throw overLimit;
     // It takes effect even if its caller gives up during the wait.
     return this.#offPacer
-      .turn(`${userOf(principal)} ${definition.name}`, overLimit)
+      .turn(`${userOf(principal)} ${definition.name}`)
       .then(() => this.#callGated(definition, input, { ...context, isAbandoned: undefined, overLimit }));
   }
 

@@ -40,13 +40,10 @@ export class ConnectionLimiter {
    * Registers a new connection as pending.
    *
    * @param client the key for the limits per client; undefined to exempt it
-   * @returns false if a limit is reached, in which case the socket is destroyed
+   * @returns false if a limit is reached
    */
   add(socket: Socket, client: string | undefined): boolean {
-    if (!this.#hasRoom(client)) {
-      socket.destroy();
-      return false;
-    }
+    if (!this.#hasRoom(client)) return false;
     const { maxHandshakes, handshakeTimeoutMs } = this.#limits;
     this.#sockets.add(socket);
     if (client !== undefined) this.#perClient.set(client, this.#countOf(client) + 1);

@@ -284,6 +284,13 @@ describe("connection limits", () => {
     expect((await ask(`http://127.0.0.1:${port}/`)).status).toBe(200);
   });
 
+  it.skipIf(ownAddress === undefined)("serve a request from an address that connects too often", async () => {
+    const limits = { ...defaultLimits, connectionBurst: 1, connectionsPerSecond: 0.001 };
+    const { port } = await start({ tls: await newCertificates(), hosts: [ownAddress ?? ""], limits });
+    for (let count = 0; count < 2; count++)
+      expect((await ask(`https://${ownAddress}:${port}/`, { agent: false })).status).toBe(200);
+  });
+
   it("evict the oldest incomplete handshake, and keep serving other clients", async () => {
     const limits = { ...defaultLimits, maxHandshakes: 4 };
     const { port } = await start({ tls: await newCertificates(), limits });

@@ -10,6 +10,7 @@ import { ConnectionLimiter } from "./connection-limiter.ts";
 import { decidePlain } from "./http-redirect.ts";
 import { addressOf, listenForUsers, listenOnAll, type UserSocket } from "./listen.ts";
 import { logErrors, RequestParser, type ServerComponents } from "./request-parser.ts";
+import { SpareSlots } from "./spare-slots.ts";
 import { onFirstByte, TlsTerminator } from "./tls.ts";
 
 export type HttpServerOptions = Pick<
@@ -17,24 +18,32 @@ export type HttpServerOptions = Pick<
   "hosts" | "port" | "portOption" | "plainHttp" | "hsts" | "userSocket" | "limits"
 >;
 
+/** How long another machine's spare connection waits. With the number of slots, this limits the rate of TLS handshakes. */
+const SPARE_DELAY_MS = 500;
+
 /** Accepts connections with and without TLS on one port, limits their number, and hands them to HTTP/1.1 or HTTP/2. */
 export class HttpServer {
   readonly #components: ServerComponents;
   readonly #options: HttpServerOptions;
   readonly #limiter: ConnectionLimiter;
+  readonly #spares: SpareSlots;
+  /** The top layers of spare connections, which serve one request each. */
+  readonly #singleUse = new WeakSet<Socket>();
   readonly #tls: TlsTerminator | undefined;
   readonly #parser: RequestParser;
   /** Loaded with its first connection, because many peers never get one. */
   #http2: Promise<Http2Server> | undefined;
   #listeners: readonly Server[] = [];
   #isStopping = false;
-  readonly #isOutdated = (socket: Socket): boolean => this.#tls?.isOutdated(socket) === true;
+  readonly #isOutdated = (socket: Socket): boolean =>
+    this.#singleUse.has(socket) || this.#tls?.isOutdated(socket) === true;
 
   constructor(components: ServerComponents, options: HttpServerOptions) {
     const { clock, logger, ownCertificates, tls } = components;
     this.#components = components;
     this.#options = options;
     this.#limiter = new ConnectionLimiter({ clock }, options.limits);
+    this.#spares = new SpareSlots(clock, options.limits.maxSpareConnections);
     const { handshakeTimeoutMs } = options.limits;
     this.#tls = tls && new TlsTerminator({ source: tls, ownCertificates, logger }, { handshakeTimeoutMs });
     this.#parser = new RequestParser({ ...components, isOutdated: this.#isOutdated }, options);
@@ -62,6 +71,7 @@ export class HttpServer {
     const closed = this.#listeners.map((listener) => new Promise((resolve) => listener.close(resolve)));
     this.#listeners = [];
     this.#limiter.closePending();
+    this.#spares.closeAll();
     this.#parser.stop();
     const timer = clock.setTimer(() => this.#limiter.closeAll(), this.#options.limits.stopTimeoutMs);
     // `#acceptHttp2` has logged a failure to load.
@@ -110,17 +120,29 @@ export class HttpServer {
     // Many users share a proxy's address, so the limits per address do not apply to it.
     const isShared = loopback || requestFilter.isProxy(remoteAddress);
     const client = isShared ? undefined : senderOf(remoteAddress);
-    if (!this.#limiter.add(socket, client)) return;
+    if (!this.#admit(socket, client)) return;
+    const isSpare = this.#spares.has(socket);
     const serve = (topLayer: Socket | TLSSocket) => {
       this.#limiter.settle(socket);
+      if (isSpare) this.#singleUse.add(topLayer);
       noteOpened(topLayer, openedMs);
       if ("alpnProtocol" in topLayer && topLayer.alpnProtocol === "h2") this.#acceptHttp2(topLayer, client);
       else this.#parser.accept(topLayer);
     };
-    onFirstByte(socket, (isTls) => {
-      if (isTls && this.#tls !== undefined) this.#tls.accept(socket, serve);
-      else serve(socket);
-    });
+    const begin = () =>
+      onFirstByte(socket, (isTls) => {
+        if (isTls && this.#tls !== undefined) this.#tls.accept(socket, serve);
+        else serve(socket);
+      });
+    if (!isSpare || isShared) return begin();
+    const timer = clock.setTimer(begin, SPARE_DELAY_MS);
+    socket.once("close", () => timer.cancel());
+  }
+
+  #admit(socket: Socket, client: string | undefined): boolean {
+    const isAdmitted = this.#limiter.add(socket, client) || this.#spares.take(socket, client);
+    if (!isAdmitted) socket.destroy();
+    return isAdmitted;
   }
 
   #acceptHttp2(socket: TLSSocket, client: string | undefined): void {
@@ -157,7 +179,8 @@ export class HttpServer {
   #acceptLocalUser({ userOf }: UserSocket, socket: Socket): void {
     const { logger } = this.#components;
     logErrors(logger, socket, "A connection failed");
-    if (!this.#limiter.add(socket, undefined)) return;
+    if (!this.#admit(socket, undefined)) return;
+    if (this.#spares.has(socket)) this.#singleUse.add(socket);
     this.#limiter.settle(socket);
     try {
       setUnixUser(socket, userOf(socket));

@@ -113,7 +113,9 @@ export function filterRequests(requestFilter: RequestFilter): Middleware {
     const defer = deferralOf(ctx);
     // Reads need no origin check: without CORS, other pages cannot see the response.
     requestFilter.admit(ctx.req, !isRead(ctx) && !mayComeFromOtherNodes(ctx), traffic, defer);
-    await requestFilter.run(next, traffic, defer);
+    const { match } = stateOf(ctx);
+    const isStop = match.kind === "route" && match.route.policy?.isUrgent === true;
+    await (isStop ? next() : requestFilter.run(next, traffic, defer));
   };
 }
 

@@ -56,7 +56,8 @@ export function createRequestFilter({ clock, ownCertificates }: Components, opti
     file: new RateLimiter({ perSecond: filesPerSecond, burst: fileBurst, maxSenders }),
   };
   const freeSlots: Record<Traffic | "deferred", number> = {
-    deferred: maxConnections,
+    // One for each connection and HTTP/2 request, so that only abandoned requests can use them up.
+    deferred: 2 * (maxConnections + options.limits.maxSpareConnections),
     api: maxRequestsInFlight,
     relay: maxRelaysInFlight,
     file: maxConnections,

@@ -268,7 +268,7 @@ describe("a connection", () => {
   });
 
   it("gets no more open requests than the server has room for", async () => {
-    const { connect, next } = await start({ maxConnections: 1 });
+    const { connect, next } = await start({ maxConnections: 1, maxSpareConnections: 0 });
     const session = connect();
     const first = answerOf(session.request());
     const { response } = await next();
@@ -277,6 +277,16 @@ describe("a connection", () => {
     await first;
     session.request();
     await next();
+  });
+
+  it("gets a spare slot for a request beyond the limit", async () => {
+    const { connect, next } = await start({ maxConnections: 1 });
+    const session = connect();
+    session.request();
+    await next();
+    const answer = answerOf(session.request());
+    (await Promise.race([next(), answer.then(next)])).response.end("done");
+    expect((await answer).text).toBe("done");
   });
 
   it("finishes its open requests when the server stops", async () => {

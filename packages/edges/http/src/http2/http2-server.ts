@@ -12,6 +12,7 @@ import type { MeshError } from "@pi-controller/schema";
 import { watchBody } from "../http/body.ts";
 import { correlationIdOf, problemOf, requestTimedOut } from "../http/problem.ts";
 import type { ParserComponents } from "../http/request-parser.ts";
+import { SpareSlots } from "../http/spare-slots.ts";
 import type { ApiLimits } from "../options.ts";
 import { GrpcHandover, isGrpc } from "./grpc-handover.ts";
 import { IdleTimer } from "./idle-timer.ts";
@@ -56,11 +57,13 @@ export class Http2Server {
   readonly #sessions = new Set<ServerHttp2Session>();
   /** The client of each open request. */
   readonly #requests = new Map<ServerHttp2Stream, string | undefined>();
+  readonly #spares: SpareSlots;
   #isStopped = false;
 
   constructor(components: Components, limits: ApiLimits) {
     this.#components = components;
     this.#limits = limits;
+    this.#spares = new SpareSlots(components.clock, limits.maxSpareConnections);
     this.#grpc = new GrpcHandover(components, limits);
   }
 
@@ -109,8 +112,8 @@ export class Http2Server {
     } else if (isGrpc(fields)) {
       // After a login, the gRPC edge watches the connection, with pings and a longer timeout.
       this.#grpc.accept({ stream, headers: fields, socket }, () => idleTimer.stop());
-    } else if (this.#hasRoom(client)) {
-      this.#requests.set(stream, client);
+    } else if (this.#hasRoom(client) || this.#spares.take(stream, client)) {
+      if (!this.#spares.has(stream)) this.#requests.set(stream, client);
       idleTimer.hold();
       stream.once("close", () => {
         this.#requests.delete(stream);

@@ -1,4 +1,4 @@
-import { expect, it, vi } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { JobMesh } from "./testing/job-mesh.ts";
 
 const ABC = ["pi-a", "pi-b", "pi-c"];
@@ -57,6 +57,43 @@ it.each([
   await mesh.describe("pi-a", { labels: { pond: "" } });
   await mesh.clock.advance(600_000);
   expect(mesh.started).toHaveLength(1);
+});
+
+describe.each([
+  { kind: "schedule", spec: { schedule: { cron: "1 * * * *" } } },
+  { kind: "one-off job", spec: {} },
+])("a $kind whose run only the lost voters knew of", ({ spec }) => {
+  async function resetAfterRun(retries: number) {
+    const mesh = await JobMesh.start(ABC);
+    const { id } = await mesh.submit({
+      name: "dose",
+      command: ["true"],
+      needs: { labels: "pond" },
+      retries,
+      ...spec,
+    });
+    await mesh.clock.advance(1_000);
+    mesh.powerOff("pi-a");
+    await mesh.describe("pi-b", { labels: { pond: "" } });
+    await mesh.clock.advance(600_000);
+    mesh.powerOff("pi-b");
+    mesh.powerOff("pi-c");
+    mesh.locks.reset();
+    await mesh.boot("pi-a");
+    await mesh.describe("pi-a", { labels: { pond: "" } });
+    await mesh.clock.advance(600_000);
+    return { id, mesh };
+  }
+
+  it("is reported as lost after a reset of the voters", async () => {
+    const { id, mesh } = await resetAfterRun(0);
+    expect(mesh.started).toMatchObject([{ node: "pi-b" }]);
+    expect(await mesh.runs(id)).toMatchObject([{ state: "lost" }]);
+  });
+
+  it("runs again if it has retries", async () => {
+    expect((await resetAfterRun(1)).mesh.started).toHaveLength(2);
+  });
 });
 
 it("redelivers a job to custodians that missed it, so that it survives its submitter", async () => {

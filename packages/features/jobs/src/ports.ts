@@ -68,6 +68,8 @@ export interface LocksPort {
   release(lease: Lease): Promise<void>;
   /** Leaves a note for later holders. If it throws, they may or may not see it. */
   setNote(lease: Lease, note: string, keepMs: number): Promise<void>;
+  /** When an admin last reset the voters, or 0. Earlier notes may be lost. */
+  resetAtMs(): number;
   inspect(
     name: string,
   ): Promise<{ readonly holder?: string | undefined; readonly note?: string | undefined }>;

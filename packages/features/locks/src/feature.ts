@@ -112,7 +112,8 @@ export function locksFeature(
   };
 
   const isInUse = () => loaded?.set !== undefined || sets.all().length > 0;
-  const locks = new MeshLocks({ ...context, engine, isInUse, metrics }, timing);
+  const resetAtMs = () => loaded?.set?.resetAtMs ?? 0;
+  const locks = new MeshLocks({ ...context, engine, isInUse, metrics, resetAtMs }, timing);
   const voters = async () => (await engine()).voters();
   const resetVoters = async () => (await engine()).resetVoters();
   return {

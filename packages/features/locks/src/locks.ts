@@ -66,6 +66,8 @@ export interface Locks {
    * @throws MeshError ABORTED if the lease has ended; RESOURCE_EXHAUSTED above `MAX_TOTAL_NOTE_BYTES`
    */
   setNote(lease: LeaseKey, note: string, keepMs: number): Promise<void>;
+  /** When an admin last reset the voters, or 0. Earlier notes may be lost. Up to date while this peer holds a lease. */
+  resetAtMs(): number;
   /** Reads from a majority. It shows every valid lease, and may show one that is just being granted or has just ended. */
   inspect(name: string): Promise<LockState>;
   /** The held locks by name, read from a majority. It asks nobody before the first use of locks. */

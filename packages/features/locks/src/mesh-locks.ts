@@ -15,6 +15,7 @@ interface MeshLocksComponents extends Pick<MeshContext, "gossip" | "logger"> {
   readonly engine: () => Promise<LockEngine>;
   /** False until this peer has used locks, or heard of their use. */
   readonly isInUse: () => boolean;
+  readonly resetAtMs: () => number;
   readonly metrics: LockMetrics;
 }
 
@@ -63,6 +64,10 @@ export class MeshLocks implements Locks {
     const { engine, metrics } = this.#components;
     parseInput(this.#requestSchema, request, "lock request");
     return metrics.count("acquire", (await engine()).acquirer.acquire(request));
+  }
+
+  resetAtMs(): number {
+    return this.#components.resetAtMs();
   }
 
   async renew(lease: LeaseKey): Promise<Lease | undefined> {

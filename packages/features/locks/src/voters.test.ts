@@ -156,6 +156,7 @@ describe("forcing a new set of voters", () => {
     await mesh.start("c");
     await mesh.clock.advance(40_000);
     expect(mesh.at("b").set).toMatchObject({ generation: 1 });
+    expect(mesh.at("b").set?.resetAtMs).toBeGreaterThan(0);
     expect(mesh.voters).toEqual(["a", "b", "c"]);
   });
 });

@@ -18,7 +18,7 @@ import { timeUntilDue } from "../model/due-work.ts";
 import { mismatches } from "../model/placement.ts";
 import { type Progress, parseNote, unfinishedAttempt } from "../model/progress.ts";
 import { runIdOf, shortened } from "../model/runs.ts";
-import type { Lease, SchedulerContext } from "../ports.ts";
+import type { Lease, LocksPort, SchedulerContext } from "../ports.ts";
 import { acquireJobLock, JobLock, type JobLockComponents } from "./job-lock.ts";
 import { JobWorker, type JobWorkerComponents } from "./job-worker.ts";
 
@@ -27,6 +27,7 @@ export interface ExecutorComponents
     JobLockComponents,
     Pick<SchedulerContext, "random"> {
   readonly admission: Admission;
+  readonly locks: LocksPort;
   readonly retention: Pick<Retention, "pruneNow">;
   /** Called when an "anywhere" job has left this node. */
   readonly onRoom: () => void;

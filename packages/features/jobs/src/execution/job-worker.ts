@@ -10,13 +10,14 @@ import {
   forgottenCursorMs,
   NO_FINDINGS,
   objectionAfterCopy,
+  objectionAfterReset,
   objectionTo,
 } from "../model/findings.ts";
 import { mismatches } from "../model/placement.ts";
 import { type Attempt, givenUp, type Progress, unfinishedAttempt } from "../model/progress.ts";
 import { type Ending, endRun, type RunRecord, runIdOf } from "../model/runs.ts";
 import type { OldCopyWatch } from "../old-copy.ts";
-import type { SchedulerContext } from "../ports.ts";
+import type { LocksPort, SchedulerContext } from "../ports.ts";
 import { isRevoked } from "../revocation.ts";
 import type { JobLock } from "./job-lock.ts";
 import type { StartupCheck } from "./startup-check.ts";
@@ -30,6 +31,7 @@ const SETTLE_MS = 2_000;
 export interface JobWorkerComponents extends TaskComponents, Pick<SchedulerContext, "trust"> {
   readonly homes: Pick<Homes, "awaitedFiles" | "isElsewhere">;
   readonly historyLostAtMs?: number | undefined;
+  readonly locks: Pick<LocksPort, "resetAtMs">;
   readonly oldCopy: Pick<OldCopyWatch, "forgottenUntilMs">;
   readonly startupCheck: StartupCheck;
   readonly store: JobStore;
@@ -207,7 +209,7 @@ export class JobWorker {
   }
 
   #launch(job: AcceptedJob, run: RunRecord, { isInherited }: { readonly isInherited: boolean }): void {
-    const { nodes, now, oldCopy } = this.#components;
+    const { locks, nodes, now, oldCopy } = this.#components;
     const task = new Task(this.#components, {
       job,
       run,
@@ -216,6 +218,7 @@ export class JobWorker {
         const findings = await this.#checked.promise;
         return (
           objectionTo(job, next, findings, now()) ??
+          (this.#lock && objectionAfterReset(job, next, locks.resetAtMs(), now())) ??
           objectionAfterCopy(
             job,
             { isAlone: nodes.all().length === 1, isInherited },

@@ -5,7 +5,7 @@ import type { Journal } from "../history/journal.ts";
 import { Wakeup } from "../job-loops.ts";
 import { type AcceptedJob } from "../model/definition.ts";
 import { DEFAULT_START_WITHIN_MS } from "../model/due-work.ts";
-import { RESTORED } from "../model/findings.ts";
+import { RESTORED, VOTERS_RESET } from "../model/findings.ts";
 import { ROOT_NOT_ALLOWED } from "../model/placement.ts";
 import type { LatestAttempt, Progress } from "../model/progress.ts";
 import {
@@ -275,7 +275,8 @@ export class Task {
     const { id, startedAt } = this.#run;
     let ended = endRun(this.#run, ending, now());
     // The next holder of the lock decides about a lost run, unless the note may be too old to show that it began.
-    const isHandedOver = this.#lock !== undefined && ending.state === "lost" && ending !== RESTORED;
+    const isHandedOver =
+      this.#lock !== undefined && ending.state === "lost" && ![RESTORED, VOTERS_RESET].includes(ending);
     const retry = this.#stop === undefined && !isHandedOver ? retryOf(this.job.spec, ended) : undefined;
     let next = retry && asRestart(this.job.spec, journal.newRun(this.job, retry), ended);
     let progress: Progress | undefined;

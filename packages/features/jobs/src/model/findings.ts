@@ -18,6 +18,11 @@ export const RESTORED: Ending = {
   reason: "its node's SD card was restored from a copy, so it may already have run",
 };
 
+export const VOTERS_RESET: Ending = {
+  state: "lost",
+  reason: "it was due before the lock voters were reset, so it may already have run",
+};
+
 /**
  * @param job the revision for which the run was created
  * @returns how a waiting run ends if it must not start
@@ -51,6 +56,18 @@ export function objectionAfterCopy(
   if (forgottenUntilMs === 0 || spec.service) return undefined;
   const isOnlyWitness = targets.length > 0 || (isAlone && spec.schedule === undefined);
   return isInherited || (isOnlyWitness && submittedAtMs <= forgottenUntilMs) ? RESTORED : undefined;
+}
+
+/** For a job that runs anywhere, whose start only the lost voters may have known. With retries, its owner accepts a repetition. */
+export function objectionAfterReset(
+  { spec, submittedAtMs }: Pick<JobDefinition, "spec" | "submittedAtMs">,
+  { slot }: RunKey,
+  resetAtMs: number,
+  nowMs: number,
+): Ending | undefined {
+  if (spec.service || (spec.retries > 0 && spec.reschedule)) return undefined;
+  // A reset in the future comes from a wrong clock, and would hold back every run.
+  return Math.max(slot, submittedAtMs) < resetAtMs && resetAtMs <= nowMs ? VOTERS_RESET : undefined;
 }
 
 /** The latest scheduled time that this node has run and forgotten; 0 if there is none. */

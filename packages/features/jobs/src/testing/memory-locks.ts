@@ -10,9 +10,16 @@ export class MemoryLocks {
   readonly #clock: Clock;
   readonly #held = new Map<string, Lease & { readonly holder: string }>();
   #lastToken = 0;
+  #resetAtMs = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
+  }
+
+  /** As when an admin has replaced voters that are gone for good. */
+  reset(): void {
+    this.notes.clear();
+    this.#resetAtMs = this.#clock.now();
   }
 
   /** @param hasMajority whether the node can reach the voters now */
@@ -40,6 +47,7 @@ export class MemoryLocks {
           if (!isLive(lease)) throw new MeshError("ABORTED", "The lease has ended");
           this.notes.set(lease.name, note);
         }),
+      resetAtMs: () => this.#resetAtMs,
       inspect: (name) => ask(() => ({ holder: this.#live(name)?.holder, note: this.notes.get(name) })),
     };
   }

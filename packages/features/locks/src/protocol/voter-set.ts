@@ -26,6 +26,8 @@ export const voterSetSchema = setIdSchema.extend({
   /** The voters whose state this set takes over. With them, any peer can finish the handover. */
   previous: z.array(seatSchema).max(MAX_VOTERS),
   isForced: z.boolean(),
+  /** When this generation was forced, by the wall clock. */
+  resetAtMs: z.number().optional(),
 });
 export type VoterSet = z.infer<typeof voterSetSchema>;
 

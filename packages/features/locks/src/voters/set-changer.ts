@@ -88,7 +88,7 @@ export class SetChanger {
 
   /** Starts a new generation without a majority. @throws MeshError FAILED_PRECONDITION if there is one; UNAVAILABLE */
   async force(): Promise<void> {
-    const { known, membership, random, transport } = this.#components;
+    const { clock, known, membership, random, transport } = this.#components;
     // Any member may know a newer set than this peer.
     await transport.gather(this.#aliveMembers(), { operation: "status", set: known.current, body: {} });
     if (await this.#hasMajority()) {
@@ -111,7 +111,15 @@ export class SetChanger {
     const epoch = (current?.epoch ?? 0) + 1;
     const previous = current?.voters ?? [];
     await this.#adopt(
-      { generation, lineage: randomId(random), epoch, voters, previous, isForced: true },
+      {
+        generation,
+        lineage: randomId(random),
+        epoch,
+        voters,
+        previous,
+        isForced: true,
+        resetAtMs: clock.now(),
+      },
       true,
     );
   }

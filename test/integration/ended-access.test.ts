@@ -141,23 +141,31 @@ it("does not lend an admin's rights to a removed user's job", async () => {
   expect(await recordOf(user)).toMatchObject({ signedBy: user.userName, inEffect: false });
 });
 
-describe("a node through which a job was submitted", () => {
+describe("a job that was submitted through a node", () => {
   let user: Person;
+  let shedId: string;
 
   beforeAll(async () => {
     user = await newUser();
+    shedId = await nodeOf(shed);
     const login = await waitFor("the user has arrived", () => logIn(shed, user).catch(() => undefined));
     await sendWith(shed, login)("POST", "jobs", jobOf(user));
     await waitFor("the job has arrived", async () => (await recordOf(user))?.inEffect);
   });
 
-  it("does not leave by itself", async () => {
-    const answer = await shed.send("POST", "/api/v2/mesh/leave", { password: home.access.password });
-    expect(JSON.stringify(answer.body)).toContain("Log in on another node");
+  it("stays in effect when the node leaves", async () => {
+    await shed.send("POST", "/api/v2/mesh/leave", { password: home.access.password });
+    await expect.poll(async () => (await home.nodes()).map(({ id }) => id)).not.toContain(shedId);
+    expect(await recordOf(user)).toMatchObject({ signedBy: user.userName, problem: null, inEffect: true });
   });
 
-  it("leaves the job in effect when it is revoked", async () => {
-    await asAdmin("POST", `nodes/${await nodeOf(shed)}/revoke`, {});
+  it("stays in effect when the node is revoked", async () => {
+    await asAdmin("POST", `nodes/${shedId}/revoke`, {});
     expect(await recordOf(user)).toMatchObject({ problem: null, inEffect: true });
+  });
+
+  it("lapses when the node turns out to be stolen", async () => {
+    await asAdmin("POST", `nodes/${shedId}/revoke`, { stolen: true });
+    expect(await recordOf(user)).toMatchObject({ problem: { code: "node-removed" }, inEffect: false });
   });
 });

@@ -71,7 +71,7 @@ it("names a node's record of every kind, and keeps it and the node's tokens afte
   await waitFor("the token has arrived", () => kept("GET", "users").catch(() => undefined));
   await addBell(id);
   await office.kill("SIGKILL");
-  await expectPlan(home, { kind: "node", id }, (kind) => ends(kind.whenNodeRevoked ?? kind.whenLapsed));
+  await expectPlan(home, { kind: "node", id }, () => false);
   const send = sendWith(home, await logIn(home, home.access));
   await send("POST", `nodes/${id}/revoke`, { password: home.access.password });
   expect((await home.nodes()).map(({ name }) => name)).not.toContain(office.name);

@@ -189,10 +189,7 @@ function removalProcedures(components: SecurityProceduresComponents): Implementa
       const admin = acting({ kind: "node", id }, request, { by, call });
       return enrolment.revoke(id, { ...request, retired: !contract.isStolen(request) }, admin);
     }),
-    local(contract.leaveMesh, (confirmation, by, _, call) => {
-      const removal = { kind: "node", id: components.security.status(by.principal).node } as const;
-      return enrolment.leave(confirmation, acting(removal, {}, { by, call }));
-    }),
+    local(contract.leaveMesh, (confirmation, by) => enrolment.leave(confirmation, by)),
   ];
 }
 

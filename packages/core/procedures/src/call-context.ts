@@ -98,8 +98,8 @@ export interface RecalledIntent {
   readonly signer: Requester | undefined;
   /** Known even if the user has been disabled or deleted. */
   readonly userId: string;
-  /** Whether the node on which it was signed is still a member. */
-  readonly isNodeMember: boolean;
+  /** Whether the node on which it was signed is a member, or has left in good order. */
+  readonly isNodeTrusted: boolean;
   /** Only a valid one, which may have expired, lends a job its role. `gone`: it was deleted, or ended with a password or node. */
   readonly credential: "valid" | "revoked" | "gone";
 }

@@ -1,4 +1,4 @@
-// A stolen node can sign for the users who have logged in on it, so no job outlives the node on which it was signed.
+// A stolen node can sign for the users who have logged in on it, so no job outlives the theft of the node on which it was signed.
 import type { Author } from "@pi-controller/feature";
 import { SingleTimer } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
@@ -16,7 +16,7 @@ type Context = Pick<SchedulerContext, "evidence">;
 const CHECK_EVERY_MS = 10_000;
 
 export function isRevoked({ evidence }: Context, { signed }: AcceptedJob): boolean {
-  return !evidence.recallIntent(signed.signature).isNodeMember;
+  return !evidence.recallIntent(signed.signature).isNodeTrusted;
 }
 
 /** @throws MeshError UNAUTHENTICATED */
@@ -26,8 +26,8 @@ export function demandNotRevoked(context: Context, job: AcceptedJob): void {
 
 /** Why a job cannot run until a user signs it again; undefined if it can. */
 export function suspensionOf({ evidence }: Context, job: AcceptedJob): string | undefined {
-  const { credential, isNodeMember, signer } = evidence.recallIntent(job.signed.signature);
-  if (!isNodeMember) return REVOKED;
+  const { credential, isNodeTrusted, signer } = evidence.recallIntent(job.signed.signature);
+  if (!isNodeTrusted) return REVOKED;
   if (!isStanding(job)) return undefined;
   const authors = authorsNeededBy(job);
   if (signer === undefined && authors.includes("user")) return signerRemoved(job.submittedBy);

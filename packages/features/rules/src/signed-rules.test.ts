@@ -97,6 +97,17 @@ it("resumes a rule whose author has lost a right when it is renewed", async () =
   expect(await home.rule()).toMatchObject({ status: "active" });
 });
 
+it("renews a rule whose node is down, as soon as that is back", async () => {
+  const { home, renew, signed } = await createHome();
+  await home.stop(HOUSE);
+  await home.clock.advance(60_000);
+  await renew((await signed.rules())[0]);
+  home.deny("ada", () => true);
+  await home.start(HOUSE);
+  await home.clock.advance(60_000);
+  expect(await signed.rules()).toMatchObject([{ problem: undefined }]);
+});
+
 it("does not enable a rule that was disabled before its renewal", async () => {
   const { home, renew, signed } = await createHome();
   const [listed] = await signed.rules();

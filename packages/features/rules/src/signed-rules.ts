@@ -2,7 +2,7 @@ import type { Signed, SignedRecord } from "@pi-controller/feature";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { type Access, type NodeId, parseJson, type SignatureProblem } from "@pi-controller/schema";
 import { submissionFor } from "./changes/change.ts";
-import { deleteRule, rightsToRun } from "./contract/index.ts";
+import { deleteRule, enableRule, rightsToRun } from "./contract/index.ts";
 import { describeRule } from "./describe.ts";
 import { renewAtNode } from "./messages.ts";
 import { awaitDocument, deleteAt } from "./node-calls.ts";
@@ -164,12 +164,15 @@ export class SignedRules {
   }
 
   async #renew({ holders, signature, spec }: Entry, call: CallContext): Promise<void> {
-    const { documents } = this.#components;
+    const { calls, documents, isStopping, nodes } = this.#components;
     const unchanged = holders.filter(
       (node) =>
         documents.node(node).collection(rulesCollection).get(spec.name)?.signed?.signature === signature,
     );
-    await renewRule(this.#components, spec, unchanged, call);
+    const isAway = (node: NodeId) => !nodes.isAlive(node) && isStopping?.(node, spec.name) !== true;
+    // Enabling signs the rule as the caller too, and waits in the mesh document for a node that is down.
+    if (unchanged.some(isAway)) await calls.call(enableRule, { name: spec.name, allowPending: true }, call);
+    else await renewRule(this.#components, spec, unchanged, call);
   }
 
   /** Deletes only the copies with this signature, so that removing a forged copy leaves the genuine rule alone. */

@@ -50,8 +50,6 @@ export async function holdingsOf(
   return { holdings, unlisted };
 }
 
-export const SIGNED_HERE = "you are logged in on that node";
-
 function holdingOf(
   { nodes }: DependentsComponents,
   loss: AccessLoss,
@@ -59,7 +57,10 @@ function holdingOf(
   record: SignedRecord,
 ): [Holding] | undefined {
   const { description, holders, isInEffect, isObsolete, rights, role, stopsWith = [] } = record;
-  const { id } = loss.removal;
+  const { id, kind, stolen } = loss.removal;
+  // What was signed on a retired node stays valid, even if it is not taken over.
+  const isRetired = kind === "node" && stolen !== true;
+  if (isRetired && id === nodes.self) return undefined;
   if (isObsolete || holders?.every((node) => node === id)) return undefined;
   const lost = loss.authorsOf(record);
   if (lost.length === 0) return undefined;
@@ -70,8 +71,8 @@ function holdingOf(
       description,
       rights,
       role,
-      stops: !isInEffect || lost.some((author) => stopsWith.includes(author)),
-      obstacle: obstacleOf(record, loss) ?? (id === nodes.self ? SIGNED_HERE : null),
+      stops: !isInEffect || (!isRetired && lost.some((author) => stopsWith.includes(author))),
+      obstacle: obstacleOf(record, loss),
       takeOver: (call) => record.renew(call),
     },
   ];

@@ -41,7 +41,6 @@ function start(adasSignature = signatureOf("ada", "kitchen")) {
     revoked: false,
   };
   const bob = { id: "bob", name: "bob", roles: ["writer"], disabled: false };
-  const alive = new Set(["kitchen", "shed"]);
   const view = {
     users: new Map([
       ["ada", { id: "ada", name: "ada", roles: ["owner"], disabled: false }],
@@ -61,7 +60,7 @@ function start(adasSignature = signatureOf("ada", "kitchen")) {
   };
   const removals = new Removals({
     logger: { warn },
-    nodes: { self: "kitchen", all: () => ["kitchen", "shed"], isAlive: (node: string) => alive.has(node) },
+    nodes: { self: "kitchen" },
     now: () => 1,
     trust: { view },
     sources: () => [
@@ -93,7 +92,6 @@ function start(adasSignature = signatureOf("ada", "kitchen")) {
   return {
     ada,
     add,
-    alive,
     bob,
     broken,
     owned,
@@ -117,7 +115,7 @@ describe("the plan of a removal", () => {
       STOLEN,
       ["rule stays", "view stays", "window stops", "job stops", "API token deploy of bob stops"],
     ],
-    ["retired node", RETIRED, ["rule stays", "view stays", "job stops"]],
+    ["retired node", RETIRED, ["rule stays", "view stays", "job stays"]],
     [
       "reset password",
       { kind: "user-change", id: "bob", ends: ["api-token"] } satisfies Removal,
@@ -242,34 +240,30 @@ describe("a takeover", () => {
     const { add, takeOver, taken } = start();
     add("rule", { renew: down, stopsWith: USER });
     add("view");
-    await expect(takeOver(BOB)).rejects.toThrow();
+    await takeOver(BOB);
     expect(taken).toEqual(["view"]);
   });
 
-  it("says how to go ahead after a record has failed", async () => {
-    const { add, takeOver } = start();
-    add("rule", { renew: down, stopsWith: USER });
-    await expect(takeOver(BOB)).rejects.toThrow(/rule \(attic is down\).*--stolen/);
-  });
-
-  it("does not hold up the removal for a record that stays in effect", async () => {
+  it("does not hold up the removal for a record that fails", async () => {
     const { add, takeOver, warn } = start();
-    add("view", { renew: down });
+    add("rule", { renew: down, stopsWith: USER });
     await takeOver(BOB);
     expect(warn).toHaveBeenCalledOnce();
   });
 
-  it("fails for a user if a feature cannot list its records", async () => {
-    const { broken, takeOver } = start();
+  it("does not hold up the removal if a feature cannot list its records", async () => {
+    const { broken, takeOver, warn } = start();
     broken.list = down;
-    await expect(takeOver(BOB)).rejects.toThrow("attic is down");
+    await takeOver(BOB);
+    expect(warn).toHaveBeenCalledOnce();
   });
 
-  it("fails if a record that the caller may not sign would stop", async () => {
-    const { add, takeOver, users } = start();
+  it("does not hold up the removal for a record that the caller may not sign", async () => {
+    const { add, takeOver, taken, users } = start();
     add("rule", { stopsWith: USER });
     users.setRights("ada", () => false);
-    await expect(takeOver(BOB)).rejects.toThrow("lacks the rights");
+    await takeOver(BOB);
+    expect(taken).toEqual([]);
   });
 
   it("lets a node be retired even if it fails", async () => {
@@ -280,15 +274,8 @@ describe("a takeover", () => {
     expect(warn).toHaveBeenCalledOnce();
   });
 
-  it("keeps a node from retiring itself while another one could keep its jobs running", async () => {
-    const { add, takeOver } = start();
-    add("job", { signature: signatureOf("bob", "kitchen"), stopsWith: ["node"] });
-    await expect(takeOver({ ...RETIRED, id: "kitchen" })).rejects.toThrow("Log in on another node");
-  });
-
-  it("signs nothing on the last live node when it retires itself", async () => {
-    const { add, alive, takeOver, taken } = start();
-    alive.delete("shed");
+  it("signs nothing on a node that retires itself", async () => {
+    const { add, takeOver, taken } = start();
     add("job", { signature: signatureOf("bob", "kitchen"), stopsWith: ["node"] });
     await takeOver({ ...RETIRED, id: "kitchen" });
     expect(taken).toEqual([]);

@@ -5,29 +5,15 @@ import { refusalOf } from "@pi-controller/feature/signing";
 import type { CallContext } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import type { RemovalPlan } from "./contract/index.ts";
-import { countRecords } from "./contract/texts.ts";
-import {
-  type DependentsComponents,
-  endingTokens,
-  type Holding,
-  holdingsOf,
-  SIGNED_HERE,
-} from "./dependents.ts";
+import { type DependentsComponents, endingTokens, type Holding, holdingsOf } from "./dependents.ts";
 import { AccessLoss } from "./loss.ts";
 
-export interface RemovalsComponents extends DependentsComponents, Pick<FeatureContext, "logger"> {
-  readonly nodes: Pick<FeatureContext["nodes"], "all" | "isAlive" | "self">;
-}
+export type RemovalsComponents = DependentsComponents & Pick<FeatureContext, "logger">;
 
 type Sign = CallContext["signIntent"];
 
-interface Failure extends Pick<Holding, "stops"> {
-  readonly message: string;
-}
-
 /** The digest of no record, for a signature that is only inspected. */
 const NO_DIGEST = "0".repeat(64);
-const MAX_NAMED_FAILURES = 5;
 
 /** Shows what depends on access that is about to end, and takes that over first. */
 export class Removals {
@@ -56,8 +42,8 @@ export class Removals {
   }
 
   /**
-   * Makes the caller the author of every dependent that has no obstacle. One that fails does not stop the others, and holds up
-   * the removal only if it would stop. A dead card must be replaceable while another node is off, so failures never hold up that.
+   * Makes the caller the author of every dependent that has no obstacle. One that fails holds up neither the others nor the
+   * removal: it lapses, which is announced.
    *
    * @param signWithPassword used if the caller's login cannot sign, or ends with the removal
    * @throws MeshError FAILED_PRECONDITION if the removal must not follow
@@ -67,24 +53,16 @@ export class Removals {
     const allowed = holdings.filter((holding) => mayTakeOver(call, holding));
     // The user or node that is being removed could otherwise slip in a job, and have it signed unseen.
     if (removal.planId !== undefined && removal.planId !== planIdOf(allowed)) throw planHasChanged();
-    this.#requireOtherNode(holdings);
-    const atStake = holdings.filter(({ obstacle, stops }) => obstacle === null && stops);
-    if (removal.kind !== "node" && atStake.some((holding) => !allowed.includes(holding)))
-      throw stillHasAccess(
-        "your login lacks the rights to take over all that would stop",
-        "Use another login",
-      );
     const wanted = allowed.filter(({ obstacle }) => obstacle === null);
     const signIntent = await this.#signer(removal, wanted, call, signWithPassword);
-    if (signIntent === undefined && atStake.length > 0 && removal.kind !== "node")
+    // A user who gives up their own rights locks nobody out, so that can wait until it stops nothing.
+    if (signIntent === undefined && wanted.some(({ stops }) => stops))
       throw stillHasAccess("you cannot take over from yourself", "Ask another admin");
     call.beginChange?.();
     // The request's revision, idempotency key and audit record belong to the removal.
     const inner = { ...call, idempotencyKey: undefined, ifMatch: undefined, tell: () => {} };
     const failed = signIntent === undefined ? [] : await takeOverEach(wanted, { ...inner, signIntent });
-    const serious = [...unlisted, ...failed.filter(({ stops }) => stops).map(({ message }) => message)];
-    if (serious.length > 0 && removal.kind !== "node") throw notTakenOver(serious);
-    const failures = [...unlisted, ...failed.map(({ message }) => message)];
+    const failures = [...unlisted, ...failed];
     if (failures.length > 0)
       this.#components.logger.warn(
         { id: removal.id, failures },
@@ -107,20 +85,6 @@ export class Removals {
       } as const
     )[kind];
     if (!known.some((each) => each.has(id))) throw new MeshError("NOT_FOUND", `No ${noun} has this id`);
-  }
-
-  /** Whatever is signed on a node lapses with it, so only another node can take over from this one. */
-  #requireOtherNode(holdings: readonly Holding[]): void {
-    const { nodes } = this.#components;
-    const stopping = holdings.filter(({ obstacle, stops }) => obstacle === SIGNED_HERE && stops);
-    if (stopping.length === 0 || !nodes.all().some((node) => node !== nodes.self && nodes.isAlive(node)))
-      return;
-    throw new MeshError(
-      "FAILED_PRECONDITION",
-      `${countRecords(stopping.length)} that ${stopping.length === 1 ? "was" : "were"} set up through this node would stop. ` +
-        "Log in on another node, and revoke this one there, which keeps everything running",
-      { manual: "concepts/signatures" },
-    );
   }
 
   /** @returns a way to sign that outlasts the removal; undefined if there is nothing to sign, or the caller loses the rights too */
@@ -153,14 +117,14 @@ function planIdOf(holdings: readonly Holding[]): string {
   return hash("sha256", JSON.stringify(ids.sort())).slice(0, 24);
 }
 
-async function takeOverEach(holdings: readonly Holding[], call: CallContext): Promise<Failure[]> {
-  const failures: Failure[] = [];
+async function takeOverEach(holdings: readonly Holding[], call: CallContext): Promise<string[]> {
+  const failures: string[] = [];
   for (const holding of holdings) {
     try {
       await holding.takeOver(call);
     } catch (error) {
       if (!(error instanceof MeshError)) throw error;
-      failures.push({ stops: holding.stops, message: `${holding.description} (${error.message})` });
+      failures.push(`${holding.description} (${error.message})`);
     }
   }
   return failures;
@@ -168,15 +132,6 @@ async function takeOverEach(holdings: readonly Holding[], call: CallContext): Pr
 
 function planHasChanged(): MeshError {
   return stillHasAccess("what depends on it has changed since you saw the plan", "Review the new plan");
-}
-
-function notTakenOver(failures: readonly string[]): MeshError {
-  const more = failures.length - MAX_NAMED_FAILURES;
-  const named = [...failures.slice(0, MAX_NAMED_FAILURES), ...(more > 0 ? [`and ${more} more`] : [])];
-  return stillHasAccess(
-    `these could not be taken over: ${named.join("; ")}`,
-    "Everything else is yours now. Try again later",
-  );
 }
 
 function stillHasAccess(reason: string, remedy: string): MeshError {

@@ -137,9 +137,6 @@ export const leaveMesh = procedure({
   returns: "The node has left the mesh",
   // Leaving is revoking this node.
   right: { verb: "revoke", resource: "nodes" },
-  errors: ["FAILED_PRECONDITION"],
-  meanings: {
-    FAILED_PRECONDITION: "Jobs that were submitted through it would stop: revoke it from another node",
-  },
+  errors: [],
   http: { method: "POST", path: "/api/v2/mesh/leave" },
 });

@@ -5,6 +5,7 @@ import { MAX_CARRIED_SIGNATURES, type TrustView } from "@pi-controller/trust";
 import { principalOf } from "../authentication/principal.ts";
 import type { Principal } from "../caller.ts";
 import { type IntentClaims, readClaims } from "./intent-claims.ts";
+import { trustsNode } from "./jwt-logins.ts";
 
 const HASH_BYTES = 16;
 
@@ -46,7 +47,11 @@ export function hashesToCarry(
  */
 export function carriedSigner(signature: string, digest: string, view: TrustView): Principal | undefined {
   const claims = readClaims(signature);
-  if (claims?.digest !== digest || claims.iss !== view.meshId || !view.members.has(claims.node))
+  if (
+    claims?.digest !== digest ||
+    claims.iss !== view.meshId ||
+    !trustsNode(view, claims.node, { offline: true })
+  )
     return undefined;
   const { cred, provider, sub } = claims;
   const user = view.users.get(sub);

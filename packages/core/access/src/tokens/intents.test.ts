@@ -5,7 +5,8 @@ import { TEST_PASSWORD, type TestMesh, testMesh, testNode } from "@pi-controller
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { acting, addAdmin, origin, type TestLogins, testLogins } from "../testing/logins.ts";
 import { firstIntents, Intents, verifyIntent } from "./intents.ts";
-import { ACCESS_TYPE, signCompact } from "./jws.ts";
+import { ACCESS_TYPE, INTENT_TYPE, signCompact } from "./jws.ts";
+import { verifyUserJwt } from "./user-jwt.ts";
 
 const digest = hash("sha256", "open the valve");
 
@@ -139,18 +140,31 @@ describe("an intent", () => {
     await changeAda({ roles: ["monitor"] });
     expect(intents.recall(text)).toMatchObject({
       signer: { userName: "ada", roles: ["monitor"] },
-      isNodeMember: true,
+      isNodeTrusted: true,
     });
     await changeAda({ disabled: true });
     expect(intents.recall(text).signer).toBeUndefined();
   });
 
-  it("is recalled as coming from a non-member once its node has left the mesh", async () => {
+  it("is recalled as untrusted once its node is no longer a member", async () => {
     const { text } = await signed();
     const trust = { view: { ...mesh.trust.view, members: new Map() }, now: () => mesh.trust.now() };
-    expect(new Intents({ trust, store: here.store, nodeKey: mesh.node.key }).recall(text).isNodeMember).toBe(
+    expect(new Intents({ trust, store: here.store, nodeKey: mesh.node.key }).recall(text).isNodeTrusted).toBe(
       false,
     );
+  });
+
+  it("stays valid once its node has left in good order, unlike a bearer token from that node", async () => {
+    const { text } = await signed();
+    const { node } = mesh.node;
+    const departure = { node, by: node, keepsSignatures: true } as StatementOf<"revocation">;
+    const view = { ...mesh.trust.view, members: new Map(), revocations: new Map([[node, departure]]) };
+    const trust = { view, now: () => mesh.trust.now() };
+    const later = new Intents({ trust, store: here.store, nodeKey: mesh.node.key });
+    expect(await later.verifyLasting(text, digest)).toMatchObject({ userName: "ada" });
+    expect(later.recall(text).isNodeTrusted).toBe(true);
+    const asBearer = verifyUserJwt({ type: INTENT_TYPE, lifetimeMs: DAY_MS }, text, view, trust.now());
+    await expect(asBearer).rejects.toThrow("not issued by a member");
   });
 
   it("stays valid after its session ends", async () => {

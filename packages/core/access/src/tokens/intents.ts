@@ -9,6 +9,7 @@ import { loginHolds } from "../sessions/session.ts";
 import { carriedSigner, dependsOnPassword } from "./carry-over.ts";
 import { type IntentClaims, readClaims, readLoginVersions } from "./intent-claims.ts";
 import { INTENT_TYPE, signDelegation } from "./jws.ts";
+import { trustsNode } from "./jwt-logins.ts";
 import {
   type JwtFacts,
   type JwtSource,
@@ -58,7 +59,7 @@ export type Examination =
 /**
  * Signed requests that run later, for example on a node that is unreachable now. An intent outlives its session, which only one
  * node knows. It ends with its user, their rights, a revocation of the API token, certificate or OpenID provider behind it, or the
- * membership of the node that signed it. Only one that signs a lasting record outlives a change of password; see `carry-over.ts`.
+ * theft of the node that signed it. Only one that signs a lasting record outlives a change of password; see `carry-over.ts`.
  */
 export class Intents {
   readonly #components: JwtSourceComponents;
@@ -157,7 +158,7 @@ export class Intents {
   recall(text: string): {
     readonly signer: Principal | undefined;
     readonly userId: string;
-    readonly isNodeMember: boolean;
+    readonly isNodeTrusted: boolean;
     readonly credential: RecalledIntent["credential"];
   } {
     const { view } = this.#components.trust;
@@ -166,7 +167,7 @@ export class Intents {
     return {
       signer: this.recallUser(sub, cred),
       userId: sub,
-      isNodeMember: view.members.has(node),
+      isNodeTrusted: trustsNode(view, node, { offline: true }),
       credential: stateOfCredential(text, claims, view),
     };
   }
@@ -233,7 +234,7 @@ function likelyProblem(claims: IntentClaims | undefined, digest: string, view: T
   if (claims?.digest !== digest) return "invalid";
   const user = view.users.get(claims.sub);
   if (user === undefined || user.disabled) return "user-removed";
-  if (!view.members.has(claims.node)) return "node-removed";
+  if (!trustsNode(view, claims.node, { offline: true })) return "node-removed";
   if (!dependsOnPassword(claims)) {
     const isKnown = view.apiTokens.has(claims.cred) || view.clientCertificates.has(claims.cred);
     return isKnown ? "invalid" : "credential-unknown";

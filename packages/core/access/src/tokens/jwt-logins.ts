@@ -48,6 +48,15 @@ interface SignedToken {
   readonly offline: boolean;
 }
 
+/** Whether a node's signatures count. Those of records outlast a node that has left in good order, but its logins end. */
+export function trustsNode(
+  view: TrustView,
+  node: string,
+  { offline }: Pick<SignedToken, "offline">,
+): boolean {
+  return view.members.has(node) || (offline && view.revocations.get(node)?.keepsSignatures === true);
+}
+
 /** The login behind a token. */
 export interface VerifiedLogin {
   readonly userId: string;
@@ -109,7 +118,7 @@ function untilLogout(
 
 async function ofSession(
   claims: ClaimsOf<"session">,
-  { type }: SignedToken,
+  { offline, type }: SignedToken,
   user: StatementOf<"user">,
   view: TrustView,
   nowMs: number,
@@ -127,7 +136,7 @@ async function ofSession(
     credentialId: `${claims.node}/${claims.cred}`,
     endsAtMs: delegation.exp * 1_000,
     holds: (later) =>
-      later.members.has(claims.node) &&
+      trustsNode(later, claims.node, { offline }) &&
       later.users.get(user.id)?.signingKey === user.signingKey &&
       holdsIn(later),
   };
@@ -152,7 +161,7 @@ function ofApiToken(claims: ClaimsOf<"api-token">, { kid }: SignedToken, view: T
 
 function ofCertificate(
   { cred, node, sub }: ClaimsOf<"client-certificate">,
-  { payload, type }: SignedToken,
+  { offline, payload, type }: SignedToken,
   view: TrustView,
   nowMs: number,
 ): VerifiedLogin {
@@ -169,7 +178,7 @@ function ofCertificate(
     holds: (later, laterMs) => {
       const current = later.clientCertificates.get(cred);
       return (
-        later.members.has(node) &&
+        trustsNode(later, node, { offline }) &&
         current !== undefined &&
         credentialState(current, later, laterMs) === "valid"
       );
@@ -200,6 +209,6 @@ async function ofOidc(
     credentialId: `${node}/${claims.cred}`,
     oidc: { roles: provider.roleClaim === null ? null : rolesInClaim(idToken[provider.roleClaim]) },
     endsAtMs,
-    holds: (later) => later.members.has(node) && isLinked(later) && loginHolds(login, later),
+    holds: (later) => trustsNode(later, node, { offline }) && isLinked(later) && loginHolds(login, later),
   };
 }

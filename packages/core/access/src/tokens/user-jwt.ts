@@ -12,7 +12,7 @@ import * as errors from "jose/errors";
 import { jwtVerify } from "jose/jwt/verify";
 import { type ApiToken, credentialState } from "../authentication/principal.ts";
 import { invalidToken, JWS_ALGORITHM, signCompact } from "./jws.ts";
-import { claimsSchema, type VerifiedLogin, verifyLogin } from "./jwt-logins.ts";
+import { claimsSchema, trustsNode, type VerifiedLogin, verifyLogin } from "./jwt-logins.ts";
 import { withProof } from "./login-key.ts";
 
 /** A kind of token. One kind is never accepted as another. */
@@ -125,14 +125,18 @@ export async function verifyUserJwt(
 ): Promise<VerifiedJwt> {
   if (text.length > MAX_LENGTH) throw invalidToken("it is too long");
   try {
-    const { payload, protectedHeader } = await jwtVerify(text, (header) => keyOf(header, view, nowMs), {
-      algorithms: [JWS_ALGORITHM],
-      typ: type,
-      issuer: view.meshId,
-      requiredClaims: ["sub", "iat", "exp", "jti", "node", "via", "cred"],
-      currentDate: new Date(nowMs),
-      clockTolerance: TOLERANCE_SECONDS,
-    });
+    const { payload, protectedHeader } = await jwtVerify(
+      text,
+      (header) => keyOf(header, view, nowMs, offline === true),
+      {
+        algorithms: [JWS_ALGORITHM],
+        typ: type,
+        issuer: view.meshId,
+        requiredClaims: ["sub", "iat", "exp", "jti", "node", "via", "cred"],
+        currentDate: new Date(nowMs),
+        clockTolerance: TOLERANCE_SECONDS,
+      },
+    );
     const claims = claimsSchema.parse(payload);
     if (claims.exp - claims.iat > lifetimeMs / 1_000) throw invalidToken("its lifetime is too long");
     const token = { type, kid: protectedHeader.kid, payload, offline: offline === true };
@@ -145,14 +149,14 @@ export async function verifyUserJwt(
 }
 
 /** Finds the key that the header names, which belongs to a member or an API token. */
-function keyOf(header: JWTHeaderParameters, view: TrustView, nowMs: number) {
+function keyOf(header: JWTHeaderParameters, view: TrustView, nowMs: number, offline: boolean) {
   const { kid = "" } = header;
   const token = view.apiTokens.get(kid);
   const raw = token === undefined ? undefined : fromBase64Url(token.publicKey, 32);
   const state = token && credentialState(token, view, nowMs);
   if (raw !== undefined && state === "valid") return publicKeyFromRaw(raw);
   if (state === "expired") throw invalidToken("its API token has expired");
-  const key = view.members.has(kid) ? publicKeyOfNode(kid) : undefined;
+  const key = trustsNode(view, kid, { offline }) ? publicKeyOfNode(kid) : undefined;
   if (key === undefined) throw invalidToken("it was not issued by a member or a valid API token");
   return key;
 }

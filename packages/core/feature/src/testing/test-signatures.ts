@@ -109,7 +109,7 @@ export class TestSignatures {
         const signer = isRemoved(user) ? undefined : this.#requester(user);
         const lapse = this.#problems.get(user) === "credential-revoked" ? "revoked" : "gone";
         const credential = this.#problems.has(user) ? lapse : "valid";
-        return { signer, credential, userId: user, isNodeMember: !this.#removedNodes.has(node) };
+        return { signer, credential, userId: user, isNodeTrusted: !this.#removedNodes.has(node) };
       },
     };
   }

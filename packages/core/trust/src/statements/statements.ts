@@ -102,6 +102,8 @@ export const revocationSchema = statement("revocation", {
    * theft has ended from coming back.
    */
   retired: z.object({ keptTokens: z.array(tokenIdSchema).max(MAX_KEPT_TOKENS) }).optional(),
+  /** Set if what users have signed on the node stays valid. Without it, jobs that were suspended stay so. */
+  keepsSignatures: z.literal(true).optional(),
 });
 
 export const meshSecretSchema = statement("mesh-secret", {

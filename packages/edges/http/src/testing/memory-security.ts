@@ -164,7 +164,7 @@ export class MemorySecurity implements SecurityUseCases {
     recall: (text) => ({
       signer: this.#known(text.split("/")[0] ?? "", "jwt", text),
       userId: text.split("/")[0] ?? "",
-      isNodeMember: true,
+      isNodeTrusted: true,
       credential: "valid",
     }),
   };

@@ -46,7 +46,7 @@ export const evidence: UserEvidence = {
   recallIntent: (signature) => ({
     signer: requesterOf(signature.split("/")[0] ?? ""),
     userId: signature.split("/")[0] ?? "",
-    isNodeMember: true,
+    isNodeTrusted: true,
     credential: "valid",
   }),
 };

@@ -69,8 +69,7 @@ export function createEnrolment(components: EnrolmentComponents): Enrolment {
     revokeJoinToken: (id, confirmation, acting) => revokeJoinToken(components, id, confirmation, acting),
     revoke: revoker(components),
     async leave({ password }, acting) {
-      const caller = await unlockUser(keyring, acting, password);
-      await acting.beforeRemoval?.(caller);
+      await unlockUser(keyring, acting, password);
       await departure.leave(acting.correlationId);
     },
     leaveFromConsole: () => departure.leave(),

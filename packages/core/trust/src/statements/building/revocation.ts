@@ -27,7 +27,9 @@ export async function revocationStatements(
   const by = authority.user.user.id;
   // With the lowest version, a retirement never outranks a theft. `signStatement` makes it lose a tie too.
   const retirement =
-    meaning === "retired" ? { version: 1, retired: { keptTokens: tokensMadeOn(node, view) } } : {};
+    meaning === "retired"
+      ? ({ version: 1, retired: { keptTokens: tokensMadeOn(node, view) }, keepsSignatures: true } as const)
+      : {};
   const revocation = signer.sign({ kind: "revocation", node, memberVersion, reason, by, ...retirement }, [
     authority,
   ]);
@@ -62,7 +64,10 @@ export function departureStatement(
   const { node } = key;
   const memberVersion = view.members.get(node)?.version;
   if (memberVersion === undefined) throw new MeshError("NOT_FOUND", "This node is not a member of a mesh");
-  return signer.sign({ kind: "revocation", node, memberVersion, reason: "it left", by: node }, [key]);
+  return signer.sign(
+    { kind: "revocation", node, memberVersion, reason: "it left", by: node, keepsSignatures: true },
+    [key],
+  );
 }
 
 /**

@@ -425,6 +425,21 @@ describe("a dry run", () => {
   });
 });
 
+it.each(["{ type: alert, title: Hello }", "{ type: job, job: report }"])(
+  "applies a file of only rules for a user who may not read the mesh's jobs (%s)",
+  async (action) => {
+    const { apply, mesh, writes } = createMesh();
+    await apply(HOME);
+    const call = mesh.call.bind(mesh);
+    mesh.call = (async (procedure, ...rest) =>
+      procedure.name === "jobs.get" ? { spec: null } : call(procedure, ...rest)) as typeof call;
+    await apply(
+      `rules: [{ name: greeting, when: { type: reading, device: air, above: 35 }, actions: [${action}] }]`,
+    );
+    expect(writes).toEqual(["rules.create greeting"]);
+  },
+);
+
 it("applies and exports the mesh's location", async () => {
   const { apply, mesh } = createMesh();
   expect(await apply("location: 52°31'N 13°24'E")).toBe("set the location\n");

@@ -5,7 +5,13 @@ import type { Caller } from "@pi-controller/cli-kit";
 import { type DeviceInfo, devicesInFormula } from "@pi-controller/device-model";
 import { checkInterlockAmong, checkWiring, infoOf, inOrderOfCreation } from "@pi-controller/devices/checks";
 import { listDevices, MAX_DEVICES_PER_NODE, type NewDevice } from "@pi-controller/devices/contract";
-import { jobKindOf, MAX_CLUSTER_SCHEDULES, MAX_STANDING_JOBS, planJob } from "@pi-controller/jobs/contract";
+import {
+  jobKindOf,
+  listJobs,
+  MAX_CLUSTER_SCHEDULES,
+  MAX_STANDING_JOBS,
+  planJob,
+} from "@pi-controller/jobs/contract";
 import { checkFormulas, checkRule, placeProblems } from "@pi-controller/rules/checks";
 import { devicesOf, MAX_RULES_PER_NODE, type RuleSpec } from "@pi-controller/rules/contract";
 import { coreManifest, type Manifest, MeshError, type NodeView } from "@pi-controller/schema";
@@ -229,7 +235,7 @@ function knowing(nodes: readonly NodeView[], infos: readonly DeviceInfo[]): Para
 }
 
 async function checkRules(
-  { nodes, problems }: CheckComponents,
+  { mesh, nodes, problems }: CheckComponents,
   plan: Plan,
   infos: readonly DeviceInfo[],
 ): Promise<void> {
@@ -240,7 +246,7 @@ async function checkRules(
     nodeOf(spec) === "" ? undefined : `rules on ${known.nodes.nameOf(nodeOf(spec))}`,
   );
   problems.throwIfAny();
-  const schedules = resultOf(plan.of(jobs)).filter(({ spec }) => jobKindOf(spec) === "schedule");
+  let schedules: string[] | undefined;
   const all = resultOf(plan.of(rules)).map(({ spec }) => spec);
   const { saves, unchanged } = plan.of(rules);
   // A rule that was broken before must not stop an exported file from being applied, unless devices or jobs change.
@@ -254,11 +260,24 @@ async function checkRules(
       checkRule(known, spec, all);
     });
     for (const [index, action] of (spec.actions ?? []).entries()) {
-      if (action.type !== "job" || schedules.some((job) => job.spec.name === action.job)) continue;
+      if (action.type !== "job") continue;
+      schedules ??= await schedulesAfter(mesh, plan);
+      if (schedules.includes(action.job)) continue;
       problems.addField(item, {
         field: `actions[${index}].job`,
         message: `there is no scheduled job named ${action.job}`,
       });
     }
   }
+}
+
+/** The names of the scheduled jobs once the plan is applied. Unlike their commands, most users may list those. */
+async function schedulesAfter(mesh: Caller, plan: Plan): Promise<string[]> {
+  // The first page has all schedules and services.
+  const { items } = await mesh.call(listJobs, { limit: 1 });
+  const { deletions, saves } = plan.of(jobs);
+  const kinds = new Map(items.filter(({ kind }) => kind !== "once").map(({ kind, name }) => [name, kind]));
+  for (const { name } of deletions) kinds.delete(name);
+  for (const { spec } of saves) kinds.set(spec.name, jobKindOf(spec));
+  return [...kinds].flatMap(([name, kind]) => (kind === "schedule" ? [name] : []));
 }

@@ -12,7 +12,7 @@ import type { Place, Problems } from "./problems.ts";
 import type { FileItem, HomeFile } from "./read-home.ts";
 import type { Item, Section } from "./section.ts";
 import type { Save, SectionPlan } from "./section-plan.ts";
-import { devices, isSequence, jobs, rules, sections } from "./sections.ts";
+import { devices, isSequence, rules, sections } from "./sections.ts";
 import { views } from "./views.ts";
 
 export interface Plan {
@@ -40,13 +40,11 @@ export async function makePlan(
 ): Promise<Plan> {
   const zones = { before: meshTimeZone, after: timeZone ?? meshTimeZone };
   const plans = new Map<Section, SectionPlan>();
-  // Rules refer to devices and jobs, even if the file has none.
+  // Rules refer to devices, even if the file has none.
   const hasRules = (file.get(rules) ?? []).length > 0;
   const prunesSequences = prune && file.has(devices) && !file.has(rules) && (await hasSequences(mesh));
   const isNeeded = (section: Section) =>
-    (hasRules && (section === devices || section === jobs)) ||
-    file.has(section) ||
-    (section === rules && prunesSequences);
+    (hasRules && section === devices) || file.has(section) || (section === rules && prunesSequences);
   const isListed = (section: Section, item: Item): boolean =>
     isSequence(item) ? file.has(devices) : section === rules ? listsRules : file.has(section);
   const of = <Spec extends Item>(section: Section<Spec>) =>

@@ -49,6 +49,18 @@ describe.each([
     expect(levels()).toEqual(off);
   });
 
+  it.each(["input", "low"])(
+    "after its end with onExpire %s, and a reading of the free pin",
+    async (onExpire) => {
+      for (const held of await reserve({ onExpire })) await machine.release(held);
+      for (const resource of ["GPIO4", "GPIO17"])
+        await machine.release(
+          await machine.reserve({ resource, mode: { kind: "input" }, onExpire: "input" }),
+        );
+      expect(levels()).toEqual(off);
+    },
+  );
+
   it("after a watchdog timeout", async () => {
     await reserve({ watchdogMs: 200, ttlMs: null });
     await machine.run(300);

@@ -27,15 +27,18 @@ const FIXED_PULL_UPS: readonly number[] = [2, 3];
 /**
  * Chooses a pin's safe state. A pin that was never driven stays undriven, whatever `onExpire` says, and an emergency
  * stop never leaves a driven pin as it is.
+ *
+ * @param idlePull for an input that ends
  */
 export function safeStateOf(
   record: OutputTerms & Pick<ReservationRecord, "resource">,
   situation: Situation,
+  idlePull: Pull | "power-up" = "power-up",
 ): SafeState {
   const { mode, onExpire, resource } = record;
   if (!isDriven(mode))
     return situation === "ended" && mode.kind === "input"
-      ? { kind: "input", pull: "power-up" }
+      ? { kind: "input", pull: idlePull }
       : { kind: "leave" };
   if (onExpire === "hold" && situation === "ended") return { kind: "leave" };
   const pull = offPullOf(record);
@@ -46,7 +49,7 @@ export function safeStateOf(
   return isPulled ? { kind: "input", pull } : { kind: "drive", level: offLevelOf(record) };
 }
 
-function offPullOf(terms: OutputTerms): Pull {
+export function offPullOf(terms: OutputTerms): Pull {
   return (offLevelOf(terms) === "high") === isInverted(terms.mode) ? "down" : "up";
 }
 

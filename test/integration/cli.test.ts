@@ -444,8 +444,8 @@ describe("pictl", () => {
       expect((await first().request("/api/v2/session/jwt", { method: "POST", headers })).status).toBe(403);
       const stop = await first().request("/api/v2/pin-stops", { method: "POST", headers });
       expect(stop.status).toBe(200);
-      const [{ id } = { id: "" }] = (stop.body as { mesh: { id: string }[] }).mesh;
-      await first().request(`/api/v2/pin-stops?stops=${id}`, { method: "DELETE" });
+      const stops = (stop.body as { mesh: { id: string }[] }).mesh.map((each) => each.id);
+      await first().request(`/api/v2/pin-stops?stops=${stops.join(",")}`, { method: "DELETE" });
       const ofOtto = await setUpInTerminal(asOtto, "login", here, "--user", "otto");
       expect(ofOtto.recoveryCodes).toHaveLength(10);
       expect((await pictlWith(asOtto, "account", "second-factor", "get")).stdout).toContain(

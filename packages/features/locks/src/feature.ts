@@ -112,8 +112,7 @@ export function locksFeature(
   };
 
   const isInUse = () => loaded?.set !== undefined || sets.all().length > 0;
-  const resetAtMs = () => loaded?.set?.resetAtMs ?? 0;
-  const locks = new MeshLocks({ ...context, engine, isInUse, metrics, resetAtMs }, timing);
+  const locks = new MeshLocks({ ...context, engine, isInUse, metrics, set: () => loaded?.set }, timing);
   const voters = async () => (await engine()).voters();
   const resetVoters = async () => (await engine()).resetVoters();
   return {

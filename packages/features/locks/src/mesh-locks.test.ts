@@ -12,7 +12,7 @@ it("fails to list the locks without a majority, instead of reporting none", asyn
     gossip: { publish: async () => [], subscribe: () => () => {} },
     isInUse: () => true,
     logger: silentLogger,
-    resetAtMs: () => 0,
+    set: () => undefined,
     metrics: new LockMetrics(),
   };
   const locks = new MeshLocks(components, defaultTiming);

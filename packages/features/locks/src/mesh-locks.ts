@@ -15,7 +15,7 @@ interface MeshLocksComponents extends Pick<MeshContext, "gossip" | "logger"> {
   readonly engine: () => Promise<LockEngine>;
   /** False until this peer has used locks, or heard of their use. */
   readonly isInUse: () => boolean;
-  readonly resetAtMs: () => number;
+  readonly set: () => LockEngine["set"];
   readonly metrics: LockMetrics;
 }
 
@@ -67,7 +67,7 @@ export class MeshLocks implements Locks {
   }
 
   resetAtMs(): number {
-    return this.#components.resetAtMs();
+    return this.#components.set()?.resetAtMs ?? 0;
   }
 
   async renew(lease: LeaseKey): Promise<Lease | undefined> {

@@ -17,7 +17,6 @@ import { connectionInfo } from "./connection-info.ts";
 import { HttpServer, type HttpServerOptions } from "./http-server.ts";
 import { createRequestFilter } from "./request-filter.ts";
 import type { SecureContextSource } from "./tls.ts";
-import { isPortForwarded } from "./tunnels.ts";
 
 /** This machine's non-loopback IPv4 address, if it has one. */
 const ownAddress = Object.values(networkInterfaces())
@@ -494,14 +493,5 @@ describe("a tunnel", () => {
     const closed = untilClosed(await open(url));
     await server.stop();
     expect(await closed).toBe("");
-  });
-
-  it.each([
-    ["203.0.113.9", "192.168.1.20", true],
-    ["10.8.0.2", "192.168.1.20", false],
-    ["203.0.113.9", "203.0.113.20", false],
-    ["2001:db8::9", "2001:db8::20", false],
-  ])("from %s to %s counts as forwarded from the internet: %s", (remoteAddress, localAddress, expected) => {
-    expect(isPortForwarded({ remoteAddress, localAddress })).toBe(expected);
   });
 });

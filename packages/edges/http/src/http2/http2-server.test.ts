@@ -285,7 +285,7 @@ describe("a connection", () => {
     session.request();
     await next();
     const answer = answerOf(session.request());
-    (await Promise.race([next(), answer.then(next)])).response.end("done");
+    (await next()).response.end("done");
     expect((await answer).text).toBe("done");
   });
 

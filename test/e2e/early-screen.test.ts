@@ -175,29 +175,36 @@ describe.skipIf(skipWithout(capabilities.browser))("the screen of the last visit
       await load();
     });
 
-    it("switches once without the application, however often it is tapped", async () => {
+    it("says that a tap waits, and sends nothing without the application", async () => {
+      const load = await reopen();
+      await toggle("Pump").click();
+      await early().getByRole("status").getByText("Your tap on Pump waits for the page").waitFor();
+      await saveScreenshot("early-waiting");
+      expect(commands).toEqual([]);
+      await load();
+    });
+
+    it("switches once when the application has loaded, however often it was tapped", async () => {
       const load = await reopen();
       await toggle("Pump").dblclick();
-      await expect
-        .poll(async () => (await peer.request("/api/v2/devices/pump")).body)
-        .toMatchObject({ state: { values: { on: 1 } } });
       await load();
       await page.getByRole("switch", { name: "Pump", checked: true }).waitFor();
       expect(commands).toEqual(["pump on"]);
     });
 
-    it("says that it has sent a tap", async () => {
-      const load = await reopen();
-      await toggle("Pump").click();
-      await early().getByRole("status").getByText("Told Pump to turn on").waitFor();
-      await saveScreenshot("early-sent");
-      await load();
-    });
-
-    it("sends the state that the user wanted, although the device has changed", async () => {
+    it("declines a tap on a device that has been switched since the last visit", async () => {
       const load = await reopen(() => send("POST", "devices/pump/state", { value: "on" }));
       await page.getByRole("switch", { name: "Pump", checked: false }).click();
-      await expect.poll(() => commands).toEqual(["pump on"]);
+      await load();
+      await page.getByRole("alert").getByText("Your tap on Pump was not sent").waitFor();
+      expect(commands).toEqual([]);
+    });
+
+    it("says that a tap was not sent if the screen goes before the application has loaded", async () => {
+      const load = await reopen();
+      await toggle("Pump").click();
+      await page.evaluate("earlyStart.screen.remove()");
+      await page.getByRole("alert").getByText("Your tap on Pump was not sent").waitFor();
       await load();
     });
 
@@ -221,17 +228,6 @@ describe.skipIf(skipWithout(capabilities.browser))("the screen of the last visit
       ).observe(document.body, { childList: true })))`);
       await load();
       expect(await page.evaluate("ignoring")).toEqual(["pump"]);
-    });
-
-    it("shows why the node has refused a tap", async () => {
-      const load = await reopen();
-      const json = { code: "FAILED_PRECONDITION", detail: "pump is blocked" };
-      await page.route("**/pump/state", (route) => route.fulfill({ status: 409, json }), { times: 1 });
-      await Promise.all([page.waitForResponse("**/pump/state"), toggle("Pump").click()]);
-      await early().getByRole("status").getByText("Pump is blocked", { exact: true }).waitFor();
-      await load();
-      await page.getByRole("alert").getByText("Pump is blocked").waitFor();
-      expect(complaints.splice(0)).toEqual([expect.stringContaining("409")]);
     });
 
     it.each([

@@ -1,7 +1,6 @@
 import { HARMLESS_PX, SETTLE_MS } from "../devices/tiles/move-guard.ts";
-import { isRecent, tileNameOf, type WaitingTaps } from "../start/early-taps.ts";
+import { isRecent, type WaitingTaps, warnOfUnsent } from "../start/early-taps.ts";
 
-const NOTICE_MS = 10_000;
 const CONTROLS = "a, button, input";
 
 /** Finds the application's control that does the same as one of the early screen. */
@@ -28,20 +27,14 @@ export function swapScreens(early: HTMLElement, taps: WaitingTaps): void {
 
 /** A switch has no twin if its device has been changed or removed, or has reached the wanted state. */
 function replay(taps: WaitingTaps, twinOf: FindTwin): void {
-  const unsent: string[] = [];
+  const unsent: Element[] = [];
   for (const [button, tappedAt] of taps) {
     const twin = twinOf(button);
-    if (button.dataset["device"] === undefined || (twin !== undefined && isRecent(tappedAt))) twin?.click();
-    else unsent.push(tileNameOf(button));
+    const isSwitch = button.dataset["device"] !== undefined;
+    if (twin === undefined || (isSwitch && !isRecent(tappedAt))) unsent.push(button);
+    else twin.click();
   }
-  if (unsent.length > 0) warn(`Your tap on ${unsent.join(", ")} was not sent. Check the current state.`);
-}
-
-function warn(text: string): void {
-  const notice = Object.assign(document.createElement("p"), { className: "early-notice", textContent: text });
-  notice.setAttribute("role", "alert");
-  document.body.append(notice);
-  setTimeout(() => notice.remove(), NOTICE_MS);
+  warnOfUnsent(unsent);
 }
 
 /** A switch's `value` is the command that it sends, so the purpose changes with the device's state. */

@@ -40,11 +40,6 @@ export class EarlyRequests {
     return body;
   }
 
-  /** Call it after a change, such as a login, which outdates all responses. */
-  discard(): void {
-    this.#waiting.clear();
-  }
-
   /** Resolves when every response has arrived whole, or has failed. */
   async settled(): Promise<void> {
     await Promise.all(this.#arrivals);
@@ -52,7 +47,8 @@ export class EarlyRequests {
 
   /** Returns the response to an equal request that was sent early, or undefined if the caller must send it. */
   take(url: string, { headers, method = "GET", signal }: RequestInit = {}): Promise<Response> | undefined {
-    if (method !== "GET") this.discard();
+    // A change, such as a login, outdates all responses.
+    if (method !== "GET") this.#waiting.clear();
     if (this.#waiting.size === 0) return undefined;
     const key = keyOf(url, new Headers(headers).get("accept") ?? "");
     const early = this.#waiting.get(key);

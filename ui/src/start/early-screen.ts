@@ -1,7 +1,5 @@
 import type { SessionStatus } from "@pi-controller/schema";
-import type { EarlyRequests } from "./early-requests.ts";
-import { EarlyTaps, type WaitingTaps } from "./early-taps.ts";
-import type { Prefetched } from "./prefetch.ts";
+import { EarlyTaps, type WaitingTaps, warnOfUnsent } from "./early-taps.ts";
 import { audienceOf, parsed, resetScreens, type StoredScreen, storedScreen } from "./stored-screens.ts";
 
 /** A hidden tab draws no frames, and a node that is down sends no data. */
@@ -14,15 +12,15 @@ type Swap = (screen: HTMLElement, taps: WaitingTaps) => void;
 
 /** Shows the first screen of the last visit, from when the node has confirmed the session until the application has tiles. */
 export class EarlyScreen {
-  readonly taps: EarlyTaps;
   /** Resolves once the screen is drawn, or will not be soon. */
   readonly drawn: Promise<void>;
 
+  readonly #taps = new EarlyTaps();
   #element: HTMLElement | undefined;
   #hasApplication = false;
 
-  constructor(requests: EarlyRequests, { devices, session }: Prefetched) {
-    this.taps = new EarlyTaps(requests, devices);
+  /** @param session the body of the session's status; undefined if that request has failed */
+  constructor(session: Promise<string | undefined>) {
     const stored = storedScreen();
     this.drawn = new Promise((resolve) => {
       if (stored === undefined) return resolve();
@@ -34,7 +32,6 @@ export class EarlyScreen {
   /** Call it when the application starts. That stays hidden until it has tiles, and no finger is down. */
   handOver(loadSwap: () => Promise<Swap>): void {
     this.#hasApplication = true;
-    this.taps.stopSending();
     if (this.#element === undefined) return;
     const address = window.location.href;
     const deadline = performance.now() + MAX_WAIT_MS;
@@ -42,23 +39,24 @@ export class EarlyScreen {
       if (this.#element === undefined) return;
       const hasTiles = document.querySelector("#app .device-tile") !== null;
       const isLoading = !hasTiles && window.location.href === address && performance.now() < deadline;
-      if (isLoading || this.taps.isTapping) {
+      if (isLoading || this.#taps.isTapping) {
         requestAnimationFrame(() => check(swap));
         return;
       }
-      swap(this.#element, this.taps.waiting);
+      swap(this.#element, this.#taps.waiting);
       this.#element = undefined;
     };
     loadSwap().then(check, () => this.remove());
   }
 
-  /** Removes the screen at once, and forgets the taps that wait for the application. */
+  /** Removes the screen at once, and drops the taps that wait for the application. */
   remove(): void {
+    if (this.#element !== undefined) warnOfUnsent([...this.#taps.waiting.keys()]);
     this.#element?.remove();
     this.#element = undefined;
   }
 
-  async #show({ audience, markup }: StoredScreen, session: Prefetched["session"]): Promise<void> {
+  async #show({ audience, markup }: StoredScreen, session: Promise<string | undefined>): Promise<void> {
     const element = elementOf(markup);
     const status = parsed(await session) as SessionStatus | undefined;
     if (document.readyState === "loading")
@@ -66,7 +64,7 @@ export class EarlyScreen {
     if (this.#hasApplication || !status) return;
     if (audienceOf(status) !== audience) return resetScreens(true);
     this.#element = element;
-    this.taps.listen(element);
+    this.#taps.listen(element);
     document.body.prepend(element);
     setTimeout(() => this.remove(), MAX_SHOWN_MS);
     // The Back button may bring this document back after a logout.

@@ -4,9 +4,9 @@ import { earlyRequests, prefetch } from "./prefetch.ts";
 
 const path = window.location.pathname.slice(new URL(document.baseURI).pathname.length);
 const [section = ""] = path.split("/");
-const prefetched = prefetch(section);
+const session = prefetch(section);
 // `chunks.ts` writes this element, except for the development server.
 const href = document.querySelector<HTMLMetaElement>("meta[name=page-script]")?.content;
 if (href !== undefined)
   document.head.append(Object.assign(document.createElement("link"), { rel: "modulepreload", href }));
-globalThis.earlyStart = { requests: earlyRequests, screen: new EarlyScreen(earlyRequests, prefetched) };
+globalThis.earlyStart = { requests: earlyRequests, screen: new EarlyScreen(session) };

@@ -4,7 +4,6 @@ import { operating } from "@pi-controller/devices/contract/rights";
 import { type Rule, rulesAllow } from "@pi-controller/schema";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { usePrincipal } from "../../context.ts";
-import { earlyStart } from "../../start/early-start.ts";
 import { namesIn, withDisplayNames } from "../display-names.ts";
 import { lockoutOf } from "../protection.ts";
 import { confirmationOf } from "../texts.ts";
@@ -59,8 +58,6 @@ export function useControlThrough(store: Operator, device: Device, rules: readon
   useLayoutEffect(() => {
     if (!isLockedOut) setProblem(null);
   }, [isLockedOut]);
-  // A tap may have been sent before the application had loaded.
-  useLayoutEffect(() => void earlyStart?.screen.taps.takeOutcome(name)?.then(setProblem), [name]);
   const write = useMemo(
     () => commandQueue(store, name, { isMounted: () => isMounted.current, setProblem }),
     [store, name],

@@ -5,7 +5,6 @@ import { lazyPage } from "../../components/pages.tsx";
 import { useClient, useIdentity, useMay } from "../../context.ts";
 import { nodePath } from "../../nodes/paths.ts";
 import { Alarms } from "../../rules/alarms.tsx";
-import { identityOf } from "../../start/device-identity.ts";
 import { ControlFeedback } from "../live/control-feedback.tsx";
 import type { ListedDevice } from "../live/device-store.ts";
 import { type Control, useControl } from "../live/use-control.ts";
@@ -20,6 +19,7 @@ import { amountText, chosenValue, type Summary, summaryOf } from "../summary.ts"
 import { channelTitle, hasStepper } from "../texts.ts";
 import { CoverButtons } from "./cover-buttons.tsx";
 import { DeviceIcon } from "./device-icon.tsx";
+import { identityOf } from "./device-identity.ts";
 import { iconOf } from "./icon-choice.ts";
 import type { LastEventSource } from "./last-event-line.tsx";
 import { LevelSlider } from "./level-slider.tsx";

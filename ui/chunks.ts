@@ -3,10 +3,10 @@ import type { HtmlTagDescriptor, Plugin, Rolldown } from "vite";
 
 const ENTRY = join(import.meta.dirname, "src/main.ts");
 const PAGE = join(import.meta.dirname, "src/page.tsx");
-/** The small lazy parts that the overview loads after the tiles. */
+/** The small lazy parts that Home loads after the tiles. */
 const NOTICE = /\/ui\/src\/.*(?:-banner|-prompt|\/overview-section)\.tsx$/;
 /** Their styles are too small for a request of their own. */
-const NOTICE_STYLE = /\/ui\/src\/.*\/(?:compose|nodes-section)\.css$/;
+const NOTICE_STYLE = /\/ui\/src\/.*\/compose\.css$/;
 /** Nearly every lazy page needs these. */
 const SCHEMA = /\/node_modules\/zod\/|\/packages\/core\/(?:schema|procedures)\//;
 /** Contracts only define values, so the first page can leave out those files that only lazy pages use. */

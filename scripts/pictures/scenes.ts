@@ -112,13 +112,12 @@ export const scenes: Readonly<Record<string, Scene>> = {
     return camera.take(main, panel(main, "Backups"));
   },
 
-  async overview(camera) {
+  async home(camera) {
     const [, main] = await Promise.all([
       camera.page.waitForResponse(/\/api\/v2\/problems/),
-      camera.visit(""),
+      camera.visit("home"),
     ]);
     await main.getByText("Sprinkler").waitFor();
-    await main.getByText("pi-c").first().waitFor();
     return camera.take(camera.page.locator("body"), main.locator("section").last());
   },
 
@@ -189,8 +188,24 @@ export const scenes: Readonly<Record<string, Scene>> = {
     return camera.take(main, panel(main, "Cluster nodes"));
   },
 
+  async overview(camera, demo) {
+    const wide = await camera.as(demo.access, { width: 1_280, height: 900 });
+    const main = wide.page.getByRole("main");
+    await main.getByText("server of lab").first().waitFor();
+    await main.getByText(/^\d+ held$/).waitFor();
+    await main
+      .getByText(/^[\d.]+\sms$/)
+      .first()
+      .waitFor();
+    try {
+      return await wide.take(wide.page.locator("body"), panel(main, "Pins"));
+    } finally {
+      await wide.page.close();
+    }
+  },
+
   async "node-down"(camera, demo) {
-    const main = await camera.visit("");
+    const main = await camera.visit("home");
     writeFileSync(join(demo.directory, "pi-b", "power"), "off");
     await panel(main, "Needs attention").getByRole("link", { name: "pi-b is down", exact: true }).waitFor();
     await main.getByText("Unknown").first().waitFor();

@@ -33,6 +33,8 @@ const PAGES = [
   "new-job",
   "family",
   "locks",
+  "operations",
+  "home",
   "flags",
   "nowhere",
   "security",
@@ -77,7 +79,10 @@ describe.skipIf(skipWithout(capabilities.browser))("accessibility", () => {
 
   it("has no axe violations on any page or its dialogs", async () => {
     const { page } = await openAsAdmin(cleanup, browser, peer);
-    const node = await page.getByRole("link", { name: "pi-a", exact: true }).getAttribute("href");
+    const node = await page
+      .getByRole("region", { name: "Nodes" })
+      .getByRole("link", { name: "pi-a", exact: true })
+      .getAttribute("href");
     const dialogs = new Set<string>();
     for (const path of [...PAGES, node ?? ""]) {
       for (const name of await checkPage(page, path)) dialogs.add(name);
@@ -92,7 +97,7 @@ describe.skipIf(skipWithout(capabilities.browser))("accessibility", () => {
     }
     const { page } = await openAsAdmin(cleanup, browser, peer);
     const dialogs: string[] = [];
-    for (const path of ["", "devices?view=list", "devices/pump"])
+    for (const path of ["home", "devices?view=list", "devices/pump"])
       dialogs.push(...(await checkPage(page, path, "Pump")));
     expect(dialogs.length, dialogs.join(", ")).toBeGreaterThan(2);
   });

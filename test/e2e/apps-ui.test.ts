@@ -142,7 +142,7 @@ describe.skipIf(skipWithout(capabilities.machines) || skipWithout(capabilities.b
       await press("Delete app");
       await page.getByRole("heading", { name: "There is no app named wiki" }).waitFor();
       await goToPage(page, "Overview");
-      await link("pi-a").click();
+      await region("Nodes").getByRole("link", { name: "pi-a" }).click();
       await press("Show Docker and kept data");
       await page.getByRole("row", { name: /^wiki left by deleting the app/ }).waitFor();
       await check("kept-data");

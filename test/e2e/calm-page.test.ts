@@ -126,7 +126,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.mo
       const { password } = house.access;
       await send("PUT", "roles/family", { rules: familyRules(), password });
       await send("POST", "users", { name: "ann", roles: ["family"], newPassword: ANN.password, password });
-      const browser = await launchBrowser(cleanup);
+      const browser = await launchBrowser(cleanup, undefined, { startsAtHome: true });
       opened = [
         await openAsAdmin(cleanup, browser, house),
         await openLoggedIn(cleanup, browser, house.url, ANN, onPhone),
@@ -190,7 +190,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.mo
     });
 
     it.each([
-      ["overview", "", ".device-faulty"],
+      ["home page", "", ".device-faulty"],
       ["view", "?view=hall", ".device-tile"],
       ["device", "devices/heating", ".device-answer:not(:empty)"],
     ])("has an accessible %s on every screen, light and dark", async (step, path, selector) => {

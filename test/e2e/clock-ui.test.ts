@@ -54,7 +54,7 @@ it.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.fakeTime
       expect(source).toBe("person");
       expect(Math.abs(Date.parse(time) - Date.now())).toBeLessThan(60_000);
     }
-    await goToPage(page, "Mesh");
+    await goToPage(page, "Mesh settings");
     await page.getByRole("region", { name: "Date and time" }).getByText(timeSourceTexts.person).waitFor();
     expect(complaints).toEqual([]);
   },

@@ -32,7 +32,7 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
   const complaints: string[][] = [];
 
   beforeAll(async () => {
-    browser = await launchBrowser(cleanup);
+    browser = await launchBrowser(cleanup, undefined, { startsAtHome: true });
     [house, garden] = await startMesh(cleanup, 2);
     page = watched(await openAsAdmin(cleanup, browser, house, { viewport: onPhone }));
   });

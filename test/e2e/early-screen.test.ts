@@ -117,7 +117,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the screen of the last visit
     await giveFamily();
     const { password } = peer.access;
     await send("POST", "users", { name: "ann", roles: ["family"], newPassword: ANN.password, password });
-    browser = await launchBrowser(cleanup);
+    browser = await launchBrowser(cleanup, undefined, { startsAtHome: true });
   });
   afterEach(() => {
     // A test that fails has not released it.

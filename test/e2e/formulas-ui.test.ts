@@ -11,7 +11,7 @@ afterAll(() => cleanup.run());
 
 describe.skipIf(skipWithout(capabilities.browser))("the formula editor on a phone", () => {
   it("leads from a completed name and a marked mistake to a working sensor", async () => {
-    const browser = await launchBrowser(cleanup);
+    const browser = await launchBrowser(cleanup, undefined, { startsAtHome: true });
     const [house] = await startMesh(cleanup, 1);
     const { complaints, page } = await openAsAdmin(cleanup, browser, house, { viewport: onPhone });
     const button = (name: string) => page.getByRole("button", { name, exact: true });

@@ -9,7 +9,15 @@ import { buildUi, uiDirectory } from "../../scripts/build-ui.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectAccessible } from "../support/accessibility.ts";
 import { nodeOf } from "../support/acts.ts";
-import { expectFits, goToPage, homeTrusting, launchBrowser, logInOn, onPhone } from "../support/browser.ts";
+import {
+  expectFits,
+  goToPage,
+  homeTrusting,
+  launchBrowser,
+  logInOn,
+  onPhone,
+  startAtHome,
+} from "../support/browser.ts";
 import { startMesh } from "../support/meshes.ts";
 import { allSee, Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { clientOf, levelOf, reserveInput, simulate } from "../support/pins.ts";
@@ -132,6 +140,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.br
         home: homeTrusting(cleanup, [root]),
       });
       phone = await browser.newContext({ viewport: onPhone, reducedMotion: "reduce" });
+      await startAtHome(phone);
       phone.setDefaultTimeout(PATIENCE_MS);
       page = await phone.newPage();
       page.on("pageerror", (error) => errors.push(error.message));

@@ -73,7 +73,11 @@ describe.skipIf(skipWithout(capabilities.namespaces) || skipWithout(capabilities
       await Promise.all([saveView(shed, "Garden"), saveSchedule(shed, "shed")]);
       await Promise.all([saveView(house, "Upstairs"), saveSchedule(house, "house")]);
       shedHost.plug();
-      ({ page } = await openAsAdmin(cleanup, await launchBrowser(cleanup, houseHost), house));
+      ({ page } = await openAsAdmin(
+        cleanup,
+        await launchBrowser(cleanup, houseHost, { startsAtHome: true }),
+        house,
+      ));
     });
 
     it("both nodes list the same lost edits", async () => {

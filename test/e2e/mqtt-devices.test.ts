@@ -135,9 +135,14 @@ describe.skipIf(skipWithout(capabilities.mosquitto))("devices on Mosquitto", () 
   });
 
   it.skipIf(skipWithout(capabilities.browser))("adds a found sensor in the page", async () => {
-    const { complaints, page } = await openAsAdmin(cleanup, await launchBrowser(cleanup), peer, {
-      viewport: onPhone,
-    });
+    const { complaints, page } = await openAsAdmin(
+      cleanup,
+      await launchBrowser(cleanup, undefined, { startsAtHome: true }),
+      peer,
+      {
+        viewport: onPhone,
+      },
+    );
     await page.goto(`${peer.url}/devices`);
     await openAddDevice(page, "Zigbee, Tasmota, Shelly or other MQTT device");
     await page.getByLabel("Found on the broker").selectOption("TS0012 left · Switch");

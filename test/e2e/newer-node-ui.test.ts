@@ -36,7 +36,11 @@ describe.skipIf(skipWithout(capabilities.browser))("the page", () => {
     ] as const;
     for (const [path, body] of requests)
       expect((await peer.send("POST", `/api/v2/${path}`, body)).status).toBeLessThan(300);
-    const { complaints, page } = await openPage(cleanup, await launchBrowser(cleanup), "about:blank");
+    const { complaints, page } = await openPage(
+      cleanup,
+      await launchBrowser(cleanup, undefined, { startsAtHome: true }),
+      "about:blank",
+    );
     await page.route(/\/api\/v2\/(?!session)/, async (route) => {
       const response = await route.fetch();
       await route.fulfill({ response, body: newer(await response.text()) });
@@ -49,7 +53,10 @@ describe.skipIf(skipWithout(capabilities.browser))("the page", () => {
     await page.goto(peer.url);
     await logInOn(page, peer.access);
     await page.getByRole("link", { name: /Pump$/ }).first().waitFor();
-    const titles = await page.getByRole("navigation", { name: "Pages" }).getByRole("link").allInnerTexts();
+    const titles = await page
+      .getByRole("navigation", { name: "Pages" })
+      .locator("a:not([href*=manual])")
+      .allTextContents();
     const failures: string[] = [];
     for (const title of titles) {
       await goToPage(page, title);

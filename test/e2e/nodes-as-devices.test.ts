@@ -58,7 +58,7 @@ describe.skipIf(skipWithout(capabilities.browser))("a rack of two Pis", () => {
     [first, second] = await startMesh(cleanup, 2);
     directory = cleanup.temporaryDirectory();
     writeFileSync(join(directory, "home.yaml"), HOME.replace("ADMIN", first.access.userName));
-    browser = await launchBrowser(cleanup);
+    browser = await launchBrowser(cleanup, undefined, { startsAtHome: true });
     ({ page, complaints } = await openAsAdmin(cleanup, browser, first));
   });
 

@@ -46,7 +46,7 @@ describe.skipIf(skipWithout(capabilities.browser))("a node that starts from an o
     const events = async () => (await house.request("/api/v2/events?type=storage.card.outdated")).body;
     await expect.poll(events).toMatchObject({ items: [{ node }] });
 
-    const browser = await launchBrowser(cleanup);
+    const browser = await launchBrowser(cleanup, undefined, { startsAtHome: true });
     const { page, complaints } = await openLoggedIn(cleanup, browser, house.url, house.access);
     const banner = page.getByRole("status", { name: "Old card" });
     await banner.getByText(`${garden.name} started from an old copy of its card`).waitFor();

@@ -350,7 +350,7 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     await page.goto(`${first.url}/events`);
     await page.getByRole("link", { name: "Garage Pi" }).first().waitFor();
     await page.goto(`${first.url}/mesh`);
-    await page.getByRole("heading", { name: "Mesh, seen from Garage Pi" }).waitFor();
+    await page.getByRole("heading", { name: "Mesh settings, seen from Garage Pi" }).waitFor();
   });
 
   it("shows a monitor everything, but offers no actions that would be denied", async () => {

@@ -42,7 +42,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the list of problems in the 
     const { password } = house.access;
     await send("PUT", "roles/devices-ann", { rules: familyRules(), password });
     await send("POST", "users", { name: "ann", roles: ["devices-ann"], newPassword: ANN.password, password });
-    const browser = await launchBrowser(cleanup);
+    const browser = await launchBrowser(cleanup, undefined, { startsAtHome: true });
     ({ page: admin, complaints: adminComplaints } = await openAsAdmin(cleanup, browser, house));
     ({ page: family, complaints: familyComplaints } = await openLoggedIn(
       cleanup,

@@ -22,7 +22,7 @@ describe.skipIf(skipWithout(capabilities.browser))("projects that are built in t
     setSensors(peer, "bme280 temperature=19");
     simulate(peer, ["GPIO25 low"]);
     await peer.send("PUT", "/api/v2/mesh/time-zone", { timeZone: "Europe/Berlin" });
-    const browser = await launchBrowser(cleanup);
+    const browser = await launchBrowser(cleanup, undefined, { startsAtHome: true });
     ({ page, complaints } = await openAsAdmin(cleanup, browser, peer, {
       path: "/devices",
       viewport: onPhone,

@@ -63,7 +63,7 @@ describe.skipIf(skipWithout(capabilities.browser))("protections in the web UI", 
     const { password } = peer.access;
     await send("PUT", "roles/devices-ann", { rules: familyRules(), password });
     await send("POST", "users", { name: "ann", roles: ["devices-ann"], newPassword: ANN.password, password });
-    browser = await launchBrowser(cleanup);
+    browser = await launchBrowser(cleanup, undefined, { startsAtHome: true });
     opened = [
       await openAsAdmin(cleanup, browser, peer),
       await openLoggedIn(cleanup, browser, peer.url, ANN, onPhone),

@@ -25,7 +25,17 @@ const WITHOUT_NEWER_FUNCTIONS = `
   delete Array.fromAsync;
   delete globalThis.structuredClone;
 `;
-const PAGES = ["Pins", "Clusters", "Jobs", "Events", "Mesh", "Updates", "Security", "Nodes", "Overview"];
+const PAGES = [
+  "Pins",
+  "Clusters",
+  "Jobs",
+  "Events",
+  "Mesh settings",
+  "Updates",
+  "Security",
+  "Nodes",
+  "Overview",
+];
 
 describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.nginx))(
   "the web UI behind nginx",

@@ -30,7 +30,11 @@ describe.skipIf(skipWithout(capabilities.browser))("sequences in the web UI", ()
         displayName,
         ...settings,
       });
-    opened = await openAsAdmin(cleanup, await launchBrowser(cleanup), peer);
+    opened = await openAsAdmin(
+      cleanup,
+      await launchBrowser(cleanup, undefined, { startsAtHome: true }),
+      peer,
+    );
     ({ page } = opened);
   });
 

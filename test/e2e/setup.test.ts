@@ -77,7 +77,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.na
         .getByRole("dialog", { name: "Create emergency kit" })
         .getByRole("button", { name: "Later" })
         .click();
-      await page.getByRole("region", { name: "Nodes" }).getByText("alive").waitFor();
+      await page.getByRole("region", { name: "Nodes" }).getByText("1 of 1 up").waitFor();
       await expectFits(page, "3-alone");
 
       // One is discovered automatically, and the other is out of multicast range.

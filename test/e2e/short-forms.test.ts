@@ -70,7 +70,7 @@ describe.skipIf(skipWithout(capabilities.browser))("forms on a phone", () => {
       const { body, status } = await peer.send("POST", "/api/v2/devices", device);
       expect(status, JSON.stringify(body)).toBe(201);
     }
-    browser = await launchBrowser(cleanup);
+    browser = await launchBrowser(cleanup, undefined, { startsAtHome: true });
     ({ page, complaints } = await openAsAdmin(cleanup, browser, peer, { path: "/rules", viewport: PHONE }));
     // Controls are taller on a touch screen.
     const devTools = await page.context().newCDPSession(page);
@@ -105,7 +105,9 @@ describe.skipIf(skipWithout(capabilities.browser))("forms on a phone", () => {
     expect(hiddenPx).toBe(0);
   }
 
-  /** Starts on the overview. A text field counts as one tap. @returns the clicks that the page saw */
+  const area = (title: string) => page.locator("nav summary").getByText(title, { exact: true });
+
+  /** Starts at Home. A text field counts as one tap. @returns the clicks that the page saw */
   async function countTaps(...steps: readonly (Locator | [field: Locator, text: string])[]): Promise<number> {
     await page.goto(peer.url);
     await page.evaluate("window.taps = 0; addEventListener('click', () => taps++, true)");
@@ -233,9 +235,11 @@ describe.skipIf(skipWithout(capabilities.browser))("forms on a phone", () => {
     await peer.send("DELETE", "/api/v2/devices/rack", undefined);
   });
 
-  it("adds an alert channel in five taps", async () => {
+  it("adds an alert channel in seven taps", async () => {
     const taps = await countTaps(
       button("Menu"),
+      area("Mesh"),
+      area("Administration"),
       link("Alerts").first(),
       button("Add channel"),
       [field("Topic URL"), `${peer.url}/second`],
@@ -245,12 +249,13 @@ describe.skipIf(skipWithout(capabilities.browser))("forms on a phone", () => {
       .getByRole("row", { name: /ntfy-2/ })
       .first()
       .waitFor();
-    expect(taps).toBe(5);
+    expect(taps).toBe(7);
   });
 
-  it("runs a script on all Pis in six taps", async () => {
+  it("runs a script on all Pis in seven taps", async () => {
     const taps = await countTaps(
       button("Menu"),
+      area("Programs"),
       link("Jobs"),
       link("New job"),
       [field("Script"), "echo one | tr o O"],
@@ -258,7 +263,7 @@ describe.skipIf(skipWithout(capabilities.browser))("forms on a phone", () => {
       button("Run job"),
     );
     await expect.poll(() => page.getByRole("log", { name: "Output" }).getByText("One").count()).toBe(2);
-    expect(taps).toBe(6);
+    expect(taps).toBe(7);
   });
 
   it("invites a family member in five taps", async () => {

@@ -56,7 +56,7 @@ describe.skipIf(skipWithout(capabilities.browser))("a user with a phone", () => 
     pinLevel = () => levelOf(client, probe);
     const pump = { name: "pump", displayName: "Pump", node, kind: "switch", gpio: 17 };
     expect(await garden.send("POST", "/api/v2/devices", pump)).toMatchObject({ status: 201 });
-    const browser = await launchBrowser(cleanup);
+    const browser = await launchBrowser(cleanup, undefined, { startsAtHome: true });
     ({ page, complaints } = await openLoggedIn(cleanup, browser, house.url, house.access, onPhone));
   });
   afterEach(() => expect(complaints.splice(0)).toEqual([]));
@@ -110,7 +110,7 @@ describe.skipIf(skipWithout(capabilities.browser))("a user with a phone", () => 
     await page.goto(url, { waitUntil: "commit" });
     await toggle(false).waitFor();
     tileShown.resolve();
-    await page.getByRole("main").getByRole("link", { name: "pi-b" }).first().waitFor();
+    await page.getByRole("region", { name: "Needs attention" }).waitFor();
     await expect.poll(outstanding).toEqual([]);
 
     const sizes = await page.evaluate<Record<string, number>>(`Object.fromEntries(

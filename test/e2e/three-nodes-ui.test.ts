@@ -89,7 +89,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the web UI of three nodes", 
 
 /** Uses the graph of a mesh in which pi-a and pi-b are alive and pi-c is down, and returns to the list of nodes. */
 async function exploreTopology(page: Page): Promise<void> {
-  await goToPage(page, "Mesh");
+  await goToPage(page, "Mesh settings");
   const topology = page.getByRole("region", { name: "Topology" });
   const graph = topology.getByRole("listbox");
   await graph.getByRole("option", { name: "pi-c is down" }).waitFor();

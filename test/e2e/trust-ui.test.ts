@@ -205,7 +205,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     const page = await visitAs(bob, first, "/nodes");
     await nodeRow(page, "pi-b").waitFor();
     expect(await page.getByRole("button", { name: "Add node" }).count()).toBe(0);
-    expect(await page.getByRole("navigation", { name: "Pages" }).innerText()).not.toMatch(/Events|Mesh/);
+    expect(await page.locator("nav a:is([href=events], [href=mesh])").count()).toBe(0);
     await page.getByRole("link", { name: "pi-b", exact: true }).click();
     await page.getByRole("button", { name: "Edit" }).waitFor();
     expect(await page.getByRole("button", { name: "Revoke" }).count()).toBe(0);

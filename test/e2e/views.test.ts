@@ -13,7 +13,14 @@ import { buildUi, uiDirectory } from "../../scripts/build-ui.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectAccessible } from "../support/accessibility.ts";
 import { nodeOf } from "../support/acts.ts";
-import { expectFits, homeTrusting, launchBrowser, logInOn, onPhone } from "../support/browser.ts";
+import {
+  expectFits,
+  homeTrusting,
+  launchBrowser,
+  logInOn,
+  onPhone,
+  startAtHome,
+} from "../support/browser.ts";
 import { startMesh } from "../support/meshes.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { clientOf } from "../support/pins.ts";
@@ -84,9 +91,13 @@ async function start(): Promise<void> {
   await add(shed, "Cellar", { kind: "sensor", chip: "bme280" });
   const root = await (await fetch(`${home.url}/root.pem`)).text();
   const addresses = { "pi-a.local": "127.0.0.1" };
-  const browser = await launchBrowser(cleanup, undefined, { addresses, home: homeTrusting(cleanup, [root]) });
+  const browser = await launchBrowser(cleanup, undefined, {
+    addresses,
+    home: homeTrusting(cleanup, [root]),
+  });
   const open = async (viewport: typeof onPhone): Promise<Page> => {
     const page = await browser.newPage({ viewport, hasTouch: true, reducedMotion: "reduce" });
+    await startAtHome(page.context());
     page.setDefaultTimeout(PATIENCE_MS);
     page.on("pageerror", (error) => errors.push(error.message));
     return page;

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Browser, chromium, type Locator, type Page } from "playwright-core";
+import { type Browser, type BrowserContext, chromium, type Locator, type Page } from "playwright-core";
 import { expect } from "vitest";
 import { buildUi } from "../../scripts/build-ui.ts";
 import type { MeshAccess } from "../../scripts/mesh-setup.ts";
@@ -55,13 +55,17 @@ export interface BrowserOptions {
   readonly addresses?: Readonly<Record<string, string>>;
   /** A home folder, whose .pki/nssdb has the authorities that the user trusts. */
   readonly home?: string;
+  /** Whether its users have chosen to start at Home, so that a node's address shows the tiles. */
+  readonly startsAtHome?: boolean;
 }
+
+const startingAtHome = new WeakSet<Browser>();
 
 /** Starts Chromium with the web UI built: on this machine, or on a host of a test's network. */
 export async function launchBrowser(
   cleanup: Cleanup,
   host?: Host,
-  { addresses = {}, home }: BrowserOptions = {},
+  { addresses = {}, home, startsAtHome = false }: BrowserOptions = {},
 ): Promise<Browser> {
   await buildUi();
   const executablePath = wrapperScript(cleanup, host);
@@ -72,7 +76,15 @@ export async function launchBrowser(
     ...(home !== undefined && { env: { ...process.env, HOME: home } }),
   });
   cleanup.add(() => browser.close());
+  if (startsAtHome) startingAtHome.add(browser);
   return browser;
+}
+
+/** Stores the choice of "Start here" for every node that the context visits. */
+export async function startAtHome(context: BrowserContext): Promise<void> {
+  await context.addInitScript(
+    `if (origin !== "null") localStorage["starts-at-home:" + origin + "/"] = "true"`,
+  );
 }
 
 /** Makes the home folder of a user who has installed these root certificates (PEM), and no others. Needs `certutil`. */
@@ -99,6 +111,7 @@ export async function openPage(
   const context = await browser.newContext({ viewport, ignoreHTTPSErrors: true, reducedMotion: "reduce" });
   cleanup.add(() => context.close());
   context.setDefaultTimeout(PATIENCE_MS);
+  if (startingAtHome.has(browser)) await startAtHome(context);
   const page = await context.newPage();
   const complaints: string[] = [];
   page.on("pageerror", (error) => complaints.push(error.message));
@@ -183,12 +196,14 @@ export async function openAsAdmin(
   return opened;
 }
 
-/** Opens a page through the navigation, which is behind a button on narrow screens. */
+/** Opens a page through the navigation, which is behind a button on narrow screens, and folded by area. */
 export async function goToPage(page: Page, title: string): Promise<void> {
   const pages = page.getByRole("navigation", { name: "Pages" });
   await pages.waitFor();
   const menu = pages.getByRole("button", { name: "Menu" });
   if (await menu.isVisible()) await menu.click();
+  const folded = pages.locator(`details:not([open]):has(a:text-is("${title}")) > summary`);
+  while ((await folded.count()) > 0) await folded.first().click();
   await pages.getByRole("link", { name: title, exact: true }).click();
 }
 

@@ -105,7 +105,7 @@ export async function claimInBrowser(page: Page, password: string): Promise<void
     .getByRole("dialog", { name: "Create emergency kit" })
     .getByRole("button", { name: "Later" })
     .click();
-  await page.getByRole("region", { name: "Nodes" }).getByText("alive").waitFor();
+  await page.getByRole("region", { name: "Nodes" }).getByText("1 of 1 up").waitFor();
 }
 
 /** Submits the dialog that approves a node, once the node's login or code is in it. */

@@ -1,19 +1,22 @@
 import { useEffect, useRef } from "preact/hooks";
 import { ErrorBoundary } from "./components/error-boundary.tsx";
 import { Header } from "./components/header.tsx";
-import { LoadFailure } from "./components/pages.tsx";
+import { LoadFailure, lazyPage } from "./components/pages.tsx";
 import { Announcer, Banners } from "./connection/banners.tsx";
 import { usePrincipal } from "./context.ts";
 import { useFeaturePages } from "./features/parts.tsx";
 import { path } from "./route/location.ts";
 import { matchRoute, mayOpen, type RouteMatch } from "./route/route.ts";
+import { shownPath } from "./route/shown-path.ts";
 import { usePeerDisplayName, useSession } from "./session/session-context.ts";
+
+const NoPage = lazyPage(async () => (await import("./components/no-page.tsx")).NoPage);
 
 /** The header, the banners, and the page for the current URL. */
 export function App() {
   const { lost } = useSession();
   const peerName = usePeerDisplayName();
-  const match = matchRoute(useFeaturePages(), path.value);
+  const match = matchRoute(useFeaturePages(), shownPath.value);
   const title = match === null ? "Not found" : (match.route.title ?? match.page.title);
   useEffect(() => {
     document.title = `${lost.value ? "(not responding) " : ""}${title} · ${peerName} · Pi-Controller`;
@@ -56,37 +59,6 @@ function useFocusOnNavigation(): void {
 
 function PageContent({ match }: { readonly match: RouteMatch | null }) {
   const { rules } = usePrincipal();
-  if (match === null) return <NotFound />;
-  if (!mayOpen(rules, match.page)) return <NotAllowed title={match.page.title} />;
+  if (match === null || !mayOpen(rules, match.page)) return <NoPage title={match?.page.title} />;
   return <>{match.route.render(match.id)}</>;
-}
-
-function NotFound() {
-  return (
-    <section class="empty">
-      <h1>Page not found</h1>
-      <p>
-        There is no page at <code>{path.value}</code>.
-      </p>
-      <p>
-        <a href="./">Go to the overview</a>
-      </p>
-    </section>
-  );
-}
-
-function NotAllowed({ title }: { readonly title: string }) {
-  const { userName, roles } = usePrincipal();
-  return (
-    <section class="empty">
-      <h1>You don’t have access to the {title} page</h1>
-      <p>
-        {userName} has {roles.length === 0 ? "no role" : `the role ${roles.join(", ")}`}. Ask an admin for
-        access.
-      </p>
-      <p>
-        <a href="security">See your rights</a>
-      </p>
-    </section>
-  );
 }

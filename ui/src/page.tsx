@@ -15,15 +15,17 @@ import { resumeOffline } from "./offline/loader.ts";
 import { keepScreens } from "./offline/screen-loader.ts";
 import { followLocation, path, redirect } from "./route/location.ts";
 import { matchRoute } from "./route/route.ts";
+import { shownPath, startPath, updateStartPath } from "./route/shown-path.ts";
 import { watchUrlForCode } from "./setup/code-in-url.ts";
 import { isWallTablet, rememberDeviceAccess } from "./start/device-access.ts";
 import { earlyStart } from "./start/early-start.ts";
+import { lastStartPage } from "./start/start-page.ts";
 import { resetScreens } from "./start/stored-screens.ts";
 import { browserClock, tabVisibility } from "./time/page-clock.ts";
 
 // Runs first, because a set-up code must not stay in the address bar or the history.
 watchUrlForCode();
-// An installed page always starts at the overview.
+// An installed page always starts at the base address.
 if (path.value === "/" && !hasProviderAnswer() && isWallTablet()) redirect("tablet");
 
 const Overlay = () => overlay.value;
@@ -59,16 +61,16 @@ if (hasProviderAnswer()) {
   keepScreens(identity);
   resumeAfterProvider();
   // The requested page's code must not wait for the session.
-  const match = matchRoute(
-    allFeatures.flatMap(({ page }) => page ?? []),
-    path.value,
-  );
+  const pages = allFeatures.flatMap(({ page }) => page ?? []);
+  startPath.value = lastStartPage();
+  const match = matchRoute(pages, shownPath.value);
   preload(match?.route.render(match.id));
   drawFirst(earlyStart?.requests.settled() ?? Promise.resolve());
   identity.start();
   effect(() => {
     const principal = identity.status.value?.principal;
     if (principal !== undefined) rememberDeviceAccess(principal !== null && mayListDevices(principal));
+    if (principal) updateStartPath(pages, principal.rules);
   });
   render(
     <ClientContext.Provider value={client}>

@@ -1,7 +1,14 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Browser, BrowserContext, Page } from "playwright-core";
 import type { MeshAccess } from "../../../scripts/mesh-setup.ts";
-import { homeTrusting, launchBrowser, logInOn, onPhone, untilScreenStored } from "../../support/browser.ts";
+import {
+  homeTrusting,
+  launchBrowser,
+  logInOn,
+  onPhone,
+  startAtHome,
+  untilScreenStored,
+} from "../../support/browser.ts";
 import type { Cleanup } from "../../support/peer-process.ts";
 import { waitFor } from "../../support/wait.ts";
 import type { ShapedLink } from "./shaped-link.ts";
@@ -12,7 +19,7 @@ export interface Load {
   readonly documentMs: number;
   /** Until a frame with a tile is drawn. */
   readonly shownMs: number;
-  /** Until a frame with a working switch is drawn. That may be on the screen that was stored on the last visit. */
+  /** Until a frame with a switch that takes a tap is drawn. On the screen that was stored on the last visit, the tap waits. */
   readonly liveMs: number;
   /** Until such a frame has the application's own tiles, whose values are current. */
   readonly currentMs: number;
@@ -115,6 +122,7 @@ export class Phone {
       hasTouch: true,
       storageState,
     });
+    await startAtHome(context);
     await context.addInitScript(STOPWATCH);
     return context;
   }

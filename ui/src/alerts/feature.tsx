@@ -7,8 +7,9 @@ export const feature: UiFeature = {
   page: {
     title: "Alerts",
     manual: "guides/alerts",
-    group: "automation",
-    order: 20,
+    area: "mesh",
+    isAdministration: true,
+    order: 55,
     needs: { verb: "list", resource: "alerts" },
     routes: [{ path: "alerts", render: () => <AlertsPage /> }],
   },

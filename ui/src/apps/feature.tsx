@@ -6,10 +6,6 @@ const DeploymentPage = lazyPage(async () => (await import("./deployment-page.tsx
 const AppPage = lazyPage(async () => (await import("./compose/page/app-page.tsx")).AppPage);
 const NewAppPage = lazyPage(async () => (await import("./compose/edit/editor-page.tsx")).NewAppPage);
 const EditAppPage = lazyPage(async () => (await import("./compose/edit/editor-page.tsx")).EditAppPage);
-const AppsOverview = lazyPage(
-  async () => (await import("./compose/overview-section.tsx")).AppsOverview,
-  null,
-);
 const NodeAppsPanel = lazyPage(
   async () => (await import("./compose/node/node-apps-panel.tsx")).NodeAppsPanel,
   null,
@@ -19,8 +15,8 @@ export const feature: UiFeature = {
   page: {
     title: "Apps",
     manual: "guides/compose",
-    group: "compute",
-    order: 32,
+    area: "programs",
+    order: 20,
     needs: [
       { verb: "list", resource: "apps" },
       { verb: "list", resource: "deployments" },
@@ -40,7 +36,6 @@ export const feature: UiFeature = {
       { path: "images", title: "Images", render: () => <AppsPage section="images" /> },
     ],
   },
-  overviewSections: [{ order: 30, when: ({ may }) => may("list", "apps"), component: AppsOverview }],
   nodePanels: [
     {
       order: 62,

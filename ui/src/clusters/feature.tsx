@@ -10,8 +10,8 @@ export const feature: UiFeature = {
   page: {
     title: "Clusters",
     manual: "guides/clusters",
-    group: "compute",
-    order: 30,
+    area: "clusters",
+    order: 10,
     needs: { verb: "list", resource: "clusters" },
     routes: [
       { path: "clusters", render: () => <ClustersPage /> },

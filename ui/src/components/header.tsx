@@ -10,7 +10,7 @@ import { UserMenu } from "./user-menu.tsx";
 export function Header({ current }: { readonly current: Page | undefined }) {
   return (
     <header class="top">
-      <a class="brand" href="./" aria-label="Pi-Controller, home">
+      <a class="brand" href="./" aria-label="Pi-Controller, start page">
         <img src="icon.svg" alt="" width="24" height="24" />
         <span>Pi-Controller</span>
       </a>

@@ -4,13 +4,13 @@ import { useMetricsAge } from "../session/session-context.ts";
 import { Icon } from "./icon.tsx";
 
 /** The ratio above which a meter is highlighted. */
-const HIGH = 0.85;
+export const HIGH_RATIO = 0.85;
 
 /** A decorative bar, to be shown beside the number that it represents. */
 export function Meter({ ratio }: { readonly ratio: number }) {
   const part = Math.min(1, Math.max(0, ratio));
   return (
-    <span class={part >= HIGH ? "meter meter-high" : "meter"} aria-hidden="true">
+    <span class={part >= HIGH_RATIO ? "meter meter-high" : "meter"} aria-hidden="true">
       <span style={{ width: `${part * 100}%` }} />
     </span>
   );

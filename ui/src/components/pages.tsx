@@ -29,6 +29,25 @@ export function StartPage({ title, children }: Properties) {
   );
 }
 
+/** A page's title and Help link, above its content. */
+export function TitledPage({
+  title,
+  content,
+}: {
+  readonly title: string;
+  readonly content: ComponentChildren;
+}) {
+  return (
+    <>
+      <div class="title">
+        <h1>{title}</h1>
+        <PageHelp />
+      </div>
+      {content}
+    </>
+  );
+}
+
 export interface Tab {
   readonly title: string;
   readonly content: FunctionComponent;

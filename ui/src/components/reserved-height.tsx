@@ -6,8 +6,8 @@ import { withStorage } from "../start/storage.ts";
 const RESERVE_MS = 3000;
 
 /** Keeps the room that its child took on the last visit while that loads, so that the content below it does not jump. */
-export function ReservedHeight({ children, name }: { readonly name: string; readonly children: VNode }) {
-  const key = `${name}-height:${document.baseURI}`;
+export function ReservedHeight({ children }: { readonly children: VNode }) {
+  const key = `attention-height:${document.baseURI}`;
   const [reservedPx, setReservedPx] = useState(
     () => Number(withStorage((storage) => storage.getItem(key))) || 0,
   );

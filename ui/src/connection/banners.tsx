@@ -98,8 +98,8 @@ function OrphanBanner() {
           the mesh.
         </strong>{" "}
         If the node that approved it is off, switch that on. If it was revoked or lost, choose{" "}
-        <b>Leave mesh</b> on this node’s <a href="mesh">Mesh</a> page, then approve it on the Nodes page of
-        another node.
+        <b>Leave mesh</b> on this node’s <a href="mesh">Mesh settings</a> page, then approve it on the Nodes
+        page of another node.
       </p>
     </Banner>
   );

@@ -1,6 +1,5 @@
 import { lazyPage } from "../components/pages.tsx";
 import type { UiFeature } from "../features/define-feature.ts";
-import { HomeSection } from "../views/home-section.tsx";
 import { DevicesPage } from "./devices-page.tsx";
 import { DEVICES_PATH } from "./paths.ts";
 import { maySeeDevices, WATCHING } from "./rights.ts";
@@ -15,7 +14,7 @@ export const feature: UiFeature = {
   page: {
     title: "Devices",
     manual: "guides/devices",
-    group: "home",
+    area: "home",
     order: 10,
     needs: WATCHING,
     routes: [
@@ -23,7 +22,6 @@ export const feature: UiFeature = {
       { path: `${DEVICES_PATH}/:id`, render: (name) => <DevicePage key={name} name={name} /> },
     ],
   },
-  overviewSections: [{ order: 10, when: maySeeDevices, component: HomeSection }],
   nodePanels: [
     {
       order: 15,

@@ -9,8 +9,8 @@ export const feature: UiFeature = {
   page: {
     title: "Events",
     manual: "reference/events",
-    group: "admin",
-    order: 40,
+    area: "mesh",
+    order: 30,
     needs: { verb: "list", resource: "events" },
     routes: [{ path: "events", render: () => <EventsPage /> }],
   },

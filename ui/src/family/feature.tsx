@@ -8,7 +8,7 @@ export const feature: UiFeature = {
   page: {
     title: "Family",
     manual: "recipes/family",
-    group: "home",
+    area: "home",
     order: 30,
     needs: { verb: "list", resource: "users" },
     routes: [{ path: FAMILY_PATH, render: () => <FamilyPage /> }],

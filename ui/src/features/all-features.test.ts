@@ -1,9 +1,11 @@
+import { familyRules } from "@pi-controller/devices/contract";
+import type { Rule } from "@pi-controller/schema";
 import { beforeAll, describe, expect, it, vi } from "vitest";
 import { composeAppPath, editAppPath, NEW_APP_PATH } from "../apps/compose/paths.ts";
 import { clusterPath } from "../clusters/paths.ts";
 import { nodePath } from "../nodes/paths.ts";
 import { pinsPath } from "../pins/paths.ts";
-import { matchRoute } from "../route/route.ts";
+import { matchRoute, startPathOf } from "../route/route.ts";
 import { securityPath } from "../security/paths.ts";
 import type { Page } from "./define-feature.ts";
 
@@ -20,12 +22,15 @@ beforeAll(async () => {
 
 describe("the routes of all features", () => {
   it.each([
-    ["/", "Overview", "", ""],
+    ["/overview", "Overview", "overview", ""],
+    ["/home", "Home", "home", ""],
+    ["/views", "Home", "views", ""],
+    ["/operations/abc", "Operations", "operations/:id", "abc"],
     ["/updates", "Updates", "updates", ""],
     ["/nodes/", "Nodes", "nodes", ""],
     ["/events", "Events", "events", ""],
     ["/logs/forwarding", "Logs", "logs/forwarding", ""],
-    ["/mesh", "Mesh", "mesh", ""],
+    ["/mesh", "Mesh settings", "mesh", ""],
     ["/backups", "Backups", "backups", ""],
     [nodePath("12D3KooW"), "Nodes", "nodes/:id", "12D3KooW"],
     ["/security", "Security", "security", ""],
@@ -46,8 +51,8 @@ describe("the routes of all features", () => {
     ["/jobs", "Jobs", "jobs", ""],
     ["/jobs/nightly", "Jobs", "jobs/:id", "nightly"],
     ["/new-job", "Jobs", "new-job", ""],
-    ["/locks", "Jobs", "locks", ""],
-    ["/flags", "Jobs", "flags", ""],
+    ["/locks", "Locks", "locks", ""],
+    ["/flags", "Flags", "flags", ""],
   ])("%s opens %s", (path, title, route, id) => {
     expect(matchRoute(pages, path)).toMatchObject({ page: { title }, route: { path: route }, id });
   });
@@ -62,5 +67,18 @@ describe("the routes of all features", () => {
   it("has no duplicate paths", () => {
     const paths = pages.flatMap(({ routes }) => routes.map(({ path }) => path));
     expect(paths).toEqual([...new Set(paths)]);
+  });
+});
+
+describe("the start page", () => {
+  const mayList = (...resources: string[]) => [{ verbs: ["list", "watch"], resources }] as Rule[];
+
+  it.each([
+    ["is the overview for somebody who may see nodes", mayList("nodes", "devices"), "/overview"],
+    ["is Home for a family member", familyRules(), "/home"],
+    ["is their own page for somebody who may see neither nodes nor devices", mayList("rules"), "/rules"],
+    ["is Security for somebody without rights", [], "/security"],
+  ])("%s", (_claim, rules, expected) => {
+    expect(startPathOf(pages, rules, ["/overview", "/home"])).toBe(expected);
   });
 });

@@ -11,8 +11,6 @@ export interface UiFeature {
   readonly page?: Page;
   /** A page that needs no login and has no header, such as the emergency stop's. `path` starts with `/`. */
   readonly standalonePage?: { readonly path: string; readonly render: () => ComponentChildren };
-  /** Sections of the overview, below what needs attention. */
-  readonly overviewSections?: readonly Part[];
   readonly nodePanels?: readonly Part<NodeProperties>[];
   readonly meshPanels?: readonly Part[];
   /** Buttons beside the title of the node list. */
@@ -27,13 +25,13 @@ export interface UiFeature {
   readonly useNodeStatus?: (node: NodeView) => NodeStatus | null;
 }
 
-/** The headings of the navigation, in order. */
-export const pageGroups = {
-  home: "Home",
-  automation: "Automation",
-  nodes: "Hardware",
-  compute: "Compute",
-  admin: "Administration",
+/** The parts of the product, in the order of the navigation. */
+export const areas = {
+  mesh: { title: "Mesh", purpose: "Nodes, operations and administration" },
+  pins: { title: "Pins", purpose: "GPIO, PWM, I2C and SPI" },
+  clusters: { title: "Clusters", purpose: "Kubernetes on your nodes" },
+  programs: { title: "Programs", purpose: "Jobs, apps, flags and locks" },
+  home: { title: "Home", purpose: "Devices, sensors and rules" },
 } as const;
 
 /** An entry in the navigation, with the routes that belong to it. */
@@ -41,8 +39,10 @@ export interface Page {
   readonly title: string;
   /** The target of its Help link, which `PageHelp` shows. */
   readonly manual: ManualPlace;
-  readonly group: keyof typeof pageGroups;
-  /** Position within the group; lower comes first. */
+  readonly area: keyof typeof areas;
+  /** Folds it away with the other pages that are needed only now and then. */
+  readonly isAdministration?: true;
+  /** Position within the area; lower comes first. */
   readonly order: number;
   /** The right needed to see it, or several of which one is enough. Without any, every user can. */
   readonly needs?: Access | readonly Access[];

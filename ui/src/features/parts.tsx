@@ -37,16 +37,10 @@ interface PartsProperties<Properties> {
   readonly select: (feature: UiFeature) => readonly Part<Properties>[] | undefined;
   /** Passed to each part. */
   readonly properties: Properties;
-  /** Shown if no part is. */
-  readonly fallback?: ComponentChildren;
 }
 
 /** Renders one kind of part from all features, in order, leaving out those whose `when` is false. */
-export function Parts<Properties extends object>({
-  select,
-  properties,
-  fallback,
-}: PartsProperties<Properties>) {
+export function Parts<Properties extends object>({ select, properties }: PartsProperties<Properties>) {
   const context = { may: useMay(), rules: usePrincipal().rules, ...properties };
   const shown = useContext(FeaturesContext)
     .flatMap((feature) => select(feature) ?? [])
@@ -55,7 +49,7 @@ export function Parts<Properties extends object>({
       ({ when, component: Component }, index) =>
         (when?.(context) ?? true) && <Component key={index} {...properties} />,
     );
-  return <>{shown.some(Boolean) ? shown : fallback}</>;
+  return <>{shown}</>;
 }
 
 /** The status that a feature reports for a node, or null. If several do, the first folder in the alphabet wins. */

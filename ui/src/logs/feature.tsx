@@ -30,8 +30,9 @@ export const feature: UiFeature = {
   page: {
     title: "Logs",
     manual: "guides/logs",
-    group: "admin",
-    order: 45,
+    area: "mesh",
+    isAdministration: true,
+    order: 60,
     needs: { verb: "get", resource: "logs" },
     routes: [
       { path: "logs", render: () => <LogsPage section="lines" /> },

@@ -5,10 +5,11 @@ const MeshPage = lazyPage(async () => (await import("./mesh-page.tsx")).MeshPage
 
 export const feature: UiFeature = {
   page: {
-    title: "Mesh",
+    title: "Mesh settings",
     manual: "concepts/mesh",
-    group: "nodes",
-    order: 50,
+    area: "mesh",
+    isAdministration: true,
+    order: 75,
     needs: { verb: "get", resource: "mesh" },
     routes: [{ path: "mesh", render: () => <MeshPage /> }],
   },

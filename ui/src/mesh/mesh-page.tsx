@@ -23,7 +23,7 @@ export function MeshPage() {
     <>
       <div class="title">
         <h1>
-          Mesh, seen from <NodeName id={view.node} name={view.name} />
+          Mesh settings, seen from <NodeName id={view.node} name={view.name} />
         </h1>
         <PageHelp />
       </div>

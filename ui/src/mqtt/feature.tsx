@@ -7,8 +7,8 @@ export const feature: UiFeature = {
   page: {
     title: "MQTT",
     manual: "guides/home-assistant",
-    group: "automation",
-    order: 50,
+    area: "home",
+    order: 40,
     needs: { verb: "get", resource: "mqtt" },
     routes: [{ path: "home-assistant", render: () => <MqttPage /> }],
   },

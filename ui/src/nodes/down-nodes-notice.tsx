@@ -1,8 +1,9 @@
 import type { NodeView } from "@pi-controller/schema";
 import { Banner } from "../components/notices.tsx";
 import { shownName } from "../format/names.ts";
-import { path } from "../route/location.ts";
+import { shownPath } from "../route/shown-path.ts";
 import { useNodes, useSession } from "../session/session-context.ts";
+import { HOME, OVERVIEW } from "../start/start-page.ts";
 import { downNodes, downSentence } from "./down-nodes.ts";
 import { nodePath } from "./paths.ts";
 
@@ -19,10 +20,10 @@ function detailsPath([first, second]: readonly NodeView[]): string {
   return first !== undefined && second === undefined ? nodePath(first.id) : "nodes?sort=state";
 }
 
-/** Names the nodes that are down, on every page but the overview, which lists them itself. */
+/** Names the nodes that are down, except on the pages that list problems. */
 export function NodesDownBanner() {
   const down = useDownNodes();
-  if (down.length === 0 || path.value === "/") return null;
+  if (down.length === 0 || [HOME, OVERVIEW].includes(shownPath.value)) return null;
   return (
     <Banner kind={down.every(wasShutDown) ? "info" : "bad"} label="Outage" role="status">
       <p>

@@ -5,7 +5,6 @@ import { NodesDownBanner } from "./down-nodes-notice.tsx";
 const NodesPage = lazyPage(async () => (await import("./nodes-page.tsx")).NodesPage);
 const NodePage = lazyPage(async () => (await import("../node/node-page.tsx")).NodePage);
 const NodeFacts = lazyPage(async () => (await import("../node/node-facts.tsx")).NodeFacts);
-const NodesSection = lazyPage(async () => (await import("./overview-section.tsx")).NodesSection, null);
 const ReplacementsPage = lazyPage(
   async () => (await import("../replacement/replacements-page.tsx")).ReplacementsPage,
 );
@@ -14,7 +13,7 @@ export const feature: UiFeature = {
   page: {
     title: "Nodes",
     manual: "guides/mesh",
-    group: "nodes",
+    area: "mesh",
     order: 10,
     needs: { verb: "list", resource: "nodes" },
     routes: [
@@ -24,7 +23,6 @@ export const feature: UiFeature = {
       { path: "replacements", title: "Replace a node", render: () => <ReplacementsPage /> },
     ],
   },
-  overviewSections: [{ order: 50, when: ({ may }) => may("list", "nodes"), component: NodesSection }],
   banners: [{ order: 30, component: NodesDownBanner }],
   nodePanels: [{ order: 70, component: NodeFacts }],
 };

@@ -2,7 +2,9 @@
 import { computed, effect } from "@preact/signals";
 import { DEVICES_PATH } from "../devices/paths.ts";
 import type { Identity } from "../identity/identity.ts";
-import { path, query } from "../route/location.ts";
+import { query } from "../route/location.ts";
+import { shownPath } from "../route/shown-path.ts";
+import { HOME } from "../start/start-page.ts";
 import { audienceOf, storeScreen } from "../start/stored-screens.ts";
 import { subscribeTo } from "../subscribe-to.ts";
 import { deviceSource } from "./state.ts";
@@ -20,7 +22,7 @@ export function recordScreens(identity: Identity): void {
     // The previous user's devices stay on the page until it has been rendered again.
     if (source?.user !== identity.key.value || !source.store.isCurrent || source.session.lost.value)
       return false;
-    return (path.value === "/" || path.value === `/${DEVICES_PATH}`) && !query.value.has("edit");
+    return [HOME, `/${DEVICES_PATH}`].includes(shownPath.value) && !query.value.has("edit");
   });
   const record = () => {
     const status = identity.status.peek();

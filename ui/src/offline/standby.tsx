@@ -8,6 +8,7 @@ import { DEVICES_PATH } from "../devices/paths.ts";
 import type { Identity } from "../identity/identity.ts";
 import { ownUrl, path } from "../route/location.ts";
 import { pageFetch } from "../start/page-key.ts";
+import { HOME } from "../start/start-page.ts";
 import { browserClock, tabVisibility, useSecond } from "../time/page-clock.ts";
 import { Failover } from "./failover.ts";
 import type { Memory } from "./memory.ts";
@@ -28,11 +29,11 @@ interface Properties {
 const shownFailover = signal<Failover | null>(null);
 const isStopOpen = signal(false);
 
-/** Takes the place of the overview and the Devices page while their node is away. They stay mounted, and lose nothing. */
+/** Takes the place of Home and the Devices page while their node is away, and of any start page that cannot load. They stay mounted, and lose nothing. */
 export function Standby({ identity, memory }: Properties) {
   const snapshot = memory.snapshot.value;
   const outage = outageOf(identity.status.value, deviceSource.value?.session.lost.value === true);
-  const showsTiles = path.value === "/" || path.value === `/${DEVICES_PATH}`;
+  const showsTiles = ["/", HOME, `/${DEVICES_PATH}`].includes(path.value);
   const isActive = snapshot !== null && outage !== null && showsTiles;
   return (
     <>

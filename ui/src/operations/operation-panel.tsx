@@ -10,19 +10,10 @@ import { NodeName } from "../components/node-name.tsx";
 import { Ago } from "../components/time.tsx";
 import { useClient, useMay } from "../context.ts";
 import { FormDialog } from "../forms/form.tsx";
-import { type Loaded, useAge } from "../session/session-context.ts";
+import { type Loaded, useAge, useNameOf } from "../session/session-context.ts";
 import { usePolled } from "../session/use-polled.ts";
-import { isWorthShowing, type NodeProgress, progressOfNodes } from "./progress.ts";
+import { isWorthShowing, type NodeProgress, progressOfNodes, stateTexts } from "./progress.ts";
 import { useChangeKey } from "./use-operation.ts";
-
-const stateTexts: Readonly<Record<OperationView["state"], string>> = {
-  planned: "Planned",
-  running: "In progress",
-  undoing: "Rolling back",
-  done: "Done",
-  failed: "Failed",
-  cancelled: "Cancelled",
-};
 
 const stepIcons: Readonly<Record<OperationStepView["state"], IconLook>> = {
   waiting: { name: "pause", tone: "muted" },
@@ -39,11 +30,12 @@ interface Properties {
 }
 
 /** An operation's overall progress, each node's current step, and any error. */
-function OperationPanel({ operation, onChange }: Properties) {
+export function OperationPanel({ operation, onChange }: Properties) {
   const client = useClient();
   const [cancelling, setCancelling] = useState(false);
   const mayCancel = useMay()("update", "operations") && operation.cancellable;
-  const { problem, state, title } = operation;
+  const nameOf = useNameOf();
+  const { coordinator, problem, state, title } = operation;
   const percent = Math.floor(operation.progress * 100);
   return (
     <section class={`panel operation operation-${state}`} aria-label={title}>
@@ -53,6 +45,7 @@ function OperationPanel({ operation, onChange }: Properties) {
           <p class="muted">
             <span role="status">{stateTexts[state]}</span>, started by <UserName name={operation.by} />{" "}
             <Ago timestamp={operation.createdAt} />
+            {coordinator !== null && operation.endedAt === null && `, coordinated by ${nameOf(coordinator)}`}
           </p>
         </div>
         {mayCancel && <Button text="Cancel" onClick={() => setCancelling(true)} />}

@@ -1,5 +1,14 @@
 import type { OperationStepView, OperationView } from "@pi-controller/operations/contract";
 
+export const stateTexts: Readonly<Record<OperationView["state"], string>> = {
+  planned: "Planned",
+  running: "In progress",
+  undoing: "Rolling back",
+  done: "Done",
+  failed: "Failed",
+  cancelled: "Cancelled",
+};
+
 /** One node's progress in an operation. */
 export interface NodeProgress {
   readonly node: string;

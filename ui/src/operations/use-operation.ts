@@ -1,16 +1,33 @@
+import { listOperations } from "@pi-controller/client/routes";
 import type { OperationView } from "@pi-controller/operations/contract";
-import { listOperations } from "@pi-controller/operations/contract";
 import { useState } from "preact/hooks";
 import { useMay } from "../context.ts";
 import { type Loaded, useChanges, useLoaded } from "../session/session-context.ts";
+import { usePolled } from "../session/use-polled.ts";
 import { useSecond } from "../time/page-clock.ts";
 
 /** The polling interval while an operation is running. Events report most changes sooner. */
 const POLL_EVERY_MS = 2_000;
+/** While nothing runs, polling only makes up for a missed event. */
+const IDLE_REFRESHES = 15;
 
 /** A hook dependency that changes on operation and Kubernetes events, and on every refresh. */
 export function useChangeKey(): string {
   return useChanges(({ type }) => type.startsWith("operation.") || type.startsWith("kubernetes."), 1);
+}
+
+/** The newest operations; none for a user who may not list them. The serving node answers without asking others. */
+export function useRecentOperations(limit: number): Loaded<readonly OperationView[]> {
+  const maySee = useMay()("list", "operations");
+  const [isRunning, setIsRunning] = useState(false);
+  return usePolled<readonly OperationView[]>(
+    async (client, call) => {
+      const items = maySee ? (await client.call(listOperations, { limit }, call)).items : [];
+      setIsRunning(items.some(({ endedAt }) => endedAt === null));
+      return items;
+    },
+    useChanges(({ type }) => type.startsWith("operation."), isRunning ? 1 : IDLE_REFRESHES),
+  );
 }
 
 /** Subjects of different types can have the same id, and the API filters only by id. */

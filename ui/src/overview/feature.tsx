@@ -1,19 +1,21 @@
 import { lazyPage } from "../components/pages.tsx";
 import type { UiFeature } from "../features/define-feature.ts";
-import { OverviewPage } from "./overview-page.tsx";
 
-const ViewsPage = lazyPage(async () => (await import("../views/edit/views-page.tsx")).ViewsPage);
+const OverviewPage = lazyPage(async () => (await import("./overview-page.tsx")).OverviewPage);
 
 export const feature: UiFeature = {
-  // It needs no right: each of its parts checks its own.
   page: {
     title: "Overview",
     manual: "guides/web-ui",
-    group: "home",
+    area: "mesh",
     order: 0,
-    routes: [
-      { path: "", render: () => <OverviewPage /> },
-      { path: "views", title: "Views", render: () => <ViewsPage /> },
+    needs: [
+      { verb: "list", resource: "nodes" },
+      { verb: "list", resource: "clusters" },
+      { verb: "list", resource: "operations" },
+      { verb: "list", resource: "jobs" },
+      { verb: "list", resource: "apps" },
     ],
+    routes: [{ path: "overview", render: () => <OverviewPage /> }],
   },
 };

@@ -1,44 +1,63 @@
-import { PageHelp } from "../components/page-help.tsx";
-import { ReservedHeight } from "../components/reserved-height.tsx";
 import "./overview.css";
-import { rulesAllow } from "@pi-controller/schema";
+import { listClusters } from "@pi-controller/client/routes";
+import type { ClusterView } from "@pi-controller/clusters/contract";
+import { AddNodeButton } from "../add-node/add-node-button.tsx";
+import { PageHelp } from "../components/page-help.tsx";
 import { lazyPage } from "../components/pages.tsx";
-import { usePrincipal } from "../context.ts";
-import { Parts } from "../features/parts.tsx";
+import { mayWithPins, useMay, usePrincipal } from "../context.ts";
+import { useRecentOperations } from "../operations/use-operation.ts";
 import { NeedsAttention } from "../problems/needs-attention.tsx";
+import { useChanges } from "../session/session-context.ts";
+import { usePolled } from "../session/use-polled.ts";
+import { MeshPicture } from "./mesh-picture.tsx";
+import { ClustersSummary, OperationsSummary } from "./summaries.tsx";
 
-const FirstKitPrompt = lazyPage(
-  async () => (await import("../backups/first-kit-prompt.tsx")).FirstKitPrompt,
+// These parts need schemas, for which the picture should not wait.
+const HeldPins = lazyPage(async () => (await import("./held-pins.tsx")).HeldPins, null);
+const LatestEvents = lazyPage(async () => (await import("./latest-events.tsx")).LatestEvents, null);
+const AppsOverview = lazyPage(
+  async () => (await import("../apps/compose/overview-section.tsx")).AppsOverview,
   null,
 );
 
-/** The home page: what needs attention, then the sections that features add. */
+const MAX_OPERATIONS = 20;
+/** Events report most changes. */
+const POLL_EVERY_REFRESHES = 8;
+
+/** The mesh at a glance: a picture of its nodes, and what they are doing. */
 export function OverviewPage() {
+  const may = useMay();
   const { rules } = usePrincipal();
+  const operations = useRecentOperations(MAX_OPERATIONS);
+  const clusters = usePolled<readonly ClusterView[]>(
+    async (client, call) =>
+      may("list", "clusters") ? (await client.call(listClusters, {}, call)).items : [],
+    useChanges(({ type }) => /^(operation|kubernetes|cluster)\./.test(type), POLL_EVERY_REFRESHES),
+  );
   return (
     <>
       <div class="title">
         <h1>Overview</h1>
         <PageHelp />
-        {rulesAllow(rules, { verb: "update", resource: "views", anyName: true }) && (
-          <a class="button views-link" href="views">
-            Views
-          </a>
-        )}
+        <AddNodeButton look="primary" />
       </div>
-      <ReservedHeight name="attention">
-        <NeedsAttention />
-      </ReservedHeight>
-      <Parts select={(feature) => feature.overviewSections} properties={{}} fallback={<NothingToShow />} />
-      <FirstKitPrompt />
+      <div class="overview">
+        <div class="overview-problems">
+          <NeedsAttention />
+        </div>
+        <div class="overview-main">
+          {may("list", "nodes") && (
+            <MeshPicture clusters={clusters.value ?? []} operations={operations.value ?? []} />
+          )}
+          {may("list", "events") && <LatestEvents />}
+        </div>
+        <div class="overview-side">
+          {may("list", "operations") && <OperationsSummary loaded={operations} />}
+          {may("list", "clusters") && <ClustersSummary loaded={clusters} />}
+          {mayWithPins(rules, "list") && <HeldPins />}
+          {may("list", "apps") && <AppsOverview />}
+        </div>
+      </div>
     </>
-  );
-}
-
-function NothingToShow() {
-  return (
-    <p class="empty">
-      Your role includes neither devices nor nodes. The menu has the pages that you can open.
-    </p>
   );
 }

@@ -16,8 +16,8 @@ export const feature: UiFeature = {
   page: {
     title: "Pins",
     manual: "guides/pins",
-    group: "nodes",
-    order: 20,
+    area: "pins",
+    order: 10,
     needs: { verb: "list", resource: "gpio", namespace: { any: true } },
     routes: [tab("pins"), tab("reservations"), tab("limits")],
   },

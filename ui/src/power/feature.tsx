@@ -8,8 +8,9 @@ export const feature: UiFeature = {
   page: {
     title: "Power",
     manual: "guides/power",
-    group: "nodes",
-    order: 55,
+    area: "mesh",
+    isAdministration: true,
+    order: 65,
     needs: { verb: "list", resource: "power" },
     routes: [{ path: "power", render: () => <PowerPage /> }],
   },

@@ -12,7 +12,7 @@ import { useProblemList } from "./use-problems.ts";
 /** After this long without an answer, an empty space would be taken for good news. */
 const SLOW_MS = 3_000;
 
-/** The overview's list of problems. It takes no room while there are none. */
+/** The list of problems. It takes no room while there are none. */
 export function NeedsAttention() {
   return (
     <div class="problem-lists">

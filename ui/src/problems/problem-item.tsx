@@ -11,7 +11,7 @@ import { Named } from "../devices/live/named.tsx";
 import { DEVICES_PATH } from "../devices/paths.ts";
 import { useFeaturePages } from "../features/parts.tsx";
 import { type Submission, SubmissionError, useSubmission } from "../forms/submission.tsx";
-import { matchRoute, mayOpen } from "../route/route.ts";
+import { mayOpenPath } from "../route/route.ts";
 import { BrowserZoneButton } from "../time-zone/browser-zone-button.tsx";
 import { ProblemRow } from "./problem-row.tsx";
 
@@ -158,9 +158,8 @@ function Explanation({ problem }: { readonly problem: ProblemDescription }) {
   );
 }
 
-/** False also for the overview itself, and for a page that only a newer node's UI has. */
+/** False also for a page that only a newer node's UI has. */
 function useMayOpen(page: string): boolean {
   const { rules } = usePrincipal();
-  const match = matchRoute(useFeaturePages(), page.replace(/[?#].*/, ""));
-  return page !== "" && match !== null && mayOpen(rules, match.page);
+  return mayOpenPath(useFeaturePages(), rules, page.replace(/[?#].*/, ""));
 }

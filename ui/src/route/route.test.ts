@@ -13,7 +13,7 @@ describe("mayOpen", () => {
   const page: Page = {
     title: "Example",
     manual: "guides/web-ui",
-    group: "home",
+    area: "home",
     order: 0,
     routes: [{ path: "example", render: () => null }],
   };

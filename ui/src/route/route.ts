@@ -47,7 +47,27 @@ export function mayOpen(rules: readonly Rule[], { needs }: Page): boolean {
 
 /** The link to a page's first route. Links have no leading `/`, because a proxy may serve the UI under a path. */
 export function pageLink({ routes: [{ path }] }: Page): string {
-  return path === "" ? "./" : path;
+  return path;
+}
+
+/** Whether a path has a page that a user with these rules may open. */
+export function mayOpenPath(pages: readonly Page[], rules: readonly Rule[], path: string): boolean {
+  const match = matchRoute(pages, path);
+  return match !== null && mayOpen(rules, match.page);
+}
+
+/** The first of the preferred paths that the user may open, or else one of their pages, the administrative ones last. */
+export function startPathOf(
+  pages: readonly Page[],
+  rules: readonly Rule[],
+  preferred: readonly [string, ...string[]],
+): string {
+  const others = pages.toSorted(administrationLast).map((page) => `/${pageLink(page)}`);
+  return [...preferred, ...others].find((path) => mayOpenPath(pages, rules, path)) ?? preferred[0];
+}
+
+export function administrationLast(one: Page, other: Page): number {
+  return Number(one.isAdministration === true) - Number(other.isAdministration === true);
 }
 
 /** Whether a path belongs to the UI, and not to a file, the API or the manual. */

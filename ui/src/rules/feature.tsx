@@ -7,8 +7,8 @@ export const feature: UiFeature = {
   page: {
     title: "Rules",
     manual: "guides/rules",
-    group: "automation",
-    order: 10,
+    area: "home",
+    order: 20,
     needs: { verb: "list", resource: "rules" },
     routes: [{ path: "rules", render: () => <RulesPage /> }],
   },

@@ -9,8 +9,9 @@ export const feature: UiFeature = {
   page: {
     title: "Security",
     manual: "guides/users",
-    group: "admin",
-    order: 70,
+    area: "mesh",
+    isAdministration: true,
+    order: 40,
     routes: [
       { path: "security", render: () => <SecurityPage section="overview" /> },
       ...securitySections.map((section) => ({

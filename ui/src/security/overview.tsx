@@ -80,8 +80,8 @@ function ThisNode() {
       />
       {mayLeave && (
         <p class="muted">
-          To remove this node from the mesh, open <a href="mesh">Mesh</a>. To revoke another node, open its
-          page.
+          To remove this node from the mesh, open <a href="mesh">Mesh settings</a>. To revoke another node,
+          open its page.
         </p>
       )}
     </Panel>

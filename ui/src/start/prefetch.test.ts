@@ -2,6 +2,7 @@ import { createClient } from "@pi-controller/client";
 import { listDevices } from "@pi-controller/devices/contract";
 import { listViews } from "@pi-controller/views/contract";
 import { afterEach, describe, expect, it, vi } from "vitest";
+import { rememberStartPage } from "./start-page.ts";
 
 const BASE = "https://proxy/pi/";
 const [SESSION, DEVICES] = [`${BASE}api/v2/session`, `${BASE}api/v2/devices?includeNodes=true`];
@@ -30,7 +31,7 @@ describe("prefetch", () => {
   it("sends the same requests as the client, under a proxy's path", async () => {
     const { earlyRequests, prefetch, rememberDeviceAccess } = await open();
     rememberDeviceAccess(true);
-    prefetch("");
+    prefetch("home");
     const taken: string[] = [];
     const client = createClient({
       baseUrl: BASE,
@@ -49,8 +50,19 @@ describe("prefetch", () => {
 
   it("does not request the devices on a first visit", async () => {
     const { prefetch, sent } = await open();
-    prefetch("");
+    prefetch("home");
     expect(sent).toEqual([SESSION]);
+  });
+
+  it.each([
+    ["requests the devices at the base address if Home is the start page", "/home", true],
+    ["requests no devices at the base address if the overview is the start page", "/overview", false],
+  ])("%s", async (_title, startPage, isRequested) => {
+    const { prefetch, rememberDeviceAccess, sent } = await open();
+    rememberDeviceAccess(true);
+    rememberStartPage(startPage);
+    prefetch("");
+    expect(sent.includes(DEVICES)).toBe(isRequested);
   });
 
   it("does not request the devices after a logout", async () => {

@@ -1,6 +1,7 @@
 import { hadDeviceAccess } from "./device-access.ts";
 import { EarlyRequests } from "./early-requests.ts";
 import { pageFetch } from "./page-key.ts";
+import { HOME, lastStartPage } from "./start-page.ts";
 
 export const earlyRequests = new EarlyRequests({
   fetch: pageFetch,
@@ -17,9 +18,9 @@ export const earlyRequests = new EarlyRequests({
 export function prefetch(section: string): Promise<string | undefined> {
   const send = (path: string) => earlyRequests.send(new URL(path, document.baseURI).href, "application/json");
   const session = send("api/v2/session");
-  const showsDevices = section === "" || section === "devices";
-  if (!showsDevices || !hadDeviceAccess()) return session;
+  const isHome = (section === "" ? lastStartPage() : `/${section}`) === HOME;
+  if (!(isHome || section === "devices") || !hadDeviceAccess()) return session;
   void send("api/v2/devices?includeNodes=true");
-  if (section === "") void send("api/v2/views");
+  if (isHome) void send("api/v2/views");
   return session;
 }

@@ -5,7 +5,7 @@ import { withStorage } from "./storage.ts";
 
 /** One proxy may serve several meshes, each under its own path. */
 const KEY = `first-screens:${document.baseURI}`;
-/** The overview, the Devices page and a few views. */
+/** Home, the Devices page and a few views. */
 const MAX_SCREENS = 5;
 
 export interface StoredScreen {

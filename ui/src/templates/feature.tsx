@@ -7,8 +7,9 @@ export const feature: UiFeature = {
   page: {
     title: "Node templates",
     manual: "guides/templates",
-    group: "nodes",
-    order: 15,
+    area: "mesh",
+    isAdministration: true,
+    order: 70,
     needs: { verb: "list", resource: "node-templates" },
     routes: [{ path: "templates", render: () => <TemplatesPage /> }],
   },

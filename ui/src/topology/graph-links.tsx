@@ -7,7 +7,7 @@ import { linkLooks, type ShownNode } from "./model.ts";
 
 interface Properties {
   readonly layout: Layout;
-  readonly nodes: readonly ShownNode[];
+  readonly nodes: readonly Pick<ShownNode, "id" | "links">[];
   readonly selected: ShownNode | undefined;
 }
 
@@ -41,7 +41,7 @@ export function GraphLinks({ layout, nodes, selected }: Properties) {
   );
 }
 
-function drawnLinks(nodes: readonly ShownNode[], layout: Layout): DrawnLink[] {
+function drawnLinks(nodes: Properties["nodes"], layout: Layout): DrawnLink[] {
   const spots = new Map(nodes.map(({ id }, index) => [id, layout.spots[index]]));
   return [...new Set(nodes.flatMap(({ links }) => links))].flatMap((link) => {
     const [from, to] = [spots.get(link.from), spots.get(link.to)];

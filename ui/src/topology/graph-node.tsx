@@ -105,7 +105,7 @@ function placeLabel({ layout, node, spot }: Placed) {
 }
 
 /** Cuts out the middle, because the names in a fleet tend to differ at their end. */
-function shorten(name: string, maxLength: number): string {
+export function shorten(name: string, maxLength: number): string {
   const letters = Array.from(name);
   if (letters.length <= maxLength) return name;
   const half = Math.floor((maxLength - 1) / 2);

@@ -1,4 +1,5 @@
-import { useId, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useId, useMemo } from "preact/hooks";
+import { useWidth } from "../components/use-width.ts";
 import { GraphLinks } from "./graph-links.tsx";
 import { GraphNode, NodeLabel } from "./graph-node.tsx";
 import { circleLayout, nearestSpot } from "./layout.ts";
@@ -97,19 +98,4 @@ function indexAfterKey(key: string, index: number, count: number): number | unde
   if (key === "Home") return 0;
   if (key === "End") return count - 1;
   return key === "Escape" ? -1 : undefined;
-}
-
-/** The graph is drawn at its real size instead of being scaled, so that its text stays legible on a phone. */
-function useWidth() {
-  const element = useRef<HTMLDivElement>(null);
-  const [width, setWidth] = useState(280);
-  useLayoutEffect(() => {
-    const measure = () => setWidth((before) => element.current?.clientWidth || before);
-    measure();
-    // Resizing the graph inside the callback would make the browser report a loop.
-    const observer = new ResizeObserver(() => requestAnimationFrame(measure));
-    if (element.current !== null) observer.observe(element.current);
-    return () => observer.disconnect();
-  }, []);
-  return [element, width] as const;
 }

@@ -58,9 +58,8 @@ export function labelMargin(width: number): number {
   return width < 480 ? 72 : 104;
 }
 
-function spotsOn(radius: number, count: number): Spot[] {
-  // Two nodes look better side by side.
-  const start = count === 2 ? 1.5 * Math.PI : 0;
+/** @param start the angle of the first spot. Two nodes look better side by side */
+export function spotsOn(radius: number, count: number, start = count === 2 ? 1.5 * Math.PI : 0): Spot[] {
   return Array.from({ length: count }, (_, index) => {
     const angle = (start + (2 * Math.PI * index) / count) % (2 * Math.PI);
     return { angle, x: radius * Math.sin(angle), y: -radius * Math.cos(angle) };

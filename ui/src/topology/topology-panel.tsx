@@ -75,7 +75,7 @@ function Topology({ map }: { readonly map: LinkMap }) {
           Measured <Ago timestamp={map.measuredAt} />
         </small>
       </div>
-      <div class="topology">
+      <div class="topology link-drawing">
         {isTable ? (
           <LinkTable links={selected?.links ?? map.links} nameOf={nameOf} />
         ) : (

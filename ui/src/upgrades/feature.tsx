@@ -7,8 +7,9 @@ export const feature: UiFeature = {
   page: {
     title: "Updates",
     manual: "guides/updates",
-    group: "nodes",
-    order: 57,
+    area: "mesh",
+    isAdministration: true,
+    order: 50,
     needs: { verb: "list", resource: "upgrades" },
     routes: [{ path: "updates", render: () => <UpdatesPage /> }],
   },

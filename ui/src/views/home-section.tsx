@@ -7,13 +7,13 @@ import { useDeviceStore } from "../devices/live/use-devices.ts";
 import { WithDevices } from "../devices/live/with-devices.tsx";
 import { DeviceTile } from "../devices/tiles/device-tile.tsx";
 import { query } from "../route/location.ts";
-import { editorPath, titleOf, viewPath } from "./layout.ts";
+import { editorPath, HOME_PATH, titleOf, viewPath } from "./layout.ts";
 import { useViews } from "./use-views.ts";
 import { ViewItems } from "./view-items.tsx";
 
 const ViewEditor = lazyPage(async () => (await import("./edit/view-editor.tsx")).ViewEditor);
 
-/** The overview's tiles: the view in the URL, or else the user's own, or else all devices by room. */
+/** Home's tiles: the view in the URL, or else the user's own, or else all devices by room. */
 export function HomeSection() {
   // The devices must not wait for the views.
   useDeviceStore();
@@ -29,7 +29,7 @@ export function HomeSection() {
   const tab = (view: View | undefined) => (
     <a
       key={view?.name ?? ""}
-      href={view === own ? "./" : viewPath(view?.name ?? "")}
+      href={view === own ? HOME_PATH : viewPath(view?.name ?? "")}
       aria-current={view === shown ? "page" : undefined}
     >
       {view === undefined ? "All devices" : titleOf(view)}

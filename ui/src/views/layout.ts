@@ -8,10 +8,11 @@ export interface Block {
   readonly items: ItemFields[];
 }
 
+export const HOME_PATH = "home";
 export const titleOf = ({ displayName, name }: View): string => displayName ?? name;
-export const viewPath = (name: string): string => `./?view=${name}`;
+export const viewPath = (name: string): string => `${HOME_PATH}?view=${name}`;
 /** Without a name, it adds a view. */
-export const editorPath = (name = ""): string => `./?edit=${name}`;
+export const editorPath = (name = ""): string => `${HOME_PATH}?edit=${name}`;
 
 /** Groups a view's items, without missing devices and the headings that they leave empty. */
 export function blocksOf(items: readonly ViewItem[], exists: (device: string) => boolean): Block[] {

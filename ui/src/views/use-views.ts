@@ -27,7 +27,7 @@ class ViewList {
     const before = this.views.peek();
     const { items } = await this.#session.client.call(listViews, {}).catch((error: unknown) => {
       if (!(error instanceof MeshError)) throw error;
-      // Without views, the overview shows all devices.
+      // Without views, Home shows all devices.
       return { items: before ?? [] };
     });
     if (request === this.#requests && JSON.stringify(items) !== JSON.stringify(before))

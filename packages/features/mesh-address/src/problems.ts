@@ -43,7 +43,7 @@ export class VacancyWatch {
       severity: "warning",
       title: `No node answers at the virtual address ${address}`,
       remedy:
-        "The Mesh page shows why each node does not hold it. If your network has changed, choose a new address.",
+        "The page Mesh settings shows why each node does not hold it. If your network has changed, choose a new address.",
       causes: causesOf(nodes),
       isMeshWide: true,
       alert: { topic: "nodes" },

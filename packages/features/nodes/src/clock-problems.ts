@@ -24,7 +24,7 @@ export function clockProblems(
       title: "The time is not confirmed",
       text: "No time server has answered for more than ten minutes after a boot, so nothing runs on a schedule.",
       remedy:
-        "Check the time server, or confirm the time on the Mesh page, or with: pictl mesh clock confirm now",
+        "Check the time server, or confirm the time under Mesh settings, or with: pictl mesh clock confirm now",
       page: "mesh",
       manual: "concepts/clocks#after-a-boot",
     });

@@ -23,7 +23,7 @@ const NO_TIME_ZONE: Problem = {
   severity: "info",
   title: "No time zone",
   text: "Alerts and CSV files have their times in UTC.",
-  remedy: "Set it on the Mesh page, or with: pictl mesh time-zone set ZONE",
+  remedy: "Set it under Mesh settings, or with: pictl mesh time-zone set ZONE",
   page: "mesh",
   manual: "guides/time",
   right: { verb: "update", resource: "mesh" },

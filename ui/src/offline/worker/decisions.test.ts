@@ -6,7 +6,7 @@ const navigation = (path: string) => ({ method: "GET", mode: "navigate", url: SC
 const script = (path: string) => ({ method: "GET", mode: "cors", url: SCOPE + path }) as const;
 
 describe("kindOf", () => {
-  it.each(["", "devices", "?view=hall-2", "?view=", "#oidc-error=UNAVAILABLE"])(
+  it.each(["", "devices", "home", "home?view=hall", "?view=hall-2", "?view=", "#oidc-error=UNAVAILABLE"])(
     "opens the page at '%s' from the cache",
     (path) => {
       expect(kindOf(navigation(path), SCOPE)).toBe("page");

@@ -12,7 +12,7 @@ import { Field } from "../../forms/fields.tsx";
 import { Form } from "../../forms/form.tsx";
 import { useRevisedSave, WithLatest } from "../../forms/revision.tsx";
 import { redirect } from "../../route/location.ts";
-import { titleOf, viewPath } from "../layout.ts";
+import { HOME_PATH, titleOf, viewPath } from "../layout.ts";
 import { useViews } from "../use-views.ts";
 import { AddTilesDialog } from "./add-tiles-dialog.tsx";
 import { itemOf, type Row, rowOf } from "./draft.ts";
@@ -21,13 +21,13 @@ import { ItemGrid } from "./item-grid.tsx";
 import { useDraft } from "./use-draft.ts";
 import { HiddenDevices, UserChoice } from "./view-users.tsx";
 
-/** Takes a view's place on the overview while it is edited. @param name null for a new view */
+/** Takes a view's place on Home while it is edited. @param name null for a new view */
 export function ViewEditor({ name }: { readonly name: string | null }) {
   const { reload } = useViews();
   // Reloading after a cancel too shows the version of whoever has saved meanwhile.
   const leave = async (shown = name): Promise<void> => {
     await reload();
-    redirect(shown === null ? "./" : viewPath(shown));
+    redirect(shown === null ? HOME_PATH : viewPath(shown));
   };
   const editor = (view: View | undefined, revision: string | null) => (
     <WithDevices withNodes>{(devices) => <Editor {...{ devices, leave, revision, view }} />}</WithDevices>

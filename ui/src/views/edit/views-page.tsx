@@ -9,7 +9,7 @@ import { useUserNames } from "../../components/user-name.tsx";
 import { useClient, useMay } from "../../context.ts";
 import { FormDialog } from "../../forms/form.tsx";
 import { navigate } from "../../route/location.ts";
-import { editorPath, titleOf, viewPath } from "../layout.ts";
+import { editorPath, HOME_PATH, titleOf, viewPath } from "../layout.ts";
 import { useViews } from "../use-views.ts";
 import { TabletsSection } from "./tablets-section.tsx";
 
@@ -18,7 +18,7 @@ export function ViewsPage() {
   const may = useMay();
   return (
     <>
-      <BackLink href="./" text="Overview" />
+      <BackLink href={HOME_PATH} text="Home" />
       <h1>Views</h1>
       {views === null ? <NoDataYet /> : <ViewsSection views={views} reload={reload} />}
       {views !== null && may("list", "tablets") && <TabletsSection views={views} />}

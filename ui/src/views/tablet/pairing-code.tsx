@@ -28,7 +28,7 @@ export function PairingCode({ nodeName, tablet }: { readonly tablet: Tablet; rea
   return (
     <StartPage title="Pair this tablet">
       <p>
-        On your phone or computer, choose <b>Views</b> on the overview, then <b>Pair tablet</b>.
+        On your phone or computer, choose <b>Views</b> on the Home page, then <b>Pair tablet</b>.
       </p>
       <p>
         The node is <b>{nodeName}</b>.

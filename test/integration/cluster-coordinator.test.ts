@@ -173,7 +173,8 @@ describe("a cluster of three peer processes", () => {
   it("has events for its operations, and one for each node that joined or left it", async () => {
     const types = async (cluster: string) => {
       const { items } = (await survivor.request(`/api/v2/events?cluster=${cluster}`)).body as EventPage;
-      return items.map(({ type }) => type).toSorted();
+      // How often the coordinator changes depends on which nodes the tests above have killed.
+      return items.flatMap(({ type }) => (type === "operation.taken-over" ? [] : type)).toSorted();
     };
     await expect
       .poll(() => types("home"), POLL)

@@ -6,13 +6,13 @@ import type { EventsOf } from "@pi-controller/schema";
 import type { manifest } from "./manifest.ts";
 import type { StepAction } from "./step-action.ts";
 
-type OperationEventData = EventsOf<typeof manifest>["operation.schedule.failed"];
+type OperationEventData = EventsOf<typeof manifest>;
 
 /** Port: publishes events to the mesh. */
 export interface OperationEvents {
-  emit(
-    type: "operation.started" | "operation.cancelled" | "operation.ended" | "operation.schedule.failed",
-    data: OperationEventData,
+  emit<Type extends keyof OperationEventData>(
+    type: Type,
+    data: OperationEventData[Type],
     correlationId?: string,
   ): void;
 }

@@ -38,6 +38,10 @@ export function createOperations(
       forget: (olderThanMs) => runner.forget(olderThanMs),
       send: (node, request, signal) =>
         node === self ? runner.answer(self, request) : sendStep(components, node, request, signal),
+      onTakeOver({ by, id, plan }, from) {
+        const data = { operation: id, ...planEventData(plan), state: "running", by };
+        events.emit("operation.taken-over", { ...data, from: nodes.nameOf(from) });
+      },
       onEnd({ by, id, plan, schedule }, state) {
         const data = { operation: id, ...planEventData(plan), state, by };
         events.emit("operation.ended", data);

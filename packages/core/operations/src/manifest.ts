@@ -20,6 +20,9 @@ export const manifest = defineManifest({
     "operation.cancelled": meshEvent(operationData, ({ title, by }) =>
       warning(`${title}: cancelled by ${by}`),
     ),
+    "operation.taken-over": meshEvent({ ...operationData, from: z.string() }, ({ title, from }) =>
+      warning(`took over from ${from} as the coordinator of “${title}”`),
+    ),
     "operation.ended": meshEvent(operationData, ({ title, state }) =>
       (state === "done" ? good : warning)(`${title}: ${state}`),
     ),

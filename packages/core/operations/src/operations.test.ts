@@ -124,6 +124,20 @@ describe("an operation", () => {
     expect(world.violations).toEqual([]);
   });
 
+  it("announces a takeover once, with the name of the lost coordinator", async () => {
+    const world = await new OperationsWorld(4).start();
+    const plan = planOf([{ id: world.machines[0]?.id ?? "" }]);
+    const { id } = await world.finish(world.of(0).start(plan, contextOf()));
+    await world.until("it runs", () => world.of(0).get(id).steps[0]?.state === "running");
+    const coordinator = world.machines.find((machine) => machine.id === world.of(0).get(id).coordinator);
+    if (coordinator === undefined) throw new Error("Nobody coordinates it");
+    world.kill(coordinator);
+    await world.clock.advance(10_000);
+    expect(world.events.filter(({ type }) => type === "operation.taken-over")).toMatchObject([
+      { data: { operation: id, from: coordinator.id.slice(0, 6) } },
+    ]);
+  });
+
   it("restores its real coordinator after a stale claim wins the merge", async () => {
     const world = await new OperationsWorld(3).start();
     world.makingMs = () => 60_000;

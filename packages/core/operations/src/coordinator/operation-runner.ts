@@ -16,6 +16,7 @@ export interface OperationRunnerComponents
   readonly alive: () => readonly NodeId[];
   /** Sends a request to a step's node, which may be this one. */
   readonly send: (node: NodeId, request: StepRequest, signal: AbortSignal) => Promise<StepAnswer>;
+  readonly onTakeOver: (operation: StoredOperation, from: NodeId) => void;
   readonly onEnd: (operation: StoredOperation, end: NonNullable<Moves["end"]>) => void;
 }
 
@@ -122,15 +123,17 @@ export class OperationRunner {
 
   /** Terms only rise: nodes refuse earlier coordinators. */
   async #takeOver(): Promise<void> {
-    const { store } = this.#components;
+    const { onTakeOver, store } = this.#components;
     const { leastTerm, self } = this.#options;
     const { id } = this.#operation;
     const seen = [...store.outcomes(this.#operation).values()].map(({ term }) => term);
+    const before = store.run(id);
     await store.changeRun(id, (run) => {
       const believable = [leastTerm, run?.term ?? 0, ...seen].filter((term) => this.#isBelievable(term));
       this.#term = Math.max(0, ...believable) + 1;
       return { id, problem: null, end: null, ...run, term: this.#term, coordinator: self };
     });
+    if (before?.end === null && before.coordinator !== self) onTakeOver(this.#operation, before.coordinator);
   }
 
   /**

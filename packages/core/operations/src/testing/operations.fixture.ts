@@ -47,6 +47,7 @@ export class OperationsWorld {
   readonly clock = new VirtualClock();
   readonly hub: SimulatedNetwork;
   readonly machines: readonly Machine[];
+  readonly events: { readonly type: string; readonly data: object }[] = [];
   /** Invariant violations seen so far. */
   readonly violations: string[] = [];
   readonly random: Random;
@@ -107,7 +108,7 @@ export class OperationsWorld {
           },
         },
         evidence: { verifyIntent: async (signature, digest) => verified(signature, digest) },
-        events: { emit: () => {} },
+        events: { emit: (type, data) => void this.events.push({ type, data }) },
         now: () => clock.now(),
         retentionNow: () => clock.now(),
         action: (name) => {

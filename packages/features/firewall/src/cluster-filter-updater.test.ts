@@ -92,6 +92,14 @@ it("admits only a created cluster's nodes to its pod network, although the firew
   expect(node.filter).toEqual(VXLAN);
 });
 
+it("filters the pod network's port again once an admin has removed it from the firewall", async () => {
+  const { change, clock, node } = await start();
+  await change({ isAdopted: false, settings: { nodePorts: false, ports: ["8472/udp"] } });
+  node.settings = undefined;
+  await clock.advance(60_000);
+  expect(node.filter).toEqual(VXLAN);
+});
+
 it("leaves neither a filter nor a timer once the node has left a created cluster", async () => {
   const { change, clock, node } = await start();
   await change({ isAdopted: false, offered: [DB] });

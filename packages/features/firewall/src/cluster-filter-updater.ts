@@ -81,8 +81,9 @@ export class ClusterFilterUpdater implements Service {
     const lingering = stored === null || offers.knowsOfferedPorts() ? [] : stored.ports;
     const wanted = clusterFilterFor(place, kept?.settings, lingering);
     await this.#apply(wanted, stored);
-    if ((wanted !== null || place.offered?.length) && !this.#checks.isStopped)
-      this.#nextCheck.ensure(FOLLOW_MS);
+    // A port that an admin has added is filtered again once it is removed.
+    const isNeeded = (wanted ?? clusterFilterFor(place, undefined, [])) !== null;
+    if (isNeeded && !this.#checks.isStopped) this.#nextCheck.ensure(FOLLOW_MS);
   }
 
   async #apply(wanted: ClusterFilter | null, stored: ClusterFilter | null): Promise<void> {

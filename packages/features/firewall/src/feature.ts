@@ -30,6 +30,7 @@ export interface FirewallPorts {
         readonly cluster: {
           readonly network: Pick<ClusterPlace, "flannelBackend" | "podCidr">;
           readonly adopted?: object | undefined;
+          readonly template?: object | undefined;
         };
         readonly nodes: readonly {
           /** Absent for a machine that is not in the mesh. */
@@ -197,6 +198,7 @@ function clusterPlace({ apiUrlsOf, nodes }: FeatureContext, ports: FirewallPorts
     isServer: place.nodes.some(({ node, role }) => node === nodes.self && role === "server"),
     ...(place.apiPort !== undefined && { apiPort: place.apiPort }),
     isAdopted: place.cluster.adopted !== undefined,
+    hasTemplate: place.cluster.template !== undefined,
     podCidr,
     flannelBackend,
     offered: ports.offers?.offeredPorts() ?? [],

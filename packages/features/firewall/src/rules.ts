@@ -37,6 +37,8 @@ export interface ClusterPlace {
   readonly isServer: boolean;
   /** Whether somebody else has installed it. */
   readonly isAdopted?: boolean;
+  /** Whether a template configures its K3s, which may move pod traffic to addresses that `others` lacks. */
+  readonly hasTemplate?: boolean;
   /** 6443 by default. */
   readonly apiPort?: number;
   readonly podCidr: string;
@@ -117,7 +119,7 @@ export function keptWithNewSettings(
  * @returns null if there is nothing to filter
  */
 export function clusterFilterFor(
-  { flannelBackend, isAdopted = false, offered = [], others, podCidr }: ClusterPlace,
+  { flannelBackend, hasTemplate = false, isAdopted = false, offered = [], others, podCidr }: ClusterPlace,
   settings: FirewallSettings | undefined,
   lingering: readonly OfferedPort[],
 ): ClusterFilter | null {
@@ -129,7 +131,7 @@ export function clusterFilterFor(
       return added.endsWith(protocol) && first <= port && port <= last;
     }) === true;
   // Whoever reaches VXLAN can send packets to any pod. An adopted cluster may gain nodes that the mesh does not know.
-  const closesVxlan = flannelBackend === "vxlan" && !isAdopted;
+  const closesVxlan = flannelBackend === "vxlan" && !isAdopted && !hasTemplate;
   const current: readonly OfferedPort[] = closesVxlan
     ? [{ protocol: "udp", port: VXLAN, from: [] }, ...offered]
     : offered;

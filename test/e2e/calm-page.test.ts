@@ -119,6 +119,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.mo
       await applyProjects();
       await reportReadings(port);
       for (const closed of [1, 0, 1] as const) await setEntrance(closed);
+      await send("PATCH", "devices/ceiling", { afterRestart: "off" });
       await send("POST", "devices/ceiling/state", { value: "on" });
       await shed.kill("SIGTERM");
       shed = cleanup.peer(await shed.again());

@@ -54,6 +54,7 @@ describe.skipIf(skipWithout(capabilities.images))("makeImage", () => {
     const files = join(packageDirectory, "files");
     for (const folder of ["DEBIAN", "usr/lib/peer"]) mkdirSync(join(files, folder), { recursive: true });
     writeFileSync(join(files, "DEBIAN/control"), CONTROL);
+    writeFileSync(join(files, "DEBIAN/preinst"), "#!/bin/sh\n", { mode: 0o755 });
     writeFileSync(join(files, "DEBIAN/conffiles"), "/usr/lib/peer/settings\n");
     writeFileSync(join(files, "usr/lib/peer/settings"), "");
     writeFileSync(join(files, "usr/lib/peer/program"), PROGRAM, { mode: 0o755 });

@@ -26,6 +26,8 @@ export async function unpackPackage(
       ...["dpkg", `--root=${directory}`, "--log=/dev/null", "--path-include=*"],
       // It belongs to the user who builds the image, whose computer may have another architecture.
       ...["--force-not-root", "--force-architecture", "--force-unsafe-io"],
+      // The directory has no shell for the preinst script, which does nothing at a first installation.
+      "--force-script-chrootless",
       ...["--unpack", packageFile],
     ],
     { directory, debianPackage: "dpkg" },

@@ -102,9 +102,11 @@ export function moveByPerson(state: NodeState, device: string, value: Order["val
 export function followLockout(state: NodeState, cover: Cover): void {
   if (state.phase === "down") Object.assign(cover, { lock: undefined, waiting: undefined });
   const { hold, onsetMs, status } = lockoutOf(state, cover) ?? {};
-  const isStray = ![undefined, "stop", hold, cover.lock?.hold].some((each) => each === cover.order?.value);
-  if (status === "starting" && state.phase === "ready" && !isDoor(cover) && isStray)
+  const isStray = ![undefined, "stop", hold].some((each) => each === cover.order?.value);
+  if (status === "starting" && state.phase === "ready" && !isDoor(cover) && isStray) {
     order(state, cover, "stop", true);
+    cover.lock &&= { ...cover.lock, isSent: false };
+  }
   if (status === "starting") doubtOrderInGrace(state, cover);
   if (state.phase === "down" || status === "starting") return;
   const { lock, waiting } = cover;

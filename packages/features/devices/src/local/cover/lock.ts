@@ -45,10 +45,11 @@ export class CoverLock {
     target: number | undefined,
   ): Order | "released" | undefined {
     // It only halts, because otherwise each restart would retract an awning.
-    if (lockout?.state === "starting")
-      return target === undefined || target === lockout.position || target === this.#order
-        ? undefined
-        : "stop";
+    if (lockout?.state === "starting") {
+      if (target === undefined || target === lockout.position) return undefined;
+      this.#isSent = false;
+      return "stop";
+    }
     const before = this.#order;
     this.#order = lockout && allowedOrder(lockout);
     if (lockout === undefined) return before === undefined ? undefined : "released";

@@ -109,6 +109,8 @@ describe("outputs in a mesh whose nodes, cards, clocks and sensors fail", () => 
     ["a rule that starts within its hysteresis from an old card", 270_140],
     ["a sequence that goes on after a power cut although another rule ends its share of an output", 280_014],
     ["a shutter whose waiting order agrees with the block that begins", 280_018],
+    ["a block whose hysteresis outlasts a hang", 732_002],
+    ["a shutter whose block ends during its dead time, while another block is starting", 732_003],
     ["an alarm that ends and begins again within one message from another node", 731_012],
   ])("follow %s", async (_what, seed) => {
     const plan = scenarioPlan("outputs", seed, { peers: 3, minutes: 2 });

@@ -1,5 +1,5 @@
 // Rules that carry on with their outputs: "Restarts" in docs/reference/rules.md.
-import { ALARM_GAP_MS, hasDuration, heldParts, isAwaiting } from "./conditions.ts";
+import { ALARM_GAP_MS, dependsOnPast, hasDuration, heldParts, isAwaiting } from "./conditions.ts";
 import { FIRST_REPORT_MS, loseFeed } from "./feeds.ts";
 import { offTimesOf } from "./sequences.ts";
 import { demand } from "./standing.ts";
@@ -60,7 +60,10 @@ export function recallRun(
     const held = rule.isBlocking ? heldParts(rule.spec.while ?? {}, true) : [];
     return resumedParts(state, rule, old).map((part, index) => ({ ...part, ...held[index] }));
   }
-  const parts = onCard.includes("parts") ? old.judgement?.parts : undefined;
+  // Within one boot, the output guard may still have what the rule has not written to the card.
+  const isRecalled =
+    onCard.includes("parts") || (old.outage?.bootId === state.bootId && dependsOnPast(rule.spec) && either());
+  const parts = isRecalled ? old.judgement?.parts : undefined;
   return (parts ?? []).map(({ hasHeld }) => ({ hasHeld, wasFalse: false }));
 }
 

@@ -9,7 +9,8 @@ export function usePopup<Container extends HTMLElement>() {
   const container = useRef<Container>(null);
   const button = useRef<HTMLButtonElement>(null);
   const [open, setOpen] = useState(false);
-  useEffect(() => setOpen(false), [path.value]);
+  // As a cleanup, because the first effect can run after a tap that has opened the menu.
+  useEffect(() => () => setOpen(false), [path.value]);
   useEffect(() => {
     if (!open) return;
     const closeIfOutside = ({ target }: Event) => {

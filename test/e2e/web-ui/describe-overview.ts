@@ -16,40 +16,10 @@ import type { TwoNodeUi } from "./shared.ts";
 const attention = (page: Page) => page.getByRole("region", { name: "Needs attention" });
 
 export function describeOverview(ui: () => TwoNodeUi): void {
-  describe("the overview and the navigation", () => {
+  describeNavigation(ui);
+  describe("the overview", () => {
     const cleanup = new Cleanup();
     afterEach(() => cleanup.run());
-
-    it("fits the menu and the emergency stop on a phone's screen, and can be installed there", async () => {
-      const { browser, first } = ui();
-      const { page, complaints } = await openAsAdmin(cleanup, browser, first, { viewport: onPhone });
-      await expectInstallable(page, `${first.url}/`);
-      const pages = page.getByRole("navigation", { name: "Pages" });
-      await pages.getByRole("button", { name: "Menu" }).click();
-      await pages.getByRole("link", { name: "Clusters" }).waitFor();
-      for (const control of [...(await pages.locator(":is(a, summary):visible").all()), stopButton(page)]) {
-        const { x = -1, y = -1, width = 0, height = 0 } = (await control.boundingBox()) ?? {};
-        const margins = [x, y, onPhone.width - x - width, onPhone.height - y - height];
-        expect(Math.min(...margins), await control.innerText()).toBeGreaterThanOrEqual(0);
-      }
-      await expectAccessible(page, "the menu");
-      await page.keyboard.press("Escape");
-      await pages.getByRole("link", { name: "Clusters" }).waitFor({ state: "hidden" });
-      await goToPage(page, "Updates");
-      await page.getByRole("heading", { level: 1, name: "Updates" }).waitFor();
-      expect(complaints).toEqual([]);
-    });
-
-    it("shows about ten entries, among which each area says what it is for", async () => {
-      const { browser, first } = ui();
-      const { page } = await openAsAdmin(cleanup, browser, first);
-      const entries = page.getByRole("navigation", { name: "Pages" }).locator(":is(a, summary):visible");
-      const texts = await entries.allInnerTexts();
-      expect(texts.map((text) => text.split("\n")[0]?.trim()).join(", ")).toBe(
-        "Mesh, Overview, Nodes, Operations, Events, Administration, Pins, Clusters, Programs, Home, Manual",
-      );
-      expect(texts).toContainEqual(expect.stringMatching(/^Programs\s+Jobs, apps, flags and locks$/));
-    });
 
     it("pictures each node with its gauges, and the link between them", async () => {
       const { browser, first } = ui();
@@ -60,19 +30,6 @@ export function describeOverview(ui: () => TwoNodeUi): void {
         .toMatch(/CPU\s+\d+\s%\s+Memory\s+\d+\s%\s+Temp\.\s+\d+ °C/);
       await picture.getByText(/^[\d.]+\sms$/).waitFor();
       expect(complaints).toEqual([]);
-    });
-
-    it("starts at Home once the user has chosen that, and still reaches the overview", async () => {
-      const { browser, first } = ui();
-      const { page } = await openAsAdmin(cleanup, browser, first);
-      const title = (name: string) => page.getByRole("heading", { level: 1, name }).waitFor();
-      await goToPage(page, "Home");
-      await page.getByRole("button", { name: "Start here" }).click();
-      await page.goto(first.url);
-      await title("Home");
-      await goToPage(page, "Overview");
-      await page.reload();
-      await title("Overview");
     });
 
     it("offers the one-line install first, and validates a name as it is typed", async () => {
@@ -123,6 +80,57 @@ export function describeOverview(ui: () => TwoNodeUi): void {
       await restart(second);
       await outage.waitFor({ state: "detached" });
       expect(complaints).toEqual([]);
+    });
+  });
+}
+
+function describeNavigation(ui: () => TwoNodeUi): void {
+  describe("the navigation", () => {
+    const cleanup = new Cleanup();
+    afterEach(() => cleanup.run());
+
+    it("fits the menu and the emergency stop on a phone's screen, and can be installed there", async () => {
+      const { browser, first } = ui();
+      const { page, complaints } = await openAsAdmin(cleanup, browser, first, { viewport: onPhone });
+      await expectInstallable(page, `${first.url}/`);
+      const pages = page.getByRole("navigation", { name: "Pages" });
+      await pages.getByRole("button", { name: "Menu" }).click();
+      await pages.getByRole("link", { name: "Clusters" }).waitFor();
+      for (const control of [...(await pages.locator(":is(a, summary):visible").all()), stopButton(page)]) {
+        const { x = -1, y = -1, width = 0, height = 0 } = (await control.boundingBox()) ?? {};
+        const margins = [x, y, onPhone.width - x - width, onPhone.height - y - height];
+        expect(Math.min(...margins), await control.innerText()).toBeGreaterThanOrEqual(0);
+      }
+      await expectAccessible(page, "the menu");
+      await page.keyboard.press("Escape");
+      await pages.getByRole("link", { name: "Clusters" }).waitFor({ state: "hidden" });
+      await goToPage(page, "Updates");
+      await page.getByRole("heading", { level: 1, name: "Updates" }).waitFor();
+      expect(complaints).toEqual([]);
+    });
+
+    it("shows about ten entries, among which each area says what it is for", async () => {
+      const { browser, first } = ui();
+      const { page } = await openAsAdmin(cleanup, browser, first);
+      const entries = page.getByRole("navigation", { name: "Pages" }).locator(":is(a, summary):visible");
+      const texts = await entries.allInnerTexts();
+      expect(texts.map((text) => text.split("\n")[0]?.trim()).join(", ")).toBe(
+        "Mesh, Overview, Nodes, Operations, Events, Administration, Pins, Clusters, Programs, Home, Manual",
+      );
+      expect(texts).toContainEqual(expect.stringMatching(/^Programs\s+Jobs, apps, flags and locks$/));
+    });
+
+    it("starts at Home once the user has chosen that, and still reaches the overview", async () => {
+      const { browser, first } = ui();
+      const { page } = await openAsAdmin(cleanup, browser, first);
+      const title = (name: string) => page.getByRole("heading", { level: 1, name }).waitFor();
+      await goToPage(page, "Home");
+      await page.getByRole("button", { name: "Start here" }).click();
+      await page.goto(first.url);
+      await title("Home");
+      await goToPage(page, "Overview");
+      await page.reload();
+      await title("Overview");
     });
   });
 }

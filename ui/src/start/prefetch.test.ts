@@ -31,7 +31,7 @@ describe("prefetch", () => {
   it("sends the same requests as the client, under a proxy's path", async () => {
     const { earlyRequests, prefetch, rememberDeviceAccess } = await open();
     rememberDeviceAccess(true);
-    prefetch("home");
+    await prefetch("home");
     const taken: string[] = [];
     const client = createClient({
       baseUrl: BASE,
@@ -50,7 +50,7 @@ describe("prefetch", () => {
 
   it("does not request the devices on a first visit", async () => {
     const { prefetch, sent } = await open();
-    prefetch("home");
+    await prefetch("home");
     expect(sent).toEqual([SESSION]);
   });
 
@@ -61,7 +61,7 @@ describe("prefetch", () => {
     const { prefetch, rememberDeviceAccess, sent } = await open();
     rememberDeviceAccess(true);
     rememberStartPage(startPage);
-    prefetch("");
+    await prefetch("");
     expect(sent.includes(DEVICES)).toBe(isRequested);
   });
 
@@ -69,14 +69,14 @@ describe("prefetch", () => {
     const { prefetch, rememberDeviceAccess, sent } = await open();
     rememberDeviceAccess(true);
     rememberDeviceAccess(false);
-    prefetch("devices");
+    await prefetch("devices");
     expect(sent).toEqual([SESSION]);
   });
 
   it("does not request the devices for a page that has no tiles", async () => {
     const { prefetch, rememberDeviceAccess, sent } = await open();
     rememberDeviceAccess(true);
-    prefetch("jobs");
+    await prefetch("jobs");
     expect(sent).toEqual([SESSION]);
   });
 });

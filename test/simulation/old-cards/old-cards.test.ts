@@ -340,7 +340,7 @@ describe("a changed card", () => {
       house.pi.cardSerial = "second card";
       await house.reboot({ alone: true });
       expect([everHigh(house), await stopReasons(house)]).toEqual([[], ["This card is a copy"]]);
-      await house.call(clearStop, { id: house.pi.id });
+      await house.call(clearStop, { id: house.pi.id, stops: "changed-card" });
       await house.reboot();
       expect([everHigh(house), await stopReasons(house)]).toEqual([[], []]);
     },

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import type { CallFacts } from "@pi-controller/procedures";
 import { describe, expect, it, vi } from "vitest";
 import { disableRule, enableRule, getRule, specOf, updateRule } from "./contract/index.ts";
@@ -84,7 +85,10 @@ describe("a rule whose node is down", () => {
       const copies = home.node(SHED).documents.own.collection(rulesCollection);
       for (const copy of copies.all())
         await copies.put(name, { ...copy, spec: Object.assign({}, copy.spec, forged) });
-      await home.clock.advance(1_000);
+      // The node would soon correct its copy, so it dies as soon as the forged one has arrived.
+      const arrived = () => home.node(HOUSE).documents.node(SHED).collection(rulesCollection).get(name)?.spec;
+      for (let ms = 0; ms < 1_000 && !isDeepStrictEqual(arrived(), copies.get(name)?.spec); ms++)
+        await home.clock.advance(1);
       home.crash(SHED);
       expect(await refusalAt(home)).toMatchObject({
         message: expect.stringMatching(/shed is (down|not responding)/),

@@ -63,9 +63,16 @@ it("a scan of a year keeps no object for each hour on the heap", async () => {
   const span = { tier: HOURS, fromMs: START_MS - 365 * DAY_MS, toMs: START_MS };
   await seedHours(node.path, { ...span, columns, valueAt: () => ({ min: 0.5, value: 1.5, max: 2.5 }) });
   await node.start();
-  const kept = await node.history.scan(columns, span, (_, hours) => hours);
-  expect([...kept.values()].map(sizeOf)).toEqual([8_760]);
-  const withYear = liveHeapBytes();
-  kept.clear();
-  expect(withYear - liveHeapBytes()).toBeLessThan(8_760 * 50);
+  async function keptBytes() {
+    const kept = await node.history.scan(columns, span, (_, hours) => hours);
+    expect([...kept.values()].map(sizeOf)).toEqual([8_760]);
+    const withYear = liveHeapBytes();
+    kept.clear();
+    return withYear - liveHeapBytes();
+  }
+  // A collection can also free what earlier tests have left in this worker.
+  const [, median] = [await keptBytes(), await keptBytes(), await keptBytes()].sort(
+    (one, other) => one - other,
+  );
+  expect(median).toBeLessThan(8_760 * 50);
 });

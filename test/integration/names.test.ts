@@ -165,7 +165,7 @@ const otherIds: Readonly<Record<string, string>> = {
     "Tested below",
   "^backups\\.(keep|remove)-target id$": "Tested below",
   "^(apps|backups|conflicts|operations|problems|sessions|signatures|terminals)\\.\\S+ id$": "It has no name",
-  " (chatId|correlationId|overruledId|planId)$": "It identifies no object that has a name",
+  " (chatId|correlationId|folder\\.id|overruledId|planId)$": "It identifies no object that has a name",
   "^pins\\.changes id$": "Tested below",
 };
 

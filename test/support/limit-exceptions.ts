@@ -63,6 +63,7 @@ export const UNTRIED_LIMITS: Readonly<Record<string, readonly string[]>> = {
     "New connections from one address",
     "Connections",
     "Connections from one address",
+    "Spare connections beyond these limits, for one request each",
     "Open HTTP/2 requests",
     "Open HTTP/2 requests from one address",
     "Streams and other WebSockets",

@@ -67,7 +67,11 @@ export function createApps(
     findCluster: clusters.find,
     images: images.images,
     appHosts: () => member.security.names.reservedHostNames(),
-    isNodeHost: async (host) => (await names()).refusalOf(host) !== undefined,
+    async isNodeHost(host) {
+      const port = await names();
+      // A router may resolve a node's bare name too.
+      return [host, `${host}.local`].some((name) => port.refusalOf(name) !== undefined);
+    },
     describePins: (node, call) => pins.remote.describe(node, call),
     endGrants: (name) => endGrants(member, manifests.deployments, name),
     eventLog: member.eventLog,

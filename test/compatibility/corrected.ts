@@ -32,6 +32,10 @@ const corrected: readonly { readonly at: RegExp; readonly why: string }[] = [
     at: /^POST \S+\/firewall\/preview: openings\[\]\.from\[\]: pattern: "\^\(\(\(\[0-9a-fA-F\]/,
     why: "The published pattern of an IPv6 network left out addresses that end in an IPv4 address.",
   },
+  {
+    at: /\/source: body\.source: was "(.*)", is "# Based on revision \d+ of [\w-]+\\n\1"$/,
+    why: "An exported file starts with a comment that names its revision, so that it cannot revert a later one.",
+  },
 ];
 
 /** The differences found, without the intentional ones. */

@@ -10,6 +10,7 @@ import { opensslVerify } from "@pi-controller/trust/certificates-testing";
 import { afterEach, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { Cleanup } from "../support/peer-process.ts";
+import { uncorrected } from "./corrected.ts";
 import { type DataStep, latestRelease, recording, releases } from "./releases.ts";
 import type { Player } from "./session.ts";
 import { startFor } from "./stored-data.ts";
@@ -63,7 +64,8 @@ describe.skipIf(isSkipped).each(releases)("data stored by $commit", ({ commit })
   it.each(CLAIMS.filter(([, occasion]) => occasion in recorded))("%s", async (_claim, occasion) => {
     const player = await startFor(cleanup, { ...recorded, commit }, occasion);
     if (occasion === "recent") await untilTimeIsKnown(player);
-    expect(await player.differences((recorded[occasion] ?? []).map(withoutBootLevels))).toEqual([]);
+    const differences = await player.differences((recorded[occasion] ?? []).map(withoutBootLevels));
+    expect(uncorrected(differences)).toEqual([]);
     for (const { dataDirectory } of player.peers)
       expect(globSync("**/*.damaged-*", { cwd: dataDirectory })).toEqual([]);
     if (occasion === "restored") await expectRestoreToEnd(player, commit);

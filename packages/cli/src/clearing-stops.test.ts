@@ -84,7 +84,6 @@ it.each([{ isInteractive: false }, { yes: true }])(
 it.each<[string, Situation]>([
   ["no rule wants an output on", { devices: [lamp] }],
   ["the node has a stop of its own", { stops: { nodes: [{ node: "pi-a", stops: [{}] }] } }],
-  ["the mesh-wide stop remains", { node: "pi-a", stops: { mesh: [{}] } }],
 ])("clears the stop without a warning if %s", async (_, situation) => {
   expect(await clear(situation)).toEqual({ isCleared: true, text: "" });
 });
@@ -127,7 +126,14 @@ it.each([
 it.each([{ isInteractive: false }, { yes: true }])("names no stop with %j", async (situation) => {
   expect(await confirm({ ...situation, stops: { mesh } })).toEqual({
     ids: [],
-    text: "This ends the stop by ada: smoke\n",
+    text: "This ends the stop by ada: smoke\nOutputs stay stopped by bob (end that with --stops two)\n",
+  });
+});
+
+it("says that a stop of all nodes still holds a node whose own stop is cleared", async () => {
+  expect(await clear({ node: "pi-a", stops: { mesh: mesh.slice(1) } })).toEqual({
+    isCleared: true,
+    text: "Outputs stay stopped by bob (end that with clear-stop-all)\n",
   });
 });
 

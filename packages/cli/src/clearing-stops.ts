@@ -4,7 +4,14 @@ import { afterStop, unknownNodesText } from "@pi-controller/devices/after-stop";
 import { listDevices } from "@pi-controller/devices/contract";
 import { listNodes } from "@pi-controller/nodes/contract";
 import { PROGRAMS_HEADING, programsAfterStop } from "@pi-controller/pins/after-stop";
-import { listStops, originOfStop, ownStops, type StopList, showPins } from "@pi-controller/pins/contract";
+import {
+  type EmergencyStop,
+  listStops,
+  originOfStop,
+  ownStops,
+  type StopList,
+  showPins,
+} from "@pi-controller/pins/contract";
 import { MeshError, type Rule, rulesAllow } from "@pi-controller/schema";
 
 type Stops = Pick<StopList, "mesh" | "nodes">;
@@ -53,12 +60,24 @@ export async function confirmClearing(
     if (!(error instanceof MeshError)) throw error;
     return [`Could not check which outputs will turn on: ${error.message}`];
   });
-  for (const line of [...ending.map((stop) => `This ends the stop ${originOfStop(stop)}`), ...lines])
+  const staying = [
+    ...active.flatMap((stop) => (ending.includes(stop) ? [] : stayingLine(stop, `--stops ${stop.id}`))),
+    ...(node === undefined ? [] : list.mesh.map((stop) => stayingLine(stop, "clear-stop-all"))),
+  ];
+  for (const line of [
+    ...ending.map((stop) => `This ends the stop ${originOfStop(stop)}`),
+    ...staying,
+    ...lines,
+  ])
     terminal.note(`${plainText(line)}\n`);
   const endsOthers = named === undefined && ending.length > own.length;
   if (!mayAsk || (lines.length === 0 && !endsOthers)) return named ?? [];
   const question = ending.length > 1 ? `Clear these ${ending.length} stops?` : "Clear the stop?";
   return (await askYesOrNo(terminal, question)) ? (named ?? ending.map(({ id }) => id)) : undefined;
+}
+
+function stayingLine(stop: EmergencyStop, remedy: string): string {
+  return `Outputs stay stopped ${originOfStop(stop)} (end that with ${remedy})`;
 }
 
 async function warningLines(

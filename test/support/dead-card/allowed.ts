@@ -28,7 +28,8 @@ const ALLOWED: Readonly<Record<string, RegExp>> = {
   "A join token admits nodes to the old mesh, or through the old node": /^\/join-tokens /,
   "A recovered mesh makes new backups": /^\/backups \.(items|restoredFrom|targets.*\.(copiedAt|copies): )/,
   "The page offers the result of a restore": /^\/backups \.hasRestoreStatus: /,
-  "A new node has its own keys": /^\/certificates .*\.fingerprint: |^\/session .*\.(fingerprint|issuerKey): /,
+  "A new node has its own keys":
+    /^\/certificates .*\.fingerprint(ByName)?: |^\/session .*\.(fingerprint|issuerKey): /,
   "The new machine has another host name, address and serial number":
     /^\/certificates .*\.(names|subject): |\.(addresses|apiUrls|board\.hostname|board\.serial): /,
   "A renamed node requests a certificate, which the next login signs. Its present one has the old names":

@@ -175,7 +175,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the screen of the last visit
       await load();
     });
 
-    it("says that a tap waits, and sends nothing without the application", async () => {
+    it("shows a tap as waiting, and sends nothing before the page has loaded", async () => {
       const load = await reopen();
       await toggle("Pump").click();
       await early().getByRole("status").getByText("Your tap on Pump waits for the page").waitFor();

@@ -55,7 +55,7 @@ describe.each<[string, Omit<RuleInput, "name">, string]>([
     await expect(home.call(updateDevice, { name, mqtt: ESPHOME })).rejects.toThrow("has no timer");
   });
 
-  it("is restored, and is then a problem", async () => {
+  it("raises a warning when it is restored from a backup", async () => {
     const problems = await (await restored()).problems();
     expect(problems).toContainEqual(expect.objectContaining({ key: "no timer load", severity: "warning" }));
   });

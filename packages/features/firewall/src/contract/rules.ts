@@ -55,7 +55,7 @@ export type OfferedPort = z.infer<typeof offeredPortSchema>;
 
 export const MAX_FILTERED_PORTS = 200;
 
-/** Who reaches the cluster's ports that ask for no credentials. It applies whether the firewall is on or off. */
+/** Which networks may reach the cluster's unauthenticated ports. Applies even with the firewall off. */
 export const clusterFilterSchema = z.strictObject({
   ports: z.array(offeredPortSchema).min(1).max(MAX_FILTERED_PORTS),
   /** The nodes and pods of this node's own cluster, which reach all of the ports. */

@@ -47,7 +47,7 @@ export class OutputReconciler {
   #mayHaveInheritedTimer = true;
   /** A device that ignores the setting is told only once, since it may write to its flash each time. */
   #wasToldToStartOff = false;
-  /** What it was last told about its backstop. Each poll forgets that, in case the message was lost. */
+  /** The backstop setting last sent to the device. Each poll clears it, so a lost message is sent again. */
   #toldBackstop: boolean | undefined;
   #wasReachable = true;
   #previousValue: number | undefined;

@@ -15,6 +15,7 @@ import { MeshError, standardUnit } from "@pi-controller/schema";
 import * as z from "zod";
 import { sidesOf } from "../../contract/index.ts";
 import type { Demands } from "../../demands.ts";
+import type { HandOver } from "../../hand-over.ts";
 import { reachableTargets, regulatorSettingsOf } from "../../kinds/thermostat.ts";
 import type { DevicesContext } from "../../ports.ts";
 import type { DeviceRecord, RuntimeValues } from "../../records.ts";
@@ -41,6 +42,7 @@ export interface ThermostatComponents
     DeviceDirectory,
     "catchUpOnOff" | "demand" | "get" | "list" | "observe" | "stateOf" | "watch"
   >;
+  readonly handOver: Pick<HandOver, "settled">;
   readonly protections: Pick<Protections, "find">;
   readonly ruleDefinitions: Pick<RuleDefinitions, "followRegulator">;
 }
@@ -124,10 +126,12 @@ export class ThermostatController implements Controller {
   /** A heater that a reboot has switched off needs its whole time to warm up again, so only a planned restart counts. */
   resume(snapshot: Snapshot): void {
     if (snapshot.outage().cause !== "restart") return;
-    const onContinue = (): void => {
+    // Rules start after the devices. Until one has repeated its demand, the reading may seem to be at its target, which ends the count.
+    const afterRules = new SingleTimer(this.#components.clock, () => {
       this.#ownRegulator?.resume(readSnapshot(snapshot, () => snapshotSchema)?.rises ?? {});
       this.#update();
-    };
+    });
+    const onContinue = (): void => void this.#components.handOver.settled().then(() => afterRules.set(0));
     this.#subscriptions.add(followResume(snapshot, "hazardous", { onContinue }));
   }
 

@@ -3,7 +3,7 @@ import { type Breach, breachBy, lastingBreach } from "./model/breaches.ts";
 import { changeRelay, lateCover } from "./model/covers.ts";
 import type { Effect, NodeEvent, PinChange } from "./model/events.ts";
 import { endGuarding, noteGuardedOff, wrongGuard } from "./model/guard.ts";
-import { advance, apply } from "./model/node.ts";
+import { advance, changesBy } from "./model/node.ts";
 import { notePin, verdictOf } from "./model/outputs.ts";
 import { forgottenPause } from "./model/pauses.ts";
 import { copyOf, type Either, initialState, type NodeState } from "./model/state.ts";
@@ -13,6 +13,7 @@ const TOLERANCE_MS = 5;
 /** Absorbs the rounding of sums of times. */
 const EPSILON_MS = 0.001;
 const MAX_STATES = 2_000;
+const ALREADY_FOLLOWED = new Error("Other answers have led to the same state");
 
 /** Changes a state, and returns what the pins contradict in it, if anything. */
 type Step = (state: NodeState, either: Either) => Breach | undefined;
@@ -86,8 +87,8 @@ function coursesOf(atMs: number, happenings: readonly (NodeEvent | Effect)[]): C
         return early.includes(event)
           ? [(state, either) => followEffect(state, event, hasChangedTwice, either)]
           : [];
-      const happen = unchecked((state, either) => apply(state, event, either));
-      return hasChangedTwice ? [happen] : [happen, catchUp];
+      const happen = changesBy(event).map(unchecked);
+      return hasChangedTwice ? happen : [...happen, catchUp];
     }),
     (state, either) => {
       const ofGuard = wrongGuard(state);
@@ -170,16 +171,31 @@ function merged(breaches: readonly Breach[]): Breach {
 function everyOutcome(before: NodeState, step: Step): { state: NodeState; problem: Breach | undefined }[] {
   const outcomes = [];
   const untried: boolean[][] = [[]];
+  const seen = new Set<string>();
   for (let answers = untried.pop(); answers !== undefined; answers = untried.pop()) {
     const state = copyOf(before);
     const given: boolean[] = [];
-    const problem = step(state, () => {
+    const points: number[] = [];
+    const ask = (): boolean => {
       const answer = answers[given.length];
       if (answer === undefined) untried.push([...given, true]);
       given.push(answer ?? false);
       return answer ?? false;
-    });
-    outcomes.push({ state, problem });
+    };
+    const merge = (): void => {
+      const hasAsked = given.length > (points.at(-1) ?? 0);
+      points.push(given.length);
+      // Until its answers run out, a run only repeats an earlier one.
+      if (!hasAsked || given.length < answers.length) return;
+      const key = `${points.length} ${keyOf(state)}`;
+      if (seen.has(key)) throw ALREADY_FOLLOWED;
+      seen.add(key);
+    };
+    try {
+      outcomes.push({ state, problem: step(state, Object.assign(ask, { merge })) });
+    } catch (error) {
+      if (error !== ALREADY_FOLLOWED) throw error;
+    }
   }
   return outcomes;
 }

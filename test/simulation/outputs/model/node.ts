@@ -16,6 +16,7 @@ import {
   copyCard,
   distrustCard,
   end,
+  finishHandOver,
   forgetSnapshots,
   restoreCard,
   resume,
@@ -139,7 +140,20 @@ function overrideEndsOf(state: NodeState, output: Output): Deadline[] {
   }));
 }
 
-export function apply(state: NodeState, event: NodeEvent, either: Either): void {
+/** What an event does, in parts. The checker merges equal states between them, so that their questions do not multiply. */
+export function changesBy(event: NodeEvent): ((state: NodeState, either: Either) => void)[] {
+  const change = (state: NodeState, either: Either) => apply(state, event, either);
+  return event.type === "ready"
+    ? [(state, either) => finishHandOver(state, event.hasMissedStop, either), change, settle]
+    : [
+        (state, either) => {
+          change(state, either);
+          settle(state, either);
+        },
+      ];
+}
+
+function apply(state: NodeState, event: NodeEvent, either: Either): void {
   switch (event.type) {
     case "started":
       state.namePrefix = event.namePrefix;
@@ -229,6 +243,9 @@ export function apply(state: NodeState, event: NodeEvent, either: Either): void 
     case "input-value":
       applyToInput(state, event, either);
   }
+}
+
+function settle(state: NodeState, either: Either): void {
   reviewRules(state, either);
   enforceProtections(state);
   noteEffects(state);

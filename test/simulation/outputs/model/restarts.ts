@@ -149,12 +149,15 @@ function lastCommandOf(state: NodeState, output: Output, either: Either): LastCo
   };
 }
 
-/** The node has checked for stops. */
-export function becomeReady(state: NodeState, hasMissedStop: boolean, either: Either): void {
-  const { isStopped, nowMs, startedAtMs } = state;
+/** The node has checked for stops. `becomeReady` follows. */
+export function finishHandOver(state: NodeState, hasMissedStop: boolean, either: Either): void {
   // A stop that the node had heard of before the restart is not a missed one.
   if (state.isHandingOver)
-    takeOver(state, isStopped || (state.mayRecallStop ? either() : hasMissedStop), either);
+    takeOver(state, state.isStopped || (state.mayRecallStop ? either() : hasMissedStop), either);
+}
+
+export function becomeReady(state: NodeState, hasMissedStop: boolean, either: Either): void {
+  const { isStopped, nowMs, startedAtMs } = state;
   state.phase = "ready";
   const outputs = [...state.outputs.values()].filter(({ kept }) => kept === undefined);
   const wasStopped = hasMissedStop || isStopped || (state.mayRecallStop && either());

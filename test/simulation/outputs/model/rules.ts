@@ -84,6 +84,7 @@ export function reviewRules(state: NodeState, either: Either): void {
         endCommands(output, ({ isOn }) => isOn);
     }
     if (status === "running") start(state, rule, either);
+    either.merge();
   }
   for (const rule of state.rules.values()) rule.isJustSaved = false;
 }

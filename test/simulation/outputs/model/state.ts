@@ -422,7 +422,11 @@ export interface NodeState {
 }
 
 /** Asked where the manual allows two outcomes. The model is then run once with each answer. */
-export type Either = () => boolean;
+export interface Either {
+  (): boolean;
+  /** Marks a point from which only the state matters, so that the checker follows equal states only once. */
+  merge(): void;
+}
 
 export function initialState(): NodeState {
   return {

@@ -1,4 +1,4 @@
-import type { ReservationId } from "@pi-controller/hardware/schemas";
+import type { Pull, ReservationId } from "@pi-controller/hardware/schemas";
 import { RecentMap } from "@pi-controller/runtime";
 import type { EndReason, Ledger } from "../ledger/ledger.ts";
 import type { Reservation } from "./reservation.ts";
@@ -9,6 +9,8 @@ const MAX_ENDED = 1_024;
 /** This node's reservations in memory, and the reasons why recent ones ended. */
 export class Registry implements Ledger {
   readonly entries = new Map<ReservationId, Reservation>();
+  /** For each header line, the pull that keeps its last output off. The load is likely still there when somebody reads the pin. */
+  readonly offPulls = new Map<number, Pull>();
   readonly #byLine = new Map<number, Reservation>();
   readonly #ended = new RecentMap<ReservationId, EndReason>(MAX_ENDED);
 

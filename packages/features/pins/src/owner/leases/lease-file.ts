@@ -1,4 +1,9 @@
-import { emergencyStopSchema, gpioModeSchema, gpioValueSchema } from "@pi-controller/hardware/schemas";
+import {
+  emergencyStopSchema,
+  gpioModeSchema,
+  gpioValueSchema,
+  pullSchema,
+} from "@pi-controller/hardware/schemas";
 import { decodePage, encodePage, type UnsyncedPage } from "@pi-controller/runtime";
 import { ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
@@ -28,6 +33,8 @@ const leasesSchema = z.object({
     .optional(),
   /** The reservations that have ended, but whose records the disk has refused to delete. */
   ended: z.array(ulidSchema).optional(),
+  /** See `Registry.offPulls`. */
+  offPulls: z.array(z.tuple([z.number(), pullSchema])).optional(),
   /** See `ActiveStops.withdrawn`. */
   withdrawnStops: z.array(z.string()).optional(),
   /** The signed clearings of mesh-wide stops that a full disk keeps out of the documents. */

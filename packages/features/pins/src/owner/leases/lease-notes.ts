@@ -60,6 +60,7 @@ export function leaseSnapshot({ registry, settings, stops, machineTime, trustedN
     modes: Object.fromEntries(changed.map(({ id, record }) => [ulidOf(id), record.mode])),
     outputs: Object.fromEntries(behind.map(({ id, outputFields }) => [ulidOf(id), outputFields])),
     ended: behind.filter(({ phase }) => phase === "ended").map(({ id }) => ulidOf(id)),
+    offPulls: [...registry.offPulls],
     withdrawnStops: stops.withdrawn(),
     clearings: settings.earlyClearings().slice(-MAX_CLEARINGS),
     lastStopMs: stops.lastStopMs,

@@ -53,6 +53,7 @@ export function findGranted(
 ): RestorePlan {
   const { registry, rules, tokens, machineTime, trustedNow } = parts;
   for (const record of records) tokens.observe(record);
+  for (const [line, pull] of leases?.offPulls ?? []) registry.offPulls.set(line, pull);
   const now = { bootId: machineTime.bootId, uptimeMs: machineTime.uptimeMs(), wallMs: trustedNow() };
   const plan = planRestore(records, registry.all(), leases, now, rules());
   for (const reservation of plan.standing) registry.add(reservation);

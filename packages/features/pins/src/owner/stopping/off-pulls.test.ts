@@ -61,6 +61,15 @@ describe.each([
     },
   );
 
+  it("after its end, a restart of the peer, and a reading of the free pin", async () => {
+    for (const held of await reserve()) await machine.release(held);
+    await machine.end();
+    await machine.begin();
+    for (const resource of ["GPIO4", "GPIO17"])
+      await machine.release(await machine.reserve({ resource, mode: { kind: "input" } }));
+    expect(levels()).toEqual(off);
+  });
+
   it("after a watchdog timeout", async () => {
     await reserve({ watchdogMs: 200, ttlMs: null });
     await machine.run(300);

@@ -3,7 +3,6 @@ import {
   firstLineOf,
   type GpioMode,
   offLevelOf,
-  type Pull,
   type PwmMode,
   type SafeTransaction,
 } from "@pi-controller/hardware/schemas";
@@ -12,13 +11,14 @@ import type { BaseParts } from "../base-parts.ts";
 import type { Reservation } from "../reservation.ts";
 import { asHardwareError } from "../writing/hardware-calls.ts";
 import type { Pins } from "../writing/pins.ts";
-import { offPullOf, type SafeState, type Situation, safeConfig, safeStateOf } from "./safe-state.ts";
+import { type SafeState, type Situation, safeConfig, safeStateOf } from "./safe-state.ts";
 import { SafeTransactions } from "./safe-transactions.ts";
 
 /** Long enough that the automatic retries of a forced release do not give up on a device. */
 const GIVE_UP_AFTER_MS = 60_000;
 
-interface Parts extends Pick<BaseParts, "hardware" | "calls" | "changes" | "clock" | "logger" | "onFault"> {
+interface Parts
+  extends Pick<BaseParts, "hardware" | "calls" | "changes" | "clock" | "logger" | "onFault" | "registry"> {
   readonly pins: Pins;
   /** Called when a pin or device has reached its safe state, unless it has been written since. */
   readonly onSafe: (reservation: Reservation, situation: Situation) => void;
@@ -43,8 +43,6 @@ export class SafeStateController {
   readonly #transactions: SafeTransactions;
   /** When the attempts began to fail, in monotonic ms, for each reservation whose last attempt failed. */
   readonly #unsafe = new WeakMap<Reservation, number>();
-  /** For each header line, the pull that kept its last output off. The load is likely still there when somebody reads the pin. */
-  readonly #offPulls = new Map<number, Pull>();
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -125,8 +123,7 @@ export class SafeStateController {
     const { line, record, pin } = reservation;
     if (line === null) return undefined;
     const channel = this.#channelOf(line, record.mode);
-    if (reservation.isDriven && !reservation.isOnExpander) this.#offPulls.set(line, offPullOf(record));
-    const wanted = safeStateOf(record, situation, this.#offPulls.get(line));
+    const wanted = safeStateOf(record, situation, this.#parts.registry.offPulls.get(line));
     // Such a pin cannot become an input, so it is held at its off level.
     const state: SafeState =
       channel !== undefined && wanted.kind === "input"

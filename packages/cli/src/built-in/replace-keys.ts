@@ -77,6 +77,7 @@ async function replaceKeys(args: readonly string[], environment: CommandEnvironm
   const [password, newPassword] = [await askPassword(environment), await askNewPassword(environment)];
   const request = { plan: plan.id, nodes: nodes.map(({ id }) => id), leaveOut, password, newPassword };
   const result = await former.call(startRekeying, request, SLOW);
+  terminal.keepOutputPrivate?.();
   terminal.print(await rekeyResultText(result));
   terminal.note(
     "\nThe keys are replaced. If this is interrupted, log in on the same node and run: pictl security keys finish\n",

@@ -49,6 +49,7 @@ export async function setUpSecondFactor(
     client.call(confirmSecondFactor, { ...request, code }),
   );
   terminal.note("The second factor is on, and your other sessions have ended.\n");
+  terminal.keepOutputPrivate?.();
   terminal.print(recoveryCodesText(confirmed));
 }
 

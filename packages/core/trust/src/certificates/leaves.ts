@@ -1,4 +1,4 @@
-import { createPrivateKey, createPublicKey, type KeyObject } from "node:crypto";
+import { createPublicKey, type KeyObject } from "node:crypto";
 import { newKeyPair, pemOf, type ServedLeaf } from "./certificate-files.ts";
 import {
   type CertificateNames,
@@ -20,14 +20,10 @@ export interface LeafSituation {
   readonly authorityKey: KeyObject;
 }
 
-/** Issues the leaf certificates, by default for a new key. */
-export async function makeLeaf(
-  situation: LeafSituation,
-  { kind, names }: LeafContent,
-  privateKey = newKeyPair().privateKey,
-): Promise<ServedLeaf> {
+/** Issues the leaf certificates for a new key. */
+export async function makeLeaf(situation: LeafSituation, { kind, names }: LeafContent): Promise<ServedLeaf> {
   const { buildCertificate } = await import("./x509-builder.ts");
-  const publicKey = createPublicKey(privateKey);
+  const { privateKey, publicKey } = newKeyPair();
   const { nodeName, nowMs, authority, authorityKey } = situation;
   const template = leafTemplate({ name: nodeName, key: publicKey, names }, nowMs);
   const bySelf = kind === "self-signed" || authority === undefined;
@@ -43,28 +39,13 @@ export async function makeLeaf(
   return { key: pemOf(privateKey), leaf, authority: bySelf ? undefined : authority, namesOnly };
 }
 
-/** The served key, if the new leaf is only due to get a chain without addresses. Install commands pin that key. */
-export function keptKey(
-  { authority, nowMs }: LeafSituation,
-  { reason }: NewLeaf,
-  served: ServedLeaf | undefined,
-): KeyObject | undefined {
-  if (served?.authority === undefined || authority === undefined) return undefined;
-  const isRepair = reason === "no names-only leaf";
-  const isSameIssuer = served.authority.parsed.publicKey.equals(authority.parsed.publicKey);
-  return isRepair && isSameIssuer && nowMs < renewalTimeMs(served.leaf)
-    ? createPrivateKey(served.key)
-    : undefined;
-}
-
 export function stateOf(
   { nowMs, names, authority }: LeafSituation,
   served: ServedLeaf | undefined,
 ): LeafState {
   const leaf = served && { leaf: { ...served.leaf, authority: served.authority?.fingerprint ?? null } };
   const own = authority && { authority: { ...authority, permitted: normalNames(authority.names) } };
-  const lacksNamesOnly = served?.authority !== undefined && served.namesOnly === undefined;
-  return { nowMs, names, ...leaf, ...own, lacksNamesOnly };
+  return { nowMs, names, ...leaf, ...own };
 }
 
 /** The inputs for deciding whether to renew the leaf certificate. Times are Unix times in ms. */
@@ -76,8 +57,6 @@ export interface LeafState {
     /** Fingerprint of the authority's certificate; null when self-signed. */
     readonly authority: string | null;
   };
-  /** Whether a CA's leaf was stored without its copy for names. */
-  readonly lacksNamesOnly?: boolean;
   /** The latest certificate that the mesh issued for this node's CA. */
   readonly authority?: Pick<CertificateFacts, "fingerprint" | "notAfterMs"> & {
     readonly permitted: CertificateNames;
@@ -91,7 +70,7 @@ export interface LeafContent {
 }
 
 interface NewLeaf extends LeafContent {
-  readonly reason: "first" | "renewal" | "other names" | "other authority" | "clock" | "no names-only leaf";
+  readonly reason: "first" | "renewal" | "other names" | "other authority" | "clock";
 }
 
 /** Two thirds of the way through a certificate's lifetime. */
@@ -125,10 +104,7 @@ export function targetOf({ nowMs, names, authority }: LeafState): LeafTarget {
   return { kind: "leaf", names: covered, authority: authority.fingerprint };
 }
 
-function reasonFor(
-  { nowMs, names, leaf, lacksNamesOnly }: LeafState,
-  target: LeafTarget,
-): NewLeaf["reason"] | undefined {
+function reasonFor({ nowMs, names, leaf }: LeafState, target: LeafTarget): NewLeaf["reason"] | undefined {
   if (leaf === undefined) return "first";
   if (leaf.authority !== target.authority) return "other authority";
   // Losing an address is no reason: a link that is down usually comes back with the same one.
@@ -137,6 +113,5 @@ function reasonFor(
   if (!isSameNames(leaf.names, withLoopback({ ...target.names, ipAddresses }))) return "other names";
   // Issued while the clock was ahead, so clients would reject it as not yet valid.
   if (nowMs < leaf.notBeforeMs) return "clock";
-  if (nowMs >= renewalTimeMs(leaf)) return "renewal";
-  return lacksNamesOnly === true ? "no names-only leaf" : undefined;
+  return nowMs >= renewalTimeMs(leaf) ? "renewal" : undefined;
 }

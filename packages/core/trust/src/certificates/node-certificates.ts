@@ -26,15 +26,7 @@ import {
   type ServedLeaf,
 } from "./certificate-files.ts";
 import { type CertificateNames, isEmpty, isSameNames, normalNames } from "./certificate-names.ts";
-import {
-  keptKey,
-  type LeafSituation,
-  makeLeaf,
-  planLeaf,
-  renewalTimeMs,
-  stateOf,
-  targetOf,
-} from "./leaves.ts";
+import { type LeafSituation, makeLeaf, planLeaf, renewalTimeMs, stateOf, targetOf } from "./leaves.ts";
 import { isTokenAuthority } from "./profiles.ts";
 import { type CertificateFacts } from "./read-certificate.ts";
 import {
@@ -307,7 +299,7 @@ export class NodeCertificates implements Service {
     const plan = planLeaf(stateOf(situation, this.#served));
     if (plan === undefined) return;
     this.#components.logger.info({ ...plan }, "Issuing a certificate");
-    await this.#serve(await makeLeaf(situation, plan, keptKey(situation, plan, this.#served)));
+    await this.#serve(await makeLeaf(situation, plan));
   }
 
   /** Without a CA of its own, the node could only replace it with a self-signed one. */

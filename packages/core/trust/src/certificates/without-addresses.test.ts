@@ -10,7 +10,6 @@ import {
   startCertified,
 } from "../testing/certificates.ts";
 import { rootIssuer, waitingRequests } from "./certificate-authority.ts";
-import { keepLeaf, loadLeaf } from "./certificate-files.ts";
 import { nodeExclusions } from "./exclusions.ts";
 import type { NodeCertificates } from "./node-certificates.ts";
 import { nodeAuthorityTemplate } from "./profiles.ts";
@@ -71,20 +70,6 @@ describe("the chain for clients that ask for a name", () => {
     await certificates.start();
     onTestFinished(() => certificates.stop());
     expect(certificates.secureContext().byName).toBeUndefined();
-  });
-
-  it("is added to a stored leaf at the start, with the key that install commands pin", async () => {
-    const mesh = await certificateMesh();
-    const { certificates, directory, names, node } = await startCertified(mesh, "door", ADDRESSES);
-    await certificates.stop();
-    const stored = await loadLeaf({ directory });
-    if (stored === undefined) throw new Error("No leaf is stored");
-    await keepLeaf({ directory }, { ...stored, namesOnly: undefined });
-    const again = mesh.certificatesOf(node, names, directory);
-    await again.start();
-    onTestFinished(() => again.stop());
-    expectNoAddresses(mesh, again);
-    expect(keysOf(again)).toEqual(keysOf(certificates));
   });
 });
 

@@ -1,9 +1,9 @@
 import type { Problem } from "@pi-controller/feature/problems";
 import { asSentence } from "@pi-controller/feature/sentence";
 import type { DebianUpdateList, NodeUpdatesView, NodeVersionView, UpdateStatus } from "./contract/index.ts";
-import { type UpdateReminder, updateReminders } from "./contract/reminders.ts";
 import { DEBIAN_FAILURE_KEY } from "./debian/records.ts";
 import { namesOf } from "./plan-upgrade.ts";
+import { type UpdateReminder, updateReminders } from "./reminders.ts";
 
 const COMMON = { page: "updates", right: { verb: "list", resource: "upgrades" }, isMeshWide: true } as const;
 const HOW_TO_UPGRADE = "Upgrade on the Updates page, or see pictl updates status.";

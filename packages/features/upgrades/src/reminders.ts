@@ -1,4 +1,4 @@
-import type { DebianUpdateList, NodeUpdatesView } from "./debian.ts";
+import type { DebianUpdateList, NodeUpdatesView } from "./contract/debian.ts";
 
 export interface UpdateReminder {
   readonly kind: "failed" | "restart" | "security";

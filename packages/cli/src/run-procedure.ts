@@ -25,6 +25,7 @@ import { fieldsOf, type InputFields } from "./input/fields.ts";
 import { readInput } from "./input/read-input.ts";
 import type { Names } from "./input/read-value.ts";
 import { withSelector } from "./input/selector.ts";
+import { refuseLateOn } from "./late-writes.ts";
 import { report } from "./outcome/report.ts";
 import { localeOf } from "./output/locale.ts";
 import { watch } from "./watch.ts";
@@ -147,12 +148,12 @@ async function confirmedInput({
   const prefersQueue =
     typed.words.at(-1) === "release" && flags.force?.at(-1) !== true && typed.file === undefined;
   const reservations = new Reservations({ mesh, terminal, prefersQueue });
-  const writesAreOff: boolean[] = [];
+  const writesAreOff = new Map<string, boolean>();
   const names: Names = {
     id: (kind, text, node) => mesh.names.id(kind, text, node),
     async reservation(text, value) {
       const found = await reservations.find(text, value);
-      if (value !== undefined) writesAreOff.push(isOffValue(found, value));
+      if (value !== undefined) writesAreOff.set(found.id, isOffValue(found, value));
       return found;
     },
     timeZone: mesh.timeZone,
@@ -186,16 +187,8 @@ async function confirmedInput({
     const { warnOfRestart } = await import("./restarting-nodes.ts");
     await warnOfRestart({ client: mesh, terminal }, String(input["id"]));
   }
-  // Sent after a wait, an "on" could undo an "off" that was given later.
-  if (mesh.heldUpBy !== undefined && !turnsOff(procedure, input, writesAreOff)) throw mesh.heldUpBy;
+  await refuseLateOn({ mesh, procedure }, input, writesAreOff);
   return (await confirmation.confirm(input)) ? input : undefined;
-}
-
-/** @param writesAreOff for each pin that the command writes to, which its input alone does not show */
-function turnsOff(procedure: Command, input: unknown, writesAreOff: readonly boolean[]): boolean {
-  if (writesAreOff.length > 0) return writesAreOff.includes(true);
-  const { data } = procedure.input.safeParse(input);
-  return data !== undefined && procedure.turnsOff?.(data) === true;
 }
 
 async function readDeviceValues(

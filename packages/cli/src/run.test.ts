@@ -3,6 +3,7 @@ import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { json } from "node:stream/consumers";
 import { testTerminal } from "@pi-controller/cli-kit/testing";
 import { gpioView } from "@pi-controller/pins/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -141,6 +142,29 @@ it.each([
     expect([methods.includes("PUT"), notes.join("").includes("Too many")]).toEqual([isSent, !isSent]);
   },
 );
+
+it("sends only a batch's writes of off after a wait for the rate limit", async () => {
+  const views = [gpioView(0), gpioView(1)] as const;
+  const refusal = { status: 429, code: "RESOURCE_EXHAUSTED", reason: "RATE_LIMITED", detail: "Too many" };
+  const sent: unknown[] = [];
+  let requests = 0;
+  const { url } = await listening(
+    createServer(async (request, answer) => {
+      if (request.method === "POST") sent.push(await json(request));
+      const view = views.find(({ id }) => decodeURIComponent(request.url ?? "").includes(id));
+      const [status, body] =
+        ++requests === 1
+          ? [429, { ...refusal, type: "about:blank", title: "x", correlationId: "1" }]
+          : [200, view ?? { results: [] }];
+      answer.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(body));
+    }),
+  );
+  const { notes, terminal } = testTerminal();
+  const writes = [`${views[0].id},value=high`, `${views[1].id},value=low`];
+  await run(["pins", "set-batch", ...writes], { terminal, env: { PICTL_CONFIG: loggedIn(url) } });
+  expect(sent).toMatchObject([{ writes: [{ id: views[1].id }] }]);
+  expect(notes.join("")).toContain("Only the writes that switch off were sent");
+});
 
 async function listening(server: Server) {
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));

@@ -29,7 +29,7 @@ export const volumeCommands = [
       { title: "Problem", isOptional: true, of: ({ problem }) => problem ?? "" },
     ],
   }),
-  command(findVolumeBackups, { example: "kitchen KEY", positional: ["key"] }),
+  command(findVolumeBackups, { example: "kitchen --kit-key" }),
   command(listVolumeBackups, {
     rows: ({ items }) => items,
     columns: [

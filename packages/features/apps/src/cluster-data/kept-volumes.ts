@@ -39,10 +39,10 @@ export async function deleteKeptVolume(
 /** Keeps all volumes' repositories in a place from now on. @throws MeshError NOT_FOUND; INVALID_ARGUMENT if the key opens none */
 export async function adoptVolumes(
   { keeper, ports: { backups } }: Components,
-  { key, target }: z.output<typeof findVolumeBackups.input>,
+  { kitKey: key, target }: z.output<typeof findVolumeBackups.input>,
 ): Promise<void> {
   if (key === undefined)
-    throw fieldError("Cannot look for backups: key", "key", "enter it, or your password");
+    throw fieldError("Cannot look for backups: kitKey", "kitKey", "enter it, or your password");
   const storage = await (target === undefined
     ? backups.openFolder(BACKUPS_FOLDER)
     : backups.openTarget(target));

@@ -134,14 +134,16 @@ export class OwnVolumes implements Service {
   }
 
   async #findUnsaved(): Promise<void> {
-    const { nodes, ports } = this.#components;
+    const { logger, nodes, ports } = this.#components;
     const cluster = ports.clusters.clusterOf(nodes.self);
     if (cluster === undefined) {
       this.#unsaved = [];
       return;
     }
     // A cluster that is down is a problem of its own, and the last verdict stands meanwhile.
-    const claims = await ports.clusters.listDiskClaims().catch(() => undefined);
+    const claims = await ports.clusters.listDiskClaims().catch((error: unknown) => {
+      logger.warn({ error }, "Failed to list the cluster's claims");
+    });
     if (claims !== undefined) this.#unsaved = unsavedClaims(this.#components, cluster, claims);
   }
 

@@ -63,8 +63,8 @@ export function volumeEntryPoints(
       ),
       implement(api.findVolumeBackups, async ({ password, ...input }, call) => {
         if (password !== undefined) {
-          const key = await ports.backups.keyOfPassword(password, call);
-          return calls.call(api.findVolumeBackups, { ...input, key }, call);
+          const kitKey = await ports.backups.keyOfPassword(password, call);
+          return calls.call(api.findVolumeBackups, { ...input, kitKey }, call);
         }
         await (await kept()).adoptVolumes(await asKeeper(), input);
         return (await requests()).listWith();

@@ -136,7 +136,7 @@ describe("a volume of a user's own objects", () => {
     old.ports.targets.set("usb", idOf("a"));
     await old.succeed(backUpVolume, { name });
     const mesh = await AppMesh.after(old, ["a"]);
-    const { items } = await mesh.call(findVolumeBackups, { node: idOf("a"), target: "usb", key: KIT_KEY });
+    const { items } = await mesh.call(findVolumeBackups, { node: idOf("a"), target: "usb", kitKey: KIT_KEY });
     expect(items).toMatchObject([{ name, claim: "notes", node: null, backedUpAt: expect.any(String) }]);
     mesh.ports.clusters.set(idOf("a"), "home");
     mesh.machine("a").volumes.push(notes({ name: SUCCESSOR, content: "" }));

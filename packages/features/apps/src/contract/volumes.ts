@@ -129,8 +129,10 @@ export const findVolumeBackups = procedure({
   input: z.strictObject({
     node: nodeIdSchema.describe("The node that has the backups' folder, or the target's credentials"),
     target: target.optional().describe("The id of the backup target to look in"),
-    key: z.string().min(1).max(4_096).optional().describe("The emergency kit's key"),
-    password: passwordSchema.optional().describe("Your password, instead of `key`, if the mesh had no kit"),
+    kitKey: z.string().min(1).max(4_096).optional().describe("The emergency kit's key"),
+    password: passwordSchema
+      .optional()
+      .describe("Your password, instead of `kitKey`, if the mesh had no kit"),
   }),
   output: clusterVolumesSchema,
   right: VOLUME_RIGHT,

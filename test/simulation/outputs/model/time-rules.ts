@@ -40,9 +40,13 @@ export function nextTimeCheck(state: NodeState): number {
 
 /** Follows the windows and the time rules, in either order. */
 export function checkTimes(state: NodeState, either: Either): void {
-  if (!state.clock.isKnown) return;
-  state.clockCheckAtMs = undefined;
   const windowed = runningRules(state).filter(({ spec }) => hasWindow(spec));
+  if (!state.clock.isKnown) {
+    // A block that can no longer be checked comes into force.
+    for (const rule of windowed) if (rule.run.block?.status === "clear") rejudge(state, rule, either);
+    return;
+  }
+  state.clockCheckAtMs = undefined;
   const changing = windowed.filter((rule) => actsOnWindow(state, rule));
   for (const rule of windowed) if (!changing.includes(rule)) rejudge(state, rule, either);
   const steps = changing.map((rule) => () => rejudge(state, rule, either));

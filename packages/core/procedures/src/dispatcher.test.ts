@@ -1,6 +1,6 @@
 import { AddressBook, encodeJson } from "@pi-controller/mesh";
 import { SimulatedNetwork } from "@pi-controller/mesh/simulated";
-import { seededRandom, silentLogger } from "@pi-controller/runtime";
+import { seededRandom, silentLogger, sleep } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { type Access, type MembershipState, MeshError, type NodeId } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
@@ -23,6 +23,17 @@ const paint = procedure({
   right: { verb: "update", resource: "jobs", name: "node" },
   at: ({ node }) => node,
   effect: "write",
+});
+
+const switchLamp = procedure({
+  name: "lamps.switch",
+  summary: "Switch a lamp",
+  input: z.strictObject({ node: z.string(), isOn: z.boolean() }),
+  output: z.null(),
+  right: { verb: "update", resource: "jobs" },
+  at: ({ node }) => node,
+  effect: "write",
+  turnsOff: ({ isOn }) => !isOn,
 });
 
 const paintBoth = procedure({
@@ -110,6 +121,7 @@ async function twoNodes() {
   await finish(here.network.dial({ addresses: [hub.addressOf(THERE)] }, 1_000));
   return {
     ...here,
+    clock,
     there,
     painted,
     records,
@@ -409,5 +421,32 @@ describe("a procedure definition", () => {
     expect(() => procedure({ ...given, name: "paint" })).toThrow("a name such as");
     expect(() => procedure({ ...given, http: { method: "PUT", path: "/api/v2/walls/{id}" } })).toThrow("id");
     expect(() => procedure({ ...given, http: { method: "PUT", path: "/api/v2/walls" } })).toThrow("node");
+  });
+});
+
+describe("a flood of calls to another node", () => {
+  /** @returns the codes of the errors among more calls than that node runs at once */
+  async function refusalsOf(isOn: boolean, takesMs: number): Promise<Set<unknown>> {
+    const { clock, dispatcher, finish, there } = await twoNodes();
+    there.dispatcher.add([implement(switchLamp, () => sleep(clock, takesMs).then(() => null))]);
+    const calls = Array.from({ length: 400 }, () =>
+      dispatcher.call(switchLamp, { node: THERE, isOn }, contextOf("ada")).then(
+        () => [],
+        (error: unknown) => [(error as MeshError).code],
+      ),
+    );
+    return new Set((await finish(Promise.all(calls))).flat());
+  }
+
+  it("is refused beyond the limit if they switch something on", async () => {
+    expect(await refusalsOf(true, 500)).toEqual(new Set(["RESOURCE_EXHAUSTED"]));
+  });
+
+  it("gets through if they switch something off", async () => {
+    expect(await refusalsOf(false, 500)).toEqual(new Set());
+  });
+
+  it("ends with the callers' deadline if that node hangs", async () => {
+    expect(await refusalsOf(false, 60_000)).toEqual(new Set(["DEADLINE_EXCEEDED", "RESOURCE_EXHAUSTED"]));
   });
 });

@@ -1,5 +1,12 @@
 import type { Network } from "@pi-controller/mesh";
-import { type Clock, errorCode, type Logger, type Random, type Unsubscribe } from "@pi-controller/runtime";
+import {
+  type Clock,
+  errorCode,
+  type Logger,
+  type Random,
+  sleep,
+  type Unsubscribe,
+} from "@pi-controller/runtime";
 import { MeshError, parseInput, storageAdvice } from "@pi-controller/schema";
 import type * as z from "zod";
 import { type CallContext, DryRunPassed, type Implementation } from "./call-context.ts";
@@ -59,6 +66,8 @@ export interface DispatcherComponents extends Omit<CallAnswererComponents, "find
 
 /** Time allowed for a poll of another node, on top of its waiting time. */
 const POLL_ANSWERED_WITHIN_MS = 3_000;
+/** How often a call that switches an output off is sent again while its node, or the link to it, is overloaded. */
+const OFF_AGAIN_AFTER_MS = 100;
 /** See sqlite.org/rescode.html. */
 const SQLITE_FULL = 13;
 
@@ -137,7 +146,23 @@ export class Dispatcher implements Procedures {
       this.#implementations.get(name)?.isAnswer?.(output, parsed) !== false;
     return this.#inTime(definition, context, async (guarded) => {
       if (guarded.precondition !== undefined) await guarded.precondition();
-      return this.#forward(definition, { input, node, context: guarded, isAnswer });
+      const { clock } = this.#components;
+      const deadlineMs = clock.monotonic() + guarded.timeoutMs;
+      for (let { timeoutMs } = guarded; ; await sleep(clock, OFF_AGAIN_AFTER_MS)) {
+        try {
+          return await this.#forward(definition, {
+            input,
+            node,
+            context: { ...guarded, timeoutMs },
+            isAnswer,
+          });
+        } catch (error) {
+          // The edges bound the calls that wait here, so the overloaded node needs no queue for them.
+          timeoutMs = Math.floor(deadlineMs - clock.monotonic() - OFF_AGAIN_AFTER_MS);
+          if (!isOverload(error) || timeoutMs < OFF_AGAIN_AFTER_MS || !this.turnsOff(definition, input))
+            throw error;
+        }
+      }
     });
   }
 
@@ -227,6 +252,15 @@ function nested(
 ): CallContext {
   const isOwn = key !== undefined && isPart !== true;
   return { ...context, idempotencyKey: isOwn ? nestedKey(key, { name, input }) : key };
+}
+
+/** Unlike a full disk or a quota, an overload passes by itself. */
+function isOverload(error: unknown): boolean {
+  return (
+    error instanceof MeshError &&
+    error.code === "RESOURCE_EXHAUSTED" &&
+    error.details.retryAfterMs !== undefined
+  );
 }
 
 /** Any handler can run into a full or read-only disk, which is no internal error. @returns other errors unchanged */

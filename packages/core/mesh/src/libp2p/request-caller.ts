@@ -84,6 +84,7 @@ export class RequestCaller {
       throw new MeshError(
         "RESOURCE_EXHAUSTED",
         `Cannot send ${method}: too many requests to this peer are pending`,
+        { retryAfterMs: 1_000 },
       );
     }
     if (this.#pingWithNextRequest) {

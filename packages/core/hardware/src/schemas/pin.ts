@@ -120,7 +120,7 @@ export const observedSchema = z.object({
   level: levelSchema.nullable(),
   dutyCycle: z.number().nullable(),
   frequencyHz: z.number().nullable(),
-  /** True while an emergency stop holds it in its safe state. */
+  /** True from when a stop puts it into its safe state until it is next written, even if the stop is cleared earlier. */
   stopped: z.boolean(),
   /** A description of a hardware failure; null if there is none. */
   fault: z.string().nullable(),

@@ -100,7 +100,7 @@ export function pinSummary({
     value: level ?? dutyCycle ?? "unknown",
     frequencyHz: frequencyHz ?? undefined,
     activeLow: "activeLow" in mode && mode.activeLow ? true : undefined,
-    emergencyStop: stopped === true ? true : undefined,
+    inSafeState: stopped === true ? true : undefined,
     fault: fault ?? undefined,
     [state === "granted" ? "heldBy" : "awaitedBy"]: holder.userName,
     purpose,

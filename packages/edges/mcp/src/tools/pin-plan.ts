@@ -27,7 +27,11 @@ const SAFE_STATES = {
 };
 
 /** @throws MeshError FAILED_PRECONDITION if the pin is not the agent's to change; INVALID_ARGUMENT */
-export function planPin(pin: FoundPin, request: PinRequest, userName: string): Plan {
+export function planPin(
+  pin: FoundPin & { readonly isStopped: boolean },
+  request: PinRequest,
+  userName: string,
+): Plan {
   const { held } = pin;
   if (held !== undefined) requireUsable(held, userName);
   if (request.value === "release") return planRelease(pin);
@@ -37,7 +41,7 @@ export function planPin(pin: FoundPin, request: PinRequest, userName: string): P
   if (held !== undefined && kept === undefined && (isTakeover || hasUsersWiring(held))) {
     throw refusal(held, `is reserved as ${held.mode.kind}`);
   }
-  if (held?.observed.value?.stopped === true && mode.kind !== "input") {
+  if (held !== undefined && pin.isStopped && mode.kind !== "input") {
     throw new MeshError(
       "FAILED_PRECONDITION",
       `${pinText(held)} is under an emergency stop. Only the user can clear it`,

@@ -1,4 +1,4 @@
-import { listReservations, reservePin } from "@pi-controller/pins/contract";
+import { clearStopOfAll, listReservations, reservePin } from "@pi-controller/pins/contract";
 import { contextOf } from "@pi-controller/pins/testing";
 import { describe, expect, it } from "vitest";
 import type * as z from "zod";
@@ -105,6 +105,15 @@ describe("set_pin", () => {
     await pins.run(1_000);
     expect(await call("set_pin", { pin: "lamp", value: "high" })).toHaveProperty("error");
     expect(await reservations()).toMatchObject([{ name: "lamp", ttlMs: null }]);
+  });
+
+  it("drives a pin again once its emergency stop is cleared", async () => {
+    const { call, pins, reserve } = await start();
+    await reserve("ada", {});
+    await call("stop_outputs", { reason: "Smoke" });
+    await pins.finish(pins.peer(0).procedures.call(clearStopOfAll, {}, contextOf("ada")));
+    await pins.run(1_000);
+    expect(await call("set_pin", { pin: "lamp", value: "high" })).toMatchObject({ value: "high" });
   });
 
   it("reports a pin that it released but could not reserve again", async () => {

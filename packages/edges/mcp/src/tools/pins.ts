@@ -1,6 +1,7 @@
 import {
   getReservation,
   listReservations,
+  listStops,
   reservePin,
   type StopList,
   stopAllPins,
@@ -8,7 +9,7 @@ import {
   unprotectedDeviceText,
 } from "@pi-controller/pins/contract";
 import * as z from "zod";
-import type { Mesh } from "../mesh.ts";
+import { type Mesh, optional } from "../mesh.ts";
 import { tool } from "../tool.ts";
 import { findNode, nodeField } from "./nodes.ts";
 import { findPin, labelledPins, pinSummary, pinText, visibleNodes } from "./pin-names.ts";
@@ -52,9 +53,18 @@ export const setPin = tool({
   }),
   needs: [reservePin],
   turnsOff: ({ dutyCycle, value }) => value === "low" || value === "release" || dutyCycle === 0,
-  plan: async ({ node, pin, ...request }, mesh) =>
-    planPin(await findPin(mesh, pin, node), request, mesh.userName),
+  async plan({ node, pin, ...request }, mesh) {
+    const found = await findPin(mesh, pin, node);
+    const isStopped = found.held?.observed.value?.stopped === true && (await hasStop(mesh, found.node));
+    return planPin({ ...found, isStopped }, request, mesh.userName);
+  },
 });
+
+/** A pin stays marked as stopped after the stop is cleared. Without the right to list stops, the stop is assumed to last. */
+async function hasStop(mesh: Mesh, node: string): Promise<boolean> {
+  const stops = await optional(mesh, "emergencyStops", listStops, () => mesh.call(listStops, {}));
+  return stops === undefined || stops.mesh.length > 0 || stops.nodes.some((each) => each.node === node);
+}
 
 export const stopOutputs = tool({
   name: "stop_outputs",

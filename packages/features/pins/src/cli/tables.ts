@@ -97,7 +97,7 @@ export function valueText(observed: Observed | null): string | null {
   if (observed === null) return "unknown";
   const { dutyCycle, fault, frequencyHz, level, stopped } = observed;
   if (fault !== null) return `fault: ${fault}`;
-  if (stopped) return "stopped";
-  if (dutyCycle === null) return level;
+  // The flag outlasts the emergency stop, until the pin is next written.
+  if (dutyCycle === null) return level ?? (stopped ? "safe state" : null);
   return `${Math.round(dutyCycle * 1_000) / 10}%${frequencyHz === null ? "" : `,${frequencyHz}Hz`}`;
 }

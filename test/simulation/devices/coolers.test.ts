@@ -4,6 +4,7 @@ import { clearStop, stopPins } from "@pi-controller/pins/contract";
 import { nodeIdOf } from "@pi-controller/pins/testing";
 import { MINUTE_MS } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
+import { Scripts } from "../defaults/scripts.ts";
 import { Home } from "./home.ts";
 
 const name = "freezer";
@@ -88,10 +89,56 @@ describe("a cooler on a plug", () => {
     expect(await laterStates()).toEqual([false, true]);
   });
 
+  it("rests if the plug answers only after its node has booted", async () => {
+    const { home, laterStates, plug } = await running({ ...PLUG, afterRestart: "last" });
+    await home.reboot(async () => {
+      plug.setOnline(false);
+      plug.switch(false);
+    });
+    await home.run(20_000);
+    plug.setOnline(true);
+    expect(await laterStates()).toEqual([false, true]);
+  });
+
   it("is not interrupted for a rest if it has run through its node's reboot", async () => {
     const { home, laterStates, plug } = await running({ ...PLUG, afterRestart: "last" });
     await home.reboot();
     await laterStates();
     expect(plug.switchings).toHaveLength(1);
+  });
+});
+
+describe("a scripted cooler whose state is unknown after a boot", () => {
+  async function afterBoot(how: "shutdown" | "power cut") {
+    const home = await Home.start();
+    const scripts = new Scripts(home.clock);
+    home.commands = async () => scripts.portFor(home.clock);
+    const service = scripts.serviceOf(name);
+    await home.add(name, { kind: "switch", class: "cooler", source: "command", command: "relay $STATE" });
+    await home.set(name, "on");
+    await home.run(10_000);
+    await home.reboot(async () => service.end(how), how);
+    await home.run(4 * MINUTE_MS);
+    return { home, service };
+  }
+
+  it("rests before it is switched on again", async () => {
+    const { home, service } = await afterBoot("power cut");
+    const early = service.isOn;
+    await home.run(2 * MINUTE_MS);
+    expect([early, service.isOn]).toEqual([false, true]);
+  });
+
+  it("is not interrupted for that rest", async () => {
+    expect((await afterBoot("shutdown")).service.isOn).toBe(true);
+  });
+
+  it.each<[string, (home: Home) => Promise<unknown>]>([
+    ["a person", (home) => home.set(name, "off")],
+    ["an emergency stop", (home) => home.call(stopPins, { id: nodeIdOf(0) })],
+  ])("is switched off by %s during that rest", async (_who, switchOff) => {
+    const { home, service } = await afterBoot("shutdown");
+    await switchOff(home);
+    expect(service.isOn).toBe(false);
   });
 });

@@ -391,7 +391,7 @@ export class OutputController implements Controller {
     if (source === "time-limit" && facts.position.onSinceMs + facts.maxOnMs <= facts.nowMs)
       this.#intent.expireStanding({ by, source, text, value });
 
-    const isDue = !this.#pin.isInSync || value !== this.#pin.position.value;
+    const isDue = this.#pin.needsWrite(decision, facts);
     if (isDue) this.#guard.beforeWrite(held, facts, decision);
     const result = isDue ? await this.#pin.write(held, decision) : "written";
     if (result === "refused") this.#interrupt();

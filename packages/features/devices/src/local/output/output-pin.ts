@@ -5,7 +5,7 @@ import type { DeviceRecord } from "../../records.ts";
 import { problemOf, timestamp } from "../driver.ts";
 import type { HeldPin, RemoteChange } from "../reservations.ts";
 import { isOn, restingValue, signalOf } from "../signals.ts";
-import type { Decision } from "./decision.ts";
+import type { Decision, Facts } from "./decision.ts";
 import { moved, type Position } from "./position.ts";
 
 interface Components extends Pick<DevicesContext, "clock" | "now"> {
@@ -61,13 +61,20 @@ export class OutputPin {
     return this.held?.remote?.ownLimitMs ?? Infinity;
   }
 
-  /** See `Facts.restMs`. A plug or script that may still be running is not interrupted for a rest. */
+  /** See `Facts.restMs`. A plug or script that is known to be running is not interrupted for a rest. */
   restMs(minOffSeconds = COMPRESSOR_MIN_OFF_SECONDS): number {
     const { settings } = this.#components.record();
     if (settings.class !== "cooler" || settings.virtual === true) return 0;
+    return (this.held?.remote?.reported ?? 0) > 0 ? 0 : minOffSeconds * 1_000;
+  }
+
+  /** A resting cooler of unknown state is told nothing: "on" could restart a compressor that has just stopped, and "off" interrupt one. */
+  needsWrite({ source, value }: Decision, { thermostat }: Facts): boolean {
     const remote = this.held?.remote;
-    const mayRun = remote !== undefined && (remote.reported ?? Number(this.isEnergized)) > 0;
-    return mayRun ? 0 : minOffSeconds * 1_000;
+    const mayRun =
+      remote !== undefined && remote.reported === undefined && !remote.isDueOff && this.isEnergized;
+    if (mayRun && source === "shortest-time" && thermostat === undefined) return false;
+    return !this.isInSync || value !== this.position.value;
   }
 
   /** Never rejects: a failure sets `outage`, and a success clears it. `busy` means that the hardware's queue is full, and nothing has changed. */

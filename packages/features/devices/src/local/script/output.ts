@@ -197,6 +197,8 @@ export class ScriptOutput implements RemoteSwitch {
       return { ...failedState(problem, this.#components.now()), ...(protection && { protection }) };
     if (wanted === undefined && own.reason?.source === "default")
       return { ...own, reason: { ...own.reason, text: "nothing has set it, so its real state is unknown" } };
+    if (wanted === undefined && own.reason?.source === "shortest-time")
+      return { ...own, reason: { ...own.reason, text: `${own.reason.text}; its real state is unknown` } };
     const [[channel, value] = []] = Object.entries(own.values);
     // A slow command must not be shown as off before it has finished.
     if (channel === undefined || value !== 0 || !mayBeOn || !confirmed) return own;

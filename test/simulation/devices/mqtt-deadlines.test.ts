@@ -111,3 +111,48 @@ describe.each<[string, Partial<TasmotaPlug>]>([
     expect(plug.pulseSeconds).toBe(0);
   });
 });
+
+describe("a Zigbee heater that shares its power-on setting with a relay that is on", () => {
+  async function homeWith(settings: Partial<DeviceSettings> = {}) {
+    const home = await Home.start();
+    const device = { state_l1: "OFF", state_l2: "ON", power_on_behavior: "previous" };
+    home.broker.attach({
+      onMessage(topic, payload) {
+        if (topic === "zigbee2mqtt/relays/set") Object.assign(device, JSON.parse(payload));
+        if (topic.startsWith("zigbee2mqtt/relays/")) home.broker.publish("zigbee2mqtt/relays", device);
+      },
+    });
+    const mqtt = { zigbee2mqtt: "relays", part: "l1", timer: true };
+    await home.add(name, { kind: "switch", class: "heater", mqtt, ...settings });
+    await home.run(2_000);
+    return { device, home };
+  }
+
+  it("refuses to go on, and names the setting", async () => {
+    const { device, home } = await homeWith();
+    await expect(home.set(name, "on")).rejects.toThrow("power_on_behavior");
+    expect(device).toMatchObject({ state_l1: "OFF", state_l2: "ON", power_on_behavior: "previous" });
+  });
+
+  it("is a problem while a thermostat wants it on", async () => {
+    const { device, home } = await homeWith();
+    await home.add("air", { kind: "sensor", chip: "bme280" });
+    await home.add("climate", { kind: "thermostat", sensor: "air", heat: name, target: 25 });
+    await home.run(10 * MINUTE_MS);
+    expect(device.state_l1).toBe("OFF");
+    expect(JSON.stringify(await home.problems())).toContain("power_on_behavior");
+  });
+
+  it("goes on once its owner has set the device to start off", async () => {
+    const { device, home } = await homeWith();
+    await home.set(name, "on").catch(() => undefined);
+    device.power_on_behavior = "off";
+    await home.run(2 * MINUTE_MS);
+    expect((await home.set(name, "on")).values).toEqual({ on: 1 });
+  });
+
+  it("goes on if its owner has set a limit in the device itself", async () => {
+    const { home } = await homeWith({ mqtt: { zigbee2mqtt: "relays", part: "l1", timer: false } });
+    expect((await home.set(name, "on")).values).toEqual({ on: 1 });
+  });
+});

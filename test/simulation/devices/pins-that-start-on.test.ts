@@ -1,4 +1,9 @@
-import { createDevice, type DeviceSettings, updateDevice } from "@pi-controller/devices/contract";
+import {
+  createDevice,
+  type DeviceSettings,
+  renameDevice,
+  updateDevice,
+} from "@pi-controller/devices/contract";
 import { nodeIdOf } from "@pi-controller/pins/testing";
 import type { Board } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
@@ -71,14 +76,64 @@ describe("a pin whose pull means on", () => {
     });
     await expect(added).rejects.toThrow("at power-on");
   });
+});
 
-  it("is a problem once a thermostat switches its output", async () => {
-    const home = await homeWith({
-      load: { ...heater, class: undefined },
-      air: { kind: "sensor", chip: "bme280" },
+describe.each<[string, string, (home: Home, mode?: "cool") => Promise<unknown>]>([
+  [
+    "thermostat",
+    "heat",
+    (home, mode) =>
+      home.add("climate", { kind: "thermostat", sensor: "air", [mode ?? "heat"]: "load", target: 10 }),
+  ],
+  [
+    "thermostat rule",
+    "thermostat.output",
+    (home, mode) =>
+      home.addRule("climate", { thermostat: { sensor: "air", output: "load", target: 10, mode } }),
+  ],
+])("a %s whose output has no class", (_what, field, addThermostat) => {
+  const air = { kind: "sensor", chip: "bme280" } as const;
+  const load = { ...heater, class: undefined };
+
+  /** From before the refusal. */
+  async function stored(): Promise<Home> {
+    const home = await homeWith({ air, load }, 2);
+    home.knownBoard = undefined;
+    await addThermostat(home);
+    home.knownBoard = PI_4;
+    return home;
+  }
+
+  it("cannot heat with a pin whose pull means on", async () => {
+    await expect(addThermostat(await homeWith({ air, load }))).rejects.toMatchObject({
+      details: { fields: [{ field, message: expect.stringMatching(/^load needs another pin.*GPIO5/) }] },
     });
-    await home.add("climate", { kind: "thermostat", sensor: "air", heat: "load", target: 10 });
-    expect(await problemsOf(home)).toContain("pulled on load");
+  });
+
+  it("can cool with such a pin", async () => {
+    await expect(addThermostat(await homeWith({ air, load }), "cool")).resolves.toBeDefined();
+  });
+
+  it("keeps its output from being rewired to such a pin", async () => {
+    const home = await homeWith({ air, load: { ...load, gpio: 5 } });
+    await addThermostat(home);
+    await expect(home.call(updateDevice, { name: "load", gpio: 17 })).rejects.toThrow("at power-on");
+  });
+
+  it("is a problem if it has such a pin already", async () => {
+    expect(await problemsOf(await stored())).toContain("pulled on load");
+  });
+
+  it("follows a rename of such an output", async () => {
+    const renamed = await (await stored()).call(renameDevice, { name: "load", newName: "other" });
+    expect(renamed.warnings ?? []).toEqual([]);
+  });
+
+  it("follows a move of such an output", async () => {
+    const home = await stored();
+    await move(home, "load", 1);
+    await home.run(GONE_MS);
+    expect((await home.problems(1)).map(({ key }) => key)).toContain("pulled on load");
   });
 });
 

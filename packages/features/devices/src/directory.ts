@@ -28,7 +28,7 @@ import type { RemoteStates } from "./remote/remote-states.ts";
 import type { RuleDefinitions } from "./rule-definitions.ts";
 import { deviceNotFound, UNKNOWN } from "./states.ts";
 
-export interface DirectoryComponents extends Pick<DevicesContext, "logger" | "network"> {
+export interface DirectoryComponents extends Pick<DevicesContext, "boardOf" | "logger" | "network"> {
   readonly blocks: RuleBlocks;
   readonly catalog: DeviceCatalog;
   readonly demands: Pick<Demands, "presentNameOf" | "set">;
@@ -86,6 +86,12 @@ export class MeshDirectory implements DeviceDirectory {
   get(name: string): DeviceInfo | undefined {
     const { catalog } = this.#components;
     return catalog.find(name)?.info ?? catalog.nodeDevices().get(name);
+  }
+
+  async heatingRefusalOf(output: string): Promise<string | undefined> {
+    const { heatingRefusalOf, publishedPullsOf } = await import("./kinds/boot-check.ts");
+    const entry = this.#components.catalog.find(output);
+    return entry && heatingRefusalOf(entry.record, publishedPullsOf(this.#components, entry.node));
   }
 
   observe(listener: () => void): Unsubscribe {

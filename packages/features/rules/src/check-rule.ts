@@ -2,12 +2,13 @@
 
 import {
   commandsOf,
+  type DeviceDirectory,
   type DeviceInfo,
   isDeviceName,
   regulatedBy,
   timerRefusalOf,
 } from "@pi-controller/device-model";
-import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
+import { fieldError, MeshError, type NodeId, problemText } from "@pi-controller/schema";
 import { blockDeviceProblems, blockFormProblems } from "./check-block.ts";
 import {
   channelProblems,
@@ -88,17 +89,33 @@ export function checkRule(components: Components, spec: RuleSpec, others: readon
     });
 }
 
-/** A thermostat or a block makes its output fail safe, which takes a timer on MQTT. The outputs that it had `before` are exempt. */
-export function* timerProblems(devices: Devices, spec: RuleSpec, before: RuleSpec | undefined): Problems {
+/**
+ * A thermostat or a block makes its output fail safe, which takes a timer on MQTT, and a thermostat's heater needs a pin that
+ * starts off. The outputs that the rule had `before` are exempt.
+ *
+ * @throws MeshError INVALID_ARGUMENT naming each wrong field
+ */
+export async function checkFailsSafe(
+  devices: Pick<DeviceDirectory, "get" | "heatingRefusalOf">,
+  spec: RuleSpec,
+  before: RuleSpec | undefined,
+): Promise<void> {
   const guardedBy = (rule: RuleSpec) => [
     ...(rule.thermostat ? [{ field: "thermostat.output", device: rule.thermostat.output }] : []),
     ...blocksOf(rule).map(({ device }, index) => ({ field: `block[${index}]`, device })),
   ];
   const known = before === undefined ? [] : guardedBy(before).map(({ device }) => device);
-  for (const { device, field } of guardedBy(spec)) {
-    if (devices.get(device)?.lacksTimer === true && !known.includes(device))
-      yield { field, message: timerRefusalOf(device) };
-  }
+  const fields = guardedBy(spec)
+    .filter(({ device }) => devices.get(device)?.lacksTimer === true && !known.includes(device))
+    .map(({ device, field }) => ({ field, message: timerRefusalOf(device) }));
+  const heaterOf = (rule?: RuleSpec) =>
+    rule?.thermostat?.mode === "heat" ? rule.thermostat.output : undefined;
+  const heater = heaterOf(spec);
+  const isNewHeater = heater !== undefined && heater !== heaterOf(before);
+  const message = isNewHeater ? await devices.heatingRefusalOf(heater) : undefined;
+  if (message !== undefined) fields.push({ field: "thermostat.output", message });
+  if (fields.length > 0)
+    throw new MeshError("INVALID_ARGUMENT", `Invalid rule: ${problemText(fields)}`, { fields });
 }
 
 /** @throws MeshError INVALID_ARGUMENT for a rule that cannot run on each node by itself */

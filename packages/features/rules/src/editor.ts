@@ -8,7 +8,7 @@ import { type Answers, Delivery, type Request } from "./changes/delivery.ts";
 import { publishedAt, type RuleState } from "./changes/progress.ts";
 import type { RuleChanges } from "./changes/rule-changes.ts";
 import { placeProblems } from "./check-condition.ts";
-import { checkFormulas, checkRule, timerProblems } from "./check-rule.ts";
+import { checkFailsSafe, checkFormulas, checkRule } from "./check-rule.ts";
 import {
   devicesOf,
   needsPassword,
@@ -68,9 +68,9 @@ export class Editor {
     await checkFormulas(devices, spec);
     const others = changes.states().flatMap(({ intended }) => intended.map((copy) => copy.spec));
     checkRule(this.#components, spec, others);
+    if (call.isCarriedOver !== true) await checkFailsSafe(devices, spec, before);
     const fields = [
       ...placeProblems(spec, { location: location() !== undefined, timeZone: timeZone() !== undefined }),
-      ...(call.isCarriedOver ? [] : timerProblems(devices, spec, before)),
     ];
     if (fields.length === 0) return spec;
     throw new MeshError("INVALID_ARGUMENT", `Invalid rule: ${problemText(fields)}`, { fields });

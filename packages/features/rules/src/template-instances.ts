@@ -4,7 +4,7 @@ import { canonicalJson } from "@pi-controller/document";
 import { demand, type Requester } from "@pi-controller/procedures";
 import { fieldError, inEntry, MeshError, parseInput, problemText } from "@pi-controller/schema";
 import { blockedOutputsOf } from "./changes/change.ts";
-import { checkFormulas, checkRule, checkTemplateRule, placeProblems } from "./check-rule.ts";
+import { checkFailsSafe, checkFormulas, checkRule, checkTemplateRule, placeProblems } from "./check-rule.ts";
 import {
   devicesOf,
   type RuleRequest,
@@ -114,12 +114,14 @@ export class TemplateRules {
   async save({ content, name }: Instance, author: Author): Promise<void> {
     const request = content as RuleRequest;
     const rules = await this.#components.local();
-    const isNew = rules.held(name) === undefined;
+    const before = rules.held(name)?.spec;
+    const isNew = before === undefined;
     demand(
       author.requester,
       isNew ? { verb: "create", resource: "rules" } : { verb: "update", resource: "rules", name },
     );
     const spec = this.#specOf(request);
+    await checkFailsSafe(this.#components.devices, spec, before);
     const followsZone = timeZoneOfRule(request) === undefined && timeZoneOfRule(spec) !== undefined;
     await rules.replace({ ...this.#submissionOf(spec, author), ...(followsZone && { followsZone }) }, author);
   }

@@ -6,7 +6,7 @@ import { NEEDS_PENDING } from "@pi-controller/schema/save-pending";
 import type { CatalogEntry } from "../catalog.ts";
 import type { PendingMove } from "../changes/pending-move.ts";
 import { type DeviceSettings, pinSettings } from "../contract/index.ts";
-import { checkOffPull, pullsOf } from "../kinds/boot-check.ts";
+import { checkOffPull, publishedPullsOf } from "../kinds/boot-check.ts";
 import { type DevicePlan, invalid } from "../kinds/kind.ts";
 import { checkInterlock } from "../local/check-interlock.ts";
 import { checkNewDevice } from "../local/check-new-device.ts";
@@ -51,20 +51,15 @@ export async function saveAsPending(
   return lookup.resolve(name, node);
 }
 
-/** A node that is down cannot say which pins are free, so those of its buses and programs may be suggested too. */
-export function checkPullsOffline(
-  { boardOf, catalog }: EditComponents,
-  { current, move, movedFrom, name, node, settings }: Wanted,
-): void {
-  const taken = catalog
-    .entries()
-    .filter((each) => each.node === node && each.record.settings.expander === undefined)
-    .flatMap(({ record }) => pinSettings.flatMap((field) => record.settings[field] ?? []));
-  const header = pullsOf(boardOf(node)).map((pin) =>
-    taken.includes(pin.gpio ?? -1) ? { ...pin, reservedFor: "a device" } : pin,
-  );
+/** @throws MeshError as `checkOffPull` */
+export function checkPullsOffline(components: EditComponents, wanted: Wanted): void {
+  const { catalog } = components;
+  const { current, move, movedFrom, name, node } = wanted;
   const former = current?.record ?? catalog.publishedAt({ name, node: movedFrom ?? node });
-  checkOffPull(settings, header, move?.formerSettings ?? former?.settings);
+  checkOffPull(wanted, publishedPullsOf(components, node), {
+    devices: catalog.entries().map(({ record }) => record),
+    former: move?.formerSettings ?? former?.settings,
+  });
 }
 
 /** @throws the `refusal` unless the node is out of reach and the caller allows a pending change */

@@ -7,8 +7,7 @@ import { type Access, MeshError, type NodeId } from "@pi-controller/schema";
 import { type DeviceSettings, type DeviceUpdate, isOutput, operating } from "../contract/index.ts";
 import { demandEffects, effectsInMesh } from "../demand-effects.ts";
 import type { DeviceEdit, PlacedDevice } from "../effects.ts";
-import { bootRefusalOf } from "../kinds/boot.ts";
-import { checkOffPull, pullsOf } from "../kinds/boot-check.ts";
+import { checkOffPull, pullRefusalOf, pullsOf } from "../kinds/boot-check.ts";
 import type { DevicePlan } from "../kinds/kind.ts";
 import type { OwnedDevice } from "../owner-procedures.ts";
 import type { Arrival, DeviceRecord, FormerPlace, Original, RuntimeValues } from "../records.ts";
@@ -272,7 +271,7 @@ export class DeviceEditor {
     if (isRetry) this.#demand(requester, { after: placed }, earlier);
     if (isDeepStrictEqual(settings, before.settings) && !setsCount(update) && !isRetry) return undefined;
     const plan = await this.#plan(before.name, settings, formerUnits);
-    await this.#checkOffPull({ name: before.name, settings }, {});
+    await this.#checkOffPull({ name: before.name, settings }, {}, earlier);
     checkDeadline(
       this.#components,
       { name: before.name, settings },
@@ -347,7 +346,7 @@ export class DeviceEditor {
     if ((original ?? movedFrom) === undefined) checkDeadline(this.#components, record, others);
     this.#components.protections.checkNameIsUnblocked(record);
     await this.#checkWiring(record, movedFrom, earlier);
-    if (arrival?.isRestored !== true) await this.#checkOffPull(record, request);
+    if (arrival?.isRestored !== true) await this.#checkOffPull(record, request, earlier);
     if (earlier.length === 0) await this.#definitions.ensureFile();
     try {
       await this.#components.reservations.holdAll(name, record);
@@ -457,16 +456,21 @@ export class DeviceEditor {
 
   /** A device may keep the pins that it has, here or on the node that it comes from. */
   async #checkOffPull(
-    { name, settings }: Pick<DeviceRecord, "name" | "settings">,
+    device: Pick<DeviceRecord, "name" | "settings">,
     { formerSettings, movedFrom }: Pick<Creation, "formerSettings" | "movedFrom">,
+    earlier: readonly DeviceRecord[] = [],
   ): Promise<void> {
     const { boardOf, catalog, network, reservations } = this.#components;
-    if (bootRefusalOf(settings, pullsOf(boardOf(network.self))) === undefined) return;
+    const { name } = device;
     const own = [...this.#definitions.records, ...this.#definitions.missing].find(
       (each) => each.name === name,
     );
     const source = movedFrom === undefined ? own : catalog.publishedAt({ name, node: movedFrom });
-    checkOffPull(settings, await reservations.header(), formerSettings ?? source?.settings);
+    const devices = [...catalog.entries().map(({ record }) => record), ...earlier];
+    const surroundings = { devices, former: formerSettings ?? source?.settings };
+    // Only the text of a refusal needs to know which pins are free.
+    if (pullRefusalOf(device, pullsOf(boardOf(network.self)), surroundings) !== undefined)
+      checkOffPull(device, await reservations.header(), surroundings);
   }
 
   async #announce(what: "updated" | "deleted", record: DeviceRecord, by: string): Promise<void> {

@@ -87,7 +87,7 @@ export class OwnDeviceProblems {
   }
 }
 
-/** Such a device cannot be added any more, but may be older than that rule, or have got its thermostat later. */
+/** Such a device cannot be added any more, but may be older than that rule, or have a thermostat that cools. */
 function pulledOn(subject: Subject, { name, settings }: DeviceRecord, header: HeaderPulls): Problem[] {
   if (pinsPulledOn(settings, header).length === 0) return [];
   const hasLimit = (settings.interlock ?? settings.pulseMs) !== undefined;

@@ -72,6 +72,18 @@ describe.each<[string, Omit<RuleInput, "name">, string]>([
   });
 });
 
+it("a stored thermostat follows a rename of its plug without a timer", async () => {
+  const original = await Home.start();
+  await original.add("air", { kind: "sensor", chip: "bme280" });
+  await original.add(name, { kind: "switch", mqtt: { ...ESPHOME, timer: false } });
+  await original.add("climate", { kind: "thermostat", sensor: "air", heat: name, target: 20 });
+  const backup = new Map(await backUp(original));
+  backup.set("devices", JSON.parse(JSON.stringify(backup.get("devices")).replace(',"timer":false', "")));
+  const home = await Home.start();
+  await recover(home, backup);
+  expect((await home.call(renameDevice, { name, newName: "other" })).warnings ?? []).toEqual([]);
+});
+
 describe.each<[string, Partial<TasmotaPlug>]>([
   ["shares its PowerOnState with a relay that is on", { powerOnState: 3, isOtherRelayOn: true }],
   ["lacks TimedPower", { hasTimedPower: false }],

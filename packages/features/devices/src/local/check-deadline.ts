@@ -7,7 +7,7 @@ import type { DeviceRecord } from "../records.ts";
 import type { EditorComponents } from "./editor-components.ts";
 
 type Components = Pick<EditorComponents, "devices" | "protections">;
-type Device = Pick<DeviceRecord, "name" | "settings">;
+type Device = Pick<DeviceRecord, "formerName" | "name" | "settings">;
 
 /**
  * Refuses a new or edited device with which an output on MQTT has to fail safe, but has no timer. One that lacked it before
@@ -26,15 +26,18 @@ export function checkDeadline(components: Components, device: Device, before: re
 }
 
 function withoutDeadline({ devices, protections }: Components, all: readonly Device[]): string[] {
-  const isRegulated = (name: string): boolean =>
+  // A thermostat follows a rename afterwards, with an edit that must not count as a new use.
+  const isRegulated = ({ formerName, name }: Device): boolean =>
     protections.find(name)?.canBeBlocked === true ||
-    all.some(({ settings }) => sidesOf(settings).some(({ output }) => output === name)) ||
+    all.some(({ settings }) =>
+      sidesOf(settings).some(({ output }) => output === name || output === formerName),
+    ) ||
     devices
       .list()
       .some(({ definedByRule, thermostat }) => definedByRule !== undefined && thermostat?.output === name);
   return all
     .filter(
-      ({ name, settings }) => lacksTimer(settings) && failsSafe(settings, { isRegulated: isRegulated(name) }),
+      (each) => lacksTimer(each.settings) && failsSafe(each.settings, { isRegulated: isRegulated(each) }),
     )
     .map(({ name }) => name);
 }

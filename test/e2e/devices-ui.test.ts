@@ -192,6 +192,7 @@ describe.skipIf(skipWithout(capabilities.browser))("devices on a phone", () => {
       node,
       kind: "switch",
       gpio: 5,
+      activeLow: true,
       interlock: "shutter",
     };
     expect(await house.send("POST", "/api/v2/devices", down)).toMatchObject({ status: 201 });

@@ -61,8 +61,10 @@ export function describeHomeFile(mesh: SharedMesh): void {
       setSensors(mesh.other, "bme280 temperature=12");
       await succeed("devices create air pi-b sensor --chip bme280 --interval 1s");
       await succeed("devices create heater pi-b switch --gpio 17");
-      await succeed("devices create up pi-b switch --gpio 5 --interlock shutter --dead-time 10m");
-      await succeed("devices create down pi-b switch --gpio 6 --interlock shutter");
+      await succeed(
+        "devices create up pi-b switch --gpio 5 --active-low --interlock shutter --dead-time 10m",
+      );
+      await succeed("devices create down pi-b switch --gpio 6 --active-low --interlock shutter");
       expect(await succeed("devices set up on")).toMatch(/^switching on at /);
 
       const thermostat = "thermostat: { sensor: air, output: heater, target: 20, minOffSeconds: 0 }";

@@ -28,6 +28,8 @@ describe("a pin whose pull means on", () => {
   it.each<[DeviceSettings, string]>([
     [heater, "gpio"],
     [{ kind: "switch", class: "valve", gpio: 5 }, "gpio"],
+    [{ kind: "switch", gpio: 5, interlock: "motor" }, "gpio"],
+    [{ kind: "switch", gpio: 5, pulseMs: 500 }, "gpio"],
     [{ kind: "dimmer", class: "pump", gpio: 18, activeLow: true }, "gpio"],
     [{ kind: "cover", openGpio: 23, closeGpio: 6, travelSeconds: 20 }, "closeGpio"],
     [{ kind: "cover", gpio: 4, contactGpio: 23, travelSeconds: 20 }, "gpio"],

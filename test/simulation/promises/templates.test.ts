@@ -228,6 +228,7 @@ it("a replacement carries on with the old node's devices and rules", () =>
       name: `valve-${gpio}`,
       kind: "switch",
       gpio,
+      activeLow: true,
       interlock: "valves",
     }));
     await save({ devices: [pump, ...heating, guard, ...valves], rules: [lock] });

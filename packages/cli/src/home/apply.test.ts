@@ -248,8 +248,8 @@ describe("export", () => {
 
 describe("interlocks in a home file", () => {
   const SHUTTER = `devices:
-  - { name: down, node: pi-a, kind: switch, gpio: 5, interlock: shutter, deadTime: 1s }
-  - { name: up, node: pi-a, kind: switch, gpio: 6, interlock: shutter, afterRestart: on }
+  - { name: down, node: pi-a, kind: switch, gpio: 20, interlock: shutter, deadTime: 1s }
+  - { name: up, node: pi-a, kind: switch, gpio: 21, interlock: shutter, afterRestart: on }
 `;
 
   it("are saved, exported and shown in the plan", async () => {

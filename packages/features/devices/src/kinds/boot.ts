@@ -4,7 +4,7 @@ import { type Device, type DeviceSettings, isHazardousClass, isOutput } from "..
 
 export type BootWiring = Pick<
   DeviceSettings,
-  "activeLow" | "class" | "closeGpio" | "expander" | "gpio" | "kind" | "openGpio"
+  "activeLow" | "class" | "closeGpio" | "expander" | "gpio" | "interlock" | "kind" | "openGpio" | "pulseMs"
 >;
 export type HeaderPulls = readonly (Pick<HeaderPin, "gpio" | "powerUpPull"> &
   Partial<Pick<HeaderPin, "bus" | "reservation" | "reservedFor">>)[];
@@ -42,7 +42,8 @@ export function pinsPulledOn(wiring: BootWiring, header: HeaderPulls): number[] 
 
 /** Whether it can do damage by being on while its Pi is shut down. */
 export function needsOffPull(wiring: BootWiring): boolean {
-  return wiring.kind === "cover" || isHazardousClass(wiring.class);
+  const hasLimit = (wiring.interlock ?? wiring.pulseMs) !== undefined;
+  return wiring.kind === "cover" || hasLimit || isHazardousClass(wiring.class);
 }
 
 /**
@@ -68,7 +69,8 @@ export function bootRefusalOf(
     free.length === 0
       ? `No pin that is pulled ${offPull} is free, so free one, or use an expander`
       : `Use a free pin that is pulled ${offPull}: ${free.map((each) => `GPIO${each}`).join(", ")}`;
-  const what = wiring.kind === "cover" ? "cover's relay" : wiring.class;
+  const what =
+    wiring.kind === "cover" ? "cover's relay" : isHazardousClass(wiring.class) ? wiring.class : "output";
   return {
     field: (["openGpio", "closeGpio"] as const).find((field) => wiring[field] === gpio) ?? "gpio",
     message: `GPIO${gpio} is pulled ${offPull === "up" ? "down" : "up"} at power-on, which can switch the ${what} on for as long as the Pi is shut down. ${advice}`,

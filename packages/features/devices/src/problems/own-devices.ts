@@ -90,8 +90,7 @@ export class OwnDeviceProblems {
 /** Such a device cannot be added any more, but may be older than that rule, or have a thermostat that cools. */
 function pulledOn(subject: Subject, { name, settings }: DeviceRecord, header: HeaderPulls): Problem[] {
   if (pinsPulledOn(settings, header).length === 0) return [];
-  const hasLimit = (settings.interlock ?? settings.pulseMs) !== undefined;
-  if (!needsOffPull(settings) && !hasLimit && withThermostats(subject).length === 1) return [];
+  if (!needsOffPull(settings) && withThermostats(subject).length === 1) return [];
   return [
     {
       ...about(subject, "can be on while its Pi is shut down", "needs rewiring"),

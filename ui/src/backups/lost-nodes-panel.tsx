@@ -127,7 +127,10 @@ function ForgetDialog({ node, ...dialog }: DialogProperties) {
       onSubmit={() => client.call(forgetLostNode, { lostNode: node.name })}
       {...dialog}
     >
-      <p>Its name, labels and {node.reservations} reservations will then exist only in the backup.</p>
+      <p>
+        Its name, labels and {node.reservations} reservations will then exist only in the backup. Jobs that
+        wait for its files start without them.
+      </p>
     </FormDialog>
   );
 }

@@ -137,12 +137,24 @@ export function unfinishedRestore(
   return progress === undefined || remaining.length === 0 ? undefined : { ...progress, remaining };
 }
 
-/** The names of a part's objects that a restore has still to bring back, from its own backup or an earlier one in it. */
+/**
+ * The names of a part's objects that a restore has still to bring back, from its own backup or an earlier one in it. An object
+ * named `NODE:NAME` does not count once its node is forgotten, because no machine will get it.
+ */
 export function unrestoredNames(mesh: ReadonlyDocument, part: string): string[] {
-  return (unfinishedRestore(mesh)?.remaining ?? []).flatMap(({ id }) => {
-    const own = id.replace(/^(?:earlier-)+/, "");
-    return own.startsWith(`${part}/`) ? [own.slice(part.length + 1)] : [];
-  });
+  const isForgotten = (node: string | undefined): boolean =>
+    node !== undefined &&
+    mesh.collection(successorsCollection).get(node) === undefined &&
+    mesh
+      .collection(lostNodesCollection)
+      .all()
+      .every(({ name }) => name !== node);
+  return (unfinishedRestore(mesh)?.remaining ?? [])
+    .flatMap(({ id }) => {
+      const own = id.replace(/^(?:earlier-)+/, "");
+      return own.startsWith(`${part}/`) ? [own.slice(part.length + 1)] : [];
+    })
+    .filter((name) => !isForgotten(/^([^:]+):/.exec(name)?.[1]));
 }
 
 /** The machine that an admin has chosen for a lost node, by the lost node's name. */

@@ -130,6 +130,7 @@ export const replaceLostNode = procedure({
 export const forgetLostNode = procedure({
   name: "backups.forget-node",
   summary: "Discard a lost node and its reservations",
+  description: "Jobs that wait for its files start without them.",
   input: z.strictObject({ lostNode: replacementSchema.shape.lostNode }),
   output: z.null(),
   right: { verb: "delete", resource: "backups" },

@@ -112,6 +112,8 @@ export interface BackupsPort {
   nodeOfTarget(target: string): NodeId | undefined;
   /** The node that stands in for a target's keeper; undefined while the keeper is up, or if there is none. */
   standbyFor(target: string, keeper: NodeId): NodeId | undefined;
+  /** The members, in the order in which they stand in for a keeper that no signature names. */
+  substitutes(): readonly NodeId[];
   /** Connects to one of this node's targets. @throws MeshError NOT_FOUND */
   openTarget(target: string): Promise<Storage>;
   openFolder(path: string): Promise<Storage>;

@@ -26,6 +26,8 @@ export interface BackupStorage {
   nodeOfTarget(target: string): NodeId | undefined;
   /** The node that stands in for a target's keeper; undefined while the keeper is up, or if there is none. */
   standbyFor(target: string, keeper: NodeId): NodeId | undefined;
+  /** The members, in the order in which they stand in for a keeper that no signature names. */
+  substitutes(): readonly NodeId[];
   /** Connects to one of this node's targets. @throws MeshError NOT_FOUND, UNAVAILABLE, PERMISSION_DENIED */
   openTarget(target: string): Promise<CopyTarget>;
   /** Opens a folder on this node in the same way as a target. */
@@ -54,6 +56,7 @@ export function backupStorage(
     targets: () => approvals.listings(),
     nodeOfTarget: (target) => targets.nodeOf(target, approvals.nodesOf(target)),
     standbyFor: (target, keeper) => targets.standbyFor(target, keeper, approvals.nodesOf(target)),
+    substitutes: () => approvals.substitutes(),
     openTarget: (target) => targets.open(target),
     openFolder: (place) => openTarget({ kind: "folder", place }),
   };

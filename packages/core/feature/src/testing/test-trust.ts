@@ -14,7 +14,10 @@ interface Observer {
 export class TestTrust {
   readonly #users: TestSignatures;
   readonly #accessModel: AccessModel;
-  readonly #members = new Map<NodeId, { readonly node: NodeId; readonly issuedAt: string }>();
+  readonly #members = new Map<
+    NodeId,
+    { readonly node: NodeId; readonly issuedAt: string; readonly admittedBy: { readonly kind: "authority" } }
+  >();
   readonly #revocations = new Map<NodeId, { readonly node: NodeId }>();
   readonly #roles = new Map<string, { readonly name: string; readonly rules: readonly Rule[] }>();
   readonly #knownMembers = new Map<NodeId, readonly NodeId[] | undefined>();
@@ -25,7 +28,11 @@ export class TestTrust {
   }
 
   admit(node: NodeId, atMs: number): void {
-    this.#members.set(node, { node, issuedAt: new Date(atMs).toISOString() });
+    this.#members.set(node, {
+      node,
+      issuedAt: new Date(atMs).toISOString(),
+      admittedBy: { kind: "authority" },
+    });
     this.#users.notify();
   }
 

@@ -57,12 +57,23 @@ describe("an app with default settings", () => {
     expect(mesh.serving()).toEqual(["b"]);
   });
 
-  it("goes to another node when the target is removed", async () => {
+  it("stays with the node of a target that vanishes", async () => {
+    const mesh = await AppMesh.of();
+    mesh.ports.targets.set("usb", idOf("c"));
+    await mesh.up(WIKI);
+    mesh.ports.targets.delete("usb");
+    expect(await placesIn(mesh)).toEqual([idOf("c")]);
+  });
+
+  it("goes to another node only with a new deployment after its own node's target has vanished", async () => {
     const mesh = await AppMesh.of(["a", "b"]);
     mesh.ports.targets.set("usb", idOf("a"));
     await mesh.up(WIKI);
     mesh.ports.targets.delete("usb");
-    expect(await placesIn(mesh)).toEqual([idOf("b")]);
+    expect(await placesIn(mesh)).toEqual([idOf("a")]);
+    expect((await mesh.view()).backupRisks).toMatchObject([{ kind: "disk" }]);
+    await mesh.up(WIKI);
+    expect(await placesIn(mesh)).toContain(idOf("b"));
   });
 
   it("leaves its own card when a second node joins", async () => {
@@ -164,7 +175,7 @@ it.each<[string, object, MeshTarget[], string | null]>([
   const components = {
     documents: { node: () => ({ collection: () => ({ all: () => [] }) }) },
     nodes: { all: () => ["a", "b"], isAlive: () => true },
-    ports: { backups: { targets: () => targets } },
+    ports: { backups: { targets: () => targets, substitutes: () => ["a", "b"] } },
   };
   const record = { name: "wiki", instances: [{ node: "a" }], backup };
   expect(
@@ -172,16 +183,20 @@ it.each<[string, object, MeshTarget[], string | null]>([
   ).toBe(expected);
 });
 
-it("a member does not become an app's keeper by claiming to have its repository", () => {
+it.each<[string, { down?: string; claimant?: string }, string]>([
+  ["the first substitute", {}, "c"],
+  ["no member that claims to have its repository", { claimant: "b" }, "c"],
+  ["no later substitute while the first seems to be down", { down: "c", claimant: "b" }, "a"],
+  ["the first substitute while that is down, once it has a repository", { down: "c", claimant: "c" }, "c"],
+])("an app that was deployed on the only node is kept by %s", (_, { claimant, down }, expected) => {
   const record = { name: "wiki", instances: [{ node: "a" }], backup: { ...automatic, keeper: "a" } };
-  const keeperIfClaimedBy = (claimant: string) => {
-    const reportsOf = (node: string) => (node === claimant ? [{ app: "wiki", target: null }] : []);
-    const components = {
-      documents: { node: (node: string) => ({ collection: () => ({ all: () => reportsOf(node) }) }) },
-      nodes: { all: () => ["a", "b", "c"], isAlive: () => true },
-      ports: { backups: { targets: () => [] } },
-    };
-    return policyInEffect(...([components, record] as unknown as Parameters<typeof policyInEffect>))?.keeper;
+  const reportsOf = (node: string) => (node === claimant ? [{ app: "wiki", target: null }] : []);
+  const components = {
+    documents: { node: (node: string) => ({ collection: () => ({ all: () => reportsOf(node) }) }) },
+    nodes: { all: () => ["a", "b", "c"], isAlive: (node: string) => node !== down },
+    ports: { backups: { targets: () => [], substitutes: () => ["a", "c", "b"] } },
   };
-  expect(keeperIfClaimedBy("b")).toBe(keeperIfClaimedBy("c"));
+  expect(
+    policyInEffect(...([components, record] as unknown as Parameters<typeof policyInEffect>))?.keeper,
+  ).toBe(expected);
 });

@@ -1,5 +1,4 @@
 // Where backups go unless a user has chosen a place. Every node works this out from the documents, so nothing has to be signed again.
-import { rendezvousOrder } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { AppsComponents } from "../components.ts";
 import { isAutomatic } from "../migrations/unmarked-policies.ts";
@@ -42,7 +41,7 @@ export function policyInEffect(
   { backup, instances, name }: Pick<AppRecord, "backup" | "instances" | "name">,
 ): Policy {
   if (backup === null) return null;
-  const { nodes } = components;
+  const { nodes, ports } = components;
   const appNodes = instances.map(({ node }) => node);
   if (!isAutomatic(backup, appNodes)) return backup;
   const at = (keeper: NodeId, target: string | null): Policy => ({
@@ -55,10 +54,14 @@ export function policyInEffect(
   const target = meshTargetFor(components, appNodes, backup);
   if (target !== undefined)
     return at(target.id === backup.target && isMember ? backup.keeper : target.node, target.id);
-  if (backup.target === null && isMember && !appNodes.includes(backup.keeper)) return at(backup.keeper, null);
-  const others = rendezvousOrder(`${name}/`, nodes.all()).filter((node) => !appNodes.includes(node));
+  // A keeper can read the backups, and any member can hide a target, so a missing one sends them to no new node.
+  if (isMember && (backup.target !== null || !appNodes.includes(backup.keeper)))
+    return at(backup.keeper, null);
+  // Only the first counts, because a member could also report the others as down.
+  const other = ports.backups.substitutes().find((node) => !appNodes.includes(node));
   const used = repositoriesOf(components, name).filter((each) => each.target === null);
   // Any member can claim to have a repository, so that keeps a node's turn while it is down, but gives it none.
-  const other = others.find((node) => nodes.isAlive(node) || used.some(({ keeper }) => keeper === node));
-  return at(other ?? (isMember ? backup.keeper : (appNodes[0] ?? backup.keeper)), null);
+  if (other !== undefined && (nodes.isAlive(other) || used.some(({ keeper }) => keeper === other)))
+    return at(other, null);
+  return at(isMember ? backup.keeper : (appNodes[0] ?? backup.keeper), null);
 }

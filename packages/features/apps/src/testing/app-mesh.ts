@@ -261,7 +261,7 @@ export class AppMesh extends TestMesh<typeof manifest, { readonly apps: AppsFeat
         hasRoot: () => true,
         rootClient: () => root,
       },
-      this.ports.forNode(node.name, signal),
+      this.ports.forNode(node.name, signal, () => context.nodes.all()),
       { transferPort: 4_180, transfers: this.world.transfersOf(node.name, signal) },
     );
   }

@@ -45,7 +45,7 @@ export class TestPorts {
   }
 
   /** @param signal ends the node's announcements */
-  forNode(node: string, signal: AbortSignal): AppsPorts {
+  forNode(node: string, signal: AbortSignal, members: () => readonly NodeId[] = () => []): AppsPorts {
     return {
       isTakingOver: () => this.takingOver.has(node),
       endGrants: async (name) => void this.endedGrants.push(name),
@@ -85,7 +85,7 @@ export class TestPorts {
         },
         fetch: async (digest) => ({ path: digest, sha256: "0".repeat(64) }),
       },
-      backups: this.#backupsOf(node),
+      backups: { ...this.#backupsOf(node), substitutes: members },
       clusters: {
         listApps: async () => [],
         hosts: async () => this.clusterHosts,
@@ -105,7 +105,7 @@ export class TestPorts {
     };
   }
 
-  #backupsOf(node: string): BackupsPort {
+  #backupsOf(node: string): Omit<BackupsPort, "substitutes"> {
     return {
       kitRecipient: () => this.kitRecipient,
       hasKit: () => this.hasKit,

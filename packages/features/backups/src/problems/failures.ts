@@ -13,7 +13,7 @@ import { MESH, restorationCollection, unfinishedRestore } from "../records.ts";
 import { ABOUT_BACKUPS, TARGETS_MANUAL } from "./about-backups.ts";
 
 export interface ProblemComponents {
-  readonly approvals: Pick<BackupModules["approvals"], "listings">;
+  readonly approvals: Pick<BackupModules["approvals"], "listings" | "unusedStandbysOf">;
   readonly clusters: { readonly clusterDirectory: Pick<ClusterDirectory, "all"> };
   readonly directory: Pick<BackupModules["directory"], "all">;
   readonly documents: Pick<Documents, "mesh">;
@@ -46,7 +46,9 @@ export function backupFailures(components: ProblemComponents): Problem[] {
     failedTrials,
     failedClusterBackups,
     failingTargets,
+    serversWithoutKit,
     unapprovedTargets,
+    unapprovedStandbys,
     stuckRestore,
     remainingSteps,
     tasksAfterRestore,
@@ -137,6 +139,32 @@ function* failingTargets({ targets }: ProblemComponents): Iterable<Wording> {
     // Only the nodes that have not restarted since the removal remember it.
     isMeshWide: false,
   };
+}
+
+function* serversWithoutKit({ kit, targets }: ProblemComponents): Iterable<Wording> {
+  if (kit.state().record !== undefined) return;
+  for (const { id, place } of targets.all().filter(({ kind }) => kind !== "folder"))
+    yield {
+      key: `backup target kit ${id}`,
+      title: `The mesh's backups are not copied to ${place}`,
+      text: "Without an emergency kit, whoever can read that server could guess the admins' passwords from them.",
+      remedy: "Create an emergency kit, on the Backups page or with pictl backups create-kit.",
+      manual: TARGETS_MANUAL,
+    };
+}
+
+function* unapprovedStandbys({ approvals, nodes, targets }: ProblemComponents): Iterable<Wording> {
+  for (const { id, node, nodeName, place } of targets.all()) {
+    const names = approvals.unusedStandbysOf({ id, node }).map((each) => nodes.nameOf(each));
+    if (names.length === 0) continue;
+    yield {
+      key: `backup target standbys ${id}`,
+      title: `Apps and volumes reach the backup target ${place} only through ${nodeName}`,
+      text: `No user has approved ${names.join(" or ")} to take over. A standby can read their backups.`,
+      remedy: `Add the target again on ${nodeName}, on the Backups page or with pictl backups create-target. Its copies stay.`,
+      manual: TARGETS_MANUAL,
+    };
+  }
 }
 
 function* unapprovedTargets({ approvals, nodes, targets }: ProblemComponents): Iterable<Wording> {

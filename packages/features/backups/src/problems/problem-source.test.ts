@@ -31,7 +31,7 @@ async function setUp(...others: string[]) {
   const ports = { own: documents.own, openTarget, sign: (bytes: Uint8Array) => bytes };
   const healthy: ProblemComponents = {
     ...context,
-    approvals: { listings: () => [{ id: ID, isApproved: true } as never] },
+    approvals: { listings: () => [{ id: ID, isApproved: true } as never], unusedStandbysOf: () => [] },
     clusters: { clusterDirectory: { all: () => [] } },
     directory: oneBackup("passed"),
     finisher: { failure: undefined },
@@ -100,8 +100,31 @@ it("lists a target for as long as it fails", async () => {
 it("says to add a target again that no user has signed", async () => {
   const { problems, putTarget } = await setUp("b");
   await putTarget({});
-  expect(await problems({ approvals: { listings: () => [] } })).toMatchObject([
+  expect(await problems({ approvals: { listings: () => [], unusedStandbysOf: () => [] } })).toMatchObject([
     { remedy: expect.stringContaining("add it again on a") },
+  ]);
+});
+
+it("says to add a target again whose standbys apps may not use", async () => {
+  const { problems, putTarget } = await setUp("b");
+  await putTarget({ kind: "ssh" });
+  const approvals = {
+    listings: () => [{ id: ID, isApproved: true } as never],
+    unusedStandbysOf: () => ["c"],
+  };
+  expect(await problems({ approvals })).toMatchObject([
+    { remedy: expect.stringContaining("Add the target again on a") },
+  ]);
+});
+
+it("does not count on a server while there is no kit", async () => {
+  const { problems, putTarget } = await setUp();
+  await putTarget({ kind: "ssh", place: "nas:backups" });
+  expect(await problems()).toEqual([]);
+  const kit = { state: () => ({}) as KitState, status: () => ({ task: null, checkedAt: null }) };
+  expect(await problems({ kit })).toMatchObject([
+    { title: "All backups are on the disk of a" },
+    { title: "The mesh's backups are not copied to nas:backups" },
   ]);
 });
 

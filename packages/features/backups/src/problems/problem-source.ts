@@ -47,7 +47,7 @@ function ageFindings({ now, schedule }: ProblemComponents, newest: Listed): Find
   return [finding(text !== null, overdue(`${text}.`), "The mesh is being backed up again")];
 }
 
-function sameDiskFinding({ nodes, targets }: ProblemComponents): Finding {
+function sameDiskFinding({ kit, nodes, targets }: ProblemComponents): Finding {
   const problem: Problem = {
     ...ABOUT_BACKUPS,
     key: "backup disk",
@@ -57,6 +57,6 @@ function sameDiskFinding({ nodes, targets }: ProblemComponents): Finding {
     manual: TARGETS_MANUAL,
     alert: ALERT,
   };
-  const isBad = nodes.all().length === 1 && !targets.hasExternal();
+  const isBad = nodes.all().length === 1 && !targets.hasExternal(kit.state().record !== undefined);
   return finding(isBad, problem, "Backups are no longer kept on only one disk");
 }

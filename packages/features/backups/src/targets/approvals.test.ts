@@ -1,6 +1,8 @@
+import { HOUR_MS } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { addBackupTarget } from "../contract/index.ts";
 import { approvalsCollection, targetsCollection } from "../records.ts";
+import { Approvals } from "./approvals.ts";
 import type { TargetSettings } from "./copy-target.ts";
 import { BUCKET, ID, startMesh } from "./targets.fixture.ts";
 
@@ -63,13 +65,23 @@ describe("a target counts for apps", () => {
     expect(targets.nodeOf(ID, signed())).toBe(node);
   });
 
-  it("at a new standby once a user adds it again", async () => {
-    const { addAsUser, copy, mesh } = await withLateMember();
+  it("at the oldest other member in place of a standby that was removed", async () => {
+    const { mesh, signed } = await withLateMember();
     await mesh.remove("a");
-    await mesh.remove("e");
+    expect(signed()).toEqual(["b", "c", "d"].map((name) => mesh.node(name).id));
+  });
+
+  it("at a newer standby once a user adds it again", async () => {
+    const { addAsUser, copy, mesh, node } = await withLateMember();
+    const { approvals } = mesh.peer("b").features.backups;
+    mesh.crash("a");
+    mesh.crash("c");
     await copy();
+    await mesh.clock.advance(6 * HOUR_MS);
+    await copy();
+    expect(approvals.unusedStandbysOf({ id: ID, node })).toHaveLength(2);
     await addAsUser();
-    expect(mesh.peer("b").features.backups.approvals.nodesOf(ID)).toContain(mesh.node("d").id);
+    expect(approvals.unusedStandbysOf({ id: ID, node })).toEqual([]);
   });
 
   it("once a user adds an unsigned one again", async () => {
@@ -80,6 +92,44 @@ describe("a target counts for apps", () => {
     expect(await approvedNodes()).toEqual([node]);
     await expect(addAsUser()).rejects.toMatchObject({ code: "ALREADY_EXISTS" });
   });
+});
+
+describe("a node that joins the only node", () => {
+  async function joinAfterAdding(settings: TargetSettings) {
+    const { copy, mesh } = await startMesh("a");
+    await mesh.call(addBackupTarget, { ...settings, node: mesh.node("a").id });
+    await mesh.add("b", "c");
+    await copy();
+    return { mesh, ...mesh.peer("c").features.backups };
+  }
+
+  it("stands in for it at its server", async () => {
+    const { approvals, mesh, targets } = await joinAfterAdding(BUCKET);
+    mesh.crash("a");
+    await mesh.clock.advance(60_000);
+    expect(targets.standbyFor(ID, mesh.node("a").id, approvals.nodesOf(ID))).toBe(mesh.node("b").id);
+  });
+
+  it("cannot stand in for it at its folder", async () => {
+    const { approvals, mesh } = await joinAfterAdding({ kind: "folder", place: "/mnt/usb" });
+    expect(approvals.nodesOf(ID)).toEqual([mesh.node("a").id]);
+  });
+});
+
+it("ranks a node with a backdated token's admission behind those that an admin has approved", async () => {
+  const context = (await startMesh("a")).contextOf("a");
+  const members = new Map([
+    ["backdated", { issuedAt: "1", admittedBy: { kind: "join-token" } }],
+    ["new", { issuedAt: "3", admittedBy: { kind: "authority" } }],
+    ["old", { issuedAt: "2", admittedBy: { kind: "authority" } }],
+  ]);
+  const nodes = { ...context.nodes, all: () => [...members.keys()] };
+  const approvals = new Approvals({
+    ...context,
+    nodes,
+    trust: { ...context.trust, view: { members } as never },
+  });
+  expect(approvals.substitutes()).toEqual(["old", "new", "backdated"]);
 });
 
 describe("a mesh without a kit", () => {

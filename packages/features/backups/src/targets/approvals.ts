@@ -1,4 +1,5 @@
 import { hash } from "node:crypto";
+import { isAbsolute } from "node:path";
 import { canonicalJson, type Documents } from "@pi-controller/document";
 import type { MeshContext } from "@pi-controller/feature";
 import { SignedCollection, type SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
@@ -6,11 +7,17 @@ import type { Signer } from "@pi-controller/feature/signing";
 import type { Service } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { removeBackupTarget } from "../contract/index.ts";
-import { type Approval, approvalsCollection, isRetired, targetsCollection } from "../records.ts";
+import {
+  type Approval,
+  approvalsCollection,
+  isRetired,
+  MAX_STANDBYS,
+  targetsCollection,
+} from "../records.ts";
 
 export interface ApprovalsComponents
-  extends SignedCollectionComponents,
-    Pick<MeshContext, "calls" | "nodes"> {
+  extends Omit<SignedCollectionComponents, "trust">,
+    Pick<MeshContext, "calls" | "nodes" | "trust"> {
   readonly documents: Pick<Documents, "mesh" | "node">;
 }
 
@@ -76,9 +83,39 @@ export class Approvals implements Service {
     return this.#inEffect.some((each) => each.id === id && each.node === node);
   }
 
-  /** The nodes that a user has signed for a target: its own, and then its standbys. */
+  /**
+   * The members in the order in which they stand in where a signature names too few nodes: those that an admin has approved,
+   * then those with a join token, each oldest first. It rests on signed admissions alone, so no document can move a member up.
+   */
+  substitutes(): NodeId[] {
+    const { nodes, trust } = this.#components;
+    const rank = (node: NodeId): string => {
+      const member = trust.view.members.get(node);
+      // The sponsor of a token's node chooses the date.
+      return `${member?.admittedBy.kind === "authority" ? 0 : 1} ${member?.issuedAt} ${node}`;
+    };
+    return nodes.all().toSorted((one, other) => (rank(one) < rank(other) ? -1 : 1));
+  }
+
+  /** The nodes that may serve a target to apps: its own, its signed standbys, and substitutes for those that a server lacks. */
   nodesOf(id: string): NodeId[] {
-    return this.#inEffect.flatMap((each) => (each.id === id ? [each.node, ...(each.standbys ?? [])] : []));
+    const approval = this.#inEffect.find((each) => each.id === id);
+    if (approval === undefined) return [];
+    const { node, place, standbys = [] } = approval;
+    // Only the place is signed, so the kind cannot tell a folder.
+    if (isAbsolute(place)) return [node];
+    const members = this.substitutes().filter((each) => each !== node);
+    const signed = standbys.filter((each) => members.includes(each));
+    return [node, ...[...new Set([...signed, ...members])].slice(0, MAX_STANDBYS)];
+  }
+
+  /** The live standbys of a signed target, if apps may use none of them. @param node the one that makes its copies now */
+  unusedStandbysOf({ id, node }: Pick<Approval, "id" | "node">): NodeId[] {
+    const { documents, nodes } = this.#components;
+    const listed = documents.node(node).collection(targetsCollection).get(id)?.standbys ?? [];
+    const live = listed.filter((each) => nodes.all().includes(each) && nodes.isAlive(each));
+    const allowed = this.nodesOf(id);
+    return allowed.length === 0 || live.some((each) => allowed.includes(each)) ? [] : live;
   }
 
   /** The targets of a node that adding them again would sign, or sign more standbys for. */

@@ -2,6 +2,7 @@
 import type { StoredFile } from "@pi-controller/files";
 import { retainedBackups, ulidTimeMs } from "@pi-controller/runtime";
 import type { ListedCluster } from "../clusters/cluster-directory.ts";
+import { ADMINS } from "../contract/admin-sealing.ts";
 import type { Listed } from "../directory.ts";
 import { MAX_CLUSTER_COPIES, MAX_COPIES, type TargetRecord } from "../records.ts";
 
@@ -55,6 +56,15 @@ export function toStored(all: readonly Copy[]): Required<StoredCopies> {
     cluster === undefined ? [] : [{ id, backup, cluster }],
   );
   return { copies: copies.slice(-MAX_COPIES), clusterCopies: clusterCopies.slice(-MAX_CLUSTER_COPIES) };
+}
+
+/** What a server may get. Whoever reads a backup that a password opens can guess that password offline. */
+export function forServer(wanted: CopiedBackups): CopiedBackups {
+  return {
+    ...wanted,
+    backups: wanted.backups.filter(({ recipient }) => recipient !== ADMINS),
+    clusters: wanted.clusters.filter(({ recipient }) => recipient !== ADMINS),
+  };
 }
 
 /** Every file that a target should hold. The mesh's backups come first, as they are small and matter most. */

@@ -15,6 +15,7 @@ import { ifThere } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import type { ListedCluster } from "../clusters/cluster-directory.ts";
+import { ADMINS } from "../contract/index.ts";
 import type { Listed } from "../directory.ts";
 import type { TargetRecord } from "../records.ts";
 import type { CopyTarget } from "./copy-target.ts";
@@ -72,6 +73,17 @@ async function sync(
     record = pass.record;
   }
 }
+
+it.each([
+  ["folder", ["1-lab", "1", "2"]],
+  ["ssh", ["2"]],
+  ["s3", ["2"]],
+] as const)("a target of kind %s gets the files %j if a password opens backup 1", async (kind, expected) => {
+  record = { ...record, kind };
+  const clusters = [{ ...clusterData("lab-of-1", "1"), recipient: ADMINS }];
+  await sync([backup("2"), { ...backup("1"), recipient: ADMINS }], { clusters });
+  expect(readdirSync(usb)).toEqual(expected.map(fileOf));
+});
 
 it("replaces copies that were deleted or truncated", async () => {
   const backups = [backup("2"), backup("1")];

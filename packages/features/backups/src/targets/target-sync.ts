@@ -5,6 +5,7 @@ import type { TargetRecord } from "../records.ts";
 import {
   type CopiedBackups,
   type Copy,
+  forServer,
   fromStored,
   missingCopies,
   nameOf,
@@ -35,7 +36,7 @@ export class TargetSync {
 
   constructor(components: TargetSyncComponents, record: TargetRecord, wanted: CopiedBackups) {
     this.#components = components;
-    this.#wanted = wanted;
+    this.#wanted = record.kind === "folder" ? wanted : forServer(wanted);
     this.#record = record;
     this.#present = fromStored(record);
   }

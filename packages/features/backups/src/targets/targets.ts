@@ -166,9 +166,11 @@ export class Targets implements Service {
     await this.#share();
   }
 
-  /** Whether any target is a server or a drive, rather than a folder on its node's system disk. */
-  hasExternal(): boolean {
-    return this.#records().some(({ kind, mountPoint }) => kind !== "folder" || mountPoint !== undefined);
+  /** Whether backups reach a drive or a server, and not only a folder on a system disk. Servers get none without a kit. */
+  hasExternal(hasKit: boolean): boolean {
+    return this.#records().some(({ kind, mountPoint }) =>
+      kind === "folder" ? mountPoint !== undefined : hasKit,
+    );
   }
 
   /** See `TargetWatch.problem`. */
@@ -194,10 +196,11 @@ export class Targets implements Service {
     });
   }
 
-  /** The other nodes that have proved that they hold the credentials of one of this node's targets. */
+  /** The other nodes that have proved that they hold the credentials of one of this node's targets, live ones first. */
   standbysOf(id: string): NodeId[] {
-    const holders = this.#shared.loaded?.holdersOf(id) ?? [];
-    return holders.filter((node) => node !== this.#components.nodes.self).slice(0, MAX_STANDBYS);
+    const { nodes } = this.#components;
+    const others = this.#shared.loaded?.holdersOf(id).filter((node) => node !== nodes.self) ?? [];
+    return [...new Set([...others.filter((node) => nodes.isAlive(node)), ...others])].slice(0, MAX_STANDBYS);
   }
 
   /** See `BackupStorage.standbyFor`. @param signed see `Approvals.nodesOf`. Any member can add itself to the keeper's list */
@@ -402,7 +405,8 @@ export class Targets implements Service {
         const settings = this.#settingsOf(id);
         // It may have been removed meanwhile.
         if (record === undefined || settings === undefined || signal.aborted) return;
-        const sync = new TargetSync(this.#components, record, wanted);
+        // Any member can change the kind in the record.
+        const sync = new TargetSync(this.#components, { ...record, kind: settings.kind }, wanted);
         if (!sync.hasWork() && !this.#isCheckDue(record, checkEveryMs)) return;
         await this.#update(sync, settings, signal);
       });

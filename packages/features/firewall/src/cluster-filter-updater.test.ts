@@ -3,10 +3,18 @@ import { VirtualClock } from "@pi-controller/runtime/testing";
 import { expect, it } from "vitest";
 import { ClusterFilterUpdater } from "./cluster-filter-updater.ts";
 import type { ClusterFilter, FirewallRules, FirewallSettings, OfferedPort } from "./contract/rules.ts";
+import type { PodGateways } from "./root/pod-gateways.ts";
 
 const DB: OfferedPort = { protocol: "tcp", port: 30_432, from: ["192.168.1.11"] };
-const FILTER = { ports: [DB], cluster: ["10.42.0.0/16", "192.168.1.2"], isAdopted: true };
-const VXLAN = { ...FILTER, ports: [{ protocol: "udp", port: 8_472, from: [] }], isAdopted: false };
+const VXLAN: OfferedPort = { protocol: "udp", port: 8_472, from: [] };
+const WITHOUT_OFFERS: ClusterFilter = {
+  ports: [VXLAN],
+  ranges: ["10.42.0.0/16", "10.43.0.0/16"],
+  cluster: ["10.42.0.0/16", "192.168.1.2"],
+  gateways: [],
+  isAdopted: true,
+};
+const FILTER = { ...WITHOUT_OFFERS, ports: [VXLAN, DB] };
 
 async function start(stored: ClusterFilter | null = null) {
   const clock = new VirtualClock();
@@ -16,7 +24,10 @@ async function start(stored: ClusterFilter | null = null) {
     isKnown: stored === null,
     isInCluster: true,
     isAdopted: true,
+    hasTemplate: false,
     hasNft: true,
+    gateways: { routes: [], tunnels: [] } as PodGateways,
+    noted: [] as readonly OfferedPort[],
     settings: undefined as FirewallSettings | undefined,
   };
   let notify = () => {};
@@ -29,6 +40,7 @@ async function start(stored: ClusterFilter | null = null) {
         kept: node.settings ? ({ settings: node.settings } as FirewallRules) : null,
         trying: null,
       }),
+      podGateways: async () => node.gateways,
       clusterFilter: async () => node.filter,
       async filterCluster(filter) {
         if (!node.hasNft) throw new Error("nft is missing");
@@ -40,6 +52,9 @@ async function start(stored: ClusterFilter | null = null) {
     },
     offers: {
       knowsOfferedPorts: () => node.isKnown,
+      noteFiltered(ports) {
+        node.noted = ports;
+      },
       observeOffers(listener) {
         notify = listener;
         return () => {};
@@ -50,7 +65,9 @@ async function start(stored: ClusterFilter | null = null) {
         ? {
             isServer: false,
             isAdopted: node.isAdopted,
+            hasTemplate: node.hasTemplate,
             podCidr: "10.42.0.0/16",
+            serviceCidr: "10.43.0.0/16",
             flannelBackend: "vxlan",
             others: [{ isServer: true, addresses: ["192.168.1.2"] }],
             offered: node.offered,
@@ -79,25 +96,51 @@ it.each([
     { nodePorts: true, ports: ["30432/udp"] },
     FILTER,
   ],
-  ["leaves an offered port open that an admin has added", { nodePorts: false, ports: ["30432/tcp"] }, null],
+  [
+    "leaves an offered port open that an admin has added",
+    { nodePorts: false, ports: ["30432/tcp"] },
+    WITHOUT_OFFERS,
+  ],
 ])("%s", async (_title, settings, expected) => {
   const { change, node } = await start();
   await change({ offered: [DB], settings });
   expect(node.filter).toEqual(expected);
 });
 
-it("admits only a created cluster's nodes to its pod network, although the firewall is off", async () => {
-  const { change, node } = await start();
-  await change({ isAdopted: false });
-  expect(node.filter).toEqual(VXLAN);
+const GATEWAYS: PodGateways = {
+  tunnels: ["10.0.0.7"],
+  routes: [
+    { to: "10.42.3.0", via: "10.0.0.8" },
+    { to: "10.42.4.0", via: "10.42.4.0" },
+    { to: "172.20.0.0", via: "192.168.1.254" },
+  ],
+};
+
+it.each([
+  ["a created cluster", { isAdopted: false }, []],
+  ["a cluster with a template", { isAdopted: false, hasTemplate: true }, ["10.0.0.7", "10.0.0.8"]],
+  ["an adopted cluster", { isAdopted: true }, ["10.0.0.7", "10.0.0.8"]],
+])(
+  "admits only the nodes of %s to its pod network, although the firewall is off",
+  async (_, kind, gateways) => {
+    const { change, clock, node } = await start();
+    await change({ ...kind, gateways: GATEWAYS });
+    await clock.advance(60_000);
+    expect(node.filter).toEqual({ ...WITHOUT_OFFERS, gateways, isAdopted: kind.isAdopted });
+  },
+);
+
+it("keeps the stored gateways until the pod network has started", async () => {
+  const { node } = await start({ ...WITHOUT_OFFERS, gateways: ["10.0.0.7"] });
+  expect(node.filter?.gateways).toEqual(["10.0.0.7"]);
 });
 
 it("filters the pod network's port again once an admin has removed it from the firewall", async () => {
   const { change, clock, node } = await start();
-  await change({ isAdopted: false, settings: { nodePorts: false, ports: ["8472/udp"] } });
+  await change({ settings: { nodePorts: false, ports: ["8472/udp"] } });
   node.settings = undefined;
   await clock.advance(60_000);
-  expect(node.filter).toEqual(VXLAN);
+  expect(node.filter).toEqual(WITHOUT_OFFERS);
 });
 
 it("leaves neither a filter nor a timer once the node has left a created cluster", async () => {
@@ -108,19 +151,31 @@ it("leaves neither a filter nor a timer once the node has left a created cluster
   expect([node.filter, clock.pendingTimers]).toEqual([null, 0]);
 });
 
-it("keeps a stored filter until its ports are known to be closed, and then has no timer", async () => {
+it("keeps a stored filter until its ports are known to be closed", async () => {
   const { clock, node } = await start(FILTER);
   await clock.advance(60_000);
   expect(node.filter).toEqual(FILTER);
   node.isKnown = true;
   await clock.advance(60_000);
-  expect([node.filter, clock.pendingTimers]).toEqual([null, 0]);
+  expect(node.filter).toEqual(WITHOUT_OFFERS);
 });
 
-it("keeps the filter of a cluster that was detached", async () => {
-  const { change, node } = await start(FILTER);
+it.each([
+  ["only the offered ports", FILTER, { ...FILTER, ports: [DB], ranges: [] }],
+  ["nothing else", WITHOUT_OFFERS, null],
+])("filters %s of a cluster that was detached", async (_, stored, expected) => {
+  const { change, node } = await start(stored);
   await change({ isInCluster: false, isKnown: true });
-  expect(node.filter).toEqual(FILTER);
+  expect(node.filter).toEqual(expected);
+});
+
+it("lets an offer open its port only once the filter is applied", async () => {
+  const { change, clock, node } = await start();
+  await change({ offered: [DB], hasNft: false });
+  expect(node.noted).toEqual([]);
+  node.hasNft = true;
+  await clock.advance(60_000);
+  expect(node.noted).toEqual([DB]);
 });
 
 it("reports a filter that cannot be applied, and keeps trying", async () => {

@@ -1,3 +1,4 @@
+import { BlockList } from "node:net";
 import { isDeepStrictEqual } from "node:util";
 import {
   errorMessage,
@@ -9,7 +10,7 @@ import {
 } from "@pi-controller/runtime";
 import type { ClusterFilter, OfferedPort } from "./contract/rules.ts";
 import type { FirewallClient } from "./root/index.ts";
-import { type ClusterPlace, clusterFilterFor } from "./rules.ts";
+import { type ClusterPlace, clusterFilterFor, leftoverFilter } from "./rules.ts";
 
 /** The Services that this node's cluster offers to others. */
 export interface OffersPort {
@@ -17,16 +18,23 @@ export interface OffersPort {
   /** False while further ports may be open, as when an offer has just been changed or withdrawn. */
   knowsOfferedPorts(): boolean;
   observeOffers(listener: () => void): Unsubscribe;
+  /** Says that these ports are filtered here, or open by an admin's wish. A new one leads nowhere until every node has said so. */
+  noteFiltered(ports: readonly OfferedPort[]): void;
 }
 
 export interface ClusterFilterComponents extends ReconcilerComponents {
-  readonly root: Pick<FirewallClient, "filterCluster" | "firewall" | "clusterFilter" | "removeClusterFilter">;
+  readonly root: Pick<
+    FirewallClient,
+    "filterCluster" | "firewall" | "clusterFilter" | "removeClusterFilter" | "podGateways"
+  >;
   readonly offers: Omit<OffersPort, "offeredPorts">;
   readonly cluster: () => ClusterPlace | null;
 }
 
 /** How often to look for what nothing announces: the cluster's own nodes, the added ports, and a finished cleanup. */
 const FOLLOW_MS = 5_000;
+/** How often to ask the kernel for the pod network's gateways, which starts two programs. */
+const GATEWAYS_MS = 30_000;
 /** How often to reapply an unchanged filter, in case something has flushed the kernel's tables. */
 const REAPPLY_MS = 600_000;
 const RETRY = { initialMs: 1_000, maximumMs: 60_000, jitterFraction: 0.2 } as const;
@@ -39,6 +47,7 @@ export class ClusterFilterUpdater implements Service {
   readonly #nextCheck: SingleTimer;
   #unsubscribe: Unsubscribe | undefined;
   #appliedMs = Number.NEGATIVE_INFINITY;
+  #gateways: { readonly addresses: readonly string[]; readonly readMs: number } | undefined;
   #failure: string | null | undefined;
 
   constructor(components: ClusterFilterComponents) {
@@ -73,17 +82,31 @@ export class ClusterFilterUpdater implements Service {
     const { kept } = await root.firewall();
     const place = cluster();
     if (place === null) {
-      // A detached cluster keeps running, and nobody can tell any more which ports it has.
-      if (stored?.isAdopted === false) await root.removeClusterFilter();
-      this.#failure = null;
+      await this.#apply(stored && leftoverFilter(stored), stored);
       return;
     }
     const lingering = stored === null || offers.knowsOfferedPorts() ? [] : stored.ports;
-    const wanted = clusterFilterFor(place, kept?.settings, lingering);
-    await this.#apply(wanted, stored);
-    // A port that an admin has added is filtered again once it is removed.
-    const isNeeded = (wanted ?? clusterFilterFor(place, undefined, [])) !== null;
-    if (isNeeded && !this.#checks.isStopped) this.#nextCheck.ensure(FOLLOW_MS);
+    const gateways = await this.#gatewaysOf(place, stored);
+    await this.#apply(clusterFilterFor(place, kept?.settings, { gateways, lingering }), stored);
+    offers.noteFiltered(place.offered ?? []);
+    if (!this.#checks.isStopped) this.#nextCheck.ensure(FOLLOW_MS);
+  }
+
+  /** Empty if the mesh has chosen all nodes and their addresses itself. */
+  async #gatewaysOf(place: ClusterPlace, stored: ClusterFilter | null): Promise<readonly string[]> {
+    const { clock, root } = this.#components;
+    if (place.isAdopted !== true && place.hasTemplate !== true) return [];
+    const readMs = clock.monotonic();
+    if (this.#gateways === undefined || readMs - this.#gateways.readMs >= GATEWAYS_MS) {
+      const { routes, tunnels } = await root.podGateways();
+      const [network = "", length] = place.podCidr.split("/");
+      const pods = new BlockList();
+      pods.addSubnet(network, Number(length));
+      const hops = routes.filter(({ to, via }) => pods.check(to) && !pods.check(via)).map(({ via }) => via);
+      this.#gateways = { addresses: [...tunnels, ...hops], readMs };
+    }
+    // After a boot, the pod network starts later than the peer.
+    return this.#gateways.addresses.length > 0 ? this.#gateways.addresses : (stored?.gateways ?? []);
   }
 
   async #apply(wanted: ClusterFilter | null, stored: ClusterFilter | null): Promise<void> {

@@ -28,7 +28,7 @@ export interface FirewallPorts {
   readonly clusterPlace: () =>
     | {
         readonly cluster: {
-          readonly network: Pick<ClusterPlace, "flannelBackend" | "podCidr">;
+          readonly network: Pick<ClusterPlace, "flannelBackend" | "podCidr" | "serviceCidr">;
           readonly adopted?: object | undefined;
           readonly template?: object | undefined;
         };
@@ -192,7 +192,7 @@ async function connectTo({ isReady, roster }: FeatureContext, node: NodeId): Pro
 function clusterPlace({ apiUrlsOf, nodes }: FeatureContext, ports: FirewallPorts): ClusterPlace | null {
   const place = ports.clusterPlace();
   if (place === undefined) return null;
-  const { flannelBackend, podCidr } = place.cluster.network;
+  const { flannelBackend, podCidr, serviceCidr } = place.cluster.network;
   const hostOf = (url: string) => new URL(url).hostname.replace(/^\[|\]$/g, "");
   return {
     isServer: place.nodes.some(({ node, role }) => node === nodes.self && role === "server"),
@@ -200,6 +200,7 @@ function clusterPlace({ apiUrlsOf, nodes }: FeatureContext, ports: FirewallPorts
     isAdopted: place.cluster.adopted !== undefined,
     hasTemplate: place.cluster.template !== undefined,
     podCidr,
+    serviceCidr,
     flannelBackend,
     offered: ports.offers?.offeredPorts() ?? [],
     others: place.nodes

@@ -13,6 +13,7 @@ const alone: UsedNetwork = {
 const cluster: ClusterPlace = {
   isServer: true,
   podCidr: "10.42.0.0/16",
+  serviceCidr: "10.43.0.0/16",
   flannelBackend: "vxlan",
   others: [
     { isServer: true, addresses: ["192.168.1.21", "fd00::21"] },

@@ -42,6 +42,7 @@ export interface ClusterPlace {
   /** 6443 by default. */
   readonly apiPort?: number;
   readonly podCidr: string;
+  readonly serviceCidr: string;
   readonly flannelBackend: string;
   /** The other nodes, with all of their addresses. */
   readonly others: readonly { readonly isServer: boolean; readonly addresses: readonly string[] }[];
@@ -52,6 +53,8 @@ export interface ClusterPlace {
 const SSH = 22;
 const KUBELET = 10_250;
 const VXLAN = 8_472;
+/** Whoever reaches it can send packets to any pod. */
+const VXLAN_PORT: OfferedPort = { protocol: "udp", port: VXLAN, from: [] };
 /** Ends the labels of an adopted cluster's openings. The stored rules have no other mark of them. */
 const ADOPTED = " (adopted cluster)";
 const NODE_PORTS = "Kubernetes NodePorts";
@@ -116,31 +119,40 @@ export function keptWithNewSettings(
  * Derives the filter for a cluster's pod network and offers. A port that an admin has added to the firewall stays open to all, for callers behind NAT.
  *
  * @param lingering ports that were offered, and may still be open
- * @returns null if there is nothing to filter
  */
 export function clusterFilterFor(
-  { flannelBackend, hasTemplate = false, isAdopted = false, offered = [], others, podCidr }: ClusterPlace,
+  { flannelBackend, isAdopted = false, offered = [], others, podCidr, serviceCidr }: ClusterPlace,
   settings: FirewallSettings | undefined,
-  lingering: readonly OfferedPort[],
-): ClusterFilter | null {
-  const isSame = (one: OfferedPort, other: OfferedPort): boolean =>
-    one.port === other.port && one.protocol === other.protocol;
+  {
+    gateways,
+    lingering,
+  }: { readonly gateways: readonly string[]; readonly lingering: readonly OfferedPort[] },
+): ClusterFilter {
   const isAdded = ({ port, protocol }: OfferedPort): boolean =>
     settings?.ports.some((added) => {
       const [first, last] = portsOf(added);
       return added.endsWith(protocol) && first <= port && port <= last;
     }) === true;
-  // Whoever reaches VXLAN can send packets to any pod. An adopted cluster may gain nodes that the mesh does not know.
-  const closesVxlan = flannelBackend === "vxlan" && !isAdopted && !hasTemplate;
-  const current: readonly OfferedPort[] = closesVxlan
-    ? [{ protocol: "udp", port: VXLAN, from: [] }, ...offered]
-    : offered;
+  const current = flannelBackend === "vxlan" ? [VXLAN_PORT, ...offered] : offered;
   const ports = [...current, ...lingering.filter((old) => !current.some((each) => isSame(each, old)))]
     .filter((each) => !isAdded(each))
     .slice(0, MAX_FILTERED_PORTS)
     .map((each) => ({ ...each, from: sorted(each.from) }));
   const cluster = sorted([podCidr, ...others.flatMap(({ addresses }) => addresses)]);
-  return ports.length === 0 ? null : { ports, cluster, isAdopted };
+  return { ports, ranges: [podCidr, serviceCidr], cluster, gateways: sorted(gateways), isAdopted };
+}
+
+/**
+ * The filter of a node that is in no cluster any more. A detached cluster keeps running: nobody can tell which of its offered
+ * ports are still open, and its pod network has to admit nodes that this one will never hear of.
+ */
+export function leftoverFilter(stored: ClusterFilter): ClusterFilter | null {
+  const ports = stored.ports.filter((each) => !isSame(each, VXLAN_PORT));
+  return stored.isAdopted && ports.length > 0 ? { ...stored, ports, ranges: [] } : null;
+}
+
+function isSame(one: OfferedPort, other: OfferedPort): boolean {
+  return one.port === other.port && one.protocol === other.protocol;
 }
 
 type ClusterRules = Pick<FirewallRules, "openings" | "pods">;

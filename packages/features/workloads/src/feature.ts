@@ -143,6 +143,8 @@ export interface ServiceOffers extends Feature {
   readonly offeredPorts: () => readonly OfferedPort[];
   /** False while further ports may be open, as when an offer has just been changed or withdrawn. */
   readonly knowsOfferedPorts: () => boolean;
+  /** For the firewall, whenever it has filtered these ports. A new port leads nowhere until every node has done so. */
+  readonly noteFiltered: (ports: readonly OfferedPort[]) => void;
   /** Calls back when the offered ports, or their callers, may have changed. */
   readonly observeOffers: (listener: () => void) => Unsubscribe;
 }
@@ -208,6 +210,7 @@ export function serviceOffersFeature(context: OffersContext, ports: OffersPorts)
       if (store.active(cluster.id).length === 0) return store.isCleanedUp(cluster);
       return offers.loaded?.hasReportedAll(cluster.id) === true;
     },
+    noteFiltered: (filtered) => offers.loaded?.noteFiltered(filtered),
     observeOffers: (listener) => changed.on(listener),
     signedRecords: [store.records],
     conflicts: () => store.records.conflicts(),

@@ -57,9 +57,13 @@ export const MAX_FILTERED_PORTS = 200;
 
 /** Which networks may reach the cluster's unauthenticated ports. Applies even with the firewall off. */
 export const clusterFilterSchema = z.strictObject({
-  ports: z.array(offeredPortSchema).min(1).max(MAX_FILTERED_PORTS),
-  /** The nodes and pods of this node's own cluster, which reach all of the ports. */
+  ports: z.array(offeredPortSchema).max(MAX_FILTERED_PORTS),
+  /** The ranges of pods and Services, to which a neighbour could otherwise route packets through this node. */
+  ranges: z.array(z.cidrv4()).max(2),
+  /** The nodes and pods of this node's own cluster, which reach all of the ports and ranges. */
   cluster: z.array(networkSchema).max(1_024),
+  /** Likewise, the addresses to which this machine last sent the traffic for other nodes' pods. */
+  gateways: z.array(networkSchema).max(1_024),
   isAdopted: z.boolean(),
 });
 export type ClusterFilter = z.infer<typeof clusterFilterSchema>;

@@ -32,7 +32,9 @@ export const contractSuite: ContractSuite = (machine) => {
   it("stores the cluster filter for the next boot, and leaves the firewall off", async () => {
     const filter = {
       ports: [{ protocol: "tcp" as const, port: 30_080, from: [] }],
+      ranges: ["10.42.0.0/16", "10.43.0.0/16"],
       cluster: ["10.42.0.0/16"],
+      gateways: [],
       isAdopted: false,
     };
     await host.filterCluster(filter);

@@ -51,6 +51,10 @@ export const firewallActions = defineRootActions(
     removeFirewall: rootAction({ effect: "write", run: removeFirewall }),
     /** The cluster filter; null if there is none. */
     clusterFilter: unprivilegedAction(storedClusterFilter),
+    /** Where this machine sends the traffic for other nodes' pods. */
+    podGateways: unprivilegedAction(async (access) =>
+      (await import("./pod-gateways.ts")).podGateways(access),
+    ),
     /** Applies that filter, now and at every boot. @throws MeshError FAILED_PRECONDITION without nftables */
     filterCluster: rootAction({
       effect: "write",

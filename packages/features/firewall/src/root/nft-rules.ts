@@ -17,6 +17,11 @@ const NODE_PORTS = "30000-32767";
 const DOCKER_BRIDGES = ["docker*", ..."0123456789abcdef".split("").map((digit) => `br-${digit}*`)];
 /** Docker's first choice for its networks. A bridge outside it may be the owner's own, such as `br-eth0`. */
 const DOCKER_ADDRESSES = "172.16.0.0/12";
+/**
+ * The interfaces on which neighbours arrive. Listing the others instead would cut off the pods of an unknown network plug-in,
+ * containers on the node, and a VPN that the owner runs on it.
+ */
+const LAN_INTERFACES = ["eth*", "en*", "wl*", "usb*", "bond*", "vlan*", "br0", "br-lan"];
 export const DOCKER_CHAIN = "chain docker_ports";
 
 /**
@@ -78,7 +83,8 @@ ${lines(allowedBy(rules, "original"))}    drop
 
 /**
  * Renders the cluster filter as one transaction. It judges every packet of a caller, and not only the first, so that
- * a connection does not outlast its caller's admission.
+ * a connection does not outlast its caller's admission. It comes before Kubernetes rewrites destinations, so a packet for a
+ * NodePort, hostPort or LoadBalancer is not yet addressed to a pod.
  *
  * @param filter null removes it
  */
@@ -89,17 +95,25 @@ export function clusterFilterText(filter: ClusterFilter | null): string {
     ...rulesOf({ what: "The other cluster", protocol, ports: [port, port], from: [...from] }, "dport"),
     `${protocol} dport ${port} jump own_cluster`,
   ]);
+  const routed = filter.ranges.flatMap((range) =>
+    LAN_INTERFACES.map((name) => `ip daddr ${range} iifname "${name}" jump routed`),
+  );
   return `${removal}
 table ${CLUSTER_TABLE} {
   chain own_cluster {
-${lines(sourcesOf(filter.cluster).map((source) => `${source} accept`))}    drop
+${lines(sourcesOf([...new Set([...filter.cluster, ...filter.gateways])]).map((source) => `${source} accept`))}    drop
+  }
+
+  chain routed {
+    fib daddr . iif type { local, broadcast } return comment "the LAN's own range may overlap"
+    jump own_cluster
   }
 
   chain filtered_ports {
     type filter hook prerouting priority mangle; policy accept;
     iifname "lo" accept
     ct direction reply accept
-    fib daddr type != local accept
+${lines(routed)}    fib daddr type != local accept
 ${lines(rules)}  }
 }
 `;

@@ -1,20 +1,33 @@
 // The source cluster's side of an offer: a NodePort Service of our own beside the user's.
 import type { EndpointSlice, KubeNode, KubeService } from "@pi-controller/kube/objects";
 import { MAX_OFFERED_PORTS } from "../contract/index.ts";
-import type { ServiceSpec, SliceContent } from "./kube-types.ts";
-import { isReady } from "./node-addresses.ts";
+import type { ServicePort, ServiceSpec, SliceContent } from "./kube-types.ts";
+import { isFilteredOn, isReady } from "./node-addresses.ts";
 import { keyOf, type Offer } from "./offer-store.ts";
 import { nameOf, type ObjectWriter, ownerOf, Refusal, shortHash, slicesOf } from "./owned-objects.ts";
 import type { ExportReport } from "./reports.ts";
 
 /** More would add no resilience, and the report has to fit into one record. */
 const MAX_SERVING_NODES = 16;
+/**
+ * Kubernetes chooses a node port only when it opens it. So a new port first leads to this target, which no pod has, and gets
+ * the real one once the nodes filter it.
+ */
+const NOWHERE = "awaits-filter";
 
 /** A cluster's objects, as last seen. */
 export interface ClusterObjects {
   readonly services: readonly KubeService[];
   readonly slices: readonly EndpointSlice[];
   readonly nodes: readonly KubeNode[];
+}
+
+interface ExportFacts {
+  /** How many more ports the cluster may offer. */
+  readonly freePorts: number;
+  /** The names of the nodes that run a peer. No others can filter a port. */
+  readonly peers: readonly string[];
+  readonly writer: ObjectWriter;
 }
 
 /** A report that exposes nothing. */
@@ -32,13 +45,12 @@ export function failedExport(offer: Offer, problem: string): ExportReport {
 /**
  * Exposes the Service of an offer on node ports.
  *
- * @param freePorts how many more ports the cluster may offer
  * @throws KubeError, unless only a user can solve the problem
  */
 export async function exportService(
   offer: Offer,
   objects: ClusterObjects,
-  { freePorts, writer }: { readonly freePorts: number; readonly writer: ObjectWriter },
+  { freePorts, peers, writer }: ExportFacts,
 ): Promise<ExportReport> {
   const { cluster, name, namespace } = offer.source;
   const what = `${nameOf(offer.source)} in cluster ${cluster.id}`;
@@ -49,11 +61,29 @@ export async function exportService(
 
   const slices = slicesOf(offer.source, objects.slices);
   const hasSelector = source.spec.selector !== undefined;
+  const mirrorName = { namespace, name: `${name.slice(0, 40)}-offer-${shortHash(keyOf(offer))}` };
+  const before = objects.services.find(({ metadata }) => nameOf(metadata) === nameOf(mirrorName));
+  const unfilteredOn = ({ nodePort = 0, protocol = "TCP" }: ServicePort): string[] =>
+    objects.nodes
+      .filter(
+        (node) =>
+          isReady(node) && peers.includes(node.metadata.name) && !isFilteredOn(node, nodePort, protocol),
+      )
+      .map(({ metadata }) => metadata.name);
+  // The writer replaces a Service that gains or loses its selector, and with it the node ports.
+  const allocated = (before?.spec.selector !== undefined) === hasSelector ? (before?.spec.ports ?? []) : [];
+  const open = allocated.filter(
+    (port) => port.nodePort !== undefined && (port.targetPort !== NOWHERE || unfilteredOn(port).length === 0),
+  );
   let mirror: KubeService;
   try {
-    const mirrorName = `${name.slice(0, 40)}-offer-${shortHash(keyOf(offer))}`;
-    mirror = await writer.service(offer, { namespace, name: mirrorName }, mirrorSpec(source.spec));
-    if (!hasSelector) await writer.slices(offer, mirror, slices.map(copyOf));
+    mirror = await writer.service(offer, mirrorName, mirrorSpec(source.spec, open));
+    if (!hasSelector)
+      await writer.slices(
+        offer,
+        mirror,
+        slices.map((slice) => copyOf(slice, open)),
+      );
   } catch (error) {
     if (error instanceof Refusal) return failedExport(offer, error.message);
     throw error;
@@ -68,6 +98,7 @@ export async function exportService(
     .filter((node) => ready.some(({ nodeName }) => !hasSelector || nodeName === node))
     .sort()
     .slice(0, MAX_SERVING_NODES);
+  const held = mirror.spec.ports?.filter(({ targetPort }) => targetPort === NOWHERE) ?? [];
   return {
     offer: keyOf(offer),
     version: offer.version,
@@ -79,7 +110,19 @@ export async function exportService(
     ),
     sessionAffinity: source.spec.sessionAffinity ?? "None",
     nodes,
+    ...(held.length > 0 && {
+      waitsFor: [...new Set(held.flatMap(unfilteredOn))].sort().slice(0, MAX_SERVING_NODES),
+    }),
   };
+}
+
+function isAmong(
+  ports: readonly ServicePort[],
+  { name, protocol }: Pick<ServicePort, "name" | "protocol">,
+): boolean {
+  return ports.some(
+    (each) => (each.name ?? "") === (name ?? "") && (each.protocol ?? "TCP") === (protocol ?? "TCP"),
+  );
 }
 
 function isSupported(protocol: string): protocol is "TCP" | "UDP" {
@@ -101,12 +144,10 @@ function obstacleOf(service: KubeService, freePorts: number): string | undefined
   return undefined;
 }
 
-function mirrorSpec({
-  ports,
-  publishNotReadyAddresses,
-  selector,
-  sessionAffinity,
-}: ServiceSpec): ServiceSpec {
+function mirrorSpec(
+  { ports, publishNotReadyAddresses, selector, sessionAffinity }: ServiceSpec,
+  open: readonly ServicePort[],
+): ServiceSpec {
   return {
     type: "NodePort",
     selector,
@@ -115,7 +156,7 @@ function mirrorSpec({
       protocol,
       appProtocol,
       port,
-      targetPort,
+      targetPort: isAmong(open, { name, protocol }) ? targetPort : NOWHERE,
     })),
     sessionAffinity,
     publishNotReadyAddresses,
@@ -126,9 +167,10 @@ function mirrorSpec({
   };
 }
 
-function copyOf({ endpoints, ports }: SliceContent): SliceContent {
+/** A Service without a selector ignores its target ports, so the ports that are not open yet are left out of its slices. */
+function copyOf({ endpoints, ports }: SliceContent, open: readonly ServicePort[]): SliceContent {
   return {
-    ports: ports ?? [],
+    ports: (ports ?? []).filter((port) => isAmong(open, port)),
     endpoints: (endpoints ?? []).map(({ addresses, conditions }) => ({
       addresses,
       conditions: { ready: conditions?.ready !== false },

@@ -90,11 +90,16 @@ function sliceContent({ ports }: ExportReport, { addresses }: Choice): SliceCont
 
 function verdictOf(
   { network, source }: Offer,
-  { ports, problem }: ExportReport,
+  { ports, problem, waitsFor }: ExportReport,
   { addresses, checks, isCutOff }: Choice & Pick<ImportFacts, "checks">,
 ): Verdict {
   const nodes = `the nodes of cluster ${source.cluster.id} that serve it`;
   if (problem !== null) return { state: "failing", message: problem };
+  if (waitsFor !== undefined)
+    return {
+      state: "pending",
+      message: `Waiting for ${waitsFor.join(", ") || `cluster ${source.cluster.id}`} to filter its ports`,
+    };
   if (addresses.length === 0) {
     const message = `None of ${nodes} has ${network === null ? "a usable IPv4 address" : `an address in ${network}`}`;
     return { state: "failing", message };

@@ -7,7 +7,7 @@ import { isLoopback, Reconciler, repeat, type Service, type Timer } from "@pi-co
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { OffersComponents } from "./components.ts";
-import type { Kube } from "./ports.ts";
+import type { Kube, OfferedPort } from "./ports.ts";
 import { MAX_NODE_ADDRESSES, type ReportedNode } from "./reports.ts";
 
 const ANNOTATION = "pi-controller.io/peer-addresses";
@@ -16,7 +16,11 @@ const CHECK_MS = 5_000;
 /** How often to write unchanged addresses, in case the Node has been replaced. Kubernetes stores nothing if it has not. */
 const REWRITE_MS = 600_000;
 
-const annotationSchema = z.object({ id: nodeIdSchema, addresses: z.array(z.ipv4()) });
+const annotationSchema = z.object({
+  id: nodeIdSchema,
+  addresses: z.array(z.ipv4()),
+  filtered: z.array(z.string()).optional(),
+});
 
 /** @param ranges in CIDR notation */
 export function isInRanges(address: string, ranges: readonly string[]): boolean {
@@ -48,6 +52,15 @@ export function describeNode({ metadata, status }: KubeNode): ReportedNode {
   };
 }
 
+/** Whether a node's peer has confirmed that it keeps other machines away from a node port. */
+export function isFilteredOn({ metadata }: KubeNode, port: number, protocol: string): boolean {
+  return (
+    parseAnnotation(metadata.annotations?.[ANNOTATION])?.filtered?.includes(
+      `${port}/${protocol.toLowerCase()}`,
+    ) === true
+  );
+}
+
 function parseAnnotation(text = "null"): z.infer<typeof annotationSchema> | undefined {
   try {
     return annotationSchema.safeParse(JSON.parse(text)).data;
@@ -64,6 +77,7 @@ export class NodeAnnotator implements Service {
   readonly #kube: Kube;
   readonly #writes: Reconciler;
   #checks: Timer | undefined;
+  #filtered: readonly string[] = [];
   #written: { readonly text: string; readonly atMs: number } | undefined;
 
   constructor(components: OffersComponents, kubeName: string) {
@@ -91,11 +105,16 @@ export class NodeAnnotator implements Service {
     await this.#writes.settled();
   }
 
+  noteFiltered(ports: readonly OfferedPort[]): void {
+    this.#filtered = ports.map(({ port, protocol }) => `${port}/${protocol}`);
+    if (this.#checks !== undefined) this.#writes.trigger();
+  }
+
   async #write(): Promise<void> {
     const { clock, clusters, machine, nodes } = this.#components;
     const { networks } = clusters.reserved();
     const addresses = machine.addresses().filter((address) => !isInRanges(address, networks));
-    const text = JSON.stringify({ id: nodes.self, addresses });
+    const text = JSON.stringify({ id: nodes.self, addresses, filtered: this.#filtered });
     if (this.#written?.text === text && clock.monotonic() - this.#written.atMs < REWRITE_MS) return;
     await this.#kube.merge(`/api/v1/nodes/${this.#kubeName}`, {
       metadata: { annotations: { [ANNOTATION]: text } },

@@ -148,7 +148,7 @@ export class OfferLeader implements Service {
   }
 
   async #reconcile(outgoing: readonly Offer[], incoming: readonly Offer[], local: readonly string[]) {
-    const { membership, reports, store } = this.#components;
+    const { clusters, membership, reports, store } = this.#components;
     const objects: ClusterObjects = {
       services: this.#services.items,
       slices: this.#slices.items,
@@ -159,10 +159,11 @@ export class OfferLeader implements Service {
       this.#options.cluster.id,
     );
     const exports: ExportReport[] = [];
+    const peers = clusters.nodesOf(this.#options.cluster).map(({ kubeName }) => kubeName);
     let freePorts = MAX_OFFERED_PORTS;
     // Oldest first, so that a new offer cannot take the ports of one that works.
     for (const offer of outgoing.toSorted((one, other) => one.version - other.version)) {
-      const exported = await exportService(offer, objects, { freePorts, writer });
+      const exported = await exportService(offer, objects, { freePorts, peers, writer });
       freePorts -= exported.ports.length;
       exports.push(exported);
     }

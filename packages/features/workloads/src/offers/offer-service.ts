@@ -18,7 +18,9 @@ export class OfferService implements Service {
   readonly #onReports: () => void;
   readonly #updates = new SerialQueue();
   readonly #stopping = new AbortController();
-  #running: { readonly place: string; readonly services: readonly Service[] } | undefined;
+  #running:
+    | { readonly place: string; readonly annotator: NodeAnnotator; readonly services: readonly Service[] }
+    | undefined;
   #cleaning: Kube | undefined;
 
   /** @param onReports called when a cluster's report may have changed */
@@ -67,6 +69,10 @@ export class OfferService implements Service {
     });
   }
 
+  noteFiltered(ports: readonly OfferedPort[]): void {
+    this.#running?.annotator.noteFiltered(ports);
+  }
+
   /** Whether the report of a cluster that has offers lists the ports of each outgoing one, and no others. */
   hasReportedAll(cluster: string): boolean {
     const offers = this.#components.store.active(cluster);
@@ -88,9 +94,10 @@ export class OfferService implements Service {
     const watch = backgroundService("watch of offered ports", (subscriptions) =>
       subscriptions.add(this.#reports.observe(this.#onReports)),
     );
-    const services = [watch, new NodeAnnotator(this.#components, own.kubeName), this.#election()];
+    const annotator = new NodeAnnotator(this.#components, own.kubeName);
+    const services = [watch, annotator, this.#election()];
     await startAll(services, this.#stopping.signal);
-    this.#running = { place, services };
+    this.#running = { place, annotator, services };
   }
 
   #election(): Service {

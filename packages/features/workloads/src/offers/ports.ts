@@ -42,6 +42,8 @@ export interface OffersPorts {
     readonly observe: (listener: () => void) => Unsubscribe;
     /** Any member can add itself to this list. */
     readonly claimedServers: (cluster: ClusterKey) => Promise<readonly NodeId[]>;
+    /** The cluster's nodes that run a peer. */
+    nodesOf(cluster: ClusterKey): readonly { readonly kubeName: string }[];
     readonly access: Pick<ClusterAccess, "withApi">;
     /** `get` returns undefined while this node is in no cluster. */
     readonly ownNode: { get(): OwnNode | undefined; observe(listener: () => void): Unsubscribe };

@@ -45,6 +45,8 @@ const exportSchema = z.object({
   sessionAffinity: z.string(),
   /** The names of the nodes that serve the ports. */
   nodes: z.array(z.string()),
+  /** Set while a port leads nowhere yet: the names of some nodes that have still to filter it. */
+  waitsFor: z.array(z.string()).optional(),
 });
 export type ExportReport = z.infer<typeof exportSchema>;
 

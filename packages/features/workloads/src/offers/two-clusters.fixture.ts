@@ -49,11 +49,18 @@ export class TwoClusters {
   readonly connections = new Map<string, string>();
   /** Addresses that refuse connections. */
   readonly closed = new Set<string>();
+  /** Nodes whose firewall filters no new port. */
+  readonly unfiltering = new Set<string>();
   readonly mesh = new TestMesh({
     manifests: [manifest],
-    features: (context) => ({
-      offers: serviceOffersFeature(context, this.#portsOf(context.nodes.self.replace("node-id-", ""))),
-    }),
+    features: (context) => {
+      const name = context.nodes.self.replace("node-id-", "");
+      const offers = serviceOffersFeature(context, this.#portsOf(name));
+      offers.observeOffers(() => {
+        if (!this.unfiltering.has(name)) offers.noteFiltered(offers.offeredPorts());
+      });
+      return { offers };
+    },
   });
   readonly #listeners = new Set<() => void>();
 
@@ -172,6 +179,8 @@ export class TwoClusters {
           [...this.machines]
             .filter(([node, each]) => (this.isEachNodeServer ? node === name : isServer(node, each, id)))
             .map(([node]) => this.mesh.node(node).id),
+        nodesOf: ({ id }) =>
+          [...this.machines].flatMap(([kubeName, { cluster }]) => (cluster === id ? [{ kubeName }] : [])),
         access: {
           withApi: (cluster, work) =>
             work(this.isEachNodeServer ? this[cluster as ClusterName].connect() : api()),

@@ -107,7 +107,7 @@ export class CertificateUseCases {
     const { nodeName, places, trust } = this.#components;
     return {
       ...(await loadRootReplacement()).rootStatus(this.#components),
-      nodesToCertify: nodesToCertify(trust.view, places).map((node) => nodeName(node) ?? node),
+      nodesToCertify: nodesToCertify(trust.view, places, trust.now()).map((node) => nodeName(node) ?? node),
     };
   }
 

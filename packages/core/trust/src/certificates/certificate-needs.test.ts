@@ -86,7 +86,7 @@ it("asks for an admin only if a node announces its new address, unlike a contain
   const { door, mesh, move } = await setUp();
   await move(door, "192.168.1.20", "172.18.0.1");
   const announcing = (address: string) =>
-    nodesToCertify(mesh.trust.view, { addressesOf: () => [address], siteOf: () => "" });
+    nodesToCertify(mesh.trust.view, { addressesOf: () => [address], siteOf: () => "" }, START_MS);
   expect(["192.168.1.20", "172.18.0.1"].map(announcing)).toEqual([[], [door.node.node]]);
 });
 

@@ -5,6 +5,7 @@ import { type AddressConflict, type CertificateNeed, DAY_MS, type NodeId } from 
 import type { TrustView } from "../statements/view.ts";
 import { claimsOf, ownPolicy, waitingRequests } from "./certificate-authority.ts";
 import type { ServedCertificates } from "./node-certificates.ts";
+import { readCertificate } from "./read-certificate.ts";
 import { isSiteLocal } from "./request-review.ts";
 import { isStale } from "./root-chains.ts";
 
@@ -88,17 +89,27 @@ export interface NodePlaces {
   siteOf(node: NodeId): string;
 }
 
-/** The waiting nodes that are worth an admin's attention, unlike one that only has a new container bridge. */
-export function nodesToCertify(view: TrustView, places: NodePlaces): NodeId[] {
+/** The waiting nodes that are worth an admin's attention, unlike one that has just joined, or only has a new container bridge. */
+export function nodesToCertify(view: TrustView, places: NodePlaces, nowMs: number): NodeId[] {
   const waiting = new Set(waitingRequests(view).map(({ node }) => node));
   return claimsOf(view, () => undefined)
     .filter(({ certified, node }) => {
       if (!waiting.has(node)) return false;
       const answer = view.certificates.get(node);
-      if (answer === undefined || isStale(view, answer)) return true;
+      if (answer === undefined) return !canWaitForLogin(view, node, nowMs);
+      if (isStale(view, answer)) return true;
       return places.addressesOf(node).some((address) => isMissing(address, certified.ipAddresses));
     })
     .map(({ node }) => node);
+}
+
+/** Whether the certificate from the node's join token lasts a while yet, and any admin's login will replace it. */
+function canWaitForLogin(view: TrustView, node: NodeId, nowMs: number): boolean {
+  const token = view.members.get(node)?.admittedBy.token;
+  if (token === undefined || view.suspectJoinTokens.has(token)) return false;
+  const authority = view.joinTokens.get(token)?.authority;
+  if (authority === undefined) return false;
+  return readCertificate(authority.certificate).notAfterMs - nowMs >= PROVISIONAL_WARNING_MS;
 }
 
 /** The home network addresses that several nodes request, and that one of them uses without a certificate. */

@@ -15,7 +15,7 @@ import {
   temporaryDirectory,
 } from "../testing/certificates.ts";
 import { newKeyPair } from "./certificate-files.ts";
-import { certificateNeed } from "./certificate-needs.ts";
+import { certificateNeed, nodesToCertify } from "./certificate-needs.ts";
 import { NodeCertificates } from "./node-certificates.ts";
 import { leafTemplate } from "./profiles.ts";
 import { readCertificate } from "./read-certificate.ts";
@@ -83,6 +83,31 @@ async function meshWithToken({ hasAuthority = true, validDays = 1 } = {}) {
   const revokeToken = () => trust.publish([trust.sign({ ...statement, revoked: true }, [authorityKey])]);
   return { ...mesh, authority, join, revokeToken, token };
 }
+
+describe("the request for an admin's password", () => {
+  const places = { addressesOf: () => [], siteOf: () => "" };
+
+  it("is not made for a new node until five days before its first certificate expires", async () => {
+    const { join, trust } = await meshWithToken({ validDays: 7 });
+    const { node } = await join("gate", ["192.168.1.21"]);
+    const askedOnDay = (day: number) => nodesToCertify(trust.view, places, START_MS + day * DAY_MS);
+    expect([0, 8, 10].map(askedOnDay)).toEqual([[], [], [node]]);
+  });
+
+  it("is made at once for a node whose token cannot issue certificates", async () => {
+    const { join, trust } = await meshWithToken({ hasAuthority: false });
+    const { node } = await join("gate", ["192.168.1.21"]);
+    expect(nodesToCertify(trust.view, places, START_MS)).toEqual([node]);
+  });
+
+  it("is made at once for a node whose token was revoked, which no login certifies", async () => {
+    const { clock, join, revokeToken, trust } = await meshWithToken();
+    const { node } = await join("gate", ["192.168.1.21"]);
+    await clock.advance(1_000);
+    await revokeToken();
+    expect(nodesToCertify(trust.view, places, START_MS)).toEqual([node]);
+  });
+});
 
 describe("a node that has joined with a token", () => {
   it("is trusted under its name, its addresses and those of the whole mesh", async () => {

@@ -10,7 +10,7 @@ import { filledIn } from "../forms/filled-in.ts";
 import { CONFIRMED_AT_OTHER_NODE, PasswordDialog } from "../forms/form.tsx";
 import { LabelEditor, type LabelRow, labelsOf, repeatedKeys } from "../forms/label-editor.tsx";
 import { NameField } from "../forms/name-field.tsx";
-import { useSession } from "../session/session-context.ts";
+import { useNodes, useSession } from "../session/session-context.ts";
 import { CodeField } from "../setup/code-field.tsx";
 import { isFilledIn, NO_LOGIN, PiLoginFields } from "../setup/pi-login.tsx";
 import { readSetupCode } from "../setup/setup-code.ts";
@@ -29,7 +29,7 @@ export function ApproveDialog({ node, onClose }: Properties) {
   const [login, setLogin] = useState(NO_LOGIN);
   const [name, setName] = useState(node.name);
   const [rows, setRows] = useState<readonly LabelRow[]>([]);
-  const [admitted, setAdmitted] = useState(false);
+  const [admitted, setAdmitted] = useState<PendingNode | null>(null);
   const entered = readSetupCode(code);
   const completeCode = entered.state === "complete" ? entered.code : "";
   const hasProof = usesLogin ? isFilledIn(login) : completeCode !== "";
@@ -43,25 +43,18 @@ export function ApproveDialog({ node, onClose }: Properties) {
     };
     if (usesLogin) {
       const parsed = parseInput(loginApprovalSchema, { ...approval, ...login }, "approval");
-      await client.call(approveNodeWithLogin, { ...parsed, id: node.id }, CONFIRMED_AT_OTHER_NODE);
+      setAdmitted(
+        await client.call(approveNodeWithLogin, { ...parsed, id: node.id }, CONFIRMED_AT_OTHER_NODE),
+      );
     } else {
       const parsed = parseInput(approvalSchema, { ...approval, code: completeCode }, "approval");
-      await client.call(approveNode, { ...parsed, id: node.id }, CONFIRMED_AT_OTHER_NODE);
+      setAdmitted(await client.call(approveNode, { ...parsed, id: node.id }, CONFIRMED_AT_OTHER_NODE));
     }
     session.refreshNow();
-    setAdmitted(true);
   };
 
-  if (admitted) {
-    const member = session.nodes.value?.value.find(({ id }) => id === node.id);
-    return (
-      <DoneDialog title={`${name} approved`} onClose={onClose}>
-        {member?.membership.state === "alive"
-          ? "It is now a member of the mesh."
-          : "It is restarting as a member of the mesh… You don’t have to wait here."}
-      </DoneDialog>
-    );
-  }
+  if (admitted !== null)
+    return <Approved node={admitted} wantedName={name.trim() || node.name} onClose={onClose} />;
   return (
     <PasswordDialog
       title={`Approve ${node.name}?`}
@@ -91,6 +84,28 @@ export function ApproveDialog({ node, onClose }: Properties) {
       <NameField label="Name" value={name} onInput={setName} name="name" />
       <LabelEditor rows={rows} onChange={setRows} />
     </PasswordDialog>
+  );
+}
+
+function Approved({ node, wantedName, onClose }: Properties & { readonly wantedName: string }) {
+  const nodes = useNodes();
+  const member = nodes.find(({ id }) => id === node.id);
+  const namesake = nodes.find(({ id, name }) => name === wantedName && id !== node.id);
+  return (
+    <DoneDialog title={`${node.name} approved`} onClose={onClose}>
+      {member?.membership.state === "alive"
+        ? "It is now a member of the mesh."
+        : "It is restarting as a member of the mesh… You don’t have to wait here."}
+      {namesake?.kind === "peer" && node.name !== wantedName && (
+        <>
+          {` Another node is called ${wantedName}. To give the new one its name, devices and rules, `}
+          <a href={`replacements?node=${namesake.id}`} onClick={onClose}>
+            replace {wantedName}
+          </a>
+          .
+        </>
+      )}
+    </DoneDialog>
   );
 }
 

@@ -29,7 +29,12 @@ import { tables } from "./tables.ts";
 
 export { isAboutCode, setUpSecondFactor, verifyCode, withCode } from "./second-factor.ts";
 
-const APPROVED = "Approved. The node will join the mesh in a moment.";
+function approvedNote({ id, name }: { readonly id: string; readonly name: string }): string {
+  const approved = `Approved. The node will join the mesh in a moment, as ${name}.`;
+  // The roster appends the end of the id to a name that is taken.
+  if (!name.endsWith(`-${id.slice(-5).toLowerCase()}`)) return approved;
+  return `${approved} Another node has the name without the suffix. To take its place, run pictl nodes replace.`;
+}
 
 const PASSWORD_CHANGED =
   "Password changed. If the old one may have been stolen, run pictl account logins revoke-all --revoke-tokens --stolen, and review what was signed in your name with pictl security signatures list.";
@@ -105,10 +110,10 @@ export const cli: FeatureCli = {
     command(lookUpPendingNode, { example: "192.168.1.30" }),
     command(approveNode, {
       example: "porch ABCDE-FGHJK-MNPQR-STVWX",
-      note: () => APPROVED,
+      note: approvedNote,
     }),
     command(leaveMesh, { preview: async () => `${leaveMesh.summary}.\n${REPLACE_INSTEAD_OF_LEAVING}\n` }),
-    command(approveNodeWithLogin, { example: "porch pi", note: () => APPROVED }),
+    command(approveNodeWithLogin, { example: "porch pi", note: approvedNote }),
     command(putRole, { name: "users roles set", example: "gardener get,list,resources=gpio" }),
     command(removeRole, { name: "users roles delete" }),
     command(endSession, { name: "account logins revoke" }),

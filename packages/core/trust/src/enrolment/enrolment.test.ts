@@ -18,6 +18,17 @@ afterEach(async () => {
 });
 
 describe("a node whose set-up code is entered on a member", () => {
+  it("answers an approval with the name that the node has got in the roster", async () => {
+    const pending = await fixture.pending("new");
+    const member = await fixture.member(mesh, { nameOf: () => "new-x7k2p" });
+    fixture.announce(pending);
+    const approval = { code: pending.unclaimed.setupCode, password };
+    const approved = await fixture.until(
+      member.enrolment.approve(pending.node.node, approval, member.acting),
+    );
+    expect(approved.name).toBe("new-x7k2p");
+  });
+
   it("becomes a member and receives all of the mesh's statements", async () => {
     const pending = await fixture.pending("new");
     const member = await fixture.member(mesh);

@@ -26,7 +26,7 @@ export async function approve(
   approval: Approval | LoginApproval,
   acting: ActingUser,
 ): Promise<PendingNode> {
-  const { admission, clock, contacts, enterNode, events, keyring, pending, trust } = components;
+  const { admission, clock, contacts, enterNode, events, keyring, nameOf, pending, trust } = components;
   const { labels, name, password } = approval;
   const codeOf = codeSource(clock, approval);
   const found = pending.get(node) ?? interrupted(components, node);
@@ -62,7 +62,8 @@ export async function approve(
       }
     }
     pending.forget(node);
-    return { ...found, problem: null };
+    // The roster appends a suffix to a name that is taken.
+    return { ...found, name: nameOf(node), problem: null };
   });
 }
 

@@ -15,6 +15,7 @@ import { capabilities, skipWithout } from "../capabilities.ts";
 import { expectFits, goToPage, launchBrowser, nodeRow, onPhone, openPage } from "../support/browser.ts";
 import { cardOffsets, makeCardImage } from "../support/card-image.ts";
 import {
+  CLOUD_INIT_SETTINGS,
   claimInBrowser,
   cloudInitFiles,
   enterPiLogin,
@@ -37,15 +38,6 @@ const CODE = "ABCDE-FGHJK-MNPQR-STVWX";
 const WIFI = "wifi:\r\n  name: Home\r\n  password: wifi-secret\r\n  country: DE\r\n";
 // A process can have only one LAN, so each suite cleans up after itself.
 const cleanup = new Cleanup();
-
-/** Where Raspberry Pi OS tells cloud-init to look. It must ask no metadata service, and the test owns the network. */
-const CLOUD_INIT_SETTINGS = `datasource_list: [NoCloud, None]
-datasource:
-  NoCloud:
-    seedfrom: file:///boot/firmware/
-network:
-  config: disabled
-`;
 
 /** Builds a card image with a full system and our package. @returns a folder with the card's contents */
 async function cardWith(settings: string): Promise<string> {

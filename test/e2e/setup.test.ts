@@ -93,7 +93,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.na
 
       const third = await startOn(cleanup, hostC, "pi-c", { flags: ["--no-mdns"] });
       const [, meshPort] = /\/tcp\/(\d+)/.exec(third.meshAddress) ?? [];
-      await openAddNode(page, "SD card");
+      await openAddNode(page, "Already installed");
       await expectFits(page, "6-add");
       await page.getByLabel("Not listed?").fill(`${hostC.address}:${meshPort}`);
       await page.getByRole("button", { name: "Look up" }).click();
@@ -133,6 +133,31 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.na
         expect(await connectTls(laptop, { ...at, servername: "other.local" })).not.toMatchObject(trusted);
       }
       expect([...complaints, ...elsewhere.complaints]).toEqual([]);
+    });
+  },
+);
+
+describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.namespaces))(
+  "a Raspberry Pi that is approved under a name that is taken",
+  () => {
+    it("is shown with its real name, and a link that replaces its namesake", async () => {
+      const lan = new Ethernet();
+      cleanup.add(() => lan.remove());
+      const desk = lan.addHost("desk");
+      const first = await startOn(cleanup, desk, "porch");
+      const access = await first.claim("names");
+      const second = await startOn(cleanup, lan.addHost("card"), "porch");
+      const { page } = await openLoggedIn(cleanup, await launchBrowser(cleanup, desk), first.url, access);
+      await goToPage(page, "Nodes");
+      await page.getByRole("button", { name: "Approve porch" }).click();
+      const dialog = page.getByRole("dialog");
+      await dialog.getByLabel("Set-up code", { exact: true }).fill(codeOnConsole(second));
+      await dialog.getByLabel("Your password", { exact: true }).fill(access.password);
+      await dialog.getByRole("button", { name: "Approve", exact: true }).click();
+      await dialog.getByRole("heading", { name: /^porch-\w{5} approved$/ }).waitFor();
+      await dialog.getByRole("link", { name: "replace porch" }).click();
+      await page.getByRole("heading", { level: 1, name: "Replace a node" }).waitFor();
+      expect(new URL(page.url()).searchParams.get("node")).toBe((await first.session()).node);
     });
   },
 );

@@ -210,7 +210,7 @@ export async function goToPage(page: Page, title: string): Promise<void> {
 /** Opens the dialog that adds a node, from the overview or the Nodes page, and chooses one of its methods. */
 export async function openAddNode(
   page: Page,
-  method: "One-line install" | "SD card" | "Over SSH" | "By address",
+  method: "SD card" | "One-line install" | "Already installed" | "Over SSH" | "By address",
 ): Promise<Locator> {
   await page.getByRole("button", { name: "Add node", exact: true }).click();
   const dialog = page.getByRole("dialog");

@@ -20,6 +20,15 @@ export { PI_LOGIN };
 export const FIRST_RUN_ARGUMENTS =
   "systemd.run=/boot/firmware/firstrun.sh systemd.run_success_action=reboot systemd.unit=kernel-command-line.target";
 
+/** Where Raspberry Pi OS tells cloud-init to look. It must ask no metadata service, and the test owns the network. */
+export const CLOUD_INIT_SETTINGS = `datasource_list: [NoCloud, None]
+datasource:
+  NoCloud:
+    seedfrom: file:///boot/firmware/
+network:
+  config: disabled
+`;
+
 /** Makes a Debian image like a downloaded Raspberry Pi OS: it has no SSH host keys, and its first user `pi` is locked. */
 export async function makeLikeDownloaded(image: string): Promise<void> {
   const system = new Ext4Partition(image, cardOffsets.root);

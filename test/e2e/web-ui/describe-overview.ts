@@ -32,7 +32,7 @@ export function describeOverview(ui: () => TwoNodeUi): void {
       expect(complaints).toEqual([]);
     });
 
-    it("offers the one-line install first, and validates a name as it is typed", async () => {
+    it("offers the one-line install, and validates a name as it is typed", async () => {
       const { browser, first } = ui();
       const { page, complaints } = await openAsAdmin(cleanup, browser, first);
       // These nodes listen on loopback only, so they have no address to offer to another machine.
@@ -42,8 +42,7 @@ export function describeOverview(ui: () => TwoNodeUi): void {
         upgradeToken: "unused",
       };
       await page.route("**/api/v2/installation", (route) => route.fulfill({ json: installation }));
-      await page.getByRole("button", { name: "Add node" }).click();
-      const dialog = page.getByRole("dialog");
+      const dialog = await openAddNode(page, "One-line install");
       await dialog.getByLabel("Your password", { exact: true }).fill(first.access.password);
       await dialog.getByRole("button", { name: "Create command" }).click();
       expect(await dialog.getByLabel("Command").inputValue()).toMatch(/^curl .*"picjoin_.* \| sudo sh$/);

@@ -6,8 +6,9 @@ import { Problem } from "../components/loaded-content.tsx";
 import { ApproveDialog } from "../nodes/approve-dialog.tsx";
 import { PendingList } from "../nodes/pending-nodes.tsx";
 import { usePendingNodes, waitingSentence } from "../nodes/use-pending-nodes.ts";
+import { AlreadyInstalled } from "./already-installed.tsx";
 import { ByAddress } from "./by-address.tsx";
-import { FromCard } from "./from-card.tsx";
+import { JoinFile } from "./join-file.tsx";
 import type { MethodProperties } from "./method.ts";
 import { OneLineInstall } from "./one-line-install.tsx";
 import { OverSsh } from "./over-ssh.tsx";
@@ -17,6 +18,7 @@ export function AddNodeDialog({ onClose }: MethodProperties) {
   const methods = useMethods();
   const pending = usePendingNodes();
   const [method, setMethod] = useState(methods[0]);
+  const [file, setFile] = useState<string | null>(null);
   const [command, setCommand] = useState<string | null>(null);
   const [approving, setApproving] = useState<PendingNode | null>(null);
   if (approving !== null) return <ApproveDialog node={approving} onClose={onClose} />;
@@ -36,10 +38,11 @@ export function AddNodeDialog({ onClose }: MethodProperties) {
             <Button key={each} text={each} aria-pressed={each === method} onClick={() => setMethod(each)} />
           ))}
         </div>
+        {method === "SD card" && <JoinFile file={file} onCreated={setFile} onClose={onClose} />}
         {method === "One-line install" && (
           <OneLineInstall command={command} onCreated={setCommand} onClose={onClose} />
         )}
-        {method === "SD card" && <FromCard onFound={setApproving} onClose={onClose} />}
+        {method === "Already installed" && <AlreadyInstalled onFound={setApproving} onClose={onClose} />}
         {method === "Over SSH" && <OverSsh onClose={onClose} />}
         {method === "By address" && <ByAddress onClose={onClose} />}
       </div>

@@ -4,11 +4,10 @@ import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { CopyField } from "../components/copy-field.tsx";
 import { useClient } from "../context.ts";
-import { shownName } from "../format/names.ts";
 import { ConfirmPassword } from "../forms/fields.tsx";
 import { CONFIRMED, Form } from "../forms/form.tsx";
 import { securityPath } from "../security/paths.ts";
-import { useNodes } from "../session/session-context.ts";
+import { JoinedNodes } from "./joined-nodes.tsx";
 import type { MethodProperties } from "./method.ts";
 
 interface Properties extends MethodProperties {
@@ -47,18 +46,11 @@ export function OneLineInstall({ command, onCreated, onClose }: Properties) {
 }
 
 function Command({ command, onClose }: MethodProperties & { readonly command: string }) {
-  const peers = useNodes().filter(({ kind }) => kind === "peer");
-  const [knownIds] = useState(() => new Set(peers.map(({ id }) => id)));
-  const joined = peers.find(({ id }) => !knownIds.has(id));
   return (
     <div class="stack">
       <p>Run this on the new Raspberry Pi. It works once, within 24 hours. Keep it secret until then.</p>
       <CopyField label="Command" text={command} />
-      <p class="waiting" role="status">
-        {joined === undefined
-          ? "Waiting for the new node. You can close this dialog once you have copied the command."
-          : `${shownName(joined)} has joined the mesh.`}
-      </p>
+      <JoinedNodes waiting="Waiting for the new node. You can close this dialog once you have copied the command." />
       <div class="actions">
         <Button text="Done" onClick={onClose} />
       </div>

@@ -185,7 +185,10 @@ function CreatedDialog({ token, onClose }: { readonly token: NewJoinToken; reado
       )}
       <h3>Put it on a card</h3>
       <ol class="steps">
-        <li>Flash the card and leave it in the reader: its boot partition appears as a drive.</li>
+        <li>
+          Flash Pi-Controller’s card image, and leave the card in the reader: its boot partition appears as a
+          drive.
+        </li>
         <li>
           On that drive, create a file named <code>join-token</code> that contains only the token.
         </li>

@@ -1,10 +1,16 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import { implement } from "@pi-controller/procedures";
 import type { CertificateFacts, Enrolment } from "@pi-controller/trust";
-import { deprovisionNode, findMachines, getInstallation, provisionNode } from "./contract/index.ts";
+import {
+  createJoinFile,
+  deprovisionNode,
+  findMachines,
+  getInstallation,
+  provisionNode,
+} from "./contract/index.ts";
 import { installationPage } from "./installation-page.ts";
 import type { machineFinder } from "./machine-finder.ts";
-import { enrolmentMesh, rosterMachines, type TakeOver } from "./mesh-adapters.ts";
+import { actingUser, enrolmentMesh, rosterMachines, type TakeOver } from "./mesh-adapters.ts";
 import type { ClustersPort, ProvisioningPorts } from "./ports.ts";
 import type { ProvisioningParts } from "./provisioning.ts";
 import { provisioningActions } from "./root/index.ts";
@@ -62,6 +68,19 @@ export function provisioningFeature(
         return find(range);
       }),
       implement(getInstallation, () => ({ ...ports.page(), upgradeToken: upgradeCommand.token() })),
+      implement(createJoinFile, async (request, call) => {
+        const { makeJoinFile } = await import("./join-file.ts");
+        return makeJoinFile(
+          {
+            clock: context.clock,
+            page: ports.page,
+            nodes: context.roster.all(),
+            rootCertificate: context.trust.view.rootCertificate,
+            createToken: (wanted) => enrolment.createJoinToken(wanted, actingUser(call)),
+          },
+          request,
+        );
+      }),
       implement(deprovisionNode, async (input, call) => (await useCases()).deprovision(parts, input, call)),
     ],
     actions: provisioningSteps(parts),

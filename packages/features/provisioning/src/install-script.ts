@@ -1,7 +1,16 @@
+import { readFile } from "node:fs/promises";
 import { MeshError } from "@pi-controller/schema";
 
+/** @throws MeshError FAILED_PRECONDITION on a node without the Debian package's files */
+export function readPackagedScript(path: string): Promise<string> {
+  return readFile(path, "utf8").catch((error: unknown) => {
+    const message = "This node was not installed from the Debian package: use another node";
+    throw new MeshError("FAILED_PRECONDITION", message, { cause: error });
+  });
+}
+
 /**
- * Fills in the install script's variables, each of which has a line of its own, such as `made=0`.
+ * Fills in a script's variables, each of which has a line of its own, such as `made=0`.
  *
  * @throws MeshError INVALID_ARGUMENT for a value that the shell would interpret
  */

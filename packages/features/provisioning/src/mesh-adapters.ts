@@ -76,6 +76,6 @@ export function enrolmentMesh(
   };
 }
 
-function actingUser({ correlationId, requester }: MeshCallContext): ActingUser {
+export function actingUser({ correlationId, requester }: MeshCallContext): ActingUser {
   return { correlationId, principal: requester };
 }

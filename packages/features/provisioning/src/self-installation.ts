@@ -1,11 +1,11 @@
 import { createReadStream } from "node:fs";
-import { readFile, stat } from "node:fs/promises";
+import { stat } from "node:fs/promises";
 import type { Readable } from "node:stream";
 import type { PackageSource } from "@pi-controller/hosts/package";
 import { within } from "@pi-controller/procedures";
 import type { Clock } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { fillScript } from "./install-script.ts";
+import { fillScript, readPackagedScript } from "./install-script.ts";
 import type { MeshPort, ProvisioningPorts } from "./ports.ts";
 import type { UpgradeCommand } from "./upgrade-command.ts";
 
@@ -41,10 +41,7 @@ export class SelfInstallation {
   async script(token: string): Promise<string> {
     this.#check(token);
     const { packages, page, upgradeCommand } = this.#parts;
-    const script = await readFile(this.#scriptFile, "utf8").catch((error: unknown) => {
-      const message = "This node was not installed from the Debian package: use another node";
-      throw new MeshError("FAILED_PRECONDITION", message, { cause: error });
-    });
+    const script = await readPackagedScript(this.#scriptFile);
     const { url, publicKey } = page();
     // Start building the package, which the script fetches next. That request reports any error.
     packages.find(process.arch === "arm64" ? "arm64" : "amd64").catch(() => undefined);

@@ -1,6 +1,6 @@
 import { operationViewSchema } from "@pi-controller/operations/contract";
 import { procedure } from "@pi-controller/procedures/contract";
-import { nodeIdSchema, passwordSchema } from "@pi-controller/schema";
+import { joinTokenRequestSchema, nodeIdSchema, passwordSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
 const oneLine = (what: string) =>
@@ -119,6 +119,28 @@ export const getInstallation = procedure({
   right: { verb: "create", resource: "join-tokens" },
   changes: "state",
   http: { method: "GET", path: "/api/v2/installation", isInternal: true },
+});
+
+/** The name under which cloud-init reads the join file from the boot partition. */
+export const JOIN_FILE_NAME = "vendor-data";
+
+export const createJoinFile = procedure({
+  name: "nodes.create-join-file",
+  summary: "Create the file with which new Pis install Pi-Controller and join at their first boot",
+  description:
+    "Copy it to the boot partition of Raspberry Pi OS, under the name `vendor-data`. It contains a new join token, so keep it secret.",
+  input: joinTokenRequestSchema,
+  output: z.string(),
+  returns: "The file: it is only shown once",
+  right: { verb: "create", resource: "join-tokens" },
+  changes: "credentials",
+  announcement: "created a join token",
+  effect: "write",
+  isSecret: true,
+  idempotency: "none",
+  isUntimed: true,
+  errors: ["UNAUTHENTICATED", "FAILED_PRECONDITION"],
+  http: { method: "POST", path: "/api/v2/installation/join-file", mediaType: "text/plain; charset=utf-8" },
 });
 
 export const findMachinesInputSchema = z.strictObject({

@@ -13,7 +13,7 @@ interface Properties extends MethodProperties {
 }
 
 /** For a node that already runs Pi-Controller. Looks it up by address where mDNS does not reach. */
-export function FromCard({ onFound, onClose }: Properties) {
+export function AlreadyInstalled({ onFound, onClose }: Properties) {
   const client = useClient();
   const [{ address }, field] = useDraft({ address: "" });
   const lookUp = async () => {
@@ -29,7 +29,7 @@ export function FromCard({ onFound, onClose }: Properties) {
       secondary={<Button text="Close" onClick={onClose} />}
     >
       <ol class="steps">
-        <li>Flash a card with Pi-Controller, insert it into the Raspberry Pi, and power it on.</li>
+        <li>Start a Raspberry Pi that has Pi-Controller, from its card image or its package.</li>
         <li>
           After about a minute, it appears at the top of this dialog. Approve it with the user and password
           that you gave Raspberry Pi Imager, or with its set-up code.

@@ -345,6 +345,7 @@ export const listConflicts: RouteOf<typeof contracts.problems.listConflicts> = {
 export const listProblems: RouteOf<typeof contracts.problems.listProblems> = {"name":"problems.list","http":{"method":"GET","path":"/api/v2/problems"}};
 export const restoreConflict: RouteOf<typeof contracts.problems.restoreConflict> = {"name":"conflicts.restore","http":{"method":"POST","path":"/api/v2/conflicts/{id}/restore"}};
 export const restoreProblem: RouteOf<typeof contracts.problems.restoreProblem> = {"name":"problems.restore","http":{"method":"DELETE","path":"/api/v2/problems/{id}/dismissal"}};
+export const createJoinFile: RouteOf<typeof contracts.provisioning.createJoinFile> = {"name":"nodes.create-join-file","http":{"method":"POST","path":"/api/v2/installation/join-file","mediaType":"text/plain; charset=utf-8"}};
 export const deprovisionNode: RouteOf<typeof contracts.provisioning.deprovisionNode> = {"name":"nodes.deprovision","http":{"method":"POST","path":"/api/v2/nodes/{id}/deprovision"}};
 export const findMachines: RouteOf<typeof contracts.provisioning.findMachines> = {"name":"machines.find","http":{"method":"POST","path":"/api/v2/machines/find"}};
 export const getInstallation: RouteOf<typeof contracts.provisioning.getInstallation> = {"name":"installation.get","http":{"method":"GET","path":"/api/v2/installation"}};

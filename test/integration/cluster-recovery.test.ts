@@ -125,6 +125,31 @@ describe("the health of a cluster", () => {
   });
 });
 
+it("a cancelled upgrade shows the version that stays, and can be taken back", async () => {
+  const [from, to] = ["v1.37.1+k3s1", "v1.37.2+k3s1"];
+  const mesh = await PlayedMesh.start(cleanup, {
+    machines: { "pi-a": {}, "pi-b": {} },
+    versions: [from, to],
+  });
+  await createHome(mesh, { servers: ["pi-a"], agents: ["pi-b"] }, from);
+  const install = async (version: string) =>
+    mesh.ended(await mesh.call(upgradeCluster, { ...HOME, version }));
+  const agent = async () => (await viewHome(mesh)).nodes[1];
+  mesh.machine("pi-b").setVariables({ K3S_STAND_IN_BROKEN: to });
+  mesh.operations.onReport = (id, message) => {
+    if (id === "upgrade.pi-b" && /^Still waiting: .*is broken/.test(message)) mesh.operations.cancel();
+  };
+  await expect(install(to)).rejects.toThrow("cancelled");
+  expect(await agent()).toMatchObject({ version: to });
+  expect((await agent())?.drift.join()).toContain(`To go back, run it with ${from}`);
+
+  mesh.operations.onReport = undefined;
+  await install(from);
+  await expect
+    .poll(() => viewHome(mesh))
+    .toMatchObject({ state: "ready", nodes: [{ version: from }, { version: from }] });
+});
+
 describe("a server that does not start with the next minor version", () => {
   it("stays at that version, names the snapshot, and finishes the upgrade once it is fixed", async () => {
     const [from, to] = ["v1.36.4+k3s1", "v1.37.2+k3s1"];

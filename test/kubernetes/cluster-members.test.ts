@@ -53,7 +53,7 @@ describe.skipIf(skipWithout(capabilities.kubernetes))("an agent", () => {
 
     const waiting = Promise.withResolvers<void>();
     mesh.operations.onReport = (_id, message) => {
-      if (message.startsWith("Moving 2 pods")) waiting.resolve();
+      if (/still on the node: \S+, \S+$/.test(message)) waiting.resolve();
     };
     const removal = removeFromHome(mesh, "leaving");
     await Promise.race([waiting.promise, removal]);

@@ -37,6 +37,7 @@ export function OperationPanel({ operation, onChange }: Properties) {
   const nameOf = useNameOf();
   const { coordinator, problem, state, title } = operation;
   const percent = Math.floor(operation.progress * 100);
+  const results = problem !== null || state === "cancelled" ? rollbackResults(operation) : [];
   return (
     <section class={`panel operation operation-${state}`} aria-label={title}>
       <div class="section-head">
@@ -54,13 +55,15 @@ export function OperationPanel({ operation, onChange }: Properties) {
         <progress max={100} value={percent} aria-label={title} />
         <span>{percent} %</span>
       </div>
-      {problem !== null && (
+      {(problem !== null || results.length > 0) && (
         <div class="warning" role="alert">
-          <p>
-            <b>{problem.message}</b>
-          </p>
-          {problem.advice !== null && <p>{problem.advice}</p>}
-          {rollbackResults(operation).map((result) => (
+          {problem !== null && (
+            <p>
+              <b>{problem.message}</b>
+            </p>
+          )}
+          {problem?.advice && <p>{problem.advice}</p>}
+          {results.map((result) => (
             <p key={result}>{result}</p>
           ))}
         </div>

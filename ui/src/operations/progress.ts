@@ -17,7 +17,7 @@ export interface NodeProgress {
   readonly total: number;
   /** The step that failed, is running, or comes next; null once all are done. */
   readonly current: OperationStepView | null;
-  /** Whether any of its steps was rolled back. */
+  /** Whether any of its steps was rolled back, and none says that its work stays. */
   readonly isUndone: boolean;
 }
 
@@ -34,7 +34,9 @@ export function progressOfNodes({ steps }: Pick<OperationView, "steps">): readon
       own.find(({ state }) => state === "running" || state === "undoing") ??
       own.find(({ state }) => state === "waiting") ??
       null,
-    isUndone: own.some(({ state }) => state === "undone"),
+    isUndone:
+      own.some(({ state }) => state === "undone") &&
+      !own.some(({ message, state }) => state === "done" && message !== null),
   }));
 }
 

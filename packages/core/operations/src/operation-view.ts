@@ -69,7 +69,9 @@ function stepView(
   told: StepProgress | undefined,
   nameOf: ViewFacts["nameOf"],
 ): OperationStepView {
-  const state = outcome === undefined ? "waiting" : outcome.state === "stuck" ? "failed" : outcome.state;
+  const state = stepState(outcome);
+  const isInterrupted = outcome?.isKept === true && outcome.reached === "running";
+  const interruption = { message: `“${title}” was interrupted, and not rolled back`, advice: null };
   const progress = isBusy({ state }) ? told : undefined;
   return {
     id,
@@ -80,10 +82,19 @@ function stepView(
     state,
     progress: progress?.progress ?? null,
     message: progress?.message ?? outcome?.note ?? null,
-    problem: outcome?.problem ?? null,
+    problem: isInterrupted ? interruption : (outcome?.problem ?? null),
     startedAt: outcome?.startedAt ?? null,
     endedAt: outcome?.endedAt ?? null,
   };
+}
+
+const KEPT_STATES = { nothing: "waiting", running: "failed", done: "done", failed: "failed" } as const;
+
+/** A step counts as `undone` only if its work was taken back. */
+function stepState(outcome: StepOutcome | undefined): OperationStepView["state"] {
+  if (outcome === undefined) return "waiting";
+  if (outcome.isKept === true) return KEPT_STATES[outcome.reached ?? "running"];
+  return outcome.state === "stuck" ? "failed" : outcome.state;
 }
 
 function isBusy({ state }: Pick<OperationStepView, "state">): boolean {

@@ -1,5 +1,6 @@
 import { decodeJson, encodeJson } from "@pi-controller/mesh";
 import { describe, expect, it } from "vitest";
+import { rollbackResults } from "./contract/index.ts";
 import { operationView } from "./operation-view.ts";
 import {
   type OperationRun,
@@ -71,6 +72,26 @@ describe("an operation", () => {
     await expect(world.finish(world.of(1).cancel(id, contextOf()))).rejects.toMatchObject({
       code: "FAILED_PRECONDITION",
     });
+  });
+
+  it.each([
+    ["cannot be undone", "things.keep", []],
+    ["say what stays", "things.leave", ["It stays"]],
+  ])("does not show cancelled steps as rolled back if they %s", async (_, action, notes) => {
+    const world = await new OperationsWorld(2).start();
+    const plan = planOf(world.machines.map(({ id }, index) => ({ id, after: index === 1 ? [0] : [] })));
+    const steps = plan.steps.map((step) => ({ ...step, action }));
+    const { id } = await world.finish(world.of(0).start({ ...plan, steps }, contextOf()));
+    await world.until("the second step runs", () => world.of(0).get(id).steps[1]?.state === "running");
+    await world.finish(world.of(1).cancel(id, contextOf()));
+    await world.until("it is cancelled", () => world.of(0).get(id).state === "cancelled");
+    await world.clock.advance(10_000);
+    const view = world.of(0).get(id);
+    expect(view.steps.map(({ state }) => state)).toEqual(["done", "failed"]);
+    expect(rollbackResults(view)).toEqual([
+      `“${steps[1]?.title}” was interrupted, and not rolled back`,
+      ...notes,
+    ]);
   });
 
   it("is not resumed after a restart until the peer has synced with the mesh", async () => {

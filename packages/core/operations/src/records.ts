@@ -91,6 +91,10 @@ export const outcomeSchema = z.object({
   coordinator: nodeIdSchema,
   /** The result of its rollback, for the user. */
   note: z.string().max(1_000).optional(),
+  /** How far the step had got when its rollback began. */
+  reached: z.enum(["nothing", "running", "done", "failed"]).optional(),
+  /** Set if it is `undone` only in that it will never run again: nothing was taken back. */
+  isKept: z.boolean().optional(),
   problem: operationProblemSchema.nullable(),
   startedAt: timestampSchema,
   endedAt: timestampSchema.nullable(),

@@ -39,9 +39,12 @@ export interface StepAction<Input extends z.ZodObject = z.ZodObject> {
   isDone?(input: z.infer<Input>, context: StepContext): Promise<boolean>;
   /** @throws StepFailure with a message for users; any other error is logged, and shown as a generic failure */
   run(input: z.infer<Input>, context: StepContext): Promise<void>;
-  /** Rolls back `run`, even a partial one. Omit it if there is nothing to roll back. @returns an optional note for the user */
-  undo?(input: z.infer<Input>, context: StepContext): Promise<void> | Promise<string | undefined>;
+  /** Rolls back `run`, even a partial one. A step without it is never shown as rolled back. */
+  undo?(input: z.infer<Input>, context: StepContext): Promise<void> | Promise<UndoResult>;
 }
+
+/** A note for the user after a rollback. If the step's work was not taken back, `stays` says what is left, and how to go back. */
+export type UndoResult = string | { readonly stays: string } | undefined;
 
 /** Creates an `isCoveredBy` for steps that belong to plans with one of these rights, for whichever object. */
 export function oneOf(...rights: readonly Access[]): (access: Access) => boolean {

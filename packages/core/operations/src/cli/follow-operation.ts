@@ -6,6 +6,8 @@ const MAX_INTERVAL_MS = 500;
 /** Polling adds at most this share to the time that an operation takes. */
 const INTERVAL_SHARE = 0.02;
 const BAR_CHARACTERS = 24;
+/** A step that has said the same for this long is waiting for something. */
+const STALLED_MS = 10_000;
 
 interface FollowOptions {
   readonly terminal: Terminal;
@@ -28,6 +30,7 @@ export async function followOperation(
 ): Promise<number> {
   const startMs = performance.now();
   const printed = new Set<string>();
+  const printWaits = waitPrinter(terminal);
   const get = tolerateOutages(() => getOperation(started.id), started);
   const poll = async () => {
     try {
@@ -53,6 +56,7 @@ export async function followOperation(
         await onEnd?.(operation);
         return operation.state === goal ? exitCodes.done : exitCodes.failed;
       }
+      printWaits(operation);
       if (terminal.isAnimated) terminal.note(`\r\u001b[K${progressLine(operation, terminal.columns)}`);
       const intervalMs = Math.max(firstIntervalMs, (performance.now() - startMs) * INTERVAL_SHARE);
       await sleep(Math.min(intervalMs, MAX_INTERVAL_MS), undefined, { signal });
@@ -62,6 +66,24 @@ export async function followOperation(
     clearLine(terminal);
     terminal.note(`The operation continues. To cancel it: pictl operations cancel ${started.id}\n`);
   });
+}
+
+/** Prints in full what a step waits for, once. The progress line would cut that off, and a log file has no such line. */
+function waitPrinter(terminal: Terminal): (operation: OperationView) => void {
+  const latest = new Map<string, { readonly message: string; dueMs: number }>();
+  return ({ steps }) => {
+    for (const { id, message, state, title } of steps) {
+      if (message === null || isOver(state)) continue;
+      const seen = latest.get(id);
+      if (seen?.message !== message) {
+        latest.set(id, { message, dueMs: performance.now() + STALLED_MS });
+      } else if (performance.now() >= seen.dueMs) {
+        seen.dueMs = Number.POSITIVE_INFINITY;
+        clearLine(terminal);
+        terminal.note(`… ${plainText(`${title}: ${message}`)}\n`);
+      }
+    }
+  };
 }
 
 const marks: Partial<Record<OperationStepView["state"], string>> = { done: "✓", failed: "✗", undone: "↶" };
@@ -79,7 +101,7 @@ function printEnd({ problem, state, steps, title }: OperationView, terminal: Ter
   const reason = problem === null ? plainText(title) : plainText(problem.message);
   terminal.note(`${state === "cancelled" ? "Cancelled" : "Failed"}: ${reason}\n`);
   if (problem?.advice) terminal.note(`${plainText(problem.advice)}\n`);
-  for (const result of rollbackResults({ problem, steps })) terminal.note(`${plainText(result)}\n`);
+  for (const result of rollbackResults({ problem, state, steps })) terminal.note(`${plainText(result)}\n`);
 }
 
 function progressLine({ progress, state, steps }: OperationView, columns: number | undefined): string {

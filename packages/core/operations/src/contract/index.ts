@@ -116,10 +116,18 @@ export const cancelOperation = procedure({
   http: { method: "POST", path: `${operations}/{id}/cancel`, status: 202 },
 });
 
-/** How the rollback of a failed operation has ended: its steps' notes, and their problems other than the operation's own. */
-export function rollbackResults({ problem, steps }: Pick<OperationView, "problem" | "steps">): string[] {
-  const results = steps
-    .filter(({ state }) => state === "failed" || state === "undone")
-    .flatMap((step) => step.problem?.message ?? step.message ?? []);
+/** What a failed or cancelled operation has left: its steps' notes, and their problems other than the operation's own. */
+export function rollbackResults({
+  problem,
+  state,
+  steps,
+}: Pick<OperationView, "problem" | "state" | "steps">): string[] {
+  const ended = steps.filter((step) => ["done", "failed", "undone"].includes(step.state));
+  const results = [
+    ...ended.flatMap((step) => step.problem?.message ?? []),
+    ...ended.flatMap((step) => step.message ?? []),
+  ];
+  const isAllKept = state === "cancelled" && ended.length > 0 && ended.every((step) => step.state === "done");
+  if (isAllKept && results.length === 0) return ["The steps that had finished were not rolled back"];
   return [...new Set(results)].filter((result) => problem?.message.includes(result) !== true);
 }

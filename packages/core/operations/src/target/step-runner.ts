@@ -7,7 +7,7 @@ import { hasEnded, type StoredOperation } from "../operation-store.ts";
 import type { ProgressGossip } from "../progress-gossip.ts";
 import { outcomesCollection, partKey, type StepOutcome } from "../records.ts";
 import { isCancelled, objectionTo, type SignaturesComponents } from "../signatures.ts";
-import { type StepAction, type StepContext, StepFailure } from "../step-action.ts";
+import { type StepAction, type StepContext, StepFailure, type UndoResult } from "../step-action.ts";
 import type { StepQueries } from "../step-queries.ts";
 import type { PlannedStep } from "../use-cases.ts";
 import { highestTerm, type StepAnswer, type StepRequest } from "../wire.ts";
@@ -188,24 +188,32 @@ export class StepRunner implements Service {
   }
 
   async #undo(given: Given): Promise<void> {
+    const before = this.#outcome(keyOf(given));
     // Never started; marking it as undone ensures that it never will.
-    if (this.#outcome(keyOf(given)) === undefined) return this.#write(given, "undone");
-    await this.#write(given, "undoing");
-    let note: unknown;
+    if (before === undefined) return this.#write(given, "undone", { reached: "nothing", isKept: true });
+    const reached =
+      before.reached ?? (before.state === "done" || before.state === "failed" ? before.state : "running");
+    const kept = { reached, isKept: true, problem: before.problem };
+    if (this.#components.action(given.step.action)?.undo === undefined)
+      return this.#write(given, "undone", kept);
+    await this.#write(given, "undoing", { reached });
+    let result: UndoResult;
     try {
       const { action, input, context } = this.#prepared(given);
-      await this.#repeated(async () => {
-        note = await action.undo?.(input, context);
-      }, given);
+      result = (await this.#repeated(async () => action.undo?.(input, context), given)) ?? undefined;
     } catch (error) {
       if (given.signal.aborted) throw error;
       return this.#write(given, "stuck", { problem: this.#problemOf(error, given) });
     }
     given.signal.throwIfAborted();
-    await this.#write(given, "undone", typeof note === "string" ? { note: note.slice(0, 1_000) } : {});
+    const note = (typeof result === "object" ? result.stays : result)?.slice(0, 1_000);
+    await this.#write(given, "undone", {
+      ...(typeof result === "object" && kept),
+      ...(note !== undefined && { note }),
+    });
   }
 
-  async #repeated(run: () => Promise<void>, { signal }: Given): Promise<void> {
+  async #repeated<T>(run: () => Promise<T>, { signal }: Given): Promise<T> {
     for (let attempt = 1; ; attempt++) {
       try {
         return await run();
@@ -262,7 +270,7 @@ export class StepRunner implements Service {
   async #write(
     given: Given,
     state: StepOutcome["state"],
-    result: Partial<Pick<StepOutcome, "note" | "problem">> = {},
+    result: Partial<Pick<StepOutcome, "note" | "problem" | "reached" | "isKept">> = {},
   ): Promise<void> {
     const { documents, logger, now: nowMs } = this.#components;
     const { operation, step } = given;

@@ -115,6 +115,8 @@ export class OperationsWorld {
           const action = this.#action(machine);
           if (name === "things.prepare") return { ...action, name, isPreparation: true };
           if (name === "things.spend") return { ...action, name, isIrreversible: true };
+          if (name === "things.keep") return { name, input: action.input, run: action.run.bind(action) };
+          if (name === "things.leave") return { ...action, name, undo: async () => ({ stays: "It stays" }) };
           return name === action.name ? action : undefined;
         },
       },

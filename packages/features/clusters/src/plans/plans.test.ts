@@ -196,6 +196,24 @@ describe("a plan to upgrade a cluster", () => {
     expect(() => upgrade(clusterMembers("s", "v1.36.1+k3s1"), "v1.36.1+k3s1")).toThrow("already");
   });
 
+  it("takes back an unfinished upgrade from its last node, without a snapshot", () => {
+    const members = [
+      ...clusterMembers("ss", "v1.36.9+k3s1"),
+      ...clusterMembers("sss", "v1.36.1+k3s1").slice(2),
+    ];
+    expect(waves(upgrade(members, "v1.36.1+k3s1"))).toEqual([
+      ["fetch.pi-1", "fetch.pi-2"],
+      ["upgrade.pi-2"],
+      ["upgrade.pi-1"],
+    ]);
+  });
+
+  it("refuses to take a server back from a newer minor version", () => {
+    expect(() => upgrade(clusterMembers("s", VERSION), "v1.36.1+k3s1")).toThrow(
+      "cannot return to v1.36.1+k3s1",
+    );
+  });
+
   it("is refused if a server is down or a minor version is skipped", () => {
     expect(() => upgrade(clusterMembers("ss.s"), VERSION)).toThrow("pi-3 of cluster home is down");
     expect(() => upgrade(clusterMembers("s"), "v1.38.0+k3s1")).toThrow("upgrade to v1.37 first");

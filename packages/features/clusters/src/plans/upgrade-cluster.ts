@@ -1,7 +1,7 @@
 import type { OperationPlan, PlannedStep } from "@pi-controller/operations";
 import { MeshError } from "@pi-controller/schema";
 import type { ClusterRecord } from "../records.ts";
-import { checkUpgrade, isSameMinor } from "../survey/k3s-version.ts";
+import { checkUpgrade, compareVersions, isSameMinor } from "../survey/k3s-version.ts";
 import { type ClusterMember, serversOf } from "./members.ts";
 import { drainStep, fetchStep, snapshotStep } from "./shared-steps.ts";
 
@@ -36,6 +36,8 @@ export function planUpgrade({ record, members, to, snapshot }: UpgradePlanOption
     );
   }
   const present = members.filter(({ isAlive }) => isAlive);
+  const ahead = nodesAhead(present, to);
+  if (to === version && ahead.length > 0) return planReturn(record, servers, ahead);
   const outdated = present.filter((member) => member.version !== to);
   // After a failed upgrade, the last node may have kept the new version. The steps then only check that all servers are ready.
   const behind = outdated.length === 0 && version !== to ? servers : outdated;
@@ -114,6 +116,54 @@ export function planUpgrade({ record, members, to, snapshot }: UpgradePlanOption
       },
     ];
   }
+}
+
+/** The nodes that an unfinished upgrade has taken past a version. @throws MeshError FAILED_PRECONDITION if a server cannot return */
+function nodesAhead(members: readonly ClusterMember[], to: string): readonly ClusterMember[] {
+  const ahead = members.filter(({ version }) => version !== null && compareVersions(version, to) > 0);
+  const stuck = serversOf(ahead).find(({ version }) => !isSameMinor(version ?? to, to));
+  if (stuck === undefined) return ahead;
+  throw new MeshError(
+    "FAILED_PRECONDITION",
+    `The server ${stuck.name} has K3s ${stuck.version}, which may have changed the data, so it cannot return to ${to}: finish that upgrade, or restore a backup of the cluster`,
+  );
+}
+
+/**
+ * Plans taking back an unfinished upgrade, in reverse order: the last node that it reached may be broken, and no server restarts
+ * while another is down. It takes no snapshot, which a broken server could not make.
+ */
+function planReturn(
+  { id, uid, version }: ClusterRecord,
+  servers: readonly ClusterMember[],
+  ahead: readonly ClusterMember[],
+): OperationPlan {
+  const fetches = ahead.map((member) => fetchStep(member, version, []));
+  const changes = ahead
+    .toReversed()
+    .map(({ kubeName, name, node, version: from }, index, all): PlannedStep => {
+      const previous = all[index - 1];
+      const others = servers.map((server) => server.node).filter((server) => server !== node);
+      return {
+        id: `upgrade.${kubeName}`,
+        node,
+        action: "clusters.upgrade",
+        input: { cluster: { id, uid }, from, to: version, servers: others },
+        title: `Return ${name} to ${version}`,
+        after: previous === undefined ? fetches.map((step) => step.id) : [`upgrade.${previous.kubeName}`],
+      };
+    });
+  return {
+    kind: "clusters.upgrade",
+    title: `Return cluster ${id} to ${version}`,
+    subject: { type: "cluster", id },
+    steps: [...fetches, ...changes],
+    remarks: [
+      "This takes back an unfinished upgrade. Pods keep running, and the cluster keeps its current data.",
+    ],
+    access: { verb: "update", resource: "clusters", name: id },
+    onFailure: "undo",
+  };
 }
 
 /** Remarks for the user to read before confirming the plan. @param first the server that takes the snapshot */

@@ -35,6 +35,13 @@ it("lists a node that an upgrade has left behind", () => {
   expect(problemsOf("s", { version: "v1.36.0+k3s1" })[0]?.remedy).toContain("run the upgrade again");
 });
 
+it.each([
+  ["v1.37.9+k3s1", `To go back, run it with ${VERSION}`],
+  ["v1.38.0+k3s1", `To go back to ${VERSION}, restore a backup`],
+])("names the way back from an unfinished upgrade to %s", (version, advice) => {
+  expect(problemsOf("s", { version })[0]?.remedy).toContain(advice);
+});
+
 it("lists a node that never finished joining", () => {
   expect(problemsOf("s", { state: "joining" })[0]?.title).toContain("has not finished joining");
 });

@@ -50,7 +50,8 @@ export function drainNode({ host }: StepComponents) {
         const node = await findKubeNode(kube, kubeName);
         if (node === undefined) return;
         await cordon(kube, node, context.operation);
-        const look = () => stillThere(kube, { kubeName, loneMayStay }, context);
+        context.report("Moving its pods to other nodes");
+        const look = () => stillThere(kube, { kubeName, loneMayStay });
         const advice =
           "Check what is blocking them: usually a PodDisruptionBudget, or a lack of space on other nodes.";
         await waitUntil(context, timeoutMs, advice, look);
@@ -63,7 +64,6 @@ export function drainNode({ host }: StepComponents) {
 async function stillThere(
   kube: KubeClient,
   { kubeName, loneMayStay }: { readonly kubeName: string; readonly loneMayStay: boolean },
-  context: StepContext,
 ): Promise<string | undefined> {
   const { evictPods } = await import("../kube/evict-pods.ts");
   const { alone, moving } = await evictPods(kube, kubeName);
@@ -73,7 +73,6 @@ async function stillThere(
     });
   }
   if (moving.length === 0) return undefined;
-  context.report(`Moving ${moving.length} ${moving.length === 1 ? "pod" : "pods"} to other nodes`);
   return `These pods are still on the node: ${listOf(moving)}`;
 }
 
@@ -165,5 +164,8 @@ export function removeNode({ documents, host, nodes, own }: StepComponents) {
       await documents.own.collection(kubeHealthCollection).delete(nodes.self);
       await own.delete();
     },
+    undo: async () => ({
+      stays: `K3s is not installed again on ${nodes.nameOf(nodes.self)}: repeat this change, or add the node anew`,
+    }),
   });
 }

@@ -15,6 +15,7 @@ import { nodeAddress } from "../survey/node-address.ts";
 import { nodeLabels } from "../survey/node-labels.ts";
 import type { TemplateStore } from "../templates/template-store.ts";
 import { CrashLoopDetector } from "./crash-loop.ts";
+import { logQuoter, quoteLog } from "./k3s-log.ts";
 import { ask, askFirst, questions } from "./questions.ts";
 import { waitUntil, withKubeRetries } from "./waiting.ts";
 
@@ -187,6 +188,7 @@ export class LocalK3s {
   async untilReady(context: StepContext, findMissing: () => Promise<string | undefined>): Promise<void> {
     const { clock, host, publishHealth } = this.#components;
     const crashes = new CrashLoopDetector();
+    const withLog = logQuoter({ clock, host });
     context.report("Waiting until Kubernetes is ready on this node");
     const advice = "Check its log with journalctl -u k3s -u k3s-agent on this node.";
     await waitUntil(context, READY_WITHIN_MS, advice, async () => {
@@ -194,8 +196,13 @@ export class LocalK3s {
       if (crashes.observe(k3s, clock.monotonic()) === "broken") {
         throw new StepFailure(`K3s failed to start: ${k3s.reason ?? "reason unknown"}`);
       }
-      if (k3s.state === "running") return findMissing();
-      return k3s.reason === null ? "K3s has not started" : `K3s has not started (${k3s.reason})`;
+      if (k3s.state === "running") {
+        const missing = await findMissing();
+        return missing === undefined ? undefined : withLog(missing);
+      }
+      return k3s.reason === null
+        ? "K3s has not started"
+        : `K3s has not started (${quoteLog(k3s.reason.split("\n"))})`;
     });
     // Clear any startup problem now, since the next periodic check may be two minutes away.
     await publishHealth();

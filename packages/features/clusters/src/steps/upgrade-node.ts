@@ -2,8 +2,8 @@ import { k3sVersionSchema } from "@pi-controller/hosts/contract";
 import { type StepContext, StepFailure, stepAction } from "@pi-controller/operations";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { clusterKeySchema } from "../records.ts";
-import { isSameMinor } from "../survey/k3s-version.ts";
+import { clusterKeySchema, findCluster, kubeHealthCollection } from "../records.ts";
+import { compareVersions, isSameMinor, waysOutOfUpgrade } from "../survey/k3s-version.ts";
 import type { StepComponents } from "./run-k3s.ts";
 
 const inputSchema = z.object({
@@ -13,14 +13,16 @@ const inputSchema = z.object({
   to: k3sVersionSchema,
   /** The other servers. */
   servers: z.array(nodeIdSchema),
-  /** The snapshot from before the upgrade. */
-  snapshot: z.object({ name: z.string(), node: nodeIdSchema }),
+  /** The snapshot from before the upgrade. Going back takes none. */
+  snapshot: z.object({ name: z.string(), node: nodeIdSchema }).optional(),
 });
+
+type Snapshot = NonNullable<z.infer<typeof inputSchema>["snapshot"]>;
 
 const GATE_ADVICE = "Nothing was changed on this node. Fix that server, then start the upgrade again.";
 
 /** Installs another version of K3s on this node. Its pods keep running. */
-export function upgradeNode({ host, k3s, nodes }: StepComponents) {
+export function upgradeNode({ documents, host, k3s, nodes, publishHealth }: StepComponents) {
   return stepAction({
     name: "clusters.upgrade",
     input: inputSchema,
@@ -37,10 +39,21 @@ export function upgradeNode({ host, k3s, nodes }: StepComponents) {
         await k3s.untilReady(context, () => missing(to));
       } catch (error) {
         if (!(error instanceof StepFailure) || from === to) throw error;
-        if (record.role === "server" && !isSameMinor(from, to))
+        if (record.role === "server" && !isSameMinor(from, to) && snapshot !== undefined)
           throw downgradeFailure({ from, to, snapshot }, error);
         await goBack(from, () => missing(from), error, context);
       }
+    },
+    async undo({ cluster, from, to }) {
+      const { version } = await host.k3s();
+      // The cluster's problems and the next plan need this node's version, and the next check may be two minutes away.
+      if (documents.own.collection(kubeHealthCollection).get(nodes.self)?.version !== version)
+        await publishHealth();
+      if (from === to || version !== to) return undefined;
+      const stays = `Nodes that have got K3s ${to} keep it`;
+      const current = findCluster(documents.mesh, cluster)?.version ?? to;
+      const isAhead = compareVersions(to, current) > 0;
+      return { stays: isAhead ? `${stays}. ${waysOutOfUpgrade(cluster.id, current, to)}` : stays };
     },
   });
 
@@ -53,7 +66,7 @@ export function upgradeNode({ host, k3s, nodes }: StepComponents) {
 
   /** A newer minor version may have changed the cluster's data, so an older server must not run on it ("Rolling Back K3s"). */
   function downgradeFailure(
-    { from, to, snapshot }: Pick<z.infer<typeof inputSchema>, "from" | "to" | "snapshot">,
+    { from, to, snapshot }: { readonly from: string; readonly to: string; readonly snapshot: Snapshot },
     problem: StepFailure,
   ): StepFailure {
     const saved = `the snapshot ${snapshot.name} on ${nodes.nameOf(snapshot.node)}`;

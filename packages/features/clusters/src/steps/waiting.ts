@@ -4,18 +4,33 @@ import { pollPauseMs, sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { ClustersComponents } from "../ports.ts";
 
+/** Most waits end sooner, and their reasons would only flicker. */
+const EXPLAIN_AFTER_MS = 3_000;
+
+/** Reports why a step is waiting, whenever the reason changes. */
+function waitReporter({ report }: StepContext): (reason: string, waitedMs: number) => void {
+  let reported: string | undefined;
+  return (reason, waitedMs) => {
+    if (reason === reported || waitedMs < EXPLAIN_AFTER_MS) return;
+    reported = reason;
+    report(`Still waiting: ${reason}`);
+  };
+}
+
 /**
- * Polls until a condition holds.
+ * Polls until a condition holds, and tells the user what is missing meanwhile.
  *
- * @param look returns a description of what is still missing, or undefined when done; an error ends the wait
+ * @param look returns a description of what is still missing, without secrets, or undefined when done; an error ends the wait
  * @throws StepFailure with the last description after the timeout; the signal's reason
  */
 export async function waitUntil(
-  { clock, signal }: StepContext,
+  context: StepContext,
   timeoutMs: number,
   advice: string,
   look: () => Promise<string | undefined>,
 ): Promise<void> {
+  const { clock, signal } = context;
+  const explain = waitReporter(context);
   const startedMs = clock.monotonic();
   for (;;) {
     signal.throwIfAborted();
@@ -27,6 +42,7 @@ export async function waitUntil(
       const time = minutes < 2 ? `${Math.round(timeoutMs / 1_000)} seconds` : `${minutes} minutes`;
       throw new StepFailure(`${missing} (timed out after ${time})`, { advice });
     }
+    explain(missing, waitedMs);
     await sleep(clock, Math.min(pollPauseMs(waitedMs), timeoutMs - waitedMs), signal);
   }
 }
@@ -42,9 +58,11 @@ const AWAY_FOR_MS = 5 * 60_000;
  */
 export async function withKubeRetries<T>(
   host: ClustersComponents["host"],
-  { clock, signal }: StepContext,
+  context: StepContext,
   work: (kube: KubeClient) => Promise<T>,
 ): Promise<T> {
+  const { clock, signal } = context;
+  const explain = waitReporter(context);
   const startedMs = clock.monotonic();
   const waitedMs = () => clock.monotonic() - startedMs;
   for (;;) {
@@ -58,6 +76,7 @@ export async function withKubeRetries<T>(
         const advice = "Make sure that K3s is running on this node, then try again.";
         throw new StepFailure(error.message, { advice, retryable: mayPass }, { cause: error });
       }
+      explain(error.message, waitedMs());
     }
     await sleep(clock, pollPauseMs(waitedMs()), signal);
   }

@@ -27,6 +27,14 @@ export function isSameMinor(a: string, b: string): boolean {
   return parse(a).minor === parse(b).minor;
 }
 
+/** Advice for a cluster that an upgrade has left with nodes on a newer version. */
+export function waysOutOfUpgrade(cluster: string, from: string, to: string): string {
+  const finish = `To finish the upgrade, run pictl updates k3s install ${cluster} ${to}`;
+  return isSameMinor(from, to)
+    ? `${finish}. To go back, run it with ${from}`
+    : `${finish}. To go back to ${from}, restore a backup of the cluster`;
+}
+
 /** Whether this version's kubelet refuses machines with cgroups v1. */
 export function needsCgroup2(version: string): boolean {
   return parse(version).minor >= 35;

@@ -3,6 +3,7 @@ import type * as z from "zod";
 import type { ClusterNodeView, ClusterView } from "../contract/index.ts";
 import type { readKubeNodes } from "../node-procedures.ts";
 import { type ClusterRecord, type KubeHealthRecord, type KubeNodeRecord, referenceTo } from "../records.ts";
+import { compareVersions, waysOutOfUpgrade } from "../survey/k3s-version.ts";
 import { apiUrls } from "./api-urls.ts";
 import { clusterUsage, type MeasuredMachine } from "./cluster-usage.ts";
 
@@ -70,7 +71,7 @@ function nodeView(
 ): ClusterNodeView {
   const { record, name, health, isAlive } = node;
   const seen = seenNodes?.find(({ kubeName }) => kubeName === record.kubeName);
-  const version = seen?.version ?? health?.version ?? null;
+  const version = versionOf(seen, health?.version ?? null);
   // The last findings of a node that is down are out of date, and their advice cannot be followed.
   const drift = isAlive ? [...(health?.drift ?? [])] : [];
   if (!isAlive && seen?.isReady) drift.push(DOWN_BUT_LISTED);
@@ -92,6 +93,13 @@ function nodeView(
   };
 }
 
+/** Kubernetes keeps listing the version of the last kubelet that worked, whatever has been installed since. */
+function versionOf(seen: SeenNode | undefined, installed: string | null): string | null {
+  const listed = seen?.version ?? null;
+  if (listed === null || installed === null) return listed ?? installed;
+  return seen?.isReady && compareVersions(listed, installed) >= 0 ? listed : installed;
+}
+
 /** What an upgrade or a template's rollout has left undone on a node. @param version the K3s that it runs, if known */
 export function unfinishedChanges(
   cluster: ClusterRecord,
@@ -102,7 +110,12 @@ export function unfinishedChanges(
   if (cluster.adopted !== undefined) return [];
   const drift: string[] = [];
   if (version !== null && version !== cluster.version) {
-    drift.push(`It runs K3s ${version} instead of ${cluster.version}: run the upgrade again`);
+    const fact = `It runs K3s ${version} instead of ${cluster.version}`;
+    drift.push(
+      compareVersions(version, cluster.version) > 0
+        ? `${fact}. ${waysOutOfUpgrade(cluster.id, cluster.version, version)}`
+        : `${fact}: run the upgrade again`,
+    );
   }
   if (node.template?.revision !== cluster.template?.revision) {
     const template = cluster.template?.name ?? "none";

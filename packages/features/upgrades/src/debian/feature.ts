@@ -148,7 +148,10 @@ function updateActions(load: () => Promise<DebianUpdates>): readonly StepAction[
       name: UPDATE_ACTIONS.install,
       input: installInputSchema,
       run: async (input, step) => (await steps()).install(input, step),
-      undo: async (_input, step) => (await steps()).letInstallEnd(step),
+      async undo(_input, step) {
+        await (await steps()).letInstallEnd(step);
+        return { stays: "Updates that have been installed stay" };
+      },
     }),
     stepAction({
       ...common,

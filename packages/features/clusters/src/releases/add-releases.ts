@@ -9,6 +9,7 @@ import { MeshError } from "@pi-controller/schema";
 import {
   type ReleaseArchitecture,
   type ReleaseFile,
+  type ReleaseTransfer,
   releaseFileNameSchema,
 } from "../contract/k3s-release.ts";
 import { checkComplete, type IncomingFile, storeChecked } from "./check-content.ts";
@@ -40,7 +41,7 @@ export async function beginDownload(
   version: string,
   architectures: readonly ReleaseArchitecture[],
   author: ReleaseAuthor,
-): Promise<void> {
+): Promise<ReleaseTransfer[]> {
   const { catalogue, files, transfers, website } = components;
   const wanted: (HashedFile & { readonly signature: string })[] = [];
   for (const architecture of new Set(architectures)) {
@@ -54,7 +55,7 @@ export async function beginDownload(
       wanted.push({ ...file, signature: await catalogue.sign(file, author) });
     }
   }
-  transfers.begin(
+  return transfers.begin(
     wanted.map(({ fileName, sha256, signature }) => ({
       transfer: { version, fileName, source: "download", totalBytes: null },
       work: async (running) => {
@@ -86,11 +87,11 @@ export async function beginImport(
   components: AddReleasesComponents,
   version: string,
   author: ReleaseAuthor,
-): Promise<void> {
+): Promise<ReleaseTransfer[]> {
   const { importDirectory, transfers } = components;
   const found = await findImportFiles(importDirectory, version);
   await requireSigner(author);
-  transfers.begin(
+  return transfers.begin(
     found.map(({ bytes, fileName, path, sha256 }) => ({
       transfer: { version, fileName, source: "import", totalBytes: bytes },
       work: (running) =>

@@ -85,13 +85,11 @@ export function releasesFeature(
       implement(listReleases, list),
       implement(downloadRelease, async ({ version, architectures }, context) => {
         const { beginDownload } = await addReleases();
-        await beginDownload(adding, version, architectures, context);
-        return { transfers: [...transfers.list()] };
+        return { transfers: await beginDownload(adding, version, architectures, context) };
       }),
       implement(importRelease, async ({ version }, context) => {
         const { beginImport } = await addReleases();
-        await beginImport(adding, version, context);
-        return { transfers: [...transfers.list()] };
+        return { transfers: await beginImport(adding, version, context) };
       }),
       implement(confirmRelease, ({ version, hashes }, context) =>
         catalogue.confirm(version, hashes, context),

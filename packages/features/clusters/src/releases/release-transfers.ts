@@ -65,14 +65,16 @@ export class ReleaseTransfers {
   /**
    * Queues transfers to run in the background. Files that are already being transferred are skipped.
    *
+   * @returns the transfers of these files, without any earlier ones of other files
    * @throws MeshError RESOURCE_EXHAUSTED if the queue is full; then none of them is queued
    */
-  begin(transfers: readonly Waiting[]): void {
+  begin(transfers: readonly Waiting[]): ReleaseTransfer[] {
     const further = transfers.filter(({ transfer }) => !this.#isComing(transfer));
     if (this.#waiting.length + further.length > MAX_WAITING) throw tooMany();
     for (const { transfer } of further) this.#show({ ...transfer, state: "waiting" });
     this.#waiting = [...this.#waiting, ...further];
     this.#beginNext();
+    return this.#transfers.filter((each) => transfers.some(({ transfer }) => isSameFile(each, transfer)));
   }
 
   async stop(): Promise<void> {

@@ -157,6 +157,19 @@ describe("K3s releases", () => {
     expect(a.store.list().map(({ sha256 }) => sha256)).toEqual([hashOf(programFor(X64))]);
   });
 
+  it("are imported without a report of another version's failure", async () => {
+    const [a] = (await mesh.start(1)) as [ReleaseNode];
+    const importFile = async (version: string, content: Uint8Array) => {
+      await mkdir(join(a.importDirectory, version));
+      await writeFile(join(a.importDirectory, version, "k3s-arm64"), content);
+      return call(a, "import", { version });
+    };
+    await importFile("v1.36.1+k3s1", Buffer.from("not a program"));
+    await ended(a);
+    expect(await importFile(VERSION, programFor(ARM64))).toMatchObject({ transfers: [{ version: VERSION }] });
+    await ended(a);
+  });
+
   it("are imported from a node's import directory if the checksums match", async () => {
     const [a] = (await mesh.start(1)) as [ReleaseNode];
     await expect(call(a, "import", { version: VERSION })).rejects.toThrow(/copy k3s-arm64/);

@@ -12,6 +12,8 @@ import { findCondition, type Identity, ownerOf } from "../kube-objects.ts";
 const MIN_STABLE_MS = 30_000;
 /** After a run of this length, the kubelet resets its own back-off. */
 const MAX_STABLE_MS = 10 * MINUTE_MS;
+/** What containerd and the kubelet give as the reason for a container that is gone after a reboot. */
+const LOST_IN_REBOOT: readonly string[] = ["Unknown", "ContainerStatusUnknown"];
 const STUCK_DELETION_MS = MINUTE_MS;
 /** As long as Kubernetes gives the rollout of a Deployment. Nothing else has such a deadline. */
 const STUCK_INIT_MS = 10 * MINUTE_MS;
@@ -103,10 +105,11 @@ function isOneOffJob({ kind, labels }: FailingWorkload): boolean {
 /** A container has recovered once it has run for twice as long as before its last exit. */
 function isUnproven({ lastState, state }: ContainerStatus, nowMs: number): boolean {
   if (state?.running?.startedAt === undefined) return false;
-  const { finishedAt, startedAt } = lastState?.terminated ?? {};
+  const { finishedAt, reason = "", startedAt } = lastState?.terminated ?? {};
   const lastRunMs = finishedAt && startedAt ? Date.parse(finishedAt) - Date.parse(startedAt) : 0;
-  // Something like a reboot has ended a longer run.
-  const neededMs = lastRunMs < MAX_STABLE_MS ? Math.min(2 * lastRunMs, MAX_STABLE_MS) : 0;
+  // Something like an upgrade has ended a longer run.
+  const hasCrashed = lastRunMs < MAX_STABLE_MS && !LOST_IN_REBOOT.includes(reason);
+  const neededMs = hasCrashed ? Math.min(2 * lastRunMs, MAX_STABLE_MS) : 0;
   return nowMs - Date.parse(state.running.startedAt) < Math.max(neededMs, MIN_STABLE_MS);
 }
 

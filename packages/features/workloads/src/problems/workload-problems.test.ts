@@ -162,6 +162,19 @@ it("keeps a crash loop listed until the container has run twice as long as last 
   expect(await after(40)).toEqual([]);
 });
 
+it("stops listing a pod soon after it runs again, if a reboot ended its last run", async () => {
+  const { after, lists, mesh } = await start({ pods: [object("web", condition("ContainersReady"))] });
+  expect(await after(120)).toHaveLength(1);
+  const running = container({
+    state: { running: { startedAt: at(mesh.clock.now()) } },
+    lastState: {
+      terminated: { exitCode: 255, reason: "Unknown", startedAt: at(0), finishedAt: at(210_000) },
+    },
+  });
+  lists.pods = [object("web", { ...running, ...condition("Ready") })];
+  expect(await after(60)).toEqual([]);
+});
+
 it("lists a CronJob's failed runs as one problem, until a later run succeeds", async () => {
   const run = (ms: number, end: string) =>
     object(`web-${ms}`, condition(end), "CronJob", { creationTimestamp: at(ms) });

@@ -82,6 +82,7 @@ const unitColumns: readonly Column<UnitView>[] = [
     title: "Functions",
     of: (unit) => unit.functions.map((each) => `${each.name} ${readyText([each], [unit])}`).join(", "),
   },
+  { title: "Runs on", of: ({ nodes }) => nodes?.join(", ") },
   { title: "Store", of: (unit) => unit.store && readyText([unit.store], [unit]) },
   {
     title: "Volumes on",
@@ -219,7 +220,7 @@ export async function planText(plan: Plan, width?: number): Promise<string> {
     await tableOrNothing(
       plan.nodes,
       [
-        { title: "Node", of: ({ name }) => name },
+        { title: "Least reliable nodes", of: ({ name }) => name },
         { title: "Cluster", of: ({ cluster }) => cluster },
         { title: "Uptime", of: ({ basis, uptime }) => `${percent(uptime)} (${basis})` },
       ],

@@ -32,6 +32,8 @@ const unitViewSchema = z.object({
       volumeNode: z.string().optional(),
     }),
   ),
+  /** The Kubernetes names of the nodes with its functions' pods, 100 at most. Absent while it has none. */
+  nodes: z.array(z.string()).optional(),
   store: replicaCountsSchema.nullable(),
   /** The latest scaling decisions, newest first; absent if there are none. */
   scaling: z.array(scalingViewSchema).optional(),

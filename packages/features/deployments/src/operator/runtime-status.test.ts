@@ -1,6 +1,8 @@
+import type { KubePod } from "@pi-controller/kube/objects";
 import { expect, it } from "vitest";
 import type { ClassRuntimeStatus } from "../runtime/status.ts";
 import { CREATED_AT, classRuntime, viewOf } from "../runtime/view.fixture.ts";
+import type { FunctionWorkload } from "../templates/function-workload.ts";
 import { type Findings, runtimeStatus, statusChange } from "./runtime-status.ts";
 
 const store = { state: "Available", replicas: 3, readyReplicas: 3 } as const;
@@ -44,4 +46,23 @@ it("treats a new message for the same wait as a minor change", () => {
   expect(statusChange(written, { ...written, ready: "1/2" })).toBe("major");
   expect(statusChange(written, { ...written, observedGeneration: 2 })).toBe("major");
   expect(statusChange(written, { ...written, state: "Degraded" })).toBe("major");
+});
+
+it("names the nodes of a function's pods, without those that are terminating", () => {
+  const pod = (nodeName: string, deletionTimestamp?: string) =>
+    ({
+      metadata: { deletionTimestamp },
+      spec: { nodeName, containers: [] },
+      status: {},
+    }) as unknown as KubePod;
+  const view = viewOf(classRuntime(), {
+    pods: [pod("pi-c"), pod("pi-b", CREATED_AT), pod("pi-a"), pod("pi-c")],
+  });
+  const workloads = [
+    { kind: "Deployment", name: "web", minReplicas: 3, spec: { key: "web" } } as FunctionWorkload,
+  ];
+  expect(runtimeStatus(view, { workloads, store, problems: [] }).functions?.[0]?.nodes).toEqual([
+    "pi-a",
+    "pi-c",
+  ]);
 });

@@ -63,10 +63,14 @@ export function statusChange(
 
 function functionStatus(view: RuntimeView, workload: FunctionWorkload): FunctionStatus {
   const { autoscaler, kind, name, obstacle, spec } = workload;
+  // A pod on a lost node stays listed as terminating.
+  const pods = view.pods(name).filter((pod) => pod.metadata.deletionTimestamp === undefined);
+  const nodes = [...new Set(pods.flatMap((pod) => pod.spec.nodeName ?? []))].sort();
   const status: FunctionStatus = {
     key: spec.key,
     workload: name,
     autoscaler,
+    ...(nodes.length > 0 && { nodes }),
     ...workloadHealth(view, { ...workload, startupSeconds: spec.startupSeconds }),
     ...(obstacle !== undefined && { state: "Degraded", ...obstacle }),
   };

@@ -58,8 +58,15 @@ function deletionStatus(reports: readonly ClusterReport[]): DeploymentStatus {
 }
 
 function unitView(cluster: string, report: ClusterReport | undefined): UnitView {
-  const { revision = null, functions = [], store = null, scaling } = report?.status ?? {};
-  const view = { cluster, revision: revision?.number ?? null, functions, store, ...(scaling && { scaling }) };
+  const { revision = null, functions = [], nodes, store = null, scaling } = report?.status ?? {};
+  const view = {
+    cluster,
+    revision: revision?.number ?? null,
+    functions,
+    ...(nodes && { nodes }),
+    store,
+    ...(scaling && { scaling }),
+  };
   if (report === undefined) {
     const message = "The cluster no longer exists. Deploy again without it.";
     return { ...view, state: "Unknown", reason: "ClusterDeleted", message };

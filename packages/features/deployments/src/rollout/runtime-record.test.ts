@@ -9,3 +9,11 @@ it("does not count the extra pods of a rolling update as ready", () => {
   const health = healthOf(runtime, { name: "hello", revisions: [], deletion: undefined, overruled: [] });
   expect(health.store).toEqual({ ready: 1, desired: 1 });
 });
+
+it("lists each node with a function's pod once", () => {
+  const functions = [{ nodes: ["pi-c"] }, { nodes: ["pi-a", "pi-c"] }, {}];
+  const status = { observedGeneration: 1, state: "Available", functions };
+  const runtime = { metadata: { generation: 1 }, status } as unknown as ClassRuntime;
+  const health = healthOf(runtime, { name: "hello", revisions: [], deletion: undefined, overruled: [] });
+  expect(health.nodes).toEqual(["pi-a", "pi-c"]);
+});

@@ -15,6 +15,7 @@ import {
   type Health,
   isSameRevision,
   MAX_MESSAGE_LENGTH,
+  MAX_NODES,
   MAX_REASON_LENGTH,
   type Progress,
   progressSchema,
@@ -67,6 +68,7 @@ export function healthOf(runtime: ClassRuntime, { revisions }: StoredDeployment)
     ready: Math.min(readyReplicas, replicas),
     desired: replicas,
   });
+  const nodes = [...new Set(functions.flatMap((status) => status.nodes ?? []))].sort().slice(0, MAX_NODES);
   return {
     state,
     reason: reason.slice(0, MAX_REASON_LENGTH),
@@ -76,6 +78,7 @@ export function healthOf(runtime: ClassRuntime, { revisions }: StoredDeployment)
       const { volumeNode } = status;
       return name === undefined ? [] : [{ name, ...counts(status), ...(volumeNode && { volumeNode }) }];
     }),
+    ...(nodes.length > 0 && { nodes }),
     store: store === undefined ? null : counts(store),
     ...scalingOf(runtime),
   };

@@ -28,6 +28,8 @@ export const progressSchema = z.object({
 /** One cluster's progress through a deployment's revisions. */
 export type Progress = z.infer<typeof progressSchema>;
 
+export const MAX_NODES = 100;
+
 const healthSchema = z.object({
   state: z.enum(runtimeStates),
   reason: z.string().max(MAX_REASON_LENGTH),
@@ -35,6 +37,7 @@ const healthSchema = z.object({
   functions: z
     .array(replicaCountsSchema.extend({ name, volumeNode: z.string().max(253).optional() }))
     .max(100),
+  nodes: z.array(z.string().max(253)).max(MAX_NODES).optional(),
   store: replicaCountsSchema.nullable(),
   scaling: z.array(scalingViewSchema).max(100).optional(),
 });

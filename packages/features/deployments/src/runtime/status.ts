@@ -21,6 +21,7 @@ const functionStatusSchema = workloadStatusSchema.extend({
     .enum(["none", "hpa", "knative"])
     .describe("What adds replicas beyond the number that the scaler decided on"),
   url: z.string().optional().describe("The address of a Knative Service inside the cluster"),
+  nodes: z.array(z.string()).optional().describe("The nodes of its pods"),
   volumeNode: z.string().optional().describe("The node of the replica, if the function has volumes"),
 });
 

@@ -137,8 +137,28 @@ describe.skipIf(skipWithout(capabilities.browser))("clusters in the web UI", () 
     await expectFits(other.page, "clusters-delete");
     await expectAccessible(other.page, "a plan that deletes a volume");
     await other.page.getByRole("button", { name: "Delete cluster" }).click();
-    await other.page.getByRole("heading", { name: "Cluster home not found" }).waitFor();
+    await other.page.getByRole("heading", { name: "Cluster home was deleted" }).waitFor();
     expect(existsSync(volume)).toBe(false);
     expect([...complaints, ...other.complaints].filter((text) => !REFUSED.test(text))).toEqual([]);
+  });
+
+  it("are offered a virtual address once they have three servers", async () => {
+    const mirror = await startK3sMirror(cleanup.temporaryDirectory(), ["v1.37.2+k3s1"]);
+    cleanup.add(() => mirror.stop());
+    const [first] = await startMesh(cleanup, 3, { flags: mirror.flags });
+    const browser = await launchBrowser(cleanup);
+    const { page } = await openLoggedIn(cleanup, browser, `${first.url}/clusters`, first.access);
+    await page.getByRole("link", { name: "Create cluster" }).click();
+    await page.getByRole("button", { name: "Select all 3" }).click();
+    for (const name of ["pi-a", "pi-b", "pi-c"])
+      await page.getByRole("combobox", { name: `Role of ${name}` }).selectOption("server");
+    // No network has this address, so nothing is probed.
+    await page.getByRole("textbox", { name: "Virtual address" }).fill("0.0.0.1");
+    await page
+      .getByRole("region", { name: "Plan" })
+      .getByText(/virtualAddress|Virtual address/)
+      .waitFor();
+    await expectFits(page, "clusters-address");
+    expect(await page.getByRole("button", { name: "Create cluster" }).isDisabled()).toBe(true);
   });
 });

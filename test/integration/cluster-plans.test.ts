@@ -5,10 +5,16 @@ import {
   addClusterNodes,
   applyTemplate,
   createCluster,
+  deleteCluster,
+  drainClusterNode,
   getCluster,
+  removeClusterNode,
   restoreCluster,
   setClusterTemplate,
 } from "@pi-controller/clusters";
+import { listKubeNodes } from "@pi-controller/clusters/testing";
+import { withKube } from "@pi-controller/kube";
+import { MeshError } from "@pi-controller/schema";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { Cleanup } from "../support/peer-process.ts";
 import { PlayedMesh } from "../support/played-mesh.ts";
@@ -60,6 +66,31 @@ describe("Pis with USB SSDs, a private switch, and Wi-Fi for the internet", () =
     expect(operation.remarks.join().includes("virtual address")).toBe(isAdvised);
   });
 
+  it("say which server could not install keepalived for a virtual address, and make no cluster", async () => {
+    mesh.address.install = (name) => {
+      if (name === "pi-c") throw new MeshError("FAILED_PRECONDITION", "keepalived could not be installed");
+    };
+    const request = { id, nodes: idsOf("pi-a", "pi-b", "pi-c"), virtualAddress: "192.0.2.50" };
+    await mesh.call(createCluster, { ...request, dryRun: true });
+    expect(mesh.address.current).toBeUndefined();
+    await expect(mesh.ended(await mesh.call(createCluster, request))).rejects.toMatchObject({
+      message: "pi-c: keepalived could not be installed",
+      advice: expect.stringContaining("Without the internet"),
+    });
+    expect(mesh.address.current).toBe("192.0.2.50");
+    await expect(mesh.call(getCluster, { id })).rejects.toThrow("not found");
+  });
+
+  it("cannot replace the mesh's virtual address", async () => {
+    mesh.address.current = "192.0.2.50";
+    await expect(
+      mesh.call(createCluster, { id, nodes: idsOf("pi-a"), virtualAddress: "192.0.2.51" }),
+    ).rejects.toMatchObject({
+      details: { fields: [{ field: "virtualAddress" }] },
+    });
+    mesh.address.current = undefined;
+  });
+
   it("use their own choice of interface before the cluster's", async () => {
     const nodes = [...idsOf("pi-a"), { node: mesh.machine("pi-b").node, interface: "wlan0" }];
     const plan = await mesh.call(createCluster, { id, nodes, interface: "eth0", dryRun: true });
@@ -78,6 +109,7 @@ describe("Pis with USB SSDs, a private switch, and Wi-Fi for the internet", () =
   });
 
   it("run K3s on the chosen interface, also if they are added later", async () => {
+    mesh.label("pi-b", { room: "shed", floor: "1" });
     await mesh.ended(await mesh.call(createCluster, { id, nodes: idsOf("pi-a"), interface: "eth0" }));
     await mesh.ended(await mesh.call(addClusterNodes, { id, nodes: idsOf("pi-b") }));
     for (const name of ["pi-a", "pi-b"]) {
@@ -88,6 +120,28 @@ describe("Pis with USB SSDs, a private switch, and Wi-Fi for the internet", () =
       interface: "eth0",
       nodes: [{ drift: [] }, { drift: [] }],
     });
+  });
+
+  it("have their labels in Kubernetes once they have joined, and follow changes", async () => {
+    const labels = async () => {
+      const all = (await withKube(mesh.machine("pi-a").host, listKubeNodes))[1]?.metadata.labels ?? {};
+      return Object.fromEntries(Object.entries(all).filter(([key]) => !key.includes("/")));
+    };
+    expect(await labels()).toEqual({ room: "shed", floor: "1" });
+    mesh.label("pi-b", { room: "garden" });
+    await expect.poll(labels).toEqual({ room: "garden" });
+  });
+
+  it("have their pins and apps looked up by plans that end or move them", async () => {
+    const { node } = mesh.machine("pi-b");
+    await mesh.call(drainClusterNode, { id, node, dryRun: true });
+    await mesh.call(removeClusterNode, { id, node, dryRun: true });
+    await mesh.call(deleteCluster, { id, dryRun: true });
+    expect(mesh.impacts).toEqual([
+      { cluster: id, change: "drain", kubeNames: ["pi-b"] },
+      { cluster: id, change: "remove", kubeNames: ["pi-b"] },
+      { cluster: id, change: "delete" },
+    ]);
   });
 
   it("publish their disks' speed for the placement of apps", () => {

@@ -1,7 +1,13 @@
 // Features: clusters
 import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { addClusterNodes, recoverCluster, rotateClusterTokens } from "@pi-controller/clusters";
+import {
+  addClusterNodes,
+  clusterKubeconfig,
+  kubeconfigWarning,
+  recoverCluster,
+  rotateClusterTokens,
+} from "@pi-controller/clusters";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { Cleanup } from "../support/peer-process.ts";
 import {
@@ -35,6 +41,12 @@ describe("recovering a cluster of three servers and an agent", () => {
     mesh.ended(await mesh.call(addClusterNodes, { ...HOME, nodes: nodesOf(mesh, { servers }) }));
   const recover = async () => mesh.ended(await mesh.call(recoverCluster, HOME));
   const hostOf = (name: string) => mesh.machine(name).host;
+
+  it("does not recommend a kubeconfig with failover while no address can move", async () => {
+    const warning = kubeconfigWarning(await mesh.call(clusterKubeconfig, HOME));
+    expect(warning).toContain("needs a virtual address");
+    expect(warning).not.toContain("--failover");
+  });
 
   it("refuses to touch the files of a running server", async () => {
     await expect(hostOf("pi-a").discardEtcd("copy")).rejects.toThrow("no stopped K3s server");

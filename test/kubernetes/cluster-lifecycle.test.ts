@@ -43,6 +43,12 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("a cluster with re
   describeWorkloads(() => cluster);
   describeImages(cleanup, () => cluster);
 
+  it("gives a Node the labels of its node in the mesh", async () => {
+    const room = () => cluster.kubectl("get", "node/pi-b", "--output=jsonpath={.metadata.labels.room}");
+    await cluster.pictl("nodes", "update", "pi-b", "--labels", "room=garden");
+    await expect.poll(room, { timeout: 60_000, interval: 1_000 }).toBe("garden");
+  });
+
   it("runs Jobs that claim a pin, and scales a Deployment that another node reaches through a Service", async () => {
     const job = podSpec({ node: "pi-b", claimsPin: true, container: { command: ["true"] } });
     const serve = ["sh", "-c", "echo hello > /tmp/index.html && httpd -f -h /tmp"];
@@ -113,12 +119,20 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("a cluster with re
       (await cluster.machine(name).run(["sh", "-ec", script])).split("\n").filter((line) => line !== "");
     const podNetworks = (name: string) => linesOf(name, "find /run -path '/run/netns/cni-*'");
 
+    let plan: string;
+
     beforeAll(async () => {
       await cluster.apply([pod("last", podSpec({ node: "pi-a", claimsPin: true }))]);
       await cluster.becomesReady("pod/last");
       expect(await reservedPins()).toHaveLength(1);
       expect(await podNetworks("pi-a")).not.toEqual([]);
+      plan = await cluster.pictl("clusters", "delete", "home", "--dry-run");
       await cluster.pictl("clusters", "delete", "home", "--yes");
+    });
+
+    it("has named the pin and the pod in its plan", () => {
+      expect(plan).toMatch(/pins are released.*: default\/last \(GPIO\d+ on pi-a\)/);
+      expect(plan).toMatch(/workloads are deleted: .*default\/last/);
     });
 
     it("has released the pin", async () => {

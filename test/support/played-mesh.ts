@@ -1,7 +1,12 @@
 import { createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Clusters, clustersFeature, type K3sReleases } from "@pi-controller/clusters";
+import {
+  type ClusterImpact,
+  type Clusters,
+  clustersFeature,
+  type K3sReleases,
+} from "@pi-controller/clusters";
 import { manifest } from "@pi-controller/clusters/manifest";
 import { type K3sClient, type K3sFiles, k3sActions } from "@pi-controller/clusters/root";
 import type { WritableDocument } from "@pi-controller/document";
@@ -19,7 +24,14 @@ import {
   systemClock,
   systemRandom,
 } from "@pi-controller/runtime";
-import { type Board, MeshError, type MeshEvent, type NodeId } from "@pi-controller/schema";
+import {
+  type Board,
+  type Labels,
+  MeshError,
+  type MeshEvent,
+  type NodeId,
+  type NodeView,
+} from "@pi-controller/schema";
 import type * as z from "zod";
 import { buildK3sStandIn } from "../k3s/build.ts";
 import { prepareForStandIn } from "../k3s/simulated-machine.ts";
@@ -102,6 +114,14 @@ export class PlayedMesh {
   /** Nodes that are down. */
   readonly away = new Set<NodeId>();
   readonly backups: PlayedBackups;
+  /** The mesh's virtual address, and what installing keepalived on a machine does. */
+  readonly address: { current?: string | undefined; install: (name: string) => void } = {
+    install: () => undefined,
+  };
+  /** What plans have asked about the pins and apps that they affect. */
+  readonly impacts: ClusterImpact[] = [];
+  readonly #labels = new Map<string, Labels>();
+  readonly #rosterListeners = new Set<() => void>();
   readonly #trustListeners = new Set<() => void>();
   readonly #trust = {
     view: { revocations: new Map<NodeId, unknown>() },
@@ -144,6 +164,12 @@ export class PlayedMesh {
     const found = this.machines.get(name);
     if (found === undefined) throw new Error(`There is no machine ${name}`);
     return found;
+  }
+
+  /** Replaces a node's labels in the mesh. */
+  label(name: string, labels: Labels): void {
+    this.#labels.set(name, labels);
+    for (const listener of this.#rosterListeners) listener();
   }
 
   /** Revokes a node. Unlike a real peer, its own does not stop by itself. */
@@ -202,7 +228,7 @@ export class PlayedMesh {
             .filter((id) => !this.#trust.view.revocations.has(id)),
         isAlive: (id: NodeId) => !this.away.has(id),
       },
-      roster: { all: () => [] },
+      roster: this.#rosterAt(node, name),
       boardOf: () => board,
       siteOf: () => "",
       isSimulated: true,
@@ -235,13 +261,7 @@ export class PlayedMesh {
       logger: silentLogger,
       newId: () => `01KCWQ7M1V${String(++this.#ids).padStart(16, "0")}`,
     };
-    const ports = {
-      releases,
-      detectBoard: async () => board,
-      backups: () => this.backups,
-      virtualAddress: () => undefined,
-      deviceRemarks: async () => [],
-    };
+    const ports = this.#portsAt(name, board, releases);
     const clusters = clustersFeature(components, ports, { buildDateMs: Date.parse("2026-01-01") });
     await startAll(clusters.services, new AbortController().signal);
     cleanup.add(() => stopAll(clusters.services));
@@ -269,6 +289,43 @@ export class PlayedMesh {
   }
 
   #ids = 0;
+
+  #rosterAt(node: NodeId, name: string): Pick<FeatureContext["roster"], "all" | "observe"> {
+    return {
+      all: () => [
+        {
+          id: node,
+          labels: this.#labels.get(name) ?? {},
+          board: null,
+          metrics: { value: null },
+        } as NodeView,
+      ],
+      observe: (listener: () => void) => {
+        this.#rosterListeners.add(listener);
+        return () => void this.#rosterListeners.delete(listener);
+      },
+    };
+  }
+
+  #portsAt(name: string, board: Board, releases: K3sReleases): Parameters<typeof clustersFeature>[1] {
+    return {
+      releases,
+      detectBoard: async () => board,
+      backups: () => this.backups,
+      virtualAddress: () => this.address.current,
+      addressSetup: {
+        canMove: () => this.address.current !== undefined,
+        check: async () => undefined,
+        set: async (wanted: string) => void (this.address.current = wanted),
+        install: async () => this.address.install(name),
+      },
+      impactRemarks: async (impact: ClusterImpact) => {
+        this.impacts.push(impact);
+        return [];
+      },
+      deviceRemarks: async () => [],
+    };
+  }
 
   #byNode(node: NodeId): readonly [string, PlayedMachine] | undefined {
     return [...this.machines].find(([, machine]) => machine.node === node);

@@ -10,9 +10,8 @@ import {
 } from "@pi-controller/devices/unattended";
 import type { CallContext, Procedures } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import { remarkListing } from "./remark-listing.ts";
 
-/** An operation's remark can have 500 characters, which leaves room for "and 12 more". */
-const MAX_REMARK_LENGTH = 480;
 const OUTPUT_KINDS: readonly string[] = ["switch", "dimmer", "servo"];
 
 /** An `upgrade` restarts only the peer, and the output guard holds the outputs meanwhile. */
@@ -173,12 +172,9 @@ function useOf({ hasOffRule = false, settings, state: { protection, reason } }: 
   };
 }
 
-/** @returns the sentence with as many of the devices' names as fit; nothing if there are no devices */
 function remarkOn(devices: readonly Device[], sentence: string): string[] {
-  if (devices.length === 0) return [];
-  const names = devices.map(({ displayName }) => displayName);
-  const textOf = (count: number): string => `${sentence}: ${names.slice(0, count).join(", ")}`;
-  let shown = names.length;
-  while (textOf(shown).length > MAX_REMARK_LENGTH) shown--;
-  return [`${textOf(shown)}${shown < names.length ? ` and ${names.length - shown} more` : ""}.`];
+  return remarkListing(
+    sentence,
+    devices.map(({ displayName }) => displayName),
+  );
 }

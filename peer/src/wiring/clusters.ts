@@ -50,7 +50,10 @@ export function createClusterFeatures(
       detectBoard: () => member.hardware.machine.detect(),
       backups: () => backups().clusters,
       virtualAddress: () => address.sharedAddresses()[0],
+      addressSetup: address.setup,
       deviceRemarks: lazyDeviceRemarks(member),
+      impactRemarks: async (impact, call) =>
+        (await import("../member/cluster-remarks.ts")).clusterRemarks(member.procedures, impact, call),
     },
     { buildDateMs: buildDateMs() },
   );

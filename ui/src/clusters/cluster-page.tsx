@@ -49,13 +49,16 @@ export function ClusterPage({ id }: { readonly id: string }) {
     if (isDetached) redirect("clusters");
   }, [isDetached]);
   if (isDetached) return null;
+  const isDeleted =
+    latest.value?.kind === "clusters.delete" ||
+    (loaded.value?.id === id && loaded.value.state === "deleting");
   return (
     <>
       <BackLink href="clusters" text="All clusters" />
       {loaded.error?.code === "NOT_FOUND" ? (
         <>
           <section class="empty">
-            <h1>Cluster {id} not found</h1>
+            <h1>{`Cluster ${id} ${isDeleted ? "was deleted" : "not found"}`}</h1>
           </section>
           <LatestOperation latest={latest} onChange={loaded.reload} />
         </>
@@ -193,7 +196,7 @@ function Access({ cluster }: { readonly cluster: ClusterView }) {
       <p>The kubeconfig file gives full control of the cluster. Keep it as safe as a password.</p>
       {cluster.nodes.filter(({ role }) => role === "server").length > 1 && (
         <Checkbox value={hasFailover} onChange={setFailover}>
-          With failover: a node picks a live server. Python’s client cannot use such a file.
+          With failover, which needs the mesh’s virtual address. Python’s client cannot use such a file.
         </Checkbox>
       )}
       <Button

@@ -155,7 +155,7 @@ function limitText({ hard, resource, used }: ClusterPinQuota["limits"][number]):
 function Quotas({ quotas }: { readonly quotas: readonly ClusterPinQuota[] }) {
   return (
     <>
-      <h3>Quotas</h3>
+      <h3>Pin quotas</h3>
       <ListTable
         label="Cluster quotas"
         rows={quotas}

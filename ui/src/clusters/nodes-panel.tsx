@@ -80,7 +80,13 @@ function NodeTable({ cluster, actions }: TableProperties) {
       label="Cluster nodes"
       rows={cluster.nodes}
       keyOf={({ node }) => node}
-      empty={<p>This cluster has no nodes left.</p>}
+      empty={
+        <p>
+          {cluster.operation === null || cluster.state === "deleting"
+            ? "This cluster has no nodes left."
+            : "Its nodes appear here as they are prepared."}
+        </p>
+      }
       columns={[
         {
           label: "Node",

@@ -31,7 +31,7 @@ export function QuotasPanel({ cluster }: { readonly cluster: string }) {
   const maySet = may("update", "quotas", cluster);
   return (
     <Section
-      title="Quotas"
+      title="Resource quotas"
       lead="A quota keeps the pods of one namespace from filling the cluster."
       actions={maySet && <Button text="Add quota" icon="plus" onClick={() => setOpen({ kind: "set" })} />}
     >
@@ -39,7 +39,7 @@ export function QuotasPanel({ cluster }: { readonly cluster: string }) {
         label="Resource quotas"
         loaded={loaded}
         keyOf={({ name, namespace }) => `${namespace}/${name}`}
-        empty={<p>No namespace has a quota.</p>}
+        empty={<p>No namespace has a quota for CPU, memory or pods.</p>}
         columns={[
           {
             label: "Namespace",

@@ -3,6 +3,7 @@ import type { OperationPlan } from "@pi-controller/operations";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { fieldError, MeshError, mainSiteOf, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
+import { checkVirtualAddress, OFFER_AT_CREATION, remarksOnFailover } from "./access/virtual-address.ts";
 import type { ClusterDirectory } from "./cluster-directory.ts";
 import {
   type addClusterNodes,
@@ -26,11 +27,11 @@ import { readHostFacts } from "./node-procedures.ts";
 import { planAddition } from "./plans/add-nodes.ts";
 import { planCreation, planRestore } from "./plans/create-cluster.ts";
 import { planDrain } from "./plans/drain-node.ts";
-import { type ClusterMember, serversOf } from "./plans/members.ts";
+import type { ClusterMember } from "./plans/members.ts";
 import { planDeletion, planRemoval } from "./plans/remove-nodes.ts";
 import { planUpgrade } from "./plans/upgrade-cluster.ts";
 import { remarksOnVolumes } from "./plans/volume-remarks.ts";
-import type { ClustersComponents, ClustersOptions } from "./ports.ts";
+import type { ClusterImpact, ClustersComponents, ClustersOptions } from "./ports.ts";
 import {
   adoptedClusterSchema,
   adoptedClustersCollection,
@@ -71,6 +72,9 @@ interface Planned {
   readonly plan: OperationPlan;
   /** The volumes on the nodes from which the plan removes K3s. */
   readonly volumes?: readonly PlannedVolume[];
+  readonly impact?: Omit<ClusterImpact, "cluster"> | undefined;
+  /** The address that the mesh gets if the plan starts. */
+  readonly virtualAddress?: string | undefined;
 }
 
 interface Surveyed {
@@ -89,11 +93,12 @@ export async function create(
   context: CallContext,
 ): Promise<ClusterChange> {
   const { clock, directory, newId, releases } = components;
-  const { dryRun, nodes: requests, template: _, version: wanted, ...asked } = input;
+  const { dryRun, nodes: requests, template: _, version: wanted, virtualAddress, ...asked } = input;
   const leftOver = directory.find(asked.id);
   if (leftOver !== undefined && !directory.isLeftOver(leftOver)) {
     throw new MeshError("ALREADY_EXISTS", `The name ${asked.id} is already taken`);
   }
+  if (virtualAddress !== undefined) await checkVirtualAddress(components, virtualAddress, context);
   const survey = await surveyMachines(components, requests, context);
   const version = wanted ?? (await releases.newest([...survey.architectures]));
   checkNewClusterVersion(version);
@@ -118,15 +123,15 @@ export async function create(
     createdBy: context.requester.userName,
   };
   const planned = planNodes(survey.candidates, roles, { ...survey, ...record, use: "create" });
-  const creation = planCreation({ ...survey, record, leftOver, nodes: planned });
+  const creation = planCreation({ ...survey, record, leftOver, nodes: planned, virtualAddress });
   const plan = withRemarks(creation, [
     ...remarksOnVersion(version),
     ...remarksOnRanges(asked.network, ranges),
-    ...remarksOnFailover(components, planned),
+    ...(virtualAddress === undefined ? remarksOnFailover(components, planned, [], OFFER_AT_CREATION) : []),
   ]);
   const volumes = await volumesOn(components, survey.withLeftovers, { id: record.id }, context);
   const nodes = await checkJoining(components, record, { ...survey, planned }, context);
-  return carryOut(components, { record, nodes, plan, volumes }, dryRun, context);
+  return carryOut(components, { record, nodes, plan, volumes, virtualAddress }, dryRun, context);
 }
 
 /** Creates the cluster again from a backup, replacing whatever is left of it. */
@@ -192,6 +197,7 @@ export async function restore(
         ...remarksOnFailover(components, nodes),
       ]),
       volumes,
+      impact: members.length > 0 ? { change: "restore" } : undefined,
     },
     dryRun,
     context,
@@ -230,7 +236,8 @@ export async function remove(
   const members = directory.membersOf(record);
   const plan = planDeletion({ record, members, self, selfName, deleteVolumes });
   const volumes = await volumesOn(components, onlineNodes(members), { id, deleteVolumes }, context);
-  return carryOut(components, { record, nodes: [], plan, volumes }, dryRun, context);
+  const impact = { change: "delete" } as const;
+  return carryOut(components, { record, nodes: [], plan, volumes, impact }, dryRun, context);
 }
 
 export async function upgrade(
@@ -249,7 +256,11 @@ export async function upgrade(
   const known = new Set(members.map(({ node }) => boardOf(node)?.architecture));
   const architectures = releaseArchitectures.filter((it) => known.has(it));
   await releases.check(version, architectures);
-  return carryOut(components, { record: { ...record, version }, nodes: [], plan }, dryRun, context);
+  const kubeNames = members
+    .map(({ kubeName }) => kubeName)
+    .filter((kubeName) => plan.steps.some((step) => step.id === `drain.${kubeName}`));
+  const impact = kubeNames.length > 0 ? ({ change: "drain", kubeNames } as const) : undefined;
+  return carryOut(components, { record: { ...record, version }, nodes: [], plan, impact }, dryRun, context);
 }
 
 export async function setTemplate(
@@ -315,7 +326,8 @@ export async function removeNode(
   const notice = needsNotice ? await signRemovalNotice(directory.recordOf(node), context) : undefined;
   const volumes = await volumesOn(components, onlineNodes([leaving]), { id, deleteVolumes }, context);
   const plan = planRemoval({ record, members, leaving, drainTimeoutMs, deleteVolumes, notice });
-  return carryOut(components, { record, nodes: [], plan, volumes }, dryRun, context);
+  const impact = { change: "remove", kubeNames: [leaving.kubeName] } as const;
+  return carryOut(components, { record, nodes: [], plan, volumes, impact }, dryRun, context);
 }
 
 export function drainNode(
@@ -325,14 +337,16 @@ export function drainNode(
 ): Promise<ClusterChange> {
   const { directory } = components;
   const record = directory.get(id);
+  const member = directory.memberOf(record, node);
   const plan = planDrain({
     cluster: id,
     members: directory.membersOf(record),
-    member: directory.memberOf(record, node),
+    member,
     timeoutMs: drainTimeoutMs,
     ignoreUnmanaged,
   });
-  return carryOut(components, { record, nodes: [], plan }, dryRun, context);
+  const impact = { change: "drain", kubeNames: [member.kubeName] } as const;
+  return carryOut(components, { record, nodes: [], plan, impact }, dryRun, context);
 }
 
 /** Adds the findings that need a cluster's template, or the other nodes. */
@@ -360,29 +374,18 @@ function volumesOn(
   return findVolumes(components, { id, nodes, action: deleteVolumes ? "delete" : "keep" }, context);
 }
 
-const NO_VIRTUAL_ADDRESS =
-  "Give the mesh a virtual address (pictl mesh address set), so that a kubeconfig with failover keeps working on any computer when a server is off.";
-
-function remarksOnFailover(
-  { virtualAddress }: ChangeComponents,
-  joining: readonly PlannedNode[],
-  members: readonly ClusterMember[] = [],
-): string[] {
-  const added = joining.filter(({ role }) => role === "server").length;
-  const hasSpareServer = added > 0 && added + serversOf(members).length > 2;
-  return hasSpareServer && virtualAddress() === undefined ? [NO_VIRTUAL_ADDRESS] : [];
-}
-
 /** Starts the planned operation, or only previews it in a dry run. */
 async function carryOut(
-  { deviceRemarks, operations }: ChangeComponents,
-  { record, nodes, volumes = [], ...planned }: Planned,
+  { addressSetup, deviceRemarks, impactRemarks, operations }: ChangeComponents,
+  { impact, record, nodes, virtualAddress, volumes = [], ...planned }: Planned,
   dryRun: boolean,
   context: CallContext,
 ): Promise<ClusterChange> {
   const restarting = nodes.filter(({ findings }) => needsRestart(findings)).map(({ node }) => node);
   const devices = restarting.length === 0 ? [] : await deviceRemarks(restarting, "restart", context);
-  const plan = withRemarks(planned.plan, [...devices, ...remarksOnVolumes(volumes)]);
+  const affected =
+    impact === undefined ? [] : await impactRemarks({ ...impact, cluster: record.id }, context);
+  const plan = withRemarks(planned.plan, [...devices, ...affected, ...remarksOnVolumes(volumes)]);
   const problems = nodes.flatMap(({ name, findings }) =>
     findings
       .filter(({ kind }) => kind === "problem")
@@ -399,6 +402,8 @@ async function carryOut(
   };
   if (dryRun) return { ...shown, operation: operations.preview(plan, context) };
   if (problems.length > 0) throw new MeshError("FAILED_PRECONDITION", problems.join("\n"));
+  // No step can do this, because the address needs the user's own signature.
+  if (virtualAddress !== undefined) await addressSetup.set(virtualAddress, context);
   return { ...shown, operation: await operations.start(plan, context) };
 }
 

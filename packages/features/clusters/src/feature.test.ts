@@ -32,6 +32,7 @@ it("rechecks the machine five seconds after start-up if drift was recorded", asy
     network: { handle: () => () => {} },
     operations: { handle: () => () => {}, plans: () => [] },
     host: { facts },
+    roster: { observe: () => () => {} },
     state: memoryState(manifest),
     rootClient: () => ({}),
     trust: { view: { revocations: new Map() }, observe: () => () => {} },

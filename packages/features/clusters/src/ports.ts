@@ -17,12 +17,35 @@ export interface ClustersPorts {
   readonly backups: () => ClusterBackups;
   /** The mesh's virtual IP address, if it has one. Not called before the peer starts. */
   readonly virtualAddress: () => string | undefined;
+  readonly addressSetup: VirtualAddressSetup;
+  /** Sentences that name the pins, apps and other workloads that a change affects, as far as the caller may see them. */
+  readonly impactRemarks: (impact: ClusterImpact, call: CallContext) => Promise<readonly string[]>;
   /** Sentences that say what a restart does to these nodes' devices, as far as the caller may see them. */
   readonly deviceRemarks: (
     nodes: readonly NodeId[],
     action: "restart",
     call: CallContext,
   ) => Promise<readonly string[]>;
+}
+
+/** What a plan ends or moves in a cluster. */
+export interface ClusterImpact {
+  readonly cluster: string;
+  /** `detach` takes only the pins from nodes of an adopted cluster. */
+  readonly change: "drain" | "remove" | "detach" | "restore" | "delete";
+  /** The nodes that it concerns; all by default. */
+  readonly kubeNames?: readonly string[];
+}
+
+/** Port: gives the mesh the virtual address through which `kubectl` survives the loss of a server. */
+export interface VirtualAddressSetup {
+  /** Whether the mesh has one, and at least two nodes may hold it. */
+  canMove(): boolean;
+  /** @throws MeshError INVALID_ARGUMENT that says why `set` would refuse the address; PERMISSION_DENIED */
+  check(address: string, call: CallContext): Promise<void>;
+  set(address: string, call: CallContext): Promise<void>;
+  /** Installs keepalived on this machine, unless it is there. @throws MeshError with the cause */
+  install(): Promise<void>;
 }
 
 export interface ClustersComponents
@@ -35,7 +58,7 @@ export interface ClustersComponents
     /** The nodes that were revoked or have left the mesh, by verified statements. */
     readonly view: { readonly revocations: ReadonlyMap<NodeId, unknown> };
   };
-  readonly roster: Pick<FeatureContext["roster"], "all">;
+  readonly roster: Pick<FeatureContext["roster"], "all" | "observe">;
   readonly host: Host & K3sClient;
   readonly events: Pick<FeatureContext<typeof manifest>["events"], "emit">;
   readonly documents: Omit<FeatureContext["documents"], "status">;

@@ -82,3 +82,13 @@ it.each([
 ])("does not restore the virtual address if the new node %s", async (_, own) => {
   await expect(restoreAt(own)).rejects.toMatchObject({ details: { fields: [{ field: "address" }] } });
 });
+
+it("does not count an address that only one node can hold as one that moves", async () => {
+  const { mesh } = await meshAt("192.0.2.10");
+  const { setup } = mesh.peer("a").features.address;
+  await mesh.run(setup.set("192.0.2.50", mesh.caller()));
+  expect(setup.canMove()).toBe(false);
+  await mesh.add("b");
+  await mesh.clock.advance(5_000);
+  expect(setup.canMove()).toBe(true);
+});

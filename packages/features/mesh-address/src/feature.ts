@@ -2,7 +2,7 @@ import { networkInterfaces } from "node:os";
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import type { BackupPart } from "@pi-controller/feature/backup";
 import { requireSigner } from "@pi-controller/feature/signing";
-import { implement } from "@pi-controller/procedures";
+import { type CallContext, demand, implement } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import { getMeshAddress, type MeshAddress, removeMeshAddress, setMeshAddress } from "./contract/index.ts";
@@ -17,27 +17,31 @@ export interface MeshAddressFeature extends Feature {
   readonly sharedAddresses: () => readonly string[];
   /** The addresses of the other machines that share the mesh address. */
   peers(): readonly string[];
+  /** Lets a new cluster bring an address with it. */
+  readonly setup: {
+    /** Whether there is an address, and at least two nodes may hold it. */
+    canMove(): boolean;
+    /** @throws MeshError as `set` would */
+    check(address: string, call: CallContext): Promise<void>;
+    set(address: string, call: CallContext): Promise<void>;
+    /** Installs keepalived on this machine. */
+    install(): Promise<void>;
+  };
 }
 
 /** Gives the mesh one virtual IP address, at which a running node always answers. */
 export function meshAddressFeature(context: FeatureContext): MeshAddressFeature {
-  const { apiUrl, apiUrlsOf, boardOf, clock, documents, isSimulated, nodes, siteOf } = context;
-  const otherAddresses = () =>
-    nodes
-      .all()
-      .filter((node) => node !== nodes.self && siteOf(node) === siteOf(nodes.self))
-      .flatMap((node) => apiUrlsOf(node))
-      .map((url) => new URL(url).hostname)
-      .filter((address) => !address.startsWith("["));
+  const { apiUrl, boardOf, clock, documents, nodes, siteOf } = context;
   const signedAddress = createSignedAddress(context);
   const vacancy = new VacancyWatch(clock);
+  const host = context.rootClient(addressActions);
   const reconciler = new VirtualAddressReconciler({
     ...context,
-    host: context.rootClient(addressActions),
+    host,
     self: nodes.self,
     interfaces: networkInterfaces,
     signedAddress,
-    otherAddresses,
+    otherAddresses: () => otherAddresses(context),
     isOwnSite: (chosen) => siteOfAddress(chosen, nodes.all().map(siteOf)) === siteOf(nodes.self),
     onPoll: () => vacancy.record(unsortedView()),
     page() {
@@ -76,7 +80,7 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
       implement(setMeshAddress, async ({ address }, call) => {
         await requireSigner(call);
         const current = await signedAddress.get(MESH);
-        if (address !== current?.address) await requireFree(address);
+        if (address !== current?.address) await requireFree(context, address);
         const site = (address === current?.address ? current.site : siteOf(nodes.self)) ?? "";
         await signedAddress.put({ address, ...(site !== "" && { site }) }, call);
         await reconciler.refresh();
@@ -103,20 +107,39 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
       return address === null ? [] : [address];
     },
     peers: () => reconciler.peers(),
+    setup: {
+      canMove: () => unsortedView().nodes.filter(({ state }) => state !== "off").length > 1,
+      async check(address, call) {
+        demand(call.requester, { verb: "update", resource: "mesh" });
+        if (address !== reconciler.current()) await requireFree(context, address);
+      },
+      set: (address, call) => context.calls.call(setMeshAddress, { address }, call).then(() => undefined),
+      install: () => host.installKeepalived().then(() => reconciler.retrySoon()),
+    },
   };
+}
 
-  /** @throws MeshError INVALID_ARGUMENT if the address is outside this node's networks, or in use */
-  async function requireFree(address: string): Promise<void> {
-    const network = requireNetwork(address, ownNetworks(networkInterfaces()));
-    if (address === network.own || otherAddresses().includes(address)) {
-      throw invalidAddress("is the address of a node: choose an unused one");
-    }
-    if (isSimulated) return;
-    const { findAddressOwner } = await import("./address-check.ts");
-    const holder = await findAddressOwner(address, clock);
-    if (holder === undefined) return;
-    throw invalidAddress(`is in use by another machine (${holder}): choose an unused one`);
+/** @throws MeshError INVALID_ARGUMENT if the address is outside this node's networks, or in use */
+async function requireFree(context: FeatureContext, address: string): Promise<void> {
+  const network = requireNetwork(address, ownNetworks(networkInterfaces()));
+  if (address === network.own || otherAddresses(context).includes(address)) {
+    throw invalidAddress("is the address of a node: choose an unused one");
   }
+  if (context.isSimulated) return;
+  const { findAddressOwner } = await import("./address-check.ts");
+  const holder = await findAddressOwner(address, context.clock);
+  if (holder === undefined) return;
+  throw invalidAddress(`is in use by another machine (${holder}): choose an unused one`);
+}
+
+/** The IPv4 addresses of the other members at this node's site. */
+function otherAddresses({ apiUrlsOf, nodes, siteOf }: FeatureContext): string[] {
+  return nodes
+    .all()
+    .filter((node) => node !== nodes.self && siteOf(node) === siteOf(nodes.self))
+    .flatMap((node) => apiUrlsOf(node))
+    .map((url) => new URL(url).hostname)
+    .filter((address) => !address.startsWith("["));
 }
 
 /** The address is set as a user would set it, so it is refused if the network has changed or another machine has taken it. */

@@ -94,6 +94,11 @@ export class VirtualAddressReconciler implements Service {
     return this.#read();
   }
 
+  /** Skips the delay after a failure, whose cause has been fixed. */
+  retrySoon(): void {
+    this.#retryMs = 0;
+  }
+
   async #follow(): Promise<void> {
     await this.#read();
     this.#components.onPoll();

@@ -16,7 +16,7 @@ import { isOutsideName, sharedHosts } from "./proxy-hosts.ts";
 interface Components
   extends Pick<
     ClustersComponents,
-    "apiUrlsOf" | "calls" | "hostNames" | "isSimulated" | "nodes" | "virtualAddress"
+    "addressSetup" | "apiUrlsOf" | "calls" | "hostNames" | "isSimulated" | "nodes" | "virtualAddress"
   > {
   readonly directory: ClusterDirectory;
 }
@@ -59,7 +59,9 @@ export async function userKubeconfig(
 
   const host = new URL(server).hostname.replace(/^\[|\]$/g, "");
   const reached = live.find(({ address, tlsNames }) => address === host || tlsNames.includes(host));
-  const proxy = failover && reached ? await chooseProxy(components, { host, named: reached }) : undefined;
+  const isWorthTrying = failover || components.addressSetup.canMove();
+  const best = isWorthTrying && reached ? await chooseProxy(components, { host, named: reached }) : undefined;
+  const proxy = failover ? best : undefined;
   const spareServers = servers.flatMap(({ record: { address, adopted, kubeName } }) =>
     // A member writes its own address, and could otherwise add lines to the file.
     address === null || !isIPv4(address)
@@ -67,15 +69,14 @@ export async function userKubeconfig(
       : [{ name: kubeName, server: urlOf(address, adopted?.apiPort) }],
   );
   const routes = { proxy: proxy && { url: proxy.url, tlsName: COMMON_TLS_NAME }, spareServers };
-  return `${failoverComment(host, proxy)}${formatKubeconfig(id, admin, routes)}`;
+  return `${failoverComment(host, proxy, best?.isShared === true)}${formatKubeconfig(id, admin, routes)}`;
 }
 
-function failoverComment(host: string, proxy: Proxy | undefined): string {
+function failoverComment(host: string, proxy: Proxy | undefined, canFailOver: boolean): string {
   if (proxy?.isShared) return "# This file keeps working when a server is down.\n";
-  const advice =
-    proxy === undefined
-      ? `For automatic failover, use "pictl clusters kubeconfig --failover" on a computer that reaches the nodes' web port directly.`
-      : 'For automatic failover, give the mesh a virtual address ("pictl mesh address set") and download it again.';
+  const advice = canFailOver
+    ? `For automatic failover, use "pictl clusters kubeconfig --failover" on a computer that reaches the nodes' web port directly.`
+    : 'Automatic failover first needs a virtual address on your network, with keepalived on at least two nodes: see "pictl mesh address get".';
   const needed = proxy === undefined ? `K3s on ${host}` : host;
   return `# Warning: While ${needed} is down, this kubeconfig works only with its other contexts. ${advice}\n`;
 }
@@ -85,13 +86,15 @@ async function chooseProxy(
   components: Components,
   { host, named }: { readonly host: string; readonly named: KubeNodeRecord },
 ): Promise<Proxy | undefined> {
-  const { apiUrlsOf, isSimulated, virtualAddress } = components;
+  const { addressSetup, apiUrlsOf, isSimulated, virtualAddress } = components;
   const { address, cluster, node } = named;
   const apiUrl = URL.parse(apiUrlsOf(node)[0] ?? "");
   if (apiUrl === null || address === null || isOutsideName(host)) return undefined;
   const urlAt = (at: string): string =>
     `http://${cluster.id}:${tunnelPassword(named)}@${urlHost(at)}:${apiUrl.port || 443}`;
-  const shared = isSimulated ? [] : sharedHosts({ host, address }, virtualAddress());
+  const shared = isSimulated
+    ? []
+    : sharedHosts({ host, address }, addressSetup.canMove() ? virtualAddress() : undefined);
   const [isOwnWorking, ...areWorking] = await Promise.all(
     [address, ...shared].map((each) => opensTunnel(urlAt(each))),
   );

@@ -136,7 +136,12 @@ export async function removeNode(
       : undefined;
   const notice = isAlive || dryRun ? undefined : await signRemovalNotice(directory.recordOf(node), context);
   const cluster = { id, uid: record.uid };
-  const plan = planAdoptedRemoval({ cluster, members, leaving, pods: asked?.answer ?? [], notice });
+  const removal = planAdoptedRemoval({ cluster, members, leaving, pods: asked?.answer ?? [], notice });
+  const pins = await components.impactRemarks(
+    { cluster: id, change: "detach", kubeNames: [kubeName] },
+    context,
+  );
+  const plan = { ...removal, remarks: [...removal.remarks, ...pins] };
   return carryOut(components, { record, plan, nodes: [] }, dryRun, context);
 }
 

@@ -5,10 +5,10 @@ import { k3sVersionSchema } from "@pi-controller/hosts/contract";
 import { unlessNotFound, withKube } from "@pi-controller/kube";
 import type { KubeNode } from "@pi-controller/kube/objects";
 import { identityOf, listKubeNodes } from "../kube/kube-nodes.ts";
+import { updateLabels } from "../kube/update-labels.ts";
 import { adoptedClustersCollection, type ClusterRecord, kubeHealthCollection } from "../records.ts";
 import { NODE_LABEL } from "../survey/node-labels.ts";
 import type { UpkeepComponents } from "../upkeep/components.ts";
-import { followBoard } from "../upkeep/follow-mesh.ts";
 import { listedNode } from "./kube-survey.ts";
 
 /** One pass, for a node of an adopted cluster. @param isChanging whether an operation is changing that cluster */
@@ -32,7 +32,7 @@ export async function detachNode({ documents, host, nodes, own }: UpkeepComponen
   await documents.own.collection(kubeHealthCollection).delete(nodes.self);
 }
 
-/** Updates this node's record from its K3s, and its labels from its board. */
+/** Updates this node's record from its K3s, and its labels. */
 export async function followOwnNode(components: UpkeepComponents): Promise<void> {
   const { host, nodes, own } = components;
   const record = own.get();
@@ -63,7 +63,7 @@ export async function followOwnNode(components: UpkeepComponents): Promise<void>
       kube.merge(path, { metadata: { labels: { [NODE_LABEL]: nodes.self } } }),
     );
   }
-  await followBoard(components, updated);
+  await updateLabels(components, updated);
 }
 
 /** Records an upgrade, a move to etcd, and the cluster's nodes, which the firewall must let in. */

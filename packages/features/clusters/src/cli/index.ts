@@ -137,6 +137,9 @@ export const cli: FeatureCli = {
         problems: startProblems,
       },
     ),
+    command([deleteCluster, removeClusterNode, drainClusterNode], {
+      affectedData: async ({ operation, volumes }) => remarksText(operation) + (await volumesText(volumes)),
+    }),
     command([createCluster, restoreCluster, addClusterNodes, adoptCluster], { showsRemarks: true }),
     command(adoptCluster, { text: planText, problems: startProblems, example: "home --dry-run" }),
     command(listAdoptableClusters, {
@@ -151,7 +154,7 @@ export const cli: FeatureCli = {
     command([detachCluster, recoverCluster, removeUnknownNode, rotateClusterTokens], {
       problems: startProblems,
       text: planText,
-      affectedData: async ({ operation }) => operation.remarks.map((it) => `${plainText(it)}\n`).join(""),
+      affectedData: async ({ operation }) => remarksText(operation),
     }),
     command(removeUnknownNode, { example: "home old-laptop" }),
     command(recoverCluster, { example: "home --dry-run" }),
@@ -170,6 +173,10 @@ export const cli: FeatureCli = {
     }),
   ],
 };
+
+function remarksText({ remarks }: { readonly remarks: readonly string[] }): string {
+  return remarks.map((remark) => `${plainText(remark)}\n`).join("");
+}
 
 function startProblems({ canStart }: { readonly canStart: boolean }): readonly string[] {
   return canStart ? [] : ["Cannot start until the problems above are fixed."];

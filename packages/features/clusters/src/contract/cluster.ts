@@ -89,6 +89,12 @@ export const clusterCreationSchema = z.strictObject({
   template: templateNameSchema
     .optional()
     .describe("Template with K3s settings, registries and manifests, such as small-pi"),
+  virtualAddress: z
+    .ipv4("must be an address such as 192.168.1.50")
+    .optional()
+    .describe(
+      "A free address for the mesh, through which kubectl survives the loss of a server. The servers install keepalived",
+    ),
   dryRun,
 });
 export type ClusterCreation = z.infer<typeof clusterCreationSchema>;

@@ -5,6 +5,7 @@ import type { PlannedNode } from "../contract/index.ts";
 import type { SavedCluster } from "../ports.ts";
 import type { ClusterRecord } from "../records.ts";
 import { CREATE } from "../steps/change-record.ts";
+import { INSTALL_KEEPALIVED } from "../steps/install-keepalived.ts";
 import type { Candidate } from "../survey/choose-roles.ts";
 import { type ClusterMember, remarksOnServers, serversOf } from "./members.ts";
 import { enterStep, type Founding, foundingSteps, removalSteps } from "./shared-steps.ts";
@@ -13,18 +14,28 @@ export interface CreationPlanOptions extends Founding {
   /** The record that a failed creation left under this name. */
   readonly leftOver?: ClusterRecord | undefined;
   readonly architectures: ReadonlySet<Candidate["facts"]["architecture"]>;
+  /** The address that the mesh gets with this cluster. */
+  readonly virtualAddress?: string | undefined;
 }
 
 export function planCreation(options: CreationPlanOptions): OperationPlan {
-  const { record, leftOver, nodes, architectures } = options;
+  const { record, leftOver, nodes, architectures, virtualAddress } = options;
   const { id, network, template } = record;
   const first = nodes.find(({ role }) => role === "server") as PlannedNode;
+  const installs =
+    virtualAddress === undefined ? [] : nodes.filter(({ role }) => role === "server").map(keepalivedStep);
   return {
     kind: CREATE,
     title: `Create cluster ${id}`,
     subject: { type: "cluster", id },
     steps: [
-      enterStep(first, { record, ...(leftOver === undefined ? {} : { replaces: leftOver.uid }) }, []),
+      // These come first, so that a server without the internet fails before anything else has changed.
+      ...installs,
+      enterStep(
+        first,
+        { record, ...(leftOver === undefined ? {} : { replaces: leftOver.uid }) },
+        installs.map((step) => step.id),
+      ),
       ...foundingSteps(options, first, {
         id: `start.${first.kubeName}`,
         action: "clusters.start",
@@ -34,6 +45,11 @@ export function planCreation(options: CreationPlanOptions): OperationPlan {
     ],
     remarks: [
       ...remarksOnServers(nodes.filter(({ role }) => role === "server").length, nodes.length),
+      ...(virtualAddress === undefined
+        ? []
+        : [
+            `The mesh gets the virtual address ${virtualAddress}, which stays until you remove it. Servers without keepalived need the internet or a Debian mirror to install it. Then download the kubeconfig with failover.`,
+          ]),
       ...(architectures.size > 1 ? [MIXED_ARCHITECTURES] : []),
       ...(template === undefined ? [] : [`The cluster gets the template ${template.name}.`]),
       ...(network.flannelBackend === "none" ? [NO_NETWORK] : []),
@@ -41,6 +57,11 @@ export function planCreation(options: CreationPlanOptions): OperationPlan {
     access: { verb: "create", resource: "clusters" },
     onFailure: "undo",
   };
+}
+
+function keepalivedStep({ kubeName, name, node }: PlannedNode): PlannedStep {
+  const title = `Install keepalived on ${name}`;
+  return { id: `keepalived.${kubeName}`, node, action: INSTALL_KEEPALIVED, input: {}, title, after: [] };
 }
 
 const MIXED_ARCHITECTURES =

@@ -6,6 +6,7 @@ import { enterCluster, forgetCluster, noteChange, noteTemplate } from "./change-
 import { changeTemplate } from "./change-template.ts";
 import { moveToEtcd, recoverySteps, saveSnapshot } from "./datastore.ts";
 import { checkBackup, restoreCluster, startCluster } from "./first-server.ts";
+import { installKeepalived } from "./install-keepalived.ts";
 import { joinCluster } from "./join-cluster.ts";
 import {
   cordonForUser,
@@ -31,6 +32,7 @@ const ADOPTED_STEPS = new Set<unknown>([...adoptionSteps, ...DOWNTIME_STEPS, cor
 export function clusterSteps(components: UpkeepComponents): readonly StepAction[] {
   const parts = { ...components, k3s: new LocalK3s(components) };
   return [
+    installKeepalived,
     enterCluster,
     prepareNode,
     fetchFiles,

@@ -2,6 +2,7 @@ import type { HostFacts } from "@pi-controller/hosts";
 import { asStepFailure, type StepContext, StepFailure } from "@pi-controller/operations";
 import { type ErrorCode, MeshError, type NodeId } from "@pi-controller/schema";
 import { identityOf, serverProblem } from "../kube/kube-nodes.ts";
+import { updateLabels } from "../kube/update-labels.ts";
 import type { OwnKubeNode } from "../own-kube-node.ts";
 import type { ClustersComponents } from "../ports.ts";
 import {
@@ -239,6 +240,9 @@ export class LocalK3s {
     const record = this.recordOf(cluster);
     const dataIdentity =
       record.role === "server" ? await withKubeRetries(this.#components.host, context, identityOf) : null;
+    await updateLabels(this.#components, record).catch((error: unknown) => {
+      context.logger.debug({ error }, "Failed to label this node, which its upkeep will do");
+    });
     await this.#components.own.put({ ...record, state: "member", dataIdentity });
   }
 }

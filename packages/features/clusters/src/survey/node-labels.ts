@@ -26,6 +26,43 @@ export function nodeLabels(node: string, board: Board | undefined): Labels {
   return labels;
 }
 
+/** Lists the labels that were copied from the mesh, as `key=value,...`. Only those are ever changed or removed. */
+export const COPIED_LABELS = `${PREFIX}/copied-labels`;
+/** A kubelet may not set most labels of Kubernetes, and the others describe the machine. */
+const RESERVED_KEY = /^([^/]*\.)?(kubernetes\.io|k8s\.io|k3s\.io|cattle\.io|pi-controller\.io)\//;
+/** The mesh accepts a prefix such as `a..b/`, for which Kubernetes would refuse the whole change. */
+const INVALID_PREFIX = /^[^/]*(\.[.-]|-\.)[^/]*\//;
+
+/**
+ * The merge patch that makes a Node follow its labels in the mesh. A label that somebody else has set or changed there stays.
+ *
+ * @param copied the Node's annotation `COPIED_LABELS`
+ * @returns the changes of its labels, and the annotation's new value
+ */
+export function copiedLabelChanges(
+  current: Labels,
+  copied: string | undefined,
+  meshLabels: Labels,
+): { readonly labels: Readonly<Record<string, string | null>>; readonly copied: string | undefined } {
+  const earlier = new Set(copied?.split(","));
+  const ours = Object.keys(current).filter((key) => earlier.has(`${key}=${current[key]}`));
+  const wanted = new Map(
+    Object.entries(meshLabels)
+      .filter(([key]) => !RESERVED_KEY.test(key) && !INVALID_PREFIX.test(key))
+      .filter(([key]) => ours.includes(key) || !Object.hasOwn(current, key)),
+  );
+  return {
+    labels: {
+      ...Object.fromEntries(ours.filter((key) => !wanted.has(key)).map((key) => [key, null])),
+      ...Object.fromEntries([...wanted].filter(([key, value]) => current[key] !== value)),
+    },
+    copied:
+      Array.from(wanted, ([key, value]) => `${key}=${value}`)
+        .sort()
+        .join(",") || undefined,
+  };
+}
+
 const BOARD_LABEL = /^pi-controller\.io\/(model|gpio|pwm|(i2c|spi|uart)-[\d.]+)$/;
 
 /**

@@ -1,7 +1,5 @@
-import { type KubeClient, unlessNotFound, withKube } from "@pi-controller/kube";
-import type { KubeNode } from "@pi-controller/kube/objects";
+import { withKube } from "@pi-controller/kube";
 import type { ClusterRecord, KubeNodeRecord } from "../records.ts";
-import { labelChanges } from "../survey/node-labels.ts";
 import type { UpkeepComponents } from "./components.ts";
 import { describeStray, expelStrays, type StrayNode } from "./stray-nodes.ts";
 
@@ -37,20 +35,6 @@ export async function followMembers(
     expelStrays(components, kube, { cluster, shouldGo, signal, withinMs: EXPEL_WITHIN_MS }),
   );
   report(left.map((stray) => describeStray(stray, cluster.id)));
-}
-
-/** Updates this node's labels to match its board. It acts as its kubelet, which can change no other node. */
-export function followBoard(
-  { detectBoard, host }: UpkeepComponents,
-  { kubeName, node }: KubeNodeRecord,
-): Promise<void> {
-  return withKube({ kubeconfig: () => host.nodeKubeconfig() }, async (kube: KubeClient) => {
-    const path = `/api/v1/nodes/${kubeName}`;
-    const current = await kube.get<KubeNode>(path).catch(unlessNotFound);
-    if (current === undefined) return;
-    const labels = labelChanges(current.metadata.labels ?? {}, node, await detectBoard());
-    if (Object.keys(labels).length > 0) await kube.merge(path, { metadata: { labels } });
-  });
 }
 
 /** Keeps a server running whose token rotation was interrupted, and reports that the old token may still work. */

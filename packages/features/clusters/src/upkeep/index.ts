@@ -7,6 +7,7 @@ import {
   type Timer,
   type Unsubscribe,
 } from "@pi-controller/runtime";
+import { ownLabels, updateLabels } from "../kube/update-labels.ts";
 import { observeClusters } from "../records.ts";
 import { findRemovalNotice } from "../removal-notices.ts";
 import { recordAgents, serveAgentTokens } from "./admitted-agents.ts";
@@ -19,7 +20,7 @@ const EVERY_MS = 120_000;
 
 /**
  * Checks this node's health and does its upkeep every few minutes. Upkeep also runs when the peer starts, a node is removed
- * or revoked, or this node's cluster is detached.
+ * or revoked, this node's labels change, or this node's cluster is detached.
  *
  * @param isChanging whether an operation is changing the cluster of this id; upkeep then restarts nothing
  */
@@ -38,6 +39,7 @@ export function startUpkeep(
     await run();
   };
   let revoked = trust.view.revocations.size;
+  let labels: string | undefined;
   void run();
   return [
     repeat(clock, () => jitter(random, EVERY_MS, 0.2), check, warn),
@@ -54,6 +56,12 @@ export function startUpkeep(
       // A restored cluster must not inherit these problems.
       if (own.get() === undefined)
         for (const source of ["members", "tokens"]) components.reportDrift(source, []);
+    }),
+    components.roster.observe(() => {
+      if (own.get() === undefined) return;
+      const before = labels;
+      labels = JSON.stringify(ownLabels(components));
+      if (labels !== before) void run();
     }),
     serveAgentTokens(components),
     () => stopping.abort(),
@@ -73,14 +81,14 @@ export function startUpkeep(
     }
     const cluster = directory.clusterOf(record.node);
     if (record.state !== "member" || cluster === undefined) return;
-    const { followBoard, followMembers, followRotation } = await import("./follow-mesh.ts");
+    const { followMembers, followRotation } = await import("./follow-mesh.ts");
     // These two also run during an operation, which may be waiting for them.
     await attempt(() => followRotation(components, record, isChanging(cluster.id)));
     await attempt(() =>
       followMembers(components, cluster, { isChanging: isChanging(cluster.id), signal: stopping.signal }),
     );
     if (isChanging(cluster.id)) return;
-    await attempt(() => followBoard(components, record));
+    await attempt(() => updateLabels(components, record));
     if (record.role === "server") {
       await attempt(() => recordAgents(components, cluster));
     } else {

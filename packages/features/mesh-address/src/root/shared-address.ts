@@ -1,6 +1,5 @@
 import {
   enableUnit,
-  NOT_FOUND_EXIT_CODE,
   type RootAccess,
   removeUnit,
   runChecked,
@@ -8,6 +7,7 @@ import {
   UNIT_MARK,
 } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
+import { hasKeepalived } from "./install-keepalived.ts";
 import type { SharedAddress } from "./schemas.ts";
 
 const FOLDER = "/var/lib/pi-controller-address";
@@ -27,7 +27,7 @@ export async function shareAddress(access: RootAccess, shared: SharedAddress | n
     await access.remove(FOLDER);
     return;
   }
-  if ((await access.run("keepalived", ["--version"])).exitCode === NOT_FOUND_EXIT_CODE) {
+  if (!(await hasKeepalived(access))) {
     throw new MeshError(
       "FAILED_PRECONDITION",
       "A virtual address needs keepalived, which is not installed on this machine: sudo apt install keepalived",

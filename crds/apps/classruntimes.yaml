@@ -445,6 +445,11 @@ spec:
                       url:
                         description: The address of a Knative Service inside the cluster
                         type: string
+                      nodes:
+                        description: The nodes of its pods
+                        type: array
+                        items:
+                          type: string
                       volumeNode:
                         description: The node of the replica, if the function has volumes
                         type: string

@@ -28,7 +28,7 @@ import { type EventSources, eventStreams } from "./stream/event-streams.ts";
 import { handshakes } from "./stream/handshakes.ts";
 import { procedureStreams } from "./stream/procedure-streams.ts";
 import { type OneWaySource, type StreamSockets, streamSockets } from "./stream/stream-sockets.ts";
-import { UI_NOT_BUILT, uiFiles } from "./ui/ui-files.ts";
+import { uiFiles } from "./ui/ui-files.ts";
 
 interface ApiComponents extends RouteComponents, EdgeBasics, EventSources {
   /** Calls back when rights have changed, so that streams that are no longer allowed end at once. */
@@ -104,7 +104,7 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
       audit: auditRequests(gateway),
       access: requireAccess({ gateway, links, names, node }),
       metrics: requests,
-      ui: uiFiles(options.uiDirectory, UI_NOT_BUILT),
+      ui: uiFiles(options.uiDirectory),
       node,
       recheck({ principal }) {
         const objection = principal && gateway.objection(principal);

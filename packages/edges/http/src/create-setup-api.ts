@@ -8,7 +8,7 @@ import { type ApiOptions, settingsOf, setupLimits } from "./options.ts";
 import { RequestMetrics } from "./prometheus/peer-metrics.ts";
 import { healthRoutes } from "./routes/peer-routes.ts";
 import { setupRoutes, type UnclaimedUseCases } from "./routes/setup-routes.ts";
-import { SETUP_UI_NOT_BUILT, uiFiles } from "./ui/ui-files.ts";
+import { uiFiles } from "./ui/ui-files.ts";
 
 interface SetupApiComponents extends EdgeBasics {
   readonly setup: UnclaimedUseCases;
@@ -32,7 +32,7 @@ export function createSetupApi(components: SetupApiComponents, options: ApiOptio
       routes,
       access: strangersOnly(),
       metrics: new RequestMetrics(),
-      ui: uiFiles(options.uiDirectory, SETUP_UI_NOT_BUILT),
+      ui: uiFiles(options.uiDirectory),
       node: () => setup.status().node,
       recheck: () => undefined,
       unknownPath: notSetUp,

@@ -49,33 +49,12 @@ const compressed = [
   ["gzip", ".gz"],
 ] as const;
 
-const page = (body: string) => `<!doctype html>
+const NOT_BUILT = `<!doctype html>
 <html lang="en"><meta charset="utf-8"><title>Pi-Controller</title>
 <h1>The web UI is not built</h1>
-${body}
-<p>Build the UI with <code>npm run build</code>, then load this page again.</p>
+<p>This node is running, and serves its API. Build the UI with <code>npm run build</code>, then load this page again.</p>
 </html>
 `;
-
-/** Shown instead of the UI if it has not been built. */
-export const UI_NOT_BUILT = page(
-  `<p>This node is running and serves its API: see <a href="/api/v2/openapi.json">the OpenAPI document</a> once you are
-logged in.</p>`,
-);
-
-/** The same for an unclaimed node, which can also be set up without the UI. */
-export const SETUP_UI_NOT_BUILT =
-  page(`<p>This node is not part of a mesh yet. Its set-up code is on its console, in its log, and in the file
-<code>setup-code</code> of its data directory. To create a mesh with this node, write</p>
-<pre>{
-  "code": "XXXXX-XXXXX-XXXXX-XXXXX",
-  "meshName": "home",
-  "userName": "ada",
-  "password": "at least 12 characters"
-}</pre>
-<p>to a file <code>setup.json</code> and send it to this address:</p>
-<pre>curl --json @setup.json http://127.0.0.1:8080/api/v2/setup</pre>
-<p>To add this node to an existing mesh, approve it on any of the mesh's nodes, with the same code.</p>`);
 
 /**
  * @param path the URL's path, not decoded
@@ -88,10 +67,8 @@ export type UiFiles = (path: string, encodings: string, knownTags?: string) => P
 /**
  * Serves the built UI and the manual. Files are read for every request, so a new build needs no restart, and the
  * kernel's cache holds them instead of the peer's memory.
- *
- * @param notBuilt the HTML to show while there is no UI
  */
-export function uiFiles(directory: string | undefined, notBuilt: string): UiFiles {
+export function uiFiles(directory: string | undefined): UiFiles {
   const readBytes = fileReader(directory);
 
   async function answer(path: string, encodings: string, knownTags?: string): Promise<UiAnswer | undefined> {
@@ -111,7 +88,7 @@ export function uiFiles(directory: string | undefined, notBuilt: string): UiFile
     const page = await readPage(path, encodings);
     if (page !== undefined) return page;
     const headers = { "content-type": contentTypeOf(".html"), "cache-control": "no-store" };
-    return { status: 503, body: Buffer.from(notBuilt), headers };
+    return { status: 503, body: Buffer.from(NOT_BUILT), headers };
   }
 
   /** The manual is a static site. Its links are relative, so a page is served only at its own URL. */

@@ -99,7 +99,8 @@ it("skips a misspelt configuration key with a warning, as K3s does", async () =>
 it("reports that its control plane is simulated when asked for an unsupported feature", async () => {
   const machine = newMachine();
   await machine.startServer("--disable-agent");
-  await expect(machine.cluster.client.get("/apis/apps/v1/deployments")).rejects.toThrow(
+  const deployments = "/apis/apps/v1/namespaces/default/deployments";
+  await expect(machine.cluster.client.create(deployments, { metadata: { name: "web" } })).rejects.toThrow(
     "This cluster is simulated",
   );
 });

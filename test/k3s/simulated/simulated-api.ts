@@ -18,6 +18,10 @@ import { VERSION } from "../version.ts";
 const OBJECT_PATH =
   /^\/(?:api\/v1|apis\/(?:coordination\.k8s|k3s\.cattle)\.io\/v1)(?:\/namespaces\/([^/]+))?\/(addons|configmaps|leases|namespaces|nodes|pods|secrets)(?:\/([^/]+)(?:\/status)?)?$/;
 
+/** Peers read these lists regularly. They are empty, because none of their objects can be created. */
+const WORKLOAD_LIST =
+  /^\/apis\/(?:apps|batch)\/v1(?:\/namespaces\/[^/]+)?\/(?:cronjobs|daemonsets|deployments|jobs|statefulsets)$/;
+
 const NOT_SIMULATED =
   "This cluster is simulated: it has nodes, but no workloads or custom resources. For a real control plane, put Kubernetes' programs on the PATH of `npm start`";
 
@@ -47,6 +51,8 @@ export class SimulatedApi {
     if (pathname === "/version") return { gitVersion: VERSION, platform: "simulated" };
     // Fails while the datastore has no majority.
     if (pathname === "/readyz") return this.#store.list("/registry/namespaces/").then(() => "ok");
+    if (request.method === "GET" && WORKLOAD_LIST.test(pathname) && !searchParams.has("watch"))
+      return { metadata: {}, items: [] };
     const [, namespace, resource, name] = OBJECT_PATH.exec(pathname) ?? [];
     if (resource === undefined || searchParams.has("watch"))
       throw new StatusError(404, "NotFound", NOT_SIMULATED);

@@ -95,7 +95,7 @@ export class SimulatedUnit {
         const exitCode = await this.#process.ended;
         this.#process = undefined;
         if (signal.aborted) return;
-        logger.warn({ command, exitCode }, "A program on the simulated machine exited");
+        if (exitCode !== 0) logger.warn({ command, exitCode }, "A program on the simulated machine failed");
         this.#write(`Main process exited, code=exited, status=${exitCode}`);
         // The unit may have been changed while the program ran.
         if (settingOf(await this.#components.readUnit(), "Restart") !== "always") {

@@ -65,6 +65,7 @@ async function tryPages() {
   }
   console.log(`All ${PEERS} peers see each other alive, and serve the UI.`);
   await tryDemo(urls[0], cookies[0]);
+  await tryCluster(urls[0], cookies[0]);
   checkQuiet();
   // What a terminal does on Ctrl-C: the signal goes to the whole foreground group.
   signalGroup("SIGINT");
@@ -105,6 +106,18 @@ async function tryDemo(url, cookie) {
   const changes = await list("devices/front-door/changes");
   if (!changes.some(({ text }) => text === "Opened")) throw new Error("the front door has no history");
   console.log(`All ${DEVICES} sample devices work, and the history, the rules and the job are there.`);
+}
+
+async function tryCluster(url, cookie) {
+  for (let left = POLLS; ; left--) {
+    const { items } = await (await fetch(`${url}/api/v2/operations`, { headers: { cookie } })).json();
+    const creation = items.find(({ kind }) => kind === "clusters.create");
+    if (creation?.state === "done") break;
+    if (left === 0 || creation?.endedAt)
+      throw new Error(`the cluster is not ready: ${JSON.stringify(items)}`);
+    await new Promise((wake) => setTimeout(wake, 300));
+  }
+  console.log("The sample cluster has been created.");
 }
 
 /** As printed for people: one password for every peer. */

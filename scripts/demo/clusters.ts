@@ -9,12 +9,14 @@ import {
 } from "../../test/support/kubernetes-tools.ts";
 
 /** Two of each, so that there is an upgrade to try. The newest comes first. */
-const SIMULATED_VERSIONS = ["v1.37.2+k3s1", "v1.37.1+k3s1"];
-const REAL_VERSIONS = [`v${KUBERNETES_VERSION}+k3s2`, `v${KUBERNETES_VERSION}+k3s1`];
+const SIMULATED_VERSIONS = ["v1.37.2+k3s1", "v1.37.1+k3s1"] as const;
+const REAL_VERSIONS = [`v${KUBERNETES_VERSION}+k3s2`, `v${KUBERNETES_VERSION}+k3s1`] as const;
 
 export interface DemoClusters {
   /** Flags that make a peer download the stand-in instead of K3s. */
   readonly flags: readonly string[];
+  /** The older of the two releases. */
+  readonly firstVersion: string;
   /** Tells the user which parts of their clusters are real. */
   readonly description: string;
   /** The variables that the stand-in needs on each simulated machine. */
@@ -36,11 +38,11 @@ export async function startDemoClusters(directory: string): Promise<DemoClusters
   const isReal = existsSync(marker);
   if (isReal && missing !== undefined) throw new Error(`The mesh in ${directory} ${missing}`);
   mkdirSync(releases, { recursive: true });
-  const { flags } = await startK3sMirror(releases, isReal ? REAL_VERSIONS : SIMULATED_VERSIONS, {
-    onDemand: true,
-  });
+  const versions = isReal ? REAL_VERSIONS : SIMULATED_VERSIONS;
+  const { flags } = await startK3sMirror(releases, versions, { onDemand: true });
   return {
     flags,
+    firstVersion: versions[1],
     description: isReal
       ? "simulated nodes with a real control plane, so kubectl and GPIOPin work"
       : "simulated",

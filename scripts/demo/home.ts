@@ -4,6 +4,7 @@ import { localTimeZone } from "../../packages/core/runtime/src/time-zone.ts";
 import type { DeviceSettings } from "../../packages/features/devices/src/contract/index.ts";
 import { type AskApi, bearer, type MeshAccess } from "../mesh-setup.ts";
 import { DEMO_PINS } from "./pins.ts";
+import { create, nodeOf } from "./requests.ts";
 
 export type DemoDevice = DeviceSettings & { readonly name: string };
 
@@ -186,21 +187,14 @@ const job = {
  * @throws Error if a request is refused
  */
 export async function createDemoHome(house: AskApi, greenhouse: AskApi, access: MeshAccess): Promise<void> {
-  const send = async (ask: AskApi, method: string, path: string, body: object): Promise<void> => {
-    const headers = { "content-type": "application/json", ...bearer(access) };
-    const answer = await ask(`/api/v2/${path}`, { method, headers, body: JSON.stringify(body) });
-    const exists = answer.status === 409 && (answer.body as { code?: string }).code === "ALREADY_EXISTS";
-    if (answer.status >= 300 && !exists)
-      throw new Error(`${method} ${path}: ${answer.status} ${JSON.stringify(answer.body)}`);
-  };
-  const post = (ask: AskApi, path: string, body: object) => send(ask, "POST", path, body);
+  const post = (ask: AskApi, path: string, body: object) => create(ask, access, `POST ${path}`, body);
   // Each node is asked itself, because the others may not have connected to it yet.
   const addDevices = async (ask: AskApi, devices: readonly object[]): Promise<void> => {
-    const { node } = (await ask("/api/v2/session")).body as { node: string };
+    const node = await nodeOf(ask);
     for (const device of devices) await post(ask, "devices", { ...device, node });
   };
   // A machine in UTC gives its mesh no zone, and the thermostat's schedule needs one.
-  await send(house, "PUT", "mesh/time-zone", { timeZone: localTimeZone() });
+  await create(house, access, "PUT mesh/time-zone", { timeZone: localTimeZone() });
   await Promise.all([addDevices(house, houseDevices), addDevices(greenhouse, greenhouseDevices)]);
   // A shutter's position is unknown until it has run to an end.
   await post(house, "devices/room-shutter/state", { value: "open" });
@@ -212,5 +206,5 @@ export async function createDemoHome(house: AskApi, greenhouse: AskApi, access: 
   const hasArrived = async () =>
     (await house("/api/v2/devices/greenhouse-air", { headers: bearer(access) })).status === 200;
   for (let tries = 0; tries < 150 && !(await hasArrived()); tries++) await sleep(200);
-  await send(house, "PUT", "views/everyday", view);
+  await create(house, access, "PUT views/everyday", view);
 }

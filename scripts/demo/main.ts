@@ -30,6 +30,7 @@ async function run(): Promise<void> {
   if (isStopping) return;
   if (mesh.standings.every((standing) => standing === "member")) finishFirstStart(directory);
   console.log(greeting(first, mesh, clusters));
+  await mesh.addCluster();
 }
 
 async function addPeers(clusters: DemoClusters): Promise<void> {

@@ -1,4 +1,4 @@
-// Makes a mesh of the demo's peers and adds the sample house, or resumes the mesh that their data directories hold.
+// Makes a mesh of the demo's peers and adds the samples, or resumes the mesh that their data directories hold.
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import {
@@ -16,6 +16,7 @@ import type { DemoClusters } from "./clusters.ts";
 import { createDemoHome, type DemoDevice, greenhouseDevices, houseDevices } from "./home.ts";
 import type { DemoOptions } from "./options.ts";
 import type { DemoPeer } from "./peer.ts";
+import { createDemoCluster, holdDemoPins } from "./rack.ts";
 
 /** The login of the mesh, for the next start with the same `--data-dir`. */
 const LOGIN_FILE = "login.json";
@@ -38,6 +39,8 @@ export interface StartedMesh {
   readonly standings: readonly Standing[];
   /** The sentence that tells the user how to log in. */
   readonly loginText: string;
+  /** Starts to create the sample cluster of a new mesh. That keeps the processor busy, so the login comes first. Never rejects. */
+  readonly addCluster: () => Promise<void>;
 }
 
 /** Starts all peers. @throws Error if the first one does not start, or a request is refused */
@@ -50,13 +53,24 @@ export async function startMesh(setup: MeshSetup): Promise<StartedMesh> {
     for (const { joinTokenFile } of others) writeFileSync(joinTokenFile, joinToken, { mode: 0o600 });
   }
   const standings = await Promise.all(others.map((peer) => startOther(peer, first, access)));
-  if (access !== undefined && !isEmpty) {
-    const second = (standings[0] === "member" ? others[0] : undefined) ?? first;
-    await createDemoHome(first.ask, second.ask, access).catch((error: unknown) =>
-      warn(`Cannot create the sample devices: ${String(error)}`),
+  const hasSamples = access !== undefined && !isEmpty;
+  const joined = others.filter((_, index) => standings[index] === "member").map(({ ask }) => ask);
+  const [second = first.ask, third = second] = joined;
+  if (hasSamples) {
+    await Promise.all([holdDemoPins(third, access), createDemoHome(first.ask, second, access)]).catch(
+      (error: unknown) => warn(`Cannot create the sample pins and devices: ${String(error)}`),
     );
   }
-  return { standings: ["member", ...standings], loginText: loginText(directory, access) };
+  return {
+    standings: ["member", ...standings],
+    loginText: loginText(directory, access),
+    async addCluster() {
+      if (!hasSamples) return;
+      await createDemoCluster([first.ask, ...joined], access, setup.clusters.firstVersion).catch(
+        (error: unknown) => warn(`Cannot create the sample cluster: ${String(error)}`),
+      );
+    },
+  };
 }
 
 /** Records that the first start ran to its end, so that later starts do not resume it. */

@@ -9,7 +9,7 @@ Usage: npm start -- [flags]
   --data-dir DIRECTORY  keep the mesh here for the next start; by default it is deleted at the end
   --port PORT           port of the first peer's web UI (default 8080, or the next free port)
   --log-level LEVELS    what the peers log, such as info or warn,mesh=debug (default warn)
-  --empty               start a new mesh without the sample devices, history, rules and job
+  --empty               start a new mesh without the sample cluster, pins, devices, rules and job
   --help                print this help and exit
 
 Things to try in another terminal, in the data directory that the demo prints:
@@ -34,7 +34,7 @@ interface Settings {
   /** The first port to try for a web UI. */
   readonly port: number;
   readonly logLevel: string;
-  /** Whether a new mesh starts without the sample house. */
+  /** Whether a new mesh starts without the samples. */
   readonly isEmpty: boolean;
 }
 

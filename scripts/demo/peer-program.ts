@@ -1,12 +1,13 @@
 // The entry point of the demo's peer. It loads a member's code first, so that it does not stall for that while serving,
 // and then waits until the demo has prepared its data directory.
 import { once } from "node:events";
+import { isTrial } from "../../peer/src/backup-trial/temporary-peer.ts";
 import "../../peer/src/create-peer.ts";
 import "../../peer/src/member/stage.ts";
 import "../../peer/src/unclaimed/stage.ts";
 
-// A peer that another peer has started, to test a backup, has no channel to the demo.
-if (process.channel !== undefined) {
+// The channel of a peer that tests a backup leads to the peer that has started it, and not to the demo.
+if (process.channel !== undefined && !isTrial()) {
   // oxlint-disable-next-line typescript/no-unsafe-class-instance-assignment -- process is an EventEmitter
   await once(process, "message");
   process.on("disconnect", () => process.exit(1));

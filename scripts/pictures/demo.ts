@@ -55,5 +55,9 @@ export async function startDemo(cleanup: Cleanup): Promise<Demo> {
     if (!answer.ok) throw new Error(`${method} ${path}: ${answer.status} ${text}`);
     return (answer.headers.get("content-type")?.includes("json") ? JSON.parse(text) : text) as Answer;
   };
+  await waitFor("the demo's cluster is ready", async () => {
+    const { items } = await api<{ items: { state: string }[] }>("GET", "operations");
+    return items.some(({ state }) => state === "done");
+  });
   return { url, directory, access, api };
 }

@@ -41,11 +41,26 @@ async function deviceForm(camera: Camera, preset: string, fields: Fields): Promi
   return dialog;
 }
 
-/** The drawing in the Add device dialog, for pi-c, whose pins are all free. */
+/** The drawing in the Add device dialog, for pi-c, which has no devices. */
 function wiring(preset: string, fields: Fields): Scene {
   return async (camera) => {
     const dialog = await deviceForm(camera, preset, { Node: "pi-c", ...fields });
     return camera.take(dialog.locator("figure.wiring svg"));
+  };
+}
+
+/** The overview in a window that is wide enough for the menu. @param last the panel below which the picture ends */
+function overview(prepare: (main: Locator, demo: Demo) => Promise<void>, last = "Pins"): Scene {
+  return async (camera, demo) => {
+    const wide = await camera.as(demo.access, { width: 1_280, height: 1_000 });
+    try {
+      const main = wide.page.getByRole("main");
+      await main.getByText(/^\d+ held$/).waitFor();
+      await prepare(main, demo);
+      return await wide.take(wide.page.locator("body"), panel(main, last));
+    } finally {
+      await wide.page.close();
+    }
   };
 }
 
@@ -179,36 +194,22 @@ export const scenes: Readonly<Record<string, Scene>> = {
   },
 
   async cluster(camera) {
-    const main = await camera.visit("new-cluster");
-    await main.getByRole("button", { name: "Select all 3" }).click();
-    await fillIn(main, { Name: "lab" });
-    await main.getByRole("button", { name: "Create cluster" }).click();
+    const main = await camera.visit("clusters/lab");
     await main.getByText("All 3 nodes are ready").waitFor({ timeout: PATIENCE_MS });
-    await main.getByText("Done, started by").waitFor();
     return camera.take(main, panel(main, "Cluster nodes"));
   },
 
-  async overview(camera, demo) {
-    const wide = await camera.as(demo.access, { width: 1_280, height: 900 });
-    const main = wide.page.getByRole("main");
+  overview: overview(async (main) => {
     await main.getByText("server of lab").first().waitFor();
-    await main.getByText(/^\d+ held$/).waitFor();
     await main
       .getByText(/^[\d.]+\sms$/)
       .first()
       .waitFor();
-    try {
-      return await wide.take(wide.page.locator("body"), panel(main, "Pins"));
-    } finally {
-      await wide.page.close();
-    }
-  },
+  }),
 
-  async "node-down"(camera, demo) {
-    const main = await camera.visit("home");
+  "node-down": overview(async (main, demo) => {
     writeFileSync(join(demo.directory, "pi-b", "power"), "off");
     await panel(main, "Needs attention").getByRole("link", { name: "pi-b is down", exact: true }).waitFor();
-    await main.getByText("Unknown").first().waitFor();
-    return camera.take(main, panel(main, "Devices"));
-  },
+    await panel(main, "Nodes").getByText("2 of 3 up").waitFor();
+  }, "Nodes"),
 };

@@ -67,11 +67,6 @@ describe("npm start leaves nothing behind", () => {
     expect(await demo.api("jobs", { name: "stubborn", command, placement: { kind: "all" } })).toMatchObject({
       status: 202,
     });
-    expect(
-      await demo.api("clusters", { id: "lab", nodes: [{ node: await firstNodeOf(demo) }] }),
-    ).toMatchObject({
-      status: 202,
-    });
     await demo.pidOf(/^sleep infinity/);
     await demo.pidOf(/k3s server/);
     process.kill(await demo.pidOf(PEER), "SIGSTOP");
@@ -87,6 +82,27 @@ describe("npm start leaves nothing behind", () => {
     await kill(START)(demo);
     expect(await demo.leftovers()).toEqual([]);
     expect(builtFrom(bundle)).toBeUndefined();
+  });
+});
+
+describe("a new mesh of npm start", () => {
+  const read = async (demo: DemoRun, path: string): Promise<unknown> => (await demo.api(path)).body;
+
+  it("has held pins, and a cluster that answers for its workloads and jobs", async () => {
+    const demo = npmStart("--peers", "1");
+    await expect.poll(() => read(demo, "clusters/lab")).toMatchObject({ state: "ready" });
+    expect(await read(demo, "pins")).toMatchObject({
+      items: expect.arrayContaining([expect.objectContaining({ name: "status-led", state: "granted" })]),
+    });
+    expect(await read(demo, "workloads?cluster=lab")).toMatchObject({ items: [] });
+    expect(await read(demo, "jobs")).toMatchObject({ unreachable: [] });
+    expect(demo.output).not.toMatch(/simulated machine|Cannot create/);
+  });
+
+  it("passes the trial of a backup", async () => {
+    const demo = npmStart(...SMALLEST);
+    await demo.api("backups", {});
+    await expect.poll(() => read(demo, "backups")).toMatchObject({ items: [{ trial: { state: "passed" } }] });
   });
 });
 

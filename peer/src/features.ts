@@ -59,6 +59,7 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
   });
   const mesh: MeshFeatures = createMeshFeatures(member, context, {
     features,
+    featuresInUse: (): string[] => namesInUse({ apps, jobs, ...mesh, ...home }),
     locks,
     power: machine.power,
     prepareRename: (node, call) => home.devices.prepareNodeRename(node, call),
@@ -97,6 +98,10 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
     nodes: signingLabels(mesh.nodes, member, home.templates),
     security: signingLabels(security.security, member, home.templates),
   };
+}
+
+function namesInUse(named: Readonly<Record<string, Feature>>): string[] {
+  return Object.keys(named).filter((name) => named[name]?.isInUse?.());
 }
 
 function portsOf(named: ReturnType<typeof createNamedFeatures>): MemberPorts {

@@ -105,8 +105,6 @@ describe.skipIf(skipWithout(capabilities.browser))("forms on a phone", () => {
     expect(hiddenPx).toBe(0);
   }
 
-  const area = (title: string) => page.locator("nav summary").getByText(title, { exact: true });
-
   /** Starts at Home. A text field counts as one tap. @returns the clicks that the page saw */
   async function countTaps(...steps: readonly (Locator | [field: Locator, text: string])[]): Promise<number> {
     await page.goto(peer.url);
@@ -235,11 +233,10 @@ describe.skipIf(skipWithout(capabilities.browser))("forms on a phone", () => {
     await peer.send("DELETE", "/api/v2/devices/rack", undefined);
   });
 
-  it("adds an alert channel in seven taps", async () => {
+  it("adds an alert channel in six taps", async () => {
     const taps = await countTaps(
       button("Menu"),
-      area("Mesh"),
-      area("Administration"),
+      page.getByText("Administration", { exact: true }),
       link("Alerts").first(),
       button("Add channel"),
       [field("Topic URL"), `${peer.url}/second`],
@@ -249,21 +246,20 @@ describe.skipIf(skipWithout(capabilities.browser))("forms on a phone", () => {
       .getByRole("row", { name: /ntfy-2/ })
       .first()
       .waitFor();
-    expect(taps).toBe(7);
+    expect(taps).toBe(6);
   });
 
-  it("runs a script on all Pis in seven taps", async () => {
+  it("runs a script on all Pis in six taps", async () => {
     const taps = await countTaps(
       button("Menu"),
-      area("Programs"),
-      link("Jobs"),
+      link("Programs"),
       link("New job"),
       [field("Script"), "echo one | tr o O"],
       field("All nodes"),
       button("Run job"),
     );
     await expect.poll(() => page.getByRole("log", { name: "Output" }).getByText("One").count()).toBe(2);
-    expect(taps).toBe(7);
+    expect(taps).toBe(6);
   });
 
   it("invites a family member in five taps", async () => {

@@ -202,8 +202,10 @@ export async function goToPage(page: Page, title: string): Promise<void> {
   await pages.waitFor();
   const menu = pages.getByRole("button", { name: "Menu" });
   if (await menu.isVisible()) await menu.click();
-  const folded = pages.locator(`details:not([open]):has(a:text-is("${title}")) > summary`);
-  while ((await folded.count()) > 0) await folded.first().click();
+  // Not by a click, because the link leaves its fold as soon as the page learns that it is in use.
+  await pages.locator(`details:has(a:text-is("${title}"))`).evaluateAll((folds: { open: boolean }[]) => {
+    for (const fold of folds) fold.open = true;
+  });
   await pages.getByRole("link", { name: title, exact: true }).click();
 }
 

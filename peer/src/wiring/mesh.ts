@@ -28,6 +28,7 @@ interface MeshNeeds {
   readonly prepareRename: NonNullable<NodeProceduresComponents["prepareRename"]>;
   /** Called only after the member is assembled. */
   readonly features: () => readonly Feature[];
+  readonly featuresInUse: () => string[];
 }
 
 export interface MeshFeatures {
@@ -46,7 +47,7 @@ export interface MeshFeatures {
 export function createMeshFeatures(
   member: Member,
   context: ContextFactory,
-  { features, locks, power, prepareRename }: MeshNeeds,
+  { features, featuresInUse, locks, power, prepareRename }: MeshNeeds,
 ): MeshFeatures {
   const flags = flagsFeature(context(manifests.flags), {
     endGrants: (...deleted) => endGrants(member, manifests.flags, ...deleted),
@@ -57,7 +58,7 @@ export function createMeshFeatures(
     clock: clockFeature(context(manifests.roster), member.time),
     location: locationFeature(context(manifests.roster)),
     operations: operationsFeature(context(manifests.operations)),
-    nodes: createNodes(member, context, { power, prepareRename }),
+    nodes: createNodes(member, context, { featuresInUse, power, prepareRename }),
     topology: topologyFeature(context(manifests.topology), { flags, locks: locks.locks }),
     links: linksFeature(context(manifests.topology), {
       network: member.directNetwork,
@@ -100,7 +101,7 @@ function createTimeZone(
 function createNodes(
   member: Member,
   context: ContextFactory,
-  { power, prepareRename }: Pick<MeshNeeds, "power" | "prepareRename">,
+  { featuresInUse, power, prepareRename }: Pick<MeshNeeds, "featuresInUse" | "power" | "prepareRename">,
 ): Feature {
   return nodesFeature({
     ...context(manifests.roster),
@@ -108,6 +109,7 @@ function createNodes(
     events: member.eventLog,
     wear: member.wear,
     activityOf: power.activityOf,
+    featuresInUse,
     prepareRename,
   });
 }

@@ -1,6 +1,7 @@
 import type { Page } from "playwright-core";
 import { afterEach, describe, expect, it } from "vitest";
 import { expectAccessible } from "../../support/accessibility.ts";
+import { nodeOf } from "../../support/acts.ts";
 import {
   expectFits,
   goToPage,
@@ -83,6 +84,11 @@ export function describeOverview(ui: () => TwoNodeUi): void {
   });
 }
 
+async function entriesInSight(page: Page): Promise<string> {
+  const entries = page.getByRole("navigation", { name: "Pages" }).locator(":is(a, summary):visible");
+  return (await entries.allTextContents()).filter(Boolean).join(", ");
+}
+
 function describeNavigation(ui: () => TwoNodeUi): void {
   describe("the navigation", () => {
     const cleanup = new Cleanup();
@@ -108,15 +114,26 @@ function describeNavigation(ui: () => TwoNodeUi): void {
       expect(complaints).toEqual([]);
     });
 
-    it("shows about ten entries, among which each area says what it is for", async () => {
+    it("shows an area that is not in use as one entry, which says what it is for", async () => {
       const { browser, first } = ui();
       const { page } = await openAsAdmin(cleanup, browser, first);
-      const entries = page.getByRole("navigation", { name: "Pages" }).locator(":is(a, summary):visible");
-      const texts = await entries.allInnerTexts();
-      expect(texts.map((text) => text.split("\n")[0]?.trim()).join(", ")).toBe(
+      await page.getByText("2 of 2 up").waitFor();
+      expect(await entriesInSight(page)).toBe(
         "Mesh, Overview, Nodes, Operations, Events, Administration, Pins, Clusters, Programs, Home, Manual",
       );
-      expect(texts).toContainEqual(expect.stringMatching(/^Programs\s+Jobs, apps, flags and locks$/));
+      await page.getByText("Jobs, apps, flags and locks").waitFor();
+      await page.getByLabel("More in Programs").click();
+      expect(await entriesInSight(page)).toContain("Programs, Jobs, Apps, Flags, Locks, Home");
+    });
+
+    it("keeps a page in sight while another node uses its feature", async () => {
+      const { browser, first, second } = ui();
+      const { page } = await openAsAdmin(cleanup, browser, first);
+      const lamp = { node: await nodeOf(second), name: "menu-lamp", kind: "switch", virtual: true };
+      expect(await second.send("POST", "/api/v2/devices", lamp)).toMatchObject({ status: 201 });
+      await expect.poll(() => entriesInSight(page)).toContain("Programs, Home, Devices, Manual");
+      await second.send("DELETE", "/api/v2/devices/menu-lamp", undefined);
+      await expect.poll(() => entriesInSight(page)).toContain("Programs, Home, Manual");
     });
 
     it("starts at Home once the user has chosen that, and still reaches the overview", async () => {

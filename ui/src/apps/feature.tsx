@@ -16,6 +16,7 @@ export const feature: UiFeature = {
     title: "Apps",
     manual: "guides/compose",
     area: "programs",
+    feature: "apps",
     order: 20,
     needs: [
       { verb: "list", resource: "apps" },

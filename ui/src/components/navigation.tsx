@@ -1,7 +1,9 @@
+import { useComputed } from "@preact/signals";
 import { usePrincipal } from "../context.ts";
 import { areas, type Page } from "../features/define-feature.ts";
 import { useFeaturePages } from "../features/parts.tsx";
 import { administrationLast, mayOpen, pageLink } from "../route/route.ts";
+import { useSession } from "../session/session-context.ts";
 import { ManualLink } from "./help-link.tsx";
 import { Icon } from "./icon.tsx";
 import { usePopup } from "./use-popup.ts";
@@ -10,51 +12,51 @@ import { usePopup } from "./use-popup.ts";
 const MAX_UNFOLDED = 6;
 
 /**
- * The pages that the user may open, by area: a sidebar on wide screens, and a menu on narrow ones. The current area is unfolded,
- * and each of the others is one entry.
+ * The pages that the user may open, by area: a sidebar on wide screens, and a menu on narrow ones. An area's title opens its first
+ * page. Below it are the pages in use, and the others unfold.
  */
 export function Navigation({ current }: { readonly current: Page | undefined }) {
   const { rules } = usePrincipal();
   const { open, close, container, button } = usePopup<HTMLElement>();
+  const inUse = useFeaturesInUse();
   const allowed = useFeaturePages().filter((page) => mayOpen(rules, page));
-  const link = (page: Page) => (
+  const link = (page: Page, title = page.title) => (
     <a
-      key={page.title}
+      key={title}
       href={pageLink(page)}
-      aria-current={page === current ? "page" : undefined}
+      aria-current={page === current && title === page.title ? "page" : undefined}
       onClick={close}
     >
-      {page.title}
+      {title}
     </a>
   );
-  const isCurrent = (pages: readonly Page[]) => current !== undefined && pages.includes(current);
+  const isInSight = ({ area, feature, isAdministration }: Page) =>
+    area === "mesh" ? isAdministration !== true : feature !== undefined && inUse.includes(feature);
 
   function area([id, { title, purpose }]: [string, { readonly title: string; readonly purpose: string }]) {
     const pages = allowed.filter((page) => page.area === id);
-    const [first, second] = pages;
+    const [first] = pages;
     if (first === undefined) return null;
-    if (second === undefined && first.title === title)
-      return (
-        <p key={id} class="page-area page-alone">
-          {link(first)} <small>{purpose}</small>
-        </p>
-      );
-    const administration = pages.filter(({ isAdministration }) => isAdministration === true);
+    const below = pages.filter((page) => page.title !== title);
+    const folded = below.filter((page) => !isInSight(page));
+    const isMesh = id === "mesh";
     return (
-      <details key={id} open={isCurrent(pages)}>
-        <summary>
-          <Label title={title} purpose={purpose} />
-        </summary>
-        {pages.filter((page) => !administration.includes(page)).map((page) => link(page))}
-        {administration.length > 0 && (
-          <details open={isCurrent(administration)}>
-            <summary>
-              <Label title="Administration" purpose="Users, backups, updates, alerts and logs" />
-            </summary>
-            {administration.map((page) => link(page))}
+      <div key={id} class="page-area">
+        <p>
+          {link(first, title)} <small>{purpose}</small>
+        </p>
+        {below.filter(isInSight).map((page) => link(page))}
+        {folded.length > 0 && (
+          <details open={(isMesh ? folded : pages).some((page) => page === current)}>
+            {isMesh ? (
+              <summary>Administration</summary>
+            ) : (
+              <summary class="beside-title" aria-label={`More in ${title}`} />
+            )}
+            {folded.map((page) => link(page))}
           </details>
         )}
-      </details>
+      </div>
     );
   }
 
@@ -73,10 +75,8 @@ export function Navigation({ current }: { readonly current: Page | undefined }) 
   );
 }
 
-function Label({ title, purpose }: { readonly title: string; readonly purpose: string }) {
-  return (
-    <span class="page-area">
-      <b>{title}</b> <small>{purpose}</small>
-    </span>
-  );
+/** Renders the menu again only if the list changes, and not with every poll. */
+function useFeaturesInUse(): readonly string[] {
+  const { mesh } = useSession();
+  return useComputed(() => mesh.value?.value.featuresInUse?.join()).value?.split(",") ?? [];
 }

@@ -15,6 +15,7 @@ export const feature: UiFeature = {
     title: "Devices",
     manual: "guides/devices",
     area: "home",
+    feature: "devices",
     order: 10,
     needs: WATCHING,
     routes: [

@@ -27,7 +27,7 @@ export interface UiFeature {
 
 /** The parts of the product, in the order of the navigation. */
 export const areas = {
-  mesh: { title: "Mesh", purpose: "Nodes, operations and administration" },
+  mesh: { title: "Mesh", purpose: "All your Pis" },
   pins: { title: "Pins", purpose: "GPIO, PWM, I2C and SPI" },
   clusters: { title: "Clusters", purpose: "Kubernetes on your nodes" },
   programs: { title: "Programs", purpose: "Jobs, apps, flags and locks" },
@@ -40,6 +40,8 @@ export interface Page {
   /** The target of its Help link, which `PageHelp` shows. */
   readonly manual: ManualPlace;
   readonly area: keyof typeof areas;
+  /** The menu keeps it in sight while this feature is in `MeshView.featuresInUse`. */
+  readonly feature?: string;
   /** Folds it away with the other pages that are needed only now and then. */
   readonly isAdministration?: true;
   /** Position within the area; lower comes first. */

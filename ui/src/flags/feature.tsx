@@ -8,6 +8,7 @@ export const feature: UiFeature = {
     title: "Flags",
     manual: "guides/flags",
     area: "programs",
+    feature: "flags",
     order: 30,
     needs: { verb: "list", resource: "flags" },
     routes: [{ path: "flags", render: () => <TitledPage title="Flags" content={<FlagsSection />} /> }],

@@ -8,6 +8,7 @@ export const feature: UiFeature = {
     title: "Rules",
     manual: "guides/rules",
     area: "home",
+    feature: "rules",
     order: 20,
     needs: { verb: "list", resource: "rules" },
     routes: [{ path: "rules", render: () => <RulesPage /> }],

@@ -77,6 +77,8 @@ export interface Feature {
   readonly problems?: ProblemSource;
   /** The edits of its resources that have lost to concurrent ones. */
   readonly conflicts?: ConflictSource;
+  /** Whether the mesh has any of its objects. Open pages poll this for their menu, so it must not load code or ask other nodes. */
+  readonly isInUse?: () => boolean;
 
   // Services start in the order of these four lists, and stop in reverse. Most features need only the last.
   /** Started first, before the documents and the network. */

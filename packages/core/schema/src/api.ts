@@ -324,5 +324,7 @@ export const meshViewSchema = z.object({
     isFull: z.boolean().optional(),
   }),
   localHealth: z.int(),
+  /** Which of apps, devices, flags, jobs and rules the mesh has. Only schedules and services count as jobs. */
+  featuresInUse: z.array(z.string()).optional(),
 });
 export type MeshView = z.infer<typeof meshViewSchema>;

@@ -108,6 +108,7 @@ export function appsFeature(context: AppsContext, ports: AppsPorts, options: App
           await (await keeper.load()).use().reloadLists();
       },
     },
+    isInUse: () => registry.all().some(({ state }) => state !== "deleted"),
     conflicts: () => registry.records.conflicts(),
     problems: { ...problems, current: () => [...problems.current(), ...volumes.findings()] },
     oversight: appOversight(components),

@@ -75,6 +75,7 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
     },
     correctMeter: async (...correction) => local.loaded?.correctMeter(...correction),
     formerPlaces: formerPlacesOf(local),
+    isInUse: () => catalog.all().size > 0,
     isLeaving: (name) => changes.isLeaving(name),
     async forTemplates() {
       const { TemplateDevices } = await import("./template-instances.ts");

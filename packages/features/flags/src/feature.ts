@@ -52,6 +52,7 @@ export function flagsFeature(
     procedures: [...readProcedures(components), ...writeProcedures(components)],
     services: [store, revisions],
     signedRecords: [revisions],
+    isInUse: () => existingFlags(store.current).length > 0,
     backupParts: [flagsBackupPart(store, nodes)],
     list: async () => existingFlags(await store.read()).map(flagView),
     observe: (listener) => store.observe(listener),

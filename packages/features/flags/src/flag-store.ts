@@ -45,6 +45,11 @@ export class FlagStore implements Service {
     this.#subscriptions.end();
   }
 
+  /** Without the revisions that are still being verified. */
+  get current(): FlagState {
+    return this.#state;
+  }
+
   /** @returns the state after everything that has arrived so far is verified */
   async read(): Promise<FlagState> {
     await this.#components.revisions.settled();

@@ -26,12 +26,14 @@ export interface NodeProceduresComponents {
   readonly wear: { current(): Promise<Omit<NodeWear, "node">> };
   /** Supplies `NodeView.activity`. */
   readonly activityOf?: (node: NodeId) => string | undefined;
+  /** Supplies `MeshView.featuresInUse`. */
+  readonly featuresInUse?: () => string[];
   /** Runs before a node is renamed, and throws to prevent that. @returns a function that updates whatever uses the old name */
   readonly prepareRename?: (node: NodeId, call: CallContext) => Promise<() => Promise<void>>;
 }
 
 export function nodeProcedures(components: NodeProceduresComponents): readonly Implementation[] {
-  const { activityOf, clock, events, nodes, prepareRename, wear } = components;
+  const { activityOf, clock, events, featuresInUse, nodes, prepareRename, wear } = components;
   const withActivity = (node: NodeView): NodeView => {
     const activity = activityOf?.(node.id);
     return activity === undefined ? node : { ...node, activity };
@@ -70,7 +72,7 @@ export function nodeProcedures(components: NodeProceduresComponents): readonly I
       const gaps = events.gaps(filter);
       return gaps.length === 0 ? page : { ...page, gaps };
     }),
-    implement(contract.getMesh, () => nodes.mesh()),
+    implement(contract.getMesh, () => ({ ...nodes.mesh(), featuresInUse: featuresInUse?.() })),
   ];
 }
 

@@ -166,7 +166,7 @@ function hasStoredRules({ state }: Context): boolean {
 function partsOfChanges(
   changes: ChangesLoader,
   components: Context & RulesPorts,
-): Pick<RulesFeature, "isStopping" | "mandate" | "references" | "uses"> &
+): Pick<RulesFeature, "isInUse" | "isStopping" | "mandate" | "references" | "uses"> &
   Pick<Required<Feature>, "conflicts" | "signedRecords"> {
   return {
     uses: () =>
@@ -178,6 +178,7 @@ function partsOfChanges(
       const { verifyMandate } = await import("./power-mandate.ts");
       return verifyMandate(components, request, (await changes.load()).stateOf(request.rule).change);
     },
+    isInUse: () => changes.intended().length > 0,
     references: () => changes.intended().map(referencesOf),
     isStopping: (node, name) =>
       !changes

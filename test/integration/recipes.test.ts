@@ -79,11 +79,9 @@ describe.skipIf(skipWithout(capabilities.alertReceivers))("the tutorial and the 
     simulate(piB, WIRES);
   });
 
-  it("tutorial: a hot office switches the fan on and sends an alert", async () => {
+  it("tutorial: a hot office switches the fan on", async () => {
     await run(examplesOf(["docs/tutorial.md"]));
     await expectLevel("fan", "high");
-    await expectAlert("The office is hot");
-    await deleteChannel("demo");
   });
 
   it("relay: the pin is high while the lamp is on", async () => {

@@ -10,7 +10,7 @@ import {
   LED,
   podWithClaim,
 } from "../support/claiming-pods.ts";
-import { examplesInSection } from "../support/examples.ts";
+import { examplesInSection, examplesOf } from "../support/examples.ts";
 import { KUBECTL_POLL_MS } from "../support/kubernetes-tools.ts";
 import { type MachineCluster, startMachineCluster } from "../support/machines/machine-cluster.ts";
 import { probeGpio17 } from "../support/machines/pin-probe.ts";
@@ -147,6 +147,17 @@ describe.skipIf(skipWithout(capabilities.kubernetesMachines))("pods that claim p
     ).map(({ text }) => text);
     expect(await cluster.shell(commands, { "blink.yaml": manifests })).toMatch(/high/);
     await allPinsAreFree();
+  });
+
+  it("blink an LED as the recipe says", async () => {
+    const [manifests = "", commands = ""] = examplesOf(["docs/recipes/first-workload.md"]).map(
+      ({ text }) => text,
+    );
+    await cluster.shell(commands, { "blinker.yaml": manifests });
+    for (const level of ["high", "low", "high"] as const) await wireIs(level);
+    await cluster.shell("kubectl delete -f blinker.yaml", { "blinker.yaml": manifests });
+    await allPinsAreFree();
+    await wireIs("low");
   });
 
   it("wait while another pod has the pin, which becomes safe when that pod ends", async () => {

@@ -21,6 +21,7 @@ export const runElsewhere: readonly (readonly [page: string, contains: string, t
   ["recipes/awning", "storm", "simulation/recipes/protections.test.ts"],
   ["recipes/dew-point-fan", "dry-cellar", "simulation/recipes/formulas.test.ts"],
   ["recipes/dry-run", "overflow", "simulation/recipes/protections.test.ts"],
+  ["recipes/first-workload", "blinker", "kubernetes/pod-pins.test.ts"],
   ["recipes/garage-door", "garage-open", "simulation/recipes/projects/garage-door.ts"],
   ["recipes/greenhouse", "fan-by-day", "simulation/recipes/projects/greenhouse.ts"],
   ["recipes/holiday-mode", "holiday-lamps", "simulation/recipes/projects/holiday-mode.ts"],

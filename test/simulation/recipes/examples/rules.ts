@@ -167,15 +167,14 @@ export const ruleScenarios: readonly Scenario[] = [
   },
   {
     page: "docs/tutorial.md",
-    contains: "The office is hot",
+    contains: "office-air",
     given: { "office-air": THERMOMETER, fan: relay("fan") },
     claims: {
-      async "a hot office starts the fan and sends a message"(trial) {
+      async "a hot office starts the fan"(trial) {
         await trial.start("12:00");
         await trial.temperatures({ "12:01": 35 });
         await trial.until("12:03");
         trial.expectEdges(RELAY, ["12:01"]);
-        trial.expectAlerts("The office is hot", ["12:01"]);
       },
     },
   },

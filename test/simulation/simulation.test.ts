@@ -114,6 +114,7 @@ describe("outputs in a mesh whose nodes, cards, clocks and sensors fail", () => 
     ["a check for a missing rise that goes on after a restart, while a rule keeps the target", 810_010],
     ["an output of a sequence that a person times and then leaves on, before a power cut", 810_009],
     ["a block with a window on a node that loses the time", 820_004],
+    ["a sequence that overrides a thermostat before a power cut", 820_027],
     ["an alarm that ends and begins again within one message from another node", 731_012],
   ])("follow %s", async (_what, seed) => {
     const plan = scenarioPlan("outputs", seed, { peers: 3, minutes: 2 });

@@ -123,7 +123,7 @@ export class DurableSequence {
       (each) => each.type === "set" && wasTakenOver(this.#components, each.device),
     );
     // What was switched on before a crash may come back with `afterRestart: last`, or may be virtual.
-    this.#goingOff = [...new Set([...pendingOff, ...timedOutputsOf(progress)])];
+    this.#goingOff = [...new Set([...pendingOff, ...timedOutputsOf(progress, this.#actions)])];
     for (const device of this.#goingOff) void set({ device, value: "off" });
     if (pendingOff.length > 0 || progress?.next !== undefined) onOutcome("interrupted", RESTARTED);
     if (progress === undefined) return false;
@@ -408,10 +408,18 @@ interface EndedWait extends Wait {
   readonly waitedMs: number;
 }
 
-/** With `afterRestart: last` these would resume by themselves, even if the rest of their run does not. */
-function timedOutputsOf(progress: Progress | undefined): string[] {
+/**
+ * With `afterRestart: last` these would resume by themselves, even if the rest of their run does not. An end that the actions
+ * have not given, such as that of a thermostat's override, is no reason to switch off.
+ */
+function timedOutputsOf(progress: Progress | undefined, actions: readonly Action[]): string[] {
   const effects = progress?.next === undefined ? [] : (progress.effects ?? []);
-  return effects.flatMap(({ device, until, value }) => (until === undefined || isOff(value) ? [] : device));
+  const timed = actions.flatMap((each) =>
+    each.type === "set" && each.forSeconds !== undefined ? each.device : [],
+  );
+  return effects.flatMap(({ device, until, value }) =>
+    until === undefined || isOff(value) || !timed.includes(device) ? [] : device,
+  );
 }
 
 function waitOf({ due, next }: Progress): Wait | undefined {

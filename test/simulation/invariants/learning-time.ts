@@ -3,8 +3,8 @@ import type { WatchedNode } from "../outputs/watched-node.ts";
 import type { World } from "../world/world.ts";
 import type { Invariant } from "./invariant.ts";
 
-/** In checks, which are a second apart. A node gives up on another after 7 s without an answer. */
-const MAX_WRONG_CHECKS = { own: 1, remote: 8 };
+/** In checks, which are a second apart. A node gives up on another after 7 s without an answer, and 2 s more by another path. */
+const MAX_WRONG_CHECKS = { own: 1, remote: 10 };
 
 /**
  * Bounds the time that it takes to learn of a block. The model counts from when news of an input reaches a node, so this compares

@@ -39,6 +39,11 @@ export class OutputsFollowModel implements Invariant {
       const breach = this.#follow(node, checker);
       const problem = breach?.text ?? wrongReport(node);
       if (problem === undefined) continue;
+      const output = /m\d\d-\w+/.exec(problem)?.[0] ?? "";
+      world.trace.add(
+        world.clock.monotonic(),
+        `reported: ${JSON.stringify(node.directory?.stateOf(output))}`,
+      );
       world.violation(breach?.invariant ?? this.name, problem);
       this.#checkers.delete(node);
     }

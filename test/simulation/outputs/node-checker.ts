@@ -241,7 +241,9 @@ function changePin(
   if (output === undefined) return isOn ? `${name} went on, but does not exist` : undefined;
   if (output.isOn === isOn || (!isOn && noteGuardedOff(state, output))) return undefined;
   const atMs = state.nowMs;
-  if (verdictOf(state, output).isOn === !isOn) advance(state, atMs + TOLERANCE_MS, either, mayPause);
+  // In small steps, because another timer may end what this one allows.
+  for (let earlyMs = 1; earlyMs <= TOLERANCE_MS && verdictOf(state, output).isOn === !isOn; earlyMs++)
+    advance(state, atMs + earlyMs, either, mayPause);
   const verdict = verdictOf(state, output);
   state.nowMs = atMs;
   if (verdict.isOn === !isOn) {

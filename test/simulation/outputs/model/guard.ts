@@ -86,6 +86,10 @@ export function adoptOutputs(state: NodeState, wasStopped: boolean, either: Eith
     if (wasStopped || isOverdue) release(output);
     else Object.assign(output, { last: undefined, usedMs: undefined });
     if (wasStopped) output.mustGoOff = output.isOn;
+    // Whether it was still wanted at its longest time on cannot be told from what rules want now.
+    const hasReachedLimit = hasRunOut(kept, nowMs) && limitOf(output, undefined) <= kept.limitMs;
+    if (hasReachedLimit && output.settings.afterMaxOn === "trip" && either())
+      output.trip ??= { cause: "limit" };
   }
 }
 

@@ -94,11 +94,6 @@ export class OutputReconciler {
     return usesTimer(this.#owner.settings().mqtt ?? {}) && !isRefused;
   }
 
-  /** Whether a power cut would leave it on without any deadline, and nothing that the node can store in it prevents that. */
-  get wouldOutlastPowerCut(): boolean {
-    return this.#mayStartOn && this.reported.endpoint.dialect.setBackstop === undefined;
-  }
-
   /** Sends a value, even if the device has reported it: that report may be out of date. */
   command(value: number): void {
     const { reported, wanted } = this;
@@ -182,18 +177,12 @@ export class OutputReconciler {
   /** Whether it has no other deadline, because its firmware lacks the timer, or another relay keeps it from starting off. */
   get #needsBackstop(): boolean {
     const [settings, { unattendedMs }] = [this.#owner.settings(), this.#owner.terms()];
-    const { hasBackstop, isLimitInverted, maxOnMs } = this.reported.traits;
+    const { feedsOtherLoad, hasBackstop, isLimitInverted, maxOnMs, startsOff } = this.reported.traits;
     if (unattendedMs > 0 || !usesTimer(settings.mqtt ?? {})) return false;
     if (maxOnMs !== Infinity || isLimitInverted === true) return false;
-    return hasBackstop === true || this.#mayStartOn || this.#isTimerRefused;
-  }
-
-  /** Whether it relies on its timer, which a power cut ends, and another relay keeps it from being set to start off. */
-  get #mayStartOn(): boolean {
-    const settings = this.#owner.settings();
-    const { feedsOtherLoad, startsOff } = this.reported.traits;
-    if (startsOff !== false || feedsOtherLoad !== true || !usesTimer(settings.mqtt ?? {})) return false;
-    return mustStartOff(settings, this.#owner.use());
+    const mayStartOn =
+      startsOff === false && feedsOtherLoad === true && mustStartOff(settings, this.#owner.use());
+    return hasBackstop === true || mayStartOn || this.#isTimerRefused;
   }
 
   get #failsSafe(): boolean {

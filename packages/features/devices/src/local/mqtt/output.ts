@@ -239,20 +239,13 @@ export class MqttOutput implements MqttConnection, RemoteSwitch {
     if (this.#withdrawn !== undefined && clock.monotonic() < this.#withdrawn.retryAtMs)
       throw unavailable(this.#withdrawn.text);
     if (value === 0) return this.#switchOff();
-    const refusal = this.#powerOnRefusal();
-    if (refusal === undefined) await this.#switch(value);
-    const text = refusal ?? failureOf(this.#device);
+    await this.#switch(value);
+    const text = failureOf(this.#device);
     if (text === undefined) return;
     if (this.endpoint.outage === undefined)
       this.#withdrawn = { text, retryAtMs: clock.monotonic() + LONGEST_PAUSE_MS };
     this.#device.command(0);
     throw unavailable(text);
-  }
-
-  #powerOnRefusal(): string | undefined {
-    if (!this.#device.wouldOutlastPowerCut) return undefined;
-    const reason = "It stays off, because after a power cut it would come back on without its timer";
-    return `${reason}. ${this.endpoint.dialect.powerOnAdvice}. Its other relays then start off too`;
   }
 
   /** @throws MeshError UNAVAILABLE unless the device has confirmed it */

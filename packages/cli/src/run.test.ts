@@ -146,11 +146,11 @@ it.each([
 it("sends only a batch's writes of off after a wait for the rate limit", async () => {
   const views = [gpioView(0), gpioView(1)] as const;
   const refusal = { status: 429, code: "RESOURCE_EXHAUSTED", reason: "RATE_LIMITED", detail: "Too many" };
-  const sent: unknown[] = [];
+  const sent: Promise<unknown>[] = [];
   let requests = 0;
   const { url } = await listening(
-    createServer(async (request, answer) => {
-      if (request.method === "POST") sent.push(await json(request));
+    createServer((request, answer) => {
+      if (request.method === "POST") sent.push(json(request));
       const view = views.find(({ id }) => decodeURIComponent(request.url ?? "").includes(id));
       const [status, body] =
         ++requests === 1
@@ -162,7 +162,7 @@ it("sends only a batch's writes of off after a wait for the rate limit", async (
   const { notes, terminal } = testTerminal();
   const writes = [`${views[0].id},value=high`, `${views[1].id},value=low`];
   await run(["pins", "set-batch", ...writes], { terminal, env: { PICTL_CONFIG: loggedIn(url) } });
-  expect(sent).toMatchObject([{ writes: [{ id: views[1].id }] }]);
+  expect(await Promise.all(sent)).toMatchObject([{ writes: [{ id: views[1].id }] }]);
   expect(notes.join("")).toContain("Only the writes that switch off were sent");
 });
 

@@ -25,7 +25,6 @@ import { PinChanges } from "./reporting/pin-changes.ts";
 import type { Reservation } from "./reservation.ts";
 import { ownerRepairs } from "./restoring/repairs.ts";
 import { ActiveStops } from "./stopping/active-stops.ts";
-import { offPullOf } from "./stopping/safe-state.ts";
 import { SafeStateController } from "./stopping/safe-state-controller.ts";
 import { Supervision } from "./supervising/supervision.ts";
 import { HardwareCalls } from "./writing/hardware-calls.ts";
@@ -90,21 +89,13 @@ export function createPinOwner(given: PinOwnerComponents, options: PinOwnerOptio
     void safety.makeSafe([reservation], "stopped").then((unsafe) => unsafe.length > 0 && onUnfinished());
   };
   const supervision = new Supervision({ ...components, registry, stops, onError, followGuard });
-  const driving = { hardware, calls, changes, clock, logger, onFault };
-  const pins = new Pins({
-    ...driving,
-    onSetUp(reservation) {
-      const { isDriven, isOnExpander, line, record } = reservation;
-      if (isDriven && !isOnExpander && line !== null) registry.offPulls.set(line, offPullOf(record));
-      supervision.watch(reservation);
-    },
-  });
-  const safety = new SafeStateController({
-    ...driving,
-    pins,
-    registry,
-    onSafe: (...safe) => supervision.onSafe(...safe),
-  });
+  const driving = { hardware, calls, changes, clock, logger, onFault, registry };
+  const onSetUp = (reservation: Reservation): void => {
+    registry.noteOffPull(reservation);
+    supervision.watch(reservation);
+  };
+  const pins = new Pins({ ...driving, onSetUp });
+  const safety = new SafeStateController({ ...driving, pins, onSafe: supervision.onSafe.bind(supervision) });
   const releaser = new ReservationReleaser({ registry, records, safety, events, logger, onUnfinished });
   const updateGuard = () => supervision.updateLeases();
   const expiry = leaseExpiry({ registry, clock, machineTime, releaser, enqueue, onFreed, updateGuard });

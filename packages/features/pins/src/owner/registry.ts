@@ -2,6 +2,7 @@ import type { Pull, ReservationId } from "@pi-controller/hardware/schemas";
 import { RecentMap } from "@pi-controller/runtime";
 import type { EndReason, Ledger } from "../ledger/ledger.ts";
 import type { Reservation } from "./reservation.ts";
+import { offPullOf } from "./stopping/safe-state.ts";
 
 /** How many ended reservations are remembered, so that a holder who missed the end learns the reason. */
 const MAX_ENDED = 1_024;
@@ -31,6 +32,10 @@ export class Registry implements Ledger {
     this.entries.delete(reservation.id);
     const { line } = reservation;
     if (line !== null && this.#byLine.get(line) === reservation) this.#byLine.delete(line);
+  }
+
+  noteOffPull({ isDriven, isOnExpander, line, record }: Reservation): void {
+    if (isDriven && !isOnExpander && line !== null) this.offPulls.set(line, offPullOf(record));
   }
 
   get(id: ReservationId): Reservation | undefined {

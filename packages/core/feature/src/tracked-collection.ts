@@ -23,6 +23,9 @@ import { editVersion, MAX_VERSION_LEAD, revisionOfContent } from "./versioned-co
 type Unsigned<Stored> = Omit<Stored, "signature">;
 type RevisedCall = Pick<CallContext, "ifMatch" | "tell">;
 
+/** Each note holds a copy of its record. This keeps a large collection from taking twice its room in the mesh document. */
+const MAX_NOTES_LENGTH = 1024 * 1024;
+
 export interface TrackedCollectionComponents extends SignedCollectionComponents {
   readonly documents: { readonly mesh: WritableDocument };
   /** Unix time in ms. */
@@ -232,6 +235,24 @@ export class TrackedCollection<
       else seen.push(id);
     }
     transaction.put(this.#notes, note.id, { ...note, seen });
+    this.#dropOldNotes(transaction, note.key);
+  }
+
+  /** Beyond the limit, the records that were edited longest ago lose their notes, unless those have a lost edit. */
+  #dropOldNotes(transaction: Transaction, exceptKey: string): void {
+    const all = transaction.all(this.#notes);
+    let excess = JSON.stringify(all).length - MAX_NOTES_LENGTH;
+    if (excess <= 0) return;
+    const editedAt = (notes: readonly Note<Stored>[]) => ranked(notes)[0]?.version ?? 0;
+    const byAge = [...Map.groupBy(all, ({ key }) => key)].sort(
+      ([, one], [, other]) => editedAt(one) - editedAt(other),
+    );
+    for (const [key, notes] of byAge) {
+      if (excess <= 0) return;
+      if (key === exceptKey || ranked(notes).length > 1) continue;
+      for (const { id } of notes) transaction.delete(this.#notes, id);
+      excess -= JSON.stringify(notes).length;
+    }
   }
 
   /** One for each content that has lost. A user has signed each, unless it is a deletion. */

@@ -1,6 +1,6 @@
 import type { SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
 import { MeshError } from "@pi-controller/schema";
-import { packagesCollection, SIGNED_COLLECTIONS } from "./records.ts";
+import { SIGNED_COLLECTIONS } from "./records.ts";
 
 /** A record of the mesh document holds 64 Ki characters, including the signature. */
 const MAX_DEFINITION_LENGTH = 56 * 1024;
@@ -18,10 +18,10 @@ export function requireRoom(
   added: ReadonlyMap<string, object>,
 ): void {
   if (added.size === 0) return;
-  // The note of a package's last edit holds a second copy of it.
-  let total = [...SIGNED_COLLECTIONS, packagesCollection]
-    .flatMap((collection) => documents.mesh.collection(collection).all())
-    .reduce((sum, { signature, text }) => sum + signature.length + text.length, 0);
+  let total = SIGNED_COLLECTIONS.flatMap((collection) => documents.mesh.collection(collection).all()).reduce(
+    (sum, { signature, text }) => sum + signature.length + text.length,
+    0,
+  );
   for (const [name, value] of added) {
     // The record holds the JSON text as a string, which escapes it once more.
     const { length } = JSON.stringify(JSON.stringify(value));

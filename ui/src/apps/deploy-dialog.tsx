@@ -3,6 +3,7 @@ import {
   applyDeployments,
   type Change,
   exportDeployment,
+  NO_FILE,
 } from "@pi-controller/deployments/contract";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
@@ -40,9 +41,13 @@ export function DeployDialog({ initialSource = "", onClose, updates }: Propertie
     null,
   );
   const showPlan = async () =>
-    setPlanned({ source, file: await client.call(applyDeployments, { source, dryRun: true }, PLANNING) });
+    setPlanned({
+      source,
+      file: await client.call(applyDeployments, { source, origin: NO_FILE, dryRun: true }, PLANNING),
+    });
   const deploy = async (text: string) => {
-    const [first, second] = (await client.call(applyDeployments, { source: text }, PLANNING)).deployments;
+    const [first, second] = (await client.call(applyDeployments, { source: text, origin: NO_FILE }, PLANNING))
+      .deployments;
     onClose();
     navigate(first === undefined || second !== undefined ? "apps" : deploymentPath(first.id));
   };

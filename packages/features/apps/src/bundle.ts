@@ -38,6 +38,7 @@ const overrideSchema = z.object({
 export type Override = z.infer<typeof overrideSchema>;
 
 export const MAX_ORIGIN_MARKS = 12;
+export const MAX_LOG_ENTRIES = 32;
 
 /** Where a file's content has come from. See `deploy/origins.ts`. */
 const originSchema = z.object({
@@ -46,6 +47,8 @@ const originSchema = z.object({
   folders: z.array(markSchema).max(MAX_ORIGIN_MARKS),
   /** The file's earlier versions, and the folders that have sent those. */
   outdated: z.array(markSchema).max(MAX_ORIGIN_MARKS),
+  /** The marks of the lines that were last added (+) and removed (-), and of the folders that sent the file in between (@). */
+  log: z.array(z.string().max(9)).max(MAX_LOG_ENTRIES).optional(),
 });
 export type Origin = z.infer<typeof originSchema>;
 

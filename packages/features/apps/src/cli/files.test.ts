@@ -27,9 +27,8 @@ it("saves the files, and says how to deploy them", async () => {
 it("notes the saved versions for the next deployment", async () => {
   const folder = folderWith("wiki", {});
   await fakeCli(answers).run("files", "wiki", folder);
-  expect((await readDiskProject(folder)).folder?.downloaded).toEqual(
-    answers["apps.files"]().files.map(versionOf),
-  );
+  const { downloaded, id } = (await readDiskProject(folder)).folder ?? {};
+  expect(downloaded).toEqual([id, ...answers["apps.files"]().files.map(versionOf)]);
 });
 
 it("replaces a file only with --overwrite", async () => {

@@ -12,7 +12,7 @@ import {
 import { errorMessage } from "@pi-controller/runtime";
 import { type AppFile, appNameSchema, getAppFiles } from "../contract/index.ts";
 import { appFile } from "../files/content.ts";
-import { DOWNLOADED_FILE, versionOf } from "../files/folder.ts";
+import { DOWNLOADED_FILE, describeFolder, versionOf } from "../files/folder.ts";
 import { checked } from "./arguments.ts";
 import { filesFlags } from "./flags.ts";
 
@@ -35,8 +35,8 @@ export async function files(
     await save(join(folder, file.path), file);
     terminal.print(`${plainText(join(folder, file.path))}\n`);
   }
-  const versions = project.files.map((file) => `${versionOf(file)}\n`).join("");
-  await save(join(folder, DOWNLOADED_FILE), appFile(DOWNLOADED_FILE, versions));
+  const marks = [(await describeFolder(folder)).id, ...project.files.map(versionOf)];
+  await save(join(folder, DOWNLOADED_FILE), appFile(DOWNLOADED_FILE, `${marks.join("\n")}\n`));
   const { composeFiles, secretFiles } = project;
   if (secretFiles.length > 0)
     terminal.note(`Not saved, because they contain secrets: ${plainText(secretFiles.join(", "))}\n`);

@@ -134,7 +134,10 @@ export const appRequestSchema = z.strictObject({
   folder: z
     .strictObject({
       id: markSchema.describe("The same for each request from this folder"),
-      downloaded: z.array(markSchema).max(MAX_APP_FILES).describe("The versions that it was downloaded with"),
+      downloaded: z
+        .array(markSchema)
+        .max(MAX_APP_FILES + 1)
+        .describe("The versions that it was downloaded with, and the id that it had then"),
     })
     .optional()
     .describe("Where the files are from. A folder is refused if it would revert a change from elsewhere"),

@@ -1,8 +1,9 @@
 // Keeps a stale folder from reverting what was changed on the page, or from another folder.
 import { MeshError } from "@pi-controller/schema";
-import { type Bundle, MAX_ORIGIN_MARKS, type Origin, withoutChoices } from "../bundle.ts";
+import { type Bundle, MAX_LOG_ENTRIES, MAX_ORIGIN_MARKS, type Origin, withoutChoices } from "../bundle.ts";
 import type { AppFile, AppRequest } from "../contract/index.ts";
 import { versionOf } from "../files/folder.ts";
+import { lineChanges, revertsLines } from "./line-changes.ts";
 
 /**
  * The origins of an app's files after a request. Setting single variables does not count, because `overrides.ts` merges those.
@@ -25,16 +26,28 @@ export function originsAfter(
   const lost = replaced.filter((file) => isStale(folder, origins, file, fileAt(sent, file.path)));
   if (lost.length > 0 && overwrite !== true) throw staleFolder(name, lost);
   const own = folder === undefined ? [] : [folder.id];
-  return withoutChoices(next).flatMap(({ path }) => {
+  return withoutChoices(next).flatMap((file) => {
+    const { path } = file;
     const origin = originOf(path);
     const old = fileAt(replaced, path);
     if (old === undefined && fileAt(current?.files ?? [], path) !== undefined) {
-      const isSent = fileAt(sent, path) !== undefined;
-      return origin === undefined ? [] : { ...origin, folders: newest(origin.folders, isSent ? own : []) };
+      if (origin === undefined) return [];
+      const joining =
+        fileAt(sent, path) === undefined ? [] : own.filter((id) => !origin.folders.includes(id));
+      return { ...origin, folders: newest(origin.folders, joining), log: logAfter(origin, [], joining) };
     }
     const outdated = old === undefined ? [] : [...(origin?.folders ?? []), versionOf(old)];
-    return { path, folders: own, outdated: newest(origin?.outdated ?? [], outdated) };
+    const log = logAfter(origin, old === undefined ? [] : lineChanges(old, file), own);
+    return { path, folders: own, outdated: newest(origin?.outdated ?? [], outdated), log };
   });
+}
+
+function logAfter(
+  origin: Origin | undefined,
+  changes: readonly string[],
+  folders: readonly string[],
+): string[] {
+  return [...(origin?.log ?? []), ...changes, ...folders.map((id) => `@${id}`)].slice(-MAX_LOG_ENTRIES);
 }
 
 /** @param offered what the folder has in place of the app's file */
@@ -47,10 +60,18 @@ function isStale(
   const origin = origins.find(({ path }) => path === file.path);
   if (folder === undefined || origin === undefined) return false;
   if (origin.folders.includes(folder.id) || folder.downloaded.includes(versionOf(file))) return false;
-  const isKnown = origins.some(({ folders, outdated }) => [...folders, ...outdated].includes(folder.id));
-  if (isKnown || folder.downloaded.length > 0 || origin.folders.length === 0) return true;
-  // A fresh checkout, as in CI, may continue another folder's work, but not bring back a replaced version.
-  return offered !== undefined && origin.outdated.includes(versionOf(offered));
+  // An edit on the page reaches a folder only through a download.
+  if (origin.folders.length === 0) return true;
+  if (offered !== undefined && origin.outdated.includes(versionOf(offered))) return true;
+  const known = [
+    ...folder.downloaded,
+    ...origins.flatMap(({ folders, outdated }) => [...folders, ...outdated]),
+  ];
+  // A fresh checkout, as in CI, may continue another folder's work in any other way.
+  if (!known.includes(folder.id)) return false;
+  const { log = [] } = origin;
+  const sinceItsTurn = log.slice(log.lastIndexOf(`@${folder.id}`) + 1);
+  return offered === undefined || revertsLines(sinceItsTurn, file, offered);
 }
 
 const fileAt = (files: readonly AppFile[], path: string): AppFile | undefined =>

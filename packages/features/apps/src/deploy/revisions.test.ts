@@ -30,25 +30,29 @@ const pathsIn = ({ files }: Bundle) => files.map(({ path }) => path);
 
 describe("a folder", () => {
   const [LAPTOP, DESKTOP] = ["0000000a", "0000000b"];
-  const version = (text: string) => `${COMPOSE} # ${text}`;
+  /** Each word is a line. */
+  const version = (text: string) => [COMPOSE, ...text.split(" ")].join("\n# ");
   const onPage = (text: string, more = {}) => send({ "compose.yaml": version(text), vars: "A=1", ...more });
   const from = (id: string, text: string, more = {}): Change => ({
     ...onPage(text, more),
     folder: { id, downloaded: [] },
   });
-  const downloadOf = (saved: string, text: string): Change => ({
+  const downloadOf = (saved: string, text: string, id = DESKTOP): Change => ({
     ...onPage(text),
-    folder: { id: DESKTOP, downloaded: [versionOf(appFile("compose.yaml", version(saved)))] },
+    folder: { id, downloaded: [DESKTOP, versionOf(appFile("compose.yaml", version(saved)))] },
   });
 
   it.each([
     ["is as it was before an edit on the page", [onPage("2"), from(LAPTOP, "1")]],
     ["has been edited without the page's edit", [onPage("2"), from(LAPTOP, "3")]],
     ["is new, and lacks the page's edit", [onPage("2"), from(DESKTOP, "3")]],
-    ["lacks another folder's edit", [from(DESKTOP, "2"), from(LAPTOP, "3")]],
+    ["lacks another folder's edit", [from(DESKTOP, "2"), from(LAPTOP, "1 mine")]],
+    ["lacks several edits of one line", [from(DESKTOP, "2"), from(DESKTOP, "3"), from(LAPTOP, "1 mine")]],
+    ["lacks a line that another has added", [from(DESKTOP, "1 port"), from(LAPTOP, "2")]],
+    ["has a line that another has removed", [from(LAPTOP, "1 x"), from(DESKTOP, "2"), from(LAPTOP, "3 x")]],
     ["lacks a file that another has added", [from(DESKTOP, "1", { notes: "" }), from(LAPTOP, "1")]],
     ["is new, and has a replaced version", [from(LAPTOP, "2"), from(DESKTOP, "1")]],
-    ["was downloaded before the last edit", [from(LAPTOP, "2"), downloadOf("1", "3")]],
+    ["was downloaded before the last edit", [from(LAPTOP, "2"), downloadOf("1", "1 mine")]],
     ["has a secret file that the page has replaced", [onPage("1", { vars: "A=2" }), from(LAPTOP, "1")]],
     [
       "has only kept the page's edit so far",
@@ -66,6 +70,15 @@ describe("a folder", () => {
   it.each([
     ["goes back to its own earlier version", [from(LAPTOP, "2"), from(LAPTOP, "1")]],
     ["is a fresh checkout with a new version", [from(DESKTOP, "2")]],
+    [
+      "takes turns with another",
+      [from(DESKTOP, "2"), from(LAPTOP, "3"), from(DESKTOP, "3 a"), from(LAPTOP, "3 b")],
+    ],
+    [
+      "adds a line again that it has removed itself",
+      [from(LAPTOP, "1 x"), from(LAPTOP, "1"), from(DESKTOP, "2"), from(LAPTOP, "2 x")],
+    ],
+    ["is a fresh checkout of a download", [downloadOf("1", "2 x"), downloadOf("1", "3", "0000000c")]],
     ["has caught up with the page", [onPage("2"), from(LAPTOP, "2"), from(LAPTOP, "3")]],
     ["was downloaded after the last edit", [onPage("2"), downloadOf("2", "3")]],
     ["is told to overwrite", [onPage("2"), { ...from(LAPTOP, "3"), overwrite: true }, from(LAPTOP, "4")]],

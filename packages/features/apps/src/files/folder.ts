@@ -5,10 +5,10 @@ import { hostname } from "node:os";
 import { join } from "node:path";
 import { type AppFile, type AppRequest, MAX_APP_FILES } from "../contract/index.ts";
 
-/** `pictl apps files` lists in it the versions that it has saved, one on each line. */
+/** `pictl apps files` lists in it the versions that it has saved, and the folder's id, which tells the folder from a checkout of it. */
 export const DOWNLOADED_FILE = ".pi-controller-downloaded";
 
-const markOf = (text: string): string => hash("sha256", text).slice(0, 8);
+export const markOf = (text: string): string => hash("sha256", text).slice(0, 8);
 
 export function versionOf({ content, path }: AppFile): string {
   return markOf(`${path}\n${content}`);
@@ -18,6 +18,6 @@ export async function describeFolder(path: string): Promise<NonNullable<AppReque
   const listed = await readFile(join(path, DOWNLOADED_FILE), "utf8").catch(() => "");
   return {
     id: markOf(`${hostname()}:${await realpath(path)}`),
-    downloaded: (listed.match(/\b[0-9a-f]{8}\b/g) ?? []).slice(0, MAX_APP_FILES),
+    downloaded: (listed.match(/\b[0-9a-f]{8}\b/g) ?? []).slice(0, MAX_APP_FILES + 1),
   };
 }

@@ -139,6 +139,9 @@ export const getDeployment = procedure({
   http: { method: "GET", path: `${path}/{id}` },
 });
 
+/** The origin of a change that came from no file, such as one on the page. */
+export const NO_FILE = "none";
+
 export const applyDeployments = procedure({
   name: "deployments.apply",
   summary: "Create or update the apps in a file",
@@ -156,10 +159,10 @@ export const applyDeployments = procedure({
       ),
     origin: z
       .string()
-      .regex(/^[0-9a-f]{8}$/)
+      .regex(/^([0-9a-f]{8}|none)$/)
       .optional()
       .describe(
-        "The same for each request from one file, which is refused if it would revert a change from elsewhere",
+        "The same for each request from one file, which is refused if it would revert a change from elsewhere. `none` for a form",
       ),
     dryRun: dryRunField,
   }),

@@ -37,7 +37,7 @@ import { findPackage } from "./package-rules.ts";
 import { requireRoom } from "./quota.ts";
 import { packagesCollection } from "./records.ts";
 import type { Revision, StoredDeployment } from "./revisions.ts";
-import { baseLine, NO_FILE, requireFresh } from "./stale-files.ts";
+import { baseLine, baseOf, type Provenance, provenanceToStore, requireFresh } from "./stale-files.ts";
 import { deploymentSummary, deploymentView, hasFailed, historyView, overruledView } from "./views.ts";
 
 export interface DeploymentApiComponents extends PackageApiComponents, Pick<DeploymentsPorts, "endGrants"> {
@@ -53,7 +53,7 @@ export interface DeploymentApiComponents extends PackageApiComponents, Pick<Depl
 interface Proposal {
   readonly request: DeploymentRequest;
   readonly restores: number | undefined;
-  readonly origin: string | undefined;
+  readonly from: Provenance | undefined;
   readonly outcome: AppliedDeployment;
 }
 
@@ -61,7 +61,7 @@ interface ProposalOptions {
   /** Proposes a revision even if the latest one is the same. */
   readonly force?: boolean;
   readonly restores?: Revision;
-  readonly origin?: string | undefined;
+  readonly from?: Provenance;
   /** The deployments of the same file. */
   readonly together?: readonly DeploymentRequest[];
 }
@@ -126,12 +126,13 @@ export class DeploymentApi {
         const targetClusters = clusters.length > 0 ? [...new Set(clusters)] : written.targetClusters;
         const request = { ...written, targetClusters };
         const { revisions = [] } = deployments.get(request.name) ?? {};
+        const given = { origin: input.origin, base: baseOf(source, request.name) };
         if (!force) {
           this.#requireReplaceable(request);
-          requireFresh(request, input, revisions);
+          requireFresh(request, { ...given, createdBy: call.requester.userName }, revisions);
         }
-        const origin = input.origin ?? (revisions.length > 0 ? NO_FILE : undefined);
-        proposals.push(await this.#propose(request, call, { force, origin, together: file.deployments }));
+        const from = provenanceToStore(given, revisions);
+        proposals.push(await this.#propose(request, call, { force, from, together: file.deployments }));
       }
       this.#requireRoom(proposals, added ? [[`The package ${added.name}`, added]] : []);
       if (!dryRun) {
@@ -210,7 +211,7 @@ export class DeploymentApi {
   async #propose(
     request: DeploymentRequest,
     call: CallContext,
-    { force, restores, origin = restores?.origin, together = [] }: ProposalOptions,
+    { force, restores, from = restores, together = [] }: ProposalOptions,
   ): Promise<Proposal> {
     const { statusReader, deployments, planner } = this.#components;
     const id = request.name;
@@ -230,7 +231,7 @@ export class DeploymentApi {
     const outcome: AppliedDeployment = isUnchanged
       ? { id, change: "unchanged", revision: previous.number, plan }
       : { id, change: previous ? "updated" : "created", revision: deployments.nextNumber(id), plan };
-    return { request, restores: restores?.number, origin, outcome };
+    return { request, restores: restores?.number, from, outcome };
   }
 
   async #carryOut(proposal: Proposal, call: CallContext, dryRun: boolean): Promise<void> {
@@ -248,7 +249,7 @@ export class DeploymentApi {
     requireRoom(this.#components, new Map([...packages, ...revisions]));
   }
 
-  async #commit({ origin, outcome, request, restores }: Proposal, call: CallContext): Promise<void> {
+  async #commit({ from, outcome, request, restores }: Proposal, call: CallContext): Promise<void> {
     const { statusReader, deployments, events, nodes, now } = this.#components;
     const { change, id, plan } = outcome;
     if (change === "unchanged") return;
@@ -257,7 +258,8 @@ export class DeploymentApi {
     const previous = deployments.get(id)?.revisions.at(-1);
     const fallback = nextFallback(previous, reports, now());
     const followsFailure = (previous && hasFailed(previous, reports)) || undefined;
-    const revision: NewRevision = { request, plan, restores, fallback, followsFailure, origin, inUse };
+    const { base, origin } = from ?? {};
+    const revision: NewRevision = { request, plan, restores, fallback, followsFailure, base, origin, inUse };
     const { number } = await deployments.addRevision(revision, call);
     const data = {
       deployment: id,

@@ -31,6 +31,7 @@ const revisionSchema: z.ZodType<Revision> = z.strictObject({
   fallback: z.int().optional(),
   followsFailure: z.literal(true).optional(),
   origin: z.string().optional(),
+  base: z.int().optional(),
 });
 const deletionSchema: z.ZodType<Deletion> = z.strictObject({
   ...entryShape,
@@ -51,7 +52,10 @@ export interface DeploymentStoreComponents
 }
 
 export interface NewRevision
-  extends Pick<Revision, "fallback" | "followsFailure" | "origin" | "plan" | "request" | "restores"> {
+  extends Pick<
+    Revision,
+    "base" | "fallback" | "followsFailure" | "origin" | "plan" | "request" | "restores"
+  > {
   /** The numbers of earlier revisions that must stay in the history, because a cluster runs them. */
   readonly inUse: readonly number[];
 }

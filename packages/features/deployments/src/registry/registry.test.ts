@@ -47,6 +47,21 @@ describe("packages", () => {
     expect(deployments.get("hello").functions).toMatchObject([{ port: 80 }]);
   });
 
+  it("count once toward the registry's limit", async () => {
+    const { records, upload } = await startNode();
+    await records(packagesCollection).put("filler", { text: "x".repeat(3.9 * 2 ** 20), signature: "" });
+    await expect(upload(app(1))).resolves.toBeDefined();
+  });
+
+  it("take little more of the mesh document than their own size", async () => {
+    const { records, upload } = await startNode();
+    const env = Array.from({ length: 50 }, (_, index) => `  V${index}: ${"x".repeat(1_000)}`).join("\n");
+    for (let index = 0; index < 30; index++)
+      await upload(`name: big${index}\nimage: big\nport: 80\nenv:\n${env}`);
+    const notes = records({ ...packagesCollection, name: "edits-packages" }).all();
+    expect(JSON.stringify(notes).length).toBeLessThan(1.1 * 2 ** 20);
+  });
+
   it("are refused when the registry is full, but can still be deleted", async () => {
     const { packages, records, upload } = await startNode();
     await upload(app(1));
@@ -58,6 +73,7 @@ describe("packages", () => {
 
 describe("a file", () => {
   const [LAPTOP, DESKTOP] = [{ origin: "0000000a" }, { origin: "0000000b" }];
+  const PAGE = { origin: "none" };
   type Step = readonly [version: number, options?: object];
   async function after(...steps: readonly Step[]) {
     const node = await startNode();
@@ -68,7 +84,6 @@ describe("a file", () => {
 
   it.each<[string, Step[], Step]>([
     ["lacks an edit on the page", [[2]], [3, LAPTOP]],
-    ["lacks another file's edit", [[2, DESKTOP]], [3, LAPTOP]],
     ["is new, and has a replaced revision", [[2, LAPTOP]], [1, DESKTOP]],
   ])("is refused if it %s", async (_title, earlier, [version, options]) => {
     const { apply } = await after(...earlier);
@@ -78,17 +93,46 @@ describe("a file", () => {
   it.each<[string, Step[], Step]>([
     ["goes back to its own earlier revision", [[2, LAPTOP]], [1, LAPTOP]],
     ["is a fresh checkout with a new version", [], [2, DESKTOP]],
+    ["takes turns with another file", [[2, DESKTOP]], [3, LAPTOP]],
     ["is forced", [[2]], [3, { ...LAPTOP, force: true }]],
   ])("is accepted if it %s", async (_title, earlier, [version, options]) => {
     const { apply } = await after(...earlier);
     expect((await apply(app(version), options)).deployments).toMatchObject([{ change: "updated" }]);
   });
 
-  it("is refused if it was exported before the latest revision", async () => {
+  it("is refused if it has an edit of its own, but lacks another file's", async () => {
+    const { apply } = await after([2, DESKTOP]);
+    await expect(apply(app(1, "env: { A: b }"), LAPTOP)).rejects.toThrow("would revert revision 2");
+  });
+
+  it.each([
+    ["a form", PAGE, PAGE],
+    ["a file", PAGE, DESKTOP],
+  ])("is refused as %s that was exported before an edit on the page", async (_title, first, second) => {
     const { apply, deployments } = await after();
     const { source } = await deployments.export({ id: "hello" });
-    await apply(source.replace("hello:1", "hello:2"));
-    await expect(apply(source.replace("hello:1", "hello:3"))).rejects.toThrow("would revert revision 2");
+    await apply(source.replace("hello:1", "hello:2"), first);
+    await expect(apply(source.replace("hello:1", "hello:3"), second)).rejects.toThrow(
+      "would revert revision 2",
+    );
+  });
+
+  it("is refused if it is an unchanged export, and another file has been applied since", async () => {
+    const { apply, deployments } = await after();
+    const { source } = await deployments.export({ id: "hello" });
+    await apply(app(2), LAPTOP);
+    await expect(apply(source, DESKTOP)).rejects.toThrow("would revert revision 2");
+  });
+
+  it.each([
+    ["in fresh checkouts", (turn: number) => ({ origin: `1000000${turn}` })],
+    ["by a program", () => ({})],
+  ])("is accepted each time if one export is edited and applied %s", async (_title, optionsOf) => {
+    const { apply, deployments } = await after();
+    const { source } = await deployments.export({ id: "hello" });
+    for (const [turn, image] of ["hello:2", "hello:3", "hello:1"].entries())
+      await apply(source.replace("hello:1", image), optionsOf(turn));
+    expect(deployments.get("hello").revision?.number).toBe(4);
   });
 
   it("is accepted after an undo to the revision that it was exported from", async () => {

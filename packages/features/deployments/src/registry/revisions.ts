@@ -27,6 +27,8 @@ export interface Revision extends Entry {
   readonly followsFailure?: true | undefined;
   /** Identifies the file that it was applied from. See `stale-files.ts`. */
   readonly origin?: string | undefined;
+  /** The revision that this file was exported from. */
+  readonly base?: number | undefined;
 }
 
 export interface Deletion extends Entry {

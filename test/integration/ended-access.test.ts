@@ -141,6 +141,21 @@ it("does not lend an admin's rights to a removed user's job", async () => {
   expect(await recordOf(user)).toMatchObject({ signedBy: user.userName, inEffect: false });
 });
 
+it("resumes another user's job without a takeover only if they hold its role", async () => {
+  const [modest, greedy] = [
+    await newUser(),
+    await newUser([{ verbs: ["*"], resources: ["jobs", "job-execution"] }]),
+  ];
+  const send = sendWith(home, bearerOf(home.access.apiToken));
+  for (const user of [modest, greedy]) {
+    await bySession(user);
+    await send("POST", `jobs/${user.userName}/pause`);
+  }
+  await send("POST", `jobs/${modest.userName}/resume`);
+  await expect(send("POST", `jobs/${greedy.userName}/resume`)).rejects.toThrow("--take-over");
+  await send("POST", `jobs/${greedy.userName}/resume`, { takeOver: true });
+});
+
 describe("a job that was submitted through a node", () => {
   let user: Person;
   let shedId: string;

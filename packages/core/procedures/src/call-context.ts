@@ -7,6 +7,8 @@ export interface Requester {
   readonly userName: string;
   /** Null for a user who is known only to an OpenID provider. */
   readonly userId: string | null;
+  /** Identifies the session, API token or certificate, if the caller has presented one. It is no secret. */
+  readonly credentialId?: string;
   /** Decides whether the caller has a right. @returns undefined if so, otherwise the reason as a sentence */
   refusal(access: Access): string | undefined;
 }
@@ -96,6 +98,8 @@ export interface UserEvidence {
 export interface RecalledIntent {
   /** With the user's current rights, which an API token's scope does not limit. Undefined if disabled or deleted. */
   readonly signer: Requester | undefined;
+  /** Whether `signer` has every right of a role. */
+  readonly holdsRole: (role: string) => boolean;
   /** Known even if the user has been disabled or deleted. */
   readonly userId: string;
   /** Whether the node on which it was signed is a member, or has left in good order. */

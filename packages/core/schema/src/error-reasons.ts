@@ -14,6 +14,7 @@ export const errorReasons = {
   STALE_TOKEN: "The fencing token is not the reservation's current one",
   LEASE_ENDED: "The lease on the pin or lock has expired, or was released or revoked",
   LOCK_HELD: "The lock has another holder",
+  NEEDS_TAKEOVER: "Another user's job would run with your rights. Repeat the request with `takeOver`",
   NODE_DOWN: "A node that the request needs is down",
   NODE_TOO_OLD: "A node that the request needs must be upgraded first",
   NOT_SET_UP: "This node belongs to no mesh yet",

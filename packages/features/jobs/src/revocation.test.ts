@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { type JobSpecInput, listJobs, resumeJob, submitJob } from "./contract/index.ts";
+import { type JobSpecInput, listJobs, pauseJob, resumeJob, submitJob } from "./contract/index.ts";
 import { REVOKED, ROLE_LAPSED, signerRemoved } from "./contract/views.ts";
 import { JobMesh } from "./testing/job-mesh.ts";
 
@@ -111,13 +111,24 @@ describe.each([
     expect(records).toMatchObject([{ problem, isInEffect: false }]);
   });
 
-  it("runs again only once another user has resumed it", async () => {
+  it("runs again only once another user has taken it over", async () => {
     const mesh = await lapsed();
     const hasRun = async () => (await mesh.runs(id)).some(({ state }) => state === "succeeded");
     expect(await hasRun()).toBe(false);
-    await mesh.call(resumeJob, { id }, asBob);
+    await mesh.call(resumeJob, { id, takeOver: true }, asBob);
     await mesh.clock.advance(70_000);
     expect(await hasRun()).toBe(true);
+  });
+
+  it("does not get another user's rights from a plain resume", async () => {
+    const mesh = await lapsed();
+    await expect(mesh.call(resumeJob, { id }, asBob)).rejects.toThrow("has commands from ada");
+  });
+
+  it("does not get them from a pause and a resume either", async () => {
+    const mesh = await lapsed();
+    await mesh.call(pauseJob, { id }, asBob);
+    await expect(mesh.call(resumeJob, { id }, asBob)).rejects.toThrow("has commands from ada");
   });
 
   it("stays scheduled if it needs none of its signer's rights", async () => {

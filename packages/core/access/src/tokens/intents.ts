@@ -3,6 +3,7 @@ import { type Jwt, MeshError, type SignatureProblem, sha256Schema } from "@pi-co
 import type { Envelope, NodeKey, StatementOf, TrustView, UserKey } from "@pi-controller/trust";
 import { principalOfJwt } from "../authentication/bearer.ts";
 import { principalOf } from "../authentication/principal.ts";
+import { holdsRole } from "../authorize.ts";
 import type { Acting, PresentedCredentials, Principal } from "../caller.ts";
 import { type JwtSourceComponents, jwtSource } from "../sessions/jwt-source.ts";
 import { loginHolds } from "../sessions/session.ts";
@@ -155,17 +156,14 @@ export class Intents {
    * @returns `signer` with the user's current rights, without a token's scope; undefined if the user is disabled or deleted
    * @throws MeshError UNAUTHENTICATED if the signature cannot be read
    */
-  recall(text: string): {
-    readonly signer: Principal | undefined;
-    readonly userId: string;
-    readonly isNodeTrusted: boolean;
-    readonly credential: RecalledIntent["credential"];
-  } {
+  recall(text: string): Omit<RecalledIntent, "signer"> & { readonly signer: Principal | undefined } {
     const { view } = this.#components.trust;
     const claims = claimsOf(text);
     const { cred, node, sub } = claims;
+    const signer = this.recallUser(sub, cred);
     return {
-      signer: this.recallUser(sub, cred),
+      signer,
+      holdsRole: (role) => signer !== undefined && holdsRole(signer.rules, role, view),
       userId: sub,
       isNodeTrusted: trustsNode(view, node, { offline: true }),
       credential: stateOfCredential(text, claims, view),

@@ -109,7 +109,10 @@ export class TestSignatures {
         const signer = isRemoved(user) ? undefined : this.#requester(user);
         const lapse = this.#problems.get(user) === "credential-revoked" ? "revoked" : "gone";
         const credential = this.#problems.has(user) ? lapse : "valid";
-        return { signer, credential, userId: user, isNodeTrusted: !this.#removedNodes.has(node) };
+        // Roles have no rules here, so only an admin holds one.
+        const holdsRole = () =>
+          signer !== undefined && signer.refusal({ verb: "update", resource: "mesh" }) === undefined;
+        return { signer, credential, holdsRole, userId: user, isNodeTrusted: !this.#removedNodes.has(node) };
       },
     };
   }

@@ -165,6 +165,7 @@ export class MemorySecurity implements SecurityUseCases {
       signer: this.#known(text.split("/")[0] ?? "", "jwt", text),
       userId: text.split("/")[0] ?? "",
       isNodeTrusted: true,
+      holdsRole: () => true,
       credential: "valid",
     }),
   };

@@ -6,13 +6,15 @@ import { hasJobEnded, hasRunEnded, type Job, type Unreachable } from "../contrac
 import type { JobStore } from "../history/job-store.ts";
 import { signalAtNode } from "../messages.ts";
 import { type AcceptedJob, isStanding, summaryOf } from "../model/definition.ts";
+import type { SchedulerContext } from "../ports.ts";
+import { suspensionOf } from "../revocation.ts";
 import type { SchedulerRpc } from "../scheduler-rpc.ts";
 import { type GatherComponents, gather, type KnownJob, viewOf } from "./accounts.ts";
 import type { LocalHistory } from "./local-history.ts";
 import type { Queries } from "./queries.ts";
 import type { Submissions } from "./submissions.ts";
 
-export interface ControlComponents extends GatherComponents {
+export interface ControlComponents extends GatherComponents, Pick<SchedulerContext, "evidence"> {
   readonly admission: Pick<Admission, "authenticate" | "isSignatureValid">;
   readonly history: Pick<LocalHistory, "latestRuns">;
   readonly peers: Pick<SchedulerRpc, "ask">;
@@ -65,13 +67,49 @@ export class JobControls {
     return this.#signal(await this.#find(id, call), signal, call);
   }
 
-  /** Pauses or resumes a schedule or service. One that is already in that state is signed again if its signature has lapsed. */
-  async setState(id: string, state: "active" | "paused", call: CallContext): Promise<Job> {
+  pause(id: string, call: CallContext): Promise<Job> {
+    // The pause is signed by the caller, which must not hide whose commands these are.
+    return this.#setState(id, "paused", call, (job) => this.#untrustedAuthorOf(job, call));
+  }
+
+  /** @throws MeshError FAILED_PRECONDITION if the job would gain rights from the caller, who has not asked for that */
+  resume({ id, takeOver }: { id: string; takeOver?: boolean | undefined }, call: CallContext): Promise<Job> {
+    return this.#setState(id, "active", call, (job) => {
+      const author = this.#untrustedAuthorOf(job, call);
+      if (author === undefined || takeOver === true) return undefined;
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        `${id} has commands from ${author}, and would gain your rights. Read it, and then run: pictl jobs resume ${id} --take-over`,
+        { reason: "NEEDS_TAKEOVER", manual: "guides/jobs#what-the-job-may-do" },
+      );
+    });
+  }
+
+  /** A job that is already in that state is signed again if its signature has lapsed. */
+  async #setState(
+    id: string,
+    state: "active" | "paused",
+    call: CallContext,
+    authorToNote: (job: AcceptedJob) => string | undefined,
+  ): Promise<Job> {
     const { admission, submissions } = this.#components;
     const seen = this.#standing(id);
     call.tell?.({ target: id });
     if (seen.state === state && (await admission.isSignatureValid(seen))) return this.localView(seen);
-    return this.localView(await submissions.revise(this.#standing(id), state, call));
+    const job = this.#standing(id);
+    return this.localView(
+      await submissions.revise({ ...job, untrustedAuthor: authorToNote(job) }, state, call),
+    );
+  }
+
+  /** The other user who has written a job, if it is suspended or its role exceeds their rights. */
+  #untrustedAuthorOf(job: AcceptedJob, { requester }: CallContext): string | undefined {
+    const { role } = job.spec;
+    const { holdsRole } = this.#components.evidence.recallIntent(job.signed.signature);
+    const wouldGain =
+      suspensionOf(this.#components, job) !== undefined || (role !== undefined && !holdsRole(role));
+    const author = job.untrustedAuthor ?? (wouldGain ? job.submittedBy : undefined);
+    return author === requester.userName ? undefined : author;
   }
 
   async trigger(id: string, call: CallContext): Promise<Job> {

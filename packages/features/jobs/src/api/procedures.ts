@@ -73,8 +73,8 @@ export function jobProcedures(load: () => Promise<JobsApi>, hasJobs: () => boole
     implement(followJob, async (input, call) => (await load()).followers.follow(input, call)),
     implement(cancelJob, async ({ id }, call) => (await load()).controls.cancel(id, call)),
     implement(signalJob, async ({ id, signal }, call) => (await load()).controls.signal(id, signal, call)),
-    implement(pauseJob, async ({ id }, call) => (await load()).controls.setState(id, "paused", call)),
-    implement(resumeJob, async ({ id }, call) => (await load()).controls.setState(id, "active", call)),
+    implement(pauseJob, async ({ id }, call) => (await load()).controls.pause(id, call)),
+    implement(resumeJob, async (input, call) => (await load()).controls.resume(input, call)),
     implement(triggerJob, async ({ id }, call) => (await load()).controls.trigger(id, call)),
     withDryRun(implement(deleteJob, async ({ id }, call) => (await load()).controls.delete(id, call))),
 

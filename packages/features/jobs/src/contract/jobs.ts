@@ -222,7 +222,15 @@ export const resumeJob = procedure({
   summary: "Resume a paused schedule or service",
   description:
     "Runs that were due during the pause are skipped. A job whose signature is no longer valid is signed again, even if it is not paused.",
-  input: z.strictObject({ id }),
+  input: z.strictObject({
+    id,
+    takeOver: z
+      .boolean()
+      .optional()
+      .describe(
+        "Run it with your rights, although its author lacks those of its role or has lost their access",
+      ),
+  }),
   output: jobSchema,
   right: RUN_JOBS,
   changes: "configuration",

@@ -54,6 +54,8 @@ const definitionSchema = z
     copyOf: jobIdSchema.optional(),
     /** Set for a one-off job whose name the user chose. */
     isNamed: z.literal(true).optional(),
+    /** For a job that somebody else has paused: its author, if resuming it would lend them rights. */
+    untrustedAuthor: z.string().max(256).optional(),
   })
   .refine(
     ({ expiresAtMs, id, spec }) =>

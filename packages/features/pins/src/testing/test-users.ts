@@ -47,6 +47,7 @@ export const evidence: UserEvidence = {
     signer: requesterOf(signature.split("/")[0] ?? ""),
     userId: signature.split("/")[0] ?? "",
     isNodeTrusted: true,
+    holdsRole: () => true,
     credential: "valid",
   }),
 };
